@@ -17,21 +17,18 @@ import (
 // before. Its clients register again within seconds, but until then queries would find nothing. So it
 // writes its ephemeral instances down, and lists them again for one time-out.
 
-// Written are the sums of the partitions as they were written down last. The zero value: nothing was.
-type Written [naming.Partitions]uint64
+// Remember writes down all ephemeral instances.
+func (s *Services) Remember(to io.Writer) error { return s.remember(to, true) }
 
-// Remember writes down the ephemeral instances of partitions that have changed since. What it writes can follow what it
-// wrote before: it then has those that have ended, too.
-func (s *Services) Remember(to io.Writer, since *Written) error {
+// RememberChanges writes what can follow what was written last: the ephemeral instances of the services that have changed
+// since, also those that have ended. After an error only [Services.Remember] writes what is missing.
+func (s *Services) RememberChanges(to io.Writer) error { return s.remember(to, false) }
+
+func (s *Services) remember(to io.Writer, whole bool) error {
 	now := s.cfg.Clock.Now()
-	for p := range since {
-		sum, first := s.cfg.Views.Sum(p), since[p] == 0
-		if sum == since[p] {
-			continue
-		}
-		since[p] = sum // what changes from here on is written twice
-		for key, all := range s.cfg.Views.Known(p) {
-			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral || first && r.Health == naming.Expired })
+	for p := range naming.Partitions {
+		for key, all := range s.cfg.Views.TakeChanged(p, whole) {
+			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral || whole && r.Health == naming.Expired })
 			if len(all) == 0 {
 				continue
 			}

@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"bytes"
+	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,9 +25,8 @@ func TestInstancesOfBeforeARestart(t *testing.T) {
 			}
 		}
 		var file bytes.Buffer
-		var written actors.Written
 		remember := func() {
-			if err := before.Remember(&file, &written); err != nil {
+			if err := before.RememberChanges(&file); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -40,7 +40,7 @@ func TestInstancesOfBeforeARestart(t *testing.T) {
 			t.Error("what has not changed is written again")
 		}
 		var whole bytes.Buffer
-		if err := before.Remember(&whole, new(actors.Written)); err != nil || whole.Len() >= size/2 {
+		if err := before.Remember(&whole); err != nil || whole.Len() >= size/2 {
 			t.Errorf("all of it takes %d bytes, beside %d with what has ended: %v", whole.Len(), size, err)
 		}
 		torn := bytes.NewReader(file.Bytes()[:file.Len()-1])
@@ -69,5 +69,41 @@ func TestInstancesOfBeforeARestart(t *testing.T) {
 		if n, err := actorstest.Start(t, actors.Config{}, nil).Recall(torn); n != 1 || err == nil {
 			t.Errorf("a torn file: %d services, %v", n, err)
 		}
+	})
+}
+
+// What a change costs does not depend on how many services there are.
+func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const services = 4 * naming.Partitions // so that they share partitions
+		n := actorstest.Start(t, actors.Config{}, nil)
+		register := func(count, in int) {
+			for i := range count {
+				if _, err := n.Do(t.Context(), named(i), naming.Register{Instance: instance(in, true)}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		after := actorstest.Start(t, actors.Config{}, nil)
+		writes := func(write func(io.Writer) error, want int) {
+			t.Helper()
+			var file bytes.Buffer
+			if err := write(&file); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := after.Recall(&file); got != want || err != nil {
+				t.Errorf("%d services are written, want %d: %v", got, want, err)
+			}
+			if got, want := after.Views.Counts(), n.Views.Counts(); got != want {
+				t.Errorf("listed again: %+v, want %+v", got, want)
+			}
+		}
+		register(services, 1)
+		writes(n.Remember, services)
+		register(10, 2)
+		writes(n.RememberChanges, 10)
+		register(20, 3)
+		writes(n.Remember, services)
+		writes(n.RememberChanges, 0)
 	})
 }

@@ -51,8 +51,32 @@ func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
-	out := make(map[naming.Key][]naming.Registration, len(sh.entries))
-	for key, e := range sh.entries {
+	return known(sh.entries)
+}
+
+// TakeChanged is [Views.Known] for the services that have changed since it was called last; for all of them the first
+// time, or if all is set. It forgets what it has told, so there can be only one caller.
+func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Registration {
+	sh := &s.shards[partition]
+	sh.Lock()
+	entries := sh.changed
+	if all || entries == nil {
+		entries = sh.entries
+	} else if len(entries) == 0 {
+		sh.Unlock()
+		return nil
+	}
+	sh.changed = map[naming.Key]*entry{}
+	sh.Unlock()
+	// Readers need not wait for the copy. What changes before it is made is told again next time.
+	sh.RLock()
+	defer sh.RUnlock()
+	return known(entries)
+}
+
+func known(entries map[naming.Key]*entry) map[naming.Key][]naming.Registration {
+	out := make(map[naming.Key][]naming.Registration, len(entries))
+	for key, e := range entries {
 		all := append([]naming.Registration(nil), e.ended...)
 		if e.view != nil {
 			for _, in := range e.view.Instances {

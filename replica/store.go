@@ -31,8 +31,9 @@ type Views struct {
 type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
-	sum       uint64        // over the versions and verdicts of all listed instances
-	structure atomic.Uint32 // by whose rules its services are shown; changed while it is locked
+	changed   map[naming.Key]*entry // of them, since [Views.TakeChanged]; nil: nobody wants to know
+	sum       uint64                // over the versions and verdicts of all listed instances
+	structure atomic.Uint32         // by whose rules its services are shown; changed while it is locked
 }
 
 // entry is one service: what is known of it, and its subscribers, who may come first.
@@ -130,6 +131,9 @@ func (s *Views) show(key naming.Key, sh *shard, e *entry, next *naming.View, new
 		s.names.add(key, after == 0)
 	}
 	e.view = next
+	if sh.changed != nil {
+		sh.changed[key] = e
+	}
 	sh.tidy(key, e)
 	if w := s.watcher.Load(); w != nil && (news || (old == nil) != (next == nil)) {
 		(*w)(key)
@@ -275,5 +279,6 @@ func (sh *shard) entry(key naming.Key) *entry {
 func (sh *shard) tidy(key naming.Key, e *entry) {
 	if e.view == nil && len(e.ended) == 0 && e.subs.Len()+len(e.followers) == 0 {
 		delete(sh.entries, key)
+		delete(sh.changed, key)
 	}
 }

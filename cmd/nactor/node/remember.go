@@ -39,10 +39,9 @@ const (
 // instances is one of these files. Changes are appended, and it is made anew when it has grown too much.
 type instances struct {
 	path     string
-	remember func(io.Writer, *actors.Written) error
+	services *actors.Services
 
 	file    *os.File // nil: it has to be made anew
-	written actors.Written
 	size    int64
 	whole   int64 // its size when it was new
 	touched time.Time
@@ -53,7 +52,7 @@ func (i *instances) update() error {
 	if i.file == nil || i.size > 2*i.whole+maxAppended {
 		return i.renew()
 	}
-	size, err := i.write(i.file)
+	size, err := appendTo(i.file, i.services.RememberChanges)
 	if err != nil {
 		return err
 	}
@@ -69,13 +68,12 @@ func (i *instances) update() error {
 // renew puts a file with all instances in the place of the old one.
 func (i *instances) renew() error {
 	i.close()
-	i.written = actors.Written{}
 	p, err := files.Begin(i.path, 0o600)
 	if err != nil {
 		return err
 	}
 	defer p.Drop()
-	if i.whole, err = i.write(p.File); err != nil {
+	if i.whole, err = appendTo(p.File, i.services.Remember); err != nil {
 		return err
 	}
 	if err := p.Commit(); err != nil {
@@ -86,9 +84,9 @@ func (i *instances) renew() error {
 	return err
 }
 
-func (i *instances) write(f *os.File) (size int64, err error) {
+func appendTo(f *os.File, write func(io.Writer) error) (size int64, err error) {
 	w := bufio.NewWriter(f)
-	if err := errors.Join(i.remember(w, &i.written), w.Flush()); err != nil {
+	if err := errors.Join(write(w), w.Flush()); err != nil {
 		return 0, err
 	}
 	return f.Seek(0, io.SeekEnd)
@@ -102,7 +100,7 @@ func (i *instances) close() {
 }
 
 func (n *Node) instancesFile(name string) *instances {
-	return &instances{path: filepath.Join(n.cfg.DataDir(), name), remember: n.services.Remember}
+	return &instances{path: filepath.Join(n.cfg.DataDir(), name), services: n.services}
 }
 
 // keepInstances writes down the ephemeral instances as they change, until the node stops: it may be killed.
