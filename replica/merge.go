@@ -333,7 +333,7 @@ func (s *Views) Forget(empty time.Duration) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
-		for key, e := range sh.entries {
+		for key, e := range sh.expiring {
 			e.ended = slices.DeleteFunc(e.ended, func(r naming.Registration) bool { return now.Since(r.Ended) > remember })
 			if e.emptied != 0 && now.Since(e.emptied) > empty+remember {
 				e.emptied = 0

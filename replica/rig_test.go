@@ -126,6 +126,11 @@ func (r *rig) consistent(t rapid.TB) {
 				t.Fatalf("%v has no name", v.Key)
 			}
 		}
+		for key, e := range r.shards[p].entries {
+			if expires := len(e.ended)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
+				t.Fatalf("%v has something that expires: %v, but the opposite is noted", key, expires)
+			}
+		}
 		if got := r.Sum(p); got != want {
 			t.Fatalf("the sum of partition %d is %x, that of its instances %x", p, got, want)
 		}

@@ -31,7 +31,8 @@ type Views struct {
 type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
-	changed   map[naming.Key]*entry // of them, since [Views.TakeChanged]; nil: nobody wants to know
+	expiring  map[naming.Key]*entry // of them, those with something that goes in time; mostly few
+	changed   map[naming.Key]*entry // of them, those that have changed since [Views.TakeChanged]; nil: nobody wants to know
 	sum       uint64                // over the versions and verdicts of all listed instances
 	structure atomic.Uint32         // by whose rules its services are shown; changed while it is locked
 }
@@ -169,6 +170,9 @@ func (s *Views) Subscribe(key naming.Key, sub naming.Subscriber) {
 	before := e.subs.Len()
 	fresh := e.subs.Subscribe(s.now(), sub)
 	s.subscribers.Add(int64(e.subs.Len() - before))
+	if before == 0 {
+		sh.tidy(key, e)
+	}
 	sh.Unlock()
 	if fresh {
 		s.onChange(Notice{Key: key, New: &sub})
@@ -253,7 +257,7 @@ func (s *Views) ExpireSubscribers(ttl time.Duration) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
-		for key, e := range sh.entries {
+		for key, e := range sh.expiring {
 			if e.subs.Len() > 0 {
 				s.subscribers.Add(-int64(e.subs.Expire(now, ttl)))
 				sh.tidy(key, e)
@@ -267,7 +271,7 @@ func (sh *shard) entry(key naming.Key) *entry {
 	e := sh.entries[key]
 	if e == nil {
 		if sh.entries == nil {
-			sh.entries = map[naming.Key]*entry{}
+			sh.entries, sh.expiring = map[naming.Key]*entry{}, map[naming.Key]*entry{}
 		}
 		e = &entry{}
 		sh.entries[key] = e
@@ -275,9 +279,15 @@ func (sh *shard) entry(key naming.Key) *entry {
 	return e
 }
 
-// tidy removes an entry that nothing needs any more.
+// tidy follows a change of an entry: it notes whether something in it will expire, and removes it when nothing needs it
+// any more.
 func (sh *shard) tidy(key naming.Key, e *entry) {
-	if e.view == nil && len(e.ended) == 0 && e.subs.Len()+len(e.followers) == 0 {
+	if len(e.ended) > 0 || e.subs.Len() > 0 || e.emptied != 0 {
+		sh.expiring[key] = e
+		return
+	}
+	delete(sh.expiring, key)
+	if e.view == nil && len(e.followers) == 0 {
 		delete(sh.entries, key)
 		delete(sh.changed, key)
 	}
