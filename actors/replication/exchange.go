@@ -90,13 +90,16 @@ func (l *link) answerDigest() bool {
 	}
 	out := &actorpb.Known{Id: m.Id, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
 	size, total, lacks := 0, 0, false
+	var compared []uint32
 	for i, p := range m.Partitions {
 		if p >= naming.Partitions || i >= len(m.Sums) {
 			continue
 		}
 		if l.r.cfg.Views.Sum(int(p)) != m.Sums[i] {
 			if total > messageSize {
-				break // it asks again for the rest
+				// It asks again, and only for those that differ now. Under load most of them differ by changes that are on
+				// their way, and are equal by then: else a share of the whole registry would be sent at each comparison.
+				continue
 			}
 			lacks = lacks || m.Sums[i] != 0
 			now := l.r.cfg.Clock.Now()
@@ -113,9 +116,9 @@ func (l *link) answerDigest() bool {
 				}
 			}
 		}
-		out.Partitions = append(out.Partitions, p)
+		compared = append(compared, p)
 	}
-	out.Last = true
+	out.Last, out.Partitions = true, compared
 	l.r.cfg.Send(l.peer.ID, InboxReplica, out)
 	if lacks && !m.Back {
 		l.compare(true)

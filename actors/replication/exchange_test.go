@@ -1,0 +1,60 @@
+package replication
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"nactor/actors/actorpb"
+	"nactor/actors/clock"
+	"nactor/naming"
+	"nactor/replica"
+)
+
+// A partition that was found equal, or was sent, is not compared again, however many others differ. Under load each further look
+// could find a change on its way, and have the whole partition sent.
+func TestPartitionsAreComparedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := connect(t, 0, "a", "b")
+		a, b := n.nodes["a"], n.nodes["b"]
+		time.Sleep(compareEvery / 2) // the comparisons of the start are over
+
+		large := instance(0)
+		large.Metadata = naming.Metadata{{Key: "k", Value: strings.Repeat("x", messageSize/4)}}
+		large.Version = a.time.Next()
+		large.Judged = large.Version.Time
+		lacks := map[int]bool{} // partitions
+		for i := range 20 {
+			lacks[service(i).Partition()] = true
+			a.views.Merge(service(i), []naming.Registration{large.Registration()}, replica.FromOwner, a.time.Date)
+		}
+		var compared []uint32
+		n.mu.Lock()
+		n.seen = func(_, _ string, m proto.Message) {
+			if k, ok := m.(*actorpb.Known); ok {
+				for _, s := range k.Services {
+					delete(lacks, s.Key.Naming().Partition())
+				}
+				compared = k.Partitions // those of the last part count
+			}
+		}
+		n.mu.Unlock()
+		n.deafen(b.id) // so that there is one answer
+		b.compare(true)
+		time.Sleep(clock.Repeat / 2)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if len(lacks) == 0 {
+			t.Fatal("all fits into one answer")
+		}
+		for p := range naming.Partitions {
+			if done := slices.Contains(compared, uint32(p)); done == lacks[p] {
+				t.Fatalf("partition %d counts as compared: %v; b still lacks something of it: %v", p, done, lacks[p])
+			}
+		}
+	})
+}
