@@ -88,7 +88,7 @@ func Addresses(t testing.TB, n int) []string {
 	t.Helper()
 	list := make([]string, n)
 	for i := range list {
-		list[i] = proctest.Host() + ":8848"
+		list[i] = net.JoinHostPort(proctest.Host(), proctest.Port)
 	}
 	slices.Sort(list)
 	return list

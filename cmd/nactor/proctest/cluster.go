@@ -20,6 +20,10 @@ func Host() string {
 	return fmt.Sprintf("127.%d.%d.%d", 64|pid>>8&63, pid&255, 1+placed.Add(1)%254)
 }
 
+// Port is for a server on a [Host]. It is below the ports that the system gives to connections, and not 8848, which a
+// server that is no part of the tests may have on all addresses.
+const Port = "21948"
+
 // StartCluster starts n nodes of a cluster with more arguments, and waits until all are ready.
 func StartCluster(t testing.TB, n int, args ...string) []*Server {
 	t.Helper()
@@ -49,11 +53,10 @@ func StartAll(t testing.TB, specs []Spec) []*Server {
 // has a [Host] and a home that ends with the test.
 func Cluster(t testing.TB, n int) []Spec {
 	t.Helper()
-	const port = "21948" // below the ports that the system gives to connections
 	var hosts, list []string
 	for range n {
 		hosts = append(hosts, Host())
-		list = append(list, net.JoinHostPort(hosts[len(hosts)-1], port))
+		list = append(list, net.JoinHostPort(hosts[len(hosts)-1], Port))
 	}
 	specs := make([]Spec, n)
 	for i := range specs {
