@@ -97,8 +97,8 @@ func (l *link) answerDigest() bool {
 		}
 		if l.r.cfg.Views.Sum(int(p)) != m.Sums[i] {
 			if total > messageSize {
-				// It asks again, and only for those that differ now. Under load most of them differ by changes that are on
-				// their way, and are equal by then: else a share of the whole registry would be sent at each comparison.
+				// The answer is full, and the peer will ask again for this partition. Equal ones behind it still count as
+				// compared: under load a second look could find a change on its way, and have them sent.
 				continue
 			}
 			lacks = lacks || m.Sums[i] != 0

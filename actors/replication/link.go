@@ -122,7 +122,8 @@ func (l *link) send() bool {
 		if c.awaited {
 			awaited = m.To
 		}
-		if c.told == l.peer.ID && !pressing { // should the answer be lost, the command is repeated
+		// Should the answer be lost, the command is repeated. If its caller has given up, the next comparison brings the change.
+		if c.told == l.peer.ID && !pressing {
 			continue
 		}
 		encoded := c.encoded
