@@ -2,7 +2,9 @@ package actors_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -106,4 +108,41 @@ func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 		writes(n.Remember, services)
 		writes(n.RememberChanges, 0)
 	})
+}
+
+// Whatever came, changed, fell silent and went: the changes that were written down add up to what is listed.
+func TestChangesAddUp(t *testing.T) {
+	const services = 4
+	for seed := range uint64(10) {
+		synctest.Test(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			before := actorstest.Start(t, actors.Config{}, nil)
+			var file bytes.Buffer
+			for range 50 {
+				in := instance(random.IntN(3), true)
+				in.Weight, in.Cluster = float64(1+random.IntN(3)), fmt.Sprint("c", random.IntN(2))
+				var cmd naming.Command = naming.Register{Instance: in}
+				if random.IntN(4) == 0 {
+					cmd = naming.Deregister{Addr: in.Addr(), Ephemeral: true}
+				}
+				if _, err := before.Do(t.Context(), named(random.IntN(services)), cmd); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Duration(random.IntN(5000)) * time.Millisecond)
+				synctest.Wait()
+				if err := before.RememberChanges(&file); err != nil {
+					t.Fatal(err)
+				}
+			}
+			after := actorstest.Start(t, actors.Config{}, nil)
+			if _, err := after.Recall(&file); err != nil {
+				t.Fatal(err)
+			}
+			for i := range services {
+				if p := named(i).Partition(); after.Views.Sum(p) != before.Views.Sum(p) {
+					t.Errorf("seed %d: %v is listed again, want %v", seed, after.Views.Known(p), before.Views.Known(p))
+				}
+			}
+		})
+	}
 }

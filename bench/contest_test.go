@@ -63,9 +63,11 @@ func TestRefusalsAreSeen(t *testing.T) {
 			requests: [][]byte{fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: test\r\n\r\n", path)}}
 		var o Outcome
 		var err error
-		for n := int32(0); n < 2; n = asked.Load() { // a busy machine may come to one request, or to none
+		for range 100 { // a busy machine may come to one request, or to none
 			asked.Store(0)
-			o, err = load.run(t.Context())
+			if o, err = load.run(t.Context()); asked.Load() >= 2 {
+				break
+			}
 		}
 		s := score{total: Outcome{Latency: histogram()}}
 		s.add(o, 0, err)

@@ -116,11 +116,13 @@ func BenchmarkNames(b *testing.B) {
 
 func TestSubscribersAreNoticedAndLapse(t *testing.T) {
 	r := newRig(naming.V2)
+	r.TakeChanged(key.Partition(), true)
 	r.Apply([]naming.Record{service(key)})
 	if len(r.notices) != 0 {
 		t.Fatal("a notice that nobody asked for")
 	}
 	r.Subscribe(key, subscriber(1))
+	r.consistent(t)
 	r.Subscribe(key, subscriber(1)) // refresh
 	r.Subscribe(key, subscriber(2))
 	r.Apply([]naming.Record{service(key)})
@@ -147,7 +149,8 @@ func TestSubscribersAreNoticedAndLapse(t *testing.T) {
 	r.Apply([]naming.Record{{Kind: naming.RecordService, Key: key, Delete: true}})
 	r.clock = r.clock.Add(30 * time.Second)
 	r.ExpireSubscribers(29 * time.Second)
-	if n := len(r.shard(key).entries); n != 0 {
+	sh := r.shard(key)
+	if n := len(sh.entries) + len(sh.expiring) + len(sh.changed); n != 0 {
 		t.Errorf("%d entries are left of nothing", n)
 	}
 }
@@ -163,7 +166,9 @@ func TestConcurrentUse(t *testing.T) {
 				s.Merge(k, []naming.Registration{ephemeral(fmt.Sprint(g), "a", 2*i+1).Registration()}, FromOwner, date)
 				s.Subscribe(k, subscriber(uint16(g+1)))
 				s.View(k)
-				s.Services("n")
+				for range s.Services("n") {
+				}
+				s.TakeChanged(k.Partition(), i%7 == 0)
 				s.Known(k.Partition())
 				if i < 250 {
 					s.Merge(k, []naming.Registration{(&rig{}).tombstone(fmt.Sprint(g), "a", 2*i+2)}, FromOwner, date)

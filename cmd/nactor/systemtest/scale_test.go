@@ -133,6 +133,9 @@ func TestMassExpiry(t *testing.T) {
 	if during < before/4 { // machines are not always equally fast
 		t.Errorf("registrations fell from %.0f/s to %.0f/s", before, during)
 	}
+	if late := time.Since(registered); late > 60*time.Second {
+		t.Errorf("the last went %v after its registration, more than twice its time-out", late)
+	}
 }
 
 func itoa(n int) string { return string(fasthttp.AppendUint(nil, n)) }
