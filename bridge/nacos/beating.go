@@ -196,6 +196,9 @@ func (b *beating) kept(w work, made bool, err error) {
 	defer b.mu.Unlock()
 	c, now := w.of, time.Now()
 	c.busy = false
+	if err == nil && c.made && !made { // the application has registered there: it may be moving back
+		c.since = now
+	}
 	changed := c.in != w.in || c.ended != w.ended
 	switch {
 	case err != nil:
@@ -226,12 +229,18 @@ const beatUnknown = 20404
 // keep sees to it that there is a record, or none. It reports whether the bridge has made the one that is there.
 func (s *Server) keep(ctx context.Context, w work) (made bool, err error) {
 	query := address(w.key, w.in)
-	if w.ended || w.write {
+	// An application that was killed there leaves its record behind, which the heartbeats of the bridge would keep as it is for ever.
+	inherited := !w.made && !w.ended && w.in.Healthy && time.Since(w.since) >= watchTime
+	if w.ended || w.write || !w.in.Healthy || inherited {
 		found, ours, err := s.marked(ctx, w.key, w.in)
 		switch {
-		case err != nil || found && !ours: // the application has registered there itself
+		case err != nil:
 			return false, err
-		case w.ended && found:
+		case inherited:
+			w.made, w.write = ours, found == nil || !sameRecord(found, w.in)
+		case found != nil && !ours: // the application has registered there itself
+			return false, nil
+		case w.ended && found != nil:
 			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
 			return false, err
 		case w.ended:
@@ -257,30 +266,29 @@ func (s *Server) keep(ctx context.Context, w work) (made bool, err error) {
 	return err == nil, err
 }
 
-// marked reports whether there is a record of an address, and whether a bridge has made it.
-func (s *Server) marked(ctx context.Context, key naming.Key, in *naming.Instance) (found, ours bool, err error) {
+// marked returns the record of an address, nil if there is none, and whether a bridge has made it.
+func (s *Server) marked(ctx context.Context, key naming.Key, in *naming.Instance) (found *naming.Instance, ours bool, err error) {
 	body, err := s.Get(ctx, "/v1/ns/catalog/instances", url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {in.Cluster},
 		"pageNo": {"1"}, "pageSize": {mostServices}})
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok && strings.Contains(refusal.Reason, "not found") {
-		return false, false, nil
+		return nil, false, nil
 	}
 	if err != nil {
-		return false, false, err
+		return nil, false, err
 	}
 	var page struct {
 		List []struct {
-			IP   string
-			Port int
-			App  string
+			instance
+			App string
 		}
 	}
 	if err := json.Unmarshal(body, &page); err != nil {
-		return false, false, fmt.Errorf("read the instances of service %s: %w", key.Grouped(), err)
+		return nil, false, fmt.Errorf("read the instances of service %s: %w", key.Grouped(), err)
 	}
 	for _, one := range page.List {
 		if one.IP == in.IP && one.Port == in.Port {
-			return true, one.App == mark, nil
+			return one.naming(), one.App == mark, nil
 		}
 	}
-	return false, false, nil
+	return nil, false, nil
 }

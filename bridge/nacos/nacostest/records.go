@@ -131,7 +131,7 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 			if held = held.told(); held == nil {
 				continue
 			}
-			list = append(list, map[string]any{"ip": held.IP, "port": held.Port, "app": held.app, "ephemeral": held.Ephemeral, "enabled": held.Enabled, "weight": held.Weight, "metadata": held.Metadata})
+			list = append(list, map[string]any{"ip": held.IP, "port": held.Port, "app": held.app, "ephemeral": held.Ephemeral, "enabled": held.Enabled, "healthy": held.Healthy, "weight": held.Weight, "metadata": held.Metadata})
 		}
 		json.NewEncoder(w).Encode(map[string]any{"count": len(list), "list": list})
 	})
