@@ -255,6 +255,13 @@ func (c *configurations) compare(ctx context.Context) error {
 			case sum == "":
 				delete(c.common, step.Key)
 			default:
+				if last := c.common[step.Key]; last != "" && last != sum { // a change counts more than a removal
+					if there[step.Key] == "" {
+						c.conflict(step.Key.String(), winsHere)
+					} else if here[step.Key] == "" {
+						c.conflict(step.Key.String(), winsThere)
+					}
+				}
 				c.common[step.Key] = sum
 			}
 		})
@@ -416,19 +423,30 @@ func (c *configurations) decide(ctx context.Context, k configs.Key, theirs strin
 	if config == nil || ours == nil {
 		return "", errors.New("it was removed while it was read")
 	}
-	winner, settle := "here", func() (string, error) { return c.send(ctx, k, theirs) }
+	winner, settle := winsHere, func() (string, error) { return c.send(ctx, k, theirs) }
 	if c.later(modified, ours) {
-		winner, settle = "on the other side", func() (string, error) { return c.bring(ctx, k, theirs) }
+		winner, settle = winsThere, func() (string, error) { return c.bring(ctx, k, theirs) }
 	}
 	sum, err := settle()
 	if err == nil {
-		c.cfg.Logger.Warn("a configuration was changed on both sides; the later change counts, the other one is in the history", "configuration", k, "later", winner)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.conflicts = append(c.conflicts, fmt.Sprintf("%s: the change %s counts", k, winner))
-		c.conflicts = c.conflicts[max(0, len(c.conflicts)-mostConflicts):]
+		c.conflict(k.String(), winner)
 	}
 	return sum, err
+}
+
+// Where the change was made that counts.
+const (
+	winsHere  = "here"
+	winsThere = "on the other side"
+)
+
+// conflict tells operators that both sides have changed something, and whose change counts.
+func (c *configurations) conflict(what, winner string) {
+	c.cfg.Logger.Warn("a configuration was changed on both sides, and only one change counts", "configuration", what, "counts", winner)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.conflicts = append(c.conflicts, fmt.Sprintf("%s: the change %s counts", what, winner))
+	c.conflicts = c.conflicts[max(0, len(c.conflicts)-mostConflicts):]
 }
 
 // namespaces creates those that one side lacks. None is ever removed.

@@ -123,6 +123,13 @@ func (c *configurations) settleRelease(ctx context.Context, name configs.Name, o
 	if err != nil {
 		return err
 	}
+	if ours != theirs && ours != last && theirs != last {
+		winner := winsThere
+		if sum != theirs {
+			winner = winsHere
+		}
+		c.conflict(fmt.Sprintf("%s, release %s", name.Key, name.Variant), winner)
+	}
 	if c.released[name] = sum; sum == "" {
 		delete(c.released, name)
 	}

@@ -489,6 +489,43 @@ func (s *sides) missing() {
 	proctest.Eventually(s, 10*time.Second, "them to be there again", func() bool { return s.there.Config("many0") != nil })
 }
 
+// While the other side is away, a configuration is changed on one side and removed on the other, and a release is changed on both. The bridge
+// says what has counted.
+func TestBridgeTellsConflicts(t *testing.T) {
+	t.Parallel()
+	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+	for _, dataID := range []string{"a", "b", "c"} {
+		s.there.PutConfig(dataID, "1")
+	}
+	s.start()
+	for _, dataID := range []string{"a", "b", "c"} {
+		s.both(dataID, "1")
+	}
+	release := url.Values{"dataId": {"c"}, "group": {"g"}, "content": {"first"}, "tag": {"blue"}}
+	s.here.must("POST", "/nacos/v1/cs/configs", release)
+	proctest.Eventually(t, 20*time.Second, "the release to be there", func() bool { return s.there.Release("c", "tag_blue") == "first" })
+	s.there.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
+	s.both("a", "2")
+
+	s.there.Stop()
+	s.there.RemoveConfig("a", false)
+	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"ours"}})
+	s.there.PutConfig("b", "theirs")
+	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"b"}, "group": {"g"}})
+	s.there.PutRelease("c", "tag_blue", "theirs", "")
+	release.Set("content", "ours")
+	s.here.must("POST", "/nacos/v1/cs/configs", release)
+	s.there.Restart()
+	s.both("a", "ours")
+	s.both("b", "theirs")
+	for _, want := range []string{"g/a: the change here counts", "g/b: the change on the other side counts", "g/c, release tag/blue: the change on the other side counts"} {
+		proctest.Eventually(t, 20*time.Second, "the status to say "+want, func() bool {
+			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
+			return err == nil && strings.Contains(out, want) && strings.Count(out, "changed on both sides") == 3
+		})
+	}
+}
+
 // To copy many configurations takes long. What changes then is not left waiting for many times as long.
 func TestBridgeAfterManyConfigurations(t *testing.T) {
 	t.Parallel()
