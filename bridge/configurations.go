@@ -354,6 +354,9 @@ func (c *configurations) carryOut(ctx context.Context, s texts.Step, ours, their
 		if config, _, err := c.server.Live.Config(ctx, s.Key); err != nil || config != nil && configs.MD5(config.Content) != theirs {
 			return "", cmp.Or(err, errors.New("it was changed on the other side while both were compared"))
 		}
+		if err := c.removeReleases(ctx, s.Key); err != nil {
+			return "", err
+		}
 		return "", c.server.Live.RemoveConfig(ctx, configs.Name{Key: s.Key})
 	case texts.Decide:
 		return c.decide(ctx, s.Key, theirs)

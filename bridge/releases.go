@@ -13,6 +13,7 @@ import (
 	"nactor/configs"
 	"nactor/contents"
 	"nactor/contents/server"
+	"nactor/http/client"
 )
 
 // Beta releases and releases for tags are copied, too. No list tells of them. So a configuration is read on the other side when its releases
@@ -132,6 +133,21 @@ func (c *configurations) settleRelease(ctx context.Context, name configs.Name, o
 	}
 	if c.released[name] = sum; sum == "" {
 		delete(c.released, name)
+	}
+	return nil
+}
+
+// removeReleases removes there the releases of a configuration that has been removed here. Nacos would keep them, and they would come back with
+// the next configuration of that name.
+func (c *configurations) removeReleases(ctx context.Context, k configs.Key) error {
+	for name := range c.released {
+		if name.Key != k {
+			continue
+		}
+		err := c.server.Live.RemoveConfig(ctx, name)
+		if _, refused := errors.AsType[*client.Refusal](err); err != nil && !refused { // Nacos refuses to remove one that has gone already
+			return err
+		}
 	}
 	return nil
 }

@@ -86,7 +86,9 @@ func (c *configurations) remove(k configKey, lost bool) {
 		c.removed = map[configKey]bool{}
 	}
 	delete(c.all, k)
-	delete(c.releases, k)
+	if lost { // releases outlive a removal
+		delete(c.releases, k)
+	}
 	c.removed[k] = !lost
 	c.writes++
 }

@@ -526,6 +526,22 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	}
 }
 
+// Releases go with their configuration here. Nacos would keep them.
+func TestBridgeRemovesReleasesWithConfiguration(t *testing.T) {
+	t.Parallel()
+	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.0.3")}
+	s.there.PutConfig("a", "1")
+	s.start()
+	s.both("a", "1")
+	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
+	proctest.Eventually(t, 20*time.Second, "the release to be there", func() bool { return s.there.Release("a", "tag_blue") == "2" })
+	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
+	s.both("a", "")
+	if left := s.there.Release("a", "tag_blue"); left != "" {
+		t.Errorf("the release is still there: %q", left)
+	}
+}
+
 // To copy many configurations takes long. What changes then is not left waiting for many times as long.
 func TestBridgeAfterManyConfigurations(t *testing.T) {
 	t.Parallel()
