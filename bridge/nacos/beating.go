@@ -213,7 +213,9 @@ func (b *beating) kept(w work, made bool, err error) {
 	default:
 		c.made, c.write = made, false
 		pause := beatEvery
-		if !c.in.Healthy {
+		if w.write && made { // a change of health takes a second request
+			pause = ShowsLate
+		} else if !c.in.Healthy {
 			pause = illEvery
 		} else if !made && now.Sub(c.since) < watchTime {
 			pause = min(max(watchLeast, time.Duration(b.theirs)*watchPause), beatEvery)
@@ -243,6 +245,9 @@ func (s *Server) keep(ctx context.Context, w work) (made bool, err error) {
 		case w.ended && found != nil:
 			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
 			return false, err
+		case found != nil && found.Healthy && !w.in.Healthy: // no registration changes the health of a record, so it is made anew next time
+			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
+			return true, err
 		case w.ended:
 			return false, nil
 		}

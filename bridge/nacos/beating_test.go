@@ -9,6 +9,30 @@ import (
 	"nactor/naming"
 )
 
+// A server of 1.x shows the health that an instance has here, although no registration changes that of a record.
+func TestHealthOfACopy(t *testing.T) {
+	t.Parallel()
+	there := nacostest.Start(t, "1.4.2")
+	s, err := New(Options{URL: there.Addr})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	b := newBeating(t.Context(), s)
+	t.Cleanup(b.Wait)
+	for _, healthy := range []bool{true, false, true} {
+		b.Publish(naming.Key{Namespace: "public", Group: "g", Name: "s"},
+			[]*naming.Instance{{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: healthy, Enabled: true, Ephemeral: true}})
+		want := "127.0.1.1:80"
+		if !healthy {
+			want += "-"
+		}
+		proctest.Eventually(t, 20*time.Second, "the list to be "+want, func() bool {
+			return there.Listed(nacostest.Service{Namespace: "public", Group: "g", Name: "s"}) == want
+		})
+	}
+}
+
 // An application has made the record of an address at a server of 1.x, and the same address is registered here.
 func TestRecordOfAnApplication(t *testing.T) {
 	t.Parallel()

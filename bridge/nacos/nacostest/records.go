@@ -46,6 +46,9 @@ func (n *Nacos) write(s Service, in Instance, app string) {
 		n.records[s] = map[string]*record{}
 	}
 	in.ID = ""
+	if old := n.records[s][in.IP]; old != nil { // a registration does not change the health
+		in.Healthy = old.Healthy
+	}
 	n.records[s][in.IP] = &record{Instance: in, app: app, beat: time.Now(), made: time.Now(), before: n.records[s][in.IP].told()}
 	n.change(s)
 }
@@ -116,6 +119,10 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 		code := 20404
 		if held := n.records[s][in.IP]; held != nil {
 			code = 10200
+			if !held.Healthy {
+				held.Healthy = true
+				n.change(s)
+			}
 			if now := time.Now(); held.beat.Before(now) {
 				held.beat = now
 			}
