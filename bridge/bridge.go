@@ -92,6 +92,7 @@ func (b *Bridge) Run(ctx context.Context) {
 	known := false             // they have been read
 	var turns time.Time        // when it was last this node's turn
 	led, clean := false, false // clean: no other bridge has left anything here
+	stoodIn := false           // this node may have registered stand-ins
 	which := 0                 // of the servers of the other side
 	for {
 		turn := b.cfg.Turn()
@@ -118,11 +119,16 @@ func (b *Bridge) Run(ctx context.Context) {
 		if s := b.current(); s != nil {
 			s.lead(turn == Leads)
 		}
-		if led = led && turn == Leads; !led {
+		if turn == Leads && !led {
 			clean = false
 		}
-		if led = turn == Leads; led && known && !clean {
-			clean = b.clean(ctx, is)
+		if led = turn == Leads; (led || stoodIn) && known && !clean {
+			clean = b.clean(ctx, is, stoodIn)
+		}
+		if is.On() {
+			stoodIn = stoodIn || led
+		} else if clean {
+			stoodIn = false
 		}
 		select {
 		case <-t.C:
@@ -182,9 +188,11 @@ func (b *Bridge) begin(ctx context.Context, settings Settings, which int, works 
 }
 
 // clean withdraws here what a bridge has left that is not there any more, or has another task now. It reports whether nothing
-// is left.
-func (b *Bridge) clean(ctx context.Context, is Settings) bool {
+// is left. stoodIn: stand-ins of this node may wait behind applications. No view shows them, and each would be listed for ever once its
+// application has left.
+func (b *Bridge) clean(ctx context.Context, is Settings, stoodIn bool) bool {
 	clean := true
+	own := naming.StandIn(b.cfg.Process())
 	tokens := make(chan struct{}, changing)
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
@@ -195,6 +203,8 @@ func (b *Bridge) clean(ctx context.Context, is Settings) bool {
 		for _, in := range view.Instances {
 			if in.Client.StandsIn() {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
+			} else if stoodIn && in.Ephemeral {
+				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: own.ID})
 			}
 		}
 		if len(commands) > 0 {

@@ -335,6 +335,29 @@ func (s *sides) both(dataID, want string) {
 	})
 }
 
+// An application has moved here, and stops when no bridge looks after its service any more. Nothing takes its place.
+func TestBridgeLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*sides){
+		"ended":          func(s *sides) { s.here.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
+		"other services": func(s *sides) { s.start("--services", "other") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+			s.registerThere(1)
+			s.registerThere(2)
+			s.start()
+			s.show(1, 2)
+			s.registerHere(1)
+			end(s)
+			proctest.Eventually(t, 20*time.Second, "only what has moved to be listed", func() bool { return s.listedHere() == "127.0.1.1:80" })
+			s.leaveHere(1)
+			proctest.Eventually(t, 10*time.Second, "nothing to be listed", func() bool { return s.listedHere() == "" })
+		})
+	}
+}
+
 // Somebody names the wrong server. Nothing is registered twice for ever.
 func TestBridgeToItself(t *testing.T) {
 	t.Parallel()
