@@ -340,6 +340,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 		},
 		"while it has the instances checked": func(r *rig) error {
 			r.do(naming.Register{Instance: instance(9, false)})
+			synctest.Wait() // the grain answers first, and then has the new instance checked
 			r.fail("health", 1)
 			return <-r.ask(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
