@@ -26,7 +26,7 @@ type nodes map[string]*actorstest.Node
 func startNodes(t *testing.T, lose func(from, to string, m proto.Message) bool, ids ...string) nodes {
 	all, receiving := nodes{}, make(chan struct{}, 1)
 	for _, from := range ids {
-		all[from] = actorstest.Start(t, actors.Config{Self: from, MinAcks: 1}, func(to, inbox string, m proto.Message) {
+		all[from] = actorstest.Start(t, actors.Config{Self: from, MinAcks: 1, Store: all}, func(to, inbox string, m proto.Message) {
 			if lose(from, to, m) {
 				return
 			}
@@ -38,6 +38,14 @@ func startNodes(t *testing.T, lose func(from, to string, m proto.Message) bool, 
 		})
 	}
 	return all
+}
+
+// Commit implements service.Committer. The store is quicker than any message between the nodes.
+func (all nodes) Commit(batch []naming.Record, done func(error)) {
+	for _, n := range all {
+		n.Applied(batch, false)
+	}
+	done(nil)
 }
 
 // follow tells all nodes that these are here, and that one of them owns everything.
@@ -164,4 +172,40 @@ func TestOwnerDiesBeforeItAnswers(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Back in 1.x, a change of an instance takes the place of what an operator has laid over it in 2.0. Meanwhile no
+// node shows what lay below: the operator has taken this instance out of service.
+func TestWhatAnOverlayCoversStaysHidden(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startNodes(t, func(string, string, proto.Message) bool { return false }, "a", "b", "c")
+		all.follow("c", "a", "b", "c")
+		addr := instance(1, true).Addr()
+		do := func(cmd naming.Command) {
+			if _, err := all["a"].Do(t.Context(), key, cmd); err != nil {
+				t.Error(err)
+			}
+		}
+		do(naming.Register{Instance: instance(1, true)})
+		do(naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 2}})
+		time.Sleep(time.Second)
+		for _, n := range all {
+			n.Host.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		}
+
+		go do(naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 3}})
+		for range 500 {
+			time.Sleep(time.Millisecond)
+			for id, n := range all {
+				if in := n.Listed(key, addr); in.Enabled {
+					t.Fatalf("%s lists the instance as its client has registered it, with weight %v", id, in.Weight)
+				}
+			}
+		}
+		for id, n := range all {
+			if in := n.Listed(key, addr); in.Weight != 3 || len(n.Views.View(key).Overlays) > 0 {
+				t.Errorf("%s lists weight %v, and has the overlays %v", id, in.Weight, n.Views.View(key).Overlays)
+			}
+		}
+	})
 }

@@ -47,7 +47,8 @@ type progress struct {
 
 type waiter struct {
 	place uint64
-	have  int // copies that the caller makes itself
+	have  int  // copies that the caller makes itself
+	all   bool // it waits for every node that answers, not for a number of copies
 	since time.Time
 	done  func()
 }
@@ -148,7 +149,7 @@ func (f *feed) await(place uint64, have int, done func()) {
 		have = 0 // it is among the readers, and counts once
 	}
 	f.mu.Lock()
-	w := waiter{place, have, time.Now(), done}
+	w := waiter{place: place, have: have, since: time.Now(), done: done}
 	if place > 0 && f.lacks(w) {
 		f.waiting = append(f.waiting, w)
 		f.mu.Unlock()
@@ -161,16 +162,32 @@ func (f *feed) await(place uint64, have int, done func()) {
 	done()
 }
 
+// awaitAll calls done once every node that is waited for has merged all changes so far.
+func (f *feed) awaitAll(done func()) {
+	f.mu.Lock()
+	w := waiter{place: f.head, all: true, since: time.Now(), done: done}
+	if f.lacks(w) {
+		f.waiting = append(f.waiting, w)
+		f.mu.Unlock()
+		return
+	}
+	f.mu.Unlock()
+	done()
+}
+
 // lacks reports whether a caller has to wait: there are not enough copies, and there is somebody who
 // may still make one. The lock is held.
 func (f *feed) lacks(w waiter) bool {
 	live := 0
 	for _, p := range f.readers {
-		if !p.doubted {
-			live++
+		if p.doubted {
+			continue
+		}
+		if live++; w.all && p.acked < w.place {
+			return true
 		}
 	}
-	return f.count(w.place)+w.have < min(f.minAcks, live+w.have)
+	return !w.all && f.count(w.place)+w.have < min(f.minAcks, live+w.have)
 }
 
 // count returns how many nodes have merged a change. The lock is held.
@@ -209,7 +226,7 @@ func (f *feed) release() {
 			rest = append(rest, w)
 			continue
 		}
-		if f.count(w.place)+w.have < f.minAcks {
+		if !w.all && f.count(w.place)+w.have < f.minAcks {
 			f.alone++
 		}
 		ready = append(ready, w)

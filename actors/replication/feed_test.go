@@ -54,6 +54,35 @@ func TestFeedWaitsForCopies(t *testing.T) {
 	}
 }
 
+// Who waits for all nodes does not wait for one that cannot answer, nor for one that learns by an exchange.
+func TestFeedWaitsForAll(t *testing.T) {
+	for name, tt := range map[string]struct {
+		then  func(f *feed, b *link) // the node that lacks the change
+		waits bool
+	}{
+		"one lacks it":   {func(*feed, *link) {}, true},
+		"both have it":   {func(f *feed, b *link) { f.ack(b, 1) }, false},
+		"one is doubted": {func(f *feed, b *link) { f.doubt(b, true) }, false},
+		"one is new":     {func(f *feed, b *link) { f.join(&link{}); f.leave(b) }, false},
+		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTime + time.Millisecond); f.sweep() }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, a, b := newFeed(1), &link{}, &link{}
+				f.join(a)
+				f.join(b)
+				f.append(change{})
+				answered := false
+				f.awaitAll(func() { answered = true })
+				f.ack(a, 1)
+				if tt.then(f, b); answered == tt.waits {
+					t.Errorf("answered: %v", answered)
+				}
+			})
+		})
+	}
+}
+
 // What all have merged is let go of, and what a slow node lacks too once it is too much.
 func TestFeedIsBounded(t *testing.T) {
 	f, fast, slow := newFeed(0), &link{}, &link{}

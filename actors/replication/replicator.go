@@ -114,6 +114,9 @@ func (r *Replicator) encode(c change) []byte {
 // Await implements service.Replicas.
 func (r *Replicator) Await(place uint64, have int, done func()) { r.feed.await(place, have, done) }
 
+// AwaitAll implements service.Replicas.
+func (r *Replicator) AwaitAll(done func()) { r.feed.awaitAll(done) }
+
 // Alone returns how many changes were answered with fewer copies than asked for.
 func (r *Replicator) Alone() uint64 {
 	r.feed.mu.Lock()

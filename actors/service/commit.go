@@ -1,6 +1,10 @@
 package service
 
-import "nactor/naming"
+import (
+	"slices"
+
+	"nactor/naming"
+)
 
 // commit is a batch of records on its way to the store, and who waits for it. It outlives a
 // restart of the grain.
@@ -43,9 +47,22 @@ func (g *grain) begun(c *commit, records []naming.Record) {
 	g.commit = c
 	g.handle.writing += len(c.calls)
 	root, self := g.host.place.System().Root, g.ctx.Self()
-	// On a goroutine of its own: the store must not do the grain's work.
-	g.host.cfg.Store.Commit(records, func(err error) { go root.Send(self, &committed{c, err}) })
+	cfg := &g.host.cfg
+	commit := func() {
+		// On a goroutine of its own: the store must not do the grain's work.
+		cfg.Store.Commit(records, func(err error) { go root.Send(self, &committed{c, err}) })
+	}
+	// Records and registrations reach other nodes by different ways. A node that lost an overlay first would show
+	// what lay below it, which may be an instance that an operator has taken out of service.
+	if !cfg.Alone && slices.ContainsFunc(records, uncovers) {
+		cfg.Replicas.AwaitAll(commit)
+		return
+	}
+	commit()
 }
+
+// uncovers reports whether a record takes an overlay away.
+func uncovers(r naming.Record) bool { return r.Kind == naming.RecordOverlay && r.Delete }
 
 // A durable command that finds nothing to do, such as the deregistration of an instance that is
 // not here, writes nothing. In a cluster that answer may be wrong: this node may not have read

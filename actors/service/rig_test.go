@@ -148,6 +148,9 @@ func (r *rig) Await(_ uint64, _ int, done func()) {
 	}
 }
 
+// AwaitAll implements service.Replicas.
+func (r *rig) AwaitAll(done func()) { r.Await(0, 0, done) }
+
 // learns sets whether this node is still learning what the others know.
 func (r *rig) learns(learning bool) {
 	r.mu.Lock()
