@@ -193,6 +193,39 @@ func TestLateWriteIsToldOf(t *testing.T) {
 	})
 }
 
+// A node that has what it heard of first has not caught up if much was written while it waited for that.
+func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
+	root := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		net := startSim(t, root)
+		defer net.close(t)
+		leader, name := net.leader(), "a"
+		if net.nodes[name] == leader {
+			name = "b"
+		}
+		node := net.nodes[name]
+		write := func(i int) { // of which the node only hears
+			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, i))
+			node.hearCommit(leader.Index())
+		}
+		for i := 1; i <= 3; i++ {
+			net.isolate(name, true)
+			write(i)
+			if node.CaughtUp() {
+				t.Fatalf("it has caught up without write %d", i)
+			}
+			net.isolate(name, false)
+			time.Sleep(3 * time.Second)
+		}
+		// Where writes never pause, a node always lacks the last ones.
+		net.isolate(name, true)
+		write(0)
+		if !node.CaughtUp() {
+			t.Error("it does not catch up while others write")
+		}
+	})
+}
+
 // Either the caller gives a write up, or it gets the results; never both, and never neither.
 func TestGivingUpWhileResultsCome(t *testing.T) {
 	var w waiter

@@ -46,9 +46,9 @@ func (r *Store) Status() Status {
 	return s
 }
 
-// hearCommit takes note of what a leader says is committed. The first is what to catch up with.
+// hearCommit takes note of what a leader says is committed.
 func (r *Store) hearCommit(index uint64) {
-	r.target.CompareAndSwap(0, index)
+	r.catchUp.committed.Store(index)
 	r.behind.heard.Store(index)
 }
 
@@ -92,25 +92,39 @@ func (r *Store) has(index uint64) bool {
 	return r.raft.CommitIndex() >= index && r.machine.AppliedIndex() >= r.lastChange(index)
 }
 
-// CaughtUp tells whether this node has applied what was committed when it first heard of a
-// leader, or became it. Once true it stays so.
+// catchUp is how far a node is with what was written while it was away. It goes in rounds: each one ends when the
+// node has what was committed when the round began.
+type catchUp struct {
+	committed atomic.Uint64 // as a leader has said last
+
+	mu     sync.Mutex
+	target uint64 // of the round under way; 0: there is none
+	rounds int    // that have ended
+}
+
+// catchUpRounds is how many rounds there are. The first takes up to 10 s, for raft seldom tries a member that was
+// away; the second brings what was written in that time, and the third leaves little. To go on until nothing is
+// left would never end where writes do not pause.
+const catchUpRounds = 3
+
+// CaughtUp tells whether this node has applied what was written while it was away, and while it caught up with that.
+// It has to be asked now and then: a question begins the next round. Once true it stays so.
 func (r *Store) CaughtUp() bool {
-	if r.caughtUp.Load() {
-		return true
+	c := &r.catchUp
+	if c.committed.Load() == 0 && r.raft.State() == raft.Leader {
+		r.hearCommit(r.raft.LastIndex()) // all that is in the log now is committed with this term's first entry
 	}
-	target := r.target.Load()
-	if target == 0 {
-		if r.raft.State() != raft.Leader {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for ; c.rounds < catchUpRounds; c.rounds++ {
+		if c.target == 0 {
+			c.target = c.committed.Load()
+		}
+		if c.target == 0 || !r.has(c.target) {
 			return false
 		}
-		// All that is in the log now is committed with this term's first entry.
-		r.hearCommit(r.raft.LastIndex())
-		return false
+		c.target = 0
 	}
-	if !r.has(target) {
-		return false
-	}
-	r.caughtUp.Store(true)
 	return true
 }
 

@@ -172,8 +172,7 @@ type Store struct {
 	*records.DocumentLog
 	followers followers
 	records.ConfigFollowers
-	caughtUp atomic.Bool
-	target   atomic.Uint64 // the first commit index heard of
+	catchUp  catchUp
 	behind   behind
 	failure  atomic.Pointer[error]
 	broken   chan struct{} // closed with failure
