@@ -41,7 +41,8 @@ func (s *Services) remember(to io.Writer, whole bool) error {
 	return nil
 }
 
-// Recall lists again what [Services.Remember] has written, and returns how many services that are.
+// Recall lists again what [Services.Remember] has written, and returns how many services that are. Nobody
+// judges their silence before [Services.Resume].
 func (s *Services) Recall(from protodelim.Reader) (int, error) {
 	whole := protodelim.UnmarshalOptions{MaxSize: -1} // a service may be larger than the limit for strangers' messages
 	for n := 0; ; n++ {
@@ -63,6 +64,5 @@ func (s *Services) Recall(from protodelim.Reader) (int, error) {
 			}
 		}
 		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Date)
-		s.Host.Changed(key)
 	}
 }

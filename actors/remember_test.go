@@ -51,6 +51,8 @@ func TestInstancesOfBeforeARestart(t *testing.T) {
 		if n, err := after.Recall(&file); n != 2 || err != nil {
 			t.Fatal(n, err)
 		}
+		time.Sleep(2 * naming.DefaultDeleteTimeout) // a large registry takes long to read, and no client is heard meanwhile
+		after.Resume(t.Context())
 		healthy := func(in *naming.Instance) bool {
 			listed := after.Listed(named(0), in.Addr())
 			return listed != nil && listed.Healthy

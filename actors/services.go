@@ -167,8 +167,8 @@ func (s *Services) Stats() Stats {
 	return Stats{Stats: s.Host.Stats(), Alone: s.replicator.Alone(), BeatsDropped: s.Router.Dropped()}
 }
 
-// Load shows what the store holds, at start. Alone, services that need somebody to look after them
-// are activated; with others here that is for their owner to do, once it is known.
+// Load shows what the store holds, at start. No service is activated: that is for its owner to do once that is
+// known, or for [Services.Resume].
 func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error]) error {
 	s.storing.Lock()
 	defer s.storing.Unlock()
@@ -178,12 +178,16 @@ func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error
 		}
 		s.cfg.Views.Load(sv)
 	}
-	if s.cfg.Peers == nil {
-		for p := range naming.Partitions {
-			s.Host.Activate(p)
-		}
-	}
 	return ctx.Err()
+}
+
+// Resume activates the services of a server on its own that need somebody to look after them. The time-outs of
+// their instances begin with that, so it is to be called when the server takes heartbeats. With a million
+// services it takes seconds; one that gets a command meanwhile is activated by it.
+func (s *Services) Resume(ctx context.Context) {
+	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
+		s.Host.Activate(p)
+	}
 }
 
 // Applied takes over what the store has written, in the order of its log, before anybody is told that

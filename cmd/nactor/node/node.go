@@ -220,7 +220,11 @@ func Start(ctx context.Context, o Options) (_ *Node, err error) {
 	n.wg.Go(n.keepInstances)
 	n.appointAdmin(ctx)
 	n.setStatus("UP", "")
-	return n, n.serve(o.Serving)
+	if err := n.serve(o.Serving); err != nil {
+		return n, err
+	}
+	n.wg.Go(func() { n.services.Resume(n.running) })
+	return n, nil
 }
 
 // startActors starts the actors, alone or among others.
