@@ -24,7 +24,7 @@ func clusterCommand() *cobra.Command {
 			"with one that never had it. Then measures how soon another node lists what was registered.",
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return RunCluster(cmd.Context(), o, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return RunCluster(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
 	}
 	f := c.Flags()

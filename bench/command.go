@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 )
 
 // serverBinary is the program that runs the servers which a benchmark starts.
@@ -44,7 +45,7 @@ func Command() *cobra.Command {
 		SilenceUsage: true,
 		Args:         cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return Run(cmd.Context(), o, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return Run(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
 	}
 	beside := "nactor"
@@ -82,6 +83,14 @@ func bareCommand() *cobra.Command {
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
 	c.Flags().IntVar(&size, "size", 2, "bytes of each answer")
 	return c
+}
+
+// progressOf returns where a command shows a line that it writes over again and again: on a terminal, or nowhere.
+func progressOf(cmd *cobra.Command) io.Writer {
+	if f, ok := cmd.ErrOrStderr().(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		return f
+	}
+	return io.Discard
 }
 
 // Run carries out the benchmark and writes its table to out, progress to progress. The

@@ -33,7 +33,7 @@ func connectionsCommand() *cobra.Command {
 			"all go, half of them without a word, and what is left is compared with what was before.",
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return RunConnections(cmd.Context(), o, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return RunConnections(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
 	}
 	f := c.Flags()

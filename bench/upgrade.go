@@ -35,7 +35,7 @@ func upgradeCommand() *cobra.Command {
 			"  memory  of all nodes before and after double write is closed",
 		Hidden: true, SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return runUpgrade(cmd.Context(), o, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return runUpgrade(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
 	}
 	f := c.Flags()
