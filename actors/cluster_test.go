@@ -194,7 +194,7 @@ func TestWhatAnOverlayCoversStaysHidden(t *testing.T) {
 		}
 
 		go do(naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 3}})
-		for range 500 {
+		for range 20 { // nobody puts off an answer that is waited for
 			time.Sleep(time.Millisecond)
 			for id, n := range all {
 				if in := n.Listed(key, addr); in.Enabled {

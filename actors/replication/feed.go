@@ -3,6 +3,7 @@ package replication
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/actors/clock"
@@ -16,6 +17,7 @@ type feed struct {
 	changes []change // the last of them is number head
 	size    int      // registrations in changes
 	head    uint64
+	urgent  atomic.Uint64 // all nodes are to say at once that they have the changes up to this one
 	readers map[*link]*progress
 	minAcks int
 	waiting []waiter // in the order of their places
@@ -165,6 +167,7 @@ func (f *feed) await(place uint64, have int, done func()) {
 // awaitAll calls done once every node that is waited for has merged all changes so far.
 func (f *feed) awaitAll(done func()) {
 	f.mu.Lock()
+	f.urgent.Store(f.head)
 	w := waiter{place: f.head, all: true, since: time.Now(), done: done}
 	if f.lacks(w) {
 		f.waiting = append(f.waiting, w)

@@ -134,7 +134,7 @@ func (l *link) send() bool {
 			break
 		}
 	}
-	m.Patient = !pressing && (awaited == 0 || l.r.feed.copied(awaited))
+	m.Patient = !pressing && from > l.r.feed.urgent.Load() && (awaited == 0 || l.r.feed.copied(awaited))
 	m.AddEncoded(services)
 	l.mu.Lock()
 	l.next, l.pressing = max(l.next, m.To+1), !m.Patient

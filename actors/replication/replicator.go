@@ -115,7 +115,14 @@ func (r *Replicator) encode(c change) []byte {
 func (r *Replicator) Await(place uint64, have int, done func()) { r.feed.await(place, have, done) }
 
 // AwaitAll implements service.Replicas.
-func (r *Replicator) AwaitAll(done func()) { r.feed.awaitAll(done) }
+func (r *Replicator) AwaitAll(done func()) {
+	r.feed.awaitAll(done)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, l := range r.order {
+		l.now.Send()
+	}
+}
 
 // Alone returns how many changes were answered with fewer copies than asked for.
 func (r *Replicator) Alone() uint64 {

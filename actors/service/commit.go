@@ -1,10 +1,6 @@
 package service
 
-import (
-	"slices"
-
-	"nactor/naming"
-)
+import "nactor/naming"
 
 // commit is a batch of records on its way to the store, and who waits for it. It outlives a
 // restart of the grain.
@@ -37,32 +33,51 @@ func Durable(cmd naming.Command) bool {
 // write has the records written down. The state has them already; when the store has them, the
 // replica of every node shows them.
 func (g *grain) write() {
-	records := g.records
-	c := &commit{calls: g.writers}
-	g.records, g.writers = nil, nil
-	g.begun(c, records)
-}
-
-func (g *grain) begun(c *commit, records []naming.Record) {
-	g.commit = c
-	g.handle.writing += len(c.calls)
-	root, self := g.host.place.System().Root, g.ctx.Self()
-	cfg := &g.host.cfg
-	commit := func() {
-		// On a goroutine of its own: the store must not do the grain's work.
-		cfg.Store.Commit(records, func(err error) { go root.Send(self, &committed{c, err}) })
-	}
-	// Records and registrations reach other nodes by different ways. A node that lost an overlay first would show
-	// what lay below it, which may be an instance that an operator has taken out of service.
-	if !cfg.Alone && slices.ContainsFunc(records, uncovers) {
-		cfg.Replicas.AwaitAll(commit)
+	records, uncovering := g.records, g.uncovering
+	g.begun(&commit{calls: g.writers})
+	g.records, g.writers, g.uncovering = nil, nil, false
+	if !uncovering {
+		g.store(records)
 		return
 	}
-	commit()
+	root, self, m := g.host.place.System().Root, g.ctx.Self(), &copied{g.commit, records}
+	g.host.cfg.Replicas.AwaitAll(func() { go root.Send(self, m) })
 }
+
+func (g *grain) begun(c *commit) {
+	g.commit = c
+	g.handle.writing += len(c.calls)
+}
+
+// store hands the records of the commit under way to the store.
+func (g *grain) store(records []naming.Record) {
+	root, self, c := g.host.place.System().Root, g.ctx.Self(), g.commit
+	// On a goroutine of its own: the store must not do the grain's work.
+	g.host.cfg.Store.Commit(records, func(err error) { go root.Send(self, &committed{c, err}) })
+}
+
+// Records and registrations reach other nodes by different ways. Where a registration takes the place of an
+// overlay, a node that lost the overlay first would show what lay below it: perhaps an instance that an operator
+// has taken out of service. So such records wait until the other nodes have the registration.
 
 // uncovers reports whether a record takes an overlay away.
 func uncovers(r naming.Record) bool { return r.Kind == naming.RecordOverlay && r.Delete }
+
+// copied tells the grain that records need not wait for the other nodes any longer.
+type copied struct {
+	*commit
+	records []naming.Record
+}
+
+// copied writes what has waited, unless the grain was restarted or is leaving: then the records might undo later
+// ones, and their commands are for the next grain to carry out.
+func (g *grain) copied(m *copied) {
+	if g.commit != m.commit || g.leaving != nil {
+		g.committed(&committed{m.commit, ErrMoved})
+		return
+	}
+	g.store(m.records)
+}
 
 // A durable command that finds nothing to do, such as the deregistration of an instance that is
 // not here, writes nothing. In a cluster that answer may be wrong: this node may not have read
@@ -84,7 +99,8 @@ func (g *grain) confirm(c *call) {
 		return
 	}
 	c.confirmed = true
-	g.begun(&commit{calls: []*call{c}, again: true}, nil)
+	g.begun(&commit{calls: []*call{c}, again: true})
+	g.store(nil)
 }
 
 // committed answers who waited for a commit. After a failure the state goes back to what readers

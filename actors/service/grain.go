@@ -56,6 +56,8 @@ type work struct {
 	queue    []*call         // durable commands that wait for it
 	followed bool            // the state has been made anew since, and lacks what they say
 
+	uncovering bool // one of the records takes away an overlay, and a change that was published takes its place
+
 	leaving *passivate // waits for the commit under way
 }
 
@@ -100,6 +102,8 @@ func (g *grain) receive(message any) {
 		g.task = m
 		m.run(g)
 		g.task = nil
+	case *copied:
+		g.copied(m)
 	case *committed:
 		g.committed(m)
 	case *ring:
@@ -320,6 +324,7 @@ func (g *grain) publish() {
 		g.held = g.held[:0]
 		return
 	}
+	g.uncovering = slices.ContainsFunc(g.records, uncovers)
 	// A node that has taken a command merges what it is answered, and so has a copy.
 	var own, others []*call
 	for _, c := range g.held {

@@ -52,7 +52,7 @@ type Replicas interface {
 	// Await calls done once enough nodes have merged all changes up to a place. have is how many
 	// copies the caller sees to itself.
 	Await(place uint64, have int, done func())
-	// AwaitAll calls done once every node that answers has merged all changes so far.
+	// AwaitAll calls done once every node that answers has merged all changes so far, or after [clock.AckTime].
 	AwaitAll(done func())
 }
 

@@ -84,7 +84,7 @@ func (g *grain) depart() {
 		c.result, c.err = naming.Result{}, ErrMoved
 		g.reply(c)
 	}
-	g.writers, g.queue, g.records = nil, nil, nil
+	g.writers, g.queue, g.records, g.uncovering = nil, nil, nil, false
 	g.disarm()
 	g.listen()
 	var heard []Heard

@@ -540,6 +540,35 @@ func TestInspect(t *testing.T) {
 	})
 }
 
+// The removal of an overlay waits for the other nodes. A grain that leaves or fails meanwhile does not write it: it
+// might undo what the next one has written.
+func TestRemovalOfAnOverlayIsLeftToTheNextGrain(t *testing.T) {
+	for name, meanwhile := range map[string]func(*rig){
+		"it leaves": func(r *rig) { r.Passivate(key.Partition(), func() {}) },
+		"it fails":  func(r *rig) { r.fail("health", 1); r.Changed(key) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := start(t, false)
+				update := naming.Update{Addr: instance(1, true).Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 2}}
+				r.do(naming.Register{Instance: instance(1, true)})
+				r.do(update)
+				r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+				synctest.Wait()
+				r.alone = true
+				answer := r.ask(update)
+				synctest.Wait()
+				meanwhile(r)
+				synctest.Wait()
+				r.release(&r.waiting)
+				if err := <-answer; !errors.Is(err, service.ErrMoved) || len(r.views.View(key).Overlays) != 1 {
+					t.Errorf("the answer is %v, and the overlays are %v", err, r.views.View(key).Overlays)
+				}
+			})
+		})
+	}
+}
+
 // In 1.x a client may be registered in two clusters. What it says while the node is about to run as 2.0,
 // which knows it only once, does not make its service believe in an instance that nobody lists.
 func TestDeregisteredDuringASwitch(t *testing.T) {
