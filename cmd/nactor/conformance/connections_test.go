@@ -30,7 +30,11 @@ func ask(t *testing.T, addr, path string, into any) {
 // since.
 func hears(t *testing.T, c *client, ip string, since time.Time) time.Duration {
 	t.Helper()
-	for deadline := time.After(10 * time.Second); ; {
+	limit := 10 * time.Second
+	if c.SDK.Language == "python" { // on a new connection it subscribes again by a timer of 30 s
+		limit += 30 * time.Second
+	}
+	for deadline := time.After(limit); ; {
 		select {
 		case p := <-c.Pushes:
 			for _, h := range p.Hosts {
