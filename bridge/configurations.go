@@ -48,6 +48,8 @@ type configurations struct {
 	reading  time.Duration              // how long the last list of the other side took
 	// disguised are those that the other side has encrypted: it lists another checksum than that of the text that it gives.
 	disguised map[configs.Key]disguise
+	// said are the details that both sides last had in common, as far as this node has seen them.
+	said map[configs.Key]texts.Details
 
 	mu        sync.Mutex
 	here      int
@@ -86,7 +88,7 @@ type remembered struct {
 // recall reads what both sides last had in common.
 func (c *configurations) recall() error {
 	c.common, c.earlier, c.looked = texts.Sums{}, texts.Sums{}, map[configs.Key]int64{}
-	c.disguised = map[configs.Key]disguise{}
+	c.disguised, c.said = map[configs.Key]disguise{}, map[configs.Key]texts.Details{}
 	c.released, c.sent = map[configs.Name]string{}, map[configs.Name]time.Time{}
 	for i := range c.saved {
 		c.saved[i] = inCommon{texts.Sums{}, map[configs.Name]string{}}
@@ -386,8 +388,11 @@ func (c *configurations) bring(ctx context.Context, k configs.Key, theirs string
 		c.disguised[k] = disguise{theirs, sum}
 		c.mu.Unlock()
 	}
-	_, err = c.cfg.Contents.Put(ctx, &contents.Object{Config: config}, server.Rules{Overwrite: true, By: by})
-	return sum, err
+	if _, err := c.cfg.Contents.Put(ctx, &contents.Object{Config: config}, server.Rules{Overwrite: true, By: by}); err != nil {
+		return "", err
+	}
+	c.agree(k, config)
+	return sum, nil
 }
 
 // send copies a configuration there, in place of one with a checksum.
@@ -404,7 +409,12 @@ func (c *configurations) send(ctx context.Context, k configs.Key, theirs string)
 		theirs = is.listed
 	}
 	c.mu.Unlock()
-	return config.MD5, c.server.Live.PutConfig(ctx, contents.ConfigOf(config), theirs)
+	sent := contents.ConfigOf(config)
+	if err := c.server.Live.PutConfig(ctx, sent, theirs); err != nil {
+		return "", err
+	}
+	c.agree(k, sent)
+	return config.MD5, nil
 }
 
 // removedHere reports whether somebody has removed a configuration here.

@@ -2,6 +2,8 @@ package bridge
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 
 	"nactor/bridge/texts"
@@ -14,6 +16,7 @@ import (
 
 // details has the same said about one configuration on both sides, and its releases be the same. here and there have the checksums of all.
 func (c *configurations) details(ctx context.Context, here, there texts.Sums) error {
+	maps.DeleteFunc(c.said, func(k configs.Key, _ texts.Details) bool { return c.common[k] == "" })
 	k, ok := c.next(here, there)
 	errs := []error{c.releases(ctx, here, there, k)}
 	if ok {
@@ -28,15 +31,32 @@ func (c *configurations) detail(ctx context.Context, k configs.Key) error {
 		return err
 	}
 	ours, err := c.cfg.Contents.Configs.Read(configs.Name{Key: k})
-	if err != nil || ours == nil || ours.MD5 != configs.MD5(theirs.Content) || saysTheSame(ours, theirs) {
+	if err != nil || ours == nil || ours.MD5 != configs.MD5(theirs.Content) {
 		return err // another text is seen by the next comparison
 	}
-	if c.later(changed, ours) {
+	last := c.said[k]
+	action := texts.CompareDetails(last, detailsOf(contents.ConfigOf(ours)), detailsOf(theirs))
+	winner := winsHere
+	switch {
+	case action == texts.Remember:
+		c.agree(k, theirs)
+	case action == texts.Bring, action == texts.Decide && c.later(changed, ours):
+		winner = winsThere
 		_, err = c.bring(ctx, k, ours.MD5)
-	} else {
+	default:
 		_, err = c.send(ctx, k, ours.MD5)
 	}
+	if err == nil && action == texts.Decide && last != "" {
+		c.conflict(k.String()+", type, description or labels", winner)
+	}
 	return err
+}
+
+// agree notes that both sides say the same about a configuration.
+func (c *configurations) agree(k configs.Key, config *contents.Config) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.said[k] = detailsOf(config)
 }
 
 // next returns the configuration whose turn it is: of those that were not looked at since they changed here, the newest.
@@ -55,8 +75,8 @@ func (c *configurations) next(here, there texts.Sums) (next configs.Key, ok bool
 	return next, true
 }
 
-func saysTheSame(ours *configs.Config, theirs *contents.Config) bool {
-	return ours.Type == configs.TypeOf(theirs.Type) && ours.Desc == theirs.Desc && slices.Equal(slices.Sorted(slices.Values(ours.Tags)), slices.Sorted(slices.Values(theirs.Tags)))
+func detailsOf(c *contents.Config) texts.Details {
+	return texts.Details(fmt.Sprintf("%q %q %q", configs.TypeOf(c.Type), c.Desc, slices.Sorted(slices.Values(c.Tags))))
 }
 
 // later reports whether the other side's change, at a time of its clock, came after ours.

@@ -88,6 +88,23 @@ func Compare(common, here, there Sums) (steps []Step) {
 	return steps
 }
 
+// Details are what is said about a text, such as its type and description, in a form that can be compared.
+type Details string
+
+// CompareDetails returns what makes the details of a configuration the same on both sides. last is what they last had in common; "": that
+// is not known, and only clocks can tell who has changed them.
+func CompareDetails(last, ours, theirs Details) Action {
+	switch {
+	case ours == theirs:
+		return Remember
+	case ours == last:
+		return Bring
+	case theirs == last:
+		return Send
+	}
+	return Decide
+}
+
 // few is how many configurations may vanish from the other side at a time, whatever there is.
 const few = 10
 

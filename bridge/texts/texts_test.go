@@ -110,3 +110,15 @@ func TestSidesBecomeTheSame(t *testing.T) {
 		}
 	}
 }
+
+// Clocks agree to a second at best: they count only where both sides may have changed something.
+func TestCompareDetails(t *testing.T) {
+	for _, tt := range []struct {
+		last, ours, theirs Details
+		want               Action
+	}{{"a", "b", "b", Remember}, {"a", "a", "b", Bring}, {"a", "b", "a", Send}, {"a", "b", "c", Decide}, {"", "a", "b", Decide}} {
+		if got := CompareDetails(tt.last, tt.ours, tt.theirs); got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
