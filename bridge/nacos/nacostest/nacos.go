@@ -34,6 +34,10 @@ const Lag = 500 * time.Millisecond
 // Slow is by how much its clock is behind.
 const Slow = time.Minute
 
+// dateLate is by how much the date of an answer is late. That of a real server is by up to a second or two, now and
+// then; here it always shows when something other than a conflict is decided by clocks.
+const dateLate = 3 * time.Second
+
 func clock() time.Time { return time.Now().Add(-Slow) }
 
 // Instance is one as Nacos tells it.
@@ -108,7 +112,7 @@ func (n *Nacos) serve(addr string) error {
 	n.listed, n.due, n.clients, n.owners = map[Service][]Instance{}, map[Service]bool{}, map[string]*client{}, map[string]string{}
 	routes := n.routes()
 	n.http, n.grpc = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Date", clock().UTC().Format(http.TimeFormat))
+		w.Header().Set("Date", clock().Add(-dateLate).UTC().Format(http.TimeFormat))
 		routes.ServeHTTP(w, r)
 	})}, n.newGRPC()
 	n.forget()
