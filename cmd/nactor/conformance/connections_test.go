@@ -26,14 +26,13 @@ func ask(t *testing.T, addr, path string, into any) {
 	}
 }
 
+// pushTime is how long a client that is subscribed may take to hear of a change.
+const pushTime = 10 * time.Second
+
 // hears waits until a client is pushed a service with an instance, and returns how long after
 // since.
-func hears(t *testing.T, c *client, ip string, since time.Time) time.Duration {
+func hears(t *testing.T, c *client, ip string, since time.Time, limit time.Duration) time.Duration {
 	t.Helper()
-	limit := 10 * time.Second
-	if c.SDK.Language == "python" { // on a new connection it subscribes again by a timer of 30 s
-		limit += 30 * time.Second
-	}
 	for deadline := time.After(limit); ; {
 		select {
 		case p := <-c.Pushes:
@@ -74,13 +73,13 @@ func TestClusterConnections(t *testing.T) {
 		p.Must(register(service, "10.4.0.1"))
 		for _, c := range subscribers {
 			c.Must(args{Op: "subscribe", Service: service})
-			hears(t, c, "10.4.0.1", time.Time{})
+			hears(t, c, "10.4.0.1", time.Time{}, pushTime)
 		}
 		second := p.SDK.Start(t, w.at[2:], "")
 		began := time.Now()
 		second.Must(register(service, "10.4.0.2"))
 		for _, c := range subscribers {
-			if took := hears(t, c, "10.4.0.2", began); took > 5*time.Second { // they poll every 10 s
+			if took := hears(t, c, "10.4.0.2", began, pushTime); took > 5*time.Second { // they poll every 10 s
 				t.Errorf("%s is pushed what %s registered after %v", c.SDK.Name, p.SDK.Name, took)
 			}
 		}
@@ -146,6 +145,10 @@ func TestClusterConnections(t *testing.T) {
 	})
 	publishers[0].Must(register("spread-"+publishers[0].SDK.Name, "10.4.0.3"))
 	for _, c := range subscribers {
-		hears(t, c, "10.4.0.3", time.Time{})
+		limit := pushTime
+		if c.SDK.Language == "python" { // on a new connection it subscribes again by a timer of 30 s
+			limit += 30 * time.Second
+		}
+		hears(t, c, "10.4.0.3", time.Time{}, limit)
 	}
 }
