@@ -107,7 +107,7 @@ type catchUp struct {
 // left would never end where writes do not pause.
 const catchUpRounds = 3
 
-// CaughtUp tells whether this node has applied what was written while it was away, and while it caught up with that.
+// CaughtUp tells whether this node has applied what was committed when its last round of catching up began.
 // It has to be asked now and then: a question begins the next round. Once true it stays so.
 func (r *Store) CaughtUp() bool {
 	c := &r.catchUp

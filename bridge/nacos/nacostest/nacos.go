@@ -34,8 +34,8 @@ const Lag = 500 * time.Millisecond
 // Slow is by how much its clock is behind.
 const Slow = time.Minute
 
-// dateLate is by how much the date of an answer is late. That of a real server is by up to a second or two, now and
-// then; here it always shows when something other than a conflict is decided by clocks.
+// dateLate is by how much the date of an answer is late. The header has whole seconds, so a bridge never knows
+// a clock exactly. With this much, a test fails when clocks decide something that is no conflict.
 const dateLate = 3 * time.Second
 
 func clock() time.Time { return time.Now().Add(-Slow) }
