@@ -26,6 +26,9 @@ func (n *Node) Datums() distro.Datums {
 }
 
 // load asks the other members for their data when the node starts; the first answer counts. It waits until there are others.
+//
+// Lists that the node has by then stay. A real node takes the answer even if it is older, but nobody writes to that one
+// in its first milliseconds, as tests do.
 func (n *Node) load() {
 	for {
 		select {
@@ -40,7 +43,9 @@ func (n *Node) load() {
 			}
 			n.mu.Lock()
 			for k, list := range d {
-				n.put(k, list)
+				if _, has := n.services[k]; !has {
+					n.put(k, list)
+				}
 			}
 			n.loaded = true
 			n.mu.Unlock()
