@@ -127,6 +127,7 @@ func TestSilence(t *testing.T) {
 				for open() > 0 && time.Since(began) < 2*time.Minute {
 					time.Sleep(100 * time.Millisecond)
 				}
+				synctest.Wait() // the client goes after its connection, at the same instant
 				took := time.Since(began)
 				if tt.keep {
 					if open() != 1 || r.server.Len() != 1 {
