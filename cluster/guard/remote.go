@@ -122,6 +122,10 @@ const (
 	silence  = 5 * time.Second
 )
 
+// window is how many bytes a peer may send before they are read. It is fixed, since gRPC finds the best size by
+// answering nearly each message with a ping, which doubles the packets between nodes.
+const window = 4 << 20
+
 func (r *Remote) serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.Creds(&credential{r.credentials(), r}),
@@ -130,6 +134,8 @@ func (r *Remote) serverOptions() []grpc.ServerOption {
 		grpc.ConnectionTimeout(handshakeTimeout),
 		grpc.MaxConcurrentStreams(8), // a peer uses one
 		grpc.MaxRecvMsgSize(r.policy.MaxBytes),
+		grpc.StaticStreamWindowSize(window),
+		grpc.StaticConnWindowSize(window),
 		grpc.ForceServerCodecV2(newCodec(r.tally)),
 		grpc.MaxHeaderListSize(8 << 10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: time.Minute, Time: askAfter, Timeout: silence}),
