@@ -1,12 +1,15 @@
 package actors
 
 import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 
-	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"nactor/actors/actorpb"
 	"nactor/naming"
@@ -26,14 +29,15 @@ func (s *Services) RememberChanges(to io.Writer) error { return s.remember(to, f
 
 func (s *Services) remember(to io.Writer, whole bool) error {
 	now := s.cfg.Clock.Now()
+	var entry []byte // a service behind its length
 	for p := range naming.Partitions {
 		for key, all := range s.cfg.Views.TakeChanged(p, whole) {
 			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral || whole && r.Health == naming.Expired })
 			if len(all) == 0 {
 				continue
 			}
-			m := &actorpb.Service{Key: actorpb.FromKey(key), Registrations: actorpb.FromRegistrations(all, now)}
-			if _, err := protodelim.MarshalTo(to, m); err != nil {
+			entry = protowire.AppendBytes(entry[:0], actorpb.EncodeService(key, all, now))
+			if _, err := to.Write(entry); err != nil {
 				return fmt.Errorf("write down the instances of service %s: %w", key, err)
 			}
 		}
@@ -43,17 +47,19 @@ func (s *Services) remember(to io.Writer, whole bool) error {
 
 // Recall lists again what [Services.Remember] has written, and returns how many services that are. Nobody
 // judges their silence before [Services.Resume].
-func (s *Services) Recall(from protodelim.Reader) (int, error) {
-	whole := protodelim.UnmarshalOptions{MaxSize: -1} // a service may be larger than the limit for strangers' messages
+func (s *Services) Recall(from io.Reader) (int, error) {
+	in := bufio.NewReader(from)
+	var entry bytes.Buffer
 	for n := 0; ; n++ {
-		m := &actorpb.Service{}
-		if err := whole.UnmarshalFrom(from, m); errors.Is(err, io.EOF) {
+		if err := readEntry(in, &entry); errors.Is(err, io.EOF) {
 			return n, nil
 		} else if err != nil {
 			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
 		}
-		key := m.Key.Naming()
-		all := actorpb.ToRegistrations(m.Registrations, s.cfg.Clock.Now())
+		key, all, err := actorpb.DecodeService(entry.Bytes(), s.cfg.Clock.Now())
+		if err != nil {
+			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
+		}
 		for _, r := range all {
 			s.time.Observe(r.Version.Time)
 			if r.Instance == nil { // it has ended
@@ -65,4 +71,18 @@ func (s *Services) Recall(from protodelim.Reader) (int, error) {
 		}
 		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Date)
 	}
+}
+
+// readEntry reads what stands behind its length. A length that is damaged takes no more memory than the file has.
+func readEntry(in *bufio.Reader, entry *bytes.Buffer) error {
+	size, err := binary.ReadUvarint(in)
+	if err != nil {
+		return err
+	}
+	entry.Reset()
+	n, err := entry.ReadFrom(io.LimitReader(in, int64(size)))
+	if err == nil && uint64(n) < size {
+		return io.ErrUnexpectedEOF
+	}
+	return err
 }

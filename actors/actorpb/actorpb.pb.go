@@ -786,7 +786,8 @@ func (x *Registration) GetEnded() uint32 {
 	return 0
 }
 
-// Service is what is known of some instances of one service.
+// Service is what is known of some instances of one service. Other messages have it, and Registration, as bytes, which
+// is the same on the wire: see encode.go and decode.go, where a new field has to be added too.
 type Service struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -845,10 +846,10 @@ type Changes struct {
 	Process       uint64                 `protobuf:"fixed64,1,opt,name=process,proto3" json:"process,omitempty"` // when the sender started: its changes are numbered since
 	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`        // number of the first change
 	To            uint64                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`            // of the last; less than from: there is none, the sender wants a sign of life
-	Services      []*Service             `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"`
-	Sure          bool                   `protobuf:"varint,5,opt,name=sure,proto3" json:"sure,omitempty"`       // the sender knows what all others do: its verdicts count
-	Time          uint64                 `protobuf:"fixed64,6,opt,name=time,proto3" json:"time,omitempty"`      // the cluster's, as the sender knows it
-	Patient       bool                   `protobuf:"varint,7,opt,name=patient,proto3" json:"patient,omitempty"` // nobody waits for the answer: it may be put off for a moment
+	Services      [][]byte               `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // each a Service
+	Sure          bool                   `protobuf:"varint,5,opt,name=sure,proto3" json:"sure,omitempty"`        // the sender knows what all others do: its verdicts count
+	Time          uint64                 `protobuf:"fixed64,6,opt,name=time,proto3" json:"time,omitempty"`       // the cluster's, as the sender knows it
+	Patient       bool                   `protobuf:"varint,7,opt,name=patient,proto3" json:"patient,omitempty"`  // nobody waits for the answer: it may be put off for a moment
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -904,7 +905,7 @@ func (x *Changes) GetTo() uint64 {
 	return 0
 }
 
-func (x *Changes) GetServices() []*Service {
+func (x *Changes) GetServices() [][]byte {
 	if x != nil {
 		return x.Services
 	}
@@ -939,7 +940,7 @@ type Merged struct {
 	Process       uint64                 `protobuf:"fixed64,1,opt,name=process,proto3" json:"process,omitempty"`
 	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
 	To            uint64                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`
-	Services      []*Service             `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // what the receiver of the changes knew better
+	Services      [][]byte               `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // each a Service that the receiver of the changes knew better
 	Time          uint64                 `protobuf:"fixed64,5,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -996,7 +997,7 @@ func (x *Merged) GetTo() uint64 {
 	return 0
 }
 
-func (x *Merged) GetServices() []*Service {
+func (x *Merged) GetServices() [][]byte {
 	if x != nil {
 		return x.Services
 	}
@@ -1093,8 +1094,8 @@ func (x *Digest) GetBack() bool {
 type Known struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
-	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"` // from 0 on
-	Services      []*Service             `protobuf:"bytes,3,rep,name=services,proto3" json:"services,omitempty"`
+	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`        // from 0 on
+	Services      [][]byte               `protobuf:"bytes,3,rep,name=services,proto3" json:"services,omitempty"` // each a Service
 	Last          bool                   `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
 	Partitions    []uint32               `protobuf:"varint,5,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // in the last part: those that were dealt with
 	Sure          bool                   `protobuf:"varint,6,opt,name=sure,proto3" json:"sure,omitempty"`
@@ -1147,7 +1148,7 @@ func (x *Known) GetPart() uint32 {
 	return 0
 }
 
-func (x *Known) GetServices() []*Service {
+func (x *Known) GetServices() [][]byte {
 	if x != nil {
 		return x.Services
 	}
@@ -2134,7 +2135,7 @@ type Reply struct {
 	Interval      int64                  `protobuf:"varint,7,opt,name=interval,proto3" json:"interval,omitempty"` // ns
 	Updated       []*Instance            `protobuf:"bytes,8,rep,name=updated,proto3" json:"updated,omitempty"`
 	Shown         *View                  `protobuf:"bytes,9,opt,name=shown,proto3" json:"shown,omitempty"`
-	Changes       []*Registration        `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"` // what is known now of the instances that the command was about
+	Changes       [][]byte               `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"` // each a Registration: what is known now of the instances that the command was about
 	Stored        uint64                 `protobuf:"varint,11,opt,name=stored,proto3" json:"stored,omitempty"`  // how far the sender has read the store's log
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2233,7 +2234,7 @@ func (x *Reply) GetShown() *View {
 	return nil
 }
 
-func (x *Reply) GetChanges() []*Registration {
+func (x *Reply) GetChanges() [][]byte {
 	if x != nil {
 		return x.Changes
 	}
@@ -4019,20 +4020,20 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x01(\rR\x05ended\"r\n" +
 	"\aService\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.nactor.actors.KeyR\x03key\x12A\n" +
-	"\rregistrations\x18\x02 \x03(\v2\x1b.nactor.actors.RegistrationR\rregistrations\"\xbd\x01\n" +
+	"\rregistrations\x18\x02 \x03(\v2\x1b.nactor.actors.RegistrationR\rregistrations\"\xa5\x01\n" +
 	"\aChanges\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\x06R\aprocess\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\x04R\x02to\x122\n" +
-	"\bservices\x18\x04 \x03(\v2\x16.nactor.actors.ServiceR\bservices\x12\x12\n" +
+	"\x02to\x18\x03 \x01(\x04R\x02to\x12\x1a\n" +
+	"\bservices\x18\x04 \x03(\fR\bservices\x12\x12\n" +
 	"\x04sure\x18\x05 \x01(\bR\x04sure\x12\x12\n" +
 	"\x04time\x18\x06 \x01(\x06R\x04time\x12\x18\n" +
-	"\apatient\x18\a \x01(\bR\apatient\"\x8e\x01\n" +
+	"\apatient\x18\a \x01(\bR\apatient\"v\n" +
 	"\x06Merged\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\x06R\aprocess\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\x04R\x02to\x122\n" +
-	"\bservices\x18\x04 \x03(\v2\x16.nactor.actors.ServiceR\bservices\x12\x12\n" +
+	"\x02to\x18\x03 \x01(\x04R\x02to\x12\x1a\n" +
+	"\bservices\x18\x04 \x03(\fR\bservices\x12\x12\n" +
 	"\x04time\x18\x05 \x01(\x06R\x04time\"|\n" +
 	"\x06Digest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\"\n" +
@@ -4041,11 +4042,11 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"partitions\x12\x16\n" +
 	"\x04sums\x18\x03 \x03(\x06B\x02\x10\x01R\x04sums\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x06R\x04time\x12\x12\n" +
-	"\x04back\x18\x05 \x01(\bR\x04back\"\xbf\x01\n" +
+	"\x04back\x18\x05 \x01(\bR\x04back\"\xa7\x01\n" +
 	"\x05Known\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x12\n" +
-	"\x04part\x18\x02 \x01(\rR\x04part\x122\n" +
-	"\bservices\x18\x03 \x03(\v2\x16.nactor.actors.ServiceR\bservices\x12\x12\n" +
+	"\x04part\x18\x02 \x01(\rR\x04part\x12\x1a\n" +
+	"\bservices\x18\x03 \x03(\fR\bservices\x12\x12\n" +
 	"\x04last\x18\x04 \x01(\bR\x04last\x12\"\n" +
 	"\n" +
 	"partitions\x18\x05 \x03(\rB\x02\x10\x01R\n" +
@@ -4119,7 +4120,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05probe\x18\x03 \x01(\bR\x05probe\"M\n" +
 	"\aReplies\x12.\n" +
 	"\areplies\x18\x01 \x03(\v2\x14.nactor.actors.ReplyR\areplies\x12\x12\n" +
-	"\x04time\x18\x02 \x01(\x06R\x04time\"\xce\x02\n" +
+	"\x04time\x18\x02 \x01(\x06R\x04time\"\xb1\x02\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05moved\x18\x02 \x01(\bR\x05moved\x12\x16\n" +
@@ -4129,9 +4130,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05known\x18\x06 \x01(\bR\x05known\x12\x1a\n" +
 	"\binterval\x18\a \x01(\x03R\binterval\x121\n" +
 	"\aupdated\x18\b \x03(\v2\x17.nactor.actors.InstanceR\aupdated\x12)\n" +
-	"\x05shown\x18\t \x01(\v2\x13.nactor.actors.ViewR\x05shown\x125\n" +
+	"\x05shown\x18\t \x01(\v2\x13.nactor.actors.ViewR\x05shown\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x03(\v2\x1b.nactor.actors.RegistrationR\achanges\x12\x16\n" +
+	" \x03(\fR\achanges\x12\x16\n" +
 	"\x06stored\x18\v \x01(\x04R\x06stored\"P\n" +
 	"\x05Beats\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x127\n" +
@@ -4349,58 +4350,54 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 9: nactor.actors.Registration.instance:type_name -> nactor.actors.Instance
 	0,  // 10: nactor.actors.Service.key:type_name -> nactor.actors.Key
 	9,  // 11: nactor.actors.Service.registrations:type_name -> nactor.actors.Registration
-	10, // 12: nactor.actors.Changes.services:type_name -> nactor.actors.Service
-	10, // 13: nactor.actors.Merged.services:type_name -> nactor.actors.Service
-	10, // 14: nactor.actors.Known.services:type_name -> nactor.actors.Service
-	16, // 15: nactor.actors.Commands.commands:type_name -> nactor.actors.Command
-	0,  // 16: nactor.actors.Command.key:type_name -> nactor.actors.Key
-	20, // 17: nactor.actors.Command.register:type_name -> nactor.actors.Register
-	21, // 18: nactor.actors.Command.deregister:type_name -> nactor.actors.Deregister
-	22, // 19: nactor.actors.Command.beat:type_name -> nactor.actors.Beat
-	23, // 20: nactor.actors.Command.update:type_name -> nactor.actors.Update
-	24, // 21: nactor.actors.Command.patch:type_name -> nactor.actors.Patch
-	25, // 22: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
-	6,  // 23: nactor.actors.Command.create_service:type_name -> nactor.actors.Meta
-	6,  // 24: nactor.actors.Command.update_service:type_name -> nactor.actors.Meta
-	17, // 25: nactor.actors.Command.remove_service:type_name -> nactor.actors.Empty
-	5,  // 26: nactor.actors.Command.update_cluster:type_name -> nactor.actors.ClusterMeta
-	26, // 27: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
-	18, // 28: nactor.actors.Command.in:type_name -> nactor.actors.In
-	19, // 29: nactor.actors.Command.show:type_name -> nactor.actors.Show
-	8,  // 30: nactor.actors.Command.version:type_name -> nactor.actors.Version
-	16, // 31: nactor.actors.In.command:type_name -> nactor.actors.Command
-	2,  // 32: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
-	1,  // 33: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
-	1,  // 34: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
-	2,  // 35: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
-	1,  // 36: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
-	3,  // 37: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
-	1,  // 38: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
-	1,  // 39: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
-	1,  // 40: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
-	28, // 41: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
-	2,  // 42: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
-	7,  // 43: nactor.actors.Reply.shown:type_name -> nactor.actors.View
-	9,  // 44: nactor.actors.Reply.changes:type_name -> nactor.actors.Registration
-	30, // 45: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
-	0,  // 46: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
-	1,  // 47: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
-	34, // 48: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
-	37, // 49: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
-	37, // 50: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	0,  // 51: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	34, // 52: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	0,  // 53: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	0,  // 54: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	0,  // 55: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	45, // 56: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 57: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	49, // 58: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	16, // 12: nactor.actors.Commands.commands:type_name -> nactor.actors.Command
+	0,  // 13: nactor.actors.Command.key:type_name -> nactor.actors.Key
+	20, // 14: nactor.actors.Command.register:type_name -> nactor.actors.Register
+	21, // 15: nactor.actors.Command.deregister:type_name -> nactor.actors.Deregister
+	22, // 16: nactor.actors.Command.beat:type_name -> nactor.actors.Beat
+	23, // 17: nactor.actors.Command.update:type_name -> nactor.actors.Update
+	24, // 18: nactor.actors.Command.patch:type_name -> nactor.actors.Patch
+	25, // 19: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
+	6,  // 20: nactor.actors.Command.create_service:type_name -> nactor.actors.Meta
+	6,  // 21: nactor.actors.Command.update_service:type_name -> nactor.actors.Meta
+	17, // 22: nactor.actors.Command.remove_service:type_name -> nactor.actors.Empty
+	5,  // 23: nactor.actors.Command.update_cluster:type_name -> nactor.actors.ClusterMeta
+	26, // 24: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
+	18, // 25: nactor.actors.Command.in:type_name -> nactor.actors.In
+	19, // 26: nactor.actors.Command.show:type_name -> nactor.actors.Show
+	8,  // 27: nactor.actors.Command.version:type_name -> nactor.actors.Version
+	16, // 28: nactor.actors.In.command:type_name -> nactor.actors.Command
+	2,  // 29: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
+	1,  // 30: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
+	1,  // 31: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
+	2,  // 32: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
+	1,  // 33: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
+	3,  // 34: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
+	1,  // 35: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
+	1,  // 36: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
+	1,  // 37: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
+	28, // 38: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
+	2,  // 39: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
+	7,  // 40: nactor.actors.Reply.shown:type_name -> nactor.actors.View
+	30, // 41: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
+	0,  // 42: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
+	1,  // 43: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
+	34, // 44: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
+	37, // 45: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
+	37, // 46: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
+	0,  // 47: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	34, // 48: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	0,  // 49: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	0,  // 50: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
+	0,  // 51: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	45, // 52: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 53: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	49, // 54: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }

@@ -212,47 +212,6 @@ func (v *Version) naming() naming.Version {
 	return naming.Version{Time: v.GetTime(), Node: v.GetNode()}
 }
 
-// FromRegistrations returns the messages of registrations, as they are at an instant.
-func FromRegistrations(list []naming.Registration, now naming.Instant) []*Registration {
-	out := make([]*Registration, 0, len(list))
-	for _, r := range list {
-		pb := &Registration{Version: fromVersion(r.Version), Health: uint32(r.Health), Judged: r.Judged}
-		switch {
-		case r.Instance != nil:
-			pb.Instance = FromInstance(r.Instance)
-		case r.Addr != (naming.Addr{}):
-			pb.Instance = &Instance{Ip: r.IP, Port: uint32(r.Port), Cluster: r.Cluster, Ephemeral: r.Ephemeral}
-		}
-		if r.Health == naming.Expired {
-			pb.Ended = uint32(max(0, now.Since(r.Ended)).Milliseconds())
-		}
-		out = append(out, pb)
-	}
-	return out
-}
-
-// ToRegistrations is the inverse of [FromRegistrations].
-func ToRegistrations(list []*Registration, now naming.Instant) []naming.Registration {
-	out := make([]naming.Registration, 0, len(list))
-	for _, pb := range list {
-		in := pb.GetInstance()
-		r := naming.Registration{
-			Addr: naming.Addr{IP: in.GetIp(), Port: int(in.GetPort()), Cluster: in.GetCluster()}, Ephemeral: in.GetEphemeral(),
-			Version: pb.GetVersion().naming(), Health: naming.Health(pb.GetHealth()), Judged: pb.GetJudged(),
-		}
-		switch {
-		case r.Health >= naming.Expired:
-			r.Health, r.Ended = naming.Expired, now.Add(-time.Duration(pb.GetEnded())*time.Millisecond)
-		case r.Ephemeral:
-			r.Instance = in.Naming()
-			r.Instance.Healthy, r.Instance.Version, r.Instance.Judged = r.Health == naming.Healthy, r.Version, r.Judged
-			r.Instance.Clock = &naming.BeatClock{}
-		}
-		out = append(out, r)
-	}
-	return out
-}
-
 // FromCommand returns the message of a command; false for one that never travels.
 func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.Version) (*Command, bool) {
 	out := &Command{Id: id, Key: FromKey(key), Version: fromVersion(version)}

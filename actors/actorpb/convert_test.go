@@ -1,6 +1,7 @@
 package actorpb
 
 import (
+	"iter"
 	"reflect"
 	"testing"
 	"time"
@@ -11,7 +12,6 @@ import (
 	"nactor/naming"
 	"nactor/naming/namingtest"
 	"nactor/naming/service"
-	"nactor/replica"
 )
 
 // through sends a message over the wire.
@@ -93,39 +93,10 @@ func normal(cmd naming.Command) naming.Command {
 	return cmd
 }
 
-// What a structure holds of a service travels, and so does what replication knows of its instances.
-func TestServicesTravel(t *testing.T) {
+// What a structure holds of a service travels.
+func TestViewsTravel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rules := naming.DefaultRules()
-		s := service.New(naming.V2, naming.Key{Namespace: "n", Group: "g", Name: "s"})
-		drawn := uint64(0)
-		draw := func() naming.Version { drawn++; return naming.Version{Time: drawn, Node: 7} }
-		for i := range rapid.IntRange(1, 20).Draw(t, "commands") {
-			now := naming.Instant(i) * naming.Instant(time.Second)
-			e := s.Step(naming.Env{Now: now, Rules: &rules, Draw: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
-			var all []naming.Registration
-			for _, event := range e.Events {
-				if r, ok := event.Registration(); ok {
-					if r.Health == naming.Expired {
-						r.Ended = now
-					}
-					all = append(all, r)
-				}
-			}
-			const travels = 3 * time.Second // between nodes whose clocks differ by so much
-			got := ToRegistrations(through(t, &Service{Registrations: FromRegistrations(all, now.Add(time.Second))}, &Service{}).Registrations, now.Add(time.Second+travels))
-			for j := range got {
-				if in, want := got[j].Instance, all[j].Instance; in != nil { // the registration has its version and the verdict
-					in.Healthy, in.Version, in.Judged = want.Healthy, want.Version, want.Judged
-					in.Clock = want.Clock // each node has its own
-				}
-				if got[j].Health == naming.Expired {
-					got[j].Ended = got[j].Ended.Add(-travels)
-				}
-			}
-			if len(all) > 0 && !reflect.DeepEqual(got, all) {
-				t.Fatalf("got %+v, want %+v", got, all)
-			}
+		for s := range life(t) {
 			if !s.Exists() {
 				continue
 			}
@@ -136,6 +107,23 @@ func TestServicesTravel(t *testing.T) {
 			}
 		}
 	})
+}
+
+// life yields a service after each of some commands, with what those have changed.
+func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
+	return func(yield func(*service.State, []naming.Event) bool) {
+		rules := naming.DefaultRules()
+		s := service.New(naming.V2, naming.Key{Namespace: "n", Group: "g", Name: "s"})
+		drawn := uint64(0)
+		draw := func() naming.Version { drawn++; return naming.Version{Time: drawn, Node: 7} }
+		for i := range rapid.IntRange(1, 20).Draw(t, "commands") {
+			now := naming.Instant(i) * naming.Instant(time.Second)
+			e := s.Step(naming.Env{Now: now, Rules: &rules, Draw: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
+			if !yield(s, e.Events) {
+				return
+			}
+		}
+	}
 }
 
 func TestErrorsTravel(t *testing.T) {
@@ -149,28 +137,4 @@ func TestErrorsTravel(t *testing.T) {
 			t.Errorf("got %v, want %v", gotErr, err)
 		}
 	}
-}
-
-// FuzzRegistrations: whatever another node sends can be merged.
-func FuzzRegistrations(f *testing.F) {
-	in := &naming.Instance{IP: "1", Port: 1, Cluster: "c", Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 5}
-	for _, r := range []naming.Registration{in.Registration(), {Addr: in.Addr(), Ephemeral: true, Health: naming.Expired}, {}} {
-		b, err := proto.Marshal(&Service{Registrations: FromRegistrations([]naming.Registration{r, r}, 0)})
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(b)
-	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		var m Service
-		if proto.Unmarshal(data, &m) != nil {
-			return
-		}
-		date := func() uint64 { return 9 }
-		store := replica.New(func() naming.Instant { return 0 }, nil)
-		store.Load(naming.Saved{Instances: []*naming.Instance{{IP: "2", Port: 1, Cluster: "c"}}})
-		for _, from := range []replica.Source{replica.FromReplica, replica.FromOwner, replica.AtOwner, replica.AtNewOwner} {
-			store.Merge(naming.Key{}, ToRegistrations(m.Registrations, 0), from, date)
-		}
-	})
 }

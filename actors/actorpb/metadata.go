@@ -2,6 +2,7 @@ package actorpb
 
 import (
 	"hash/maphash"
+	"strings"
 	"sync/atomic"
 
 	"nactor/naming"
@@ -13,7 +14,7 @@ var shared [256]atomic.Pointer[naming.Metadata]
 
 var sharedSeed = maphash.MakeSeed()
 
-// toMetadata reads keys and values in turn.
+// toMetadata reads keys and values in turn. It keeps none of their memory.
 func toMetadata(list []string) naming.Metadata {
 	if len(list) < 2 {
 		return nil
@@ -32,7 +33,7 @@ func toMetadata(list []string) naming.Metadata {
 	}
 	m := make(naming.Metadata, 0, len(list)/2)
 	for i := 0; i+1 < len(list); i += 2 {
-		m = append(m, naming.Pair{Key: list[i], Value: list[i+1]})
+		m = append(m, naming.Pair{Key: strings.Clone(list[i]), Value: strings.Clone(list[i+1])})
 	}
 	if !sorted {
 		return naming.MetadataOf(m.Map()) // not from a node of ours: metadata must be sorted

@@ -111,7 +111,11 @@ func (r *Router) learn(ctx context.Context, key naming.Key, reply *actorpb.Reply
 		return naming.Result{}, service.ErrMoved
 	}
 	if len(reply.Changes) > 0 {
-		r.cfg.Views.Merge(key, actorpb.ToRegistrations(reply.Changes, r.cfg.Clock.Now()), replica.FromReplica, r.cfg.Time.Date)
+		changes, err := actorpb.DecodeRegistrations(reply.Changes, r.cfg.Clock.Now())
+		if err != nil {
+			return naming.Result{}, naming.Unavailable("the answer of service %s cannot be read: %w; the request may have been carried out", key.Grouped(), err)
+		}
+		r.cfg.Views.Merge(key, changes, replica.FromReplica, r.cfg.Time.Date)
 		if r.cfg.Owners.Owner(key.Partition()) == r.cfg.Self { // since a moment ago, and the service may be here already
 			r.cfg.Services.Changed(key)
 		}

@@ -240,7 +240,7 @@ func (r *Router) carryOut(from string, commands []*actorpb.Command) {
 				return
 			}
 			m := actorpb.FromResult(id, result, err)
-			m.Changes = actorpb.FromRegistrations(changes, r.cfg.Clock.Now())
+			m.Changes = actorpb.EncodeRegistrations(changes, r.cfg.Clock.Now())
 			if r.cfg.Stored != nil && service.Durable(cmd) {
 				m.Stored = r.cfg.Stored.At()
 			}

@@ -4,8 +4,6 @@ import (
 	"hash/fnv"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/naming"
@@ -105,10 +103,9 @@ func (l *link) answerDigest() bool {
 			now := l.r.cfg.Clock.Now()
 			for key, all := range l.r.cfg.Views.Known(int(p)) {
 				for some := range slices.Chunk(all, registrationsAtOnce) {
-					pb := &actorpb.Service{Key: actorpb.FromKey(key), Registrations: actorpb.FromRegistrations(some, now)}
-					out.Services = append(out.Services, pb)
-					n := proto.Size(pb)
-					if size, total = size+n, total+n; size > messageSize {
+					service := actorpb.EncodeService(key, some, now)
+					out.Services = append(out.Services, service)
+					if size, total = size+len(service), total+len(service); size > messageSize {
 						l.r.cfg.Send(l.peer.ID, InboxReplica, out)
 						out = &actorpb.Known{Id: m.Id, Part: out.Part + 1, Sure: out.Sure, Time: out.Time}
 						size = 0

@@ -37,7 +37,11 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		n.seen = func(_, _ string, m proto.Message) {
 			if k, ok := m.(*actorpb.Known); ok {
 				for _, s := range k.Services {
-					delete(lacks, s.Key.Naming().Partition())
+					key, _, err := actorpb.DecodeService(s, 0)
+					if err != nil {
+						t.Error(err)
+					}
+					delete(lacks, key.Partition())
 				}
 				compared = k.Partitions // those of the last part count
 			}

@@ -115,7 +115,8 @@ func (l *link) send() bool {
 		return false
 	}
 	m := l.message(from, from)
-	var services []byte
+	m.Services = make([][]byte, 0, len(changes))
+	size := 0
 	awaited := uint64(0) // the last one that somebody waits for
 	for i, c := range changes {
 		m.To = from + uint64(i)
@@ -130,12 +131,12 @@ func (l *link) send() bool {
 		if encoded == nil {
 			encoded = l.r.encode(c)
 		}
-		if services = append(services, encoded...); len(services) > messageSize {
+		m.Services = append(m.Services, encoded)
+		if size += len(encoded); size > messageSize {
 			break
 		}
 	}
 	m.Patient = !pressing && from > l.r.feed.urgent.Load() && (awaited == 0 || l.r.feed.copied(awaited))
-	m.AddEncoded(services)
 	l.mu.Lock()
 	l.next, l.pressing = max(l.next, m.To+1), !m.Patient
 	l.mu.Unlock()

@@ -16,7 +16,7 @@ func (r *receipt) join(o receipt) bool {
 
 // acknowledge answers changes that are merged here. When nobody waits for that, it is put off, so that
 // one answer will do for many.
-func (l *link) acknowledge(m *actorpb.Changes, newer []*actorpb.Service) {
+func (l *link) acknowledge(m *actorpb.Changes, newer [][]byte) {
 	now := receipt{m.Process, m.From, m.To}
 	putOff := m.Patient && len(newer) == 0
 	l.mu.Lock()
@@ -37,7 +37,7 @@ func (l *link) acknowledge(m *actorpb.Changes, newer []*actorpb.Service) {
 	}
 }
 
-func (r *Replicator) acknowledge(to string, merged receipt, newer []*actorpb.Service) {
+func (r *Replicator) acknowledge(to string, merged receipt, newer [][]byte) {
 	r.cfg.Send(to, InboxMerged, &actorpb.Merged{Process: merged.process, From: merged.from, To: merged.to, Services: newer, Time: r.cfg.Time.Now()})
 }
 

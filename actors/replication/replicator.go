@@ -103,12 +103,7 @@ func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awai
 
 // encode returns what nodes are told of a change.
 func (r *Replicator) encode(c change) []byte {
-	b, err := actorpb.AppendService(nil, &actorpb.Service{Key: actorpb.FromKey(c.key), Registrations: actorpb.FromRegistrations(c.all, r.cfg.Clock.Now())})
-	if err != nil {
-		r.cfg.Logger.Error("other nodes cannot be told of a change", "service", c.key.String(), "err", err)
-		return nil
-	}
-	return b
+	return actorpb.EncodeService(c.key, c.all, r.cfg.Clock.Now())
 }
 
 // Await implements service.Replicas.
@@ -309,11 +304,15 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 // what the others know. asked: they answer something that this node has said. Only then
 // the owner repeats its own verdict, for the node must not go on with another; two nodes that both
 // believe to be the owner, as a membership changes, would repeat theirs for ever.
-func (r *Replicator) merge(from string, services []*actorpb.Service, sure, asked bool) (newer []*actorpb.Service) {
+func (r *Replicator) merge(from string, services [][]byte, sure, asked bool) (newer [][]byte) {
 	now := r.cfg.Clock.Now()
 	exchanging := r.exchanging(now)
 	for _, s := range services {
-		key := s.GetKey().Naming()
+		key, all, err := actorpb.DecodeService(s, now)
+		if err != nil {
+			r.cfg.Logger.Error("what a node says of a service cannot be read; the rest of its message is left out", "node", from, "err", err)
+			break
+		}
 		owner := r.cfg.Owner(key.Partition())
 		source := replica.FromReplica
 		switch {
@@ -327,7 +326,7 @@ func (r *Replicator) merge(from string, services []*actorpb.Service, sure, asked
 		case owner == from:
 			source = replica.FromNewOwner
 		}
-		merged := r.cfg.Views.Merge(key, actorpb.ToRegistrations(s.GetRegistrations(), now), source, r.cfg.Time.Date)
+		merged := r.cfg.Views.Merge(key, all, source, r.cfg.Time.Date)
 		if len(merged.Taken) > 0 && owner == r.cfg.Self {
 			r.Publish(key, merged.Taken, false, "")
 			r.cfg.Changed(key)
@@ -336,7 +335,7 @@ func (r *Replicator) merge(from string, services []*actorpb.Service, sure, asked
 			r.again.CompareAndSwap(0, int64(now.Add(clock.Quiet)))
 		}
 		if len(merged.Newer) > 0 {
-			newer = append(newer, &actorpb.Service{Key: s.Key, Registrations: actorpb.FromRegistrations(merged.Newer, now)})
+			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
 		}
 	}
 	return newer

@@ -163,7 +163,7 @@ func (n *Node) recallFrom(path string) {
 		defer f.Close()
 		var info fs.FileInfo
 		if info, err = f.Stat(); err == nil && time.Since(info.ModTime()) < naming.DefaultDeleteTimeout {
-			_, err = n.services.Recall(bufio.NewReader(f))
+			_, err = n.services.Recall(f)
 		}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {

@@ -1,0 +1,115 @@
+package actorpb
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
+
+	"nactor/naming"
+	"nactor/replica"
+)
+
+// generated is what earlier releases make of registrations, by the generated types.
+func generated(key naming.Key, list []naming.Registration, now naming.Instant) *Service {
+	out := &Service{Key: FromKey(key)}
+	for _, r := range list {
+		pb := &Registration{Version: fromVersion(r.Version), Instance: FromInstance(r.Instance), Health: uint32(r.Health), Judged: r.Judged}
+		if r.Instance == nil && r.Addr != (naming.Addr{}) {
+			pb.Instance = &Instance{Ip: r.IP, Port: uint32(r.Port), Cluster: r.Cluster, Ephemeral: r.Ephemeral}
+		}
+		if r.Health == naming.Expired {
+			pb.Ended = uint32(now.Since(r.Ended).Milliseconds())
+		}
+		out.Registrations = append(out.Registrations, pb)
+	}
+	return out
+}
+
+// Registrations arrive as they were sent, and are on the wire what actorpb.proto says.
+func TestRegistrationsTravel(t *testing.T) {
+	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
+	const ended, sent, travels = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // clocks differ by so much
+	connected := &naming.Instance{IP: "::1", Port: 1, Cluster: "c", Ephemeral: true, Client: &naming.Client{ID: "7", Node: "a"}}
+	rapid.Check(t, func(t *rapid.T) {
+		all := []naming.Registration{connected.Registration()}
+		for _, events := range life(t) {
+			for _, event := range events {
+				if r, ok := event.Registration(); ok {
+					if r.Health == naming.Expired {
+						r.Ended = ended
+					}
+					all = append(all, r)
+				}
+			}
+		}
+		arrived := func(got []naming.Registration, err error) {
+			if err != nil || len(got) != len(all) {
+				t.Fatalf("got %+v, %v, want %+v", got, err, all)
+			}
+			for i := range got {
+				if in, want := got[i].Instance, all[i].Instance; in != nil { // the registration has its version and the verdict
+					in.Healthy, in.Version, in.Judged = want.Healthy, want.Version, want.Judged
+					in.Clock = want.Clock // each node has its own
+				}
+				if got[i].Health == naming.Expired {
+					got[i].Ended = got[i].Ended.Add(-travels)
+				}
+			}
+			if !reflect.DeepEqual(got, all) {
+				t.Fatalf("got %+v, want %+v", got, all)
+			}
+		}
+		arrived(DecodeRegistrations(EncodeRegistrations(all, sent), sent.Add(travels)))
+
+		ours, want, read := EncodeService(key, all, sent), generated(key, all, sent), &Service{}
+		if err := proto.Unmarshal(ours, read); err != nil || !proto.Equal(read, want) {
+			t.Fatalf("the generated code reads %v, %v, want %v", read, err, want)
+		}
+		theirs, err := proto.Marshal(want)
+		if err != nil {
+			t.Fatal(err)
+		}
+		later := protowire.AppendString(protowire.AppendTag(theirs, 99, protowire.BytesType), "a field of a later release")
+		for _, b := range [][]byte{ours, later} {
+			gotKey, got, err := DecodeService(b, sent.Add(travels))
+			clear(b) // nothing may still need it
+			if arrived(got, err); gotKey != key {
+				t.Fatalf("got %v, want %v", gotKey, key)
+			}
+		}
+	})
+}
+
+func TestDamagedServicesAreRefused(t *testing.T) {
+	of := func(value string) []byte {
+		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
+		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)
+	}
+	for name, b := range map[string][]byte{"cut off": of("v")[:30], "no UTF-8": of("\xff")} {
+		if _, list, err := DecodeService(b, 0); err == nil {
+			t.Errorf("%s: read as %+v", name, list)
+		}
+	}
+}
+
+// FuzzRegistrations: whatever another node sends is refused, or can be merged.
+func FuzzRegistrations(f *testing.F) {
+	in := &naming.Instance{IP: "1", Port: 1, Cluster: "c", Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 5}
+	for _, r := range []naming.Registration{in.Registration(), {Addr: in.Addr(), Ephemeral: true, Health: naming.Expired}, {}} {
+		f.Add(EncodeService(naming.Key{}, []naming.Registration{r, r}, 0))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		date := func() uint64 { return 9 }
+		store := replica.New(func() naming.Instant { return 0 }, nil)
+		store.Load(naming.Saved{Instances: []*naming.Instance{{IP: "2", Port: 1, Cluster: "c"}}})
+		for _, from := range []replica.Source{replica.FromReplica, replica.FromOwner, replica.AtOwner, replica.AtNewOwner} {
+			if _, list, err := DecodeService(data, 0); err == nil {
+				store.Merge(naming.Key{}, list, from, date)
+			}
+		}
+	})
+}

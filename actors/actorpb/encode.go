@@ -1,0 +1,78 @@
+package actorpb
+
+import (
+	"github.com/VictoriaMetrics/easyproto"
+
+	"nactor/naming"
+)
+
+// Registrations are most of what nodes send and what a standalone server writes down. They are encoded and decoded without
+// the generated types, which would take a dozen objects for each. The numbers are those of actorpb.proto.
+
+var marshalers easyproto.MarshalerPool
+
+// EncodeService returns a [Service] on the wire, as it is at an instant.
+func EncodeService(key naming.Key, list []naming.Registration, now naming.Instant) []byte {
+	m := marshalers.Get()
+	defer marshalers.Put(m)
+	service := m.MessageMarshaler()
+	k := service.AppendMessage(1)
+	k.AppendString(1, key.Namespace)
+	k.AppendString(2, key.Group)
+	k.AppendString(3, key.Name)
+	for _, r := range list {
+		encodeRegistration(service.AppendMessage(2), r, now)
+	}
+	return m.Marshal(nil)
+}
+
+// EncodeRegistrations returns each [Registration] on the wire, as it is at an instant.
+func EncodeRegistrations(list []naming.Registration, now naming.Instant) [][]byte {
+	m := marshalers.Get()
+	defer marshalers.Put(m)
+	out := make([][]byte, len(list))
+	for i, r := range list {
+		m.Reset()
+		encodeRegistration(m.MessageMarshaler(), r, now)
+		out[i] = m.Marshal(nil)
+	}
+	return out
+}
+
+func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, now naming.Instant) {
+	if r.Version != (naming.Version{}) {
+		v := m.AppendMessage(1)
+		v.AppendFixed64(1, r.Version.Time)
+		v.AppendFixed32(2, r.Version.Node)
+	}
+	switch {
+	case r.Instance != nil:
+		encodeInstance(m.AppendMessage(2), r.Instance)
+	case r.Addr != (naming.Addr{}):
+		encodeInstance(m.AppendMessage(2), &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral})
+	}
+	m.AppendUint32(3, uint32(r.Health))
+	m.AppendFixed64(4, r.Judged)
+	if r.Health == naming.Expired {
+		m.AppendUint32(5, uint32(max(0, now.Since(r.Ended)).Milliseconds()))
+	}
+}
+
+// encodeInstance encodes an instance as it was registered: no overlay covers it.
+func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance) {
+	m.AppendString(1, in.IP)
+	m.AppendUint32(2, uint32(in.Port))
+	m.AppendString(3, in.Cluster)
+	m.AppendDouble(4, in.Weight)
+	m.AppendBool(5, in.Enabled)
+	m.AppendBool(6, in.Healthy)
+	m.AppendBool(7, in.Ephemeral)
+	for _, p := range in.Metadata {
+		m.AppendString(8, p.Key)
+		m.AppendString(8, p.Value)
+	}
+	if c := in.Client; c != nil {
+		m.AppendString(10, c.ID)
+		m.AppendString(11, c.Node)
+	}
+}
