@@ -42,6 +42,9 @@ type Log struct {
 
 	first, last atomic.Uint64 // 0: the log is empty
 	bytes       atomic.Int64  // of the entries stored since the process started
+	// newest is the entry that was stored last. Raft asks for its term many times a second for as long as nothing is
+	// written, and it may have megabytes.
+	newest atomic.Pointer[raft.Log]
 
 	failed   atomic.Pointer[error]
 	released chan struct{}
@@ -113,6 +116,7 @@ func (l *Log) scan(tx *bbolt.Tx) error {
 			return file.Damaged("entry %d follows entry %d", e.Index, last)
 		}
 		last = e.Index
+		l.newest.Store(&e)
 		return nil
 	})
 	l.first.Store(first)
@@ -140,6 +144,12 @@ func (l *Log) GetLog(index uint64, out *raft.Log) error {
 
 // Entry is GetLog that always returns.
 func (l *Log) Entry(index uint64, out *raft.Log) error {
+	if index == l.last.Load() && l.failed.Load() == nil {
+		if e := l.newest.Load(); e != nil && e.Index == index {
+			*out = *e
+			return nil
+		}
+	}
 	err := l.read(func(tx *bbolt.Tx) error {
 		k := logKey(index)
 		v := tx.Bucket(bucketLog).Get(k)
@@ -193,6 +203,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	l.bytes.Add(int64(size))
+	l.newest.Store(new(*entries[len(entries)-1]))
 	if last == 0 {
 		l.first.Store(next)
 	}
