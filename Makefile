@@ -53,7 +53,9 @@ test: ## the quick tests: run them before each commit
 ci: test ## all that is checked before a merge (.ci/run calls it)
 	$(call step,lint,go tool staticcheck ./...)
 	$(call step,lint-console,$(MAKE) --no-print-directory lint-console)
+	$(call step,systems,$(MAKE) --no-print-directory systems)
 	$(call step,packages,$(MAKE) --no-print-directory packages-try)
+	$(call step,race,CGO_ENABLED=1 go test -race -vet=off -timeout $(TEST_TIMEOUT) $(UNITS))
 	$(call step,sim,$(MAKE) --no-print-directory sim SEEDS=40 SEED=4)
 	$(call step,system,$(MAKE) --no-print-directory system)
 	$(call step,cluster,$(MAKE) --no-print-directory cluster-short)
@@ -62,14 +64,6 @@ ci: test ## all that is checked before a merge (.ci/run calls it)
 	$(call step,replace,$(MAKE) --no-print-directory replace-short)
 	$(call step,conformance,$(MAKE) --no-print-directory conformance)
 	$(call step,console,$(MAKE) --no-print-directory console)
-	$(call step,race,CGO_ENABLED=1 go test -race -vet=off -timeout $(TEST_TIMEOUT) $(UNITS))
-	$(call step,systems,$(MAKE) --no-print-directory systems)
-
-# What the last two steps of ci compile. .ci/run has that done while the suites before them wait for time-outs.
-.PHONY: compile-ahead
-compile-ahead:
-	CGO_ENABLED=1 go build -race $(UNITS)
-	$(MAKE) --no-print-directory systems
 
 .PHONY: vet
 vet: ## gofmt, go vet, syntax of the scripts
