@@ -29,7 +29,7 @@ func (s *Services) RememberChanges(to io.Writer) error { return s.remember(to, f
 
 func (s *Services) remember(to io.Writer, whole bool) error {
 	now := s.cfg.Clock.Now()
-	var entry []byte // a service behind its length
+	var entry []byte // a length, then a service
 	for p := range naming.Partitions {
 		for key, all := range s.cfg.Views.TakeChanged(p, whole) {
 			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral || whole && r.Health == naming.Expired })
@@ -73,7 +73,7 @@ func (s *Services) Recall(from io.Reader) (int, error) {
 	}
 }
 
-// readEntry reads what stands behind its length. A length that is damaged takes no more memory than the file has.
+// readEntry reads a length, and then as many bytes. A length that is damaged takes no more memory than the file has.
 func readEntry(in *bufio.Reader, entry *bytes.Buffer) error {
 	size, err := binary.ReadUvarint(in)
 	if err != nil {

@@ -145,6 +145,7 @@ func (x *Addr) GetCluster() string {
 	return ""
 }
 
+// A new field belongs in encode.go and decode.go too.
 type Instance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ip            string                 `protobuf:"bytes,1,opt,name=ip,proto3" json:"ip,omitempty"`
@@ -786,8 +787,9 @@ func (x *Registration) GetEnded() uint32 {
 	return 0
 }
 
-// Service is what is known of some instances of one service. Other messages have it, and Registration, as bytes, which
-// is the same on the wire: see encode.go and decode.go, where a new field has to be added too.
+// Service is what is known of some instances of one service. Other messages carry Service and Registration as
+// bytes, which is the same on the wire. encode.go and decode.go handle both by hand, with Key, Instance and Version:
+// add new fields there too.
 type Service struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`

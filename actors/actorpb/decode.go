@@ -135,7 +135,9 @@ func (f *fields) next(err *error) bool {
 	if len(f.rest) == 0 || *err != nil {
 		return false
 	}
-	f.rest, *err = f.NextField(f.rest)
+	if f.rest, *err = f.NextField(f.rest); *err == nil && f.FieldNum == 0 {
+		*err = errors.New("a field has the number 0") // as in a file whose end was never written
+	}
 	return *err == nil
 }
 
@@ -144,13 +146,11 @@ func (f *fields) message() []byte {
 	return b
 }
 
-var errNoText = errors.New("a text is not valid UTF-8")
-
 // text returns a text in the memory of the message.
 func (f *fields) text(err *error) string {
 	s, _ := f.String()
 	if !utf8.ValidString(s) {
-		*err = errNoText
+		*err = errors.New("a text is not valid UTF-8")
 	}
 	return s
 }

@@ -89,7 +89,7 @@ func TestDamagedServicesAreRefused(t *testing.T) {
 		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
 		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)
 	}
-	for name, b := range map[string][]byte{"cut off": of("v")[:30], "no UTF-8": of("\xff")} {
+	for name, b := range map[string][]byte{"cut off": of("v")[:30], "no UTF-8": of("\xff"), "zeros": append(of("v"), 0, 0)} {
 		if _, list, err := DecodeService(b, 0); err == nil {
 			t.Errorf("%s: read as %+v", name, list)
 		}

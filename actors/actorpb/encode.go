@@ -7,7 +7,8 @@ import (
 )
 
 // Registrations are most of what nodes send and what a standalone server writes down. They are encoded and decoded without
-// the generated types, which would take a dozen objects for each. The numbers are those of actorpb.proto.
+// the generated types, which would take a dozen objects for each. The numbers are those of actorpb.proto. Texts were checked where
+// they came into the server: other nodes refuse what is not UTF-8.
 
 var marshalers easyproto.MarshalerPool
 

@@ -3,6 +3,7 @@ package replication
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"math/rand/v2"
@@ -307,11 +308,12 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 func (r *Replicator) merge(from string, services [][]byte, sure, asked bool) (newer [][]byte) {
 	now := r.cfg.Clock.Now()
 	exchanging := r.exchanging(now)
+	var unread error // the last one
 	for _, s := range services {
 		key, all, err := actorpb.DecodeService(s, now)
 		if err != nil {
-			r.cfg.Logger.Error("what a node says of a service cannot be read; the rest of its message is left out", "node", from, "err", err)
-			break
+			unread = fmt.Errorf("service %s: %w", key, err)
+			continue
 		}
 		owner := r.cfg.Owner(key.Partition())
 		source := replica.FromReplica
@@ -337,6 +339,9 @@ func (r *Replicator) merge(from string, services [][]byte, sure, asked bool) (ne
 		if len(merged.Newer) > 0 {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
 		}
+	}
+	if unread != nil {
+		r.cfg.Logger.Error("not all that a node says of its services can be read: this node may list other instances than that one", "node", from, "err", unread)
 	}
 	return newer
 }

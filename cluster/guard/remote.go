@@ -123,7 +123,8 @@ const (
 )
 
 // window is how many bytes a peer may send before they are read. It is fixed, since gRPC finds the best size by
-// answering nearly each message with a ping, which doubles the packets between nodes.
+// answering nearly each message with a ping, which doubles the packets between nodes. So a node that sends hears little
+// from its peer, and asks for a sign of life after each askAfter.
 const window = 4 << 20
 
 func (r *Remote) serverOptions() []grpc.ServerOption {

@@ -142,7 +142,7 @@ func (l *Log) GetLog(index uint64, out *raft.Log) error {
 	return err
 }
 
-// Entry is GetLog that always returns.
+// Entry is GetLog that always returns. Callers may share the data of an entry, and must not change it.
 func (l *Log) Entry(index uint64, out *raft.Log) error {
 	if index == l.last.Load() && l.failed.Load() == nil {
 		if e := l.newest.Load(); e != nil && e.Index == index {
