@@ -125,7 +125,11 @@ func New(cfg Config) *Server {
 // Serve serves l until Shutdown. It returns an error when it ended by itself.
 func (s *Server) Serve(l net.Listener) error {
 	s.conns.Listener = l
-	s.wg.Go(s.check)
+	s.mu.Lock()
+	if !s.closing { // else Shutdown may be waiting already
+		s.wg.Go(s.check)
+	}
+	s.mu.Unlock()
 	if err := s.grpc.Serve(s.conns); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 		return fmt.Errorf("serve clients of 2.x on %s: %w", l.Addr(), err)
 	}
