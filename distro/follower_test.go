@@ -115,9 +115,7 @@ func shows(m *distro.Mirror, k naming.Key, want ...string) bool {
 }
 
 func TestFollower(t *testing.T) {
-	slow := distrotest.Fast
-	slow.Unhealthy, slow.Delete = time.Hour, time.Hour
-	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: slow})
+	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.Patient})
 	a, b, c := java[0].Address, java[1].Address, java[2].Address
 	eventually(t, "all nodes take persistent instances", func() bool {
 		for _, n := range java {
@@ -170,7 +168,7 @@ func TestFollower(t *testing.T) {
 
 // A Java node may be late to send a list. Then the sum that it sends of all services tells that it has changed.
 func TestLateList(t *testing.T) {
-	late := distrotest.Fast
+	late := distrotest.Patient
 	late.Push, late.Verify = time.Hour, time.Hour
 	java := distrotest.Cluster(t, 2, distrotest.Options{Timing: late})
 	a, b := java[0].Address, java[1].Address

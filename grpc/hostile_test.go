@@ -171,6 +171,7 @@ func TestMalformed(t *testing.T) {
 			test(t, p)
 			w.wellServed()
 			p.conn.Close()
+			eventually(t, "only the client that is well served is left", func() bool { return r.server.Len() == 1 })
 		})
 	}
 }

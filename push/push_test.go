@@ -112,6 +112,17 @@ func (c *client) subscriber(clusters string) naming.Subscriber {
 	return naming.Subscriber{Addr: c.LocalAddr().(*net.UDPAddr).AddrPort(), Clusters: clusters}
 }
 
+// ackUntil acknowledges what comes until something holds: a packet that a newer one has replaced does not count as acknowledged.
+func (c *client) ackUntil(holds func() bool) {
+	c.t.Helper()
+	eventually(c.t, func() bool {
+		if p, ok := c.receive(pushDelay); ok {
+			c.ack(p, stringAck)
+		}
+		return holds()
+	})
+}
+
 func (c *client) receive(within time.Duration) (pushed, bool) {
 	c.t.Helper()
 	buf := make([]byte, 65536)
@@ -227,7 +238,7 @@ func TestBurstIsFewPushesAndTheNewestState(t *testing.T) {
 	if most := int64(3 + delays); s.Sent > most {
 		t.Errorf("%d packets, want %d at most", s.Sent, most)
 	}
-	eventually(t, func() bool { return r.push.Stats().Acked >= 2 }) // what a newer state has replaced does not count
+	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
 }
 
 func TestNewerStateReplacesTheOneUnderWay(t *testing.T) {
@@ -281,18 +292,15 @@ func TestOneClientMaySubscribeSeveralTimes(t *testing.T) {
 	r.views.Subscribe(key, c.subscriber("c2"))
 	r.change()
 	got := map[string]bool{}
-	for range 2 {
+	for !got["1 "] || !got["1 c2"] {
 		p, ok := c.receive(5 * time.Second)
 		if !ok {
-			t.Fatalf("pushed is %v alone", got)
+			t.Fatalf("pushed is %v, want all clusters and c2", got)
 		}
 		c.ack(p, stringAck)
 		got[p.Data] = true
 	}
-	if !got["1 "] || !got["1 c2"] {
-		t.Errorf("pushed is %v, want all clusters and c2", got)
-	}
-	eventually(t, func() bool { return r.push.Stats().Acked == 2 })
+	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
 }
 
 func TestLargePushIsCompressedAndTooLargeIsNotSent(t *testing.T) {

@@ -290,9 +290,8 @@ func attacks(t *testing.T, key Key) {
 		if status.Code(err) != want {
 			t.Errorf("%s: ended with %v", reason, err)
 		}
-		if n.guard.Rejected()[reason] == 0 {
-			t.Errorf("%s: counted %v", reason, n.guard.Rejected())
-		}
+		// Of a message that is too large, gRPC tells the peer first.
+		eventually(t, reason+" is counted", func() bool { return n.guard.Rejected()[reason] > 0 })
 		// Each is counted once, under one reason.
 		n.guard.mu.Lock()
 		delete(n.guard.counts, reason)

@@ -15,14 +15,16 @@ import (
 	"nactor/configs"
 )
 
-// start runs a notifier that tells a node which answers with the status that refuse says, and returns what
-// it was told.
-func start(t *testing.T, most int, refuse *atomic.Int32) (n *Notifier, told <-chan string) {
+// start runs a notifier that tells a node, and returns what that was told. The node refuses the first request
+// if refuse is not nil, as soon as that is closed.
+func start(t *testing.T, most int, refuse <-chan struct{}) (n *Notifier, told <-chan string) {
 	t.Helper()
 	c := make(chan string, 100)
+	var asked atomic.Bool
 	java := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if code := refuse.Load(); code != 0 {
-			w.WriteHeader(int(code))
+		if refuse != nil && !asked.Swap(true) {
+			<-refuse
+			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
 		if r.Header.Get("isBeta") != "" {
@@ -56,7 +58,7 @@ func next(t *testing.T, told <-chan string) string {
 
 // A Java node is told in its own words.
 func TestWords(t *testing.T) {
-	n, told := start(t, 0, new(atomic.Int32))
+	n, told := start(t, 0, nil)
 	key := configs.Key{Group: "G", DataID: "a.b"}
 	const path = "me /nacos/v1/cs/communication/dataChange "
 	for _, tt := range []struct {
@@ -77,15 +79,14 @@ func TestWords(t *testing.T) {
 
 // A node that refuses is told later, of each text once; of too many it is told no more.
 func TestLater(t *testing.T) {
-	var refuse atomic.Int32
-	refuse.Store(http.StatusInternalServerError)
-	n, told := start(t, 2, &refuse)
+	refuse := make(chan struct{})
+	n, told := start(t, 2, refuse)
 	for range 3 {
 		for _, id := range []string{"a", "b", "c"} {
 			n.Changed(configs.Name{Key: configs.Key{Group: "G", DataID: id}})
 		}
 	}
-	refuse.Store(0)
+	close(refuse)
 	if one, two := next(t, told), next(t, told); one == two {
 		t.Errorf("told twice of %q", one)
 	}

@@ -38,6 +38,13 @@ var Fast = Timing{
 	Load: 20 * time.Millisecond,
 }
 
+// Patient is [Fast], but lets nobody expire while a test runs.
+var Patient = func() Timing {
+	t := Fast
+	t.Unhealthy, t.Delete = time.Hour, time.Hour
+	return t
+}()
+
 // Options of a node.
 type Options struct {
 	Timing Timing // zero: Fast

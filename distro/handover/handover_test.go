@@ -80,7 +80,7 @@ func TestRepair(t *testing.T) {
 
 // Whoever is about to be responsible for a service has heard of its heartbeats.
 func TestShield(t *testing.T) {
-	nodes, c := cluster(t)
+	nodes, c := clusterOf(t, distrotest.Patient)
 	const services = 12
 	for i := range services {
 		register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
@@ -115,7 +115,7 @@ func TestShield(t *testing.T) {
 
 // What a node has not told anybody does not go with it.
 func TestTell(t *testing.T) {
-	silent := distrotest.Fast
+	silent := distrotest.Patient
 	silent.Push, silent.Verify = time.Hour, time.Hour
 	nodes, c := clusterOf(t, silent)
 	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}

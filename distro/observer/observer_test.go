@@ -123,16 +123,9 @@ func lists(r naming.Reader, service string, ips ...string) bool {
 	return slices.Equal(have, ips)
 }
 
-// slow lets nobody expire while the test runs.
-var slow = func() distrotest.Timing {
-	t := distrotest.Fast
-	t.Unhealthy, t.Delete = time.Hour, time.Hour
-	return t
-}()
-
 func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	register(t, members[0], "s", "1.1.1.1")
 	o, registry := beside(t, members, members[1], nil)
 	eventually(t, "the Java node leads, and everything is here", func() bool { return o.Lead().Java && o.Waits() == "" && lists(registry, "s", "1.1.1.1") })
@@ -177,7 +170,7 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 // An operator has this cluster lead, before the last Java node stops: what that one was told last is here.
 func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow}) // it does not tell this node of changes
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not tell this node of changes
 	o, registry := beside(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
 	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
 	register(t, members[0], "s", "1.1.1.1")
@@ -198,7 +191,7 @@ func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
 // The last Java node crashes and is started again. Its clients go on to use it, so it leads again.
 func TestTheLastJavaNodeComesBack(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, registry := beside(t, members, members[1], nil)
 	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
 	java.Stop()
@@ -207,7 +200,7 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
 	}
-	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 	if len(java.Datums()[key("s")]) != 1 {
 		t.Error("it does not know what was registered meanwhile")
@@ -217,7 +210,7 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 // The same, while the nodes of this cluster are restarted: they find it there, and have not seen it come.
 func TestTheLastJavaNodeIsBack(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
 	if err != nil {
 		t.Fatal(err)
@@ -231,7 +224,7 @@ func TestTheLastJavaNodeIsBack(t *testing.T) {
 // Nobody has a complete copy: then nobody leads, whatever has happened to the Java nodes.
 func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, _ := beside(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
 	eventually(t, "the Java node leads", func() bool { return o.Lead().Java })
 	java.Stop()
@@ -247,7 +240,7 @@ func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
 	members := distrotest.Addresses(t, 3)
 	for _, a := range members[:2] {
-		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: slow})
+		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.Patient})
 	}
 	o, registry := beside(t, members, members[2], nil)
 	eventually(t, "this node is ready", func() bool { return o.Lead().Java && o.Waits() == "" })
@@ -284,7 +277,7 @@ func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
 // Before it is decided who leads, the registry is empty. Nobody is told that he is unknown.
 func TestSaysNothingBeforeItKnows(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, _ := beside(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
 	in := naming.Instance{IP: "1.1.1.1", Port: 80}
 	if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
@@ -300,6 +293,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
 	o, registry := beside(t, members, members[1], func(c *Config) {
 		c.Store = &documents{value: []byte(`{"java":false}`), version: 2}
+		c.Decides = func() bool { return false } // or it may give the lead before the operator does
 	})
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
@@ -308,7 +302,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindInvalid {
 		t.Errorf("without a Java node: %v", err)
 	}
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: slow})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	eventually(t, "this node has copied what the Java node has", func() bool {
 		c := o.copies.Load()
 		return c != nil && c.Mirror.Incomplete() == nil
@@ -359,7 +353,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 
 // A node says what it has from the Java nodes itself, not what another node of ours has copied.
 func TestDatums(t *testing.T) {
-	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: slow})[0]
+	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.Patient})[0]
 	register(t, java.Address, "s", "10.0.0.1")
 	o, registry := beside(t, []string{java.Address}, "", nil)
 	eventually(t, "the instance is here", func() bool { return lists(registry, "s", "10.0.0.1") })
