@@ -44,13 +44,17 @@ func (s *Store) query(ctx context.Context, within time.Duration, queries func(se
 // maxAttempts bounds how often a change is computed again because another transaction was faster.
 const maxAttempts = 32
 
+// maxTaken bounds how many of these attempts find their name taken. The next attempt sees the row of a faster transaction, unless
+// that was removed meanwhile; a name that the collation takes for another one stays taken, and the caller has to learn that in time.
+const maxTaken = 6
+
 // change changes the database in one transaction. compute is called again when another transaction was faster; a
 // [refusal] of it is returned as it is. Other errors: kind [naming.KindRejected] for what the tables cannot
 // hold, [naming.KindUnavailable] for all else, also when it is not done within a time.
 func (s *Store) change(ctx context.Context, within time.Duration, level sql.IsolationLevel, compute func(session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	for n := 1; ; n++ {
+	for n, duplicates := 1, 0; ; n++ {
 		m, err := s.connected()
 		if err == nil {
 			err = m.attempt(ctx, level, compute)
@@ -61,8 +65,12 @@ func (s *Store) change(ctx context.Context, within time.Duration, level sql.Isol
 		if r := (refusal{}); errors.As(err, &r) {
 			return r.error
 		}
-		switch p := explain(err); {
-		case p.kind == unfit, p.kind == taken && n == maxAttempts:
+		p := explain(err)
+		if p.kind == taken {
+			duplicates++
+		}
+		switch {
+		case p.kind == unfit, duplicates == maxTaken:
 			return naming.Rejected("the tables of the database cannot hold this: %w", p)
 		case p.kind != conflict && p.kind != taken || n == maxAttempts || ctx.Err() != nil:
 			return naming.Unavailable("the database cannot be changed now: %w; nothing was changed, try again later", p)
