@@ -290,15 +290,17 @@ func TestOneClientMaySubscribeSeveralTimes(t *testing.T) {
 	r, c := startPush(t), newClient(t)
 	r.views.Subscribe(key, c.subscriber(""))
 	r.views.Subscribe(key, c.subscriber("c2"))
-	r.change()
 	got := map[string]bool{}
-	for !got["1 "] || !got["1 c2"] {
-		p, ok := c.receive(5 * time.Second)
-		if !ok {
-			t.Fatalf("pushed is %v, want all clusters and c2", got)
+	for range 2 { // the one push that a new subscriber gets anyway cannot stand in for both
+		state := fmt.Sprintf("%d ", r.change())
+		for !got[state] || !got[state+"c2"] {
+			p, ok := c.receive(5 * time.Second)
+			if !ok {
+				t.Fatalf("pushed is %v, want state %q for all clusters and for c2", got, state)
+			}
+			c.ack(p, stringAck)
+			got[p.Data] = true
 		}
-		c.ack(p, stringAck)
-		got[p.Data] = true
 	}
 	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
 }
