@@ -122,9 +122,9 @@ const (
 	silence  = 5 * time.Second
 )
 
-// window is how many bytes a peer may send before they are read. It is fixed, since gRPC finds the best size by
-// answering nearly each message with a ping, which doubles the packets between nodes. So a node that sends hears little
-// from its peer, and asks for a sign of life after each askAfter.
+// window is how many bytes a peer may send before they are read. If it is not fixed, gRPC sends pings
+// all the time to find the best size, which costs processor time. Without those pings a sender hears little from its
+// peer, so it asks for a sign of life every [askAfter].
 const window = 4 << 20
 
 func (r *Remote) serverOptions() []grpc.ServerOption {
