@@ -44,8 +44,8 @@ func (s *Store) query(ctx context.Context, within time.Duration, queries func(se
 // maxAttempts bounds how often a change is computed again because another transaction was faster.
 const maxAttempts = 32
 
-// maxTaken bounds how many of these attempts find their name taken. The next attempt sees the row of a faster transaction, unless
-// that was removed meanwhile; a name that the collation takes for another one stays taken, and the caller has to learn that in time.
+// maxTaken bounds how many of these attempts may fail on a duplicate name. If another transaction was faster, the next attempt
+// finds its row. If the database ignores case, every attempt fails, and the caller must hear why before its time is over.
 const maxTaken = 6
 
 // change changes the database in one transaction. compute is called again when another transaction was faster; a
