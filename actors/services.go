@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/clock"
@@ -42,8 +41,6 @@ type Config struct {
 	Health service.Health // nil: nothing is checked
 	Self   string         // id of this node
 
-	// Identity tells which service a grain is from its process id.
-	Identity func(*actor.PID) string
 	// Begin is what services go by until Relayout says otherwise.
 	Begin naming.Layout
 	// Saved returns what the store holds of a service.
@@ -110,7 +107,7 @@ func NewServices(cfg Config) *Services {
 	}, s.Table.Tell)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, Judges: s.judges,
-		Health: cfg.Health, Identity: cfg.Identity, Present: s.Table.Present, Forward: s.forward, Alone: alone,
+		Health: cfg.Health, Owns: s.owns, Present: s.Table.Present, Forward: s.forward, Alone: alone,
 	})
 	s.Host.Relayout(cfg.Begin)
 	s.Router = forward.NewRouter(forward.Config{
@@ -123,6 +120,8 @@ func NewServices(cfg Config) *Services {
 	}
 	return s
 }
+
+func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) == s.cfg.Self }
 
 // judges reports whether this node may judge the silence of a service's instances. Services leave one after the
 // other: some are still here when their heartbeats go to another node already.

@@ -26,7 +26,7 @@ import (
 // Config describes this node to the cluster.
 type Config struct {
 	Logger *slog.Logger
-	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context
+	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context, nor run on who sends
 
 	// The rest is not needed standalone.
 
@@ -50,8 +50,7 @@ type Cluster struct {
 	lost       atomic.Pointer[func(string)]
 }
 
-// restarts is how often a grain may fail within restartWindow before it is stopped. The
-// next request activates it anew.
+// restarts is how often a grain may fail within restartWindow before it is stopped.
 const (
 	restarts      = 10
 	restartWindow = 10 * time.Second
@@ -145,7 +144,7 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return log }),
 	))
 	strategy := actor.NewOneForOneStrategy(restarts, restartWindow, func(any) actor.Directive { return actor.RestartDirective })
-	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, owned: owned}
+	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, owned: owned, pids: map[activation]*actor.PID{}}
 	p := &provider{up: make(chan struct{})}
 	var opts []pacluster.ConfigOption
 	for _, k := range cfg.Kinds {
@@ -174,7 +173,7 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 	}
 }
 
-// System returns the actor system, for actors that are not grains.
+// System returns the actor system.
 func (c *Cluster) System() *actor.ActorSystem { return c.pa.ActorSystem }
 
 // Membership tells who is here; nil standalone, and before this node has joined the others.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,25 +18,12 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// echo answers with the identity it was activated for.
+// echo answers with the name of its process.
 type echo struct{}
 
 func (echo) Receive(ctx actor.Context) {
 	if ctx.Message() == "who" {
-		ctx.Respond(Identity(ctx.Self()))
-	}
-}
-
-// faulty panics whenever it starts, until its supervisor gives it up. It works on the goroutine
-// that activates it, as a service does.
-type faulty struct{ cluster **Cluster }
-
-func (f faulty) Receive(ctx actor.Context) {
-	switch ctx.Message().(type) {
-	case *actor.Started:
-		panic("on fire")
-	case *actor.Stopped:
-		(*f.cluster).Retire("faulty", Identity(ctx.Self()), ctx.Self())
+		ctx.Respond(ctx.Self().Id)
 	}
 }
 
@@ -48,7 +36,6 @@ func TestStandalone(t *testing.T) {
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Kinds: []*pacluster.Kind{
 			{Kind: "echo", Props: actor.PropsFromProducer(func() actor.Actor { return echo{} })},
-			{Kind: "faulty", Props: actor.PropsFromProducer(func() actor.Actor { return faulty{&c} }, actor.WithDispatcher(actor.NewSynchronizedDispatcher(300)))},
 			{Kind: "made", Props: actor.PropsFromProducer(func() actor.Actor { made(); return echo{} })},
 		},
 	})
@@ -65,14 +52,14 @@ func TestStandalone(t *testing.T) {
 				t.Errorf("%q: activated twice, %v and %v", identity, pid, again)
 			}
 			got, err := c.System().Root.RequestFuture(pid, "who", 5*time.Second).Result()
-			if err != nil || got != identity {
+			if err != nil || !strings.HasPrefix(fmt.Sprint(got), "echo:"+identity+"$") {
 				t.Errorf("%q says it is %q, %v", identity, got, err)
 			}
 		}
 	})
 	t.Run("the framework finds them too", func(t *testing.T) {
 		got, err := c.pa.Request("x", "echo", "who")
-		if err != nil || got != "x" {
+		if err != nil || got != c.Activate("echo", "x").Id {
 			t.Errorf("%v, %v", got, err)
 		}
 	})
@@ -86,28 +73,6 @@ func TestStandalone(t *testing.T) {
 		c.Retire("echo", "old", pid) // late: must not touch the new one
 		if again := c.Activate("echo", "old"); !again.Equal(fresh) {
 			t.Error("a late retirement removed the new activation")
-		}
-	})
-	t.Run("one that panics when it starts blocks no other", func(t *testing.T) {
-		neighbour := 0 // of the same shard
-		for c.lookup.shard(activation{"echo", fmt.Sprint(neighbour)}) != c.lookup.shard(activation{"faulty", "x"}) {
-			neighbour++
-		}
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			first := c.Activate("faulty", "x")
-			if c.Activate("faulty", "x").Equal(first) {
-				t.Error("the one that was given up counts as active")
-			}
-			if got, err := c.System().Root.RequestFuture(c.Activate("echo", fmt.Sprint(neighbour)), "who", 5*time.Second).Result(); got != fmt.Sprint(neighbour) {
-				t.Errorf("%v, %v", got, err)
-			}
-		}()
-		select {
-		case <-done:
-		case <-time.After(10 * time.Second):
-			t.Fatal("its shard is blocked")
 		}
 	})
 	t.Run("one that could not be made can be asked for again", func(t *testing.T) {
@@ -126,16 +91,6 @@ func TestStandalone(t *testing.T) {
 			}
 		case <-time.After(10 * time.Second):
 			t.Fatal("it waits for the first attempt")
-		}
-	})
-	t.Run("a late retirement while the next one starts", func(t *testing.T) {
-		old := c.Activate("made", "y")
-		c.Retire("made", "y", old)
-		made = func() { c.Retire("made", "y", old) }
-		fresh := c.Activate("made", "y")
-		made = func() {}
-		if again := c.Activate("made", "y"); !again.Equal(fresh) {
-			t.Error("it is active twice")
 		}
 	})
 	t.Run("unknown kind", func(t *testing.T) {

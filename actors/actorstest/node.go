@@ -17,7 +17,6 @@ import (
 	"nactor/actors/clock"
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
-	"nactor/cluster"
 	"nactor/cluster/protocol"
 	"nactor/naming"
 	"nactor/replica"
@@ -53,7 +52,7 @@ func (s Send) Protocol() int { return protocol.Spoken().Last }
 // is alone.
 func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	rules := naming.DefaultRules()
-	cfg.Logger, cfg.Rules, cfg.Identity = slog.New(slog.DiscardHandler), &rules, cluster.Identity
+	cfg.Logger, cfg.Rules = slog.New(slog.DiscardHandler), &rules
 	if cfg.Self == "" {
 		cfg.Self = "a"
 	}
@@ -70,7 +69,7 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 		cfg.Peers = send
 	}
 	n.Services = actors.NewServices(cfg)
-	n.Host.Place(Place(t, n.Host.Kinds()...))
+	n.Host.Place(System(t))
 	ctx, end := context.WithCancel(context.Background())
 	over := make(chan struct{})
 	go func() { n.Run(ctx); close(over) }()

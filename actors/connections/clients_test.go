@@ -27,7 +27,7 @@ type node struct {
 func start(t *testing.T) node {
 	t.Helper()
 	n := actorstest.Start(t, actors.Config{}, func(string, string, proto.Message) {})
-	system := actorstest.Place(t).System()
+	system := actorstest.System(t)
 	c := New(Config{
 		Self: "a", System: system, Registry: n, Views: n.Views, Clock: n.Clock, Asker: n.Asker, Process: n.Table.Process, Present: n.Table.Present,
 	})

@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"github.com/tidwall/btree"
 
 	"nactor/naming"
@@ -14,7 +13,7 @@ import (
 // more memory.
 type alarms struct {
 	now  func() naming.Instant
-	wake func(*actor.PID)
+	wake func(*handle)
 
 	mu    sync.Mutex
 	by    *btree.BTreeG[alarm] // time; no two have the same
@@ -22,17 +21,17 @@ type alarms struct {
 }
 
 type alarm struct {
-	at  naming.Instant
-	pid *actor.PID
+	at naming.Instant
+	of *handle
 }
 
-func newAlarms(now func() naming.Instant, wake func(*actor.PID)) *alarms {
+func newAlarms(now func() naming.Instant, wake func(*handle)) *alarms {
 	earlier := func(a, b alarm) bool { return a.at < b.at }
 	return &alarms{now: now, wake: wake, by: btree.NewBTreeGOptions(earlier, btree.Options{NoLocks: true})}
 }
 
 // set has a grain woken, and returns the instant that names the alarm.
-func (a *alarms) set(at naming.Instant, pid *actor.PID) naming.Instant {
+func (a *alarms) set(at naming.Instant, of *handle) naming.Instant {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for taken := true; taken; {
@@ -40,7 +39,7 @@ func (a *alarms) set(at naming.Instant, pid *actor.PID) naming.Instant {
 			at++
 		}
 	}
-	a.by.Set(alarm{at, pid})
+	a.by.Set(alarm{at, of})
 	if first, _ := a.by.Min(); first.at == at {
 		a.wind(at)
 	}
@@ -48,10 +47,10 @@ func (a *alarms) set(at naming.Instant, pid *actor.PID) naming.Instant {
 }
 
 // drop takes back the alarm of a grain, unless it has rung: another grain may have one at the same instant since.
-func (a *alarms) drop(at naming.Instant, pid *actor.PID) {
+func (a *alarms) drop(at naming.Instant, of *handle) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if held, _ := a.by.Get(alarm{at: at}); held.pid == pid {
+	if held, _ := a.by.Get(alarm{at: at}); held.of == of {
 		a.by.Delete(held)
 	}
 	if a.by.Len() == 0 {
@@ -83,6 +82,48 @@ func (a *alarms) ring() {
 	}
 	a.mu.Unlock()
 	for _, d := range due {
-		a.wake(d.pid)
+		a.wake(d.of)
 	}
 }
+
+// ring is the message of an alarm.
+type ring struct{}
+
+func (ring) run(g *grain) {
+	now := g.host.cfg.Clock.Now()
+	if g.alarm > now { // another one was set meanwhile, or the clock has gone back: the grain sets a new one before it rests
+		g.disarm()
+		return
+	}
+	g.alarm, g.rang = 0, now
+	if !g.moved && g.host.cfg.Judges(g.key) {
+		g.listen()
+		g.step(nil, naming.Tick{})
+	}
+}
+func (ring) fail(error) {}
+
+// ringPause lets time-outs that fall close together be one pass over the instances.
+const ringPause = 200 * time.Millisecond
+
+// arm sets the alarm for the next deadline.
+func (g *grain) arm() {
+	deadline, waits := g.state.Deadline()
+	if !waits || g.alarm != 0 && g.alarm <= deadline {
+		return
+	}
+	if g.rang != 0 {
+		deadline = max(deadline, g.rang.Add(ringPause))
+	}
+	g.disarm()
+	g.alarm = g.alarms().set(deadline, g.handle)
+}
+
+func (g *grain) disarm() {
+	if g.alarm != 0 {
+		g.alarms().drop(g.alarm, g.handle)
+		g.alarm = 0
+	}
+}
+
+func (g *grain) alarms() *alarms { return g.host.handles.shard(g.part).alarms }

@@ -6,8 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"nactor/naming"
 )
 
@@ -16,15 +14,15 @@ func TestAlarms(t *testing.T) {
 		begun := time.Now()
 		now := func() naming.Instant { return naming.Instant(time.Since(begun)) }
 		woken := make(chan string, 9)
-		a := newAlarms(now, func(grain *actor.PID) { woken <- grain.Id })
+		a := newAlarms(now, func(of *handle) { woken <- of.key.Name })
 		set := func(id string, after time.Duration) naming.Instant {
-			return a.set(now().Add(after), &actor.PID{Id: id})
+			return a.set(now().Add(after), &handle{key: naming.Key{Name: id}})
 		}
 
 		set("late", 3*time.Second)
 		set("one", time.Second)
 		set("another at the same time", time.Second)
-		leaving := &actor.PID{Id: "dropped"}
+		leaving := &handle{key: naming.Key{Name: "dropped"}}
 		dropped := a.set(now().Add(time.Second), leaving)
 		set("first", time.Millisecond)
 		a.drop(dropped, leaving)

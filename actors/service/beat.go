@@ -10,13 +10,13 @@ type Heard struct {
 
 // pastGrain carries out what changes nothing but when an instance was last heard of: a heartbeat, and on a node
 // that stands alone a registration that repeats what is listed.
-func (h *Host) pastGrain(g *handle, cmd naming.Command) (naming.Result, bool) {
+func (h *Host) pastGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
-		return h.hear(g, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
+		return h.hear(key, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
 	case naming.Register:
 		if h.cfg.Alone && c.Instance != nil { // in a cluster its version is news to the other nodes
-			_, ok := h.hear(g, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
+			_, ok := h.hear(key, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
 			return naming.Result{}, ok
 		}
 	}
@@ -26,11 +26,8 @@ func (h *Host) pastGrain(g *handle, cmd naming.Command) (naming.Result, bool) {
 // hear notes that an instance that is listed as healthy was heard of: on the clock that it has in the replica, which
 // the grain reads when it judges silence. False: the grain has to take the heartbeat, also when the last one is so long
 // ago that the grain may be judging the instance at this moment. as is what the instance has to be; nil: anything.
-func (h *Host) hear(g *handle, beat Heard, as *naming.Instance) (naming.Result, bool) {
-	if g == nil || g.pending.Load() < 0 {
-		return naming.Result{}, false // nobody would judge its silence
-	}
-	in := h.cfg.Views.View(g.key).Beating(beat.Addr)
+func (h *Host) hear(key naming.Key, beat Heard, as *naming.Instance) (naming.Result, bool) {
+	in := h.cfg.Views.View(key).Beating(beat.Addr)
 	if in == nil || in.Clock == nil || as != nil && !in.Same(as) || beat.At.Since(in.Clock.Last()) >= naming.BeatTimeout(in.Metadata)/2 {
 		return naming.Result{}, false
 	}
@@ -39,14 +36,14 @@ func (h *Host) hear(g *handle, beat Heard, as *naming.Instance) (naming.Result, 
 }
 
 // listen takes over the heartbeats that were taken past the grain.
-func (g *grain) listen() { g.state.Listen(g.host.cfg.Views.View(g.handle.key)) }
+func (g *grain) listen() { g.state.Listen(g.host.cfg.Views.View(g.key)) }
 
 // beats credits heartbeats that other nodes have answered.
 type beats struct{ late []Heard }
 
 func (b *beats) run(g *grain) {
 	if g.moved {
-		g.host.cfg.Forward(g.handle.key, b.late)
+		g.host.cfg.Forward(g.key, b.late)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
@@ -61,10 +58,9 @@ func (h *Host) Beats(key naming.Key, late []Heard) {
 	if h.cfg.Views.View(key) == nil {
 		return
 	}
-	g := h.handles.find(key)
 	var rest []Heard
 	for _, beat := range late {
-		if _, ok := h.hear(g, beat, nil); !ok {
+		if _, ok := h.hear(key, beat, nil); !ok {
 			rest = append(rest, beat)
 		}
 	}

@@ -15,6 +15,9 @@ type committed struct {
 	err error
 }
 
+func (m *committed) run(g *grain) { g.committed(m) }
+func (*committed) fail(error)     {}
+
 // Durable reports whether a command is about what the store keeps.
 func Durable(cmd naming.Command) bool {
 	switch c := cmd.(type) {
@@ -34,26 +37,26 @@ func Durable(cmd naming.Command) bool {
 // replica of every node shows them.
 func (g *grain) write() {
 	records, uncovering := g.records, g.uncovering
-	g.begun(&commit{calls: g.writers})
+	g.await(&commit{calls: g.writers})
 	g.records, g.writers, g.uncovering = nil, nil, false
 	if !uncovering {
 		g.store(records)
 		return
 	}
-	root, self, m := g.host.place.System().Root, g.ctx.Self(), &copied{g.commit, records}
-	g.host.cfg.Replicas.AwaitAll(func() { go root.Send(self, m) })
+	host, self, m := g.host, g.handle, &copied{g.commit, records}
+	g.host.cfg.Replicas.AwaitAll(func() { go host.ask(self, m) })
 }
 
-func (g *grain) begun(c *commit) {
+func (g *grain) await(c *commit) {
 	g.commit = c
-	g.handle.writing += len(c.calls)
+	g.writing += len(c.calls)
 }
 
 // store hands the records of the commit under way to the store.
 func (g *grain) store(records []naming.Record) {
-	root, self, c := g.host.place.System().Root, g.ctx.Self(), g.commit
+	host, self, c := g.host, g.handle, g.commit
 	// On a goroutine of its own: the store must not do the grain's work.
-	g.host.cfg.Store.Commit(records, func(err error) { go root.Send(self, &committed{c, err}) })
+	g.host.cfg.Store.Commit(records, func(err error) { go host.ask(self, &committed{c, err}) })
 }
 
 // Records and registrations reach other nodes by different ways. Where a registration takes the place of an
@@ -68,6 +71,9 @@ type copied struct {
 	*commit
 	records []naming.Record
 }
+
+func (m *copied) run(g *grain) { g.copied(m) }
+func (*copied) fail(error)     {}
 
 // copied writes what has waited, unless the grain was restarted or is leaving: then the records might undo later
 // ones, and their commands are for the next grain to carry out.
@@ -99,14 +105,14 @@ func (g *grain) confirm(c *call) {
 		return
 	}
 	c.confirmed = true
-	g.begun(&commit{calls: []*call{c}, again: true})
+	g.await(&commit{calls: []*call{c}, again: true})
 	g.store(nil)
 }
 
 // committed answers who waited for a commit. After a failure the state goes back to what readers
 // are shown: that is what the store has, also if a write that was given up turns up later.
 func (g *grain) committed(m *committed) {
-	g.handle.writing -= len(m.calls)
+	g.writing -= len(m.calls)
 	var again []*call
 	for _, c := range m.calls {
 		if m.again && m.err == nil && g.commit == m.commit {
@@ -126,7 +132,7 @@ func (g *grain) committed(m *committed) {
 	if m.err != nil || m.again || g.followed {
 		g.follow()
 	}
-	g.watch(g.host.cfg.Views.View(g.handle.key))
+	g.watch(g.host.cfg.Views.View(g.key))
 	again = append(again, g.queue...)
 	g.queue = nil
 	if g.leaving != nil {

@@ -1,9 +1,6 @@
 package service
 
 import (
-	"fmt"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -14,7 +11,7 @@ import (
 	"nactor/replica"
 )
 
-// grain is one service while this node owns it.
+// grain is one service while this node owns it, and has something to do for it; see sleep.go.
 //
 // Its state is a working copy of what readers are shown. Each step leaves changes; those are
 // merged into the replica, told to the other nodes, and then the callers are answered. Whenever
@@ -22,11 +19,16 @@ import (
 //
 // Commands that come in while others wait in the mailbox are published together.
 type grain struct {
-	host   *Host
-	ctx    actor.Context
-	handle *handle
-	state  service.Service
-	*work  // nil between messages when nothing is left to do
+	host *Host
+	pid  *actor.PID
+	*handle
+	work
+}
+
+// memory is what a grain keeps while it sleeps.
+type memory struct {
+	state service.Service
+	begun bool // the state has been made
 
 	moved  bool // another node owns the service: nothing is carried out any more
 	wanted bool // this node does again: another grain has to take over
@@ -40,7 +42,7 @@ type grain struct {
 	repairs int // of the state that does not serve, as the node knows of them
 }
 
-// work is what a grain has begun. Most grains have nothing to do most of the time, so they share these.
+// work is what a grain has begun. It stays awake until that is done.
 type work struct {
 	call   *call          // being carried out
 	task   task           // being run
@@ -66,68 +68,39 @@ func (w *work) done() bool {
 	return len(w.changes)+len(w.held)+len(w.records)+len(w.writers)+len(w.queue) == 0 && w.commit == nil && w.leaving == nil
 }
 
-// ringing is the message of an alarm.
-type ring struct{}
-
-var ringing = &ring{}
-
-// ringPause lets time-outs that fall close together be one pass over the instances.
-const ringPause = 200 * time.Millisecond
-
 // maxBatch bounds how many commands are published at once, and so how long the first of them
 // waits for the last.
 const maxBatch = 256
 
 // Receive implements actor.Actor.
 func (g *grain) Receive(ctx actor.Context) {
-	g.ctx = ctx
-	if g.work == nil {
-		g.work = g.host.work.Get().(*work)
+	switch m := ctx.Message().(type) {
+	case *call:
+		g.call = m
+	case task:
+		g.pending.Add(-1)
+		g.task = m
+	default:
+		return
 	}
-	defer g.contain()
-	g.receive(ctx.Message())
-	if g.work.done() {
+	g.turn()
+	if g.done() {
 		g.since, g.followed = 0, false
-		g.host.work.Put(g.work)
-		g.work = nil
+		g.sleep()
 	}
 }
 
-func (g *grain) receive(message any) {
-	switch m := message.(type) {
-	case *call:
-		g.take(m)
-	case task:
-		g.handle.pending.Add(-1)
-		g.task = m
-		m.run(g)
-		g.task = nil
-	case *copied:
-		g.copied(m)
-	case *committed:
-		g.committed(m)
-	case *ring:
-		now := g.host.cfg.Clock.Now()
-		if g.alarm > now { // another one was set meanwhile, or the clock has gone back: a new one is set below
-			g.disarm()
-			break
-		}
-		g.alarm, g.rang = 0, now
-		if !g.moved && g.host.cfg.Judges(g.handle.key) {
-			g.listen()
-			g.step(nil, naming.Tick{})
-		}
-	case *actor.Started:
+// turn works off the call or the task that has come.
+func (g *grain) turn() {
+	defer g.contain()
+	if !g.begun {
 		g.begin()
-		return
-	case *actor.Restarting, *actor.Stopping:
-		g.disarm()
-		return
-	case *actor.Stopped:
-		g.stopped()
-		return
-	default:
-		return
+	}
+	if t := g.task; t != nil {
+		t.run(g)
+		g.task = nil
+	} else {
+		g.take(g.call)
 	}
 	g.handled++
 	g.noteRepairs()
@@ -137,18 +110,9 @@ func (g *grain) receive(message any) {
 
 // begin starts from what this node shows its readers.
 func (g *grain) begin() {
-	key, ok := naming.ParseIdentity(g.host.cfg.Identity(g.ctx.Self()))
-	if !ok {
-		panic(fmt.Sprintf("process %s is not a service", g.ctx.Self().Id))
-	}
-	for g.handle = g.host.handles.of(key); g.handle.pending.Load() < 0; g.handle = g.host.handles.of(key) {
-		runtime.Gosched() // the grain before this one is leaving
-	}
-	g.state = service.Begin(g.host.serves(g.handle), key)
-	g.host.repairs.set(key, Repair{}) // those of a grain that has failed went with it
+	g.state, g.begun = service.Begin(g.host.serves(g.handle), g.key), true
 	g.follow()
 	g.settle()
-	g.arm()
 }
 
 // take carries out a call. A durable one waits for the commit under way, whose outcome may decide
@@ -234,7 +198,7 @@ func (g *grain) outdated(c *call) (naming.Registration, bool) {
 	if !ok || c.version == (naming.Version{}) {
 		return naming.Registration{}, false
 	}
-	held, ok := g.host.cfg.Views.Held(g.handle.key, addr)
+	held, ok := g.host.cfg.Views.Held(g.key, addr)
 	return held, ok && held.Health == naming.Expired && held.Version.Compare(c.version) >= 0
 }
 
@@ -252,7 +216,7 @@ func (g *grain) overtaken(b naming.Beat, env naming.Env) bool {
 	if env.Now.Since(g.ended) >= onItsWay {
 		return false
 	}
-	held, ok := g.host.cfg.Views.Held(g.handle.key, b.Addr)
+	held, ok := g.host.cfg.Views.Held(g.key, b.Addr)
 	if stoodIn(held) {
 		return time.Duration(g.host.cfg.Time.Now()-held.Version.Time) < onItsWay
 	}
@@ -291,8 +255,8 @@ func (g *grain) settle() {
 		return
 	}
 	g.since++
-	waits := len(g.held) + len(g.writers) + len(g.queue) + g.handle.writing
-	if int(g.handle.pending.Load()) > waits && len(g.held)+len(g.writers) < maxBatch && g.since < maxBatch {
+	waits := len(g.held) + len(g.writers) + len(g.queue) + g.writing
+	if int(g.pending.Load()) > waits && len(g.held)+len(g.writers) < maxBatch && g.since < maxBatch {
 		return
 	}
 	g.since = 0
@@ -309,10 +273,10 @@ func (g *grain) publish() {
 	cfg := &g.host.cfg
 	changes := g.changes
 	persistent := slices.ContainsFunc(changes, func(r naming.Registration) bool { return !r.Ephemeral })
-	merged := cfg.Views.Merge(g.handle.key, changes, replica.FromOwner, cfg.Time.Date)
+	merged := cfg.Views.Merge(g.key, changes, replica.FromOwner, cfg.Time.Date)
 	g.changes = nil
 	if persistent {
-		g.watch(cfg.Views.View(g.handle.key))
+		g.watch(cfg.Views.View(g.key))
 	}
 	if cfg.Alone {
 		clear(changes)
@@ -335,10 +299,10 @@ func (g *grain) publish() {
 		}
 	}
 	// Also what this node knew already: the owner before it may have died before it told others.
-	place := cfg.Replicas.Publish(g.handle.key, changes, len(own) > 0, told(g.held, len(changes)))
+	place := cfg.Replicas.Publish(g.key, changes, len(own) > 0, told(g.held, len(changes)))
 	// They do not wait for this grain any more, but for another node to have the change. Not before: who
 	// waits is told when that fails.
-	g.handle.pending.Add(-int64(len(g.held)))
+	g.pending.Add(-int64(len(g.held)))
 	g.held = nil
 	for have, calls := range [][]*call{own, others} {
 		if len(calls) > 0 {
@@ -370,7 +334,7 @@ func told(calls []*call, n int) string {
 
 func (g *grain) reply(c *call) {
 	c.answer()
-	g.handle.pending.Add(-1)
+	g.pending.Add(-1)
 }
 
 // rest sets the alarm for the next deadline, and retires a service that needs nobody to
@@ -378,12 +342,11 @@ func (g *grain) reply(c *call) {
 func (g *grain) rest() {
 	_, waits := g.state.Deadline()
 	idle := g.state.Len() == 0 && g.state.Repairs() == 0 && len(g.changes)+len(g.records) == 0 && g.commit == nil && (!waits || !g.state.Exists())
-	if (g.moved || idle) && g.handle.retire() {
+	if (g.moved || idle) && g.retire() {
 		g.disarm()
 		g.release()
-		g.ctx.Stop(g.ctx.Self())
 		if g.wanted {
-			g.host.Changed(g.handle.key)
+			g.host.Changed(g.key)
 		}
 		return
 	}
@@ -394,21 +357,12 @@ func (g *grain) rest() {
 
 // release takes a grain that has retired off the books.
 func (g *grain) release() {
-	g.host.repairs.set(g.handle.key, Repair{})
+	g.work = work{} // nothing reaches it any more
+	g.host.repairs.set(g.key, Repair{})
 	if g.host.cfg.Health != nil {
-		g.host.cfg.Health.Forget(g.handle.key)
+		g.host.cfg.Health.Forget(g.key)
 	}
-	g.host.place.Retire(Kind, g.handle.key.String(), g.ctx.Self())
 	g.host.handles.drop(g.handle)
-}
-
-// stopped cleans up after a grain that its supervisor gave up on; the next call activates
-// another. One that retired has left nothing to clean.
-func (g *grain) stopped() {
-	if g.handle != nil && g.handle.pending.Load() >= 0 {
-		g.handle.pending.Store(retired)
-		g.release()
-	}
 }
 
 // watch has the persistent instances checked that readers are shown.
@@ -417,65 +371,7 @@ func (g *grain) watch(v *naming.View) {
 		if v != nil {
 			health.Watch(v)
 		} else {
-			health.Forget(g.handle.key)
+			health.Forget(g.key)
 		}
 	}
-}
-
-// arm sets the alarm for the next deadline.
-func (g *grain) arm() {
-	deadline, waits := g.state.Deadline()
-	if !waits || g.alarm != 0 && g.alarm <= deadline {
-		return
-	}
-	if g.rang != 0 {
-		deadline = max(deadline, g.rang.Add(ringPause))
-	}
-	g.disarm()
-	g.alarm = g.alarms().set(deadline, g.ctx.Self())
-}
-
-func (g *grain) disarm() {
-	if g.alarm != 0 {
-		g.alarms().drop(g.alarm, g.ctx.Self())
-		g.alarm = 0
-	}
-}
-
-func (g *grain) alarms() *alarms { return g.host.handles.shard(g.handle.part).alarms }
-
-// contain keeps a panic to this grain: whoever waits for it is told, and the supervisor
-// starts another from what readers are shown. The command that did it is not tried again.
-func (g *grain) contain() {
-	r := recover()
-	if r == nil {
-		return
-	}
-	g.host.restarts.Add(1)
-	key := "?"
-	if g.handle != nil {
-		key = g.handle.key.String()
-	}
-	g.host.cfg.Logger.Error("service failed and is restarted", "service", key, "panic", r, "stack", string(debug.Stack()))
-	err := fmt.Errorf("service %s failed at this request and was restarted: %v", key, r)
-	if c := g.call; c != nil {
-		g.call = nil
-		c.err = err
-		g.reply(c)
-	}
-	if t := g.task; t != nil {
-		g.task = nil
-		t.fail(err)
-	}
-	for _, calls := range []*[]*call{&g.held, &g.writers, &g.queue} {
-		for _, c := range *calls {
-			c.err = naming.Unavailable("service %s was restarted before it could answer; try again", key)
-			g.reply(c)
-		}
-		*calls = nil
-	}
-	if g.leaving != nil {
-		g.leaving.done()
-	}
-	panic(r)
 }

@@ -4,8 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"nactor/naming"
 )
 
@@ -13,15 +11,19 @@ import (
 // that a flooded service costs a bounded amount of memory.
 const maxPending = 10_000
 
-// handle is the way to a service's grain on this node. It counts the messages under way, so
-// that a grain never retires with one in its mailbox.
+// handle is a service that lives on this node: the way to its grain, and what the grain keeps while it sleeps. It counts
+// the messages under way, so that a grain never falls asleep or retires with one in its mailbox.
 type handle struct {
 	key     naming.Key
 	part    int          // partition of key
 	pending atomic.Int64 // messages not worked off; retired: a large negative number
 	writing int          // of them, calls that wait for a commit; the grain's
-	once    sync.Once
-	pid     atomic.Pointer[actor.PID] // set once the grain has been found
+
+	mu     sync.Mutex
+	placed bool   // it was found to be this node's
+	awake  *grain // nil: it sleeps
+
+	memory // the grain's
 }
 
 const retired = -1 << 40
@@ -77,14 +79,6 @@ func (hs *handles) partition(p int) []*handle {
 		}
 	}
 	return out
-}
-
-// of returns the handle of a service, a new one if there is none.
-func (hs *handles) of(key naming.Key) *handle {
-	if h := hs.find(key); h != nil {
-		return h
-	}
-	return hs.add(key)
 }
 
 // add makes the handle of a service, unless somebody was faster.

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-	pacluster "github.com/asynkron/protoactor-go/cluster"
 
 	"nactor/actors/clock"
 	"nactor/naming"
@@ -18,13 +17,6 @@ import (
 
 // Kind is the grain kind of a service; its identity is [naming.Key.String].
 const Kind = "service"
-
-// Placement is where grains live. Package cluster implements it.
-type Placement interface {
-	System() *actor.ActorSystem
-	Activate(kind, identity string) *actor.PID
-	Retire(kind, identity string, pid *actor.PID)
-}
 
 // Committer makes records durable. Package persistence implements it.
 type Committer interface {
@@ -70,8 +62,8 @@ type Config struct {
 	Judges func(naming.Key) bool
 	Health Health // nil: nothing is checked
 
-	// Identity tells which service a grain is from its process id.
-	Identity func(*actor.PID) string
+	// Owns reports whether the services of a partition belong to this node.
+	Owns func(partition int) bool
 	// Present reports whether a process that holds connections is here; nil: all are.
 	Present func(process string) bool
 	// Forward takes the heartbeats of a service that leaves this node to its next owner.
@@ -83,20 +75,20 @@ type Config struct {
 // Host has the services that live on this node.
 type Host struct {
 	cfg         Config
-	calls       *sync.Pool // of *call
-	work        sync.Pool  // of *work
+	calls       *sync.Pool  // of *call
+	idle        chan *grain // actors that no service needs at the moment
 	rules       atomic.Pointer[naming.Rules]
 	doubleWrite atomic.Bool // the state of a service that does not serve may be looked at
 	draw        func() naming.Version
 	handles     handles
-	place       Placement
+	system      *actor.ActorSystem
 	repairs     repairs
 	restarts    atomic.Uint64
 }
 
 // NewHost returns a host that waits to be configured, and to be placed.
 func NewHost() *Host {
-	return &Host{calls: newCalls(), work: sync.Pool{New: func() any { return &work{} }}}
+	return &Host{calls: newCalls(), idle: make(chan *grain, maxIdle)}
 }
 
 // Configure tells what the services need of their node. To be called once, before any other method below.
@@ -104,22 +96,12 @@ func (h *Host) Configure(cfg Config) {
 	h.cfg, h.draw = cfg, cfg.Time.Next
 	h.rules.Store(cfg.Rules)
 	for i := range h.handles.shards {
-		h.handles.shards[i].alarms = newAlarms(cfg.Clock.Now, func(grain *actor.PID) { h.place.System().Root.Send(grain, ringing) })
+		h.handles.shards[i].alarms = newAlarms(cfg.Clock.Now, func(g *handle) { h.ask(g, ring{}) })
 	}
 }
 
-// Kinds returns what the cluster has to know to make grains.
-func (h *Host) Kinds() []*pacluster.Kind {
-	// Not NewKind: its middleware wraps each message in an envelope to tell grains their
-	// identity, which ours read off their process id.
-	return []*pacluster.Kind{{
-		Kind:  Kind,
-		Props: actor.PropsFromProducer(func() actor.Actor { return &grain{host: h} }, actor.WithMailbox(newMailbox)),
-	}}
-}
-
-// Place tells where the grains live. To be called once, before any other method below.
-func (h *Host) Place(p Placement) { h.place = p }
+// Place tells where the grains run; they end with that system. To be called once, before any other method below.
+func (h *Host) Place(system *actor.ActorSystem) { h.system = system }
 
 // SetRules changes the rules for all services from their next step on.
 func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
@@ -133,11 +115,10 @@ var ErrMoved = errors.New("the service is moving to another node")
 // Do has a command carried out by the service's grain on this node. The version is that which the
 // node has drawn that took the command.
 func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
-	g := h.handles.find(key)
-	if result, ok := h.pastGrain(g, cmd); ok {
+	if result, ok := h.pastGrain(key, cmd); ok {
 		return result, nil
 	}
-	g, err := h.hold(g, key, cmd)
+	g, err := h.hold(key, cmd)
 	if g == nil {
 		return naming.Result{}, err
 	}
@@ -165,7 +146,7 @@ func (h *Host) DoAll(requests []Request) {
 	to := make([]*handle, len(requests))
 	for i, r := range requests {
 		var err error
-		if to[i], err = h.hold(h.handles.find(r.Key), r.Key, r.Command); to[i] == nil {
+		if to[i], err = h.hold(r.Key, r.Command); to[i] == nil {
 			r.Reply(naming.Result{}, nil, err)
 		}
 	}
@@ -182,8 +163,9 @@ func (h *Host) DoAll(requests []Request) {
 }
 
 // hold returns the handle of a service, with one more message announced; nil when there is
-// nothing to do, or an error says why not. g is the handle that was found; nil: there was none.
-func (h *Host) hold(g *handle, key naming.Key, cmd naming.Command) (*handle, error) {
+// nothing to do, or an error says why not.
+func (h *Host) hold(key naming.Key, cmd naming.Command) (*handle, error) {
+	g := h.handles.find(key)
 	if g == nil && h.pointless(cmd) && h.cfg.Views.View(key) == nil {
 		return nil, nil
 	}
@@ -219,33 +201,6 @@ func (h *Host) pointless(cmd naming.Command) bool {
 	return false
 }
 
-// send sends a message that was announced to the grain, which is activated if it is not. False:
-// it cannot live here any more; the message is taken back.
-func (h *Host) send(g *handle, message any) bool {
-	pid := h.locate(g)
-	if pid == nil {
-		return false
-	}
-	h.place.System().Root.Send(pid, message)
-	return true
-}
-
-// locate returns the grain of a handle, or nil if it cannot live here.
-func (h *Host) locate(g *handle) *actor.PID {
-	if pid := g.pid.Load(); pid != nil {
-		return pid
-	}
-	g.once.Do(func() { g.pid.Store(h.place.Activate(Kind, g.key.String())) })
-	pid := g.pid.Load()
-	if pid == nil {
-		g.pending.Add(-1)
-		if g.retire() {
-			h.handles.drop(g)
-		}
-	}
-	return pid
-}
-
 // task is a message to a grain that is no command.
 type task interface {
 	run(*grain)
@@ -256,7 +211,7 @@ type task interface {
 // post gives the grain of a service a task, and activates it if it is not. False: it is overloaded
 // or cannot live here.
 func (h *Host) post(key naming.Key, t task) bool {
-	g, err := h.hold(h.handles.find(key), key, nil)
+	g, err := h.hold(key, nil)
 	return err == nil && h.send(g, t)
 }
 

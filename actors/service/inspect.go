@@ -32,10 +32,10 @@ func (m *inspect) fail(error)   { m.reply <- nil }
 
 func (g *grain) describe() *Info {
 	info := &Info{
-		Identity: g.handle.key.String(), PID: g.ctx.Self().Id, Serves: g.state.Structure(),
-		Mailbox: g.handle.pending.Load(), Committing: g.commit != nil, LastBeat: -1, Handled: g.handled,
+		Identity: g.key.String(), PID: processID(g.key.String()), Serves: g.state.Structure(),
+		Mailbox: g.pending.Load(), Committing: g.commit != nil, LastBeat: -1, Handled: g.handled,
 	}
-	if v := g.host.cfg.Views.View(g.handle.key); v != nil {
+	if v := g.host.cfg.Views.View(g.key); v != nil {
 		info.Revision = v.Revision
 	}
 	both := g.host.doubleWrite.Load()
@@ -73,6 +73,9 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	}
 }
 
+// processID names a grain for operators, whichever actor it has at the moment.
+func processID(identity string) string { return Kind + ":" + identity }
+
 // Activation is an active actor.
 type Activation struct{ Identity, PID, Node string }
 
@@ -81,9 +84,8 @@ type Activation struct{ Identity, PID, Node string }
 func (h *Host) Active(part string, limit int) (int, []Activation) {
 	var out []Activation
 	for _, g := range h.handles.all() {
-		id := g.key.String()
-		if pid := g.pid.Load(); pid != nil && strings.Contains(id, part) {
-			out = append(out, Activation{Identity: id, PID: pid.Id})
+		if id := g.key.String(); strings.Contains(id, part) {
+			out = append(out, Activation{Identity: id, PID: processID(id)})
 		}
 	}
 	slices.SortFunc(out, func(a, b Activation) int { return strings.Compare(a.Identity, b.Identity) })

@@ -73,7 +73,7 @@ func (g *grain) noteRepairs() {
 	}
 	g.repairs = n
 	differs := g.state.Differences()
-	g.host.repairs.set(g.handle.key, Repair{
+	g.host.repairs.set(g.key, Repair{
 		Writes: n, Differences: differs[:min(maxDifferences, len(differs))],
 		Held: countOf(g.state.ViewIn(g.state.Structure().Other(), true)),
 	})

@@ -10,7 +10,7 @@ func (g *grain) follow() {
 	}
 	writing := g.commit != nil || len(g.records) > 0
 	g.followed = writing
-	view := g.host.cfg.Views.View(g.handle.key)
+	view := g.host.cfg.Views.View(g.key)
 	g.ended = g.host.cfg.Clock.Now() // it may have: another node has changed something
 	g.state.Follow(g.ended, g.host.serves(g.handle), view)
 	if view != nil && !writing {
@@ -94,7 +94,7 @@ func (g *grain) depart() {
 		}
 	}
 	if len(heard) > 0 {
-		g.host.cfg.Forward(g.handle.key, heard)
+		g.host.cfg.Forward(g.key, heard)
 	}
 	m.done()
 }

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"nactor/actors/actorstest"
 	"nactor/actors/clock"
 	"nactor/actors/service"
-	"nactor/cluster"
 	"nactor/naming"
 	"nactor/replica"
 )
@@ -20,10 +21,11 @@ var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
 // rig is a node's services with neighbours that do as they are told.
 type rig struct {
 	*service.Host
-	t     *testing.T
-	clock bomb
-	jolt  *jolt // the clock under it
-	views *replica.Views
+	t      *testing.T
+	clock  bomb
+	jolt   *jolt // the clock under it
+	views  *replica.Views
+	system *actor.ActorSystem
 
 	mu        sync.Mutex
 	refusal   error    // of the store
@@ -34,6 +36,7 @@ type rig struct {
 	published [][]naming.Registration
 	alone     bool // the other nodes do not merge anything
 	learning  bool
+	foreign   bool     // all services are other nodes'
 	waiting   []func() // for the other nodes
 	forwarded map[naming.Addr]naming.Instant
 	failures  map[string]int // by where: how often a neighbour panics from now on
@@ -78,14 +81,15 @@ func start(t *testing.T, alone bool) *rig {
 	r.Host = service.NewHost()
 	r.Configure(service.Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: clock.NewCluster("a", time.Now()), Store: r, Views: r.views, Rules: &rules,
-		Replicas: r, Judges: r.judges, Health: health{r}, Identity: cluster.Identity, Alone: alone,
+		Replicas: r, Judges: r.judges, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Alone: alone,
 		Forward: func(_ naming.Key, heard []service.Heard) {
 			for _, h := range heard {
 				r.forwarded[h.Addr] = h.At
 			}
 		},
 	})
-	r.Place(actorstest.Place(t, r.Kinds()[0]))
+	r.system = actorstest.System(t)
+	r.Place(r.system)
 	return r
 }
 
@@ -207,6 +211,14 @@ func (r *rig) listed() int {
 		return len(v.Instances)
 	}
 	return -1
+}
+
+// actors returns how many processes the actor system has.
+func (r *rig) actors() (n int) {
+	for _, some := range r.system.ProcessRegistry.LocalPIDs.LocalPIDs {
+		n += some.Count()
+	}
+	return n
 }
 
 func instance(i int, ephemeral bool) *naming.Instance {

@@ -3,6 +3,7 @@ package service_test
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -352,7 +353,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 		"when it begins": func(r *rig) error {
 			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
 			r.views.Load(naming.Saved{Key: third, Instances: []*naming.Instance{instance(1, false)}})
-			r.fail("health", 11) // until the supervisor gives up
+			r.fail("health", 1)
 			r.Changed(third)
 			if _, err := r.Do(r.t.Context(), third, naming.Register{Instance: instance(2, true)}, naming.Version{}); err != nil {
 				r.t.Errorf("the service does not come back: %v", err)
@@ -389,8 +390,8 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 	}
 }
 
-// A supervisor gives up after some failures in a row; the next call finds the service all the same.
-func TestServiceComesBackAfterItsSupervisorGaveUp(t *testing.T) {
+// However often a service fails, it keeps its instances, and judges their silence also when nobody asks it again.
+func TestServiceFailsAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -401,6 +402,50 @@ func TestServiceComesBackAfterItsSupervisorGaveUp(t *testing.T) {
 		}
 		if res := r.do(naming.Beat{Addr: instance(1, true).Addr()}); !res.Known {
 			t.Error("the instance is forgotten")
+		}
+		time.Sleep(naming.DefaultDeleteTimeout + 2*time.Second)
+		if r.listed() != 0 {
+			t.Error("it is listed for ever")
+		}
+	})
+}
+
+// Services share actors: many wake at once, some of them wait for the disk, and each gets what is meant for it.
+func TestServicesShareActors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.slow = true
+		const services, each = 600, 4
+		named := func(s int) naming.Key { return naming.Key{Namespace: "n", Group: "g", Name: strconv.Itoa(s)} }
+		var wg sync.WaitGroup
+		for i := range services * each {
+			wg.Go(func() {
+				if _, err := r.Do(t.Context(), named(i/each), naming.Register{Instance: instance(i, i%8 > 0)}, naming.Version{}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		r.release(&r.writes)
+		wg.Wait()
+		synctest.Wait()
+		for i := range services * each {
+			if v := r.views.View(named(i / each)); len(v.Instances) != each || v.Find(instance(i, true).Addr()) == nil {
+				t.Fatalf("service %d lists %v", i/each, v.Instances)
+			}
+		}
+		if n := r.actors(); n >= services/2 {
+			t.Errorf("%d actors are left of %d services that sleep", n, services)
+		}
+	})
+}
+
+func TestServiceOfAnotherNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.foreign = true
+		if err := <-r.ask(naming.Register{Instance: instance(1, true)}); !errors.Is(err, service.ErrMoved) || r.listed() != -1 || r.Stats().Active != 0 {
+			t.Errorf("%v, %d instances are listed, %d grains are active", err, r.listed(), r.Stats().Active)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors"
@@ -36,6 +37,13 @@ type Services interface {
 	Stats() service.Stats
 }
 
+// Placement is where the coordinator lives. Package cluster implements it.
+type Placement interface {
+	System() *actor.ActorSystem
+	Activate(kind, identity string) *actor.PID
+	Retire(kind, identity string, pid *actor.PID)
+}
+
 // Config is what the upgrade needs of its node.
 type Config struct {
 	Logger  *slog.Logger // naming-server.log
@@ -49,7 +57,7 @@ type Config struct {
 	Store     document.Store
 	Services  Services
 	Peers     actors.Peers
-	Place     service.Placement
+	Place     Placement
 	// Topology tells who is here. It is asked several times a second.
 	Topology func() *Topology
 	// Lacks tells what this node waits for besides its services, a sentence each.

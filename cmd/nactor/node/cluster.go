@@ -78,7 +78,7 @@ func (n *Node) joinCluster() error {
 	maps.Copy(inboxes, n.upgrade.Inboxes())
 	inboxes[databaseInbox] = n.databaseChanged
 	err = n.cluster.Start(cluster.Config{
-		Logger: n.logs.Main, Kinds: append(n.services.Host.Kinds(), n.upgrade.Kinds()...), Remote: n.remote.Options(), Inboxes: inboxes,
+		Logger: n.logs.Main, Kinds: n.upgrade.Kinds(), Remote: n.remote.Options(), Inboxes: inboxes,
 		Gossip: cluster.Gossip{
 			Self: self, Logger: n.logs.Main, Bind: n.cfg.BindAddress, Seeds: n.seeds(), Key: gossipKey,
 			Snapshot: filepath.Join(n.cfg.DataDir(), "members.snapshot"), Changed: n.membersChanged,
@@ -90,7 +90,7 @@ func (n *Node) joinCluster() error {
 	if err := reach(self.RemoteAddr()); err != nil {
 		return err
 	}
-	n.services.Host.Place(n.cluster)
+	n.services.Host.Place(n.cluster.System())
 	n.cluster.OnLost(n.services.Router.Lost)
 	return nil
 }

@@ -166,7 +166,7 @@ func Start(ctx context.Context, o Options) (_ *Node, err error) {
 		},
 	})
 	services := actors.Config{
-		Logger: n.logs.Naming, Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules, Identity: cluster.Identity,
+		Logger: n.logs.Naming, Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
 		Self: n.store.NodeID(), Health: n.prober, Begin: n.beginning(), Saved: n.store.Saved,
 	}
 	if configured(n.cfg) {
@@ -243,11 +243,11 @@ func (n *Node) startActors() (err error) {
 		n.wg.Go(func() { n.keepStore(running) })
 		return nil
 	}
-	err = n.cluster.StartStandalone(cluster.Config{Logger: n.logs.Main, Kinds: n.services.Host.Kinds()})
+	err = n.cluster.StartStandalone(cluster.Config{Logger: n.logs.Main})
 	if err != nil {
 		return err
 	}
-	n.services.Host.Place(n.cluster)
+	n.services.Host.Place(n.cluster.System())
 	return nil
 }
 

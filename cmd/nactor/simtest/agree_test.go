@@ -2,6 +2,8 @@ package simtest
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"time"
 
 	"nactor/actors/service"
@@ -46,10 +48,16 @@ func (w *world) differ(a, b *node, p int) string {
 	return text
 }
 
+// hosts reports whether a service is active on a node.
+func (n *node) hosts(key naming.Key) bool {
+	_, like := n.services.Host.Active(key.String(), math.MaxInt)
+	return slices.ContainsFunc(like, func(a service.Activation) bool { return a.Identity == key.String() })
+}
+
 // describe tells what a node knows of a service.
 func (n *node) describe(key naming.Key) string {
 	text := fmt.Sprintf("%s of ring %x: owner of %s is %s, ", n.name, n.members().Ring().ID()>>48, key.Name, n.services.Owner(key))
-	if n.place.has(service.Kind, key.String()) {
+	if n.hosts(key) {
 		text += "active here, "
 	}
 	v := n.views.View(key)
@@ -67,7 +75,7 @@ func (n *node) describe(key naming.Key) string {
 func (w *world) activations(key naming.Key) string {
 	var at []string
 	for _, n := range w.serving() {
-		if n.place.has(service.Kind, key.String()) {
+		if n.hosts(key) {
 			at = append(at, n.name)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	pacluster "github.com/asynkron/protoactor-go/cluster"
+
 	"nactor/actors"
 	"nactor/actors/clock"
 	"nactor/actors/partitions"
@@ -64,20 +66,21 @@ func (w *world) boot(name string) *node {
 	n.store = store{w.ledger, n}
 	rules := naming.DefaultRules()
 	config := actors.Config{
-		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules, Identity: cluster.Identity,
+		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
 		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, StoreIndex: n.store.index, Silent: n.doubt,
 	}
 	if w.upgrades {
 		n.upgrade, config.Begin = upgrade.New(), n.beginning()
 	}
 	n.services = actors.NewServices(config)
-	kinds, inboxes := n.services.Host.Kinds(), n.services.Inboxes()
+	var kinds []*pacluster.Kind
+	inboxes := n.services.Inboxes()
 	if w.upgrades {
-		kinds = append(kinds, n.upgrade.Kinds()...)
+		kinds = n.upgrade.Kinds()
 		maps.Copy(inboxes, n.upgrade.Inboxes())
 	}
 	n.place = newPlace(kinds, n.owns, w.quiet())
-	n.services.Host.Place(n.place)
+	n.services.Host.Place(n.place.System())
 	for inbox, receive := range inboxes {
 		n.host.Open(inbox, receive)
 	}
