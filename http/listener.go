@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
+
+	"nactor/socket"
 )
 
 // patient is a listener that outlives a shortage: fasthttp takes an error of Accept for
@@ -29,7 +31,7 @@ func (l patient) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &paced{Conn: c, reads: pace{timeout: l.read}, writes: pace{timeout: l.write}}, nil
+	return &paced{Conn: socket.Direct(c), reads: pace{timeout: l.read}, writes: pace{timeout: l.write}}, nil
 }
 
 // passing is an error that is worth waiting out.

@@ -6,4 +6,4 @@ import (
 	"nactor/naming/namingtest"
 )
 
-func TestImports(t *testing.T) { namingtest.Imports(t) }
+func TestImports(t *testing.T) { namingtest.Imports(t, "nactor/socket") }

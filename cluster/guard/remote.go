@@ -20,6 +20,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"nactor/socket"
 )
 
 // DefaultMaxBytes bounds a batch of messages on the wire, unless a policy says otherwise.
@@ -178,7 +180,7 @@ func (c *credential) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 	if v == nil {
 		return nil, nil, errors.New("refused")
 	}
-	conn, info, err := c.TransportCredentials.ServerHandshake(raw)
+	conn, info, err := c.TransportCredentials.ServerHandshake(socket.Direct(raw))
 	if err != nil {
 		d.failed(v, err)
 	}
@@ -190,7 +192,7 @@ func (c *credential) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 
 // ClientHandshake implements [credentials.TransportCredentials].
 func (c *credential) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, raw)
+	conn, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, socket.Direct(raw)) // not before: gRPC sets options of the TCP connection
 	if err != nil {
 		err = explain(err)
 	}
