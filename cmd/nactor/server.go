@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
@@ -90,6 +91,11 @@ func runServer(ctx context.Context, o config.Options, replace bool, stdout, stde
 	if _, err := memlimit.Set(); err != nil { // GOMEMLIMIT, unless it is set: 0.9 of what the cgroup allows
 		logs.Main.Warn("it is not known how much memory this process may use: set GOMEMLIMIT if there is a limit", "err", err)
 	}
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	paced, unpace := context.WithCancel(context.Background())
+	defer unpace()
+	pacing.Go(func() { paceCollector(paced) })
 
 	banner(stdout, cfg, os.Getpid())
 	for _, w := range cfg.Warnings {
