@@ -36,7 +36,7 @@ func TestImports(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, imp := range append(append(p.Imports, p.TestImports...), p.XTestImports...) {
-		ours := strings.HasPrefix(imp, "nactor/") && !slices.Contains([]string{"naming", "auth", "budget", "configs", "contents", "http"}, strings.Split(imp, "/")[1])
+		ours := strings.HasPrefix(imp, "nactor/") && !slices.Contains([]string{"naming", "auth", "budget", "configs", "contents", "http", "socket"}, strings.Split(imp, "/")[1])
 		if ours || strings.Contains(imp, "protoactor") {
 			t.Errorf("http imports %s", imp)
 		}
