@@ -32,14 +32,15 @@ type pending struct {
 }
 
 type waiter struct {
-	key  naming.Key
-	addr netip.AddrPort // of a new subscriber; zero for all
+	key      naming.Key
+	addr     netip.AddrPort // of a new subscriber; zero for all
+	clusters string         // that it has subscribed to
 }
 
 func waiterFor(n replica.Notice) waiter {
 	w := waiter{key: n.Key}
 	if n.New != nil {
-		w.addr = n.New.Addr
+		w.addr, w.clusters = n.New.Addr, n.New.Clusters
 	}
 	return w
 }

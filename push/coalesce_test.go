@@ -27,6 +27,7 @@ func TestCoalescer(t *testing.T) {
 		}
 		c.Add(replica.Notice{Key: key, New: &sub}) // at 100 ms
 		c.Add(replica.Notice{Key: key, New: &sub})
+		c.Add(replica.Notice{Key: key, New: &naming.Subscriber{Addr: sub.Addr, Clusters: "other"}}) // another subscription
 		time.Sleep(600 * time.Millisecond)
 		c.Add(replica.Notice{Key: key}) // 200 ms after the last: gathered
 		time.Sleep(1300 * time.Millisecond)
@@ -37,7 +38,7 @@ func TestCoalescer(t *testing.T) {
 		c.Close()
 		time.Sleep(time.Second)
 		ms := time.Millisecond
-		want := []shot{{0, 1}, {500 * ms, 1}, {600 * ms, 1}, {1000 * ms, 1}, {2000 * ms, 1}, {3000 * ms, 1}}
+		want := []shot{{0, 1}, {500 * ms, 1}, {600 * ms, 2}, {1000 * ms, 1}, {2000 * ms, 1}, {3000 * ms, 1}}
 		if fmt.Sprint(shots) != fmt.Sprint(want) {
 			t.Errorf("%v, want %v", shots, want)
 		}
