@@ -196,15 +196,9 @@ func (v *View) Find(addr Addr) *Instance {
 // FindClient returns the instance that the client at ip:port published, in whichever
 // cluster, or nil.
 func (v *View) FindClient(ip string, port int, ephemeral bool) *Instance {
-	i, _ := slices.BinarySearchFunc(v.Instances, ip, func(in *Instance, ip string) int {
-		if c := strings.Compare(in.IP, ip); c != 0 {
-			return c
-		}
-		return cmp.Compare(in.Port, port)
-	})
-	for ; i < len(v.Instances) && v.Instances[i].IP == ip && v.Instances[i].Port == port; i++ {
-		if v.Instances[i].Ephemeral == ephemeral {
-			return v.Instances[i]
+	for _, in := range AtHost(v.Instances, ip, port) {
+		if in.Ephemeral == ephemeral {
+			return in
 		}
 	}
 	return nil
@@ -216,11 +210,7 @@ func (v *View) Beating(a Addr) *Instance {
 	if v == nil {
 		return nil
 	}
-	i, _ := slices.BinarySearchFunc(v.Instances, a, func(in *Instance, a Addr) int {
-		return cmp.Or(strings.Compare(in.IP, a.IP), cmp.Compare(in.Port, a.Port))
-	})
-	for ; i < len(v.Instances) && v.Instances[i].IP == a.IP && v.Instances[i].Port == a.Port; i++ {
-		in := v.Instances[i]
+	for _, in := range AtHost(v.Instances, a.IP, a.Port) {
 		if in.Ephemeral && v.Structure.SameInstance(in.Addr(), a) {
 			if in.Healthy && in.Client == nil {
 				return in
@@ -229,6 +219,24 @@ func (v *View) Beating(a Addr) *Instance {
 		}
 	}
 	return nil
+}
+
+// AtHost returns those of sorted instances that are at an ip and port. Each heartbeat comes here, so the search is written out.
+func AtHost(all []*Instance, ip string, port int) []*Instance {
+	first := 0
+	for end := len(all); first < end; {
+		middle := (first + end) / 2
+		if c := strings.Compare(all[middle].IP, ip); c < 0 || c == 0 && all[middle].Port < port {
+			first = middle + 1
+		} else {
+			end = middle
+		}
+	}
+	end := first
+	for end < len(all) && all[end].Port == port && all[end].IP == ip {
+		end++
+	}
+	return all[first:end]
 }
 
 // Compare orders instances as views do: by ip, port and cluster, ephemeral ones first.

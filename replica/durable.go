@@ -86,7 +86,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		}
 	}
 	next.Instances = splice(old.Instances, put, drop)
-	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(host(next.Instances, in.Addr())) > 1 }) {
+	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(naming.AtHost(next.Instances, in.IP, in.Port)) > 1 }) {
 		all := next.Instances
 		var surplus []naming.Addr
 		next.Instances, surplus = next.Structure.Hold(all)
@@ -152,7 +152,7 @@ func (s *Views) Reshape(structure naming.Structure) (cut []naming.Key) {
 			}
 			// What has ended in another cluster is another instance in 1.x alone.
 			e.ended = slices.DeleteFunc(e.ended, func(r naming.Registration) bool {
-				return slices.ContainsFunc(host(e.view.Instances, r.Addr), func(in *naming.Instance) bool { return in.Ephemeral })
+				return slices.ContainsFunc(naming.AtHost(e.view.Instances, r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool { return in.Ephemeral })
 			})
 			next := e.view.As(structure)
 			news := len(next.Instances) < len(e.view.Instances)

@@ -187,22 +187,10 @@ func (m *merging) held(r naming.Registration) (*naming.Instance, naming.Registra
 	return nil, naming.Registration{}, false
 }
 
-// host returns the instances at the ip and port of an address.
-func host(all []*naming.Instance, a naming.Addr) []*naming.Instance {
-	i, _ := slices.BinarySearchFunc(all, a, func(in *naming.Instance, a naming.Addr) int {
-		return cmp.Or(strings.Compare(in.IP, a.IP), cmp.Compare(in.Port, a.Port))
-	})
-	end := i
-	for end < len(all) && all[end].IP == a.IP && all[end].Port == a.Port {
-		end++
-	}
-	return all[i:end]
-}
-
 // find returns the listed instance that r is about, or nil. The one in its cluster comes first: a view may
 // still be one of 1.x.
 func find(all []*naming.Instance, structure naming.Structure, r naming.Registration) (found *naming.Instance) {
-	for _, in := range host(all, r.Addr) {
+	for _, in := range naming.AtHost(all, r.IP, r.Port) {
 		switch {
 		case in.Ephemeral != r.Ephemeral:
 		case in.Cluster == r.Cluster:

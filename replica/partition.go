@@ -1,7 +1,10 @@
 package replica
 
 import (
+	"iter"
+	"maps"
 	"math/bits"
+	"slices"
 
 	"nactor/naming"
 )
@@ -51,7 +54,7 @@ func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
-	return known(sh.entries)
+	return sh.known(maps.Keys(sh.entries), len(sh.entries))
 }
 
 // TakeChanged is [Views.Known] for the services that have changed since it was called last; for all of them the first
@@ -59,26 +62,46 @@ func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.Lock()
-	entries := sh.changed
-	if all || entries == nil {
-		entries = sh.entries
-	} else if len(entries) == 0 {
-		sh.Unlock()
-		return nil
-	}
-	sh.changed = map[naming.Key]*entry{}
+	changed := sh.changed
+	all = all || !sh.noting
+	sh.changed, sh.noting = nil, true
+	sh.round++
 	sh.Unlock()
 	// Readers need not wait for the copy. What changes before it is made is told again next time.
+	if all {
+		return s.Known(partition)
+	}
+	if len(changed) == 0 {
+		return nil
+	}
 	sh.RLock()
 	defer sh.RUnlock()
-	return known(entries)
+	return sh.known(slices.Values(changed), len(changed))
 }
 
-func known(entries map[naming.Key]*entry) map[naming.Key][]naming.Registration {
-	out := make(map[naming.Key][]naming.Registration, len(entries))
-	for key, e := range entries {
+// note notes a change for [Views.TakeChanged]. Services come and go while nobody calls that: rather than note more
+// of them than there are, it has all told next time.
+func (sh *shard) note(key naming.Key, e *entry) {
+	switch {
+	case !sh.noting || e.noted == sh.round:
+	case len(sh.changed) > len(sh.entries):
+		sh.changed, sh.noting = nil, false
+	default:
+		sh.changed, e.noted = append(sh.changed, key), sh.round
+	}
+}
+
+// known returns what is known of some services, which are n at most. The shard is locked.
+func (sh *shard) known(keys iter.Seq[naming.Key], n int) map[naming.Key][]naming.Registration {
+	out := make(map[naming.Key][]naming.Registration, n)
+	for key := range keys {
+		e := sh.entries[key]
+		if e == nil {
+			continue
+		}
 		all := append([]naming.Registration(nil), e.ended...)
 		if e.view != nil {
+			all = slices.Grow(all, len(e.view.Instances))
 			for _, in := range e.view.Instances {
 				if in.Judged != 0 {
 					all = append(all, in.Registration())

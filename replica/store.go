@@ -32,7 +32,9 @@ type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
 	expiring  map[naming.Key]*entry // of them, those with something that goes in time; mostly few
-	changed   map[naming.Key]*entry // of them, those that have changed since [Views.TakeChanged]; nil: nobody wants to know
+	changed   []naming.Key          // of them, those that have changed since [Views.TakeChanged]
+	round     uint64                // counts the calls of that; an entry is noted once in each
+	noting    bool                  // false: changed is not kept up
 	sum       uint64                // over the versions and verdicts of all listed instances
 	structure atomic.Uint32         // by whose rules its services are shown; changed while it is locked
 }
@@ -42,6 +44,7 @@ type entry struct {
 	view      *naming.View          // what readers are shown; nil: there is no such service
 	ended     []naming.Registration // instances that are not listed any more, for a while; sorted by ip and port
 	emptied   naming.Instant        // when an instance went last; an empty service is shown for a while. 0: it was removed
+	noted     uint64                // the round in which it has changed last
 	subs      subscribers
 	followers map[string]naming.Subscriber // by connection
 }
@@ -132,9 +135,7 @@ func (s *Views) show(key naming.Key, sh *shard, e *entry, next *naming.View, new
 		s.names.add(key, after == 0)
 	}
 	e.view = next
-	if sh.changed != nil {
-		sh.changed[key] = e
-	}
+	sh.note(key, e)
 	sh.tidy(key, e)
 	if w := s.watcher.Load(); w != nil && (news || (old == nil) != (next == nil)) {
 		(*w)(key)
@@ -289,6 +290,5 @@ func (sh *shard) tidy(key naming.Key, e *entry) {
 	delete(sh.expiring, key)
 	if e.view == nil && len(e.followers) == 0 {
 		delete(sh.entries, key)
-		delete(sh.changed, key)
 	}
 }

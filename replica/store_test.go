@@ -116,7 +116,6 @@ func BenchmarkNames(b *testing.B) {
 
 func TestSubscribersAreNoticedAndLapse(t *testing.T) {
 	r := newRig(naming.V2)
-	r.TakeChanged(key.Partition(), true)
 	r.Apply([]naming.Record{service(key)})
 	if len(r.notices) != 0 {
 		t.Fatal("a notice that nobody asked for")
@@ -150,9 +149,47 @@ func TestSubscribersAreNoticedAndLapse(t *testing.T) {
 	r.clock = r.clock.Add(30 * time.Second)
 	r.ExpireSubscribers(29 * time.Second)
 	sh := r.shard(key)
-	if n := len(sh.entries) + len(sh.expiring) + len(sh.changed); n != 0 {
+	if n := len(sh.entries) + len(sh.expiring); n != 0 {
 		t.Errorf("%d entries are left of nothing", n)
 	}
+}
+
+// What has changed is told once, and is not lost when services come and go while nobody asks.
+func TestTakeChanged(t *testing.T) {
+	r := newRig(naming.V2)
+	var same []naming.Key // of one partition
+	for i := 0; len(same) < 3; i++ {
+		if k := (naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint(i)}); k.Partition() == 0 {
+			same = append(same, k)
+		}
+	}
+	register := func(k naming.Key, at uint64) {
+		r.Merge(k, []naming.Registration{ephemeral("1", "a", at).Registration()}, FromOwner, nil)
+	}
+	told := func(when string, want ...naming.Key) {
+		t.Helper()
+		got := r.TakeChanged(0, false)
+		if len(got) != len(want) || slices.ContainsFunc(want, func(k naming.Key) bool { return len(got[k]) != 1 }) {
+			t.Errorf("%s: told of %v, want %v", when, got, want)
+		}
+	}
+	register(same[0], 1)
+	register(same[1], 1)
+	told("at first", same[0], same[1])
+	told("without a change")
+	for at := range uint64(2) {
+		register(same[1], 2+at)
+		told("after a change", same[1])
+	}
+	register(same[0], 2)
+	for range 100 {
+		r.Apply([]naming.Record{service(same[2])})
+		r.Apply([]naming.Record{{Kind: naming.RecordService, Key: same[2], Delete: true}})
+	}
+	if n := len(r.shards[0].changed); n > 4 {
+		t.Errorf("%d changes are noted of 3 services", n)
+	}
+	told("after many services have come and gone", same[0], same[1])
 }
 
 func TestConcurrentUse(t *testing.T) {
