@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime/debug"
-	"runtime/metrics"
+	runtimemetrics "runtime/metrics"
 	"time"
 )
 
@@ -21,12 +21,13 @@ func paceCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	heap := []runtimemetrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	tick := time.NewTicker(paceEvery)
 	defer tick.Stop()
 	for percent, before := 100, uint64(0); ; {
-		metrics.Read(heap)
-		live, allocated := heap[0].Value.Uint64(), heap[1].Value.Uint64()
+		runtimemetrics.Read(heap)
+		allocated := heap[0].Value.Uint64()
+		live := heap[1].Value.Uint64() + heap[2].Value.Uint64() + heap[3].Value.Uint64() // the percentage is of all three
 		if next := growth(live, (allocated-before)*uint64(time.Second/paceEvery)); next != percent {
 			debug.SetGCPercent(next) // it stops all goroutines for a moment
 			percent = next
