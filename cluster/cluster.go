@@ -26,7 +26,7 @@ import (
 // Config describes this node to the cluster.
 type Config struct {
 	Logger *slog.Logger
-	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context, nor run on who sends
+	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context, nor run the actor on the sender's goroutine
 
 	// The rest is not needed standalone.
 

@@ -58,7 +58,7 @@ func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 }
 
 // TakeChanged is [Views.Known] for the services that have changed since it was called last; for all of them the first
-// time, or if all is set. It forgets what it has told, so there can be only one caller.
+// time, after very many changes, or if all is set. It forgets what it has told, so there can be only one caller.
 func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.Lock()

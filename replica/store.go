@@ -32,7 +32,7 @@ type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
 	expiring  map[naming.Key]*entry // of them, those with something that goes in time; mostly few
-	changed   []naming.Key          // of them, those that have changed since [Views.TakeChanged]
+	changed   []naming.Key          // since [Views.TakeChanged]; some may have gone, or come again
 	round     uint64                // counts the calls of that; an entry is noted once in each
 	noting    bool                  // false: changed is not kept up
 	sum       uint64                // over the versions and verdicts of all listed instances

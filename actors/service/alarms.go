@@ -101,7 +101,7 @@ func (ring) run(g *grain) {
 		g.step(nil, naming.Tick{})
 	}
 }
-func (ring) fail(error) {}
+func (ring) fail(*grain, error) {}
 
 // ringPause lets time-outs that fall close together be one pass over the instances.
 const ringPause = 200 * time.Millisecond

@@ -26,6 +26,8 @@ func (h *Host) pastGrain(key naming.Key, cmd naming.Command) (naming.Result, boo
 // hear notes that an instance that is listed as healthy was heard of: on the clock that it has in the replica, which
 // the grain reads when it judges silence. False: the grain has to take the heartbeat, also when the last one is so long
 // ago that the grain may be judging the instance at this moment. as is what the instance has to be; nil: anything.
+//
+// [Host.Activate] and [Host.Changed] see to it that there is a grain.
 func (h *Host) hear(key naming.Key, beat Heard, as *naming.Instance) (naming.Result, bool) {
 	in := h.cfg.Views.View(key).Beating(beat.Addr)
 	if in == nil || in.Clock == nil || as != nil && !in.Same(as) || beat.At.Since(in.Clock.Last()) >= naming.BeatTimeout(in.Metadata)/2 {
@@ -51,7 +53,7 @@ func (b *beats) run(g *grain) {
 		g.step(nil, naming.Beat{Addr: beat.Addr, Ago: max(0, now.Since(beat.At))})
 	}
 }
-func (*beats) fail(error) {}
+func (*beats) fail(*grain, error) {}
 
 // Beats credits heartbeats that other nodes have answered.
 func (h *Host) Beats(key naming.Key, late []Heard) {

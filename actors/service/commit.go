@@ -16,7 +16,17 @@ type committed struct {
 }
 
 func (m *committed) run(g *grain) { g.committed(m) }
-func (*committed) fail(error)     {}
+
+// fail answers who still waits, when the grain has failed before it could.
+func (c *commit) fail(g *grain, _ error) { g.disappoint(g.waiters(c)) }
+
+// waiters returns who waits for a commit, once.
+func (g *grain) waiters(of *commit) []*call {
+	calls := of.calls
+	of.calls = nil
+	g.writing -= len(calls)
+	return calls
+}
 
 // Durable reports whether a command is about what the store keeps.
 func Durable(cmd naming.Command) bool {
@@ -73,7 +83,6 @@ type copied struct {
 }
 
 func (m *copied) run(g *grain) { g.copied(m) }
-func (*copied) fail(error)     {}
 
 // copied writes what has waited, unless the grain was restarted or is leaving: then the records might undo later
 // ones, and their commands are for the next grain to carry out.
@@ -112,13 +121,11 @@ func (g *grain) confirm(c *call) {
 // committed answers who waited for a commit. After a failure the state goes back to what readers
 // are shown: that is what the store has, also if a write that was given up turns up later.
 func (g *grain) committed(m *committed) {
-	g.writing -= len(m.calls)
-	var again []*call
-	for _, c := range m.calls {
-		if m.again && m.err == nil && g.commit == m.commit {
-			again = append(again, c)
-			continue
-		}
+	calls := g.waiters(m.commit)
+	if m.again && m.err == nil && g.commit == m.commit {
+		calls, g.queue = nil, append(calls, g.queue...)
+	}
+	for _, c := range calls {
 		if m.err != nil {
 			c.err = m.err
 		}
@@ -133,12 +140,12 @@ func (g *grain) committed(m *committed) {
 		g.follow()
 	}
 	g.watch(g.host.cfg.Views.View(g.key))
-	again = append(again, g.queue...)
-	g.queue = nil
 	if g.leaving != nil {
 		g.depart()
 	}
-	for _, c := range again {
+	for range len(g.queue) { // some may have to wait again
+		c := g.queue[0]
+		g.queue = g.queue[1:]
 		g.take(c)
 	}
 }

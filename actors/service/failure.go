@@ -3,12 +3,13 @@ package service
 import (
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"nactor/naming"
 )
 
-// restartPause is after how long a grain that has failed begins again, unless a message comes before.
+// restartPause is how long a grain that has failed waits before it begins again, unless a message comes before.
 const restartPause = time.Second
 
 // contain keeps a panic to this grain: whoever waits for it is told, and it begins again from what readers are shown.
@@ -24,7 +25,7 @@ func (g *grain) contain() {
 	g.host.cfg.Logger.Error("service failed and is restarted", "service", g.key.String(), "panic", r, "stack", string(debug.Stack()))
 	begun := g.work
 	g.disarm()
-	g.memory, g.work = memory{}, work{}
+	g.memory, g.work = memory{moved: g.moved, wanted: g.wanted}, work{}
 	g.host.repairs.set(g.key, Repair{})
 	g.alarm = g.alarms().set(g.host.cfg.Clock.Now().Add(restartPause), g.handle)
 
@@ -34,15 +35,18 @@ func (g *grain) contain() {
 		g.reply(c)
 	}
 	if begun.task != nil {
-		begun.task.fail(err)
+		begun.task.fail(g, err)
 	}
-	for _, calls := range [][]*call{begun.held, begun.writers, begun.queue} {
-		for _, c := range calls {
-			c.err = naming.Unavailable("service %s was restarted before it could answer; try again", g.key)
-			g.reply(c)
-		}
-	}
+	g.disappoint(slices.Concat(begun.held, begun.writers, begun.queue))
 	if begun.leaving != nil {
-		begun.leaving.done()
+		begun.leaving.fail(g, err)
+	}
+}
+
+// disappoint answers calls whose outcome the grain has forgotten.
+func (g *grain) disappoint(calls []*call) {
+	for _, c := range calls {
+		c.err = naming.Unavailable("service %s was restarted before it could answer; try again", g.key)
+		g.reply(c)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"nactor/replica"
 )
 
-// grain is one service while this node owns it, and has something to do for it; see sleep.go.
+// grain is an actor, and the service of this node that it works for at the moment; see sleep.go.
 //
 // Its state is a working copy of what readers are shown. Each step leaves changes; those are
 // merged into the replica, told to the other nodes, and then the callers are answered. Whenever
@@ -93,7 +93,7 @@ func (g *grain) Receive(ctx actor.Context) {
 // turn works off the call or the task that has come.
 func (g *grain) turn() {
 	defer g.contain()
-	if !g.begun {
+	if !g.begun && !g.moved {
 		g.begin()
 	}
 	if t := g.task; t != nil {

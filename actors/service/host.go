@@ -205,7 +205,7 @@ func (h *Host) pointless(cmd naming.Command) bool {
 type task interface {
 	run(*grain)
 	// fail is called in the place of run's own answer when the grain failed at it.
-	fail(error)
+	fail(*grain, error)
 }
 
 // post gives the grain of a service a task, and activates it if it is not. False: it is overloaded

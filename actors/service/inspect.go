@@ -27,8 +27,8 @@ type Info struct {
 // inspect asks a service to describe itself.
 type inspect struct{ reply chan *Info } // capacity 1; nil: it failed
 
-func (m *inspect) run(g *grain) { m.reply <- g.describe() }
-func (m *inspect) fail(error)   { m.reply <- nil }
+func (m *inspect) run(g *grain)       { m.reply <- g.describe() }
+func (m *inspect) fail(*grain, error) { m.reply <- nil }
 
 func (g *grain) describe() *Info {
 	info := &Info{

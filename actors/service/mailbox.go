@@ -9,7 +9,8 @@ import (
 // mailbox is a mailbox that runs its actor on the goroutine that posts, unless the actor
 // is at work already: then the message waits and the worker takes it. A heartbeat so costs
 // no goroutine switch, and an idle actor no queue. Since Receive never blocks, a poster is
-// held up by other posters' messages only, and by no more than maxRun of them.
+// held up by other posters' messages only, and by no more than maxRun of them. They may be
+// for the next service that the actor works for.
 type mailbox struct {
 	invoker actor.MessageInvoker
 

@@ -1,6 +1,10 @@
 package service
 
-import "nactor/naming"
+import (
+	"sync"
+
+	"nactor/naming"
+)
 
 // follow makes the state what readers are shown. What was not published yet is published first;
 // what was not written down yet is lost from the state until it is.
@@ -31,7 +35,7 @@ func (catchUp) run(g *grain) {
 	}
 	g.follow()
 }
-func (catchUp) fail(error) {}
+func (catchUp) fail(*grain, error) {}
 
 // Changed tells that another node, or the store, has changed a service that belongs to this one. Its
 // grain is activated if it is not: somebody has to look after the instances.
@@ -47,7 +51,7 @@ func (h *Host) Activate(partition int) {
 	}
 }
 
-// passivate has a grain leave this node. done is called once it has published all.
+// passivate has a grain leave this node. done is called once it has published all, or has failed; perhaps twice.
 type passivate struct{ done func() }
 
 func (m *passivate) run(g *grain) {
@@ -59,14 +63,18 @@ func (m *passivate) run(g *grain) {
 		g.depart()
 	}
 }
-func (m *passivate) fail(error) { m.done() }
+
+func (m *passivate) fail(g *grain, _ error) {
+	g.moved = true
+	m.done()
+}
 
 // Passivate has the services of a partition leave this node. done is called once all have.
 func (h *Host) Passivate(partition int, done func()) {
 	active := h.handles.partition(partition)
 	one := countdown(len(active), done)
 	for _, g := range active {
-		if !h.ask(g, &passivate{one}) {
+		if !h.ask(g, &passivate{sync.OnceFunc(one)}) {
 			one()
 		}
 	}
@@ -78,8 +86,7 @@ func (g *grain) depart() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}
-	m := g.leaving
-	g.leaving, g.moved = nil, true
+	g.moved = true
 	for _, c := range append(g.writers, g.queue...) {
 		c.result, c.err = naming.Result{}, ErrMoved
 		g.reply(c)
@@ -96,5 +103,6 @@ func (g *grain) depart() {
 	if len(heard) > 0 {
 		g.host.cfg.Forward(g.key, heard)
 	}
-	m.done()
+	g.leaving.done()
+	g.leaving = nil
 }

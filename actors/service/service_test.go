@@ -471,6 +471,46 @@ func TestCommitOutlivesARestart(t *testing.T) {
 	})
 }
 
+// Who waits for the store is answered also when the grain fails again as it is told of the outcome.
+func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.slow = true
+		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		if err := <-r.ask(naming.Register{}); err == nil {
+			t.Fatal("the bomb is accepted")
+		}
+		r.fail("health", 1)
+		r.release(&r.writes)
+		synctest.Wait()
+		if len(persistent) == 0 {
+			t.Error("the caller waits for its time-out")
+		}
+		if info, err := r.Inspect(t.Context(), key); err != nil || info.Mailbox != 0 {
+			t.Errorf("%+v, %v", info, err)
+		}
+	})
+}
+
+func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.slow = true
+		r.ask(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		left := 0
+		r.Passivate(key.Partition(), func() { left++ })
+		r.fail("health", 1)
+		r.release(&r.writes)
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		if stats := r.Stats(); left != 1 || stats.Restarts != 1 || stats.Active != 0 {
+			t.Errorf("it has left %d times: %+v", left, stats)
+		}
+	})
+}
+
 func TestEmptyServiceRetires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)

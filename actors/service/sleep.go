@@ -13,16 +13,14 @@ const maxIdle = 256
 func (h *Host) send(to *handle, message any) bool {
 	pid := h.wake(to)
 	if pid == nil {
-		if to.retire() {
-			h.handles.drop(to)
-		}
 		return false
 	}
 	h.system.Root.Send(pid, message)
 	return true
 }
 
-// wake returns the actor of a service for a message that was announced; nil when that is taken back.
+// wake returns the actor of a service for a message that was announced. nil: the service is another node's, or this node has
+// stopped.
 //
 // The owner is looked up once the handle is there: either that tells that the service has moved, or [Host.Passivate] finds
 // the handle.
@@ -31,6 +29,9 @@ func (h *Host) wake(to *handle) *actor.PID {
 	defer to.mu.Unlock()
 	if to.placed = to.placed || h.cfg.Owns(to.part); !to.placed || h.system.IsStopped() {
 		to.pending.Add(-1)
+		if !to.placed && to.retire() { // under the lock: else the service may have come here meanwhile
+			h.handles.drop(to)
+		}
 		return nil
 	}
 	if to.awake == nil {
