@@ -76,3 +76,13 @@ func TestRefusalsAreSeen(t *testing.T) {
 		}
 	}
 }
+
+// Nacos ends a connection after 100 requests.
+func TestLoadGoesOnWhenAConnectionEnds(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") }))
+	defer server.Close()
+	o, err := Load{Addr: server.Listener.Addr().String(), Connections: 2, Count: 10, Request: Fleet{Services: 1, Instances: 1}.List}.Run(t.Context())
+	if err != nil || o.Requests != 10 || o.Errors != 0 {
+		t.Errorf("%d requests, %d failed: %v, %v", o.Requests, o.Errors, err, o.FirstError)
+	}
+}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -59,7 +60,7 @@ func (l Load) Run(ctx context.Context) (Outcome, error) {
 		if n := i % (1 + len(l.Also)); n > 0 {
 			addr = l.Also[n-1]
 		}
-		c, err := net.DialTimeout("tcp", addr, 5*time.Second)
+		c, err := net.DialTimeout("tcp", addr, dialTime)
 		if err != nil {
 			return Outcome{}, fmt.Errorf("connect to %s: %w", addr, err)
 		}
@@ -78,6 +79,8 @@ func (l Load) Run(ctx context.Context) (Outcome, error) {
 	watcher.Wait()
 	return r.out, nil
 }
+
+const dialTime = 5 * time.Second
 
 type run struct {
 	Load
@@ -111,6 +114,7 @@ func (r *run) watch(ctx context.Context, begin time.Time) {
 
 // work is one connection: one request after the other.
 func (r *run) work(c net.Conn) {
+	defer func() { c.Close() }() // it may be another one by then
 	in := bufio.NewReaderSize(c, 64<<10)
 	var resp fasthttp.Response
 	hist := histogram()
@@ -129,6 +133,15 @@ func (r *run) work(c net.Conn) {
 			hist.RecordValue(max(1, time.Since(begin).Microseconds()))
 			requests++
 			r.done.Add(1)
+			if _, broken := err.(*net.OpError); !broken && resp.ConnectionClose() { // as Nacos says after 100 requests
+				c.Close()
+				next, refused := net.DialTimeout("tcp", c.RemoteAddr().String(), dialTime)
+				if refused == nil {
+					c = next
+					in.Reset(c)
+				}
+				err = cmp.Or(refused, err)
+			}
 			if err == nil {
 				continue
 			}
