@@ -180,6 +180,9 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 		if err := b.allListen(ctx); err != nil {
 			return err
 		}
+		for len(b.told) > 0 { // who came before the node had the first text was told of that
+			<-b.told
+		}
 		text := fmt.Sprint("round ", i+1)
 		md5 := configs.MD5(text)
 		b.md5.Store(&md5)
