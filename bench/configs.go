@@ -240,7 +240,10 @@ func (b *configsBench) listen(conn net.Conn) error {
 			return fmt.Errorf("status %d: %s", resp.StatusCode(), resp.Body())
 		}
 		if len(resp.Body()) > 0 {
-			b.told <- time.Now()
+			select {
+			case b.told <- time.Now():
+			default: // before the first round some are told again and again
+			}
 		}
 	}
 }
