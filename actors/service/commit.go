@@ -132,7 +132,9 @@ func (g *grain) committed(m *committed) {
 		g.reply(c)
 	}
 	if g.commit != m.commit { // of the grain before a restart
-		g.follow()
+		if !g.moved {
+			g.follow()
+		}
 		return
 	}
 	g.commit = nil

@@ -357,12 +357,12 @@ func (g *grain) rest() {
 
 // release takes a grain that has retired off the books.
 func (g *grain) release() {
-	g.work = work{} // nothing reaches it any more
+	defer g.host.handles.drop(g.handle) // also after a panic: senders wait for that
+	g.work = work{}                     // nothing reaches it any more
 	g.host.repairs.set(g.key, Repair{})
 	if g.host.cfg.Health != nil {
 		g.host.cfg.Health.Forget(g.key)
 	}
-	g.host.handles.drop(g.handle)
 }
 
 // watch has the persistent instances checked that readers are shown.

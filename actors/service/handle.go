@@ -16,6 +16,7 @@ const maxPending = 10_000
 type handle struct {
 	key     naming.Key
 	part    int          // partition of key
+	number  uint64       // tells it from the handles that the service had before
 	pending atomic.Int64 // messages not worked off; retired: a large negative number
 	writing int          // of them, calls that wait for a commit; the grain's
 
@@ -49,6 +50,7 @@ func (h *handle) retire() bool { return h.pending.CompareAndSwap(0, retired) }
 type handles struct {
 	shards [64]handleShard
 	count  atomic.Int64
+	made   atomic.Uint64
 }
 
 type handleShard struct {
@@ -92,7 +94,7 @@ func (hs *handles) add(key naming.Key) *handle {
 		if sh.by == nil {
 			sh.by = map[naming.Key]*handle{}
 		}
-		h = &handle{key: key, part: p}
+		h = &handle{key: key, part: p, number: hs.made.Add(1)}
 		sh.by[key] = h
 		hs.count.Add(1)
 	}

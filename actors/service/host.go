@@ -15,7 +15,7 @@ import (
 	"nactor/replica"
 )
 
-// Kind is the grain kind of a service; its identity is [naming.Key.String].
+// Kind names services in the list of actors; the identity of one is [naming.Key.String].
 const Kind = "service"
 
 // Committer makes records durable. Package persistence implements it.

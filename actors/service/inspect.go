@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,7 +33,7 @@ func (m *inspect) fail(*grain, error) { m.reply <- nil }
 
 func (g *grain) describe() *Info {
 	info := &Info{
-		Identity: g.key.String(), PID: processID(g.key.String()), Serves: g.state.Structure(),
+		Identity: g.key.String(), PID: g.processID(), Serves: g.state.Structure(),
 		Mailbox: g.pending.Load(), Committing: g.commit != nil, LastBeat: -1, Handled: g.handled,
 	}
 	if v := g.host.cfg.Views.View(g.key); v != nil {
@@ -74,9 +75,11 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 }
 
 // processID names a grain for operators, whichever actor it has at the moment.
-func processID(identity string) string { return Kind + ":" + identity }
+func (h *handle) processID() string {
+	return Kind + ":" + h.key.String() + "$" + strconv.FormatUint(h.number, 10)
+}
 
-// Activation is an active actor.
+// Activation is an active grain, awake or asleep.
 type Activation struct{ Identity, PID, Node string }
 
 // Active returns how many active services of this node contain part in their identity,
@@ -85,7 +88,7 @@ func (h *Host) Active(part string, limit int) (int, []Activation) {
 	var out []Activation
 	for _, g := range h.handles.all() {
 		if id := g.key.String(); strings.Contains(id, part) {
-			out = append(out, Activation{Identity: id, PID: processID(id)})
+			out = append(out, Activation{Identity: id, PID: g.processID()})
 		}
 	}
 	slices.SortFunc(out, func(a, b Activation) int { return strings.Compare(a.Identity, b.Identity) })

@@ -484,8 +484,8 @@ func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
 		r.fail("health", 1)
 		r.release(&r.writes)
 		synctest.Wait()
-		if len(persistent) == 0 {
-			t.Error("the caller waits for its time-out")
+		if failed := r.Stats().Restarts; failed != 2 || len(persistent) == 0 {
+			t.Errorf("after %d failures the caller has %d answers", failed, len(persistent))
 		}
 		if info, err := r.Inspect(t.Context(), key); err != nil || info.Mailbox != 0 {
 			t.Errorf("%+v, %v", info, err)
