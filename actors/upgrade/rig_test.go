@@ -265,10 +265,10 @@ func (n *testNode) Send(to, inbox string, message proto.Message) {
 // Protocol implements actors.Peers.
 func (n *testNode) Protocol() int { return protocol.Spoken().Last }
 
-// System implements service.Placement.
+// System implements upgrade.Placement.
 func (n *testNode) System() *actor.ActorSystem { return n.system }
 
-// Activate implements service.Placement.
+// Activate implements upgrade.Placement.
 func (n *testNode) Activate(kind, identity string) *actor.PID {
 	owner := n.r.topology().Owner
 	n.mu.Lock()
@@ -279,7 +279,7 @@ func (n *testNode) Activate(kind, identity string) *actor.PID {
 	return n.pid
 }
 
-// Retire implements service.Placement.
+// Retire implements upgrade.Placement.
 func (n *testNode) Retire(_, _ string, pid *actor.PID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

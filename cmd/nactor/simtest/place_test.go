@@ -35,10 +35,10 @@ func newPlace(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger
 	return p
 }
 
-// System implements actors.Placement.
+// System implements upgrade.Placement.
 func (p *place) System() *actor.ActorSystem { return p.system }
 
-// Activate implements actors.Placement.
+// Activate implements upgrade.Placement.
 func (p *place) Activate(kind, identity string) *actor.PID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,7 +54,7 @@ func (p *place) Activate(kind, identity string) *actor.PID {
 	return pid
 }
 
-// Retire implements actors.Placement.
+// Retire implements upgrade.Placement.
 func (p *place) Retire(kind, identity string, pid *actor.PID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
