@@ -139,11 +139,8 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 		t.Errorf("%v, and %+v is listed", err, registry.View(key("s")))
 	}
 	register(t, members[0], "s", "2.2.2.2")
-	// It is told again and again: a request to a Java node is given up after half a second, which a busy machine may take.
-	copied := func(ips ...string) func() bool {
-		return func() bool { o.Written(key("s"), false); return lists(registry, "s", ips...) }
-	}
-	eventually(t, "what is written is copied", copied("1.1.1.1", "2.2.2.2"))
+	o.Written(key("s"), false)
+	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
 
 	// A persistent service that the Java nodes have lost stays, one that somebody removes does not.
 	in.Ephemeral = false
@@ -155,11 +152,13 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 	}
 	o.Written(key("p"), false)
 	register(t, members[0], "s", "3.3.3.3") // what comes later is copied later
-	eventually(t, "what is written is copied", copied("1.1.1.1", "2.2.2.2", "3.3.3.3"))
+	o.Written(key("s"), false)
+	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
 	if !lists(registry, "p", "9.9.9.9") {
 		t.Error("a persistent instance has gone because somebody has deregistered another one")
 	}
-	eventually(t, "what is removed is removed here", func() bool { o.Written(key("p"), true); return registry.View(key("p")) == nil })
+	o.Written(key("p"), true)
+	eventually(t, "what is removed is removed here", func() bool { return registry.View(key("p")) == nil })
 
 	java.Stop()
 	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
