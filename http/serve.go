@@ -142,7 +142,7 @@ func usualHeaders(h *fasthttp.RequestHeader) bool {
 		case ' ', '\t' | 0x20, 't', 'o', 's': // folded, Transfer-Encoding, Origin, Sec-Fetch-Site
 			return false
 		case 'c':
-			if len(rest) > 8 && rest[8]|0x20 == 'e' && hasPrefixFold(rest, "Content-Encoding:") { // most lines begin with c
+			if hasPrefixFold(rest, "Content-Encoding:") {
 				return false
 			}
 		}
