@@ -102,6 +102,10 @@ func publication(id, text string) []byte {
 	return fmt.Appendf(nil, "POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: bench\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s", len(form), form)
 }
 
+func readConfig(id string) []byte {
+	return fmt.Appendf(nil, "GET /nacos/v1/cs/configs?group=bench&dataId=%s%s\r\n", id, head)
+}
+
 // publish publishes count configurations, connections at a time.
 func (b *configsBench) publish(ctx context.Context, count, connections int, request func(int) []byte) (time.Duration, error) {
 	begin := time.Now()
@@ -145,6 +149,9 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 	if _, err := b.publish(ctx, 1, 1, func(int) []byte { return publication(listenedID, text) }); err != nil {
 		return err
 	}
+	if err := b.arrived(ctx, text); err != nil {
+		return err
+	}
 	md5 := configs.MD5(text)
 	b.md5.Store(&md5)
 	var listening sync.WaitGroup
@@ -180,9 +187,6 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 		if err := b.allListen(ctx); err != nil {
 			return err
 		}
-		for len(b.told) > 0 { // who came before the node had the first text was told of that
-			<-b.told
-		}
 		text := fmt.Sprint("round ", i+1)
 		md5 := configs.MD5(text)
 		b.md5.Store(&md5)
@@ -213,6 +217,23 @@ func middle(list []time.Duration) time.Duration {
 	return slices.Sorted(slices.Values(list))[len(list)/2].Round(100 * time.Microsecond)
 }
 
+// arrived waits until the node of the listeners has a text. Listeners that came earlier would be told of it, and be counted
+// in the next round.
+func (b *configsBench) arrived(ctx context.Context, text string) error {
+	read := Load{Addr: b.there, Connections: 1, Count: 1,
+		Request: func(int) []byte { return readConfig(listenedID) },
+		Check: func(r *fasthttp.Response) error {
+			if string(r.Body()) != text {
+				return fmt.Errorf("%s does not have the text yet: status %d", b.there, r.StatusCode())
+			}
+			return nil
+		}}
+	return await(ctx, func() error {
+		o, err := read.Run(ctx)
+		return first(err, o.FirstError)
+	})
+}
+
 // allListen waits until the node has all listeners.
 func (b *configsBench) allListen(ctx context.Context) error {
 	return await(ctx, func() error {
@@ -240,10 +261,7 @@ func (b *configsBench) listen(conn net.Conn) error {
 			return fmt.Errorf("status %d: %s", resp.StatusCode(), resp.Body())
 		}
 		if len(resp.Body()) > 0 {
-			select {
-			case b.told <- time.Now():
-			default: // before the first round some are told again and again
-			}
+			b.told <- time.Now()
 		}
 	}
 }

@@ -72,7 +72,7 @@ func (t *track) contests() []contest {
 		contest{name: fmt.Sprintf("list of %d", t.Instances), request: t.fleet.List, success: `"ip":`},
 		contest{name: "configuration, published", request: t.publish, success: "true", fresh: true, durable: true},
 		contest{name: "configuration, read", success: "name: app", request: func(i int) []byte {
-			return fmt.Appendf(nil, "GET /nacos/v1/cs/configs?group=bench&dataId=%s%s\r\n", t.config(i), head)
+			return readConfig(t.config(i))
 		}})
 	return slices.DeleteFunc(all, func(c contest) bool { return !strings.Contains(c.name, t.Only) })
 }
