@@ -353,8 +353,10 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 		"when it begins": func(r *rig) error {
 			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
 			r.views.Load(naming.Saved{Key: third, Instances: []*naming.Instance{instance(1, false)}})
-			r.fail("health", 1)
-			r.Changed(third)
+			r.fail("health", 11)
+			for range 11 {
+				r.Changed(third)
+			}
 			if _, err := r.Do(r.t.Context(), third, naming.Register{Instance: instance(2, true)}, naming.Version{}); err != nil {
 				r.t.Errorf("the service does not come back: %v", err)
 			}
