@@ -54,7 +54,7 @@ func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
-	return sh.known(maps.Keys(sh.entries), len(sh.entries))
+	return known(maps.All(sh.entries), len(sh.entries))
 }
 
 // TakeChanged is [Views.Known] for the services that have changed since it was called last; for all of them the first
@@ -76,7 +76,13 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}
 	sh.RLock()
 	defer sh.RUnlock()
-	return sh.known(slices.Values(changed), len(changed))
+	return known(func(yield func(naming.Key, *entry) bool) {
+		for _, key := range changed {
+			if e := sh.entries[key]; e != nil && !yield(key, e) {
+				return
+			}
+		}
+	}, len(changed))
 }
 
 // note notes a change for [Views.TakeChanged]. Services come and go while nobody calls that: rather than note more
@@ -92,13 +98,9 @@ func (sh *shard) note(key naming.Key, e *entry) {
 }
 
 // known returns what is known of some services, which are n at most. The shard is locked.
-func (sh *shard) known(keys iter.Seq[naming.Key], n int) map[naming.Key][]naming.Registration {
+func known(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming.Registration {
 	out := make(map[naming.Key][]naming.Registration, n)
-	for key := range keys {
-		e := sh.entries[key]
-		if e == nil {
-			continue
-		}
+	for key, e := range entries {
 		all := append([]naming.Registration(nil), e.ended...)
 		if e.view != nil {
 			all = slices.Grow(all, len(e.view.Instances))
