@@ -85,8 +85,8 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}, len(changed))
 }
 
-// note notes a change for [Views.TakeChanged]. Services come and go while nobody calls that: rather than note more
-// of them than there are, it has all told next time.
+// note notes a change for [Views.TakeChanged]. If nobody calls that while services come and go, the list would grow without
+// end. So it is dropped when it is longer than there are services, and the next call returns all of them.
 func (sh *shard) note(key naming.Key, e *entry) {
 	switch {
 	case !sh.noting || e.noted == sh.round:

@@ -23,23 +23,23 @@ func (g *grain) contain() {
 	}
 	g.host.restarts.Add(1)
 	g.host.cfg.Logger.Error("service failed and is restarted", "service", g.key.String(), "panic", r, "stack", string(debug.Stack()))
-	begun := g.work
+	lost := g.work
 	g.disarm()
 	g.memory, g.work = memory{moved: g.moved, wanted: g.wanted}, work{}
 	g.host.repairs.set(g.key, Repair{})
 	g.alarm = g.alarms().set(g.host.cfg.Clock.Now().Add(restartPause), g.handle)
 
 	err := fmt.Errorf("service %s failed at this request and was restarted: %v", g.key, r)
-	if c := begun.call; c != nil {
+	if c := lost.call; c != nil {
 		c.err = err
 		g.reply(c)
 	}
-	if begun.task != nil {
-		begun.task.fail(g, err)
+	if lost.task != nil {
+		lost.task.fail(g, err)
 	}
-	g.disappoint(slices.Concat(begun.held, begun.writers, begun.queue))
-	if begun.leaving != nil {
-		begun.leaving.fail(g, err)
+	g.disappoint(slices.Concat(lost.held, lost.writers, lost.queue))
+	if lost.leaving != nil {
+		lost.leaving.fail(g, err)
 	}
 }
 

@@ -22,8 +22,8 @@ func (h *Host) send(to *handle, message any) bool {
 // wake returns the actor of a service for a message that was announced. nil: the service is another node's, or this node has
 // stopped.
 //
-// The owner is looked up once the handle is there: either that tells that the service has moved, or [Host.Passivate] finds
-// the handle.
+// The owner is looked up after the handle was made. So a service that moves meanwhile is either refused here, or found by
+// [Host.Passivate].
 func (h *Host) wake(to *handle) *actor.PID {
 	to.mu.Lock()
 	defer to.mu.Unlock()
@@ -52,7 +52,7 @@ func (h *Host) spawn() *grain {
 	return g
 }
 
-// sleep lets go of the actor, unless a message is on its way to it. It may be another service's when this returns.
+// sleep lets go of the actor, unless a message is on its way to it. When this returns, g may work for another service.
 func (g *grain) sleep() {
 	of := g.handle
 	of.mu.Lock()

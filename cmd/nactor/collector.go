@@ -16,7 +16,7 @@ const (
 	paceEvery = 250 * time.Millisecond
 )
 
-// paceCollector sees to that until ctx ends, unless an operator has set GOGC.
+// paceCollector adjusts how far the heap may grow until ctx ends. It does nothing if an operator has set GOGC.
 func paceCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -43,6 +43,6 @@ func paceCollector(ctx context.Context) {
 
 // growth returns by how many percent a heap of live bytes may grow when so many bytes are allocated in a second.
 func growth(live, allocated uint64) int {
-	const least = 4 << 20 // the runtime takes no heap for smaller
+	const least = 4 << 20 // the runtime treats a smaller heap as one of this size
 	return 100 * max(1, int(min(allocated, maxSlack)/max(live, least)))
 }
