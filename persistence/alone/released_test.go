@@ -10,14 +10,14 @@ import (
 
 // Homes of released versions open. cmd/nactor/proctest/released/README.md says what they have.
 func TestReleasedHomes(t *testing.T) {
-	for _, fixture := range []string{"old-standalone", "old-standalone-killed", "new-standalone"} {
+	for fixture, want := range map[string]int{"old-standalone": 34, "old-standalone-killed": 34, "new-standalone": 34, "04ea347-standalone": 11} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
 			if err != nil || len(dirs) != 1 {
 				t.Fatal(dirs, err)
 			}
-			if n := len(storetest.ServicesOf(t, open(t, dirs[0]))); n != 34 {
-				t.Errorf("it has %d services", n)
+			if n := len(storetest.ServicesOf(t, open(t, dirs[0]))); n != want {
+				t.Errorf("it has %d services, want %d", n, want)
 			}
 		})
 	}

@@ -23,7 +23,7 @@ import (
 
 // Homes of released members open. cmd/nactor/proctest/released/README.md says what they have.
 func TestReleasedMembers(t *testing.T) {
-	for _, fixture := range []string{"old-cluster", "old-cluster-1x", "old-cluster-closed", "new-cluster"} {
+	for fixture, want := range map[string]int{"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34, "04ea347-cluster": 11} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
 			if err != nil || len(dirs) != 3 {
@@ -38,8 +38,8 @@ func TestReleasedMembers(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if members, services := len(r.Peers()), len(storetest.ServicesOf(t, r)); members != 3 || services != 34 {
-					t.Errorf("it knows %d members and %d services", members, services)
+				if members, services := len(r.Peers()), len(storetest.ServicesOf(t, r)); members != 3 || services != want {
+					t.Errorf("it knows %d members and %d services, want 3 and %d", members, services, want)
 				}
 				if err := r.Close(); err != nil {
 					t.Error(err)

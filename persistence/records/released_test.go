@@ -18,9 +18,20 @@ import (
 // Of each record that a released version has stored this release reads all that is in it: written
 // again it is the same. cmd/nactor/proctest/released/README.md says what there is.
 func TestReleasedRecords(t *testing.T) {
-	for fixture, settings := range map[string]int{ // records of configurations, documents and the like
-		"old-standalone": 1, "old-standalone-killed": 1, "new-standalone": 103,
-		"old-cluster": 7, "old-cluster-1x": 7, "old-cluster-closed": 7, "new-cluster": 109,
+	// The bucket of settings also holds configs, documents and accounts.
+	counts := func(services, instances, overlays, settings int) map[string]int {
+		return map[string]int{"services": services, "instances": instances, "overlays": overlays, "namespaces": 3, "settings": settings}
+	}
+	for fixture, want := range map[string]map[string]int{
+		"old-standalone":        counts(28, 99, 36, 1),
+		"old-standalone-killed": counts(28, 99, 36, 1),
+		"old-cluster":           counts(28, 99, 36, 7),
+		"old-cluster-1x":        counts(28, 99, 36, 7),
+		"old-cluster-closed":    counts(28, 99, 36, 7),
+		"new-standalone":        counts(28, 99, 36, 103),
+		"new-cluster":           counts(28, 99, 36, 109),
+		"04ea347-standalone":    counts(9, 33, 18, 43),
+		"04ea347-cluster":       counts(9, 33, 18, 47),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
@@ -28,7 +39,7 @@ func TestReleasedRecords(t *testing.T) {
 				t.Fatal(dirs, err)
 			}
 			for _, dir := range dirs {
-				readsAll(t, open(t, dir), map[string]int{"services": 28, "instances": 99, "overlays": 36, "namespaces": 3, "settings": settings})
+				readsAll(t, open(t, dir), want)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ import (
 
 // What released versions have stored is served as they served it.
 func TestReleasedData(t *testing.T) {
-	for _, fixture := range []string{"new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed"} {
+	for _, fixture := range []string{"04ea347-backup", "04ea347-cluster", "04ea347-standalone", "new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed"} {
 		t.Run(fixture, func(t *testing.T) {
 			dir := proctest.Unpack(t, fixture)
 			nodes := strings.Split(strings.TrimSpace(readFile(t, dir, "nodes")), "\n")
@@ -34,7 +34,7 @@ func TestReleasedData(t *testing.T) {
 				specs[i].Args = append(specs[i].Args, words[1:]...)
 			}
 			servers := proctest.StartAll(t, specs)
-			if backup := filepath.Join(dir, "backup.gz"); fixture == "new-backup" {
+			if backup := filepath.Join(dir, "backup.gz"); strings.HasSuffix(fixture, "-backup") {
 				if out, err := exec.Command(proctest.Binary(t), "restore", backup, "--server", servers[0].Addr).CombinedOutput(); err != nil {
 					t.Fatalf("%v\n%s", err, out)
 				}
