@@ -31,8 +31,10 @@ func Dial(ctx context.Context, addr string, key Key) (net.Conn, error) {
 
 // dialTCP connects without TLS. Without a key it does not talk to another machine.
 func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
-	d := net.Dialer{Timeout: handshakeTimeout, KeepAlive: 15 * time.Second}
-	c, err := d.DialContext(ctx, "tcp", addr)
+	d := net.Dialer{KeepAlive: 15 * time.Second}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	c, err := hedge(ctx, func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) })
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s: %w", addr, err)
 	}
@@ -41,6 +43,47 @@ func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
 		return nil, fmt.Errorf("connect to node %s: %w", addr, ErrNoKey)
 	}
 	return c, nil
+}
+
+// hedgeEvery is how long a connection attempt may hang before a second one is started.
+const hedgeEvery = 200 * time.Millisecond
+
+// hedge dials, and while that hangs makes short attempts beside it. The kernel retransmits a lost
+// SYN after 1, 3 and 7 s, so a single attempt notices the end of a partition seconds late. The first
+// attempt keeps the full timeout, for slow networks and name servers.
+func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	second := make(chan net.Conn, 1)
+	go func() {
+		defer close(second)
+		t := time.NewTicker(hedgeEvery)
+		defer t.Stop()
+		for {
+			select {
+			case <-t.C:
+			case <-ctx.Done():
+				return
+			}
+			short, stop := context.WithTimeout(ctx, hedgeEvery)
+			c, err := dial(short)
+			stop()
+			if err == nil {
+				second <- c
+				cancel()
+				return
+			}
+		}
+	}()
+	c, err := dial(ctx)
+	cancel()
+	switch other := <-second; {
+	case other != nil && err != nil:
+		return other, nil
+	case other != nil:
+		other.Close()
+	}
+	return c, err
 }
 
 // explain adds to the error of a client's handshake what an operator can do.

@@ -42,7 +42,6 @@ type Machine struct {
 	db      atomic.Pointer[bbolt.DB]
 	index   atomic.Uint64 // of the last entry
 	failed  atomic.Pointer[error]
-	pending atomic.Int64 // bytes applied since the last snapshot
 	old     sync.WaitGroup
 	damaged bool // a snapshot was
 }
@@ -122,9 +121,6 @@ func (m *Machine) LastOf(node string) (o Outcome, err error) {
 
 // AppliedIndex returns the place in the log of the last entry that changed the database.
 func (m *Machine) AppliedIndex() uint64 { return m.index.Load() }
-
-// PendingBytes returns how many bytes of entries were applied since the last snapshot.
-func (m *Machine) PendingBytes() int64 { return m.pending.Load() }
 
 func readApplied(tx *bbolt.Tx) (e entry, err error) {
 	v := tx.Bucket(file.BucketSettings).Get(file.KeyApplied)
@@ -242,9 +238,6 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 		return m.fail(fmt.Errorf("write to the database %s: %w", m.path, err))
 	}
 	m.index.Store(entries[len(entries)-1].Index)
-	for _, e := range entries {
-		m.pending.Add(int64(len(e.Data)))
-	}
 	m.Changed(did)
 	return nil
 }
@@ -355,7 +348,6 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s for a snapshot: %w", m.path, err)
 	}
-	m.pending.Store(0)
 	return &snapshot{tx}, nil
 }
 
@@ -400,7 +392,6 @@ func (m *Machine) restore(from io.Reader) error {
 	// main loop, which waits for this call.
 	m.old.Go(func() { _ = before.Close() })
 	m.index.Store(at.index)
-	m.pending.Store(0)
 	did := Applied{Restored: true, Settings: true}
 	for k := range keys {
 		did.Services = append(did.Services, k)

@@ -75,20 +75,6 @@ func (r *Store) tellFollowers() {
 	}
 }
 
-// compactLog makes snapshots when entries are large; raft counts them only. Until Close.
-func (r *Store) compactLog() {
-	for {
-		select {
-		case <-r.compact:
-			if err := r.await(r.raft.Snapshot()); err != nil && r.life.Err() == nil {
-				r.opt.Logger.Warn("no snapshot was made: the log grows", "err", err)
-			}
-		case <-r.life.Done():
-			return
-		}
-	}
-}
-
 // nudgeMembers tells the members at once what is committed, while this node leads. Raft
 // would with its next message, up to 100 ms later; until then a member's own write is not
 // answered. What is sent is what the leader of the term may say at any time: that it has

@@ -86,6 +86,14 @@ func (n *simNet) leader() *simNode {
 	}
 }
 
+func (n *simNet) follower() (name string, node *simNode) {
+	name = "a"
+	if n.nodes[name] == n.leader() {
+		name = "b"
+	}
+	return name, n.nodes[name]
+}
+
 // startSim starts three nodes that are one cluster.
 func startSim(t *testing.T, root string) *simNet {
 	net := &simNet{nodes: map[string]*simNode{}, cut: map[string]bool{}}
@@ -199,11 +207,8 @@ func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := startSim(t, root)
 		defer net.close(t)
-		leader, name := net.leader(), "a"
-		if net.nodes[name] == leader {
-			name = "b"
-		}
-		node := net.nodes[name]
+		leader := net.leader()
+		name, node := net.follower()
 		write := func(i int) { // of which the node only hears
 			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, i))
 			node.hearCommit(leader.Index())
@@ -348,5 +353,57 @@ func TestLeaderIsCutOff(t *testing.T) {
 		if len(acknowledged) < 500 || refused == 0 {
 			t.Error("too few")
 		}
+	})
+}
+
+// A follower gets what it has missed as soon as it is reachable, however long the outage was.
+func TestReplicationResumesWithoutBackoff(t *testing.T) {
+	root := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		net := startSim(t, root)
+		defer net.close(t)
+		leader := net.leader()
+		name, follower := net.follower()
+		for i, outage := range []time.Duration{15 * time.Second, 33 * time.Second} {
+			net.isolate(name, true)
+			missed := storetest.Instance(storetest.Key, i)
+			storetest.MustCommit(t, leader, missed)
+			time.Sleep(outage)
+			net.isolate(name, false)
+			time.Sleep(time.Second)
+			if follower.heard(missed.Addr) == "" {
+				t.Errorf("a write is missing 1 s after an outage of %v", outage)
+			}
+		}
+	})
+}
+
+func TestLeaderless(t *testing.T) {
+	root := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		net := startSim(t, root)
+		defer net.close(t)
+		// expect checks, 10 s later, that only the named node has no leader.
+		expect := func(what, name string) {
+			t.Helper()
+			time.Sleep(10 * time.Second)
+			for other, n := range net.nodes {
+				if d := n.Leaderless(); (d > 0) != (other == name) {
+					t.Errorf("%s: node %s has had no leader for %v", what, other, d)
+				}
+			}
+		}
+		expect("healthy", "")
+		name := string(net.leader().trans.LocalAddr())
+		net.isolate(name, true)
+		expect("the leader is cut off", name)
+		net.isolate(name, false)
+		expect("healed", "")
+
+		name, _ = net.follower()
+		net.mu.Lock()
+		net.cut[name] = true // raft's messages still arrive
+		net.mu.Unlock()
+		expect("a follower cannot forward writes", name)
 	})
 }

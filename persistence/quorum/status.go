@@ -10,18 +10,17 @@ import (
 
 // Status is the state of a [Store], for people and metrics.
 type Status struct {
-	State         string // Follower, Candidate, Leader or Shutdown
-	Term          uint64
-	LastIndex     uint64        // of the log
-	CommitIndex   uint64        // what a majority has
-	AppliedIndex  uint64        // the last entry that changed this node's copy
-	LastContact   time.Duration // since the leader's last word; 0 on the leader, negative: never
-	Leader        Server        // zero: not known
-	Peers         []Server
-	CaughtUp      bool
-	LogBytes      int64 // written to the log since the process started
-	SnapshotBytes int64 // of the log, that are in no snapshot
-	Err           error // why this node takes part no more, or nil
+	State        string // Follower, Candidate, Leader or Shutdown
+	Term         uint64
+	LastIndex    uint64        // of the log
+	CommitIndex  uint64        // what a majority has
+	AppliedIndex uint64        // the last entry that changed this node's copy
+	LastContact  time.Duration // since the leader's last word; 0 on the leader, negative: never
+	Leader       Server        // zero: not known
+	Peers        []Server
+	CaughtUp     bool
+	LogBytes     int64 // written to the log since the process started
+	Err          error // why this node takes part no more, or nil
 }
 
 // Status returns the present state.
@@ -29,7 +28,7 @@ func (r *Store) Status() Status {
 	s := Status{
 		State: r.raft.State().String(), Term: r.raft.CurrentTerm(), LastIndex: r.raft.LastIndex(),
 		CommitIndex: r.raft.CommitIndex(), AppliedIndex: r.machine.AppliedIndex(), LastContact: -1,
-		Peers: r.Peers(), CaughtUp: r.CaughtUp(), SnapshotBytes: r.machine.PendingBytes(),
+		Peers: r.Peers(), CaughtUp: r.CaughtUp(),
 	}
 	s.Leader, _ = r.Leader()
 	if r.log != nil {

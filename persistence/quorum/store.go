@@ -71,7 +71,8 @@ type Options struct {
 	// Patience is how long a write waits for a leader and a majority, 0: 3 s.
 	Patience time.Duration
 	// SnapshotEntries and SnapshotBytes of the log lead to a snapshot, after which
-	// TrailingEntries are kept for members that lag behind. 0: 8192, 64 MiB, 1024.
+	// TrailingEntries are kept for members that lag behind: fewer, if they take more than a
+	// third of SnapshotBytes. 0: 8192, 32 MiB, 1024.
 	SnapshotEntries, TrailingEntries uint64
 	SnapshotBytes                    int64
 
@@ -130,7 +131,7 @@ func (o *Options) setDefaults() {
 	setDefault(&o.Patience, 3*time.Second)
 	setDefault(&o.SnapshotEntries, 8192)
 	setDefault(&o.TrailingEntries, 1024)
-	setDefault(&o.SnapshotBytes, 64<<20)
+	setDefault(&o.SnapshotBytes, 32<<20)
 }
 
 func setDefault[T comparable](v *T, value T) {
@@ -174,6 +175,7 @@ type Store struct {
 	records.ConfigFollowers
 	catchUp  catchUp
 	behind   behind
+	contact  atomic.Pointer[time.Time] // when the leader last responded
 	failure  atomic.Pointer[error]
 	broken   chan struct{} // closed with failure
 	compact  wake.Signal
@@ -284,7 +286,7 @@ const snapshotInterval = 20 * time.Second
 // node is this node for those it talks to.
 func (r *Store) node(logger *raftLogger) transport.Node {
 	return transport.Node{
-		Member: r.mayspeak, Term: r.term, Space: r.space, Contact: r.hearCommit, Missed: r.missed, Heard: r.heardFrom, Warn: logger.warn,
+		Member: r.mayspeak, Term: r.term, Leads: r.leads, Space: r.space, Contact: r.hearCommit, Missed: r.missed, Heard: r.heardFrom, Warn: logger.warn,
 		Votes:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
 		AddressOf: func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
 		Apart:     func(id raft.ServerID) error { return r.opt.Apart(string(id)) },
@@ -316,6 +318,8 @@ func (r *Store) startRoutines() {
 	r.transport.Start()
 	go r.write()
 	r.routines.Go(r.observe)
+	r.contact.Store(new(time.Now()))
+	r.routines.Go(r.pingLeader)
 	r.routines.Go(r.tellFollowers)
 	r.routines.Go(r.compactLog)
 	r.routines.Go(r.nudgeMembers)

@@ -389,7 +389,7 @@ func (r *Store) applied(did machine.Applied) {
 	if did.Settings || len(did.Documents) > 0 {
 		r.followers.note(did.Settings, did.Documents)
 	}
-	if r.machine.PendingBytes() > r.opt.SnapshotBytes {
+	if r.logTooLarge() {
 		r.compact.Send()
 	}
 	r.nudge.Send()

@@ -37,9 +37,13 @@ var (
 // before it can say why; such a call does not return then (halt).
 type Log struct {
 	path  string
-	db    *bbolt.DB
 	fatal func(error) // called once, after failed is set
 
+	openFile file.OpenFunc
+	swap     sync.RWMutex // guards db, which Shrink replaces
+	db       *bbolt.DB
+
+	size        atomic.Int64  // of the entries in the log
 	first, last atomic.Uint64 // 0: the log is empty
 	bytes       atomic.Int64  // of the entries stored since the process started
 	// newest is the entry that was stored last. Raft asks for its term many times a second for as long as nothing is
@@ -60,7 +64,10 @@ var (
 // Open opens the log beside the database of a locked directory, or makes one when
 // there never was one. Errors: as [quorum.Open], without the file's name.
 func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(error)) (*Log, error) {
-	l := &Log{path: filepath.Join(dir, File), fatal: fatal, released: make(chan struct{})}
+	l := &Log{path: filepath.Join(dir, File), fatal: fatal, openFile: openFile, released: make(chan struct{})}
+	if err := os.RemoveAll(filepath.Join(dir, shrinkFile)); err != nil { // left by a crash
+		return nil, err
+	}
 	info, err := os.Stat(l.path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !id.Member:
@@ -116,6 +123,7 @@ func (l *Log) scan(tx *bbolt.Tx) error {
 			return file.Damaged("entry %d follows entry %d", e.Index, last)
 		}
 		last = e.Index
+		l.size.Add(int64(len(v)))
 		l.newest.Store(&e)
 		return nil
 	})
@@ -184,7 +192,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		}
 		last = 0
 	}
-	size := 0
+	size, stored := 0, 0
 	err := l.write(func(b *file.Ledger) error {
 		b.Tx.Bucket(bucketLog).FillPercent = 0.95 // entries are appended
 		for i, e := range entries {
@@ -196,6 +204,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 			if err := b.Put(bucketLog, logKey(e.Index), payload); err != nil {
 				return err
 			}
+			stored += len(b.Tx.Bucket(bucketLog).Get(logKey(e.Index)))
 		}
 		return nil
 	})
@@ -203,6 +212,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	l.bytes.Add(int64(size))
+	l.size.Add(int64(stored))
 	l.newest.Store(new(*entries[len(entries)-1]))
 	if last == 0 {
 		l.first.Store(next)
@@ -233,6 +243,7 @@ func (l *Log) DeleteRange(low, high uint64) error {
 		}
 		if err := l.write(func(b *file.Ledger) error {
 			for i := from; i <= to; i++ {
+				l.size.Add(-int64(len(b.Tx.Bucket(bucketLog).Get(logKey(i)))))
 				if err := b.Delete(bucketLog, logKey(i)); err != nil {
 					return err
 				}
@@ -300,6 +311,8 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 
 // write is one transaction with one fsync.
 func (l *Log) write(f func(*file.Ledger) error) error {
+	l.swap.RLock()
+	defer l.swap.RUnlock()
 	if err := l.failed.Load(); err != nil {
 		return *err
 	}
@@ -320,6 +333,8 @@ func (l *Log) write(f func(*file.Ledger) error) error {
 }
 
 func (l *Log) read(f func(*bbolt.Tx) error) (err error) {
+	l.swap.RLock()
+	defer l.swap.RUnlock()
 	defer func() {
 		if p := recover(); p != nil {
 			err = file.Damaged("%v", p)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,6 +51,9 @@ type muxConn struct {
 	kind   byte
 	second []byte       // read already
 	heard  atomic.Int64 // when something was read last, Unix nanoseconds
+
+	to   raft.ServerAddress // of an outbound connection
+	idle atomic.Bool        // nothing was written since the last read
 }
 
 func newMux(stream raft.StreamLayer, answer func([]byte) []byte, log func(string, ...any)) *mux {
@@ -197,8 +201,34 @@ func (c *muxConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.heard.Store(time.Now().UnixNano())
+		c.idle.Store(true)
+	}
+	if c.to != "" && errors.Is(err, os.ErrDeadlineExceeded) {
+		c.m.closeIdle(c.to)
 	}
 	return n, err
+}
+
+// Write implements [net.Conn].
+func (c *muxConn) Write(p []byte) (int, error) {
+	c.idle.Store(false)
+	return c.Conn.Write(p)
+}
+
+// closeIdle closes the pooled connections to a peer that has timed out. In a partition each of them
+// would take a full timeout to fail, and TCP's backoff would keep it stalled after the partition.
+func (m *mux) closeIdle(to raft.ServerAddress) {
+	var idle []*muxConn
+	m.mu.Lock()
+	for c := range m.open[0] {
+		if c.to == to && c.idle.Load() {
+			idle = append(idle, c)
+		}
+	}
+	m.mu.Unlock()
+	for _, c := range idle {
+		abort(c)
+	}
 }
 
 // Close implements [net.Conn].
@@ -244,7 +274,7 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 		return nil, errors.Join(err, c.Close())
 	}
 	_ = c.SetWriteDeadline(time.Time{})
-	s := &muxConn{Conn: c, m: m}
+	s := &muxConn{Conn: c, m: m, to: to}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.isClosed() {

@@ -39,6 +39,8 @@ type Transport struct {
 	preVote raft.WithPreVote
 	mux     *mux // nil: simulated
 
+	responses responses
+
 	out    chan raft.RPC
 	cut    atomic.Bool // nothing in, nothing out
 	closed chan struct{}
@@ -55,9 +57,10 @@ type Node struct {
 	Member    func(raft.ServerID) bool // may speak to us
 	Votes     func() bool              // this node is a member itself
 	Term      func() uint64
-	Space     func(need int64) error // why there is no room for as many bytes
-	Contact   func(commit uint64)    // a leader's word
-	Missed    func(index uint64)     // there was no room for the entries up to index
+	Leads     func(follower raft.ServerID, term uint64) bool // this node is its leader in that term
+	Space     func(need int64) error                         // why there is no room for as many bytes
+	Contact   func(commit uint64)                            // a leader's word
+	Missed    func(index uint64)                             // there was no room for the entries up to index
 	Heard     func(raft.ServerID)
 	AddressOf func(raft.ServerID) (string, bool)
 	Apart     func(raft.ServerID) error // why this node and another one must not speak
@@ -291,6 +294,7 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 		return err
 	}
 	t.node.Heard(id)
+	t.responses.of(id).Tell()
 	if term == nil {
 		return nil
 	}
@@ -332,7 +336,11 @@ func shorten(m *raft.AppendEntriesRequest) {
 // AppendEntries implements [raft.Transport].
 func (t *Transport) AppendEntries(id raft.ServerID, at raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
 	shorten(m)
-	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, answer) })
+	err := t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, answer) })
+	if err != nil && !isHeartbeat(m) {
+		t.awaitPeer(id, m.Term)
+	}
+	return err
 }
 
 // RequestVote implements [raft.Transport].
@@ -347,7 +355,11 @@ func (t *Transport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, m *r
 
 // InstallSnapshot implements [raft.Transport].
 func (t *Transport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, m *raft.InstallSnapshotRequest, answer *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.InstallSnapshot(id, at, m, answer, data) })
+	err := t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.InstallSnapshot(id, at, m, answer, data) })
+	if err != nil {
+		t.awaitPeer(id, m.Term)
+	}
+	return err
 }
 
 // TimeoutNow implements [raft.Transport].

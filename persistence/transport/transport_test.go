@@ -115,3 +115,21 @@ type listenOnly struct{ net.Listener }
 func (listenOnly) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	return nil, errors.New("nobody is to be called")
 }
+
+// After a timeout the pooled connections to a peer are closed, but not one that is in use.
+func TestTimeoutClosesIdleConnections(t *testing.T) {
+	m := newMux(nil, nil, nil)
+	conn := func(idle bool) *muxConn {
+		local, _ := net.Pipe()
+		c := &muxConn{Conn: local, m: m, to: "peer"}
+		c.idle.Store(idle)
+		m.open[0][c] = true
+		return c
+	}
+	stalled, pooled, busy := conn(false), conn(true), conn(false)
+	_ = stalled.SetDeadline(time.Now())
+	_, _ = stalled.Read(make([]byte, 1))
+	if m.open[0][pooled] || !m.open[0][busy] {
+		t.Errorf("open: the pooled connection %v, the busy one %v", m.open[0][pooled], m.open[0][busy])
+	}
+}

@@ -1,0 +1,52 @@
+package quorum
+
+import "fmt"
+
+// compactLog bounds the log in bytes, until Close. Raft itself only counts entries.
+func (r *Store) compactLog() {
+	for {
+		select {
+		case <-r.compact:
+		case <-r.life.Done():
+			return
+		}
+		if !r.logTooLarge() { // signalled during the previous snapshot
+			continue
+		}
+		if err := r.truncateLog(); err != nil && r.life.Err() == nil {
+			r.opt.Logger.Warn("cannot compact the raft log", "err", err)
+		}
+	}
+}
+
+func (r *Store) logTooLarge() bool { return r.log != nil && r.log.Size() > r.opt.SnapshotBytes }
+
+// truncateLog takes a snapshot, after which raft deletes all but the trailing entries.
+func (r *Store) truncateLog() error {
+	trailing, err := r.log.Newest(r.opt.SnapshotBytes/3, r.opt.TrailingEntries)
+	if err != nil {
+		return err
+	}
+	// At least one stays: raft appends while it deletes, and the log must not be emptied under it.
+	if err := r.setTrailing(max(trailing, 1)); err != nil {
+		return err
+	}
+	snapshotErr := r.await(r.raft.Snapshot())
+	if err := r.setTrailing(r.opt.TrailingEntries); err != nil {
+		return err
+	}
+	if snapshotErr != nil {
+		return fmt.Errorf("take a snapshot: %w", snapshotErr)
+	}
+	if err := r.space(2 * r.log.Size()); err != nil {
+		return err
+	}
+	// Steady writes stay below this limit. A burst, or an older release, may have left more.
+	return r.log.Shrink(3 * r.opt.SnapshotBytes)
+}
+
+func (r *Store) setTrailing(entries uint64) error {
+	c := r.raft.ReloadableConfig()
+	c.TrailingLogs = entries
+	return r.raft.ReloadConfig(c)
+}
