@@ -52,9 +52,11 @@ type Member struct {
 	Removed string // id of a node that is here although it was removed for good
 	Full    bool   // its store takes no changes: its disk is full, or its data were deleted
 	Behind  bool   // its store lacks changes that others have
-	Status  Status
-	Seen    time.Time // of one that is not alive: when that ended; zero: it was not alive since this node started
-	began   uint64    // start of the process, to tell lives apart
+	// Leaderless: it has no contact with the raft leader. Older releases never say so.
+	Leaderless bool
+	Status     Status
+	Seen       time.Time // of one that is not alive: when that ended; zero: it was not alive since this node started
+	began      uint64    // start of the process, to tell lives apart
 }
 
 // Addr returns host:port of the member's HTTP port, which is its name for operators.
@@ -76,6 +78,8 @@ func (m *Member) Problem() string {
 		return m.Addr() + " takes no persistent changes and lacks some that other nodes have: its disk is full, or its data were deleted"
 	case m.Full:
 		return m.Addr() + " takes no persistent changes: its disk is full, or its data were deleted"
+	case m.Leaderless:
+		return fmt.Sprintf("%s has no contact with the raft leader: check that a quorum of nodes is up and that port %d is open between them", m.Addr(), m.RaftPort)
 	case m.Behind:
 		return m.Addr() + " lacks persistent changes that other nodes have"
 	}
@@ -84,27 +88,31 @@ func (m *Member) Problem() string {
 
 // fitter reports whether the store of m can do more than that of o. To lack something is worse than to take nothing new.
 func (m *Member) fitter(o *Member) bool {
+	if m.Leaderless && !o.Leaderless {
+		return false
+	}
 	return !m.Behind && o.Behind || m.Behind == o.Behind && !m.Full && o.Full
 }
 
 // Tags of a member; short, since serf allows 512 bytes in all.
 const (
-	tagID      = "id"
-	tagBegan   = "t"
-	tagVersion = "v"
-	tagSpeaks  = "p"
-	tagHost    = "h"
-	tagHTTP    = "http"
-	tagRemote  = "act"
-	tagRaft    = "raft"
-	tagSerf    = "serf"
-	tagState   = "st"
-	tagReady   = "rtu"
-	tagSettled = "rs"
-	tagClosed  = "dwc"
-	tagRemoved = "rm"
-	tagFull    = "full"
-	tagBehind  = "late"
+	tagID         = "id"
+	tagBegan      = "t"
+	tagVersion    = "v"
+	tagSpeaks     = "p"
+	tagHost       = "h"
+	tagHTTP       = "http"
+	tagRemote     = "act"
+	tagRaft       = "raft"
+	tagSerf       = "serf"
+	tagState      = "st"
+	tagReady      = "rtu"
+	tagSettled    = "rs"
+	tagClosed     = "dwc"
+	tagRemoved    = "rm"
+	tagFull       = "full"
+	tagBehind     = "late"
+	tagLeaderless = "nl"
 )
 
 // tags is the inverse of parseMember.
@@ -132,6 +140,9 @@ func (m *Member) tags() map[string]string {
 	if m.Behind {
 		t[tagBehind] = "1"
 	}
+	if m.Leaderless {
+		t[tagLeaderless] = "1"
+	}
 	if m.Ready != nil {
 		t[tagReady] = strconv.FormatBool(*m.Ready)
 	}
@@ -141,7 +152,7 @@ func (m *Member) tags() map[string]string {
 // parseMember reads what a member says of itself. False: it is not one of ours.
 func parseMember(process string, t map[string]string) (*Member, bool) {
 	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagSpeaks]), State: State(t[tagState]), Settled: t[tagSettled] == "1", Closed: t[tagClosed] == "1", Removed: t[tagRemoved],
-		Full: t[tagFull] == "1", Behind: t[tagBehind] == "1"}
+		Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
 		p, err := strconv.ParseUint(t[tag], 10, 16)
@@ -248,6 +259,27 @@ func (ms *Members) Fitter(than *Member) *Member {
 		}
 	}
 	return nil
+}
+
+// WithLeader returns the voters other than self that serve, are up to date and have a raft leader.
+// Older releases do not report a lost leader, so nobody counts unless a quorum reports none lost.
+func (ms *Members) WithLeader(self string, voters []string) []*Member {
+	var serving []*Member
+	led := 0
+	for _, id := range voters {
+		m := ms.byID[id]
+		if id == self || m == nil || !m.present() || m.Leaderless {
+			continue
+		}
+		led++
+		if m.Up() && m.State == Ready && !m.Behind {
+			serving = append(serving, m)
+		}
+	}
+	if led <= len(voters)/2 {
+		return nil
+	}
+	return serving
 }
 
 // Rival returns another living process that has this node's id and counts as this node: it was

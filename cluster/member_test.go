@@ -87,3 +87,29 @@ func TestProtocol(t *testing.T) {
 		}
 	}
 }
+
+func TestWithLeader(t *testing.T) {
+	led, lost := Member{Status: Alive, State: Ready}, Member{Status: Alive, State: Ready, Leaderless: true}
+	for name, tt := range map[string]struct {
+		b, c Member
+		want int
+	}{
+		"both have a leader":         {led, led, 2},
+		"the leader is unreachable":  {led, Member{Status: Suspect, State: Ready}, 1},
+		"one lacks changes":          {led, Member{Status: Alive, State: Ready, Behind: true}, 1},
+		"nobody has a leader":        {lost, lost, 0},
+		"an older node and no other": {led, Member{Status: Failed, State: Ready}, 0},
+		"an older node cannot say":   {led, lost, 0},
+	} {
+		var all []*Member
+		for id, m := range map[string]Member{"a": led, "b": tt.b, "c": tt.c} {
+			m.ID = id
+			got, _ := parseMember(id, m.tags())
+			got.Status = m.Status
+			all = append(all, got)
+		}
+		if got := newMembers(all, "a").WithLeader("a", []string{"a", "b", "c"}); len(got) != tt.want {
+			t.Errorf("%s: %d nodes, want %d", name, len(got), tt.want)
+		}
+	}
+}

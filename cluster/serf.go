@@ -274,6 +274,17 @@ func (m *Membership) gossips(process string) bool {
 	})
 }
 
+// Responds probes a member directly, and waits for probeTimeout at most.
+func (m *Membership) Responds(member *Member) bool {
+	for _, s := range m.serf.Members() {
+		if s.Name == member.Process {
+			_, err := m.serf.Memberlist().Ping(s.Name, &net.UDPAddr{IP: s.Addr, Port: int(s.Port)})
+			return err == nil
+		}
+	}
+	return false
+}
+
 // Leave says good-bye and ends the membership.
 func (m *Membership) Leave(ctx context.Context) error {
 	left := make(chan error, 1)

@@ -76,6 +76,11 @@ func (r *request) authorize(rt *route) error {
 		return errGuarded
 	}
 	caller, err := control.Who(context.Background(), cred) // waits a moment at most
+	if err != nil || caller.Name != "" {                   // the cluster key needs no account
+		if stale := r.staleAccounts(); stale != nil && !servedWhenIsolated(rt) {
+			return stale
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -84,6 +89,21 @@ func (r *request) authorize(rt *route) error {
 		return nil
 	}
 	return r.permitted(rt)
+}
+
+// staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
+// other nodes would know.
+func (r *request) staleAccounts() error {
+	if st := r.s.cfg.Members.Status(); st.Isolated {
+		return naming.Unavailable("this server cannot verify users now, use another one: %s", st.Reason)
+	}
+	return nil
+}
+
+// servedWhenIsolated reports whether the last known accounts are good enough for a route. Heartbeats
+// keep the instances of valid clients alive, and the list of nodes says what is wrong.
+func servedWhenIsolated(rt *route) bool {
+	return strings.HasSuffix(rt.path, "/instance/beat") || rt.path == "/v1/core/cluster/nodes"
 }
 
 // permitted decides by the object of the request: the very service that the handler will read

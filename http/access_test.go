@@ -187,3 +187,31 @@ func TestPagesOfOtherSites(t *testing.T) {
 		}
 	}
 }
+
+// An isolated node may not know that a user was deleted.
+func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
+	d := readDocument(t)
+	r, token := guarded(t, func(c *access.Config) { c.Required = true })
+	r.status = Status{State: "WRITE_ONLY", Reason: "no leader", Isolated: true}
+	bearer := "Authorization: Bearer " + token(accesstest.Admin)
+	var served []string
+	for _, rt := range routes() {
+		if rt.access != public && rt.access != refused && r.example(d, rt, bearer).code != 503 {
+			served = append(served, rt.path)
+		}
+	}
+	slices.Sort(served)
+	if want := []string{"/v1/core/cluster/nodes", "/v1/ns/instance/beat", "/v2/ns/instance/beat"}; !slices.Equal(served, want) {
+		t.Errorf("served: %v, want %v", served, want)
+	}
+	for _, path := range []string{"/v1/auth/login", "/v1/auth/users/login"} {
+		if a := r.send("POST", path+"?username=a&password=b", ""); a.code != 503 {
+			t.Errorf("%s: %v", path, a)
+		}
+	}
+	r.forget()
+	a := r.send("PUT", "/v1/ns/instance/beat?serviceName=new&ip=10.0.0.1&port=80&beat="+url.QueryEscape(`{"ip":"10.0.0.1","port":80,"metadata":{"a":"b"}}`), "", bearer)
+	if a.code != 200 || len(r.commands) != 1 || !strings.HasSuffix(r.commands[0], " nil") {
+		t.Errorf("a heartbeat must pass without its instance: %v, %+v", a, r.commands)
+	}
+}

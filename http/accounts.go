@@ -59,6 +59,9 @@ func (r *request) signIn() error {
 	if r.err != nil {
 		return r.err
 	}
+	if err := r.staleAccounts(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
 	s, err := r.s.cfg.Access.SignIn(ctx, cred)

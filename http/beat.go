@@ -39,6 +39,9 @@ func (r *request) beat() error {
 	if r.err != nil {
 		return r.err
 	}
+	if full.given && r.caller.Name != "" && r.staleAccounts() != nil {
+		full = beatInfo{} // a user who may have been deleted must not register by a heartbeat
+	}
 	sw := r.s.cfg.Settings.Switches()
 	res := naming.Result{}
 	if cmd.IP != "" { // else nobody can be meant

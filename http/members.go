@@ -36,6 +36,8 @@ type StoreState struct {
 type Status struct {
 	State  string // UP, DOWN, STARTING, …; only UP lets everything pass
 	Reason string // why not; may be empty
+	// Isolated: it is unready because it has no contact with the raft leader, which other nodes have.
+	Isolated bool
 }
 
 // Member is a node as the API shows it.

@@ -22,7 +22,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} takes no persistent changes"
-          description: Its disk is full, or its data were deleted. Free some space; nactor members has the reason.
+          description: Its disk is full, its data were deleted, or it has no contact with the raft leader. nactor members has the reason.
       - alert: NactorStoreBehind
         expr: nactor_store_behind_seconds{job="nactor"} > 30
         for: 1m

@@ -42,13 +42,36 @@ func (s *shortage) look(now time.Time, wrong error) (changed bool) {
 	return changed
 }
 
+// lag decides whether a node counts as behind the others.
+type lag struct {
+	behind     bool
+	leaderless time.Time // when the node last had no leader
+}
+
+// look is told for how long the node has lacked a change.
+func (l *lag) look(now time.Time, lacks time.Duration, leaderless, full bool) bool {
+	if leaderless {
+		l.leaderless = now
+	}
+	switch {
+	case full: // what is missing does not come by itself
+		l.behind = lacks > 0
+	case l.behind: // all of it has to be here
+		l.behind = lacks > lookEvery/2
+	default: // a partition may begin while a change is in flight: only time with a leader counts
+		l.behind = min(lacks, now.Sub(l.leaderless)) > maxBehind
+	}
+	return l.behind
+}
+
 // watchStore tells everybody what is wrong with this node's store, and has it step back while another node can do better,
 // until the node stops.
 func (n *Node) watchStore() {
 	t := time.NewTicker(lookEvery)
 	defer t.Stop()
 	var store shortage
-	behind := false
+	var log lag
+	var contact isolation
 	for {
 		if store.look(time.Now(), n.store.Writable()) {
 			if store.reason == nil {
@@ -59,17 +82,19 @@ func (n *Node) watchStore() {
 		}
 		full := store.reason
 		if m := n.membership(); m != nil {
-			patience := maxBehind
-			switch {
-			case full != nil:
-				patience = 0 // what is missing does not come by itself
-			case behind:
-				patience = lookEvery / 2 // all of it has to be here
+			// An isolated node has missed changes, such as a deleted user: contact alone is not enough.
+			leaderless := n.raft.Leaderless() > 0 || contact.isolated && full == nil && !n.current()
+			var better []*cluster.Member
+			if leaderless && !n.java.Lead() {
+				better = n.withLeader()
 			}
-			behind = n.raft.Behind() > patience
-			late := behind
-			tell := func(self *cluster.Member) { self.Full, self.Behind = full != nil, late }
-			if behind || full != nil && time.Since(store.since) > toldTime {
+			n.isolated.Store(contact.look(time.Now(), better, m.Responds))
+			behind := log.look(time.Now(), n.raft.Behind(), leaderless, full != nil)
+			if leaderless != m.Self().Leaderless {
+				n.logContact(leaderless)
+			}
+			tell := func(self *cluster.Member) { self.Full, self.Behind, self.Leaderless = full != nil, behind, leaderless }
+			if behind || contact.isolated || full != nil && time.Since(store.since) > toldTime {
 				n.stepBack(tell)
 			}
 			m.Announce(tell)
@@ -83,10 +108,18 @@ func (n *Node) watchStore() {
 	}
 }
 
+func (n *Node) logContact(leaderless bool) {
+	if leaderless {
+		n.logs.Main.Warn("this node has no contact with the raft leader and rejects persistent changes")
+	} else {
+		n.logs.Main.Info("this node has contact with the raft leader again")
+	}
+}
+
 // outranked says what is wrong with this node while another one can do better, "" while none can.
 func (n *Node) outranked(self *cluster.Member) string {
 	ms := n.membership().Members()
-	if n.java.Lead() || ms.Fitter(self) == nil { // Java nodes take all changes where they lead
+	if n.java.Lead() || !n.isolated.Load() && ms.Fitter(self) == nil { // Java nodes take all changes where they lead
 		return ""
 	}
 	return n.problem(ms, self)

@@ -29,3 +29,22 @@ func TestShortageEndsWhenTheStoreIsSteady(t *testing.T) {
 		}
 	}
 }
+
+// A change that was in flight when a partition began does not make a node unready, then or afterwards.
+func TestLagCountsOnlyTimeWithALeader(t *testing.T) {
+	var l lag
+	start := time.Now()
+	for _, step := range []struct {
+		after              time.Duration
+		leaderless, behind bool
+	}{
+		{2 * time.Second, false, false},
+		{time.Minute, true, false},
+		{time.Minute + maxBehind, false, false},
+		{time.Minute + maxBehind + 1, false, true},
+	} {
+		if got := l.look(start.Add(step.after), step.after, step.leaderless, false); got != step.behind {
+			t.Errorf("after %v: behind %v", step.after, got)
+		}
+	}
+}

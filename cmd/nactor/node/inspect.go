@@ -33,7 +33,7 @@ func (n *Node) Status() http.Status {
 		return http.Status{State: "DOWN", Reason: err.Error()}
 	}
 	if s := n.status.Load(); s != nil {
-		return *s
+		return http.Status{State: s.State, Reason: s.Reason, Isolated: s.State != "UP" && n.isolated.Load()}
 	}
 	return http.Status{State: "STARTING"}
 }
@@ -45,7 +45,7 @@ func (n *Node) setStatus(state, reason string) {
 // Self implements http.Members.
 func (n *Node) Self() http.Member {
 	if m := n.membership(); m != nil {
-		self := n.withStore(member(m.Self()))
+		self := n.withStore(m.Self())
 		self.Problem = n.problem(m.Members(), m.Self())
 		return self
 	}
@@ -80,7 +80,7 @@ func (n *Node) Members() []http.Member {
 	for _, up := range []bool{true, false} { // of a dead one whose address another has taken nothing is shown
 		for _, m := range ms.Members().All() {
 			if m.Up() == up && !n.isRemoved(m.ID) && !shown[m.Addr()] && (m.Status != cluster.Left || n.listed(m.Addr())) {
-				shows := n.withStore(member(m))
+				shows := n.withStore(m)
 				shows.Problem = n.problem(ms.Members(), m)
 				out = append(out, shows)
 				shown[m.Addr()] = true
@@ -127,9 +127,10 @@ func (n *Node) Store() http.StoreState {
 var raftGroups = []string{"naming_instance_metadata", "naming_persistent_service", "naming_persistent_service_v2", "naming_service_metadata"}
 
 // withStore adds what this node knows of the store that the member takes part in.
-func (n *Node) withStore(m http.Member) http.Member {
+func (n *Node) withStore(of *cluster.Member) http.Member {
+	m := member(of)
 	leader, ok := n.raft.Leader()
-	if !ok || m.State == "DOWN" {
+	if !ok || m.State == "DOWN" || of.Leaderless {
 		return m
 	}
 	g := http.RaftGroup{Leader: leader.Addr, Term: int64(n.raft.Status().Term)}
@@ -287,14 +288,22 @@ func (n *Node) measure(r *prometheus.Registry) {
 			return 1
 		})
 	}
-	gauge("nactor_store_writable", "1: this node takes persistent changes. 0: its disk is full, or its data were deleted.", func() float64 {
-		if n.store.Writable() != nil {
+	gauge("nactor_store_writable", "1: this node takes persistent changes. 0: its disk is full, its data were deleted, or it has no contact with the raft leader.", func() float64 {
+		if n.store.Writable() != nil || n.raft != nil && n.raft.Leaderless() > 0 {
 			return 0
 		}
 		return 1
 	})
 	if n.raft != nil {
-		gauge("nactor_store_behind_seconds", "For how long this node has lacked a persistent change that other nodes have.", func() float64 { return n.raft.Behind().Seconds() })
+		gauge("nactor_store_behind_seconds", "For how long this node has lacked a persistent change that other nodes have, or has had no contact with the raft leader.", func() float64 {
+			return max(n.raft.Behind(), n.raft.Leaderless()).Seconds()
+		})
+		gauge("nactor_store_has_leader", "1: this node is in contact with the raft leader. 0: it has not been for longer than an election takes.", func() float64 {
+			if n.raft.Leaderless() > 0 {
+				return 0
+			}
+			return 1
+		})
 	}
 	if n.remote != nil {
 		counter("nactor_unknown_messages_total", "Messages of nodes of a later release that this one does not know.", func() float64 { return float64(n.remote.Rejected()[guard.ReasonUnknown]) })

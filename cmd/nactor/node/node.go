@@ -99,6 +99,7 @@ type Node struct {
 	remembered  chan struct{} // closed when keepInstances has ended
 	missed      wake.Signal   // the store had no room for a change
 	stepsBack   atomic.Bool   // while another node can do better
+	isolated    atomic.Bool   // from the raft leader, while other nodes have one
 
 	wg      sync.WaitGroup
 	quit    chan struct{} // closed by Stop: the node's goroutines end

@@ -80,6 +80,8 @@ const chinese = {
   // Nodes
   'takes no persistent changes and lacks some that other nodes have: its disk is full, or its data were deleted': '无法保存变更，且缺少其他节点已有的变更：磁盘已满，或数据已被删除',
   'takes no persistent changes: its disk is full, or its data were deleted': '无法保存变更：磁盘已满，或数据已被删除',
+  'has no contact with the raft leader: check that a quorum of nodes is up and that port %d is open between them': '与 Raft 领导者失去联系：请确认多数节点在运行，且节点之间的 $1 端口畅通',
+  'this server cannot verify users now, use another one': '此服务器目前无法验证用户，请访问其他节点',
   'lacks persistent changes that other nodes have': '缺少其他节点已有的变更',
   'disk is full: %d bytes free in %s, at least %d needed; free space and retry': '磁盘已满：$2 剩余 $1 字节，至少需要 $3 字节；请释放空间后重试',
   'this server is starting, ask another one or try again': '此服务器正在启动，请稍后重试或访问其他节点',

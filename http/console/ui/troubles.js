@@ -20,11 +20,11 @@ export function troublesOf({ services, serviceCount, withoutHealthyCount, savesC
   const ns = s => s.namespaceId === 'public' ? '' : s.namespaceId
   const names = list => list.slice(0, shown).map(s => ({ to: link('service', { ns: ns(s), group: s.groupName, name: s.name }), text: ns(s) ? `${s.name} (${ns(s)})` : s.name }))
   const all = (list, health) => list.length > 0 && link('services', { ns: ns(list[0]), health, worst: 'true' })
-  const away = nodes.filter(n => n.state !== 'UP'), behind = nodes.filter(n => n.state === 'UP' && n.extendInfo.problem)
+  const behind = nodes.filter(n => ['UP', 'STARTING'].includes(n.state) && n.extendInfo.problem), away = nodes.filter(n => n.state !== 'UP' && !behind.includes(n))
   return [
     ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot save changes: its database is away, or its disk is full. Its log has the reason.'), to: link('nodes') }],
     ...away.map(n => ({ kind: 'bad', text: t('{node} is not there: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
-    ...behind.map(n => ({ kind: 'warn', text: t('{node} cannot do all: {problem}', { node: n.address, problem: said(n.extendInfo.problem) }), to: link('nodes') })),
+    ...behind.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: t('{node} cannot do all: {problem}', { node: n.address, problem: said(n.extendInfo.problem) }), to: link('nodes') })),
     ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services without a healthy instance: {n}', { n: number(withoutHealthyCount) }), names: names(dead), to: all(dead, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(weak), to: all(weak, 'unhealthy') }] : [],
     ...refusals.slice(0, shown).map(r => ({ kind: 'warn', text: t('{who} was refused ({n}×): {why}', { who: [r.username, r.address].filter(Boolean).join(', '), n: number(r.count), why: said(r.reason) }), to: link('users') })),
