@@ -115,18 +115,27 @@ func (c *client) ask(cmd func() naming.Command) (naming.Result, ack, error) {
 	return naming.Result{}, ack{}, err
 }
 
-// request is one request to one node.
-func (w *world) request(n *node, key naming.Key, cmd naming.Command) (naming.Result, error) {
+// request is one command to one node.
+func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.Result, err error) {
+	err = w.call(n, func(ctx context.Context) (err error) {
+		r, err = n.services.Router.Do(ctx, key, cmd)
+		return err
+	})
+	return r, err
+}
+
+// call is one request to one node, with a client's timeout.
+func (w *world) call(n *node, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTime)
 	defer cancel()
 	if !w.awake(ctx, n) {
-		return naming.Result{}, errUnknown
+		return errUnknown
 	}
-	r, err := n.do(ctx, key, cmd)
+	err := n.handle(ctx, request)
 	if !w.awake(ctx, n) {
-		return naming.Result{}, errUnknown // the answer came too late
+		return errUnknown // the answer came too late
 	}
-	return r, err
+	return err
 }
 
 // awake waits until a node is not paused.

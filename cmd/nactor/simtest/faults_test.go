@@ -27,6 +27,9 @@ var faults = []fault{
 func (w *world) anyNode() string { return w.names[w.rand.IntN(len(w.names))] }
 
 func (w *world) span(low, high time.Duration) time.Duration {
+	if w.maxSpan > 0 {
+		low, high = min(low, w.maxSpan/2), min(high, w.maxSpan)
+	}
 	return low + time.Duration(w.rand.Int64N(int64(high-low)))
 }
 

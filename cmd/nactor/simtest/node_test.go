@@ -45,6 +45,7 @@ type node struct {
 	refusal    atomic.Pointer[error]
 	place      *place
 	store      store
+	raft       *raftNode // nil: the world has the ledger
 	membership atomic.Pointer[cluster.Membership]
 
 	wg       sync.WaitGroup // of what runs while the process lives
@@ -71,6 +72,9 @@ func (w *world) boot(name string) *node {
 	}
 	if w.upgrades {
 		n.upgrade, config.Begin = upgrade.New(), n.beginning()
+	}
+	if w.raft != nil {
+		n.openRaft(&config)
 	}
 	n.services = actors.NewServices(config)
 	var kinds []*pacluster.Kind
@@ -104,7 +108,12 @@ func (w *world) boot(name string) *node {
 	if w.upgrades {
 		n.configureUpgrade()
 	}
-	if err := n.services.Load(n.life, n.store.all()); err != nil {
+	saved := n.store.all()
+	if n.raft != nil {
+		n.raft.services.Store(n.services)
+		saved = n.raft.Services()
+	}
+	if err := n.services.Load(n.life, saved); err != nil {
 		w.t.Fatalf("%s does not load: %v", name, err)
 	}
 	w.add(n)
@@ -209,6 +218,10 @@ func (n *node) becomeReady() error {
 		if n.life.Err() != nil {
 			return n.life.Err()
 		}
+		if n.raft != nil && !n.raft.ready() {
+			time.Sleep(100 * time.Millisecond)
+			continue
+		}
 		if n.upgrade != nil {
 			if late := n.tooLate(); late != nil {
 				return late
@@ -290,6 +303,11 @@ func (n *node) end(leave func(*cluster.Membership) error) {
 	n.die()
 	n.halt()
 	n.wg.Wait()
+	if n.raft != nil {
+		if err := n.raft.Close(); err != nil {
+			n.w.t.Errorf("%s does not close its store: %v", n.name, err)
+		}
+	}
 	if err := leave(n.membership.Load()); err != nil {
 		n.w.trace("%s ends: %v", n.name, err)
 	}
@@ -300,21 +318,21 @@ func (n *node) end(leave func(*cluster.Membership) error) {
 
 var errGone = errors.New("connection refused")
 
-// do is a client's request to this node.
-func (n *node) do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+// handle runs a client's request on this node.
+func (n *node) handle(ctx context.Context, request func(context.Context) error) error {
 	if !n.serving.Load() || n.life.Err() != nil {
-		return naming.Result{}, errGone
+		return errGone
 	}
 	n.inflight.Add(1)
 	defer n.inflight.Done()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)()
-	r, err := n.services.Router.Do(ctx, key, cmd)
+	err := request(ctx)
 	if !n.host.Alive() {
-		return naming.Result{}, errUnknown // the answer did not get out
+		return errUnknown // the answer did not get out
 	}
-	return r, err
+	return err
 }
 
 var errUnknown = errors.New("connection reset")

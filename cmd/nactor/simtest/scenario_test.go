@@ -113,7 +113,7 @@ func TestOwnerDies(t *testing.T) {
 			w.within(ownerPatience-time.Since(killed), "writes work again at "+n.name, func() bool {
 				ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 				defer cancel()
-				_, err := n.do(ctx, all[0], naming.Register{Instance: instance("10.1.0.2", true)})
+				_, err := n.services.Router.Do(ctx, all[0], naming.Register{Instance: instance("10.1.0.2", true)})
 				return err == nil
 			})
 		}

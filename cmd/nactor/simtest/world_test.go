@@ -26,9 +26,11 @@ type world struct {
 	clocks  *rand.Rand // what the nodes' wall clocks show
 	net     *simnet.Network
 	ledger  *ledger
+	raft    *raftWorld // nil: the nodes use the ledger
 	names   []string
 	minAcks int
 	began   time.Time
+	maxSpan time.Duration // caps random durations, such as those of faults; 0: no cap
 
 	upgrades bool              // the nodes go by what the cluster decides; else by 2.0
 	versions map[string]string // of nodes; newVersion for one that is not there
