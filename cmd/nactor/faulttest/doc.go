@@ -14,6 +14,8 @@
 //	go test -short ./cmd/nactor/faulttest         # what CI runs
 //	go test -timeout 60m ./cmd/nactor/faulttest   # all faults
 //
+// TestLinearizable checks the histories of durable writes instead, with package historytest.
+//
 // An [upgrade] is a run in which nodes of 1.X (the same program, started as one) and of 2.X
 // replace each other. It also watches by which logic each node goes, all the time, counts
 // the decisions of the cluster, and compares the two structures when all is quiet. Where a

@@ -148,10 +148,16 @@ func (n *namespaces) cut(t testing.TB, side map[int]int) {
 	for _, a := range n.placed {
 		for _, b := range n.placed {
 			if side[a] != side[b] {
-				n.nft(t, "add", "rule", "bridge", "faults", "cut", "iifname", device(a), "oifname", device(b), "drop")
+				n.drop(t, a, b)
 			}
 		}
 	}
+}
+
+// drop drops the packets from one node to another, until heal.
+func (n *namespaces) drop(t testing.TB, from, to int) {
+	t.Helper()
+	n.nft(t, "add", "rule", "bridge", "faults", "cut", "iifname", device(from), "oifname", device(to), "drop")
 }
 
 // heal implements ground.
