@@ -93,7 +93,7 @@ func (n *node) openRaft(config *actors.Config) {
 }
 
 // ready reports whether the store lets its node become ready.
-func (r *raftNode) ready() bool {
-	_, ok := r.Leader()
-	return ok && r.CaughtUp()
+func (s *raftNode) ready() bool {
+	_, ok := s.Leader()
+	return ok && s.CaughtUp()
 }
