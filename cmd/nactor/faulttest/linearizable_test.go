@@ -23,11 +23,15 @@ type historyFault struct {
 	begin func(c *cluster, leader, follower *node) (end func())
 }
 
+var (
+	pauseLeader   = historyFault{"pause the leader", func(_ *cluster, leader, _ *node) func() { return leader.pause(0) }}
+	pauseFollower = historyFault{"pause a follower", func(_ *cluster, _, follower *node) func() { return follower.pause(0) }}
+)
+
 var historyFaults = []historyFault{
 	{"cut off the leader", func(c *cluster, leader, _ *node) func() { return c.isolate(leader) }},
 	{"cut off a follower", func(c *cluster, _, follower *node) func() { return c.isolate(follower) }},
-	{"pause the leader", func(_ *cluster, leader, _ *node) func() { return leader.pause(0) }},
-	{"pause a follower", func(_ *cluster, _, follower *node) func() { return follower.pause(0) }},
+	pauseLeader, pauseFollower, pauseLeader, pauseFollower, // twice: a pause does not always catch a queued write
 	{"kill the leader", func(c *cluster, leader, _ *node) func() { return c.crash(leader) }},
 	{"kill all", func(c *cluster, _, _ *node) func() { return c.crash(c.nodes...) }},
 	{"stop the leader", func(c *cluster, leader, _ *node) func() {

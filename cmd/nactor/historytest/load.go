@@ -91,7 +91,7 @@ func (l *Load) Burst(d time.Duration) {
 		l.clients.Go(func() {
 			for time.Now().Before(end) {
 				l.run(some, 0)
-				time.Sleep(d / 20) // a script that no node accepts takes no time
+				time.Sleep(d / 100) // a script that no node accepts takes no time
 			}
 		})
 	}
