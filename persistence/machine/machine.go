@@ -43,7 +43,7 @@ type Machine struct {
 	index   atomic.Uint64 // of the last entry
 	failed  atomic.Pointer[error]
 	old     sync.WaitGroup
-	damaged bool // a snapshot was
+	damaged bool // a snapshot was, or the log: they may end before the database
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)

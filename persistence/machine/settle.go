@@ -78,6 +78,9 @@ func verifySnapshot(s raft.SnapshotStore, id string) (err error) {
 	return err
 }
 
+// ExpectShortLog tells [Machine.Settle] that the log may have lost its last entries.
+func (m *Machine) ExpectShortLog() { m.damaged = true }
+
 // Settle checks that database, log and snapshots belong together, and mends what can be
 // mended: each is synced by itself, so a crash may leave one behind another. It tells
 // whether raft has to restore the newest snapshot.
@@ -98,15 +101,16 @@ func (m *Machine) Settle(logs raft.LogStore, snapshots raft.SnapshotStore, peers
 	if at > max(last, newest) && !m.damaged {
 		return false, fmt.Errorf("%w in part: the database has entry %d, the log and the snapshots end at %d", file.ErrLost, at, max(last, newest))
 	}
-	if covered := first <= newest+1 && (last != 0 || newest != 0 || at == 0); !covered {
-		// The log begins behind the newest snapshot that is whole. The database may
-		// have what is missing; then it makes a snapshot.
+	if covered := first <= newest+1 && at <= max(last, newest); !covered {
+		// The log begins behind the newest snapshot that is whole, or ends before the database.
+		// The database may have what is missing; then it makes a snapshot.
 		if at+1 < first || at == 0 {
 			return false, file.Damaged("the log begins at entry %d, the database ends at %d, and no snapshot that is whole has what is between", first, at)
 		}
 		if newest, err = m.snapshotTo(snapshots, peers); err != nil {
 			return false, err
 		}
+		m.Logger.Warn("a snapshot was made of the database, since the log and the snapshots lacked entries", "index", newest)
 		within = newest
 	}
 	if last != 0 && last < newest { // a crash after a snapshot came from the leader
@@ -162,8 +166,5 @@ func (m *Machine) snapshotTo(to raft.SnapshotStore, peers raft.Transport) (index
 		index = at.index
 		return sink.Close()
 	})
-	if err == nil {
-		m.Logger.Warn("a snapshot was made of the database, since none was whole", "index", index)
-	}
 	return index, err
 }

@@ -87,12 +87,10 @@ func TestDamagedLogIsFound(t *testing.T) {
 		damage func(f []byte) []byte
 		want   error
 	}{
-		"a byte of the newest meta page": {func(f []byte) []byte { f[filetest.MetaOffset(f)+16+20] ^= 1; return f }, persistence.ErrCorrupt},
-		"newest meta page zeroed":        {func(f []byte) []byte { clear(f[filetest.MetaOffset(f):][:filetest.PageSize]); return f }, persistence.ErrCorrupt},
-		"both meta pages zeroed":         {func(f []byte) []byte { clear(f[:2*filetest.PageSize]); return f }, persistence.ErrCorrupt},
-		"a bit of a value":               {func(f []byte) []byte { f[leaf(f)+filetest.PageSize/2+8] ^= 1; return f }, persistence.ErrCorrupt},
-		"a leaf zeroed":                  {func(f []byte) []byte { clear(f[leaf(f):][:filetest.PageSize]); return f }, persistence.ErrCorrupt},
-		"second half of a leaf zeroed":   {func(f []byte) []byte { clear(f[leaf(f)+filetest.PageSize/2:][:filetest.PageSize/2]); return f }, persistence.ErrCorrupt},
+		"both meta pages zeroed":       {func(f []byte) []byte { clear(f[:2*filetest.PageSize]); return f }, persistence.ErrCorrupt},
+		"a bit of a value":             {func(f []byte) []byte { f[leaf(f)+filetest.PageSize/2+8] ^= 1; return f }, persistence.ErrCorrupt},
+		"a leaf zeroed":                {func(f []byte) []byte { clear(f[leaf(f):][:filetest.PageSize]); return f }, persistence.ErrCorrupt},
+		"second half of a leaf zeroed": {func(f []byte) []byte { clear(f[leaf(f)+filetest.PageSize/2:][:filetest.PageSize/2]); return f }, persistence.ErrCorrupt},
 		"file cut in half": {func(f []byte) []byte {
 			return f[:filetest.UsedPages(t, f)[len(filetest.UsedPages(t, f))-1]*filetest.PageSize/2]
 		}, persistence.ErrCorrupt},

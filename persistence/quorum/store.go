@@ -176,6 +176,7 @@ type Store struct {
 	catchUp  catchUp
 	behind   behind
 	contact  atomic.Pointer[time.Time] // when the leader last responded
+	abstains atomic.Bool               // from elections, until a torn log is repaired
 	failure  atomic.Pointer[error]
 	broken   chan struct{} // closed with failure
 	compact  wake.Signal
@@ -220,7 +221,7 @@ func Open(o Options) (*Store, error) {
 // adviseMember says what can be done about a refusal of one of a member's files.
 func adviseMember(err error, path, dir string) error {
 	if errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) {
-		err = fmt.Errorf("%w; if the other members of the cluster are well, start this one with --replace-node: it moves %s aside and joins them again as a new node; otherwise restore it from a backup", err, dir)
+		err = fmt.Errorf("%w; if the other members of the cluster are well, start this one with --replace-node: it moves %s aside and joins them again as a new node; otherwise run nactor recover on it, or restore it from a backup", err, dir)
 	}
 	return fmt.Errorf("%s: %w", path, err)
 }
@@ -261,6 +262,9 @@ func (r *Store) open() (err error) {
 		if r.log, err = raftlog.Open(dir, r.id, r.opt.OpenFile, r.fail); err != nil {
 			return named(filepath.Join(dir, raftlog.File), err)
 		}
+		if err := r.abstainIfTorn(); err != nil {
+			return named(filepath.Join(dir, raftlog.File), err)
+		}
 		r.logs, stable = r.log, r.log
 		if snapshots, err = r.machine.OpenSnapshots(logger); err != nil {
 			return named(filepath.Join(dir, machine.SnapshotDir), err)
@@ -288,6 +292,7 @@ func (r *Store) node(logger *raftLogger) transport.Node {
 	return transport.Node{
 		Member: r.mayspeak, Term: r.term, Leads: r.leads, Space: r.space, Contact: r.hearCommit, Missed: r.missed, Heard: r.heardFrom, Warn: logger.warn,
 		Votes:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
+		Abstains:  r.Abstains,
 		AddressOf: func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
 		Apart:     func(id raft.ServerID) error { return r.opt.Apart(string(id)) },
 		Answer:    func(request []byte) []byte { return r.Serve(r.life, request) },
@@ -324,6 +329,7 @@ func (r *Store) startRoutines() {
 	r.routines.Go(r.compactLog)
 	r.routines.Go(r.nudgeMembers)
 	r.routines.Go(r.handOver)
+	r.routines.Go(r.awaitRepair)
 }
 
 // refuseStandalone refuses what a server on its own has written: the other members do not
@@ -334,7 +340,7 @@ func (r *Store) refuseStandalone(tx *bbolt.Tx) error {
 		return err
 	}
 	if !r.id.Member && books.Count > 0 && tx.Bucket(file.BucketSettings).Get(file.KeyApplied) == nil {
-		return fmt.Errorf("%w: it holds %d records of a server on its own, which the other members of the cluster would not have; start the server in standalone mode, or with another home and take its content over through the API", persistence.ErrMode, books.Count)
+		return fmt.Errorf("%w: it holds %d records of a server on its own, which the other members of the cluster would not have; start the server in standalone mode, or run nactor recover on its home to make it the first node of a new cluster", persistence.ErrMode, books.Count)
 	}
 	return nil
 }

@@ -85,9 +85,6 @@ func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(erro
 	if err != nil {
 		return nil, err
 	}
-	if found.Torn { // it could have forgotten a vote; the other members have all that it holds
-		return nil, file.Damaged("one of its meta pages has a wrong checksum")
-	}
 	if found.Store != id.Store {
 		return nil, file.Damaged("it belongs to node %s, and the database beside it to %s", found.Store, id.Store)
 	}
@@ -100,7 +97,10 @@ func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(erro
 	if l.db, err = file.Open(l.path, openFile); err != nil {
 		return nil, err
 	}
-	if err := l.db.View(l.scan); err != nil {
+	if err = l.db.View(l.scan); err == nil && found.Torn {
+		err = l.markTorn(id.Store)
+	}
+	if err != nil {
 		return nil, errors.Join(err, l.db.Close())
 	}
 	return l, nil

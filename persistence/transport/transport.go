@@ -56,6 +56,7 @@ type Transport struct {
 type Node struct {
 	Member    func(raft.ServerID) bool // may speak to us
 	Votes     func() bool              // this node is a member itself
+	Abstains  func() bool              // it must neither vote nor stand for election; nil: never
 	Term      func() uint64
 	Leads     func(follower raft.ServerID, term uint64) bool // this node is its leader in that term
 	Space     func(need int64) error                         // why there is no room for as many bytes
@@ -178,6 +179,8 @@ func (t *Transport) inspect(c any) (from raft.ServerID, what string, err error) 
 		// An empty node at a dead member's address would vote in that one's name, and elect
 		// somebody who has less than was acknowledged.
 		return from, what, errors.New("this node is no member of the cluster")
+	case (strings.HasSuffix(what, "Vote") || what == "TimeoutNow") && t.abstains():
+		return from, what, errAbstains
 	}
 	if err := t.plausible(term); err != nil {
 		return from, what, err
@@ -193,6 +196,10 @@ func (t *Transport) inspect(c any) (from raft.ServerID, what string, err error) 
 	}
 	return from, what, err
 }
+
+var errAbstains = errors.New("this node stays out of elections until its log is repaired")
+
+func (t *Transport) abstains() bool { return t.node.Abstains != nil && t.node.Abstains() }
 
 // plausible refuses terms that no election can have led to.
 func (t *Transport) plausible(term uint64) error {
@@ -345,11 +352,17 @@ func (t *Transport) AppendEntries(id raft.ServerID, at raft.ServerAddress, m *ra
 
 // RequestVote implements [raft.Transport].
 func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
+	if t.abstains() {
+		return errAbstains
+	}
 	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.RequestVote(id, at, m, answer) })
 }
 
 // RequestPreVote implements [raft.WithPreVote].
 func (t *Transport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
+	if t.abstains() {
+		return errAbstains
+	}
 	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.preVote.RequestPreVote(id, at, m, answer) })
 }
 

@@ -1,0 +1,52 @@
+package raftlog
+
+import "nactor/persistence/file"
+
+var (
+	// keyTorn is set from when a torn meta page is found until the log has been repaired.
+	keyTorn = []byte("nactor-torn")
+
+	// Keys of hashicorp/raft.
+	keyTerm          = []byte("CurrentTerm")
+	keyVoteTerm      = []byte("LastVoteTerm")
+	keyVoteCandidate = []byte("LastVoteCand")
+)
+
+// Term returns the current raft term.
+func (l *Log) Term() (uint64, error) { return l.GetUint64(keyTerm) }
+
+// SetTerm sets the term of a log that raft does not run on. Unlike SetUint64 it returns on errors.
+func (l *Log) SetTerm(term uint64) error { return l.Set(keyTerm, logKey(term)) }
+
+// markTorn records that the last transaction may be lost. It has to be the first write, as that
+// overwrites the torn page and with it the evidence.
+//
+// The lost transaction may be a vote. Raft stores a term before it votes in it, so such a vote was
+// for the current term: recording one for this node keeps it from voting twice.
+func (l *Log) markTorn(self string) error {
+	term, err := l.Term()
+	if err != nil {
+		return err
+	}
+	return l.write(func(b *file.Ledger) error {
+		if err := b.Put(bucketStable, keyTorn, []byte{1}); err != nil {
+			return err
+		}
+		if err := b.Put(bucketStable, keyVoteTerm, logKey(term)); err != nil {
+			return err
+		}
+		return b.Put(bucketStable, keyVoteCandidate, []byte(self))
+	})
+}
+
+// Torn reports whether the log may lack entries that this node has acknowledged. The node must stay
+// out of elections until it has caught up with a leader. This lasts across restarts, until [Log.Repaired].
+func (l *Log) Torn() (bool, error) {
+	v, err := l.Get(keyTorn)
+	return len(v) > 0, err
+}
+
+// Repaired records that the log is complete again.
+func (l *Log) Repaired() error {
+	return l.write(func(b *file.Ledger) error { return b.Delete(bucketStable, keyTorn) })
+}
