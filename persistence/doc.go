@@ -60,6 +60,7 @@
 // raft/snapshots holds snapshots as raft lays them out, the state in each as in
 // machine/snapshot.go; raft/damaged those that were found not to be whole. nactor.db.restore is
 // a database that is being made of a snapshot, and is worth nothing at start.
+// recovery-in-progress and before-recovery-TIME belong to package recovery.
 //
 // # Between members
 //

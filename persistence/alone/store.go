@@ -132,7 +132,7 @@ func (b *Store) open() (err error) {
 // changed in it the other members would never learn.
 func (b *Store) refuseReplica(tx *bbolt.Tx) error {
 	if b.id.Member || tx.Bucket(file.BucketSettings).Get(file.KeyApplied) != nil {
-		return fmt.Errorf("%w: it belongs to a member of a cluster; start the server in cluster mode, or with another home", persistence.ErrMode)
+		return fmt.Errorf("%w: it belongs to a member of a cluster; start the server in cluster mode, or with another home, or convert this home with nactor recover --standalone", persistence.ErrMode)
 	}
 	return nil
 }

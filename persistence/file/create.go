@@ -52,6 +52,11 @@ func Initialize(tx *bbolt.Tx, id *Identity, buckets [][]byte) error {
 			return fmt.Errorf("make bucket %s: %w", name, err)
 		}
 	}
+	return errors.Join(SetIdentity(tx, id), (&Ledger{Tx: tx}).Close())
+}
+
+// SetIdentity writes into a database whose it is.
+func SetIdentity(tx *bbolt.Tx, id *Identity) error {
 	created, err := id.Created.MarshalText()
 	if err != nil {
 		return err
@@ -60,7 +65,6 @@ func Initialize(tx *bbolt.Tx, id *Identity, buckets [][]byte) error {
 		putMeta(tx, keySchema, binary.BigEndian.AppendUint64(nil, id.Schema)),
 		putMeta(tx, keyStore, []byte(id.Store)),
 		putMeta(tx, keyCreated, created),
-		(&Ledger{Tx: tx}).Close(),
 	)
 }
 

@@ -281,9 +281,26 @@ func (r *Store) addVoterHere(ctx context.Context, id, addr string) error {
 		if err := r.ping(ctx, Server{id, addr}); err != nil {
 			return naming.Unavailable("node %s does not answer at %s, and is not made a member: %w", id, addr, err)
 		}
+		if err := r.correctOwnAddress(ctx); err != nil {
+			return err
+		}
 	}
 	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Patience) },
 		func() bool { return r.hasVoter(id, addr) })
+}
+
+// correctOwnAddress records where the only member is now, before others rely on it: a recovery does
+// not know the address.
+func (r *Store) correctOwnAddress(ctx context.Context) error {
+	now, known := r.opt.AddressOf(r.id.Store)
+	correct := func() bool {
+		servers := r.configuration().Servers
+		return len(servers) != 1 || string(servers[0].Address) == now
+	}
+	if !known || correct() {
+		return nil
+	}
+	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(now), 0, r.opt.Patience) }, correct)
 }
 
 // awaitMembers changes the members and waits until the change is applied here. Not raft's

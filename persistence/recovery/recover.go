@@ -1,0 +1,113 @@
+package recovery
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+
+	"nactor/files"
+	"nactor/persistence/alone"
+	"nactor/persistence/document"
+	"nactor/persistence/file"
+	"nactor/persistence/raftlog"
+)
+
+// The new cluster starts this far ahead of the old one, which may have gone on without the survivor.
+// So no entry of one can pass for an entry of the other, and a node that has some of the old log
+// gets a snapshot. The terms of many recoveries stay within what the transport accepts.
+const (
+	indexGap = 1_000_000_000
+	termGap  = 1000
+)
+
+// Options configure [Recover].
+type Options struct {
+	// Standalone makes a standalone server instead of a cluster of one.
+	Standalone bool
+	// Prepare may write documents to the new store before it replaces the old one. An error aborts
+	// the recovery with nothing changed.
+	Prepare func(*Found, document.Store) error
+}
+
+// Recover replaces the store in dir by one with the same data under a new node id, and returns the
+// directory to which it has moved the old files. If it is interrupted, dir either is unchanged or
+// cannot be opened until [Finish] has run. Errors: as [Export].
+func Recover(dir string, o Options) (kept string, err error) {
+	lock, err := lockDir(dir)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	if _, err := finish(dir); err != nil {
+		return "", err
+	}
+	if err := stage(dir, o); err != nil {
+		return "", errors.Join(err, os.RemoveAll(filepath.Join(dir, workDir)))
+	}
+	if err := commit(dir); err != nil {
+		return "", err
+	}
+	return finish(dir)
+}
+
+// stage builds the new store in a subdirectory of dir.
+func stage(dir string, o Options) error {
+	work := filepath.Join(dir, workDir)
+	next := filepath.Join(work, newDir)
+	if err := os.MkdirAll(next, 0o700); err != nil {
+		return err
+	}
+	id := file.NewIdentity()
+	found, err := salvage(dir, next, id)
+	if err != nil {
+		return err
+	}
+	store, err := alone.Open(alone.Options{Dir: next})
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(o.Prepare(found, store), store.Close()); err != nil {
+		return err
+	}
+	if !o.Standalone {
+		if err := seed(next, id, found); err != nil {
+			return fmt.Errorf("create the new cluster: %w", err)
+		}
+	}
+	if exists(dir, file.IdentityFile) { // copied, not moved: without it a server would start empty
+		if err := copyFile(filepath.Join(dir, file.IdentityFile), filepath.Join(work, file.IdentityFile)); err != nil {
+			return err
+		}
+	}
+	owner, err := os.Stat(filepath.Join(dir, file.DatabaseFile))
+	if err != nil {
+		owner, err = os.Stat(dir)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(files.ChownLike(work, owner), files.SyncDir(next), files.SyncDir(work), files.SyncDir(dir))
+}
+
+// seed makes the standalone store in dir the only member of a new cluster.
+func seed(dir string, id *file.Identity, old *Found) (err error) {
+	log, err := raftlog.Open(dir, id, nil, func(error) {})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	if err := log.SetTerm(old.term + termGap); err != nil {
+		return err
+	}
+	m, err := openMachine(dir, id, false)
+	if err != nil {
+		return err
+	}
+	// The node corrects its address before it adds a second member.
+	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
+	return errors.Join(m.Seed(old.index+indexGap, old.term+termGap, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
+}
