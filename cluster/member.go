@@ -49,7 +49,7 @@ type Member struct {
 	Ready   *bool  // readyToUpgrade; nil: does not say
 	Settled bool   // its store has been in a cluster that had a leader
 	Closed  bool   // it knows that double write has been closed: 1.X is refused
-	Removed string // id of a node that is here although it was removed for good
+	Removed string // id of a node that was removed for good: one that is up, or else the newest
 	Full    bool   // its store takes no changes: its disk is full, or its data were deleted
 	Behind  bool   // its store lacks changes that others have
 	// Leaderless: it has no contact with the raft leader. Older releases never say so.

@@ -34,6 +34,9 @@ type Gossip struct {
 	// Refused reports whether the actors' port of a member refuses connections, which only
 	// a dead process's does. nil: gossip alone tells.
 	Refused func(*Member) bool
+	// Removed reports whether another node was removed for good. It then owns nothing, whatever it
+	// says of itself. nil: none was.
+	Removed func(id string) bool
 	// Changed is called with each new state of the membership, one call at a time.
 	Changed func(*Members)
 }
@@ -367,6 +370,9 @@ func (m *Membership) rebuild() {
 			member.Status = Suspect
 		default:
 			member.Status = Alive // also one that is leaving: it still answers
+		}
+		if m.cfg.Removed != nil && m.cfg.Removed(member.ID) {
+			member.State = Joining
 		}
 		member.Seen = seen(known, member, now)
 		if s.Name == m.self.Process {

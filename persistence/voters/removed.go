@@ -17,6 +17,9 @@ type Removed struct {
 	At      time.Time `json:"at"`
 }
 
+// RemovedDocument is the name of the document in the store that lists the removed nodes.
+const RemovedDocument = "removed-members"
+
 // RemovedNodes are all of them, as the store has them in a document. Immutable.
 type RemovedNodes struct {
 	list    []Removed // the newest last
@@ -56,11 +59,23 @@ func (r *RemovedNodes) Find(id string) *Removed {
 	return &r.list[i]
 }
 
+// Newest returns the id of the node that was removed last, "" for none.
+func (r *RemovedNodes) Newest() string {
+	if len(r.list) == 0 {
+		return ""
+	}
+	return r.list[len(r.list)-1].ID
+}
+
 // NoMember is what the refusal to remove a node begins with that is no member.
 const NoMember = "no member is called"
 
 // StopFirst is what the refusal ends with to remove a node that is here, or was so a moment ago.
 const StopFirst = "stop it first"
+
+// LastTwo reports whether a node is one of exactly two members. Neither has a quorum without the
+// other, so it can be removed only while it runs.
+func (c *Cluster) LastTwo(id string) bool { return len(c.Voters) == 2 && c.votes(id) }
 
 // Removable returns the nodes with a name, an address or an id, that an operator wants removed, or why they cannot be:
 // whoever may be alive is not. self is the node that is asked; it can go only if goes says so. spare tells why the
@@ -89,6 +104,7 @@ func (c *Cluster) Removable(name, self string, goes bool, spare func(id string) 
 		case id == self && goes:
 		case id == self:
 			return nil, naming.Invalid("%s is the node that you ask: if it is to go, stop it and ask another", address)
+		case n != nil && n.up() && c.LastTwo(id): // stopping it first would cost the quorum
 		case n != nil && n.here():
 			return nil, naming.Invalid("%s is not removed: it is %s; "+StopFirst, address, n.Status)
 		case c.votes(id):

@@ -81,7 +81,7 @@ func (n *Node) joinCluster() error {
 		Logger: n.logs.Main, Kinds: n.upgrade.Kinds(), Remote: n.remote.Options(), Inboxes: inboxes,
 		Gossip: cluster.Gossip{
 			Self: self, Logger: n.logs.Main, Bind: n.cfg.BindAddress, Seeds: n.seeds(), Key: gossipKey,
-			Snapshot: filepath.Join(n.cfg.DataDir(), "members.snapshot"), Changed: n.membersChanged,
+			Snapshot: filepath.Join(n.cfg.DataDir(), "members.snapshot"), Changed: n.membersChanged, Removed: n.isRemoved,
 		},
 	})
 	if err != nil {
@@ -238,7 +238,7 @@ func (n *Node) inSync(ctx context.Context) error {
 		return errors.New(why)
 	}
 	err := n.services.AwaitSync(ctx, func() ([]string, bool) {
-		return n.owners(), !n.alone() || len(n.missing()) == 0 || n.java.Lead()
+		return n.owners(), !n.alone() || len(n.missing()) == 0 || n.java.Lead() || len(n.raft.Peers()) == 1
 	})
 	switch waits := cmp.Or(n.storeReady(), n.java.Waits()); {
 	case waits != "":

@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
+	"nactor/cluster"
+	"nactor/files"
 	"nactor/naming"
 	"nactor/persistence"
 	"nactor/persistence/document"
@@ -14,12 +18,9 @@ import (
 	"nactor/persistence/voters"
 )
 
-// removedDocument is the name of the document in the store that has the nodes that were removed for good.
-const removedDocument = "removed-members"
-
 // readRemoved reads which nodes were removed, and follows it from now on.
 func (n *Node) readRemoved() error {
-	return document.Follow(n.raft, removedDocument, func(value []byte, version uint64) error {
+	return document.Follow(n.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
 		next, err := voters.DecodeRemoved(value, version)
 		if err == nil && n.removed.Note(next, version) {
 			n.storeWake.Send()
@@ -36,14 +37,35 @@ func (n *Node) removedNodes() *voters.RemovedNodes {
 
 func (n *Node) isRemoved(id string) bool { return n.removedNodes().Find(id) != nil }
 
-// returned returns a node that is here although it was removed, "" for none.
-func (n *Node) returned() string {
+// nextRemoved returns the removed node that this one names in gossip after last, "" for none. There is
+// room for one id, so those that are up take turns. If none is, it names the newest: a node that
+// comes back then knows from its first contact that it is out of date.
+func (n *Node) nextRemoved(last string) string {
+	var ids []string
 	for _, m := range n.membership().Members().All() {
 		if m.Up() && n.isRemoved(m.ID) {
-			return m.ID
+			ids = append(ids, m.ID)
 		}
 	}
-	return ""
+	next := n.removedNodes().Newest()
+	if len(ids) > 0 {
+		next = ids[(slices.Index(ids, last)+1)%len(ids)]
+	}
+	if next == "" || n.known().LastTwo(next) {
+		return ""
+	}
+	return next
+}
+
+// unknownRemoval returns a node that knows of a removal which this node's store lacks, nil for none.
+// This node then lags behind, or is of the cluster before a recovery.
+func (n *Node) unknownRemoval() *cluster.Member {
+	for _, m := range n.membership().Members().All() {
+		if m.Up() && m.Removed != "" && !n.isRemoved(m.Removed) && !n.isRemoved(m.ID) {
+			return m
+		}
+	}
+	return nil
 }
 
 // expelled tells that this node was removed for good. Its own store need not know: it hears
@@ -56,14 +78,35 @@ func (n *Node) expelled() error {
 		}
 	}
 	switch r := n.removedNodes().Find(self); {
-	case r != nil:
+	case r != nil && !n.known().LastTwo(self): // the other one needs it to commit the removal
 		by = "an operator did so at " + r.At.Format(time.RFC3339)
 	case by != "":
 		by = "says " + by
 	default:
 		return nil
 	}
+	return errExpelled(by)
+}
+
+func errExpelled(by string) error {
 	return fmt.Errorf("%w (%s): start it with --replace-node, which puts its data aside and has it join as a new node, or not at all", persistence.ErrRemoved, by)
+}
+
+// expelledFile holds the id of a node that was told that it is removed. Without it, the old majority
+// of a recovered cluster could serve again whenever the new cluster is out of reach.
+const expelledFile = "removed"
+
+func (n *Node) rememberExpelled() error {
+	return files.Write(filepath.Join(n.cfg.DataDir(), expelledFile), []byte(n.store.NodeID()), 0o600)
+}
+
+// expelledBefore returns an error if this node was told at an earlier start that it is removed.
+func (n *Node) expelledBefore() error {
+	path := filepath.Join(n.cfg.DataDir(), expelledFile)
+	if id, err := os.ReadFile(path); err != nil || string(id) != n.store.NodeID() {
+		return nil
+	}
+	return errExpelled("says " + path)
 }
 
 // RemoveMembers implements http.Members. What is decided is in the store, and carried out by
@@ -84,15 +127,24 @@ func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
 		}
 		dead = append(dead, found...)
 	}
+	stays := func(v voters.Voter) bool {
+		return !n.isRemoved(v.ID) && !slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
+	}
+	if len(known.Voters) == 2 && !slices.ContainsFunc(known.Voters, stays) {
+		return naming.Invalid("nothing was removed: one of the last two members has to stay")
+	}
 	for len(dead) > 0 {
 		now := n.removedNodes()
 		value, err := now.With(dead)
 		if err != nil {
 			return fmt.Errorf("remember which nodes were removed: %w", err)
 		}
-		_, err = n.raft.PutDocument(ctx, removedDocument, now.Version, value)
+		_, err = n.raft.PutDocument(ctx, voters.RemovedDocument, now.Version, value)
 		if err == nil {
 			break
+		}
+		if naming.KindOf(err) == naming.KindUnavailable && len(known.Voters) == 2 {
+			return naming.Unavailable("%w; one of two members can be removed only while both run: start it again, or see nactor recover --help", err)
 		}
 		if !errors.Is(err, persistence.ErrConflict) {
 			return err

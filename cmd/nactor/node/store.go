@@ -68,6 +68,9 @@ func (n *Node) openStore() error {
 		return err
 	}
 	n.store = n.raft
+	if err := n.expelledBefore(); err != nil {
+		return err
+	}
 	return n.readRemoved()
 }
 
@@ -78,10 +81,11 @@ func (n *Node) applied(records []naming.Record, unasked bool) {
 	}
 }
 
-// raftAddress returns where the store of a node is now: addresses may change, ids do not.
+// raftAddress returns where the store of a node is now: addresses may change, ids do not. A removed
+// node is unknown, so that the store rejects its messages: it may lead the cluster of before a recovery.
 func (n *Node) raftAddress(id string) (string, bool) {
 	m := n.membership()
-	if m == nil {
+	if m == nil || n.isRemoved(id) {
 		return "", false
 	}
 	if found := m.Members().Find(id); found != nil && found.Status != cluster.Left {
@@ -126,11 +130,11 @@ func (n *Node) keepStore(ctx context.Context) {
 			n.adjustVoters(ctx)
 		}
 		if err := n.expelled(); err != nil {
-			n.end(err)
+			n.end(errors.Join(err, n.rememberExpelled()))
 			return
 		}
 		n.membership().Announce(func(self *cluster.Member) {
-			self.Settled, self.Removed = self.Settled || n.raft.Begun(), n.returned()
+			self.Settled, self.Removed = self.Settled || n.raft.Begun(), n.nextRemoved(self.Removed)
 		})
 		select {
 		case <-t.C:
@@ -220,10 +224,17 @@ func (n *Node) storeReady() string {
 		return "waiting to become a member of the store"
 	}
 	if leader, ok := n.raft.Leader(); !ok || leader.ID == "" {
-		return "the store has no leader: waiting for a majority of its members"
+		why := "the store has no leader: waiting for a majority of its members"
+		if n.raft.Abstains() {
+			why += ", without this one, whose raft log is torn"
+		}
+		return why + " (if they are lost for good, see nactor recover --help)"
 	}
 	if !n.raft.CaughtUp() {
 		return "the store is catching up with its leader"
+	}
+	if m := n.unknownRemoval(); m != nil {
+		return "the store lacks the removal of a member that " + m.Addr() + " knows of"
 	}
 	return ""
 }
