@@ -13,7 +13,7 @@ const (
 // Past is an entry of a configuration's history: a text, and what was done to it. An insertion
 // has the new text, the others have the one before.
 type Past struct {
-	ID       int64 // the later, the greater; the store gives it
+	ID       int64 // the later, the greater; the store gives it, and may keep that of a restored entry
 	ConfigID int64
 	Key
 	Op      Op

@@ -39,6 +39,8 @@ type Publish struct {
 	Tags                                     *[]string
 
 	By Author
+	// Restored means that the history comes from a backup: creating the config adds no entry.
+	Restored bool
 }
 
 // Author is who changes something.
@@ -170,7 +172,7 @@ func (p *Publish) Apply(now *Config, at int64) (Changes, error) {
 	next.Modified, next.User, next.IP = at, p.By.User, p.By.IP
 	c := Changes{Write: []*Config{&next}}
 	switch {
-	case p.Variant != Main:
+	case p.Variant != Main, now == nil && p.Restored:
 	case now == nil:
 		c.Past = []*Past{newPast(&next, Inserted, at, p.By)}
 	default:

@@ -43,6 +43,8 @@ type Store interface {
 	// History returns the history of a configuration, the newest first, without its texts: limit
 	// entries after the first skip, and how many there are.
 	History(key Key, skip, limit int) (list []*Past, total int, err error)
+	// HistoryKeys returns the configs that have a history, deleted ones too, in any order.
+	HistoryKeys() ([]Key, error)
 	// Past returns an entry of the history of a configuration in any namespace; nil: there is none.
 	Past(group, dataID string, id int64) (*Past, error)
 	// Previous returns the newest entry that an update or the removal of the configuration with

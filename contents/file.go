@@ -72,6 +72,11 @@ func (b *Writer) Add(o *Object) error {
 		// that it has not: it says so, and restores the rest.
 		o = &Object{Limits: o.Limits, Switch: &Switch{Entry: "limits " + o.ID() + ", which only a newer release restores"}}
 	}
+	if o.History != nil {
+		// 04ea347dc3c0 rejects a file with an unknown kind too. It takes this for a service that has
+		// nothing persistent, and skips it without counting any instance.
+		o = &Object{History: o.History, Service: &Service{Ephemeral: -1}}
+	}
 	return b.write(line{Object: o})
 }
 
@@ -136,6 +141,9 @@ func Read(r io.Reader) iter.Seq2[*Object, error] {
 			case no > 1:
 				if l.Object != nil && l.Limits != nil { // see Add
 					l.Switch = nil
+				}
+				if l.Object != nil && l.History != nil {
+					l.Service = nil
 				}
 				if l.Object == nil || l.Kind() == "" {
 					yield(nil, fmt.Errorf("line %d is nothing that this program knows: it was written by a newer release, restore it with that one", no))

@@ -23,6 +23,7 @@ func aBackup(t *testing.T) (objects []*Object, file []byte) {
 		{Switch: &Switch{"clientBeatInterval", "6000"}},
 		{Config: &Config{Group: "G", DataID: "a", Content: "<ü>\n\x00" + strings.Repeat("x", 100_000)}},
 		{Service: &Service{Namespace: "public", Group: "G", Name: "s", Instances: []Instance{{IP: "10.0.0.1", Port: 80}}}},
+		{History: &History{Group: "G", DataID: "a", Entries: []*HistoryEntry{{ID: 1, Op: "I", Modified: 2, Content: "x"}}}},
 	}
 	var b bytes.Buffer
 	w, err := NewWriter(&b, "here:8848", time.Now())
@@ -90,7 +91,7 @@ func TestDamagedFile(t *testing.T) {
 	for name, tt := range map[string]struct{ text, err string }{
 		"changed":         {strings.Replace(text, "6000", "7000", 1), "checksum"},
 		"without a line":  {strings.Replace(text, lines[2], "", 1), "checksum"},
-		"without its end": {strings.Join(lines[:len(lines)-2], ""), "not whole, 6 objects"},
+		"without its end": {strings.Join(lines[:len(lines)-2], ""), "not whole, 7 objects"},
 		"longer":          {text + lines[1], "after its end"},
 		"later":           {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
 		"of something":    {"{\"novelty\":1}\n", "no backup"},

@@ -3,6 +3,7 @@ package contents
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 
 	"nactor/auth"
@@ -20,6 +21,7 @@ type Object struct {
 	Config     *Config          `json:"configuration,omitempty"`
 	Limits     *Limits          `json:"limits,omitempty"`
 	Service    *Service         `json:"service,omitempty"`
+	History    *History         `json:"history,omitempty"`
 }
 
 // Untold is the error for something that a server keeps and does not tell. Reading goes on after it.
@@ -61,11 +63,15 @@ const (
 	Configurations Kind = "configurations"
 	AllLimits      Kind = "limits"
 	Services       Kind = "services"
+	Histories      Kind = "history"
 )
 
-// Kinds are all kinds, in the order in which a server has to be given them: a permission needs a
+// Kinds are all kinds but the history, in the order in which a server has to be given them: a permission needs a
 // user who has the role, and limits would keep out configurations that were there before them.
 var Kinds = []Kind{Namespaces, Users, Permissions, Switches, Configurations, AllLimits, Services}
+
+// BackupKinds are the kinds in a backup.
+var BackupKinds = slices.Concat(Kinds, []Kind{Histories})
 
 // Kind returns what sort of object it is; "": none that this version knows.
 func (o *Object) Kind() Kind {
@@ -84,6 +90,8 @@ func (o *Object) Kind() Kind {
 		return AllLimits
 	case o.Service != nil:
 		return Services
+	case o.History != nil:
+		return Histories
 	}
 	return ""
 }
@@ -105,6 +113,8 @@ func (o *Object) ID() string {
 		return LimitsID(o.Limits.Scope())
 	case Services:
 		return o.Service.Key().String()
+	case Histories:
+		return o.History.id()
 	}
 	return ""
 }
@@ -288,6 +298,19 @@ func (s *Service) Override(instances []*naming.Instance, by map[naming.Addr]*nam
 		}
 	}
 	slices.SortFunc(s.Overrides, Instance.compare)
+}
+
+// OverrideAbsent adds the overrides of addresses at which none of the instances is.
+func (s *Service) OverrideAbsent(instances []*naming.Instance, by map[naming.Addr]*naming.Overlay) {
+	absent := maps.Clone(by)
+	for _, in := range instances {
+		delete(absent, in.Addr())
+	}
+	var list []*naming.Instance
+	for a := range absent {
+		list = append(list, &naming.Instance{IP: a.IP, Port: a.Port, Cluster: a.Cluster, Ephemeral: true})
+	}
+	s.Override(list, absent)
 }
 
 func (i Instance) compare(o Instance) int {

@@ -11,6 +11,7 @@ import (
 	"nactor/budget"
 	"nactor/configs"
 	"nactor/configs/service"
+	"nactor/contents"
 	"nactor/naming"
 )
 
@@ -34,6 +35,8 @@ type Config struct {
 	Reread func(...configs.Key)
 	// Database returns why configurations cannot be changed now, nil if they can. nil: they always can.
 	Database func() error
+	// Age returns how old the data of this node may be. nil: it is current.
+	Age      func() contents.Age
 	Identity Identity
 
 	By1X        func() bool                        // whether the logic of 1.X is in force; nil: never

@@ -21,23 +21,38 @@ func (r *request) contents() *server.Server {
 // listContents answers with objects of one kind, those that come after an id; none: that was all.
 func (r *request) listContents() error {
 	kind, after := contents.Kind(r.spring("kind")), r.springOr("after", "")
-	if r.err == nil {
-		r.err = r.checkConfigs()
-	}
+	stale := r.springBool("stale", false)
 	if r.err != nil {
 		return r.err
 	}
-	list, err := r.contents().List(kind, after)
+	from := r.contents()
+	if err := r.checkConfigs(); err != nil {
+		if !stale || r.age().LastChange.IsZero() { // an empty backup could replace a good one
+			return err
+		}
+		from.NoClients = true
+	}
+	list, err := from.List(kind, after)
 	if err != nil {
 		return err
 	}
 	return r.result(append([]*contents.Object{}, list...))
 }
 
+func (r *request) age() contents.Age {
+	if r.s.cfg.Age == nil {
+		return contents.Age{}
+	}
+	return r.s.cfg.Age()
+}
+
+// contentsAge answers how old the data of this node may be.
+func (r *request) contentsAge() error { return r.result(r.age()) }
+
 // putContent sees to it that an object is here.
 func (r *request) putContent() error {
 	r.about = "something" // the body may have the hash of a password, or a whole text
-	rules := server.Rules{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), By: r.author()}
+	rules := server.Rules{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
 	if r.err == nil {
 		r.err = r.checkConfigs()
 	}

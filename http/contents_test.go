@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
+
+	"nactor/contents"
 )
 
 // Each line gives the server an object that it has with other content: it stays, would be changed
@@ -86,6 +89,23 @@ func TestOverridesAreRestored(t *testing.T) {
 		}
 		if again := to.send("GET", services, ""); !strings.Contains(again.body, `"enabled":false`) {
 			t.Errorf("%s: %v", name, again)
+		}
+	}
+}
+
+// A node that is not ready returns its contents only on request, and only if it has ever had any.
+func TestStaleContents(t *testing.T) {
+	for _, tt := range []struct {
+		query string
+		last  time.Time
+		code  int
+	}{{"", time.Now(), 503}, {"&stale=true", time.Time{}, 503}, {"&stale=true", time.Now(), 200}} {
+		r := unserved(t, func(c *Config) {
+			c.Age = func() contents.Age { return contents.Age{Stale: "no leader", LastChange: tt.last} }
+		})
+		r.status = Status{State: "STARTING"}
+		if a := r.send("GET", contentsPath+"?kind=users"+tt.query, ""); a.code != tt.code {
+			t.Errorf("%+v: %d %s", tt, a.code, a.body)
 		}
 	}
 }

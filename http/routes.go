@@ -120,6 +120,7 @@ func routes() []route {
 		route{put, bridgePath, admin, (*request).setBridge},
 		route{deleteAny, bridgePath, admin, (*request).stopBridge},
 		route{get, contentsPath, admin, (*request).listContents},
+		route{get, contentsPath + "/age", admin, (*request).contentsAge},
 		route{post, contentsPath, admin, (*request).putContent},
 
 		route{get, "/v2/core/loader/current", admin, (*request).listClients},

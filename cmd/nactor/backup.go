@@ -14,62 +14,140 @@ import (
 	"nactor/contents"
 	"nactor/files"
 	api "nactor/http/client"
+	"nactor/persistence/recovery"
 )
 
 func backupCommand() *cobra.Command {
 	var server target
+	var home string
 	var only []string
 	c := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write what a running server keeps to a file",
-		Long: "Writes namespaces, users, permissions, switches, configurations, their limits, and services to a file: gzipped\n" +
-			"text with an object on each line, which zcat shows. The server may be Nactor, or Nacos from 1.4 to 3. The\n" +
-			"file has the hashes of all passwords, so only you may read it. An older file of that name is replaced when\n" +
-			"the new one is complete.\n\n" +
-			"Left out on purpose: the history of configurations; ephemeral instances, which their clients register;\n" +
-			"switches about single nodes and about an upgrade; settings in files.",
+		Short: "Write the data of a running server or a stopped home to a file",
+		Long: "Writes namespaces, users, permissions, switches, configurations with their limits and history, and services\n" +
+			"to a file: gzipped text with an object on each line, which zcat shows. The server may be Nactor, or Nacos\n" +
+			"from 1.4 to 3 (without the history). The file has the hashes of all passwords, so only you may read it. An\n" +
+			"older file of that name is replaced when the new one is complete.\n\n" +
+			"It also works on a node without a leader and, with --home, on a stopped server. It then says how old the\n" +
+			"data may be.\n\n" +
+			"Left out on purpose: ephemeral instances, which their clients register; switches about single nodes and\n" +
+			"about an upgrade; settings in files.",
 		Example: "  nactor backup nactor-$(date +%F).gz\n" +
+			"  nactor backup survivor.gz --home /srv/nacos\n" +
 			"  nactor backup old-nacos.gz --server http://old-nacos:8848",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			kinds, err := kindsOf(only)
+			kinds, err := kindsOf(only, contents.BackupKinds)
 			if err != nil {
 				return err
+			}
+			stopped := ""
+			if cmd.Flags().Changed("home") {
+				if server.server, stopped, err = locateHome(home, server); err != nil {
+					return err
+				}
 			}
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
-			from := newClientWith(server.address(), api.Options{Patience: patience})
-			defer from.Close()
-			untold := false
-			err = writeFile(args[0], func(w io.Writer) error {
-				untold, err = backup(ctx, cmd, from, kinds, w)
-				return err
-			})
+			b := backupRun{cmd: cmd, path: args[0], kinds: kinds}
+			if stopped != "" {
+				err = b.fromHome(ctx, stopped)
+			} else {
+				err = b.fromServer(ctx, server.address())
+			}
 			if err != nil {
-				return fmt.Errorf("no backup was made: %w", from.explain(err))
+				return fmt.Errorf("no backup was made: %w", err)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "\nWritten to %s\nnactor backup --help says what is left out on purpose.\n", args[0])
-			if untold {
+			if b.partly {
 				return &coded{exitPartly, errSilent}
 			}
 			return nil
 		},
 	}
 	server.flag(c)
-	kindsFlag(c, &only)
+	c.Flags().StringVar(&home, "home", "", "`directory` of the server; if that is stopped, its files are read and not changed")
+	kindsFlag(c, &only, contents.BackupKinds)
 	return c
 }
 
+// locateHome returns the address of the server that runs in a home, or else its data directory.
+func locateHome(home string, server target) (address, stopped string, err error) {
+	if home == "" || server.server != "" {
+		return "", "", &coded{exitUsage, errors.New("give either --home with a directory or --server")}
+	}
+	dir, err := dataDir(home)
+	if err != nil {
+		return "", "", err
+	}
+	pid, address, err := servedBy(dir)
+	switch {
+	case err != nil:
+		return "", "", &coded{exitData, err}
+	case pid == 0:
+		return "", dir, nil
+	case address == "":
+		return "", "", &coded{exitData, fmt.Errorf("process %d is starting in %s and does not answer yet: try again", pid, home)}
+	}
+	return dialable(address), "", nil
+}
+
+// backupRun is one run of nactor backup.
+type backupRun struct {
+	cmd    *cobra.Command
+	path   string
+	kinds  []contents.Kind
+	partly bool // something is missing, and the report says what
+}
+
+func (b *backupRun) fromServer(ctx context.Context, address string) error {
+	from := newClientWith(address, api.Options{Patience: patience, Stale: true})
+	defer from.Close()
+	age, err := from.Age(ctx)
+	if err == nil {
+		err = b.write(ctx, from.Name(), from.Contents)
+	}
+	if err != nil || age.LastChange.IsZero() {
+		return from.explain(err)
+	}
+	out := b.cmd.OutOrStdout()
+	fmt.Fprintf(out, "\nWarning: the data of this node may be stale: %s.\n", plain(age.Stale))
+	fmt.Fprintf(out, "Its last change is from %s. Later changes in its cluster may be missing.\n", ago(age.LastChange))
+	if age.Unapplied > 0 {
+		fmt.Fprintf(out, "Its raft log has %d more writes that it does not know to be committed. To include them, stop it and use --home.\n", age.Unapplied)
+	}
+	return nil
+}
+
+func (b *backupRun) fromHome(ctx context.Context, dir string) error {
+	return withStoppedHome(dir, func(from source, found *recovery.Found) error {
+		if err := b.write(ctx, dir, from); err != nil {
+			return err
+		}
+		b.partly = b.partly || len(found.Damage) > 0
+		fmt.Fprintf(b.cmd.OutOrStdout(), "\nThis is the data of a stopped server.\n")
+		printFound(b.cmd.OutOrStdout(), found)
+		return nil
+	})
+}
+
+func (b *backupRun) write(ctx context.Context, name string, from source) error {
+	return writeFile(b.path, func(w io.Writer) (err error) {
+		b.partly, err = backup(ctx, b.cmd, name, from, b.kinds, w)
+		return err
+	})
+}
+
 // backup writes the contents of a server. It reports whether the server has not told all.
-func backup(ctx context.Context, cmd *cobra.Command, from *client, kinds []contents.Kind, w io.Writer) (untold bool, err error) {
-	b, err := contents.NewWriter(w, from.Name(), time.Now())
+func backup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []contents.Kind, w io.Writer) (untold bool, err error) {
+	b, err := contents.NewWriter(w, name, time.Now())
 	if err != nil {
 		return false, err
 	}
 	line := progressOn(cmd.ErrOrStderr())
 	for _, kind := range kinds {
 		n := 0
-		for o, err := range from.Contents(ctx, kind) {
+		for o, err := range from(ctx, kind) {
 			var lack *contents.Untold
 			switch {
 			case errors.As(err, &lack):
@@ -109,7 +187,7 @@ func writeFile(path string, write func(io.Writer) error) error {
 }
 
 func restoreCommand() *cobra.Command {
-	var m mover
+	m := mover{all: contents.BackupKinds}
 	c := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Bring back what a backup has",
@@ -125,10 +203,11 @@ func restoreCommand() *cobra.Command {
 				return err
 			}
 			defer f.Close()
-			for _, err := range contents.Read(f) {
+			for o, err := range contents.Read(f) {
 				if err != nil {
 					return fmt.Errorf("nothing was restored from %s: %w", args[0], err)
 				}
+				m.rules.WithHistory = m.rules.WithHistory || o.History != nil
 			}
 			return m.move(cmd, func(ctx context.Context, kind contents.Kind) iter.Seq2[*contents.Object, error] {
 				return ofKind(f, kind)

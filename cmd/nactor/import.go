@@ -6,12 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"nactor/contents"
 	api "nactor/http/client"
 )
 
 func importCommand() *cobra.Command {
 	var from string
-	var m mover
+	m := mover{all: contents.Kinds}
 	c := &cobra.Command{
 		Use:   "import --from http://old-nacos:8848",
 		Short: "Take over what another Nacos keeps",

@@ -51,6 +51,6 @@ func rootCommand() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.AddCommand(serverCommand(), versionCommand(), actorsCommand(), membersCommand(), upgradeCommand(), readyCommand(), pidCommand(), doctorCommand(), loginCommand(), userCommand(), secretCommand(),
-		importCommand(), bridgeCommand(), backupCommand(), restoreCommand(), benchCommand(), manualCommand())
+		importCommand(), bridgeCommand(), backupCommand(), restoreCommand(), recoverCommand(), benchCommand(), manualCommand())
 	return root
 }

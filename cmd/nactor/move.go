@@ -30,6 +30,7 @@ type source func(context.Context, contents.Kind) iter.Seq2[*contents.Object, err
 // mover brings the contents of a source to a running server.
 type mover struct {
 	server target
+	all    []contents.Kind // that the source can have
 	kinds  []string
 	rules  api.Rules
 	token  func() string // for the server; nil: the one that is kept for it
@@ -40,24 +41,24 @@ func (m *mover) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.BoolVar(&m.rules.Overwrite, "overwrite", false, "replace what is there with other content (default: leave it alone and say so)")
 	f.BoolVar(&m.rules.DryRun, "dry-run", false, "write nothing, say what would be done")
-	kindsFlag(c, &m.kinds)
+	kindsFlag(c, &m.kinds, m.all)
 }
 
-func kindsFlag(c *cobra.Command, kinds *[]string) {
-	c.Flags().StringSliceVar(kinds, "only", nil, fmt.Sprintf("only these `kinds`, with commas between: %s", strings.Trim(fmt.Sprint(contents.Kinds), "[]")))
+func kindsFlag(c *cobra.Command, kinds *[]string, all []contents.Kind) {
+	c.Flags().StringSliceVar(kinds, "only", nil, fmt.Sprintf("only these `kinds`, with commas between: %s", strings.Trim(fmt.Sprint(all), "[]")))
 }
 
 // kindsOf returns the kinds that --only names, in their order; all if it names none.
-func kindsOf(names []string) ([]contents.Kind, error) {
+func kindsOf(names []string, all []contents.Kind) ([]contents.Kind, error) {
 	if len(names) == 0 {
-		return contents.Kinds, nil
+		return all, nil
 	}
 	for _, name := range names {
-		if !slices.Contains(contents.Kinds, contents.Kind(name)) {
-			return nil, &coded{exitUsage, fmt.Errorf("--only: %q is none of %v", name, contents.Kinds)}
+		if !slices.Contains(all, contents.Kind(name)) {
+			return nil, &coded{exitUsage, fmt.Errorf("--only: %q is none of %v", name, all)}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(contents.Kinds), func(k contents.Kind) bool { return !slices.Contains(names, string(k)) }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(k contents.Kind) bool { return !slices.Contains(names, string(k)) }), nil
 }
 
 // interruptible returns a context that ends when somebody interrupts the program. The second time
@@ -74,10 +75,11 @@ func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // move brings everything over and reports what became of it.
 func (m *mover) move(cmd *cobra.Command, from source) error {
-	kinds, err := kindsOf(m.kinds)
+	kinds, err := kindsOf(m.kinds, m.all)
 	if err != nil {
 		return err
 	}
+	m.rules.WithHistory = m.rules.WithHistory && slices.Contains(kinds, contents.Histories)
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	r := newReport(cmd, m.rules)

@@ -16,6 +16,7 @@ import (
 	"nactor/cmd/nactor/config"
 	"nactor/cmd/nactor/logging"
 	"nactor/persistence/quorum"
+	"nactor/persistence/recovery"
 )
 
 func serverCommand() *cobra.Command {
@@ -72,6 +73,11 @@ func runServer(ctx context.Context, o config.Options, replace bool, stdout, stde
 		return err
 	}
 	defer home.leave()
+	if kept, err := recovery.Finish(cfg.DataDir()); err != nil {
+		return &coded{exitData, err}
+	} else if kept != "" {
+		fmt.Fprintf(stdout, "An interrupted recovery was completed; the old files are in %s\n", kept)
+	}
 	if replace {
 		if cfg.Mode != config.Cluster {
 			return &coded{exitUsage, errors.New("--replace-node is for a node of a cluster: a server on its own has nobody to get its data from")}

@@ -71,6 +71,6 @@ func (r *replacement) sameConfigurations(ctx context.Context, java, ours *api.Cl
 }
 
 func (r *replacement) importUsers(ctx context.Context, java *api.Client, to string) error {
-	m := mover{server: target{to}, rules: api.Rules{Overwrite: true}, token: r.operator}
+	m := mover{all: contents.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: r.operator}
 	return m.bring(ctx, []contents.Kind{contents.Users, contents.Permissions}, java.Contents, &report{out: io.Discard, rules: m.rules})
 }

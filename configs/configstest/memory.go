@@ -137,6 +137,16 @@ func (m *Memory) History(k configs.Key, skip, limit int) (list []*configs.Past, 
 	return list, len(all), nil
 }
 
+// HistoryKeys implements [configs.Store].
+func (m *Memory) HistoryKeys() (keys []configs.Key, err error) {
+	for _, p := range m.find(func(*configs.Past) bool { return true }) {
+		if !slices.Contains(keys, p.Key) {
+			keys = append(keys, p.Key)
+		}
+	}
+	return keys, nil
+}
+
 func first(list []*configs.Past) *configs.Past {
 	if len(list) == 0 {
 		return nil

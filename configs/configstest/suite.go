@@ -164,6 +164,9 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	if list, total, err := s.History(key, 0, 1); err != nil || total != 3 || len(list) != 1 || list[0].Op != configs.Deleted {
 		t.Errorf("the history of what was removed: %+v, %d, %v", list, total, err)
 	}
+	if keys, err := s.HistoryKeys(); err != nil || !slices.Contains(keys, key) || len(slices.Compact(slices.SortedFunc(slices.Values(keys), configs.Key.Compare))) != len(keys) {
+		t.Errorf("configs with a history: %+v, %v", keys, err)
+	}
 	if err := s.Forget(t.Context(), now+time.Hour.Milliseconds()); err != nil {
 		t.Fatal(err)
 	}

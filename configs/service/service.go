@@ -433,6 +433,16 @@ func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.Past, int,
 	return s.cfg.Store.History(k, skip, limit)
 }
 
+// HistoryKeys returns the configs that have a history, deleted ones too.
+func (s *Service) HistoryKeys() ([]configs.Key, error) { return s.cfg.Store.HistoryKeys() }
+
+// AddHistory adds entries from a backup to the history of a config, the oldest first.
+func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*configs.Past) error {
+	return s.change(ctx, configs.Name{Key: k}, func(*configs.Config, int64) (configs.Changes, error) {
+		return configs.Changes{Past: entries}, nil
+	})
+}
+
 // Past returns an entry of the history of a configuration in any namespace; nil: there is none.
 func (s *Service) Past(group, dataID string, id int64) (*configs.Past, error) {
 	return s.cfg.Store.Past(group, dataID, id)

@@ -17,7 +17,9 @@ import (
 type Rules struct {
 	Overwrite bool // it takes the content that is given; else it stays
 	DryRun    bool // nothing is written
-	By        configs.Author
+	// WithHistory means that the history follows, so that creating a config must not begin one.
+	WithHistory bool
+	By          configs.Author
 }
 
 // Put sees to it that an object is here. What an interrupted call has left undone, the next one
@@ -41,6 +43,8 @@ func (s *Server) Put(ctx context.Context, o *contents.Object, rules Rules) (cont
 		err = p.limits(o.Limits)
 	case contents.Services:
 		err = p.service(o.Service)
+	case contents.Histories:
+		err = p.history(o.History)
 	default:
 		err = naming.Invalid("this is nothing that this version knows: the backup may be of a later one")
 	}
@@ -179,6 +183,13 @@ func (p *put) config(c *contents.Config) error {
 		return err
 	}
 	if now == nil {
+		if p.WithHistory { // an existing history ends with the deletion, and has to show the return
+			_, entries, err := p.Configs.History(want.Key, 0, 1)
+			if err != nil {
+				return err
+			}
+			want.Restored = entries == 0
+		}
 		return p.write(contents.Created, func() error { return p.Configs.Publish(p.ctx, want) })
 	}
 	changes, err := want.Apply(now, 0)

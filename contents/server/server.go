@@ -21,6 +21,9 @@ type Server struct {
 	Settings naming.Settings
 	Configs  *service.Service
 	Access   *access.Control
+	// NoClients means that ephemeral instances could not register, as on a stopped or starting node.
+	// Their overrides are listed without them.
+	NoClients bool
 }
 
 // Bounds of a page.
@@ -37,6 +40,8 @@ func (s *Server) List(kind contents.Kind, after string) ([]*contents.Object, err
 		return s.listConfigs(after)
 	case contents.Services:
 		return s.listServices(after), nil
+	case contents.Histories:
+		return s.listHistory(after)
 	}
 	var out []*contents.Object
 	switch kind {
@@ -71,7 +76,7 @@ func (s *Server) List(kind contents.Kind, after string) ([]*contents.Object, err
 			out = append(out, &contents.Object{Switch: sw})
 		}
 	default:
-		return nil, naming.Invalid("kind must be one of %v", contents.Kinds)
+		return nil, naming.Invalid("kind must be one of %v", contents.BackupKinds)
 	}
 	slices.SortFunc(out, func(a, b *contents.Object) int { return strings.Compare(a.ID(), b.ID()) })
 	i, _ := slices.BinarySearchFunc(out, after, func(o *contents.Object, id string) int {
@@ -164,6 +169,9 @@ func (s *Server) listServices(after string) (out []*contents.Object) {
 		}
 		service := contents.ServiceOf(v.Key, meta, v.Instances)
 		service.Override(v.Instances, v.Overlays)
+		if s.NoClients {
+			service.OverrideAbsent(v.Instances, v.Overlays)
+		}
 		out = append(out, &contents.Object{Service: service})
 		if instances += len(v.Instances); instances > 10*maxObjects || len(out) == maxObjects {
 			break

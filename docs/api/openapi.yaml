@@ -3404,6 +3404,31 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/core/ops/contents/age:
+    get:
+      operationId: contentsAge
+      tags: [core]
+      summary: How old the data of this node may be.
+      description: The data is an empty object while the node is ready and has a leader, or is standalone.
+      responses:
+        '200':
+          description: The answer.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: [string, 'null']}
+                  data:
+                    type: object
+                    properties:
+                      stale: {type: string, description: Why the node may lack changes.}
+                      lastChange: {type: string, description: 'The time of its newest change, RFC 3339; absent if it has no data.'}
+                      unapplied: {type: integer, description: Writes in its raft log that it does not know to be committed.}
+                    additionalProperties: false
+                required: [code, message, data]
+                additionalProperties: false
   /v1/core/ops/contents:
     get:
       operationId: listContents
@@ -3415,12 +3440,16 @@ paths:
         in: query
         description: Of this kind.
         required: true
-        schema: {type: string, enum: [namespaces, users, permissions, switches, configurations, limits, services]}
+        schema: {type: string, enum: [namespaces, users, permissions, switches, configurations, limits, services, history]}
         example: namespaces
       - name: after
         in: query
         description: That come after this id.
         schema: {type: string}
+      - name: stale
+        in: query
+        description: Lets a node that is not ready return what it has, which may lack changes. One without data still responds with 503.
+        schema: {type: boolean, default: false}
       responses:
         '200':
           description: The answer.
@@ -3452,6 +3481,10 @@ paths:
       - name: dryRun
         in: query
         description: Writes nothing and answers what would be done.
+        schema: {type: boolean, default: false}
+      - name: withHistory
+        in: query
+        description: The history will be restored too, so creating a config adds no entry to an empty history.
         schema: {type: boolean, default: false}
       requestBody:
         required: true
@@ -5479,6 +5512,32 @@ components:
       description: One thing that a server keeps, as a line of a backup has it. One of the members is there.
       additionalProperties: false
       properties:
+        history:
+          type: object
+          description: Up to 100 entries of the history of one config, the oldest first. Its id is namespace/group/dataId/ and the id of the last entry in 19 digits.
+          required: [group, dataId, entries]
+          additionalProperties: false
+          properties:
+            namespace: {type: string}
+            group: {type: string}
+            dataId: {type: string}
+            entries:
+              type: array
+              items:
+                type: object
+                required: [id, op, modified, content]
+                additionalProperties: false
+                properties:
+                  id: {type: integer}
+                  op: {type: string, enum: [I, U, D]}
+                  modified: {type: integer, description: Unix time in milliseconds.}
+                  user: {type: string}
+                  ip: {type: string}
+                  type: {type: string}
+                  appName: {type: string}
+                  current: {type: boolean, description: 'It is about the config that exists now, not a deleted one of the same name.'}
+                  content: {type: string}
+                  encryptedDataKey: {type: string}
         namespace:
           type: object
           required: [id, name]

@@ -31,6 +31,8 @@ type Options struct {
 	// Patience is for how long a request is repeated while a server that has answered before does
 	// not, or says that it cannot now. Requests must then be such that repeating them does no harm.
 	Patience time.Duration
+	// Stale lets a node that is not ready return the contents that it has, which may lack changes.
+	Stale bool
 }
 
 // Client asks one server. Its methods may be called at the same time.

@@ -64,15 +64,34 @@ func isUnknown(err error) bool {
 // page returns the objects of a kind that come after an id.
 func (c *Client) page(ctx context.Context, kind contents.Kind, after string) ([]*contents.Object, error) {
 	var page struct{ Data []*contents.Object }
-	err := c.ask(ctx, contentsPath, url.Values{"kind": {string(kind)}, "after": {after}}, &page)
+	query := url.Values{"kind": {string(kind)}, "after": {after}}
+	if c.options.Stale {
+		query.Set("stale", "true")
+	}
+	err := c.ask(ctx, contentsPath, query, &page)
 	return page.Data, err
+}
+
+// Age returns how old the data of the server may be. Nacos and older releases do not say: then it is zero.
+func (c *Client) Age(ctx context.Context) (contents.Age, error) {
+	var answer struct{ Data contents.Age }
+	err := c.ask(ctx, contentsPath+"/age", nil, &answer)
+	if _, rejected := errors.AsType[*Refusal](err); rejected { // reading the contents reports what else is wrong
+		err = nil
+	}
+	return answer.Data, err
 }
 
 func (c *Client) fromNactor(ctx context.Context, kind contents.Kind) iter.Seq2[*contents.Object, error] {
 	return contents.Pages(func(after string) ([]*contents.Object, error) {
 		page, err := c.page(ctx, kind, after)
-		if refusal, ok := errors.AsType[*Refusal](err); ok && kind == contents.AllLimits && refusal.Status == http.StatusBadRequest {
-			return nil, &contents.Untold{What: "limits of configurations: the server is of a release that does not tell them"}
+		if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusBadRequest {
+			switch kind {
+			case contents.AllLimits:
+				return nil, &contents.Untold{What: "limits of configurations: the server is of a release that does not tell them"}
+			case contents.Histories: // an older release, whose backups never had it
+				return nil, nil
+			}
 		}
 		return page, err
 	})
@@ -82,6 +101,8 @@ func (c *Client) fromNactor(ctx context.Context, kind contents.Kind) iter.Seq2[*
 type Rules struct {
 	Overwrite bool // what has other content takes the given one; else it stays
 	DryRun    bool // nothing is written
+	// WithHistory means that the history follows, so that creating a config must not begin one.
+	WithHistory bool
 }
 
 // Done is what became of an object that a server was given.
@@ -96,6 +117,9 @@ type Done struct {
 // no harm.
 func (c *Client) Put(ctx context.Context, objects iter.Seq[*contents.Object], rules Rules) iter.Seq2[*Done, error] {
 	query := url.Values{"overwrite": {strconv.FormatBool(rules.Overwrite)}, "dryRun": {strconv.FormatBool(rules.DryRun)}}
+	if rules.WithHistory {
+		query.Set("withHistory", "true")
+	}
 	return inOrder(ctx, writing, objects, func(ctx context.Context, o *contents.Object) (*Done, error) {
 		body, err := json.Marshal(o)
 		if err != nil {

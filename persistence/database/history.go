@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,23 @@ func (c configurations) History(key configs.Key, skip, limit int) (list []*confi
 		return err
 	})
 	return list, total, unreadable(err)
+}
+
+// HistoryKeys implements [configs.Store].
+func (c configurations) HistoryKeys() ([]configs.Key, error) {
+	keys := map[configs.Key]bool{} // the public namespace has two names
+	err := c.store.query(context.Background(), longTime, func(q session) error {
+		return q.each(func(rows *sql.Rows) error {
+			var dataID string
+			var group, tenant sql.NullString
+			err := rows.Scan(&dataID, &group, &tenant)
+			if key, ok := q.rowKey(dataID, group, tenant); ok {
+				keys[key] = true
+			}
+			return err
+		}, "SELECT DISTINCT data_id, group_id, tenant_id FROM his_config_info WHERE "+q.formal)
+	})
+	return slices.Collect(maps.Keys(keys)), unreadable(err)
 }
 
 // Past implements [configs.Store].

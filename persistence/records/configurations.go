@@ -371,6 +371,9 @@ func (c *Configurations) addPast(settings *bbolt.Bucket, p *configs.Past) ([]fil
 	if err != nil {
 		return nil, naming.Invalid("the history of %s cannot be stored: %w", p.Key, err)
 	}
+	if p.ID != 0 {
+		return []file.Change{{Bucket: file.BucketSettings, Key: historyKey(prefix, restoredID(p)), Payload: payload}}, nil
+	}
 	id := c.nextID(newest)
 	out := []file.Change{{Bucket: file.BucketSettings, Key: historyKey(prefix, id), Payload: payload}}
 	if id%trimEvery != 0 {
@@ -471,10 +474,14 @@ func (c *Configurations) History(key configs.Key, skip, limit int) (list []*conf
 	return list, total, nil
 }
 
-// findPast returns the newest entry that is wanted, of a configuration in any namespace.
-func (c *Configurations) findPast(group, dataID string, wanted func(*configs.Past) bool) (found *configs.Past, err error) {
+// findPast returns the newest entry that is wanted, of a configuration in any namespace. Only those
+// whose keys end with suffix are decoded.
+func (c *Configurations) findPast(group, dataID string, suffix []byte, wanted func(*configs.Past) bool) (found *configs.Past, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		return EachWith(tx.Bucket(file.BucketSettings), []byte(HistoryPrefix+dataID+"\x00"+group+"\x00"), func(k, v []byte) error {
+			if !bytes.HasSuffix(k, suffix) {
+				return nil
+			}
 			p, err := readPast(k, v, false)
 			if err != nil || !wanted(p) || found != nil && found.ID > p.ID {
 				return err
@@ -491,12 +498,12 @@ func (c *Configurations) findPast(group, dataID string, wanted func(*configs.Pas
 
 // Past implements [configs.Store].
 func (c *Configurations) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return c.findPast(group, dataID, func(p *configs.Past) bool { return p.ID == id })
+	return c.findPast(group, dataID, historyKey(nil, id), func(p *configs.Past) bool { return p.ID == id })
 }
 
 // Previous implements [configs.Store].
 func (c *Configurations) Previous(group, dataID string, configID int64) (*configs.Past, error) {
-	return c.findPast(group, dataID, func(p *configs.Past) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
+	return c.findPast(group, dataID, nil, func(p *configs.Past) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
 }
 
 // maxForgotten is how many entries of the history are removed in one step.

@@ -113,6 +113,9 @@ func (c *Config) RemotePort() int { return c.derived(remoteOffset) }
 // RaftPort is where other nodes reach this node's store.
 func (c *Config) RaftPort() int { return c.derived(raftOffset) }
 
+// PortOfRaftPort returns server.port of the node that has a raft port.
+func PortOfRaftPort(port int) int { return port - raftOffset }
+
 // SerfPort is where other nodes gossip with this one, over TCP and UDP.
 func (c *Config) SerfPort() int { return c.derived(serfOffset) }
 

@@ -133,13 +133,13 @@ func TestBackupWipeRestore(t *testing.T) {
 	writers.Wait()
 
 	ran(t, 0, "", "backup", file, "--server", lost.Addr)
-	want := kept(t, lost.Addr, contents.Kinds...)
+	want := kept(t, lost.Addr, contents.BackupKinds...)
 	lost.Kill()
 	found := proctest.Start(t, t.TempDir())
 	if out := ran(t, 0, "", "restore", file, "--server", found.Addr); !strings.Contains(out, "Done") {
 		t.Error(out)
 	}
-	if got := kept(t, found.Addr, contents.Kinds...); got != want {
+	if got := kept(t, found.Addr, contents.BackupKinds...); got != want {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
 	if out := ran(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing was to be done") {

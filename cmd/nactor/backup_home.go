@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"nactor/auth/access"
+	"nactor/configs/service"
+	"nactor/contents"
+	"nactor/contents/server"
+	"nactor/naming"
+	"nactor/persistence/alone"
+	"nactor/persistence/records"
+	"nactor/persistence/recovery"
+	"nactor/replica"
+)
+
+// withStoppedHome calls use with the contents of the stopped server whose data directory is dir. It
+// works on a temporary copy, to which the rest of the raft log is applied.
+func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err error) {
+	temp, err := os.MkdirTemp("", "nactor-backup-")
+	if err != nil {
+		return fmt.Errorf("%w; set TMPDIR to a directory with room for a copy of the data", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
+	found, err := recovery.Export(dir, temp)
+	if err != nil {
+		return err
+	}
+	store, err := alone.Open(alone.Options{Dir: temp})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	s, err := serverOf(store)
+	if err != nil {
+		return err
+	}
+	_, err = os.Stat(filepath.Join(dir, "database"))
+	external := err == nil
+	return use(func(ctx context.Context, kind contents.Kind) iter.Seq2[*contents.Object, error] {
+		return func(yield func(*contents.Object, error) bool) {
+			if external && !slices.Contains([]contents.Kind{contents.Switches, contents.Services}, kind) &&
+				!yield(nil, &contents.Untold{What: fmt.Sprintf("%s in the external database: back that up with its own tools", kind)}) {
+				return
+			}
+			for o, err := range s.Contents(kind) {
+				if ctx.Err() != nil {
+					o, err = nil, errors.New("interrupted")
+				}
+				if !yield(o, err) || err != nil {
+					return
+				}
+			}
+		}
+	}, found)
+}
+
+// serverOf returns what lists the contents of a store.
+func serverOf(store *alone.Store) (*server.Server, error) {
+	settings, err := store.Settings()
+	if err != nil {
+		return nil, err
+	}
+	accounts, err := records.OpenAccounts(store)
+	if err != nil {
+		return nil, err
+	}
+	configs, err := service.New(service.Config{Store: store.Configurations()})
+	if err != nil {
+		return nil, err
+	}
+	views := replica.New(func() naming.Instant { return 0 }, func(replica.Notice) {})
+	views.Reshape(naming.V1) // it can hold all instances; 2.0 has an address in one cluster only
+	for saved, err := range store.Services() {
+		if err != nil {
+			return nil, err
+		}
+		views.Load(saved)
+	}
+	return &server.Server{Reader: views, Settings: settings, Configs: configs, Access: access.New(access.Config{Store: accounts}), NoClients: true}, nil
+}
+
+// printFound says how old the data of a stopped server is.
+func printFound(out io.Writer, found *recovery.Found) {
+	for _, damage := range found.Damage {
+		fmt.Fprintf(out, "Warning: %s.\n", damage)
+	}
+	fmt.Fprintf(out, "Its last change is from %s.", ago(found.LastChange))
+	if found.Member {
+		fmt.Fprint(out, " Later changes in its cluster are missing.")
+	}
+	fmt.Fprintln(out)
+}
+
+func ago(t time.Time) string {
+	if t.IsZero() {
+		return "an unknown time"
+	}
+	return fmt.Sprintf("%s (%v ago)", t.UTC().Format(time.RFC3339), max(time.Since(t), 0).Round(time.Second))
+}

@@ -1,0 +1,95 @@
+package systemtest
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/cmd/nactor/proctest"
+	"nactor/contents"
+)
+
+// One set of data goes from a standalone server to a cluster, through the loss of its quorum, to a
+// cluster of one, and back to a standalone server.
+func TestRecover(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	specs, file := proctest.Cluster(t, 3), filepath.Join(t.TempDir(), "backup.gz")
+	home := specs[0].Home
+	first := proctest.Start(t, home)
+	fill(newClient(t, first.Addr), "")
+	want := kept(t, first.Addr, contents.BackupKinds...)
+	hasAll := func(servers ...*proctest.Server) {
+		t.Helper()
+		for _, s := range servers {
+			if got := kept(t, s.Addr, contents.BackupKinds...); got != want {
+				t.Fatalf("%s has\n%s\nwant\n%s", s.Addr, got, want)
+			}
+		}
+	}
+	says := func(out, text string) {
+		t.Helper()
+		if !strings.Contains(out, text) {
+			t.Errorf("%q is missing in:\n%s", text, out)
+		}
+	}
+	says(ran(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
+	first.Stop(time.Minute)
+	says(ran(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
+	says(ran(t, 2, "yes\n", "recover", "--home", home), "--yes")
+	ran(t, 0, "", "recover", "--home", home, "--yes")
+	old := proctest.StartAll(t, specs)
+	hasAll(old...)
+
+	for _, s := range old {
+		s.Kill()
+	}
+	survivor := specs[0].Launch(t)
+	proctest.Eventually(t, time.Minute, "the survivor responds", func() error {
+		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents/age", ""))
+	})
+	says(ran(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
+	survivor.Kill()
+	says(ran(t, 0, "", "backup", file, "--home", home), "last change is from")
+	ran(t, 0, "", "recover", "--home", home, "--yes")
+
+	// The old majority is back first, and has a leader when it meets the new cluster.
+	returned := proctest.StartAll(t, specs[1:])
+	newClient(t, returned[0].Addr).must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"split"}, "group": {"G"}, "content": {"brain"}})
+	survivor = proctest.StartAll(t, specs[:1])[0]
+	for _, s := range returned {
+		if code := s.Wait(time.Minute); code != 4 {
+			t.Errorf("an old member exited with code %d", code)
+		}
+	}
+	hasAll(survivor)
+	survivor.Kill()
+	if code := specs[1].Launch(t).Wait(time.Minute); code != 4 {
+		t.Errorf("an old member that was started again exited with code %d", code)
+	}
+
+	specs[1].Args, specs[2].Home = append(specs[1].Args, "--replace-node"), t.TempDir()
+	nodes := proctest.StartAll(t, specs)
+	hasAll(nodes...)
+
+	nodes[2].Stop(time.Minute)
+	for _, gone := range []*proctest.Server{nodes[2], nodes[1]} { // the second one while it runs
+		proctest.Eventually(t, time.Minute, "a member is removed", func() error {
+			return proctest.OK(proctest.Send(nodes[0].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", gone.Addr)))
+		})
+	}
+	nodes[1].Wait(time.Minute)
+	nodes[0].Kill()
+	last := proctest.StartAll(t, specs[:1])[0]
+	hasAll(last)
+	last.Kill()
+
+	ran(t, 0, "", "recover", "--home", home, "--standalone", "--yes")
+	hasAll(proctest.Start(t, home))
+	restored := proctest.Start(t, t.TempDir())
+	ran(t, 0, "", "restore", file, "--server", restored.Addr)
+	hasAll(restored)
+}
