@@ -24,7 +24,7 @@ export function troublesOf({ services, serviceCount, withoutHealthyCount, savesC
   return [
     ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot save changes: its database is away, or its disk is full. Its log has the reason.'), to: link('nodes') }],
     ...away.map(n => ({ kind: 'bad', text: t('{node} is not there: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
-    ...behind.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: t('{node} cannot do all: {problem}', { node: n.address, problem: said(n.extendInfo.problem) }), to: link('nodes') })),
+    ...behind.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: said(n.extendInfo.problem), to: link('nodes') })),
     ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services without a healthy instance: {n}', { n: number(withoutHealthyCount) }), names: names(dead), to: all(dead, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(weak), to: all(weak, 'unhealthy') }] : [],
     ...refusals.slice(0, shown).map(r => ({ kind: 'warn', text: t('{who} was refused ({n}×): {why}', { who: [r.username, r.address].filter(Boolean).join(', '), n: number(r.count), why: said(r.reason) }), to: link('users') })),

@@ -354,7 +354,6 @@ export default {
   'You are signed in as {user}, who may not do this.': '当前用户 {user} 没有此权限。',
   'Your sign-in is over. Sign in again.': '登录已失效，请重新登录。',
   '{count} in all': '共 {count} 个',
-  '{node} cannot do all: {problem}': '{node} 部分功能不可用：{problem}',
   '{node} is not there: {state}': '{node} 不可用：{state}',
   '{now} of {last}': '第 {now} 页，共 {last} 页',
   '{n} away': '{n} 个离线',
