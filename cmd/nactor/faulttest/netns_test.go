@@ -145,19 +145,25 @@ func (n *namespaces) dial(addr string) (net.Conn, error) {
 // cut implements ground.
 func (n *namespaces) cut(t testing.TB, side map[int]int) {
 	t.Helper()
+	var rules []string // in one transaction: recovery is timed from the start of the cut
 	for _, a := range n.placed {
 		for _, b := range n.placed {
 			if side[a] != side[b] {
-				n.drop(t, a, b)
+				rules = append(rules, dropRule(a, b))
 			}
 		}
 	}
+	n.nft(t, strings.Join(rules, "; "))
 }
 
 // drop drops the packets from one node to another, until heal.
 func (n *namespaces) drop(t testing.TB, from, to int) {
 	t.Helper()
-	n.nft(t, "add", "rule", "bridge", "faults", "cut", "iifname", device(from), "oifname", device(to), "drop")
+	n.nft(t, dropRule(from, to))
+}
+
+func dropRule(from, to int) string {
+	return fmt.Sprintf("add rule bridge faults cut iifname %s oifname %s drop", device(from), device(to))
 }
 
 // heal implements ground.
