@@ -2,6 +2,7 @@ package actors
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -55,6 +56,9 @@ func (s *Services) Run(ctx context.Context) {
 			s.revive()
 		case <-forget.C:
 			s.cfg.Views.Forget(s.Host.Rules().EmptyService)
+			if s.memberAway() {
+				s.Host.MemberAway()
+			}
 		case <-s.stale.wake:
 			for key := range s.stale.take() {
 				if s.Owner(key) == s.cfg.Self {
@@ -68,6 +72,17 @@ func (s *Services) Run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// memberAway reports whether a member of the cluster is unreachable.
+func (s *Services) memberAway() bool {
+	if s.cfg.Members == nil {
+		return false
+	}
+	peers := s.Table.Topology().Peers
+	return slices.ContainsFunc(s.cfg.Members(), func(id string) bool {
+		return id != s.cfg.Self && !slices.ContainsFunc(peers, func(p replication.Peer) bool { return p.ID == id && !p.Doubted })
+	})
 }
 
 // A node that has stood still, stopped by an operator or its host, may not be the owner any more, and

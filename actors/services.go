@@ -30,6 +30,13 @@ type Peers interface {
 	Protocol() int
 }
 
+// Log is the store of a cluster. Package quorum implements it.
+type Log interface {
+	forward.Log
+	// Revisions returns all records of kind [naming.RecordRevision].
+	Revisions() ([]naming.Record, error)
+}
+
 // Config is what services need of their node.
 type Config struct {
 	Logger *slog.Logger // naming-server.log
@@ -50,8 +57,10 @@ type Config struct {
 
 	Peers   Peers // nil: standalone
 	MinAcks int   // other nodes that must have a change before it is acknowledged
-	// StoreIndex returns how far this node has read the store's log.
-	StoreIndex func() uint64
+	Log     Log
+	// Members returns the ids of all nodes that belong to the cluster, reachable or not. nil: those
+	// that are here.
+	Members func() []string
 	// Silent is told when a node stops answering, and when it does so again. It must return at
 	// once. nil: nobody wants to know.
 	Silent func(id string, silent bool)
@@ -75,7 +84,6 @@ type Services struct {
 	replicator *replication.Replicator
 
 	storing sync.Mutex // one at a time brings the store's data into the replica
-	stored  *forward.Index
 	stale   staleKeys
 	steady  *clock.Steady // nil: this node's clock is another
 	rejoins bool          // after it stood still; Run's
@@ -94,9 +102,6 @@ func NewServices(cfg Config) *Services {
 	if !alone {
 		send = cfg.Peers.Send
 	}
-	if cfg.StoreIndex != nil {
-		s.stored = forward.NewIndex(cfg.StoreIndex)
-	}
 	s.time = clock.NewCluster(cfg.Self+cfg.Wall.String(), cfg.Wall)
 
 	s.Host = service.NewHost()
@@ -112,7 +117,7 @@ func NewServices(cfg Config) *Services {
 	s.Host.Relayout(cfg.Begin)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Stored: s.stored, Stood: s.stood,
+		Log: cfg.Log, Stood: s.stood,
 	})
 	s.Asker = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
 	if alone {
@@ -171,6 +176,9 @@ func (s *Services) Stats() Stats {
 func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error]) error {
 	s.storing.Lock()
 	defer s.storing.Unlock()
+	if err := s.loadRevisions(); err != nil { // first: the store keeps changing, and views may only be newer
+		return err
+	}
 	for sv, err := range saved {
 		if err != nil {
 			return err
@@ -195,12 +203,11 @@ func (s *Services) Applied(records []naming.Record, unasked bool) {
 	s.storing.Lock()
 	s.cfg.Views.Apply(records)
 	s.storing.Unlock()
-	if s.stored != nil {
-		s.stored.Moved()
-	}
 	if unasked {
 		for _, r := range records {
-			s.stale.add(r.Key)
+			if r.Kind != naming.RecordRevision {
+				s.stale.add(r.Key)
+			}
 		}
 	}
 }
@@ -217,9 +224,18 @@ func (s *Services) Restored(keys []naming.Key) {
 		s.cfg.Views.Load(saved)
 		s.stale.add(key)
 	}
-	if s.stored != nil {
-		s.stored.Moved()
+	if err := s.loadRevisions(); err != nil {
+		s.cfg.Logger.Error("persistent services cannot be written through this node", "err", err)
 	}
+}
+
+func (s *Services) loadRevisions() error {
+	if s.cfg.Log == nil {
+		return nil
+	}
+	all, err := s.cfg.Log.Revisions()
+	s.cfg.Views.Apply(all)
+	return err
 }
 
 // staleKeys are services whose grains have to take over what the store has written. They are not told

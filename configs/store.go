@@ -1,6 +1,9 @@
 package configs
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // Changes is what a store has to do as a whole or not at all.
 type Changes struct {
@@ -11,7 +14,13 @@ type Changes struct {
 	Remove []Name
 	// Past is added to the history.
 	Past []*Past
+	// Limits are the capacities that admitted the changes. If the store has others, it changes
+	// nothing and returns [ErrLimitsChanged].
+	Limits map[Scope]Capacity
 }
+
+// ErrLimitsChanged rejects changes that were admitted by stale limits.
+var ErrLimitsChanged = errors.New("the capacity limits have changed")
 
 // Empty reports whether there is nothing to do.
 func (c Changes) Empty() bool { return len(c.Write)+len(c.Remove)+len(c.Past) == 0 }
@@ -31,10 +40,15 @@ type Store interface {
 
 	// Change has change compute what is to be done from the present texts of the names, each nil
 	// when there is none, and does it. change is called again when somebody else was faster, and
-	// must do nothing but compute; its error ends the attempt. When Change returns, the others of
+	// must do nothing but compute. Its result counts only if it was computed from the current
+	// state, also when that is an error or nothing to do. When Change returns, the others of
 	// these methods show what was done. Errors: those of change; kind [naming.KindUnavailable]
 	// when nothing can be written now, or ctx ends first: then the change may still take effect.
 	Change(ctx context.Context, names []Name, change func(now []*Config) (Changes, error)) error
+
+	// Sync returns when this node has every change that was acknowledged, on any node, before the
+	// call, and OnChange has reported it. It errs as Change does.
+	Sync(context.Context) error
 
 	// OnChange calls f with the keys under which something changed, on whichever node, after Entry
 	// shows it; with none when that may be all. f must return at once.
@@ -52,8 +66,8 @@ type Store interface {
 	Previous(group, dataID string, configID int64) (*Past, error)
 	// Capacity returns what an operator lets each of the scopes hold; zero: nobody has said anything.
 	Capacity(...Scope) (map[Scope]Capacity, error)
-	// SetCapacity says so. It errs as Change does.
-	SetCapacity(context.Context, Scope, Capacity) error
+	// UpdateCapacity edits the current limits of a scope. It retries and errs as Change does.
+	UpdateCapacity(ctx context.Context, s Scope, edit func(*Capacity)) error
 	Limited
 
 	// Forget removes history that is older than a time in Unix ms.

@@ -21,6 +21,11 @@ func (r *request) editMetadata(remove bool) error {
 	if r.err != nil {
 		return r.err
 	}
+	if kind == "persist" && (r.v2 || r.by1X()) {
+		if err := upToDate(r.s.cfg.Sync); err != nil {
+			return err
+		}
+	}
 	ofKind := kind == "ephemeral" || kind == "persist"
 	if r.v2 && ofKind && len(cmd.Targets) == 0 {
 		if cmd.Targets = r.ofKind(key, kind == "ephemeral"); len(cmd.Targets) == 0 {

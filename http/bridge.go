@@ -52,6 +52,9 @@ func (r *request) setBridge() error {
 		}
 		return r.result(would)
 	}
+	if err := upToDate(r.s.cfg.Sync); err != nil {
+		return err
+	}
 	if err := r.s.cfg.Bridge.SetBridge(ctx, r.Request.Body()); err != nil {
 		return err
 	}
@@ -61,6 +64,9 @@ func (r *request) setBridge() error {
 func (r *request) stopBridge() error {
 	ctx, cancel := context.WithTimeout(context.Background(), bridgeTime)
 	defer cancel()
+	if err := upToDate(r.s.cfg.Sync); err != nil {
+		return err
+	}
 	if err := r.s.cfg.Bridge.StopBridge(ctx); err != nil {
 		return err
 	}

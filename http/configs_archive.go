@@ -168,6 +168,9 @@ func (r *request) importConfigs() error {
 	if r.err != nil {
 		return r.err
 	}
+	if err := upToDate(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
 	if !r.hasNamespace(namespace) {
 		return r.refuseImport(noNamespace)
 	}
@@ -201,6 +204,9 @@ func (r *request) cloneConfigs() error {
 	}
 	if err := json.Unmarshal(r.Request.Body(), &asked); err != nil {
 		return naming.Invalid(`the body must name the configurations that are to be copied, as in [{"cfgId":"1"}]`)
+	}
+	if err := upToDate(r.s.cfg.SyncConfigs); err != nil {
+		return err
 	}
 	switch {
 	case len(asked) == 0:

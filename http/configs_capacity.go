@@ -69,33 +69,31 @@ func (r *request) showCapacity() error {
 
 func (r *request) setCapacity() error {
 	scope, fault := r.scope()
-	c, _, err := r.s.cfg.Configs.Capacity(scope) // what is not given stays
-	if err != nil {
-		return err
-	}
-	said := false
-	for _, f := range []struct {
-		param string
-		value *int
-	}{{"quota", &c.Quota}, {"maxSize", &c.MaxSize}, {"maxAggrCount", &c.MaxAggrCount}, {"maxAggrSize", &c.MaxAggrSize}} {
-		if len(r.optional(f.param)) > 0 {
-			said = true
-			if *f.value = r.springInt(f.param); *f.value < 0 {
-				r.fault(naming.Invalid("%s must not be negative", f.param))
+	params := [...]string{"quota", "maxSize", "maxAggrCount", "maxAggrSize"}
+	given := map[int]int{} // by position in params; the others stay
+	for i, param := range params {
+		if len(r.optional(param)) > 0 {
+			if given[i] = r.springInt(param); given[i] < 0 {
+				r.fault(naming.Invalid("%s must not be negative", param))
 			}
 		}
 	}
 	if r.err != nil {
 		return r.err
 	}
-	if fault == "" && !said {
+	if fault == "" && len(given) == 0 {
 		fault = "The parameters quota, maxSize, maxAggrCount, maxAggrSize cannot be empty at the same time"
 	}
 	if fault != "" {
 		r.SetStatusCode(fasthttp.StatusBadRequest)
 		return r.told(fasthttp.StatusBadRequest, fault, false)
 	}
-	if err := r.s.cfg.Configs.SetCapacity(context.Background(), scope, c); err != nil {
+	if err := r.s.cfg.Configs.UpdateCapacity(context.Background(), scope, func(c *configs.Capacity) {
+		fields := [len(params)]*int{&c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize}
+		for i, value := range given {
+			*fields[i] = value
+		}
+	}); err != nil {
 		return err
 	}
 	what := "group to " + scope.Group

@@ -311,9 +311,17 @@ func (r *request) stopBeta() error {
 }
 
 func (r *request) removeConfigs() error {
+	if err := upToDate(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
 	keys, by := r.ids(), r.author()
 	if r.err != nil {
 		return r.err
+	}
+	// Again, because the ids may name more configurations now than when the request was admitted.
+	if slices.ContainsFunc(keys, func(k configs.Key) bool { return !r.mayConfig(auth.Write, k) }) {
+		r.deny(auth.ErrNotAllowed)
+		return nil
 	}
 	for _, k := range keys {
 		if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: k}, by); err != nil {

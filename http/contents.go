@@ -64,6 +64,9 @@ func (r *request) putContent() error {
 		return naming.Invalid("the body is not an object of a backup: %v", err)
 	}
 	r.about = string(o.Kind()) + " " + o.ID()
+	if err := upToDate(r.s.cfg.Sync); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
 	done, err := r.contents().Put(ctx, &o, rules)

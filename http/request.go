@@ -1,6 +1,7 @@
 package http
 
 import (
+	"context"
 	"strconv"
 	"sync"
 
@@ -66,6 +67,14 @@ func (r *request) release() {
 const keepBody = 64 << 10
 
 func init() { fasthttp.SetBodySizePoolLimit(keepBody, keepBody) }
+
+// upToDate runs [Config].Sync or SyncConfigs. A handler calls it before it decides a write by what it
+// reads from this node: the store checks only the records that are written.
+func upToDate(sync func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
+	defer cancel()
+	return sync(ctx)
+}
 
 // begin returns an empty buffer to render an answer into; json sends it.
 func (r *request) begin() []byte {

@@ -103,6 +103,9 @@ type Env struct {
 	Draw    func() Version
 	// Present reports whether a process that holds connections is here. nil: all are.
 	Present func(process string) bool
+	// Away is when a member of the cluster was last seen to be unreachable; 0: never. Instances
+	// that seem gone may live on there.
+	Away Instant
 	// DoubleWrite: the state that does not serve may be looked at and repaired.
 	DoubleWrite bool
 	// Events has room for those of the step. nil: it is made.

@@ -2,8 +2,8 @@ package naming
 
 import "slices"
 
-// Record is one durable fact about a service: exactly one of Service, Instance, Overlay
-// is meant, told by Kind. Delete removes the fact; then only the identifying fields count.
+// Record is one durable fact about a service: exactly one of Service, Instance, Overlay and
+// Revision is meant, told by Kind. Delete removes the fact; then only the identifying fields count.
 type Record struct {
 	Kind   RecordKind
 	Key    Key
@@ -13,6 +13,16 @@ type Record struct {
 	Service  *ServiceMeta // RecordService
 	Instance *Instance    // RecordInstance: persistent instances, as registered, with health
 	Overlay  *Overlay     // RecordOverlay
+	Revision *Revision    // RecordRevision, which is the last record of its batch
+	Basis    *Basis       // RecordRevision on its way to the store: the condition of the batch
+}
+
+// Basis is the stored state that a batch of records was computed from.
+type Basis struct {
+	Revision Version
+	// Read are the addresses that the commands were about. Nodes of the previous release write
+	// without changing the revision, so the records at these addresses are compared too.
+	Read []Addr
 }
 
 // RecordKind says what a [Record] is about.
@@ -22,6 +32,7 @@ const (
 	RecordService RecordKind = iota + 1
 	RecordInstance
 	RecordOverlay
+	RecordRevision
 )
 
 // Saved is everything durable about one service, as read back at start.

@@ -27,6 +27,8 @@
 //	settings    "config/" configuration variant            → a text that clients are given
 //	settings    "history/" configuration id                → an entry of its history
 //	settings    "capacity/" group \x00 namespace           → how many configurations it may have
+//	settings    "revision/service/" slot                   → revision of services, records/revisions.go
+//	settings    "revision/config/" slot, "revision/settings" → a random token, records/update.go
 //	settings    "raft/applied", "raft/configuration",
 //	            "raft/origin/" node                        → of a member, package machine
 //	namespaces  id                                         → namespace

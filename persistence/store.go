@@ -16,7 +16,10 @@ type Store interface {
 	// refuses at once. done must not block, nor call Close. Commit itself never waits for
 	// the disk; it has read batch when it returns.
 	//
-	// Errors: kind [naming.KindInvalid] for what cannot be stored; [naming.KindUnavailable]
+	// In a cluster a batch may have a [naming.Basis]. If that is no longer the stored state,
+	// nothing is written and the error is [naming.ErrStale].
+	//
+	// Other errors: kind [naming.KindInvalid] for what cannot be stored; [naming.KindUnavailable]
 	// when the disk is full, too much is waiting, the store is closed or, in a cluster, no
 	// majority answers: a later try may succeed. Nothing was written then, except that a
 	// majority that was lost meanwhile may turn out to have it: the text says so. Any other

@@ -10,14 +10,23 @@ import (
 // Apply takes over what the node's own store has written, in the order of its log.
 func (s *Views) Apply(records []naming.Record) {
 	for len(records) > 0 {
+		if r := records[0].Revision; r != nil {
+			s.stored[r.Slot].Store(r)
+			records = records[1:]
+			continue
+		}
 		n := 1
-		for n < len(records) && records[n].Key == records[0].Key {
+		for n < len(records) && records[n].Key == records[0].Key && records[n].Revision == nil {
 			n++
 		}
 		s.apply(records[0].Key, records[:n])
 		records = records[n:]
 	}
 }
+
+// Stored returns the revision of a service's durable records. A view that is read afterwards
+// includes that revision.
+func (s *Views) Stored(key naming.Key) *naming.Revision { return s.stored[key.Slot()].Load() }
 
 // apply takes over what was written about one service.
 func (s *Views) apply(key naming.Key, records []naming.Record) {

@@ -18,6 +18,8 @@ type Views struct {
 	shards [naming.Partitions]shard
 	names  names
 
+	stored [naming.RevisionSlots]atomic.Pointer[naming.Revision]
+
 	services, instances, subscribers atomic.Int64
 	revision                         atomic.Uint64
 	structure                        atomic.Uint32

@@ -120,8 +120,10 @@ func (r *Router) learn(ctx context.Context, key naming.Key, reply *actorpb.Reply
 			r.cfg.Services.Changed(key)
 		}
 	}
-	if r.cfg.Stored != nil && reply.Stored > 0 {
-		r.cfg.Stored.Await(ctx, reply.Stored)
+	if r.cfg.Log != nil && reply.Stored > 0 && !reply.Failed {
+		if err := r.cfg.Log.AwaitIndex(ctx, reply.Stored); err != nil {
+			return naming.Result{}, naming.Unavailable("the change to service %s is stored, but this node has not received it yet: %w; use another node", key.Grouped(), err)
+		}
 	}
 	return reply.Naming()
 }

@@ -3,6 +3,7 @@ package forward_test
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"nactor/actors/service"
 	"nactor/naming"
 	"nactor/replica"
+	"nactor/wake"
 )
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
@@ -38,8 +40,7 @@ type node struct {
 	time   *clock.Cluster
 	views  *replica.Views
 	stood  bool
-	read   uint64 // how far it has read the store's log
-	index  *forward.Index
+	log    log
 
 	mu      sync.Mutex
 	done    []service.Request
@@ -49,15 +50,31 @@ type node struct {
 	after   func() // called when commands have been carried out, and not answered yet; nil: nobody
 }
 
+// log is how far a node has applied the store's log.
+type log struct {
+	index    atomic.Uint64
+	advanced wake.Change
+}
+
+func (l *log) Index() uint64 { return l.index.Load() }
+
+func (l *log) AwaitIndex(ctx context.Context, index uint64) error {
+	return l.advanced.Await(ctx, func() bool { return l.Index() >= index })
+}
+
+func (l *log) advance(index uint64) {
+	l.index.Store(index)
+	l.advanced.Tell()
+}
+
 func begin(t *testing.T, owner string, ids ...string) *world {
 	w := &world{nodes: map[string]*node{}, owner: owner, changed: make(chan struct{})}
 	for _, id := range ids {
 		n := &node{id: id, w: w, clock: clock.New(), time: clock.NewCluster(id, time.Now())}
 		n.views = replica.New(n.clock.Now, nil)
-		n.index = forward.NewIndex(func() uint64 { return n.read })
 		n.router = forward.NewRouter(forward.Config{
 			Self: id, Clock: n.clock, Time: n.time, Views: n.views, Services: n, Owners: w,
-			Send: n.send, Stored: n.index, Stood: func() bool { return n.stood },
+			Send: n.send, Log: &n.log, Stood: func() bool { return n.stood },
 		})
 		w.nodes[id] = n
 		ctx, end := context.WithCancel(context.Background())

@@ -35,6 +35,14 @@ type Owners interface {
 	Changed() <-chan struct{}
 }
 
+// Log tells how far this node has applied the store's log. Package quorum implements it.
+type Log interface {
+	// Index returns the last entry that this node has applied.
+	Index() uint64
+	// AwaitIndex waits until an entry is visible on this node, or ctx ends.
+	AwaitIndex(ctx context.Context, index uint64) error
+}
+
 // Config is what forwarding needs of its node.
 type Config struct {
 	Self     string
@@ -44,8 +52,7 @@ type Config struct {
 	Services Services
 	Owners   Owners
 	Send     func(to, inbox string, message proto.Message)
-	// Stored tells how far this node has read the store's log. nil: it is always up to date.
-	Stored *Index
+	Log      Log // nil: this node is always up to date
 	// Stood reports whether this node has stood still and does not take part yet; nil: never.
 	Stood func() bool
 }
@@ -108,7 +115,8 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 	}
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
-	version := r.cfg.Time.Next() // the same for each try: the command counts once
+	version := r.cfg.Time.Next() // identifies the command, so that it takes effect once
+	lost := false                // an attempt may have been executed
 	for {
 		changed := r.cfg.Owners.Changed()
 		var err error
@@ -127,6 +135,7 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 		case !errors.Is(err, service.ErrMoved) && !errors.Is(err, errLost):
 			return result, err
 		}
+		lost = lost || errors.Is(err, errLost)
 		pause := time.NewTimer(retryPause)
 		select {
 		case <-changed:
@@ -136,6 +145,9 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 			return naming.Result{}, naming.Unavailable("service %s has no owner at the moment: %w; try again", key.Grouped(), ctx.Err())
 		}
 		pause.Stop()
+		if !lost && service.Durable(cmd) {
+			version = r.cfg.Time.Next() // the owner may have dropped the receipts of that time
+		}
 	}
 }
 
@@ -241,8 +253,8 @@ func (r *Router) carryOut(from string, commands []*actorpb.Command) {
 			}
 			m := actorpb.FromResult(id, result, err)
 			m.Changes = actorpb.EncodeRegistrations(changes, r.cfg.Clock.Now())
-			if r.cfg.Stored != nil && service.Durable(cmd) {
-				m.Stored = r.cfg.Stored.At()
+			if r.cfg.Log != nil && service.Durable(cmd) {
+				m.Stored = r.cfg.Log.Index()
 			}
 			reply(m)
 		}})

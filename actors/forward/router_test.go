@@ -1,11 +1,9 @@
 package forward_test
 
 import (
-	"context"
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/forward"
 	"nactor/naming"
 )
 
@@ -209,23 +206,41 @@ func TestHeartbeatsFollowTheService(t *testing.T) {
 	})
 }
 
-// Who is told that something is durable finds it on its own node.
-func TestIndex(t *testing.T) {
+// A node acknowledges a durable write only when it shows it.
+func TestAcknowledgedWriteIsVisible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var at atomic.Uint64
-		at.Store(3)
-		i := forward.NewIndex(at.Load)
-		time.AfterFunc(100*time.Millisecond, func() { at.Store(4); i.Moved() })
-		time.AfterFunc(200*time.Millisecond, func() { at.Store(7); i.Moved() })
-		for _, tt := range []struct {
-			want uint64
-			wait time.Duration
-		}{{3, 0}, {5, 200 * time.Millisecond}, {8, time.Second}} {
-			begun := time.Now()
-			i.Await(context.Background(), tt.want)
-			if d := time.Since(begun); d != tt.wait {
-				t.Errorf("%d is awaited for %v, not %v", tt.want, d, tt.wait)
+		w := begin(t, "b", "a", "b")
+		a := w.nodes["a"]
+		w.nodes["b"].log.advance(7)
+		if _, err := a.router.Do(t.Context(), key, naming.UpdateService{}); naming.KindOf(err) != naming.KindUnavailable {
+			t.Errorf("a node that never receives the write responds %v", err)
+		}
+		time.AfterFunc(3*time.Second, func() { a.log.advance(7) })
+		if _, err := a.router.Do(t.Context(), key, naming.UpdateService{}); err != nil || a.log.Index() != 7 {
+			t.Errorf("response %v at index %d", err, a.log.Index())
+		}
+	})
+}
+
+// The store recognizes a retry by its version, so the version stays once an attempt may have been
+// executed. Until then the owner can ask for a later one.
+func TestVersionOfADurableRetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := begin(t, "b", "a", "b", "c")
+		w.nodes["b"].moved = true
+		var sent []naming.Version
+		w.lose = func(_, to string, m proto.Message) bool {
+			if m, ok := m.(*actorpb.Commands); ok {
+				sent = append(sent, m.Commands[0].Drawn())
 			}
+			return to == "b" && len(sent) == 2
+		}
+		time.AfterFunc(time.Second, func() { w.own("c") })
+		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.UpdateService{}); err != nil {
+			t.Fatal(err)
+		}
+		if len(sent) != 3 || sent[0] == sent[1] || sent[1] != sent[2] {
+			t.Errorf("versions of a rejected, a lost and a successful attempt: %v", sent)
 		}
 	})
 }

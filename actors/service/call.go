@@ -22,7 +22,7 @@ type call struct {
 	done    chan struct{} // for a caller that waits; capacity 1: the grain never does
 	timer   *time.Timer
 
-	confirmed bool // the store has been asked whether there is nothing to do
+	expires time.Time // of a call that may write: when its caller gives up
 
 	// Of a command that another node has taken: which, who gets the answer, and what goes with it.
 	from    string
@@ -43,7 +43,20 @@ func newCalls() *sync.Pool {
 func (h *Host) newCall(cmd naming.Command, version naming.Version) *call {
 	c := h.calls.Get().(*call)
 	c.cmd, c.version = cmd, version
+	if Durable(cmd) {
+		c.expires = h.expiry(version)
+	}
 	return c
+}
+
+// expiry returns when the caller of a command gives up. The version tells when another node
+// received it.
+func (h *Host) expiry(version naming.Version) time.Time {
+	left := naming.MaxRequestTime
+	if version != (naming.Version{}) {
+		left -= time.Duration(h.cfg.Time.Now() - version.Time)
+	}
+	return time.Now().Add(left)
 }
 
 // answer ends the call; the grain must not touch it afterwards.
@@ -78,7 +91,7 @@ func (c *call) wait(ctx context.Context, key naming.Key) (naming.Result, error) 
 // release returns the outcome of a call that was answered, and the call to the pool.
 func (c *call) release() (naming.Result, error) {
 	result, err := c.result, c.err
-	c.cmd, c.version, c.result, c.err, c.confirmed, c.from, c.reply, c.changes = nil, naming.Version{}, naming.Result{}, nil, false, "", nil, nil
+	c.cmd, c.version, c.result, c.err, c.expires, c.from, c.reply, c.changes = nil, naming.Version{}, naming.Result{}, nil, time.Time{}, "", nil, nil
 	c.state.Store(callOpen)
 	c.pool.Put(c)
 	return result, err

@@ -1,13 +1,32 @@
 package service
 
-import "nactor/naming"
+import (
+	"errors"
+	"time"
 
-// commit is a batch of records on its way to the store, and who waits for it. It outlives a
-// restart of the grain.
-type commit struct {
-	calls []*call
-	again bool // nothing is written: once the store has answered, the calls are carried out again
+	"nactor/naming"
+)
+
+// In a cluster the store decides every durable command, because this node's copy may be stale.
+// The grain executes the command on its state and submits the records together with the revision
+// that the state was loaded from. If the store has moved on, the grain reloads and executes the
+// command again. A command that writes nothing, such as the deregistration of an unknown
+// instance, goes the same way: its response holds only if the revision is current.
+
+// batch collects the next write.
+type batch struct {
+	records  []naming.Record
+	writers  []*call                 // get their responses once the store has accepted it
+	commands map[naming.Version]bool // versions of the forwarded ones among them
+	base     *naming.Revision        // that it is computed from
+
+	uncovering bool // a record removes an overlay, and a published change takes its place
 }
+
+func (b *batch) empty() bool { return len(b.records)+len(b.writers) == 0 }
+
+// commit is a batch on its way to the store. It outlives a restart of the grain.
+type commit struct{ calls []*call }
 
 // committed tells the grain of the outcome.
 type committed struct {
@@ -32,9 +51,11 @@ func (g *grain) waiters(of *commit) []*call {
 func Durable(cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.Register:
-		return !c.Instance.Ephemeral
+		return c.Instance != nil && !c.Instance.Ephemeral
 	case naming.Deregister:
 		return !c.Ephemeral
+	case naming.SetHealth:
+		return !c.Probe
 	case naming.InStructure:
 		return Durable(c.Command)
 	case naming.Update, naming.Patch, naming.EditMetadata, naming.CreateService, naming.UpdateService, naming.RemoveService, naming.UpdateCluster:
@@ -43,23 +64,140 @@ func Durable(cmd naming.Command) bool {
 	return false
 }
 
-// write has the records written down. The state has them already; when the store has them, the
-// replica of every node shows them.
-func (g *grain) write() {
-	records, uncovering := g.records, g.uncovering
-	g.await(&commit{calls: g.writers})
-	g.records, g.writers, g.uncovering = nil, nil, false
-	if !uncovering {
-		g.store(records)
+// stores reports whether the store decides a command. It has no part in a write to the data model
+// that does not serve.
+func (g *grain) stores(cmd naming.Command) bool {
+	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.host.serves(g.handle) {
+		return false
+	}
+	return Durable(cmd)
+}
+
+// admit reports whether a call is to be executed. If not, it has set the response.
+func (g *grain) admit(c *call) bool {
+	if g.host.cfg.Alone || c.expires.IsZero() {
+		return true
+	}
+	if g.stores(c.cmd) {
+		if !g.writes() {
+			g.follow()
+		}
+		if c.version != (naming.Version{}) && !g.fresh(c) {
+			return false
+		}
+	}
+	if time.Now().After(c.expires) {
+		// The caller has given up, and may have written something else since.
+		c.err = naming.Unavailable("service %s could not be written within %v; nothing was written, try again", g.key.Grouped(), naming.MaxRequestTime)
+		return false
+	}
+	return true
+}
+
+// fresh reports whether a forwarded command was never executed, on any node. If it may have been,
+// fresh has set the response.
+func (g *grain) fresh(c *call) bool {
+	receipt, found := g.revision.Receipt(c.version)
+	switch {
+	case found && !receipt.OK:
+		c.err = naming.Unavailable("service %s executed the request, but its response was lost; try again", g.key.Grouped())
+	case found:
+	case g.revision.Forgot(c.version):
+		// The sender knows whether it has tried before. If not, it retries with a later version.
+		g.host.cfg.Time.Observe(g.revision.Floor)
+		c.err = ErrMoved
+	default:
+		return true
+	}
+	return false
+}
+
+// uncertain reports whether a command without records has to wait for the store all the same.
+func (g *grain) uncertain(cmd naming.Command, e naming.Effects) bool {
+	if g.host.cfg.Alone && g.batch.empty() {
+		return false // the state is what is stored
+	}
+	ephemeral := e.Changed && !e.Empty // in 1.x, operators edit the registration itself
+	return !ephemeral && g.stores(cmd)
+}
+
+// collect adds the records of a step to the batch. c is nil when nobody waits for them.
+func (g *grain) collect(records []naming.Record, c *call) {
+	switch {
+	case len(records) == 0 && c == nil:
+		return
+	case g.batch.empty():
+		g.base = g.revision
+	case g.base.Version() != g.revision.Version():
+		g.base = &naming.Revision{ID: g.host.draw()} // two states went into it: let the store reject it
+	}
+	g.records = append(g.records, records...)
+	if c == nil {
 		return
 	}
-	host, self, m := g.host, g.handle, &copied{g.commit, records}
+	g.writers = append(g.writers, c)
+	if c.expires.IsZero() {
+		c.expires = g.host.expiry(c.version)
+	}
+	if c.version != (naming.Version{}) && Durable(c.cmd) {
+		if g.commands == nil {
+			g.commands = map[naming.Version]bool{}
+		}
+		g.commands[c.version] = true
+	}
+}
+
+// write submits the batch. The state has its records already; when the store has them, the
+// replica of every node shows them.
+func (g *grain) write() {
+	b := g.batch
+	g.batch, g.commit = batch{}, &commit{b.writers}
+	g.writing += len(b.writers)
+	if !g.host.cfg.Alone {
+		r := b.condition(g.key, g.host.draw())
+		b.records = append(b.records, r)
+		if !g.followed {
+			g.revision = r.Revision
+		}
+	}
+	if !b.uncovering {
+		g.store(b.records)
+		return
+	}
+	host, self, m := g.host, g.handle, &copied{g.commit, b.records}
 	g.host.cfg.Replicas.AwaitAll(func() { go host.ask(self, m) })
 }
 
-func (g *grain) await(c *commit) {
-	g.commit = c
-	g.writing += len(c.calls)
+// condition returns the revision record, which makes the batch conditional.
+func (b *batch) condition(key naming.Key, id naming.Version) naming.Record {
+	basis := &naming.Basis{Revision: b.base.Version()}
+	var receipts []naming.Receipt
+	for _, c := range b.writers {
+		if addr, ok := target(c.cmd); ok {
+			basis.Read = append(basis.Read, addr)
+		}
+		if b.commands[c.version] {
+			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil})
+		}
+	}
+	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Basis: basis}
+}
+
+// target returns the address that a command is about, if it is about one.
+func target(cmd naming.Command) (naming.Addr, bool) {
+	switch c := cmd.(type) {
+	case naming.Register:
+		return c.Instance.Addr(), true
+	case naming.Deregister:
+		return c.Addr, true
+	case naming.Update:
+		return c.Addr, true
+	case naming.Patch:
+		return c.Addr, true
+	case naming.SetHealth:
+		return c.Addr, true
+	}
+	return naming.Addr{}, false
 }
 
 // store hands the records of the commit under way to the store.
@@ -94,42 +232,24 @@ func (g *grain) copied(m *copied) {
 	g.store(m.records)
 }
 
-// A durable command that finds nothing to do, such as the deregistration of an instance that is
-// not here, writes nothing. In a cluster that answer may be wrong: this node may not have read
-// yet what another one wrote. So the store is asked, by a commit of nothing, and the command is
-// carried out again on what is known then. A node without a majority cannot answer it at all.
-
-// uncertain reports whether the outcome of a call must be confirmed by the store.
-func (g *grain) uncertain(c *call, cmd naming.Command, e naming.Effects) bool {
-	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.state.Structure() {
-		return false // it is never written down
-	}
-	return !g.host.cfg.Alone && !c.confirmed && !e.Changed && e.Err == nil && Durable(cmd)
-}
-
-// confirm asks the store. What is about to be written comes first.
-func (g *grain) confirm(c *call) {
-	if g.commit != nil || len(g.records) > 0 {
-		g.queue = append(g.queue, c)
-		return
-	}
-	c.confirmed = true
-	g.await(&commit{calls: []*call{c}, again: true})
-	g.store(nil)
-}
-
-// committed answers who waited for a commit. After a failure the state goes back to what readers
-// are shown: that is what the store has, also if a write that was given up turns up later.
+// committed responds to the calls of a commit, or queues them again if it was stale. After a
+// failure the state is reloaded from the replica, which has what the store has, also if a write
+// that timed out is applied later.
 func (g *grain) committed(m *committed) {
 	calls := g.waiters(m.commit)
-	if m.again && m.err == nil && g.commit == m.commit {
-		calls, g.queue = nil, append(calls, g.queue...)
-	}
+	retry := errors.Is(m.err, naming.ErrStale) && g.commit == m.commit
 	for _, c := range calls {
 		if m.err != nil {
-			c.err = m.err
+			c.result, c.err = naming.Result{}, m.err
 		}
-		g.reply(c)
+		if retry {
+			c.err, c.changes = nil, nil
+		} else {
+			g.reply(c)
+		}
+	}
+	if retry {
+		g.queue = append(calls, g.queue...)
 	}
 	if g.commit != m.commit { // of the grain before a restart
 		if !g.moved {
@@ -138,7 +258,7 @@ func (g *grain) committed(m *committed) {
 		return
 	}
 	g.commit = nil
-	if m.err != nil || m.again || g.followed {
+	if m.err != nil || g.followed {
 		g.follow()
 	}
 	g.watch(g.host.cfg.Views.View(g.key))

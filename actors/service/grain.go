@@ -27,8 +27,9 @@ type grain struct {
 
 // memory is what a grain keeps while it sleeps.
 type memory struct {
-	state service.Service
-	begun bool // the state has been made
+	state    service.Service
+	revision *naming.Revision // of the stored records that the state includes
+	begun    bool             // the state has been made
 
 	moved  bool // another node owns the service: nothing is carried out any more
 	wanted bool // this node does again: another grain has to take over
@@ -52,21 +53,21 @@ type work struct {
 	held    []*call               // answered once they are
 	since   int                   // messages since the oldest of them
 
-	records  []naming.Record // not written down yet
-	writers  []*call         // answered once they are
-	commit   *commit         // under way; nil: none
-	queue    []*call         // durable commands that wait for it
-	followed bool            // the state has been made anew since, and lacks what they say
-
-	uncovering bool // one of the records takes away an overlay, and a change that was published takes its place
+	batch            // not submitted to the store yet
+	commit   *commit // in flight; nil: none
+	queue    []*call // durable commands that wait for it
+	followed bool    // the state was reloaded and lacks the batch or the commit
 
 	leaving *passivate // waits for the commit under way
 }
 
 // done reports whether nothing is left to do.
 func (w *work) done() bool {
-	return len(w.changes)+len(w.held)+len(w.records)+len(w.writers)+len(w.queue) == 0 && w.commit == nil && w.leaving == nil
+	return len(w.changes)+len(w.held)+len(w.queue) == 0 && !w.writes() && w.leaving == nil
 }
+
+// writes reports whether a write is being collected or is in flight.
+func (w *work) writes() bool { return w.commit != nil || !w.batch.empty() }
 
 // maxBatch bounds how many commands are published at once, and so how long the first of them
 // waits for the last.
@@ -123,10 +124,12 @@ func (g *grain) take(c *call) {
 	case g.moved:
 		c.err = ErrMoved
 		g.reply(c)
-	case g.commit != nil && Durable(c.cmd):
+	case (g.commit != nil || g.followed || g.commands[c.version]) && Durable(c.cmd):
 		g.queue = append(g.queue, c)
-	default:
+	case g.admit(c):
 		g.step(c, c.cmd)
+	default:
+		g.reply(c)
 	}
 	g.call = nil
 }
@@ -137,7 +140,7 @@ func (g *grain) step(c *call, cmd naming.Command) {
 	if g.state.Structure() != g.host.serves(g.handle) {
 		g.follow() // the cluster has switched
 	}
-	env := naming.Env{Now: now, Rules: g.host.rules.Load(), Draw: g.host.draw, Present: g.host.cfg.Present, DoubleWrite: g.host.doubleWrite.Load(), Events: g.events}
+	env := naming.Env{Now: now, Rules: g.host.rules.Load(), Draw: g.host.draw, Present: g.host.cfg.Present, Away: naming.Instant(g.host.away.Load()), DoubleWrite: g.host.doubleWrite.Load(), Events: g.events}
 	if c != nil {
 		env.Version = c.version
 		if held, ok := g.outdated(c); ok {
@@ -158,6 +161,9 @@ func (g *grain) step(c *call, cmd naming.Command) {
 		if event.Kind == naming.InstanceRenewed && g.host.cfg.Alone {
 			continue // only its version is new, which orders what different nodes say
 		}
+		if event.Kind == naming.HealthChanged && !event.Instance.Ephemeral && len(e.Records) > 0 {
+			continue // the store replicates it, if it accepts the write
+		}
 		if r, ok := event.Registration(); ok {
 			r.Ended = now
 			if r.Health == naming.Expired || stoodIn(r) {
@@ -168,8 +174,8 @@ func (g *grain) step(c *call, cmd naming.Command) {
 	}
 	clear(e.Events)
 	g.events = e.Events[:0]
-	g.records = append(g.records, e.Records...)
 	if c == nil {
+		g.collect(e.Records, nil)
 		return
 	}
 	if r, ok := g.tombstone(cmd, env, now); ok && e.Err == nil && len(g.changes) == first {
@@ -180,10 +186,8 @@ func (g *grain) step(c *call, cmd naming.Command) {
 		c.changes = append(c.changes, g.changes[first:]...)
 	}
 	switch {
-	case len(e.Records) > 0:
-		g.writers = append(g.writers, c)
-	case g.uncertain(c, cmd, e):
-		g.confirm(c)
+	case len(e.Records) > 0 || g.uncertain(cmd, e):
+		g.collect(e.Records, c)
 	case len(g.changes) > first:
 		g.held = append(g.held, c)
 	default:
@@ -251,7 +255,7 @@ func (g *grain) tombstone(cmd naming.Command, env naming.Env, now naming.Instant
 // settle publishes what has changed and has written down what must be, unless more is on its way
 // that can go with it.
 func (g *grain) settle() {
-	if len(g.changes) == 0 && (len(g.records) == 0 || g.commit != nil) {
+	if len(g.changes) == 0 && (g.batch.empty() || g.commit != nil) {
 		return
 	}
 	g.since++
@@ -263,7 +267,7 @@ func (g *grain) settle() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}
-	if len(g.records) > 0 && g.commit == nil {
+	if !g.batch.empty() && g.commit == nil {
 		g.write()
 	}
 }
@@ -341,7 +345,7 @@ func (g *grain) reply(c *call) {
 // look after it: one that is gone, or that has no instance and nothing to wait for.
 func (g *grain) rest() {
 	_, waits := g.state.Deadline()
-	idle := g.state.Len() == 0 && g.state.Repairs() == 0 && len(g.changes)+len(g.records) == 0 && g.commit == nil && (!waits || !g.state.Exists())
+	idle := g.state.Len() == 0 && g.state.Repairs() == 0 && len(g.changes) == 0 && !g.writes() && (!waits || !g.state.Exists())
 	if (g.moved || idle) && g.retire() {
 		g.disarm()
 		g.release()

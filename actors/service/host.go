@@ -22,7 +22,8 @@ const Kind = "service"
 type Committer interface {
 	// Commit writes a batch as a whole and calls done once, from any goroutine, possibly
 	// before it returns. It never blocks. Before done is told of a success, the replica of this
-	// node has what was written.
+	// node has what was written. done gets [naming.ErrStale] if the batch has a [naming.Basis]
+	// that is no longer the stored state.
 	Commit(batch []naming.Record, done func(error))
 }
 
@@ -78,7 +79,8 @@ type Host struct {
 	calls       *sync.Pool  // of *call
 	idle        chan *grain // actors that no service needs at the moment
 	rules       atomic.Pointer[naming.Rules]
-	doubleWrite atomic.Bool // the state of a service that does not serve may be looked at
+	doubleWrite atomic.Bool  // the state of a service that does not serve may be looked at
+	away        atomic.Int64 // see [naming.Env]
 	draw        func() naming.Version
 	handles     handles
 	system      *actor.ActorSystem
@@ -105,6 +107,10 @@ func (h *Host) Place(system *actor.ActorSystem) { h.system = system }
 
 // SetRules changes the rules for all services from their next step on.
 func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
+
+// MemberAway notes that a member of the cluster is unreachable now. Overlays of instances that
+// seem gone are kept until all members have been back for [naming.Rules].Remember.
+func (h *Host) MemberAway() { h.away.Store(int64(h.cfg.Clock.Now())) }
 
 // Rules returns the rules in force.
 func (h *Host) Rules() *naming.Rules { return h.rules.Load() }
@@ -192,10 +198,12 @@ func (h *Host) pointless(cmd naming.Command) bool {
 	case naming.Beat:
 		return c.Instance == nil
 	case naming.Deregister:
-		return h.cfg.Alone || !c.Ephemeral // else the registration may be on its way
+		return h.cfg.Alone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
-		return h.cfg.Views.Structure() != naming.V1 // 1.x refuses it
-	case naming.EditMetadata, naming.Tick, naming.Show:
+		return h.cfg.Alone && h.cfg.Views.Structure() != naming.V1 // 1.x refuses it
+	case naming.EditMetadata:
+		return h.cfg.Alone
+	case naming.Tick, naming.Show:
 		return true
 	}
 	return false

@@ -12,14 +12,14 @@ func (g *grain) follow() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}
-	writing := g.commit != nil || len(g.records) > 0
-	g.followed = writing
+	g.followed = g.writes()
+	g.revision = g.host.cfg.Views.Stored(g.key) // before the view, which may only be newer
 	view := g.host.cfg.Views.View(g.key)
 	g.ended = g.host.cfg.Clock.Now() // it may have: another node has changed something
 	g.state.Follow(g.ended, g.host.serves(g.handle), view)
-	if view != nil && !writing {
+	if view != nil && !g.followed {
 		for _, addr := range view.Surplus {
-			g.records = append(g.records, naming.Record{Kind: naming.RecordInstance, Key: view.Key, Addr: addr, Delete: true})
+			g.collect([]naming.Record{{Kind: naming.RecordInstance, Key: view.Key, Addr: addr, Delete: true}}, nil)
 		}
 	}
 	g.watch(view)
@@ -91,7 +91,7 @@ func (g *grain) depart() {
 		c.result, c.err = naming.Result{}, ErrMoved
 		g.reply(c)
 	}
-	g.writers, g.queue, g.records, g.uncovering = nil, nil, nil, false
+	g.batch, g.queue = batch{}, nil
 	g.disarm()
 	g.listen()
 	var heard []Heard

@@ -21,6 +21,7 @@ var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
 // rig is a node's services with neighbours that do as they are told.
 type rig struct {
 	*service.Host
+	time   *clock.Cluster
 	t      *testing.T
 	clock  bomb
 	jolt   *jolt // the clock under it
@@ -28,11 +29,12 @@ type rig struct {
 	system *actor.ActorSystem
 
 	mu        sync.Mutex
-	refusal   error    // of the store
-	slow      bool     // the store does not answer yet
-	batches   int      // that were committed
-	records   int      // in them
-	writes    []func() // that wait for the store
+	refusal   error           // of the store
+	slow      bool            // the store does not answer yet
+	batches   int             // that were committed
+	records   int             // in them
+	writes    []func()        // that wait for the store
+	unseen    []naming.Record // that another owner has written, and this node has not applied yet
 	published [][]naming.Registration
 	alone     bool // the other nodes do not merge anything
 	learning  bool
@@ -77,10 +79,11 @@ func start(t *testing.T, alone bool) *rig {
 	r.jolt = &jolt{Clock: clock.New()}
 	r.clock = bomb{r.jolt, r.blow}
 	r.views = replica.New(r.jolt.Now, nil)
+	r.time = clock.NewCluster("a", time.Now())
 	rules := naming.DefaultRules()
 	r.Host = service.NewHost()
 	r.Configure(service.Config{
-		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: clock.NewCluster("a", time.Now()), Store: r, Views: r.views, Rules: &rules,
+		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: r.time, Store: r, Views: r.views, Rules: &rules,
 		Replicas: r, Judges: r.judges, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Alone: alone,
 		Forward: func(_ naming.Key, heard []service.Heard) {
 			for _, h := range heard {
@@ -113,13 +116,24 @@ func (r *rig) blow(where string) {
 func (r *rig) Commit(batch []naming.Record, done func(error)) {
 	r.mu.Lock()
 	write := func() {
-		if r.refusal == nil {
+		err := r.refusal
+		if last := batch[len(batch)-1]; err == nil && last.Basis != nil {
+			r.views.Apply(r.unseen) // they are earlier in the log
+			if r.unseen = nil; last.Basis.Revision != r.views.Stored(last.Key).Version() {
+				err = naming.ErrStale
+			}
+		}
+		if err == nil {
 			r.views.Apply(batch)
 		}
-		done(r.refusal)
+		done(err)
 	}
 	r.batches++
-	r.records += len(batch)
+	for _, record := range batch {
+		if record.Kind != naming.RecordRevision {
+			r.records++
+		}
+	}
 	slow := r.slow
 	if slow {
 		r.writes = append(r.writes, write)

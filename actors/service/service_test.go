@@ -255,26 +255,6 @@ func TestSilenceIsNotJudgedTooSoon(t *testing.T) {
 	})
 }
 
-// Another node may have written what this one has not read yet: before it says that there is nothing to
-// do, the store is asked.
-func TestNothingToDoIsConfirmed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, false)
-		r.do(naming.CreateService{})
-		r.slow = true
-		answer := r.ask(naming.Deregister{Addr: instance(1, false).Addr()})
-		synctest.Wait()
-		if len(answer) > 0 {
-			t.Error("it is answered without the store")
-		}
-		r.views.Apply([]naming.Record{{Kind: naming.RecordInstance, Key: key, Addr: instance(1, false).Addr(), Instance: instance(1, false)}})
-		r.release(&r.writes)
-		if err := <-answer; err != nil || r.listed() != 0 || r.records != 2 {
-			t.Errorf("%v, %d instances are listed, %d records written", err, r.listed(), r.records)
-		}
-	})
-}
-
 func TestPersistentIsShownWhenItIsDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)

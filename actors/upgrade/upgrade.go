@@ -127,7 +127,7 @@ func (u *Upgrade) Configure(cfg Config) {
 // returns when the services of this node go by it. To be called each time that the node joins the others.
 func (u *Upgrade) Begin(ctx context.Context) error {
 	if u.applied.Load() != nil {
-		return u.catchUp(ctx)
+		return u.CatchUp(ctx)
 	}
 	if err := document.Follow(u.Store, Document, u.decided, func(err error) {
 		u.Logger.Error("what the store says of the upgrade is not understood: this node stays as it is", "err", err)
@@ -143,8 +143,8 @@ func (u *Upgrade) Begin(ctx context.Context) error {
 	return nil
 }
 
-// catchUp waits until Run has this node go by what the store says now.
-func (u *Upgrade) catchUp(ctx context.Context) error {
+// CatchUp waits until Run has this node go by what the store says now.
+func (u *Upgrade) CatchUp(ctx context.Context) error {
 	value, version, err := u.Store.Document(Document)
 	if err != nil {
 		return err

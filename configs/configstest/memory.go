@@ -77,8 +77,16 @@ func (m *Memory) change(names []configs.Name, change func([]*configs.Config) (co
 		now[i] = m.texts[n]
 	}
 	todo, err := change(now)
-	if err != nil || todo.Empty() {
+	if err != nil {
 		return nil, err
+	}
+	for scope, assumed := range todo.Limits {
+		if m.limits[scope] != assumed {
+			return nil, configs.ErrLimitsChanged
+		}
+	}
+	if todo.Empty() {
+		return nil, nil
 	}
 	if m.refusal != nil {
 		return nil, m.refusal
@@ -192,13 +200,18 @@ func (m *Memory) Scopes() ([]configs.Scope, error) {
 	return slices.Collect(maps.Keys(m.limits)), nil
 }
 
-// SetCapacity implements [configs.Store].
-func (m *Memory) SetCapacity(_ context.Context, s configs.Scope, c configs.Capacity) error {
+// UpdateCapacity implements [configs.Store].
+func (m *Memory) UpdateCapacity(_ context.Context, s configs.Scope, edit func(*configs.Capacity)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.limits == nil {
 		m.limits = map[configs.Scope]configs.Capacity{}
 	}
+	c := m.limits[s]
+	edit(&c)
 	m.limits[s] = c
 	return m.refusal
 }
+
+// Sync implements [configs.Store].
+func (m *Memory) Sync(context.Context) error { return nil }

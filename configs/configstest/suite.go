@@ -118,9 +118,20 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 
 	// What an operator allows is for one scope.
 	group, limit := configs.Scope{Group: "G"}, configs.Capacity{Quota: 5, MaxSize: 7}
-	for range 2 { // to say the same again is fine
-		if err := s.SetCapacity(t.Context(), group, limit); err != nil {
+	for _, edit := range []func(*configs.Capacity){
+		func(c *configs.Capacity) { c.Quota = limit.Quota },
+		func(c *configs.Capacity) { c.MaxSize = limit.MaxSize }, // the quota stays
+		func(*configs.Capacity) {},
+	} {
+		if err := s.UpdateCapacity(t.Context(), group, edit); err != nil {
 			t.Fatal(err)
+		}
+	}
+	for assumed, want := range map[configs.Capacity]error{limit: nil, {}: configs.ErrLimitsChanged} {
+		if err := change(t.Context(), s, main, func(*configs.Config) (configs.Changes, error) {
+			return configs.Changes{Limits: map[configs.Scope]configs.Capacity{group: assumed}}, nil
+		}); !errors.Is(err, want) {
+			t.Errorf("a change that was admitted by %+v: %v, want %v", assumed, err, want)
 		}
 	}
 

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 
 	"nactor/configs"
 	"nactor/naming"
@@ -20,9 +21,14 @@ func (s *Service) Limited() ([]configs.Scope, error) {
 
 // SetCapacity says what a scope may hold. What is there stays.
 func (s *Service) SetCapacity(ctx context.Context, scope configs.Scope, limits configs.Capacity) error {
+	return s.UpdateCapacity(ctx, scope, func(c *configs.Capacity) { *c = limits })
+}
+
+// UpdateCapacity edits the current limits of a scope. edit may run more than once.
+func (s *Service) UpdateCapacity(ctx context.Context, scope configs.Scope, edit func(*configs.Capacity)) error {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
-	return s.cfg.Store.SetCapacity(ctx, scope, limits)
+	return s.cfg.Store.UpdateCapacity(ctx, scope, edit)
 }
 
 func (s *Service) used(scope configs.Scope) (n int) {
@@ -45,34 +51,53 @@ func (s *Service) used(scope configs.Scope) (n int) {
 // crowd is how much room a scope must have for additions to it that do not wait for each other.
 const crowd = 1000
 
-// admit refuses what there is no room for. done has to be called when the rest is published: on this
-// node nothing else is added to a scope that is nearly full meanwhile. Several nodes may each add one more.
-func (s *Service) admit(list []*configs.Publish) (done func(), err error) {
+// admit calls publish if there is room for a list, with the limits that the store has to confirm.
+//
+// Near a limit the decision needs current limits and counts, so this node syncs first and adds
+// nothing else meanwhile. Several nodes may each add one more at the same moment.
+func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish func(limits map[configs.Scope]configs.Capacity) error) error {
+	limits, err := s.limits(list)
+	if err != nil {
+		return err
+	}
+	if s.fits(list, limits, crowd) == nil {
+		if err := publish(limits); !errors.Is(err, configs.ErrLimitsChanged) {
+			return err
+		}
+	}
+	if err := s.Sync(ctx); err != nil {
+		return err
+	}
+	s.adding.Lock()
+	defer s.adding.Unlock()
+	if limits, err = s.limits(list); err != nil {
+		return err
+	}
+	if err := s.fits(list, limits, 0); err != nil {
+		return err
+	}
+	return publish(nil) // they were current during this request
+}
+
+// limits returns the capacities that apply to a list; nil if the server ignores them.
+func (s *Service) limits(list []*configs.Publish) (map[configs.Scope]configs.Capacity, error) {
+	if s.cfg.Unlimited {
+		return nil, nil
+	}
 	var scopes []configs.Scope
 	for _, p := range list {
 		if p.Variant == configs.Main {
 			scopes = append(scopes, configs.Scope{}, configs.ScopeOf(p.Key))
 		}
 	}
-	limits := map[configs.Scope]configs.Capacity{{}: {}}
-	if !s.cfg.Unlimited {
-		if limits, err = s.cfg.Store.Capacity(scopes...); err != nil {
-			return nil, err
-		}
-	}
-	if s.fits(list, limits, crowd) == nil {
-		return func() {}, nil
-	}
-	s.adding.Lock()
-	if err := s.fits(list, limits, 0); err != nil {
-		s.adding.Unlock()
-		return nil, err
-	}
-	return s.adding.Unlock, nil
+	return s.cfg.Store.Capacity(scopes...)
 }
 
 // fits refuses what would leave less room in a scope than there has to be.
 func (s *Service) fits(list []*configs.Publish, limits map[configs.Scope]configs.Capacity, room int) error {
+	if s.cfg.Unlimited {
+		limits = map[configs.Scope]configs.Capacity{{}: {}} // the default for the whole server
+	}
 	for scope, l := range limits {
 		size, added, had := 0, 0, 0
 		for _, p := range list {

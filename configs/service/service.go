@@ -38,6 +38,8 @@ type Service struct {
 	// showing is held while a key is read from the store and shown, so that what was read first
 	// is not shown last.
 	showing sync.Mutex
+	// following is held from taking changed keys until they are shown.
+	following sync.Mutex
 
 	mu      sync.RWMutex // guards what follows
 	entries map[configs.Key]*configs.Entry
@@ -124,6 +126,13 @@ func (c *changes) end(k configs.Key) {
 	}
 }
 
+// peek returns the keys that may not be shown yet.
+func (c *changes) peek() (keys []configs.Key, all bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.AppendSeq(slices.Collect(maps.Keys(c.keys)), maps.Keys(c.mine)), c.all
+}
+
 // take returns what was noted, but for the keys that this node is changing.
 func (c *changes) take() (keys map[configs.Key]bool, all bool) {
 	c.mu.Lock()
@@ -176,8 +185,30 @@ func (s *Service) Run(ctx context.Context) {
 // readAgain is after how long what could not be read is tried again.
 const readAgain = 5 * time.Second
 
+// Sync returns when this node shows every change that was acknowledged, on any node, before the
+// call. It is for writers that decide by what this node shows.
+func (s *Service) Sync(ctx context.Context) error {
+	if err := s.cfg.Store.Sync(ctx); err != nil {
+		return err
+	}
+	s.following.Lock()
+	defer s.following.Unlock()
+	keys, all := s.changes.peek()
+	if all {
+		return s.showAll()
+	}
+	for _, k := range keys {
+		if err := s.show(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // follow shows what has changed, and notes what cannot be read.
 func (s *Service) follow(unread *changes) {
+	s.following.Lock()
+	defer s.following.Unlock()
 	keys, all := s.changes.take()
 	if all {
 		err := s.showAll()
@@ -327,34 +358,24 @@ func (s *Service) Publish(ctx context.Context, p *configs.Publish) error {
 	if err := p.Check(); err != nil {
 		return err
 	}
-	done, err := s.admit([]*configs.Publish{p})
-	if err != nil {
-		return err
+	names := []configs.Name{p.Name}
+	if p.Variant != configs.Main && p.Type == nil {
+		names = append(names, configs.Name{Key: p.Key})
 	}
-	defer done()
-	kind := s.typeOf(p)
-	return s.change(ctx, p.Name, func(now *configs.Config, at int64) (configs.Changes, error) {
-		told := *p
-		told.Type = kind
-		return told.Apply(now, at)
+	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+	defer cancel()
+	return s.admit(ctx, []*configs.Publish{p}, func(limits map[configs.Scope]configs.Capacity) error {
+		return s.change(ctx, names, func(now []*configs.Config, at int64) (configs.Changes, error) {
+			typed := *p
+			// A gray release without a type has that of its configuration.
+			if len(now) > 1 && now[1] != nil && (now[0] == nil || now[0].Type == configs.DefaultType) {
+				typed.Type = &now[1].Type
+			}
+			c, err := typed.Apply(now[0], at)
+			c.Limits = limits
+			return c, err
+		})
 	})
-}
-
-// typeOf returns the type of what is published; nil: it stays as it is. A release that says nothing of it is of the
-// type of its configuration.
-func (s *Service) typeOf(p *configs.Publish) *string {
-	e := s.Entry(p.Key)
-	if p.Type != nil || p.Variant == configs.Main || e == nil || e.Main == nil {
-		return p.Type
-	}
-	release := e.Beta
-	if p.Variant != configs.Beta {
-		release = e.Tags[p.Variant.Tag()]
-	}
-	if release != nil && release.Type != configs.DefaultType {
-		return nil
-	}
-	return &e.Main.Type
 }
 
 // Remove removes a text; with [configs.Main] all that is published under the key. What is not
@@ -363,13 +384,16 @@ func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author)
 	if err := n.Check(); err != nil {
 		return err
 	}
-	return s.change(ctx, n, func(now *configs.Config, at int64) (configs.Changes, error) {
-		return configs.Remove(n, now, at, by), nil
+	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+	defer cancel()
+	return s.change(ctx, []configs.Name{n}, func(now []*configs.Config, at int64) (configs.Changes, error) {
+		return configs.Remove(n, now[0], at, by), nil
 	})
 }
 
 // Import publishes configurations, all or none. What is wrong with one of them is an error.
-func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (m configs.Merged, err error) {
+func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.Merged, error) {
+	var m configs.Merged
 	names := make([]configs.Name, len(list))
 	for i, p := range list {
 		if err := p.Check(); err != nil {
@@ -377,16 +401,14 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 		}
 		names[i] = p.Name
 	}
-	done, err := s.admit(list)
-	if err != nil {
-		return m, err
-	}
-	defer done()
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
-	err = s.cfg.Store.Change(ctx, names, func(now []*configs.Config) (c configs.Changes, err error) {
-		c, m, err = configs.Merge(list, now, policy, time.Now().UnixMilli())
-		return c, err
+	err := s.admit(ctx, list, func(limits map[configs.Scope]configs.Capacity) error {
+		return s.cfg.Store.Change(ctx, names, func(now []*configs.Config) (c configs.Changes, err error) {
+			c, m, err = configs.Merge(list, now, policy, time.Now().UnixMilli())
+			c.Limits = limits
+			return c, err
+		})
 	})
 	if err != nil {
 		return configs.Merged{}, err
@@ -438,7 +460,9 @@ func (s *Service) HistoryKeys() ([]configs.Key, error) { return s.cfg.Store.Hist
 
 // AddHistory adds entries from a backup to the history of a config, the oldest first.
 func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*configs.Past) error {
-	return s.change(ctx, configs.Name{Key: k}, func(*configs.Config, int64) (configs.Changes, error) {
+	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+	defer cancel()
+	return s.change(ctx, []configs.Name{{Key: k}}, func([]*configs.Config, int64) (configs.Changes, error) {
 		return configs.Changes{Past: entries}, nil
 	})
 }
@@ -453,14 +477,13 @@ func (s *Service) Previous(group, dataID string, configID int64) (*configs.Past,
 	return s.cfg.Store.Previous(group, dataID, configID)
 }
 
-// change changes one text, and shows what became of it before it returns.
-func (s *Service) change(ctx context.Context, n configs.Name, compute func(now *configs.Config, at int64) (configs.Changes, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
-	defer cancel()
+// change changes variants of one configuration, and shows the result before it returns.
+func (s *Service) change(ctx context.Context, names []configs.Name, compute func(now []*configs.Config, at int64) (configs.Changes, error)) error {
+	n := names[0]
 	s.changes.begin(n.Key)
 	defer s.changes.end(n.Key)
-	err := s.cfg.Store.Change(ctx, []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) {
-		return compute(now[0], time.Now().UnixMilli())
+	err := s.cfg.Store.Change(ctx, names, func(now []*configs.Config) (configs.Changes, error) {
+		return compute(now, time.Now().UnixMilli())
 	})
 	if err != nil {
 		return err

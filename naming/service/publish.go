@@ -272,11 +272,16 @@ func (t *step) setHealth(c naming.SetHealth) {
 		return
 	}
 	i := t.find(c.Addr, false)
-	if i < 0 || t.instances[i].Cluster != c.Cluster || t.instances[i].Healthy == c.Healthy {
+	if i < 0 || t.instances[i].Cluster != c.Cluster {
 		return
 	}
-	t.flip(i)
-	if !c.Probe || unchecked { // else it is found out anew by whoever checks next
+	switch in := t.instances[i]; {
+	case in.Healthy != c.Healthy:
+		t.flip(i)
+	case c.Probe || in.Judged == 0: // else it is the result of an earlier check, which was not stored
+		return
+	}
+	if unchecked { // else it is found out anew by whoever checks next
 		t.save(t.instances[i])
 	}
 }

@@ -29,7 +29,7 @@ func (t *step) tick() {
 		if !o.gone {
 			continue
 		}
-		if until := o.since.Add(t.env.Rules.Remember); until > t.env.Now {
+		if until := max(o.since, t.env.Away).Add(t.env.Rules.Remember); until > t.env.Now {
 			t.wake(until)
 			continue
 		}

@@ -42,6 +42,10 @@ func (b *Store) Commit(batch []naming.Record, done func(error)) {
 
 // Submit implements [records.Log].
 func (b *Store) Submit(changes file.Batch, done func(error)) {
+	if len(changes.Changes) == 0 { // this is the only copy, so there is nothing to confirm
+		done(nil)
+		return
+	}
 	if err := b.enqueue(job{Batch: changes, done: done}); err != nil {
 		done(err)
 	}

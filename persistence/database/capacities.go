@@ -30,13 +30,46 @@ func (c configurations) Scopes() (scopes []configs.Scope, err error) {
 	return scopes, nil
 }
 
-// SetCapacity implements [configs.Store].
-func (c configurations) SetCapacity(ctx context.Context, scope configs.Scope, limits configs.Capacity) error {
-	table, name := "group_capacity", field{"group_id", scope.Group} // "" is everything
+// capacityRow returns where the limits of a scope are.
+func capacityRow(scope configs.Scope) (table string, name field) {
 	if scope.Namespace != "" {
-		table, name = "tenant_capacity", field{"tenant_id", scope.Namespace}
+		return "tenant_capacity", field{"tenant_id", scope.Namespace}
 	}
+	return "group_capacity", field{"group_id", scope.Group} // "" is everything
+}
+
+// capacity reads the limits of a scope. suffix ends the query.
+func (q session) capacity(scope configs.Scope, suffix string) (c configs.Capacity, err error) {
+	table, name := capacityRow(scope)
+	err = q.each(func(rows *sql.Rows) error {
+		return rows.Scan(&c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize)
+	}, "SELECT quota, max_size, max_aggr_count, max_aggr_size FROM "+table+" WHERE "+name.column+" = ?"+suffix, name.value)
+	return c, err
+}
+
+// confirmLimits rejects a change that was admitted by other limits than the database has.
+func (q session) confirmLimits(assumed map[configs.Scope]configs.Capacity) error {
+	for scope, limits := range assumed {
+		stored, err := q.capacity(scope, "")
+		if err != nil {
+			return err
+		}
+		if stored != limits {
+			return refusal{configs.ErrLimitsChanged}
+		}
+	}
+	return nil
+}
+
+// UpdateCapacity implements [configs.Store].
+func (c configurations) UpdateCapacity(ctx context.Context, scope configs.Scope, edit func(*configs.Capacity)) error {
+	table, name := capacityRow(scope)
 	if err := c.store.change(ctx, answerTime, sql.LevelReadCommitted, func(q session) error {
+		limits, err := q.capacity(scope, " FOR UPDATE")
+		if err != nil {
+			return err
+		}
+		edit(&limits)
 		now := q.column(time.Now().UnixMilli())
 		row := []field{{"quota", limits.Quota}, {"max_size", limits.MaxSize}, {"max_aggr_count", limits.MaxAggrCount}, {"max_aggr_size", limits.MaxAggrSize}, {"gmt_modified", now}}
 		found, err := q.update(table, row, name.column+" = ?", name.value)

@@ -35,7 +35,10 @@ const textTime = 5 * time.Millisecond
 
 // Change implements [configs.Store].
 func (c configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
-	var keys []configs.Key
+	keys := make([]configs.Key, len(names))
+	for i, n := range names {
+		keys[i] = n.Key // also if nothing changes: the copy may lack what the caller asked for
+	}
 	err := c.store.change(ctx, answerTime+time.Duration(len(names))*textTime, sql.LevelReadCommitted, func(q session) error {
 		now, err := q.present(names)
 		if err != nil {
@@ -49,7 +52,9 @@ func (c configurations) Change(ctx context.Context, names []configs.Name, comput
 		if err != nil {
 			return refusal{err}
 		}
-		keys = keys[:0]
+		if err := q.confirmLimits(todo.Limits); err != nil {
+			return err
+		}
 		for _, n := range todo.Remove {
 			keys = append(keys, n.Key)
 		}
@@ -58,10 +63,24 @@ func (c configurations) Change(ctx context.Context, names []configs.Name, comput
 		}
 		return q.apply(todo, now)
 	})
-	if err != nil || len(keys) == 0 {
+	if err != nil {
 		return err
 	}
 	return c.store.written(ctx, keys, false)
+}
+
+// Sync implements [configs.Store]. It covers accounts and namespaces too.
+func (c configurations) Sync(ctx context.Context) error {
+	r := c.store.nextSync()
+	select {
+	case <-r.done:
+		if r.err == nil {
+			return nil
+		}
+		return naming.Unavailable("the database cannot be read now: %w; nothing was changed, try again later", explain(r.err))
+	case <-ctx.Done():
+		return naming.Unavailable("the database was not read in time: %w; nothing was changed, try again later", ctx.Err())
+	}
 }
 
 // present reads what is published under some names, and keeps others from changing it.

@@ -52,6 +52,12 @@ func (s *Store) Run(ctx context.Context) {
 			if err = s.refresh(ctx, nil, false); err == nil {
 				continue
 			}
+		case <-s.syncAsked:
+			r := s.takeSync()
+			s.feed.listed = time.Time{}
+			err = s.follow(ctx)
+			r.err = err
+			close(r.done)
 		case <-tick.C:
 			err = s.follow(ctx)
 		case <-ctx.Done():
@@ -61,6 +67,22 @@ func (s *Store) Run(ctx context.Context) {
 		}
 		s.report(err) // after an error all is compared as soon as the database answers
 	}
+}
+
+// nextSync asks Run to read all changes now. Callers that arrive before it begins share the round.
+func (s *Store) nextSync() *round {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.syncAsked.Send()
+	return s.sync
+}
+
+func (s *Store) takeSync() *round {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.sync
+	s.sync = newRound()
+	return r
 }
 
 // follow reads what has changed since the last time.

@@ -71,7 +71,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	if limits, err := store.Capacity(group); err != nil || limits[group].Quota != 300 {
 		t.Errorf("capacity: %+v, %v", limits, err)
 	}
-	if err := store.SetCapacity(t.Context(), configs.Scope{Namespace: "dev"}, configs.Capacity{Quota: 7}); err != nil {
+	if err := store.UpdateCapacity(t.Context(), configs.Scope{Namespace: "dev"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: 7} }); err != nil {
 		t.Error(err)
 	}
 	blue := configs.Publish{Name: configs.Name{Key: app.Key, Variant: configs.TagRelease("blue")}, Content: "x", EncryptedDataKey: "key"}

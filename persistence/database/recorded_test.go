@@ -135,7 +135,7 @@ func makeChanges(t *testing.T, s *database.Store, keys bool) {
 			t.Error(err)
 		}
 	}
-	if err := s.Configurations().SetCapacity(t.Context(), configs.Scope{Group: "OTHERS"}, configs.Capacity{Quota: 30}); err != nil {
+	if err := s.Configurations().UpdateCapacity(t.Context(), configs.Scope{Group: "OTHERS"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: 30} }); err != nil {
 		t.Error(err)
 	}
 }

@@ -79,8 +79,11 @@ type Store struct {
 
 	changed wake.Change // of the lists
 
-	mu   sync.Mutex // guards next
+	syncAsked wake.Signal // somebody waits for sync
+
+	mu   sync.Mutex // guards next and sync
 	next *round     // that nobody has begun
+	sync *round     // the same for reading all changes
 }
 
 // Open opens the database and brings this node's copy up to date. When the database is away and there is a
@@ -88,7 +91,7 @@ type Store struct {
 // [Store.Run] has to run for as long as the store is used.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	o.setDefaults()
-	s := &Store{opt: o, turn: make(chan struct{}, 1), next: newRound(), asked: wake.New()}
+	s := &Store{opt: o, turn: make(chan struct{}, 1), next: newRound(), asked: wake.New(), sync: newRound(), syncAsked: wake.New()}
 	s.lists.Store(&lists{accounts: auth.NewAccounts(auth.Tables{})})
 	if err := s.openServers(); err != nil {
 		return nil, err

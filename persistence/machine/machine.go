@@ -310,7 +310,7 @@ func (a *Applied) noteSetting(c file.Change) {
 			a.Documents = append(a.Documents, string(name))
 			return
 		}
-		if bytes.HasPrefix(c.Key, []byte(records.HistoryPrefix)) {
+		if bytes.HasPrefix(c.Key, []byte(records.HistoryPrefix)) || bytes.HasPrefix(c.Key, []byte(records.RevisionPrefix)) {
 			return // nobody waits for it
 		}
 	}

@@ -169,6 +169,7 @@ type Store struct {
 	start, number uint64 // of the newest command; number is the writer's
 	waiter        waiter
 	commits       commits
+	visible       visible
 
 	*records.DocumentLog
 	followers followers
@@ -249,6 +250,7 @@ func (r *Store) open() (err error) {
 	if r.machine, err = machine.Open(o); err != nil {
 		return named(database, err)
 	}
+	r.visible.advance(r.machine.AppliedIndex())
 	if err := r.machine.View(r.refuseStandalone); err != nil {
 		return named(database, err)
 	}

@@ -121,13 +121,25 @@ func (c *commits) deliver(o entries.Origin) {
 
 // Commit implements [persistence.Store].
 func (r *Store) Commit(batch []naming.Record, done func(error)) {
-	changes, err := records.Plan(batch)
+	var b file.Batch
+	var err error
+	if b.Changes, err = records.Plan(batch); err == nil {
+		err = r.View(func(tx *bbolt.Tx) (err error) { b.Expects, err = records.Expectations(tx, batch); return err })
+	}
 	if err != nil {
 		done(err)
 		return
 	}
-	r.Submit(file.Batch{Changes: changes}, done)
+	r.Submit(b, func(err error) {
+		if errors.Is(err, file.ErrConflict) {
+			err = naming.ErrStale
+		}
+		done(err)
+	})
 }
+
+// Revisions returns the revisions of all services.
+func (r *Store) Revisions() ([]naming.Record, error) { return records.Revisions(r.View) }
 
 // Submit implements [records.Log].
 func (r *Store) Submit(b file.Batch, done func(error)) {
@@ -371,16 +383,23 @@ func (r *Store) applied(did machine.Applied) {
 	if did.Restored || len(did.Configs) > 0 {
 		r.TellOfConfigs(did.Configs) // none: it may be all
 	}
-	for _, c := range did.Commands {
+	var own *machine.Outcome
+	for i, c := range did.Commands {
 		waited := c.Origin.Node == r.id.Store && c.Origin.Start == r.start && r.waiter.claim(c.Origin.Number)
 		r.opt.OnApply(c.Records, !waited)
 		r.commits.deliver(c.Origin)
 		if waited {
-			r.waiter.out <- c.Results
+			own = &did.Commands[i]
 		}
 	}
 	if did.Restored {
 		r.opt.OnRestore(did.Services)
+	}
+	r.visible.advance(r.machine.AppliedIndex())
+	if own != nil {
+		r.waiter.out <- own.Results
+	}
+	if did.Restored {
 		r.deliverRestored()
 	}
 	if did.Restored || did.Members {

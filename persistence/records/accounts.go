@@ -3,11 +3,9 @@ package records
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"nactor/auth"
-	"nactor/naming"
 	"nactor/persistence/document"
 	"nactor/persistence/file"
 	"nactor/wake"
@@ -17,9 +15,16 @@ import (
 // is checked against all of them, so that no two nodes can each take away one of the last
 // two administrators. It implements [auth.Store].
 type Accounts struct {
-	documents document.Store
+	documents Documents
 	now       document.Watched[*auth.Accounts]
 	changed   wake.Change
+}
+
+// Documents is a store with a [DocumentLog].
+type Documents interface {
+	document.Store
+	UpdateDocument(ctx context.Context, name string, compute func(value []byte, version uint64) ([]byte, error)) error
+	TellOfDocument(name string) error
 }
 
 var _ auth.Store = (*Accounts)(nil)
@@ -27,7 +32,7 @@ var _ auth.Store = (*Accounts)(nil)
 const accountsDocument = "accounts"
 
 // OpenAccounts reads the accounts of a store, and follows their changes.
-func OpenAccounts(d document.Store) (*Accounts, error) {
+func OpenAccounts(d Documents) (*Accounts, error) {
 	a := &Accounts{documents: d}
 	// A document that cannot be read must not end what is in force.
 	if err := document.Follow(d, accountsDocument, a.take, func(error) {}); err != nil {
@@ -67,33 +72,22 @@ func (a *Accounts) Changed() <-chan struct{} { return a.changed.Next() }
 
 // Change implements [auth.Store].
 func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
-	for range maxAttempts {
-		value, version, err := a.documents.Document(accountsDocument)
+	return a.documents.UpdateDocument(ctx, accountsDocument, func(old []byte, version uint64) ([]byte, error) {
+		t, err := decodeAccounts(old, version)
 		if err != nil {
-			return err
-		}
-		t, err := decodeAccounts(value, version)
-		if err != nil {
-			return err
+			return nil, err
 		}
 		next, err := auth.NewAccounts(t).Apply(c)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		old := value
-		if value, err = json.Marshal(next.Tables()); err != nil {
-			return err
+		value, err := json.Marshal(next.Tables())
+		if err != nil {
+			return nil, err
 		}
-		value = file.WithUnknown(old, value, &auth.Tables{})
-		_, err = a.documents.PutDocument(ctx, accountsDocument, version, value)
-		switch {
-		case err == nil:
-			return nil // what follows the document has put it in force
-		case !errors.Is(err, file.ErrConflict):
-			return fmt.Errorf("change the users: %w", err)
-		case ctx.Err() != nil:
-			return naming.Unavailable("other nodes change the users too: %w; nothing was changed, try again", ctx.Err())
-		}
-	}
-	return naming.Unavailable("other nodes change the users all the time: nothing was changed, try again")
+		return file.WithUnknown(old, value, &auth.Tables{}), nil
+	})
 }
+
+// Reload puts in force what this node's database has.
+func (a *Accounts) Reload() error { return a.documents.TellOfDocument(accountsDocument) }

@@ -5,10 +5,9 @@ import (
 
 	"nactor/auth"
 	"nactor/naming"
-	"nactor/persistence/document"
 )
 
-func openAccounts(t *testing.T, d document.Store) *Accounts {
+func openAccounts(t *testing.T, d Documents) *Accounts {
 	t.Helper()
 	a, err := OpenAccounts(d)
 	if err != nil {

@@ -2,8 +2,8 @@ package records
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -223,35 +223,33 @@ func (c *Configurations) OnChange(f func([]configs.Key)) { c.log.followConfigs(f
 
 // Change implements [configs.Store].
 func (c *Configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
-	for {
-		b, rest, err := c.compute(names, compute)
-		if err != nil || len(b.Changes) == 0 {
+	return within(ctx, func() error {
+		var rest file.Batch
+		err := update(ctx, c.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
+			b, rest, err = c.compute(tx, names, compute)
+			return b, err
+		})
+		if err != nil || len(rest.Changes) == 0 {
 			return err
 		}
-		err = c.write(ctx, b)
-		if err == nil && len(rest.Changes) > 0 {
-			if err = c.write(ctx, rest); err != nil {
-				return naming.Unavailable("all was written but the history of what is new: %w", err)
-			}
+		if err := submitAndWait(c.log, rest); err != nil {
+			return naming.Unavailable("all was written but the history of what is new: %w", err)
 		}
-		if !errors.Is(err, file.ErrConflict) {
-			return err
-		}
-		if ctx.Err() != nil {
-			return naming.Unavailable("others change the same configuration: %w; nothing was changed, try again", ctx.Err())
-		}
-	}
+		return nil
+	})
 }
 
-func (c *Configurations) write(ctx context.Context, b file.Batch) error {
-	written := make(chan error, 1)
-	c.log.Submit(b, func(err error) { written <- err })
-	select {
-	case err := <-written:
-		return err
-	case <-ctx.Done():
-		return naming.Unavailable("the change was not written in time: %w; it may still take effect", ctx.Err())
-	}
+// Sync implements [configs.Store].
+func (c *Configurations) Sync(ctx context.Context) error { return Barrier(ctx, c.log) }
+
+// configRevisions is how many revisions all configurations share. It is part of the storage format.
+const configRevisions = 4096
+
+// configRevision returns the key of the revision that changes when a configuration is removed or
+// gets a gray release: neither shows in the record that a writer expects.
+func configRevision(k configs.Key) []byte {
+	slot := naming.Mix(naming.Hash(k.DataID, "\x00", k.Group, "\x00", k.Namespace)) % configRevisions
+	return strconv.AppendUint([]byte(RevisionPrefix+"config/"), slot, 10)
 }
 
 // maxCompared bounds the texts that a change of several is computed from, in bytes.
@@ -262,53 +260,67 @@ const maxAtOnce = 5 << 20
 
 // compute makes a batch that is written only if nothing of what it was computed from has changed. The history of a new
 // text has that text again. Where both are too much for one batch, the history is the rest, which is written next.
-func (c *Configurations) compute(names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
-	err = c.log.View(func(tx *bbolt.Tx) error {
-		settings := tx.Bucket(file.BucketSettings)
-		now := make([]*configs.Config, len(names))
-		b.Expects = make([]file.Expect, len(names))
-		size := 0
-		for i, n := range names {
-			key := configKey(n)
-			value := settings.Get(key)
-			b.Expects[i] = file.ExpectationOf(file.BucketSettings, key, value)
-			if now[i], err = decodeConfig(n, key, value); err != nil {
-				return err
-			}
-			if now[i] != nil {
-				size += len(now[i].Content)
-			}
-			if size > maxCompared {
-				return naming.Rejected("what is there has more than %d bytes: change fewer configurations at once", maxCompared)
-			}
+func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
+	settings := tx.Bucket(file.BucketSettings)
+	now := make([]*configs.Config, len(names))
+	size := 0
+	for i, n := range names {
+		key := configKey(n)
+		value := settings.Get(key)
+		b.Expects = append(b.Expects, file.ExpectationOf(file.BucketSettings, key, value), file.Expectation(tx, file.BucketSettings, configRevision(n.Key)))
+		if now[i], err = decodeConfig(n, key, value); err != nil {
+			return b, rest, err
 		}
-		todo, err := compute(now)
-		if err != nil {
-			return err
+		if now[i] != nil {
+			size += len(now[i].Content)
 		}
-		texts := 0
-		for _, w := range todo.Write {
-			texts += len(w.Content)
+		if size > maxCompared {
+			return b, rest, naming.Rejected("what is there has more than %d bytes: change fewer configurations at once", maxCompared)
 		}
-		for _, p := range todo.Past {
-			texts += len(p.Content)
+	}
+	todo, err := compute(now)
+	if err != nil {
+		return b, rest, err
+	}
+	for scope, assumed := range todo.Limits {
+		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
+		if stored, err := readCapacity(settings, scope); err != nil || stored != assumed {
+			return b, rest, cmp.Or(err, configs.ErrLimitsChanged)
 		}
-		if texts > maxAtOnce {
-			var again []*configs.Past
-			todo.Past = slices.DeleteFunc(todo.Past, func(p *configs.Past) bool {
-				if p.Op == configs.Inserted {
-					again = append(again, p)
-				}
-				return p.Op == configs.Inserted
-			})
-			if rest.Changes, err = c.plan(settings, configs.Changes{Past: again}); err != nil {
-				return err
-			}
+	}
+	if rest.Changes, err = c.plan(settings, configs.Changes{Past: splitHistory(&todo)}); err != nil {
+		return b, rest, err
+	}
+	if b.Changes, err = c.plan(settings, todo); err != nil {
+		return b, rest, err
+	}
+	for _, change := range b.Changes {
+		if k, ok := ChangedConfig(change); ok && (change.Payload == nil || !bytes.Equal(change.Key, configKey(configs.Name{Key: k}))) {
+			b.Changes = append(b.Changes, newRevision(configRevision(k)))
 		}
-		b.Changes, err = c.plan(settings, todo)
-		return err
+	}
+	return b, rest, nil
+}
+
+// splitHistory takes the history of new configurations out of changes that are too large for one batch.
+func splitHistory(todo *configs.Changes) (rest []*configs.Past) {
+	size := 0
+	for _, w := range todo.Write {
+		size += len(w.Content)
+	}
+	for _, p := range todo.Past {
+		size += len(p.Content)
+	}
+	if size <= maxAtOnce {
+		return nil
+	}
+	todo.Past = slices.DeleteFunc(todo.Past, func(p *configs.Past) bool {
+		if p.Op == configs.Inserted {
+			rest = append(rest, p)
+		}
+		return p.Op == configs.Inserted
 	})
-	return b, rest, err
+	return rest
 }
 
 // plan turns what is to be done into changes of records.
@@ -537,66 +549,4 @@ func (c *Configurations) Forget(ctx context.Context, before int64) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// capacityKey returns where the limits of a scope are.
-func capacityKey(s configs.Scope) []byte {
-	return []byte(capacityPrefix + s.Group + "\x00" + s.Namespace)
-}
-
-// Capacity implements [configs.Store].
-func (c *Configurations) Capacity(scopes ...configs.Scope) (map[configs.Scope]configs.Capacity, error) {
-	out := make(map[configs.Scope]configs.Capacity, len(scopes))
-	err := c.log.View(func(tx *bbolt.Tx) error {
-		settings := tx.Bucket(file.BucketSettings)
-		for _, s := range scopes {
-			if _, read := out[s]; read {
-				continue
-			}
-			var limits configs.Capacity
-			key := capacityKey(s)
-			if v := settings.Get(key); v != nil {
-				if err := decode(file.BucketSettings, key, v, &limits); err != nil {
-					return err
-				}
-			}
-			out[s] = limits
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read the limits of configurations: %w", err)
-	}
-	return out, nil
-}
-
-// Scopes implements [configs.Limited].
-func (c *Configurations) Scopes() (scopes []configs.Scope, err error) {
-	err = c.log.View(func(tx *bbolt.Tx) error {
-		return EachWith(tx.Bucket(file.BucketSettings), []byte(capacityPrefix), func(k, _ []byte) error {
-			group, namespace, _ := strings.Cut(string(k[len(capacityPrefix):]), "\x00")
-			scopes = append(scopes, configs.Scope{Group: group, Namespace: namespace})
-			return nil
-		})
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read the limits of configurations: %w", err)
-	}
-	return scopes, nil
-}
-
-// SetCapacity implements [configs.Store].
-func (c *Configurations) SetCapacity(ctx context.Context, s configs.Scope, limits configs.Capacity) error {
-	payload, err := marshal(limits)
-	if err != nil {
-		return naming.Invalid("limits of configurations cannot be stored: %w", err)
-	}
-	written := make(chan error, 1)
-	c.log.Submit(file.Batch{Changes: []file.Change{{Bucket: file.BucketSettings, Key: capacityKey(s), Payload: payload}}}, func(err error) { written <- err })
-	select {
-	case err := <-written:
-		return err
-	case <-ctx.Done():
-		return naming.Unavailable("the limits were not written in time: %w; they may still take effect", ctx.Err())
-	}
 }

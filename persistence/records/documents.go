@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -89,49 +90,46 @@ func (d *DocumentLog) TellOfDocument(name string) error {
 	return nil
 }
 
-// PutDocument implements [document.Store]: it writes a document, tells the watchers of its newest state, and waits for both, at most
-// until ctx ends.
+// PutDocument implements [document.Store].
 func (d *DocumentLog) PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error) {
-	if name == "" || len(name) > maxDocumentName || strings.Contains(name, "\x00") {
-		return 0, naming.Invalid("%.200q cannot be the name of a document: it must have 1 to %d bytes", name, maxDocumentName)
-	}
-	if len(value) > maxDocument {
-		return 0, naming.Invalid("document %s: %d bytes are too many, at most %d can be stored", name, len(value), maxDocument)
-	}
-	payload, err := marshal(documentRecord{version + 1, value})
+	err := d.UpdateDocument(ctx, name, func(_ []byte, stored uint64) ([]byte, error) {
+		if stored != version {
+			return nil, fmt.Errorf("document %s has version %d, not %d: %w", name, stored, version, file.ErrConflict)
+		}
+		return value, nil
+	})
 	if err != nil {
-		return 0, naming.Invalid("document %s cannot be stored: %w", name, err)
+		return 0, err
+	}
+	return version + 1, nil
+}
+
+// UpdateDocument replaces a document by what compute makes of it, and notifies the watchers on this
+// node before it returns. compute runs again if it was given a stale version; an error of it is
+// returned only for the current one. When ctx ends first the change may still take effect.
+func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute func(value []byte, version uint64) ([]byte, error)) error {
+	if name == "" || len(name) > maxDocumentName || strings.Contains(name, "\x00") {
+		return naming.Invalid("%.200q cannot be the name of a document: it must have 1 to %d bytes", name, maxDocumentName)
 	}
 	key := documentKey(name)
-	b := file.Batch{Changes: []file.Change{{Bucket: file.BucketSettings, Key: key, Payload: payload}}}
-	write := func() error {
-		if err := d.log.View(func(tx *bbolt.Tx) error {
+	return within(ctx, func() error {
+		err := update(ctx, d.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
 			now, err := readDocument(tx, name)
-			if err == nil && now.Version != version {
-				err = fmt.Errorf("document %s has version %d, not %d: %w", name, now.Version, version, file.ErrConflict)
+			if err != nil {
+				return b, err
 			}
 			b.Expects = []file.Expect{file.Expectation(tx, file.BucketSettings, key)}
-			return err
-		}); err != nil {
-			return err
-		}
-		return submitAndWait(d.log, b)
-	}
-	written := make(chan error, 1)
-	go func() { // ends when the log answers, which is bounded
-		err := write()
-		if told := d.TellOfDocument(name); err == nil {
-			err = told
-		}
-		written <- err
-	}()
-	select {
-	case err := <-written:
-		if err != nil {
-			return 0, err
-		}
-		return version + 1, nil
-	case <-ctx.Done():
-		return 0, naming.Unavailable("document %s was not written in time: %w; it may still take effect", name, ctx.Err())
-	}
+			value, err := compute(now.Value, now.Version)
+			if err != nil {
+				return b, err
+			}
+			if len(value) > maxDocument {
+				return b, naming.Invalid("document %s: %d bytes are too many, at most %d can be stored", name, len(value), maxDocument)
+			}
+			payload, err := marshal(documentRecord{now.Version + 1, value})
+			b.Changes = []file.Change{{Bucket: file.BucketSettings, Key: key, Payload: payload}}
+			return b, err
+		})
+		return cmp.Or(err, d.TellOfDocument(name))
+	})
 }

@@ -20,6 +20,9 @@ type testLog struct {
 	*DocumentLog
 	db   *bbolt.DB
 	turn sync.Mutex // held by who writes
+
+	// unseen runs once before the next batch: the writes of another node that are earlier in the log.
+	unseen func()
 }
 
 func open(t *testing.T, dir string) *testLog {
@@ -45,6 +48,10 @@ func closeLog(t *testing.T, l *testLog) {
 }
 
 func (l *testLog) Submit(b file.Batch, done func(error)) {
+	if write := l.unseen; write != nil {
+		l.unseen = nil
+		write()
+	}
 	l.turn.Lock()
 	defer l.turn.Unlock()
 	var results []error

@@ -24,7 +24,7 @@ func (s *Settings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bo
 		return false, err
 	}
 	created := false
-	err = s.change(ctx, func(tx *bbolt.Tx) (*file.Change, error) {
+	err = s.change(ctx, file.BucketNamespaces, []byte(ns.ID), func(tx *bbolt.Tx) (*file.Change, error) {
 		if tx.Bucket(file.BucketNamespaces).Get([]byte(ns.ID)) != nil {
 			return nil, nil
 		}
@@ -38,7 +38,10 @@ func (s *Settings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bo
 
 // UpdateNamespace implements [naming.Settings].
 func (s *Settings) UpdateNamespace(ctx context.Context, ns naming.Namespace) error {
-	return s.change(ctx, func(tx *bbolt.Tx) (*file.Change, error) {
+	if !storable(ns.ID) {
+		return nil
+	}
+	return s.change(ctx, file.BucketNamespaces, []byte(ns.ID), func(tx *bbolt.Tx) (*file.Change, error) {
 		if tx.Bucket(file.BucketNamespaces).Get([]byte(ns.ID)) == nil {
 			return nil, nil
 		}
@@ -52,13 +55,19 @@ func (s *Settings) UpdateNamespace(ctx context.Context, ns naming.Namespace) err
 
 // RemoveNamespace implements [naming.Settings].
 func (s *Settings) RemoveNamespace(ctx context.Context, id string) error {
-	return s.change(ctx, func(tx *bbolt.Tx) (*file.Change, error) {
-		if id == "" || tx.Bucket(file.BucketNamespaces).Get([]byte(id)) == nil {
+	if !storable(id) {
+		return nil
+	}
+	return s.change(ctx, file.BucketNamespaces, []byte(id), func(tx *bbolt.Tx) (*file.Change, error) {
+		if tx.Bucket(file.BucketNamespaces).Get([]byte(id)) == nil {
 			return nil, nil
 		}
 		return &file.Change{Bucket: file.BucketNamespaces, Key: []byte(id)}, nil
 	}, func() {})
 }
+
+// storable reports whether an id can be a key. No node has a namespace with another one.
+func storable(id string) bool { return id != "" && len(id) <= bbolt.MaxKeySize }
 
 func encodeNamespace(ns naming.Namespace) ([]byte, error) {
 	if err := ns.Check(); err != nil {

@@ -13,6 +13,10 @@ import (
 func Plan(batch []naming.Record) ([]file.Change, error) {
 	out := make([]file.Change, 0, len(batch))
 	for _, r := range batch {
+		if r.Kind == naming.RecordRevision && r.Revision != nil {
+			out = append(out, revisionChange(r.Revision))
+			continue
+		}
 		bucket, key, err := locate(r)
 		if err != nil {
 			return nil, err
@@ -60,7 +64,11 @@ func RecordOf(c file.Change) (r naming.Record, ok bool, err error) {
 			r.Overlay = v.overlay()
 		}
 	default:
-		return r, false, nil
+		if !isRevision(c) {
+			return r, false, nil
+		}
+		r.Kind = naming.RecordRevision
+		r.Revision, err = decodeRevision(c.Key, c.Payload)
 	}
 	return r, err == nil, err
 }

@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync/atomic"
 
@@ -129,7 +128,7 @@ func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug boo
 		}
 		return s.end(err)
 	}
-	return s.change(ctx, func(tx *bbolt.Tx) (*file.Change, error) {
+	return s.change(ctx, file.BucketSettings, file.KeySwitches, func(tx *bbolt.Tx) (*file.Change, error) {
 		saved, err := storedSwitches(tx)
 		if err == nil {
 			saved, err = saved.Set(entry, value)
@@ -168,48 +167,24 @@ func (s *Settings) end(err error) error {
 	return err
 }
 
-// change makes one change durable, publishes it and ends its turn. All of that happens
-// also when the caller's time is over: memory must not differ from the disk. compute makes
-// the change from what is stored; nil: there is nothing to do. written is called once it is.
-func (s *Settings) change(ctx context.Context, compute func(*bbolt.Tx) (*file.Change, error), written func()) error {
+// change updates one record and publishes the result. compute makes the change from what is
+// stored; nil: there is nothing to do. written is called once a change is durable. The result is
+// published also when the caller has given up: memory must not differ from the disk.
+func (s *Settings) change(ctx context.Context, bucket, key []byte, compute func(*bbolt.Tx) (*file.Change, error), written func()) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	published := make(chan error, 1)
-	go func() { published <- s.end(s.attempt(ctx, compute, written)) }()
-	select {
-	case err := <-published:
-		return err
-	case <-ctx.Done():
-		return naming.Unavailable("the change was not written in time: %w; it may still take effect", ctx.Err())
-	}
-}
-
-// maxAttempts bounds how often a change is computed again because another node was first.
-const maxAttempts = 32
-
-func (s *Settings) attempt(ctx context.Context, compute func(*bbolt.Tx) (*file.Change, error), written func()) error {
-	for range maxAttempts {
-		var b file.Batch
-		if err := s.log.View(func(tx *bbolt.Tx) error {
-			c, err := compute(tx)
-			if c != nil {
-				b = file.Batch{Changes: []file.Change{*c}, Expects: []file.Expect{file.Expectation(tx, c.Bucket, c.Key)}}
-			}
-			return err
-		}); err != nil || b.Changes == nil {
-			return err
+	return within(ctx, func() error {
+		var change *file.Change
+		if err := update(ctx, s.log, func(tx *bbolt.Tx) (_ file.Batch, err error) {
+			change, err = compute(tx)
+			return setting(tx, bucket, key, change), err
+		}); err != nil {
+			return s.end(err)
 		}
-		err := submitAndWait(s.log, b)
-		switch {
-		case err == nil:
+		if change != nil {
 			written()
-			return s.load(true)
-		case !errors.Is(err, file.ErrConflict):
-			return err
-		case ctx.Err() != nil:
-			return naming.Unavailable("other nodes change the settings too: %w; nothing was changed, try again", ctx.Err())
 		}
-	}
-	return naming.Unavailable("other nodes change the settings all the time: nothing was changed, try again")
+		return s.end(s.load(change != nil))
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -112,9 +111,10 @@ func TestSettingsTimeOut(t *testing.T) {
 	s := settings(t, b, func(*naming.Switches) { changed <- struct{}{} })
 	b.turn.Lock() // the disk is slow
 	ctx, cancel := context.WithCancel(t.Context())
-	answer := make(chan error, 2)
+	answer, submitted := make(chan error, 2), make(chan struct{})
+	b.unseen = func() { close(submitted) }
 	go func() { answer <- s.SetSwitch(ctx, "check", "false", false) }()
-	s.awaitTurn() // until it is being written
+	<-submitted
 	go func() {
 		_, err := s.CreateNamespace(ctx, naming.Namespace{ID: "n"}) // waits for its turn
 		answer <- err
@@ -147,13 +147,6 @@ func TestRefusedChangeChangesNothing(t *testing.T) {
 	}
 	if !s.Switches().HealthCheckEnabled || len(s.Namespaces()) != 0 {
 		t.Error("changed")
-	}
-}
-
-// awaitTurn returns when a change is at work.
-func (s *Settings) awaitTurn() {
-	for len(s.turn) == 0 {
-		runtime.Gosched()
 	}
 }
 

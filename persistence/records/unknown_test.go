@@ -37,7 +37,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 		if err := settings.SetSwitch(ctx, "healthCheckTimes", fmt.Sprint(i), false); err != nil {
 			t.Fatal(err)
 		}
-		if err := texts.SetCapacity(ctx, configs.Scope{Group: "G"}, configs.Capacity{Quota: i}); err != nil {
+		if err := texts.UpdateCapacity(ctx, configs.Scope{Group: "G"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: i} }); err != nil {
 			t.Fatal(err)
 		}
 		if err := texts.Change(ctx, []configs.Name{name}, func([]*configs.Config) (configs.Changes, error) {

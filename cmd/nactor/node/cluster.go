@@ -197,6 +197,9 @@ func (n *Node) serveShare(ctx context.Context) error {
 	if err := n.reconciled(ctx); err != nil {
 		return err
 	}
+	if err := n.awaitSwitch(ctx); err != nil {
+		return err
+	}
 	n.appointAdmin(ctx)
 	n.setStatus("UP", "")
 	return nil

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,26 @@ type platform interface {
 	Accounts() auth.Store
 	// Settings returns the switches of own, and the namespaces of the platform.
 	Settings(own naming.Settings) naming.Settings
+	// reload puts the accounts in force that this node has after a sync of its configurations.
+	reload() error
+}
+
+// sync returns when this node shows every durable write that was acknowledged before the call.
+func (n *Node) sync(ctx context.Context) error {
+	if n.database != nil && n.raft != nil { // else the store has the configurations too
+		if err := records.Barrier(ctx, n.raft); err != nil {
+			return err
+		}
+	}
+	return n.syncConfigs(ctx)
+}
+
+// syncConfigs is sync for what the platform keeps.
+func (n *Node) syncConfigs(ctx context.Context) error {
+	if err := n.configs.Sync(ctx); err != nil {
+		return err
+	}
+	return errors.Join(n.platform.reload(), n.settings.Reload(ctx))
 }
 
 // openPlatform opens the database that is configured, or finds the place for platform data in the node's own
@@ -68,12 +89,13 @@ func (n *Node) warnOfShippedPassword() {
 // embedded is the node's own store.
 type embedded struct {
 	configurations configs.Store
-	accounts       auth.Store
+	accounts       *records.Accounts
 }
 
 func (e embedded) Configurations() configs.Store                { return e.configurations }
 func (e embedded) Accounts() auth.Store                         { return e.accounts }
 func (e embedded) Settings(own naming.Settings) naming.Settings { return own }
+func (e embedded) reload() error                                { return e.accounts.Reload() }
 
 // external is a database that other nodes use too. They are told at once what this one has written. What they
 // miss, they find by themselves a little later.
@@ -86,6 +108,8 @@ func (e external) Accounts() auth.Store { return sharedAccounts{e.n.database.Acc
 func (e external) Settings(own naming.Settings) naming.Settings {
 	return sharedSettings{own, e.n.database.Namespaces(), e.n}
 }
+
+func (external) reload() error { return nil }
 
 type sharedConfigs struct {
 	configs.Store

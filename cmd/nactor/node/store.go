@@ -16,7 +16,6 @@ import (
 	"nactor/naming"
 	"nactor/persistence"
 	"nactor/persistence/alone"
-	"nactor/persistence/document"
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
 	"nactor/persistence/voters"
@@ -25,7 +24,7 @@ import (
 // store is what a node keeps its durable data in.
 type store interface {
 	persistence.Store
-	document.Store
+	records.Documents
 	Configurations() configs.Store
 	Settings(onChange ...func(*naming.Switches)) (*records.Settings, error)
 }
@@ -79,6 +78,14 @@ func (n *Node) applied(records []naming.Record, unasked bool) {
 	if s := n.live.Load(); s != nil {
 		s.Applied(records, unasked)
 	}
+}
+
+// voterIDs returns the members of the store.
+func (n *Node) voterIDs() (ids []string) {
+	for _, v := range n.raft.Peers() {
+		ids = append(ids, v.ID)
+	}
+	return ids
 }
 
 // raftAddress returns where the store of a node is now: addresses may change, ids do not. A removed

@@ -115,6 +115,43 @@ func (n *Node) goAlong(ctx context.Context) error {
 	return nil
 }
 
+// awaitSwitch keeps a new cluster without 1.X from serving before its first decision. Until then it
+// runs by the rules of 1.X, where an operator's change to an ephemeral instance is not stored.
+func (n *Node) awaitSwitch(ctx context.Context) error {
+	t := time.NewTicker(readyPause / 5)
+	defer t.Stop()
+	var explained time.Time
+	for !n.cfg.UpgradeFrom1X && n.upgrade.State().Epoch == 0 && !n.has1X() {
+		if time.Since(explained) > time.Second {
+			explained = time.Now()
+			n.setStatus("STARTING", n.switchWaitsFor(ctx))
+		}
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// switchWaitsFor says why the cluster has not switched to 2.0 yet.
+func (n *Node) switchWaitsFor(ctx context.Context) string {
+	const waits = "nacos.core.support.upgrade.from.1x is false: waiting for the cluster to switch to 2.0"
+	ctx, cancel := context.WithTimeout(ctx, readyPause)
+	defer cancel()
+	e, err := n.upgrade.Explain(ctx)
+	if err != nil || len(e.WaitsFor) == 0 {
+		return waits
+	}
+	return waits + ": " + strings.Join(e.WaitsFor, "; ")
+}
+
+// has1X reports whether the cluster has a member of 1.X, and so has to serve by its rules.
+func (n *Node) has1X() bool {
+	return n.java.Lead() || slices.ContainsFunc(n.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Old(m.Version) })
+}
+
 // tooLate tells why a 1.X node cannot join any more.
 func (n *Node) tooLate() error {
 	if !switchover.Old(n.cfg.AsVersion) {
@@ -182,6 +219,14 @@ func (d *doubleWrite) Switches() *naming.Switches {
 func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug bool) error {
 	if entry != entryDoubleWrite && entry != entryBatch {
 		return d.Settings.SetSwitch(ctx, entry, value, debug)
+	}
+	if !debug { // the response depends on whether double write is closed
+		if err := records.Barrier(ctx, d.n.raft); err != nil {
+			return err
+		}
+		if err := d.n.upgrade.CatchUp(ctx); err != nil {
+			return naming.Unavailable("this node has not applied the latest decision of the cluster: %w; try again", err)
+		}
 	}
 	wanted, err := d.Switches().Set(entry, value)
 	if err == nil && entry == entryDoubleWrite {

@@ -21,6 +21,7 @@ type ledger struct {
 	mu sync.Mutex
 
 	batches []entry
+	stored  map[int]*naming.Revision // by slot
 	disks   map[string]*disk
 	newest  document   // version of what the nodes share
 	rand    *rand.Rand // of answers that are lost
@@ -54,7 +55,7 @@ const (
 )
 
 func newLedger(w *world) *ledger {
-	return &ledger{w: w, disks: map[string]*disk{}, rand: rand.New(rand.NewPCG(w.seed, 600))}
+	return &ledger{w: w, stored: map[int]*naming.Revision{}, disks: map[string]*disk{}, rand: rand.New(rand.NewPCG(w.seed, 600))}
 }
 
 // store is the ledger as one node sees it. It implements actors.Committer.
@@ -73,15 +74,26 @@ func (s store) Commit(batch []naming.Record, done func(error)) {
 			time.AfterFunc(commitPatience, func() { done(naming.Unavailable("the store has no leader; try again later")) })
 			return
 		}
-		s.mu.Lock()
-		s.batches = append(s.batches, entry{by: s.n.name, from: s.n, records: slices.Clone(batch)})
-		for _, r := range batch {
-			s.w.trace("%s writes down %s %s, gone: %v", s.n.name, r.Key.Name, r.Addr.IP, r.Delete)
-		}
-		s.mu.Unlock()
+		err := s.append(batch)
 		s.read()
-		done(nil)
+		done(err)
 	})
+}
+
+// append adds a batch to the ledger, unless it is stale.
+func (s store) append(batch []naming.Record) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := batch[len(batch)-1]
+	if last.Basis.Revision != s.stored[last.Revision.Slot].Version() {
+		return naming.ErrStale
+	}
+	s.stored[last.Revision.Slot] = last.Revision
+	s.batches = append(s.batches, entry{by: s.n.name, from: s.n, records: slices.Clone(batch)})
+	for _, r := range batch[:len(batch)-1] {
+		s.w.trace("%s writes down %s %s, gone: %v", s.n.name, r.Key.Name, r.Addr.IP, r.Delete)
+	}
+	return nil
 }
 
 // disk returns the disk of the node. The lock is held.
@@ -117,8 +129,34 @@ func (s store) read() {
 	}
 }
 
-// index returns how far the node has read.
-func (s store) index() uint64 {
+// AwaitIndex implements actors.Log.
+func (s store) AwaitIndex(ctx context.Context, index uint64) error {
+	t := time.NewTicker(commitTime)
+	defer t.Stop()
+	for s.read(); s.Index() < index; s.read() {
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// Revisions implements actors.Log.
+func (s store) Revisions() (all []naming.Record, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range s.batches[:s.disk().applied] {
+		if n := len(e.records); n > 0 {
+			all = append(all, e.records[n-1])
+		}
+	}
+	return all, nil
+}
+
+// Index implements actors.Log.
+func (s store) Index() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return uint64(s.disk().applied)

@@ -68,7 +68,7 @@ func (w *world) boot(name string) *node {
 	rules := naming.DefaultRules()
 	config := actors.Config{
 		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
-		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, StoreIndex: n.store.index, Silent: n.doubt,
+		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, Silent: n.doubt,
 	}
 	if w.upgrades {
 		n.upgrade, config.Begin = upgrade.New(), n.beginning()

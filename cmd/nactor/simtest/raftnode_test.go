@@ -89,7 +89,7 @@ func (n *node) openRaft(config *actors.Config) {
 	port.listen(r.Serve)
 	n.wg.Go(func() { r.configs.Run(n.life) })
 	n.raft = r
-	config.Store, config.Saved, config.StoreIndex = r.Store, r.Saved, r.Index
+	config.Store, config.Saved, config.Log = r.Store, r.Saved, r.Store
 }
 
 // ready reports whether the store lets its node become ready.

@@ -1,0 +1,163 @@
+package service_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/actors/service"
+	"nactor/naming"
+)
+
+var (
+	persistent = instance(1, false)
+	stored     = naming.Record{Kind: naming.RecordInstance, Key: key, Addr: persistent.Addr(), Instance: persistent}
+	deregister = naming.Deregister{Addr: persistent.Addr()}
+)
+
+func register() naming.Register { return naming.Register{Instance: instance(1, false)} }
+
+// elsewhere has another owner write records, which this node applies only with its next commit.
+func (r *rig) elsewhere(receipts []naming.Receipt, records ...naming.Record) {
+	next := r.views.Stored(key).Next(key, r.time.Next(), receipts)
+	r.unseen = append(records, naming.Record{Kind: naming.RecordRevision, Revision: next})
+}
+
+// A command has the effect and the response that it would have on the current state.
+func TestStaleOwner(t *testing.T) {
+	removed := naming.Record{Kind: naming.RecordInstance, Key: key, Addr: persistent.Addr(), Delete: true}
+	offline := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: persistent.Addr(), Overlay: &naming.Overlay{Weight: 1}}
+	unchecked := naming.Record{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{
+		Clusters: []naming.ClusterMeta{{Name: "DEFAULT", Checker: naming.HealthChecker{Type: "NONE"}}},
+	}}
+	unhealthy, weight := stored, 2.0
+	unhealthy.Instance = instance(1, false)
+	unhealthy.Instance.Healthy = false
+	gone := func(in *naming.Instance) bool { return in == nil }
+	there := func(in *naming.Instance) bool { return in != nil }
+	for _, tt := range []struct {
+		name          string
+		known, unseen []naming.Record
+		cmd           naming.Command
+		rejected      bool
+		want          func(*naming.Instance) bool
+	}{
+		{"deregister in an unknown service", nil, []naming.Record{stored}, deregister, false, gone},
+		{"register what seems registered", []naming.Record{stored}, []naming.Record{removed}, register(), false, there},
+		{"patch what seems missing", nil, []naming.Record{stored}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
+			func(in *naming.Instance) bool { return in.Weight == weight }},
+		{"patch what seems online", []naming.Record{stored}, []naming.Record{offline}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
+			func(in *naming.Instance) bool { return in.Weight == weight && !in.Enabled }},
+		{"edit metadata in an unknown service", nil, []naming.Record{stored}, naming.EditMetadata{Metadata: naming.MetadataOf(map[string]string{"k": "v"})}, false,
+			func(in *naming.Instance) bool { return len(in.Metadata) == 1 }},
+		{"set what seems the health", []naming.Record{unchecked, stored}, []naming.Record{unhealthy}, naming.SetHealth{Addr: persistent.Addr(), Healthy: true}, false,
+			func(in *naming.Instance) bool { return in.Healthy }},
+		{"set the health of what was deregistered", []naming.Record{unchecked, stored}, []naming.Record{removed}, naming.SetHealth{Addr: persistent.Addr()}, false, gone},
+		{"create what seems missing", nil, []naming.Record{stored}, naming.CreateService{}, true, there},
+		{"remove what seems empty", []naming.Record{unchecked}, []naming.Record{stored}, naming.RemoveService{}, true, there},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := start(t, false)
+				r.views.Apply(tt.known)
+				r.elsewhere(nil, tt.unseen...)
+				if err := <-r.ask(tt.cmd); (err != nil) != tt.rejected || naming.KindOf(err) == naming.KindUnavailable {
+					t.Errorf("response %v", err)
+				}
+				if r.unseen != nil {
+					t.Fatal("the store was not asked")
+				}
+				if in := r.views.View(key).Find(persistent.Addr()); !tt.want(in) {
+					t.Errorf("the instance is %+v", in)
+				}
+			})
+		})
+	}
+}
+
+// A registration that was retried at the next owner does not undo a later deregistration.
+func TestCommandTakesEffectOnce(t *testing.T) {
+	for name, executed := range map[string]func(*rig, naming.Version){
+		"here": func(r *rig, v naming.Version) {
+			if _, err := r.Do(r.t.Context(), key, register(), v); err != nil {
+				r.t.Fatal(err)
+			}
+			r.do(deregister)
+		},
+		"elsewhere": func(r *rig, v naming.Version) { r.elsewhere([]naming.Receipt{{Command: v, OK: true}}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := start(t, false)
+				version := r.time.Next()
+				executed(r, version)
+				if _, err := r.Do(t.Context(), key, register(), version); err != nil || r.listed() > 0 {
+					t.Errorf("response %v, %d instances are listed", err, r.listed())
+				}
+			})
+		})
+	}
+}
+
+func TestCommandWhoseReceiptWasDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		version := r.time.Next()
+		r.views.Apply([]naming.Record{{Kind: naming.RecordRevision, Revision: &naming.Revision{Slot: key.Slot(), Floor: version.Time}}})
+		if _, err := r.Do(t.Context(), key, register(), version); !errors.Is(err, service.ErrMoved) || r.listed() > 0 {
+			t.Errorf("response %v, %d instances are listed", err, r.listed())
+		}
+	})
+}
+
+// A node that was paused does not compute a command again whose caller has given up.
+func TestExpiredCommandIsNotRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.slow = true
+		response := r.ask(register())
+		time.Sleep(naming.MaxRequestTime + time.Second)
+		r.elsewhere(nil)
+		r.release(&r.writes)
+		synctest.Wait()
+		if err := <-response; naming.KindOf(err) != naming.KindUnavailable || r.listed() > 0 {
+			t.Errorf("response %v, %d instances are listed", err, r.listed())
+		}
+	})
+}
+
+// "Nothing to change" is no response while the write that it relies on may still fail.
+func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.refusal = errors.New("disk is full")
+		responses := make(chan error, 2)
+		reply := func(_ naming.Result, _ []naming.Registration, err error) { responses <- err }
+		r.DoAll([]service.Request{{Key: key, Command: register(), Reply: reply}, {Key: key, Command: register(), Reply: reply}})
+		if first, second := <-responses, <-responses; first == nil || second == nil {
+			t.Errorf("responses %v and %v", first, second)
+		}
+	})
+}
+
+// An instance that seems gone may send its heartbeats to a member that is cut off.
+func TestOverlayIsKeptWhileAMemberIsAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		in := instance(1, true)
+		r.do(naming.Register{Instance: in})
+		r.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 1}})
+		for range 60 {
+			r.MemberAway()
+			time.Sleep(5 * time.Second)
+		}
+		kept := func() bool { v := r.views.View(key); return v != nil && v.Overlays[in.Addr()] != nil }
+		if time.Sleep(r.Rules().Remember / 2); !kept() || r.listed() != 0 {
+			t.Errorf("soon after the member is back: kept %v, %d instances are listed", kept(), r.listed())
+		}
+		if time.Sleep(r.Rules().Remember); kept() {
+			t.Error("it is kept for ever")
+		}
+	})
+}

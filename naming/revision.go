@@ -1,0 +1,81 @@
+package naming
+
+import "slices"
+
+// Revision names a state of a service's durable records. In a cluster every write expects the
+// revision that it was computed from and replaces it, so the store rejects a write from a stale
+// copy. A revision is immutable; nil is that of a service that was never written.
+type Revision struct {
+	Slot int     // see [Key.Slot]
+	ID   Version // unique, so a state that changes and changes back has a new revision
+
+	// Receipts record the latest forwarded commands, ordered by version. A retry or a delayed
+	// copy of a command finds its receipt and is not executed again.
+	Receipts []Receipt
+	// Floor is the time of the newest receipt that was dropped. A command that old may have been
+	// executed already.
+	Floor uint64
+}
+
+// Receipt records that a command was executed.
+type Receipt struct {
+	Command Version
+	OK      bool // its response was a plain success, which can be given again
+}
+
+// RevisionSlots bounds the number of revisions. A revision has to outlive its service, so services
+// share a fixed set of them. Sharing costs a retry when two of them are written at once.
+const RevisionSlots = 64 * Partitions
+
+// Slot returns which revision a service uses. It is part of the storage format.
+func (k Key) Slot() int { return int(Mix(k.Hash()) % RevisionSlots) }
+
+// ErrStale rejects a write whose base revision is no longer the stored one. Nothing was written.
+var ErrStale = Unavailable("the service was changed through another node; nothing was written, try again")
+
+// Receipts are kept for longer than a command can be retried, but only a limited number of them.
+const (
+	receiptTime = 2 * MaxRequestTime
+	maxReceipts = 128
+)
+
+// Version returns the ID, which is zero for nil.
+func (r *Revision) Version() Version {
+	if r == nil {
+		return Version{}
+	}
+	return r.ID
+}
+
+// Receipt returns the receipt of a command, if there is one.
+func (r *Revision) Receipt(command Version) (Receipt, bool) {
+	if r == nil {
+		return Receipt{}, false
+	}
+	i, found := slices.BinarySearchFunc(r.Receipts, Receipt{Command: command}, compareReceipts)
+	if !found {
+		return Receipt{}, false
+	}
+	return r.Receipts[i], true
+}
+
+// Forgot reports whether a command without a receipt may have had one.
+func (r *Revision) Forgot(command Version) bool { return r != nil && command.Time <= r.Floor }
+
+// Next returns the revision that follows r after a write to a service, with more receipts.
+func (r *Revision) Next(key Key, id Version, added []Receipt) *Revision {
+	next := &Revision{Slot: key.Slot(), ID: id}
+	var all []Receipt
+	if r != nil {
+		next.Floor, all = r.Floor, r.Receipts
+	}
+	all = slices.Concat(all, added)
+	slices.SortFunc(all, compareReceipts)
+	for len(all) > 0 && (len(all) > max(maxReceipts, len(added)) || all[0].Command.Time+uint64(receiptTime) < id.Time) {
+		next.Floor, all = max(next.Floor, all[0].Command.Time), all[1:]
+	}
+	next.Receipts = append(next.Receipts, all...)
+	return next
+}
+
+func compareReceipts(a, b Receipt) int { return a.Command.Compare(b.Command) }

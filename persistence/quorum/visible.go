@@ -1,0 +1,25 @@
+package quorum
+
+import (
+	"context"
+	"sync/atomic"
+
+	"nactor/wake"
+)
+
+// visible is the last log entry whose changes have reached OnApply. The database is ahead of it
+// for a moment after each transaction.
+type visible struct {
+	index    atomic.Uint64
+	advanced wake.Change
+}
+
+func (v *visible) advance(index uint64) {
+	v.index.Store(index)
+	v.advanced.Tell()
+}
+
+// AwaitIndex waits until a log entry is visible to readers of services on this node, or ctx ends.
+func (r *Store) AwaitIndex(ctx context.Context, index uint64) error {
+	return r.visible.advanced.Await(ctx, func() bool { return r.visible.index.Load() >= index })
+}

@@ -1,0 +1,135 @@
+package records
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"strconv"
+
+	"go.etcd.io/bbolt"
+
+	"nactor/naming"
+	"nactor/persistence/file"
+)
+
+// RevisionPrefix begins the keys of all revisions in the bucket of settings, which the previous
+// release stores and ignores.
+const RevisionPrefix = "revision/"
+
+const serviceRevisionPrefix = RevisionPrefix + "service/"
+
+// The payload of a [naming.Revision] is rewritten by every commit, so it is binary, big endian:
+//
+//	ID          8 bytes time, 4 bytes node
+//	floor       8 bytes
+//	receipts    each 8 bytes time, 4 bytes node, 1 byte: 1 if OK
+const (
+	versionSize  = 8 + 4
+	revisionHead = versionSize + 8
+	receiptSize  = versionSize + 1
+)
+
+func revisionKey(slot int) []byte {
+	return strconv.AppendInt([]byte(serviceRevisionPrefix), int64(slot), 10)
+}
+
+func isRevision(c file.Change) bool {
+	return bytes.HasPrefix(c.Key, []byte(serviceRevisionPrefix)) && bytes.Equal(c.Bucket, file.BucketSettings)
+}
+
+func appendVersion(b []byte, v naming.Version) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, v.Time), v.Node)
+}
+
+func readVersion(b []byte) naming.Version {
+	return naming.Version{Time: binary.BigEndian.Uint64(b), Node: binary.BigEndian.Uint32(b[8:])}
+}
+
+func revisionChange(r *naming.Revision) file.Change {
+	b := make([]byte, 0, revisionHead+len(r.Receipts)*receiptSize)
+	b = binary.BigEndian.AppendUint64(appendVersion(b, r.ID), r.Floor)
+	for _, receipt := range r.Receipts {
+		ok := byte(0)
+		if receipt.OK {
+			ok = 1
+		}
+		b = append(appendVersion(b, receipt.Command), ok)
+	}
+	return file.Change{Bucket: file.BucketSettings, Key: revisionKey(r.Slot), Payload: b}
+}
+
+func decodeRevision(key, payload []byte) (*naming.Revision, error) {
+	slot, err := strconv.Atoi(string(key[len(serviceRevisionPrefix):]))
+	if err != nil || slot < 0 || slot >= naming.RevisionSlots || len(payload) < revisionHead || (len(payload)-revisionHead)%receiptSize != 0 {
+		return nil, file.Damaged("record %s/%q of %d bytes is not a revision", file.BucketSettings, key, len(payload))
+	}
+	r := &naming.Revision{Slot: slot, ID: readVersion(payload), Floor: binary.BigEndian.Uint64(payload[versionSize:])}
+	if n := (len(payload) - revisionHead) / receiptSize; n > 0 {
+		r.Receipts = make([]naming.Receipt, n)
+	}
+	for i := range r.Receipts {
+		b := payload[revisionHead+i*receiptSize:]
+		r.Receipts[i] = naming.Receipt{Command: readVersion(b), OK: b[versionSize] == 1}
+	}
+	return r, nil
+}
+
+// readRevision decodes a stored value; nil has no revision.
+func readRevision(key, value []byte) (*naming.Revision, error) {
+	if value == nil {
+		return nil, nil
+	}
+	payload, err := file.Unseal(file.BucketSettings, key, value)
+	if err != nil {
+		return nil, err
+	}
+	return decodeRevision(key, payload)
+}
+
+// Revisions returns the revisions of all services.
+func Revisions(view viewer) (all []naming.Record, err error) {
+	err = view(func(tx *bbolt.Tx) error {
+		return EachWith(tx.Bucket(file.BucketSettings), []byte(serviceRevisionPrefix), func(k, v []byte) error {
+			r, err := readRevision(k, v)
+			all = append(all, naming.Record{Kind: naming.RecordRevision, Revision: r})
+			return err
+		})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the revisions of services: %w", err)
+	}
+	return all, nil
+}
+
+// Expectations returns the conditions of a batch that ends in a record with a [naming.Basis].
+func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
+	if len(batch) == 0 || batch[len(batch)-1].Basis == nil {
+		return nil, nil
+	}
+	last := batch[len(batch)-1]
+	key := revisionKey(last.Revision.Slot)
+	value := tx.Bucket(file.BucketSettings).Get(key)
+	stored, err := readRevision(key, value)
+	if err != nil {
+		return nil, err
+	}
+	expects := []file.Expect{file.ExpectationOf(file.BucketSettings, key, value)}
+	if stored.Version() != last.Basis.Revision {
+		// Stale already. The log rejects it all the same, so that the retry finds this node
+		// up to date and cannot spin.
+		expects[0].Sum = ^expects[0].Sum
+		return expects, nil
+	}
+	expect := func(kind naming.RecordKind, addr naming.Addr) {
+		// What has no valid key cannot have been stored.
+		if bucket, key, err := locate(naming.Record{Kind: kind, Key: last.Key, Addr: addr}); err == nil {
+			expects = append(expects, file.Expectation(tx, bucket, key))
+		}
+	}
+	expect(naming.RecordService, naming.Addr{})
+	for _, addr := range last.Basis.Read {
+		expect(naming.RecordInstance, addr)
+		expect(naming.RecordOverlay, addr)
+	}
+	return expects, nil
+}

@@ -1,0 +1,95 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"nactor/naming"
+	"nactor/persistence/file"
+)
+
+// update is the read-modify-write of everything but services. compute reads this node's copy,
+// which may be stale, and returns a batch that expects what it has read. The log accepts the batch
+// only if that is still stored; otherwise compute runs again on the newer copy.
+//
+// A batch without changes is submitted too, and so are the expectations that come with an error
+// of compute: "nothing to change" and "exists already" hold only if the copy was current.
+//
+// ctx limits the attempts. A batch that was submitted is waited for, which the log bounds.
+func update(ctx context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, error)) error {
+	for {
+		var b file.Batch
+		var rejection error
+		if err := log.View(func(tx *bbolt.Tx) error { b, rejection = compute(tx); return nil }); err != nil {
+			return err
+		}
+		if rejection != nil {
+			b.Changes = nil
+		}
+		// After the read: a process that was paused must not write what its caller has given up
+		// on the basis of a newer state.
+		if expired(ctx) {
+			return naming.Unavailable("the change could not be written in time: %w; nothing was changed, try again", cmp.Or(ctx.Err(), context.DeadlineExceeded))
+		}
+		if len(b.Changes)+len(b.Expects) == 0 {
+			return rejection
+		}
+		switch err := submitAndWait(log, b); {
+		case err == nil:
+			return rejection
+		case !errors.Is(err, file.ErrConflict):
+			return err
+		}
+	}
+}
+
+// expired does not wait for the timer of ctx, which may not have fired yet after a pause.
+func expired(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ctx.Err() != nil || ok && time.Now().After(deadline)
+}
+
+// within returns the result of write, or an error when ctx ends first. write goes on in that case,
+// until the log responds.
+func within(ctx context.Context, write func() error) error {
+	written := make(chan error, 1)
+	go func() { written <- write() }()
+	select {
+	case err := <-written:
+		return err
+	case <-ctx.Done():
+		return naming.Unavailable("the change was not written in time: %w; it may still take effect", ctx.Err())
+	}
+}
+
+// Barrier returns when this node's database has every write that was acknowledged, on any node,
+// before the call.
+func Barrier(ctx context.Context, log Log) error {
+	return within(ctx, func() error { return submitAndWait(log, file.Batch{}) })
+}
+
+// A record that is removed, or set back, looks as if it had never changed, and a delayed write
+// would find what it expects. So such changes also replace a revision, a random token that the
+// writers expect.
+
+func newRevision(key []byte) file.Change {
+	return file.Change{Bucket: file.BucketSettings, Key: key, Payload: []byte(rand.Text())}
+}
+
+// settingsRevision covers switches, namespaces and capacities.
+var settingsRevision = []byte(RevisionPrefix + "settings")
+
+// setting returns the batch that changes a setting; nil confirms that there is nothing to change.
+func setting(tx *bbolt.Tx, bucket, key []byte, change *file.Change) file.Batch {
+	b := file.Batch{Expects: []file.Expect{file.Expectation(tx, bucket, key)}}
+	if change != nil {
+		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, settingsRevision))
+		b.Changes = []file.Change{*change, newRevision(settingsRevision)}
+	}
+	return b
+}

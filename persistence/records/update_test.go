@@ -1,0 +1,165 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"nactor/auth"
+	"nactor/configs"
+	"nactor/naming"
+)
+
+// writer is a node that writes to a log.
+type writer struct {
+	t        *testing.T
+	ctx      context.Context
+	configs  *Configurations
+	settings *Settings
+	accounts *Accounts
+}
+
+func newWriter(t *testing.T, l *testLog) *writer {
+	settings, err := NewSettings(l, func(*Settings) {}, nil)
+	accounts, err2 := OpenAccounts(l)
+	if err := errors.Join(err, err2); err != nil {
+		t.Fatal(err)
+	}
+	return &writer{t, t.Context(), NewConfigurations(l), settings, accounts}
+}
+
+var (
+	app = configs.Name{Key: configs.Key{Group: "G", DataID: "app"}}
+	tag = configs.Name{Key: app.Key, Variant: configs.TagRelease("blue")}
+)
+
+type write func(*writer) error
+
+func publishing(n configs.Name, content, cas string) write {
+	return func(w *writer) error {
+		p := configs.Publish{Name: n, Content: content, CAS: cas}
+		return w.configs.Change(w.ctx, []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) })
+	}
+}
+
+func removeApp(w *writer) error {
+	return w.configs.Change(w.ctx, []configs.Name{app}, func(now []*configs.Config) (configs.Changes, error) {
+		return configs.Remove(app, now[0], 1, configs.Author{}), nil
+	})
+}
+
+func createNamespace(w *writer) error {
+	created, err := w.settings.CreateNamespace(w.ctx, naming.Namespace{ID: "dev", Name: "dev"})
+	if err == nil && !created {
+		return errors.New("the namespace exists already")
+	}
+	return err
+}
+
+func removeNamespace(w *writer) error { return w.settings.RemoveNamespace(w.ctx, "dev") }
+
+func changing(c auth.Change) write {
+	return func(w *writer) error { return w.accounts.Change(w.ctx, c) }
+}
+
+func limiting(edit func(*configs.Capacity)) write {
+	return func(w *writer) error { return w.configs.UpdateCapacity(w.ctx, configs.Scope{}, edit) }
+}
+
+func content(n configs.Name, want string) func(*writer) bool {
+	return func(w *writer) bool {
+		c, err := w.configs.Get(n)
+		return err == nil && (c == nil && want == "" || c != nil && c.Content == want)
+	}
+}
+
+func namespaces(n int) func(*writer) bool {
+	return func(w *writer) bool { return len(w.settings.Namespaces()) == n }
+}
+
+func (w *writer) must(all ...write) {
+	for _, write := range all {
+		if err := write(w); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+}
+
+// A write from a stale copy has the effect and the response that it would have on the current state.
+func TestStaleWriter(t *testing.T) {
+	createUser, removeUser := changing(auth.CreateUser{User: auth.User{Name: "u"}}), changing(auth.RemoveUser{Name: "u"})
+	for _, tt := range []struct {
+		name          string
+		known, unseen []write
+		write         write
+		want          func(*writer) bool
+	}{
+		{"remove a config that seems missing", nil, []write{publishing(app, "a", "")}, removeApp, content(app, "")},
+		{"remove a config with an unseen gray release", []write{publishing(app, "a", "")}, []write{publishing(tag, "b", "")}, removeApp, content(tag, "")},
+		{"roll back to what seems published", []write{publishing(app, "a", "")}, []write{publishing(app, "b", "")}, publishing(app, "a", ""), content(app, "a")},
+		{"casMd5 that seems outdated", []write{publishing(app, "a", "")}, []write{publishing(app, "b", "")}, publishing(app, "c", configs.MD5("b")), content(app, "c")},
+		{"remove a namespace that seems missing", nil, []write{createNamespace}, removeNamespace, namespaces(0)},
+		{"create a namespace that seems to exist", []write{createNamespace}, []write{removeNamespace}, createNamespace, namespaces(1)},
+		{"create a user that seems to exist", []write{createUser}, []write{removeUser}, createUser,
+			func(w *writer) bool { return len(w.accounts.Accounts().Tables().Users) == 1 }},
+		{"add a role to a user that seems missing", nil, []write{createUser}, changing(auth.AddRole{Role: auth.Role{Name: "r", User: "u"}}),
+			func(w *writer) bool { return len(w.accounts.Accounts().Tables().Roles) == 1 }},
+		{"change another limit", nil, []write{limiting(func(c *configs.Capacity) { c.Quota = 1 })}, limiting(func(c *configs.Capacity) { c.MaxSize = 2 }),
+			func(w *writer) bool {
+				limits, err := w.configs.Capacity(configs.Scope{})
+				return err == nil && limits[configs.Scope{}] == configs.Capacity{Quota: 1, MaxSize: 2}
+			}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := open(t, t.TempDir())
+			stale, other := newWriter(t, l), newWriter(t, l)
+			stale.must(tt.known...)
+			l.unseen = func() { other.must(tt.unseen...) }
+			stale.must(tt.write)
+			if l.unseen != nil || !tt.want(stale) {
+				t.Errorf("the write has no effect; the log was asked: %v", l.unseen == nil)
+			}
+		})
+	}
+}
+
+// A client gives up on a write, repeats it through another node, and undoes it. The first write
+// arrives afterwards, and finds the record as it was.
+func TestDelayedWriteAfterAChangeBack(t *testing.T) {
+	switching := func(value string) write {
+		return func(w *writer) error { return w.settings.SetSwitch(w.ctx, "pushEnabled", value, false) }
+	}
+	for name, tt := range map[string]struct {
+		do, undo write
+		undone   func(*writer) bool
+	}{
+		"config":    {publishing(app, "a", ""), removeApp, content(app, "")},
+		"namespace": {createNamespace, removeNamespace, namespaces(0)},
+		"switch":    {switching("false"), switching("true"), func(w *writer) bool { return w.settings.Switches().PushEnabled }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := open(t, t.TempDir())
+			delayed, other := newWriter(t, l), newWriter(t, l)
+			other.must(tt.undo)
+			l.unseen = func() { other.must(tt.do, tt.undo) }
+			delayed.ctx = expiring{delayed.ctx, l}
+			if err := tt.do(delayed); naming.KindOf(err) != naming.KindUnavailable || !tt.undone(newWriter(t, l)) {
+				t.Errorf("the delayed write took effect: %v", err)
+			}
+		})
+	}
+}
+
+// expiring is a context that ends when the log has applied its unseen writes. Done stays open, so
+// that the write is waited for.
+type expiring struct {
+	context.Context
+	log *testLog
+}
+
+func (c expiring) Err() error {
+	if c.log.unseen == nil {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
