@@ -55,7 +55,7 @@ func (r *request) checkConfigs() error {
 	switch st := r.s.cfg.Members.Status(); st.State {
 	case "STARTING":
 		return naming.Unavailable("this server is starting, ask another one or try again: %s", st.Reason)
-	case "WRITE_ONLY":
+	case "WRITE_ONLY", "DOWN": // DOWN: it is about to exit, for instance as a removed member
 		return naming.Unavailable("this server may lack changes, ask another one: %s", st.Reason)
 	}
 	return nil

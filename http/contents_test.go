@@ -96,14 +96,17 @@ func TestOverridesAreRestored(t *testing.T) {
 // A node that is not ready returns its contents only on request, and only if it has ever had any.
 func TestStaleContents(t *testing.T) {
 	for _, tt := range []struct {
-		query string
-		last  time.Time
-		code  int
-	}{{"", time.Now(), 503}, {"&stale=true", time.Time{}, 503}, {"&stale=true", time.Now(), 200}} {
+		state, query string
+		last         time.Time
+		code         int
+	}{
+		{"STARTING", "", time.Now(), 503}, {"DOWN", "", time.Now(), 503},
+		{"STARTING", "&stale=true", time.Time{}, 503}, {"STARTING", "&stale=true", time.Now(), 200},
+	} {
 		r := unserved(t, func(c *Config) {
 			c.Age = func() contents.Age { return contents.Age{Stale: "no leader", LastChange: tt.last} }
 		})
-		r.status = Status{State: "STARTING"}
+		r.status = Status{State: tt.state}
 		if a := r.send("GET", contentsPath+"?kind=users"+tt.query, ""); a.code != tt.code {
 			t.Errorf("%+v: %d %s", tt, a.code, a.body)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 
@@ -46,6 +47,9 @@ func Recover(dir string, o Options) (kept string, err error) {
 		return "", err
 	}
 	if err := stage(dir, o); err != nil {
+		if errors.Is(err, syscall.ENOSPC) {
+			err = fmt.Errorf("%w; nothing was changed: free up space for two copies of %s, and try again", err, file.DatabaseFile)
+		}
 		return "", errors.Join(err, os.RemoveAll(filepath.Join(dir, workDir)))
 	}
 	if err := commit(dir); err != nil {

@@ -92,6 +92,7 @@ type Node struct {
 
 	stopClients context.CancelFunc
 	removed     document.Watched[*voters.RemovedNodes]
+	parting     atomic.Int32 // requests that may remove this node: it responds before it exits
 	storeWake   wake.Signal  // the members of the store may have to change
 	away        voters.Watch // of members of the store; keepStore's
 	started     time.Time

@@ -71,6 +71,9 @@ func (n *Node) unknownRemoval() *cluster.Member {
 // expelled tells that this node was removed for good. Its own store need not know: it hears
 // it from those that are members.
 func (n *Node) expelled() error {
+	if n.parting.Load() > 0 {
+		return nil
+	}
 	self, by := n.store.NodeID(), ""
 	for _, m := range n.membership().Members().All() {
 		if m.Up() && m.Removed == self {
@@ -118,6 +121,10 @@ func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
 	known := n.known()
 	// Only now, while it lives, can the last two part: the other one alone is no majority.
 	goes := len(known.Voters) == 2 || n.java.Lead()
+	if len(known.Voters) == 2 {
+		n.parting.Add(1)
+		defer n.parting.Add(-1)
+	}
 	spare := func(id string) error { return n.raft.Spare(ctx, id) }
 	var dead []voters.Removed
 	for _, name := range names {
