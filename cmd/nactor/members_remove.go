@@ -20,7 +20,8 @@ func removeMemberCommand() *cobra.Command {
 		Long: "Removes a node that will never come back. The other nodes, and an upgrade, no longer wait for it.\n" +
 			"The server refuses this while the node is alive, or while too few of the others answer. Remove the\n" +
 			"node from conf/cluster.conf on the other nodes too.\n\n" +
-			"To go from two nodes to one, remove the second while it runs: one of two is no quorum. It then exits.\n\n" +
+			"To go from two nodes to one, keep both running, as one of two is no quorum, and name the node that is to\n" +
+			"go with --server as well. It then exits.\n\n" +
 			"A removed node cannot come back with its data. Started with --replace-node it joins as a new one.",
 		Example: "  nactor members remove 10.0.0.3:8848 --yes",
 		Args:    cobra.ExactArgs(1),

@@ -104,7 +104,8 @@ func (c *Cluster) Removable(name, self string, goes bool, spare func(id string) 
 		case id == self && goes:
 		case id == self:
 			return nil, naming.Invalid("%s is the node that you ask: if it is to go, stop it and ask another", address)
-		case n != nil && n.up() && c.LastTwo(id): // stopping it first would cost the quorum
+		case n != nil && n.up() && c.LastTwo(id):
+			return nil, naming.Invalid("%s is not removed: it is alive, and stopping it would cost the quorum; keep it running and ask that node itself: nactor members remove %[1]s --yes --server %[1]s", address)
 		case n != nil && n.here():
 			return nil, naming.Invalid("%s is not removed: it is %s; "+StopFirst, address, n.Status)
 		case c.votes(id):

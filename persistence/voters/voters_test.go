@@ -169,3 +169,12 @@ func TestRemovable(t *testing.T) {
 		}
 	}
 }
+
+// "Stop it first" would be bad advice for one of the last two members.
+func TestRemovableOfTwo(t *testing.T) {
+	c := aCluster(aNode("a", "alive"), aNode("b", "alive"))
+	_, err := c.Removable("b:1", "a", true, nil, &RemovedNodes{}, time.Unix(5, 0))
+	if err == nil || !strings.Contains(err.Error(), "--server b:1") {
+		t.Error(err)
+	}
+}

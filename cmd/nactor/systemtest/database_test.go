@@ -69,6 +69,7 @@ func TestDatabaseOfOne(t *testing.T) {
 			if strings.Contains(s.Output()+s.Log("nacos.log"), d.Password) {
 				t.Error("the password of the database is in a log")
 			}
+			checkHistoryMoves(t, s)
 			s.Stop(10 * time.Second)
 
 			// All of it is in the database.

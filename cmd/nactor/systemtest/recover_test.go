@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -76,11 +77,10 @@ func TestRecover(t *testing.T) {
 	hasAll(nodes...)
 
 	nodes[2].Stop(time.Minute)
-	for _, gone := range []*proctest.Server{nodes[2], nodes[1]} { // the second one while it runs
-		proctest.Eventually(t, time.Minute, "a member is removed", func() error {
-			return proctest.OK(proctest.Send(nodes[0].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", gone.Addr)))
-		})
-	}
+	proctest.Eventually(t, time.Minute, "the third member is removed", func() error {
+		return proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", nodes[2].Addr)))
+	})
+	ran(t, 0, "", "members", "remove", nodes[1].Addr, "--yes", "--server", nodes[1].Addr)
 	nodes[1].Wait(time.Minute)
 	nodes[0].Kill()
 	last := proctest.StartAll(t, specs[:1])[0]
@@ -92,4 +92,24 @@ func TestRecover(t *testing.T) {
 	restored := proctest.Start(t, t.TempDir())
 	ran(t, 0, "", "restore", file, "--server", restored.Addr)
 	hasAll(restored)
+}
+
+// checkHistoryMoves restores a history from an embedded store into a server with a database, and back.
+func checkHistoryMoves(t *testing.T, database *proctest.Server) {
+	t.Helper()
+	from, file := proctest.Start(t, t.TempDir()), filepath.Join(t.TempDir(), "backup.gz")
+	for _, content := range []string{"h1", "h2", "h3"} {
+		newClient(t, from.Addr).must(http.MethodPost, configs, config("history", content))
+	}
+	for _, to := range []*proctest.Server{database, proctest.Start(t, t.TempDir())} {
+		ran(t, 0, "", "backup", file, "--server", from.Addr, "--only", "configurations,history")
+		for range 2 {
+			ran(t, 0, "", "restore", file, "--server", to.Addr)
+		}
+		_, history, _ := strings.Cut(kept(t, to.Addr, contents.Histories), `"dataId":"history"`)
+		if got := regexp.MustCompile(`"h\d"`).FindAllString(history, -1); strings.Join(got, "") != `"h1""h1""h2"` {
+			t.Errorf("the restored history is %s", history)
+		}
+		from = to
+	}
 }
