@@ -119,7 +119,7 @@ func TestLinearizable(t *testing.T) {
 		}
 	}()
 
-	proctest.Eventually(t, readyTime, "all nodes accept writes and agree", load.Settle)
+	proctest.Eventually(t, time.Minute, "all nodes accept writes and agree", load.Settle) // an attempt reads every key
 	report := load.Check()
 	t.Log(report)
 	if err := report.Err(); err != nil {
