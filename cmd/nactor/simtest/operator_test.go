@@ -17,9 +17,6 @@ type operator struct {
 	want map[spot]bool // acknowledged: there or not; what failed is not known
 }
 
-// catchUp is how long a node that slept may take to read what was written meanwhile.
-const catchUp = 2 * time.Second
-
 // spot is where a persistent instance may be.
 type spot struct {
 	key naming.Key
@@ -67,12 +64,6 @@ func (o *operator) run(stop <-chan struct{}) {
 			continue
 		}
 		o.w.trace("operator %T %s %s at %s", cmd, at.key.Name, at.ip, n.name)
-		if sky := o.w.weather(); !o.w.majority(n.name) || sky.slept(time.Now().Add(-catchUp)) {
-			// A request that changes nothing is answered without asking the store. Who is cut
-			// off, or has slept, may go by old data then.
-			delete(o.want, at)
-			continue
-		}
 		o.want[at] = there
 	}
 }
