@@ -145,6 +145,10 @@ func (m *merging) merge(r naming.Registration, from Source, date func() uint64) 
 		return
 	}
 	switch c := r.Version.Compare(held.Version); {
+	case c > 0 && m.outlives(listed, r):
+		// Just above the expired version, so that any later deregistration still wins.
+		held.Version, held.Judged = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, date()
+		r, m.Newer = held, append(m.Newer, held)
 	case !known || c > 0:
 	case c < 0:
 		m.Newer = append(m.Newer, held)
@@ -174,6 +178,16 @@ func (m *merging) merge(r naming.Registration, from Source, date func() uint64) 
 		r.Judged = date()
 	}
 	m.take(listed, r)
+}
+
+// outlives reports whether a listed instance still sends heartbeats although a later registration
+// of it has expired. During a partition a client may register on one side and go on with the other.
+func (m *merging) outlives(listed *naming.Instance, r naming.Registration) bool {
+	if r.Health != naming.Expired || r.Deregistered() || listed == nil || listed.Client != nil || listed.Clock == nil {
+		return false
+	}
+	heard := listed.Clock.Heard()
+	return heard != 0 && m.now.Since(heard) < naming.DeleteTimeout(listed.Metadata)
 }
 
 // held returns what is known of the instance that r is about, and the instance if it is listed.

@@ -236,6 +236,33 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// The other side of a partition had a later registration, which expired for lack of heartbeats.
+func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		ago    time.Duration // of the last heartbeat here
+		judged uint64        // of version 20
+		want   string
+	}{
+		{"heartbeats came here", time.Second, 30, "1.1.1.1:80/a e 21.0 1001 healthy"},
+		{"they stopped here too", naming.DefaultDeleteTimeout, 30, "1.1.1.1:80/a e 20.0 30 expired"},
+		{"it was deregistered", time.Second, 20, "1.1.1.1:80/a e 20.0 20 expired"},
+	} {
+		r, in := newRig(naming.V2), ephemeral("1.1.1.1", "a", 5)
+		in.Clock = &naming.BeatClock{}
+		in.Clock.Hear(begin.Add(-tt.ago))
+		r.merge(FromOwner, in.Registration())
+		ended := r.tombstone("1.1.1.1", "a", 20)
+		ended.Judged = tt.judged
+		m := r.merge(FromOwner, ended)
+		got, _ := r.Held(key, in.Addr())
+		if brief([]naming.Registration{got}) != tt.want || (len(m.Newer) == 1) != (got.Health == naming.Healthy) {
+			t.Errorf("%s: holds %s, responds %q", tt.name, brief([]naming.Registration{got}), brief(m.Newer))
+		}
+		r.consistent(t)
+	}
+}
+
 // The owner's verdict on a persistent instance counts; the store alone tells that there is one.
 func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)
