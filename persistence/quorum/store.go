@@ -327,6 +327,7 @@ func (r *Store) startRoutines() {
 	r.routines.Go(r.observe)
 	r.contact.Store(new(time.Now()))
 	r.routines.Go(r.pingLeader)
+	r.routines.Go(r.replaceCrashedLeader)
 	r.routines.Go(r.tellFollowers)
 	r.routines.Go(r.compactLog)
 	r.routines.Go(r.nudgeMembers)

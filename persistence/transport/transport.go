@@ -130,6 +130,20 @@ func (t *Transport) Start() {
 	})
 }
 
+// Campaign has this node's raft start an election at once, as a leader would ask it to when it
+// hands over.
+func (t *Transport) Campaign(self raft.ServerID) {
+	if t.cut.Load() || t.abstains() {
+		return
+	}
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self), Addr: []byte(self)}
+	select {
+	case t.out <- raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: header}, RespChan: make(chan raft.RPCResponse, 1)}:
+	case <-t.closed:
+	case <-time.After(timeout): // raft has stopped
+	}
+}
+
 // check answers what must not reach raft, and returns whether it may.
 func (t *Transport) check(rpc raft.RPC) bool {
 	from, what, err := t.inspect(rpc.Command)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"nactor/cluster"
-	"nactor/persistence/file"
+	"nactor/persistence/records"
 )
 
 // isolationTime is for how long a node without a leader must keep reaching a node that has one
@@ -35,22 +35,11 @@ func (i *isolation) look(now time.Time, better []*cluster.Member, responds func(
 
 // withLeader returns the other nodes that serve and have a leader.
 func (n *Node) withLeader() []*cluster.Member {
-	var voters []string
-	for _, v := range n.raft.Peers() {
-		voters = append(voters, v.ID)
-	}
-	return n.membership().Members().WithLeader(n.store.NodeID(), voters)
+	return n.membership().Members().WithLeader(n.store.NodeID(), n.voterIDs())
 }
 
 // current reports whether this node has applied all that was committed before the call, by passing
 // an empty write through the log. It takes as long as a write.
 func (n *Node) current() bool {
-	done := make(chan error, 1)
-	n.raft.Submit(file.Batch{}, func(err error) { done <- err })
-	select {
-	case err := <-done:
-		return err == nil
-	case <-n.quit:
-		return false
-	}
+	return records.Barrier(n.running, n.raft) == nil
 }

@@ -118,7 +118,7 @@ func (n *Node) apart(id string) error {
 const trailingEntries = 1024
 
 // storeHeartbeat is how long a follower waits for the leader before it asks for an election:
-// persistent writes work again 1 to 2 s after a leader has died.
+// persistent writes work again 1 to 2 s after a leader has stopped responding.
 const storeHeartbeat = 600 * time.Millisecond
 
 // storePause is how often the members of the store are compared with those of the cluster,

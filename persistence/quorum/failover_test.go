@@ -1,0 +1,40 @@
+package quorum
+
+import (
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"nactor/persistence/storetest"
+)
+
+// campaigns counts the elections that did not wait for raft's timeout, by their log lines.
+type campaigns struct{ atomic.Int64 }
+
+func (c *campaigns) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "the leader refuses connections") {
+		c.Add(1)
+	}
+	return len(line), nil
+}
+
+func TestCrashedLeaderIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
+	var started campaigns
+	c := newTestCluster(t, 3, func(o *Options) {
+		o.Heartbeat, o.Patience, o.Logger = 2*time.Second, time.Minute, slog.New(slog.NewTextHandler(&started, nil))
+	})
+	for _, n := range c.nodes {
+		storetest.MustCommit(t, n, storetest.Service(storetest.Key, 1))
+	}
+	if started.Load() > 0 {
+		t.Fatal("an election was started against a live leader")
+	}
+	c.leader().crash(t)
+	storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
+	if started.Load() == 0 {
+		t.Error("the followers waited for raft's timeout")
+	}
+}
