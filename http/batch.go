@@ -22,7 +22,7 @@ func (r *request) editMetadata(remove bool) error {
 		return r.err
 	}
 	if kind == "persist" && (r.v2 || r.by1X()) {
-		if err := upToDate(r.s.cfg.Sync); err != nil {
+		if err := upToDate(r.s.cfg.SyncStore); err != nil {
 			return err
 		}
 	}

@@ -52,7 +52,7 @@ func (r *request) setBridge() error {
 		}
 		return r.result(would)
 	}
-	if err := upToDate(r.s.cfg.Sync); err != nil {
+	if err := upToDate(r.s.cfg.SyncStore); err != nil {
 		return err
 	}
 	if err := r.s.cfg.Bridge.SetBridge(ctx, r.Request.Body()); err != nil {
@@ -64,7 +64,7 @@ func (r *request) setBridge() error {
 func (r *request) stopBridge() error {
 	ctx, cancel := context.WithTimeout(context.Background(), bridgeTime)
 	defer cancel()
-	if err := upToDate(r.s.cfg.Sync); err != nil {
+	if err := upToDate(r.s.cfg.SyncStore); err != nil {
 		return err
 	}
 	if err := r.s.cfg.Bridge.StopBridge(ctx); err != nil {

@@ -34,10 +34,10 @@ type Config struct {
 	// Reread is called with a configuration that another server has changed in the database which both use.
 	// It must return at once. nil: this server has a store of its own.
 	Reread func(...configs.Key)
-	// Sync returns when this node shows every durable write that was acknowledged before the
-	// call. SyncConfigs does so for configurations, namespaces and accounts, which need no quorum
-	// when they are in a database. nil: it always does.
-	Sync, SyncConfigs func(context.Context) error
+	// SyncStore and SyncConfigs return when this node shows every write that was acknowledged before
+	// the call: to services and switches, and to configurations, namespaces and accounts, which
+	// may be in a database. nil: it always does.
+	SyncStore, SyncConfigs func(context.Context) error
 	// Database returns why configurations cannot be changed now, nil if they can. nil: they always can.
 	Database func() error
 	// Age returns how old the data of this node may be. nil: it is current.
@@ -91,11 +91,11 @@ func (c Config) withDefaults() Config {
 	if c.Listeners == nil {
 		c.Listeners = local{c.Configs}
 	}
-	if c.Sync == nil {
-		c.Sync = func(context.Context) error { return nil }
+	if c.SyncStore == nil {
+		c.SyncStore = func(context.Context) error { return nil }
 	}
 	if c.SyncConfigs == nil {
-		c.SyncConfigs = c.Sync
+		c.SyncConfigs = func(context.Context) error { return nil }
 	}
 	if c.Database == nil {
 		c.Database = func() error { return nil }

@@ -1,6 +1,7 @@
 package http
 
 import (
+	"context"
 	"errors"
 	"net"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 	"nactor/auth/access/accesstest"
 	"nactor/configs"
 	"nactor/configs/archive"
+	"nactor/naming"
 )
 
 // hold sends a request that waits for a change of a configuration, and returns when it waits.
@@ -125,6 +127,25 @@ func TestConfigsOfAStartingNode(t *testing.T) {
 	r.registry.status = Status{State: "STARTING", Reason: "the store is catching up with its leader"}
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 503 || !strings.Contains(a.body, "catching up") {
 		t.Error(a)
+	}
+}
+
+// A write that is decided by other data than it changes needs a node that is up to date.
+func TestWritesThatSyncFirst(t *testing.T) {
+	stale := func(what string) func(context.Context) error {
+		return func(context.Context) error { return naming.Unavailable("stale %s", what) }
+	}
+	r := start(t, func(c *Config) { c.SyncStore, c.SyncConfigs = stale("store"), stale("configs") })
+	for _, tt := range []struct{ request, body, needs string }{
+		{"DELETE /v1/cs/configs?delType=ids&ids=1", "", "configs"},
+		{"POST /v1/cs/configs?clone=true&tenant=new", `[{"cfgId":"1"}]`, "configs"},
+		{"POST /v1/cs/configs?import=true&namespace=new", "", "configs"},
+		{"PUT /v2/ns/instance/metadata/batch?serviceName=s&consistencyType=persist&metadata=k%3Dv", "", "store"},
+	} {
+		method, path, _ := strings.Cut(tt.request, " ")
+		if a := r.send(method, path, tt.body); a.code != 503 || !strings.Contains(a.body, "stale "+tt.needs) {
+			t.Errorf("%s: %v", tt.request, a)
+		}
 	}
 }
 

@@ -64,7 +64,11 @@ func (r *request) putContent() error {
 		return naming.Invalid("the body is not an object of a backup: %v", err)
 	}
 	r.about = string(o.Kind()) + " " + o.ID()
-	if err := upToDate(r.s.cfg.Sync); err != nil {
+	sync := r.s.cfg.SyncConfigs
+	if k := o.Kind(); k == contents.Services || k == contents.Switches {
+		sync = r.s.cfg.SyncStore
+	}
+	if err := upToDate(sync); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)

@@ -68,7 +68,7 @@ const keepBody = 64 << 10
 
 func init() { fasthttp.SetBodySizePoolLimit(keepBody, keepBody) }
 
-// upToDate runs [Config].Sync or SyncConfigs. A handler calls it before it decides a write by what it
+// upToDate runs [Config].SyncStore or SyncConfigs. A handler calls it before it decides a write by what it
 // reads from this node: the store checks only the records that are written.
 func upToDate(sync func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)

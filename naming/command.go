@@ -134,6 +134,7 @@ type Result struct {
 	Interval time.Duration // Beat: how often the instance asks its client to beat; 0: as the switch of the answering node says
 	Updated  []*Instance   // EditMetadata: the instances touched
 	Shown    *View         // Show
+	Unstored bool          // of another node's command: it changed nothing that is stored
 }
 
 // Effects is everything that a step did: what to answer, what to write down before

@@ -35,7 +35,7 @@ type Owners interface {
 	Changed() <-chan struct{}
 }
 
-// Log tells how far this node has applied the store's log. Package quorum implements it.
+// Log reports how far this node has applied the store's log. Package quorum implements it.
 type Log interface {
 	// Index returns the last entry that this node has applied.
 	Index() uint64
@@ -89,6 +89,9 @@ func NewRouter(cfg Config) *Router {
 // about the owner.
 const retryPause = 50 * time.Millisecond
 
+// renewTime is for how long a rejected command is retried with a new version.
+const renewTime = time.Second
+
 // Errors that are not told to callers.
 var (
 	errLost  = errors.New("the node that the service lives on was lost")
@@ -117,6 +120,7 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 	defer cancel()
 	version := r.cfg.Time.Next() // identifies the command, so that it takes effect once
 	lost := false                // an attempt may have been executed
+	began := time.Now()
 	for {
 		changed := r.cfg.Owners.Changed()
 		var err error
@@ -145,8 +149,10 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 			return naming.Result{}, naming.Unavailable("service %s has no owner at the moment: %w; try again", key.Grouped(), ctx.Err())
 		}
 		pause.Stop()
-		if !lost && service.Durable(cmd) {
-			version = r.cfg.Time.Next() // the owner may have dropped the receipts of that time
+		// The owner may have dropped the receipts of that time. A version also sets the deadline at
+		// the owner, so it is renewed only early on.
+		if !lost && service.Durable(cmd) && time.Since(began) < renewTime {
+			version = r.cfg.Time.Next()
 		}
 	}
 }
@@ -253,7 +259,7 @@ func (r *Router) carryOut(from string, commands []*actorpb.Command) {
 			}
 			m := actorpb.FromResult(id, result, err)
 			m.Changes = actorpb.EncodeRegistrations(changes, r.cfg.Clock.Now())
-			if r.cfg.Log != nil && service.Durable(cmd) {
+			if r.cfg.Log != nil && service.Durable(cmd) && !result.Unstored {
 				m.Stored = r.cfg.Log.Index()
 			}
 			reply(m)

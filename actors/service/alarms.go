@@ -97,6 +97,9 @@ func (ring) run(g *grain) {
 	}
 	g.alarm, g.rang = 0, now
 	if !g.moved && g.host.cfg.Judges(g.key) {
+		if !g.writes() && g.host.cfg.Views.Stored(g.key).Version() != g.revision.Version() {
+			g.follow() // a service in the same slot was written: the store would reject what the tick removes
+		}
 		g.listen()
 		g.step(nil, naming.Tick{})
 	}

@@ -22,7 +22,7 @@ type call struct {
 	done    chan struct{} // for a caller that waits; capacity 1: the grain never does
 	timer   *time.Timer
 
-	expires time.Time // of a call that may write: when its caller gives up
+	expires time.Time // deadline of a call that may write
 
 	// Of a command that another node has taken: which, who gets the answer, and what goes with it.
 	from    string

@@ -18,7 +18,8 @@ type batch struct {
 	records  []naming.Record
 	writers  []*call                 // get their responses once the store has accepted it
 	commands map[naming.Version]bool // versions of the forwarded ones among them
-	base     *naming.Revision        // that it is computed from
+	base     *naming.Revision        // the revision it was computed from
+	deferred []naming.Registration   // changes that are published only if the store accepts it
 
 	uncovering bool // a record removes an overlay, and a published change takes its place
 }
@@ -26,7 +27,10 @@ type batch struct {
 func (b *batch) empty() bool { return len(b.records)+len(b.writers) == 0 }
 
 // commit is a batch on its way to the store. It outlives a restart of the grain.
-type commit struct{ calls []*call }
+type commit struct {
+	calls    []*call
+	deferred []naming.Registration
+}
 
 // committed tells the grain of the outcome.
 type committed struct {
@@ -51,6 +55,8 @@ func (g *grain) waiters(of *commit) []*call {
 func Durable(cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.Register:
+		return c.Instance != nil && !c.Instance.Ephemeral
+	case naming.Beat: // it registers its instance, if that is unknown
 		return c.Instance != nil && !c.Instance.Ephemeral
 	case naming.Deregister:
 		return !c.Ephemeral
@@ -82,7 +88,7 @@ func (g *grain) admit(c *call) bool {
 		if !g.writes() {
 			g.follow()
 		}
-		if c.version != (naming.Version{}) && !g.fresh(c) {
+		if c.version != (naming.Version{}) && !g.checkReceipt(c) {
 			return false
 		}
 	}
@@ -94,9 +100,9 @@ func (g *grain) admit(c *call) bool {
 	return true
 }
 
-// fresh reports whether a forwarded command was never executed, on any node. If it may have been,
-// fresh has set the response.
-func (g *grain) fresh(c *call) bool {
+// checkReceipt reports whether a forwarded command was never executed, on any node. If it may have
+// been, the response is set.
+func (g *grain) checkReceipt(c *call) bool {
 	receipt, found := g.revision.Receipt(c.version)
 	switch {
 	case found && !receipt.OK:
@@ -117,8 +123,41 @@ func (g *grain) uncertain(cmd naming.Command, e naming.Effects) bool {
 	if g.host.cfg.Alone && g.batch.empty() {
 		return false // the state is what is stored
 	}
-	ephemeral := e.Changed && !e.Empty // in 1.x, operators edit the registration itself
-	return !ephemeral && g.stores(cmd)
+	return g.stores(cmd) && !editsEphemeral(cmd, e)
+}
+
+// editsEphemeral reports whether a step without records has done all that was asked by changing
+// ephemeral instances. In 1.x operators edit the registration itself, which needs no quorum.
+func editsEphemeral(cmd naming.Command, e naming.Effects) bool {
+	if edit, ok := cmd.(naming.EditMetadata); ok && (len(edit.Targets) == 0 || len(e.Result.Updated) < len(edit.Targets)) {
+		return false // it may mean persistent instances that this node lacks
+	}
+	return e.Changed && !e.Empty
+}
+
+// attempt returns the command of a call for one execution. A step changes the instance that it is
+// given, so a call that may be executed again hands out a copy.
+func (c *call) attempt() naming.Command {
+	if c.expires.IsZero() {
+		return c.cmd
+	}
+	return withOwnInstance(c.cmd)
+}
+
+func withOwnInstance(cmd naming.Command) naming.Command {
+	switch c := cmd.(type) {
+	case naming.Register:
+		return naming.Register{Instance: new(*c.Instance)}
+	case naming.Beat:
+		if c.Instance != nil {
+			c.Instance = new(*c.Instance)
+		}
+		return c
+	case naming.InStructure:
+		c.Command = withOwnInstance(c.Command)
+		return c
+	}
+	return cmd
 }
 
 // collect adds the records of a step to the batch. c is nil when nobody waits for them.
@@ -129,7 +168,7 @@ func (g *grain) collect(records []naming.Record, c *call) {
 	case g.batch.empty():
 		g.base = g.revision
 	case g.base.Version() != g.revision.Version():
-		g.base = &naming.Revision{ID: g.host.draw()} // two states went into it: let the store reject it
+		g.base = &naming.Revision{ID: g.host.draw()} // the batch spans two revisions: force a conflict
 	}
 	g.records = append(g.records, records...)
 	if c == nil {
@@ -147,11 +186,25 @@ func (g *grain) collect(records []naming.Record, c *call) {
 	}
 }
 
+// deferChanges moves the changes from first on into the batch, unless they are about ephemeral
+// instances: the health of a persistent one, and the removal of the service.
+func (g *grain) deferChanges(first int) {
+	kept := g.changes[:first]
+	for _, r := range g.changes[first:] {
+		if r.Ephemeral {
+			kept = append(kept, r)
+		} else {
+			g.deferred = append(g.deferred, r)
+		}
+	}
+	g.changes = kept
+}
+
 // write submits the batch. The state has its records already; when the store has them, the
 // replica of every node shows them.
 func (g *grain) write() {
 	b := g.batch
-	g.batch, g.commit = batch{}, &commit{b.writers}
+	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
 	g.writing += len(b.writers)
 	if !g.host.cfg.Alone {
 		r := b.condition(g.key, g.host.draw())
@@ -177,7 +230,7 @@ func (b *batch) condition(key naming.Key, id naming.Version) naming.Record {
 			basis.Read = append(basis.Read, addr)
 		}
 		if b.commands[c.version] {
-			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil})
+			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil && !c.result.Known})
 		}
 	}
 	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Basis: basis}
@@ -188,6 +241,8 @@ func target(cmd naming.Command) (naming.Addr, bool) {
 	switch c := cmd.(type) {
 	case naming.Register:
 		return c.Instance.Addr(), true
+	case naming.Beat:
+		return c.Addr, true
 	case naming.Deregister:
 		return c.Addr, true
 	case naming.Update:
@@ -236,14 +291,18 @@ func (g *grain) copied(m *copied) {
 // failure the state is reloaded from the replica, which has what the store has, also if a write
 // that timed out is applied later.
 func (g *grain) committed(m *committed) {
+	if m.err == nil && len(m.deferred) > 0 && !g.moved {
+		g.changes = append(g.changes, m.deferred...)
+		g.publish()
+	}
 	calls := g.waiters(m.commit)
 	retry := errors.Is(m.err, naming.ErrStale) && g.commit == m.commit
 	for _, c := range calls {
 		if m.err != nil {
-			c.result, c.err = naming.Result{}, m.err
+			c.result, c.err, c.changes = naming.Result{}, m.err, nil
 		}
 		if retry {
-			c.err, c.changes = nil, nil
+			c.err = nil
 		} else {
 			g.reply(c)
 		}

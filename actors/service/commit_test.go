@@ -45,6 +45,7 @@ func TestStaleOwner(t *testing.T) {
 	}{
 		{"deregister in an unknown service", nil, []naming.Record{stored}, deregister, false, gone},
 		{"register what seems registered", []naming.Record{stored}, []naming.Record{removed}, register(), false, there},
+		{"register by a heartbeat what seems registered", []naming.Record{stored}, []naming.Record{removed}, naming.Beat{Addr: persistent.Addr(), Instance: instance(1, false)}, false, there},
 		{"patch what seems missing", nil, []naming.Record{stored}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
 			func(in *naming.Instance) bool { return in.Weight == weight }},
 		{"patch what seems online", []naming.Record{stored}, []naming.Record{offline}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
@@ -137,6 +138,45 @@ func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
 		r.DoAll([]service.Request{{Key: key, Command: register(), Reply: reply}, {Key: key, Command: register(), Reply: reply}})
 		if first, second := <-responses, <-responses; first == nil || second == nil {
 			t.Errorf("responses %v and %v", first, second)
+		}
+	})
+}
+
+// In 1.x a registration keeps the health of the instance that it replaces, and a removal ends
+// ephemeral instances at once. Neither may leak from a rejected attempt into the next.
+func TestRetryByTheRulesOf1X(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.Relayout(naming.Layout{Serves: naming.V1})
+		r.do(naming.Register{Instance: instance(2, true)})
+		r.elsewhere(nil)
+		if r.do(naming.RemoveService{}); r.listed() != -1 {
+			t.Errorf("%d instances are listed after the removal", r.listed())
+		}
+
+		unhealthy, removed := stored, stored
+		unhealthy.Instance, removed.Instance, removed.Delete = instance(1, false), nil, true
+		unhealthy.Instance.Healthy = false
+		r.views.Apply([]naming.Record{unhealthy})
+		r.elsewhere(nil, removed)
+		if r.do(register()); !r.views.View(key).Find(persistent.Addr()).Healthy {
+			t.Error("it has the health of the deregistered instance")
+		}
+	})
+}
+
+// Services share revisions, so the tick of an idle one has to keep up with a busy one.
+func TestOverlayExpiresBesideABusyService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.do(naming.CreateService{})
+		r.do(naming.Update{Addr: persistent.Addr(), Overlay: naming.Overlay{Weight: 1}})
+		for range 10 {
+			r.views.Apply([]naming.Record{{Kind: naming.RecordRevision, Revision: r.views.Stored(key).Next(key, r.time.Next(), nil)}})
+			time.Sleep(25 * time.Second)
+		}
+		if overlays := r.views.View(key).Overlays; len(overlays) > 0 {
+			t.Errorf("%v is kept", overlays)
 		}
 	})
 }

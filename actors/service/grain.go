@@ -127,7 +127,7 @@ func (g *grain) take(c *call) {
 	case (g.commit != nil || g.followed || g.commands[c.version]) && Durable(c.cmd):
 		g.queue = append(g.queue, c)
 	case g.admit(c):
-		g.step(c, c.cmd)
+		g.step(c, c.attempt())
 	default:
 		g.reply(c)
 	}
@@ -161,9 +161,6 @@ func (g *grain) step(c *call, cmd naming.Command) {
 		if event.Kind == naming.InstanceRenewed && g.host.cfg.Alone {
 			continue // only its version is new, which orders what different nodes say
 		}
-		if event.Kind == naming.HealthChanged && !event.Instance.Ephemeral && len(e.Records) > 0 {
-			continue // the store replicates it, if it accepts the write
-		}
 		if r, ok := event.Registration(); ok {
 			r.Ended = now
 			if r.Health == naming.Expired || stoodIn(r) {
@@ -188,7 +185,9 @@ func (g *grain) step(c *call, cmd naming.Command) {
 	switch {
 	case len(e.Records) > 0 || g.uncertain(cmd, e):
 		g.collect(e.Records, c)
+		g.deferChanges(first)
 	case len(g.changes) > first:
+		c.result.Unstored = c.reply != nil
 		g.held = append(g.held, c)
 	default:
 		g.reply(c)

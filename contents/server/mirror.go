@@ -23,6 +23,9 @@ type Source interface {
 // revision this was. Left are objects that cannot be here. After an error something may be missing
 // here, but nothing was removed that the source has.
 func (s *Server) Mirror(ctx context.Context, from Source) (revision string, left []error, err error) {
+	if err := s.Configs.Sync(ctx); err != nil { // what this node shows decides what is written
+		return "", nil, err
+	}
 	if revision, err = from.Revision(ctx); err != nil {
 		return "", nil, err
 	}

@@ -278,7 +278,7 @@ func (t *step) setHealth(c naming.SetHealth) {
 	switch in := t.instances[i]; {
 	case in.Healthy != c.Healthy:
 		t.flip(i)
-	case c.Probe || in.Judged == 0: // else it is the result of an earlier check, which was not stored
+	case c.Probe || in.Judged == 0: // unchanged, unless the health came from a probe and was never stored
 		return
 	}
 	if unchecked { // else it is found out anew by whoever checks next

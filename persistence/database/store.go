@@ -83,7 +83,7 @@ type Store struct {
 
 	mu   sync.Mutex // guards next and sync
 	next *round     // that nobody has begun
-	sync *round     // the same for reading all changes
+	sync *round     // the next full sync, not yet started
 }
 
 // Open opens the database and brings this node's copy up to date. When the database is away and there is a

@@ -10,8 +10,9 @@ import (
 )
 
 // Raft replaces a dead leader after one to three election timeouts. Until then nothing can be
-// written, and followers may not learn that the last acknowledged writes are committed. A leader
-// whose port refuses connections has crashed, so there is no need to wait for it.
+// written, and followers may not learn that the last acknowledged writes are committed. A silent
+// leader whose port refuses connections has crashed, so there is no need to wait for it. If a
+// firewall rejects the connections instead, the cost is one needless election.
 
 // replaceCrashedLeader starts an election as soon as the leader has crashed, until Close.
 func (r *Store) replaceCrashedLeader() {

@@ -128,6 +128,9 @@ func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug boo
 		}
 		return s.end(err)
 	}
+	if _, err := s.Switches().Set(entry, value); err != nil {
+		return err // an invalid value needs no quorum
+	}
 	return s.change(ctx, file.BucketSettings, file.KeySwitches, func(tx *bbolt.Tx) (*file.Change, error) {
 		saved, err := storedSwitches(tx)
 		if err == nil {

@@ -31,8 +31,8 @@ func update(ctx context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, e
 		if rejection != nil {
 			b.Changes = nil
 		}
-		// After the read: a process that was paused must not write what its caller has given up
-		// on the basis of a newer state.
+		// The deadline is checked after the read, so that a paused process cannot apply an
+		// abandoned write to newer state.
 		if expired(ctx) {
 			return naming.Unavailable("the change could not be written in time: %w; nothing was changed, try again", cmp.Or(ctx.Err(), context.DeadlineExceeded))
 		}

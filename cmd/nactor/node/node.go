@@ -265,7 +265,7 @@ func (n *Node) serve(serving func(addr string) error) error {
 		Configs: n.configs, Listeners: n.configListeners(), Members: n, Upgrade: n, Bridge: n, Access: n.access, By1X: n.by1X, Owner: n.owner, SetLogLevel: n.logs.SetLevel, Inspector: n, Loader: loader{n}, Pushes: n.pushes, Checks: n.checks, Metrics: metrics, OpenAPI: api.OpenAPI, Version: n.cfg.AsVersion, Functions: n.cfg.Functions, Standalone: n.cfg.Mode == config.Standalone,
 		Database: n.store.Writable, Age: n.age, Memory: n.memory, TrustedCIDRs: n.cfg.PushTrusted, Limits: http.Limits{Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP}, Identity: http.Identity(n.cfg.Access.Identity),
 	}
-	front.Sync, front.SyncConfigs = n.sync, n.syncConfigs
+	front.SyncStore, front.SyncConfigs = n.syncStore, n.syncPlatform
 	if n.java != nil {
 		front.JavaNodes = n.java
 	}

@@ -30,18 +30,20 @@ type platform interface {
 	reload() error
 }
 
-// sync returns when this node shows every durable write that was acknowledged before the call.
-func (n *Node) sync(ctx context.Context) error {
-	if n.database != nil && n.raft != nil { // else the store has the configurations too
-		if err := records.Barrier(ctx, n.raft); err != nil {
-			return err
-		}
+// syncStore returns when this node shows every write to services, switches and documents that was
+// acknowledged before the call.
+func (n *Node) syncStore(ctx context.Context) error {
+	if n.raft == nil {
+		return nil
 	}
-	return n.syncConfigs(ctx)
+	if err := records.Barrier(ctx, n.raft); err != nil {
+		return err
+	}
+	return n.settings.Reload(ctx)
 }
 
-// syncConfigs is sync for what the platform keeps.
-func (n *Node) syncConfigs(ctx context.Context) error {
+// syncPlatform does the same for what the platform keeps.
+func (n *Node) syncPlatform(ctx context.Context) error {
 	if err := n.configs.Sync(ctx); err != nil {
 		return err
 	}
