@@ -21,7 +21,7 @@ const (
 	Suspect Status = "suspect" // gossip sees it, but its port refuses connections or it acknowledges nothing
 	Failed  Status = "failed"  // did not answer probes
 	Left    Status = "left"    // said good-bye
-	Apart   Status = "apart"   // it lives, but has no protocol version in common with this node: neither speaks to the other
+	Apart   Status = "apart"   // it lives, but has no protocol version in common with this node, or another cluster's data: neither speaks to the other
 )
 
 // State is what a member says of itself.
@@ -49,7 +49,8 @@ type Member struct {
 	Ready   *bool  // readyToUpgrade; nil: does not say
 	Settled bool   // its store has been in a cluster that had a leader
 	Closed  bool   // it knows that double write has been closed: 1.X is refused
-	Removed string // id of a node that was removed for good: one that is up, or else the newest
+	Removed string // id of a node that is running although it was removed permanently
+	Cluster string // id of the cluster whose data it holds; "": it has none yet, or is of an older release
 	Full    bool   // its store takes no changes: its disk is full, or its data were deleted
 	Behind  bool   // its store lacks changes that others have
 	// Leaderless: it has no contact with the raft leader. Older releases never say so.
@@ -110,6 +111,7 @@ const (
 	tagSettled    = "rs"
 	tagClosed     = "dwc"
 	tagRemoved    = "rm"
+	tagCluster    = "cl"
 	tagFull       = "full"
 	tagBehind     = "late"
 	tagLeaderless = "nl"
@@ -134,6 +136,9 @@ func (m *Member) tags() map[string]string {
 	if m.Removed != "" {
 		t[tagRemoved] = m.Removed
 	}
+	if m.Cluster != "" {
+		t[tagCluster] = m.Cluster
+	}
 	if m.Full {
 		t[tagFull] = "1"
 	}
@@ -152,7 +157,7 @@ func (m *Member) tags() map[string]string {
 // parseMember reads what a member says of itself. False: it is not one of ours.
 func parseMember(process string, t map[string]string) (*Member, bool) {
 	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagSpeaks]), State: State(t[tagState]), Settled: t[tagSettled] == "1", Closed: t[tagClosed] == "1", Removed: t[tagRemoved],
-		Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
+		Cluster: t[tagCluster], Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
 		p, err := strconv.ParseUint(t[tag], 10, 16)
@@ -191,14 +196,16 @@ func newMembers(all []*Member, self string) *Members {
 	}
 	living := map[string]protocol.Node{}
 	for _, m := range ms.byID {
-		if m.present() {
+		if m.Present() {
 			living[m.ID] = protocol.Node{Speaks: m.Speaks, Serves: m.State != Joining}
 		}
 	}
 	ms.protocol, ms.apart = protocol.Agree(living)
+	ms.separateClusters()
+	own := ms.byID[self]
 	var ready []string
 	for id, m := range ms.byID {
-		if m.present() && (ms.apart[id] == "") != (ms.apart[self] == "") {
+		if m.Present() && ((ms.apart[id] == "") != (ms.apart[self] == "") || own != nil && own.foreign(m)) {
 			apart := *m
 			apart.Status = Apart
 			m = &apart
@@ -221,17 +228,17 @@ func newMembers(all []*Member, self string) *Members {
 // seems alive still. At another address it may be a copy of the node's home, which has to go:
 // the one that was there first counts for as long as it is up.
 func (m *Member) later(old *Member) bool {
-	if m.Addr() != old.Addr() && m.present() != old.present() {
-		return m.present()
+	if m.Addr() != old.Addr() && m.Present() != old.Present() {
+		return m.Present()
 	}
-	if m.Addr() != old.Addr() && m.present() {
+	if m.Addr() != old.Addr() && m.Present() {
 		return m.began < old.began
 	}
 	return m.began > old.began
 }
 
-// present reports whether gossip believes the process to be alive.
-func (m *Member) present() bool { return m.Status == Alive || m.Status == Suspect || m.Status == Apart }
+// Present reports whether gossip believes the process to be alive.
+func (m *Member) Present() bool { return m.Status == Alive || m.Status == Suspect || m.Status == Apart }
 
 // All returns every known node. Do not modify.
 func (ms *Members) All() []*Member { return ms.list }
@@ -268,7 +275,7 @@ func (ms *Members) WithLeader(self string, voters []string) []*Member {
 	led := 0
 	for _, id := range voters {
 		m := ms.byID[id]
-		if id == self || m == nil || !m.present() || m.Leaderless {
+		if id == self || m == nil || !m.Present() || m.Leaderless {
 			continue
 		}
 		led++
@@ -290,11 +297,16 @@ func (ms *Members) Rival() *Member { return ms.rival }
 // moment, since an older node may join.
 func (ms *Members) Protocol() int { return ms.protocol }
 
-// Apart returns why the node with an id cannot take part, with the member that has no protocol version in common with it. "": it can.
+// Apart returns why the node with an id cannot take part, and what to do about it. "": it can.
 func (ms *Members) Apart(id string) string {
 	m, other := ms.byID[id], ms.byID[ms.apart[id]]
 	if other == nil {
 		return ""
+	}
+	if m.foreign(other) {
+		return fmt.Sprintf("%s holds the data of another cluster (id %s) than %s (id %s), and they cannot be merged. "+
+			"Stop the nodes whose data you do not want, save it with nactor backup --home if needed, and start them with --replace-node",
+			m.Addr(), m.Cluster, other.Addr(), other.Cluster)
 	}
 	return fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: without one in common they cannot be one cluster. "+
 		"Start a release on %s that speaks one of the others' versions", m.Addr(), m.Speaks, other.Addr(), other.Speaks, m.Addr())

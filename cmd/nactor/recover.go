@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -86,6 +87,9 @@ func recoverHome(cmd *cobra.Command, dir string, standalone, yes bool) error {
 				return err
 			}
 		}
+		if err := renewClusterID(cmd.Context(), store); err != nil {
+			return err
+		}
 		if !found.Member {
 			return closeUpgrade(cmd.Context(), store)
 		}
@@ -152,6 +156,16 @@ func printNextSteps(out io.Writer, kept string, standalone bool) {
 		"  4. Check with nactor members.\n")
 }
 
+// renewClusterID keeps the new cluster apart from nodes with other data that the survivor does not
+// know of: a second recovered home, or a member that joined while the survivor was away.
+func renewClusterID(ctx context.Context, store document.Store) error {
+	_, version, err := store.Document(voters.ClusterDocument)
+	if err == nil {
+		_, err = store.PutDocument(ctx, voters.ClusterDocument, version, []byte(strings.ToLower(rand.Text()[:12])))
+	}
+	return err
+}
+
 // removeOldMembers lists all old members as removed, the old id of this node included. The store
 // then rejects their messages, and they exit when gossip tells them.
 func removeOldMembers(ctx context.Context, store document.Store, found *recovery.Found) error {
@@ -166,10 +180,6 @@ func removeOldMembers(ctx context.Context, store document.Store, found *recovery
 	var removed []voters.Removed
 	for _, id := range slices.Sorted(maps.Keys(found.Members)) {
 		removed = append(removed, voters.Removed{ID: id, Address: httpAddress(found.Members[id]), At: time.Now().UTC().Truncate(time.Second)})
-	}
-	// Gossip names the last one, which should be one that can come back.
-	if i := slices.IndexFunc(removed, func(r voters.Removed) bool { return r.ID == found.ID }); i > 0 {
-		removed[0], removed[i] = removed[i], removed[0]
 	}
 	if value, err = before.With(removed); err == nil {
 		_, err = store.PutDocument(ctx, voters.RemovedDocument, version, value)

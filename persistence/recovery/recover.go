@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -113,5 +114,6 @@ func seed(dir string, id *file.Identity, old *Found) (err error) {
 	}
 	// The node corrects its address before it adds a second member.
 	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
-	return errors.Join(m.Seed(old.index+indexGap, old.term+termGap, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
+	index := old.index + indexGap + rand.Uint64N(indexGap) // nor do the logs of two recoveries match
+	return errors.Join(m.Seed(index, old.term+termGap, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
 }

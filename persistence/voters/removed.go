@@ -59,14 +59,6 @@ func (r *RemovedNodes) Find(id string) *Removed {
 	return &r.list[i]
 }
 
-// Newest returns the id of the node that was removed last, "" for none.
-func (r *RemovedNodes) Newest() string {
-	if len(r.list) == 0 {
-		return ""
-	}
-	return r.list[len(r.list)-1].ID
-}
-
 // NoMember is what the refusal to remove a node begins with that is no member.
 const NoMember = "no member is called"
 

@@ -94,7 +94,7 @@ func (n *Node) watchStore() {
 				n.logContact(leaderless)
 			}
 			tell := func(self *cluster.Member) { self.Full, self.Behind, self.Leaderless = full != nil, behind, leaderless }
-			if behind || contact.isolated || full != nil && time.Since(store.since) > toldTime {
+			if behind || contact.isolated || m.Members().Apart(n.store.NodeID()) != "" || full != nil && time.Since(store.since) > toldTime {
 				n.stepBack(tell)
 			}
 			m.Announce(tell)
@@ -119,7 +119,7 @@ func (n *Node) logContact(leaderless bool) {
 // outranked says what is wrong with this node while another one can do better, "" while none can.
 func (n *Node) outranked(self *cluster.Member) string {
 	ms := n.membership().Members()
-	if n.java.Lead() || !n.isolated.Load() && ms.Fitter(self) == nil { // Java nodes take all changes where they lead
+	if n.java.Lead() || !n.isolated.Load() && ms.Apart(self.ID) == "" && ms.Fitter(self) == nil { // Java nodes take all changes where they lead
 		return ""
 	}
 	return n.problem(ms, self)

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"nactor/cluster"
 	"nactor/files"
 	"nactor/naming"
 	"nactor/persistence"
@@ -38,34 +37,18 @@ func (n *Node) removedNodes() *voters.RemovedNodes {
 func (n *Node) isRemoved(id string) bool { return n.removedNodes().Find(id) != nil }
 
 // nextRemoved returns the removed node that this one names in gossip after last, "" for none. There is
-// room for one id, so those that are up take turns. If none is, it names the newest: a node that
-// comes back then knows from its first contact that it is out of date.
+// room for one id, so those that are running take turns.
 func (n *Node) nextRemoved(last string) string {
 	var ids []string
 	for _, m := range n.membership().Members().All() {
-		if m.Up() && n.isRemoved(m.ID) {
+		if m.Present() && n.isRemoved(m.ID) && !n.known().LastTwo(m.ID) {
 			ids = append(ids, m.ID)
 		}
 	}
-	next := n.removedNodes().Newest()
-	if len(ids) > 0 {
-		next = ids[(slices.Index(ids, last)+1)%len(ids)]
-	}
-	if next == "" || n.known().LastTwo(next) {
+	if len(ids) == 0 {
 		return ""
 	}
-	return next
-}
-
-// unknownRemoval returns a node that knows of a removal which this node's store lacks, nil for none.
-// This node then lags behind, or is of the cluster before a recovery.
-func (n *Node) unknownRemoval() *cluster.Member {
-	for _, m := range n.membership().Members().All() {
-		if m.Up() && m.Removed != "" && !n.isRemoved(m.Removed) && !n.isRemoved(m.ID) {
-			return m
-		}
-	}
-	return nil
+	return ids[(slices.Index(ids, last)+1)%len(ids)]
 }
 
 // expelled tells that this node was removed for good. Its own store need not know: it hears
@@ -76,7 +59,7 @@ func (n *Node) expelled() error {
 	}
 	self, by := n.store.NodeID(), ""
 	for _, m := range n.membership().Members().All() {
-		if m.Up() && m.Removed == self {
+		if m.Present() && m.Removed == self {
 			by = m.Addr()
 		}
 	}
@@ -84,7 +67,7 @@ func (n *Node) expelled() error {
 	case r != nil && !n.known().LastTwo(self): // the other one needs it to commit the removal
 		by = "an operator did so at " + r.At.Format(time.RFC3339)
 	case by != "":
-		by = "says " + by
+		by = "reported by " + by
 	default:
 		return nil
 	}
@@ -109,7 +92,7 @@ func (n *Node) expelledBefore() error {
 	if id, err := os.ReadFile(path); err != nil || string(id) != n.store.NodeID() {
 		return nil
 	}
-	return errExpelled("says " + path)
+	return errExpelled("recorded in " + path)
 }
 
 // RemoveMembers implements http.Members. What is decided is in the store, and carried out by
@@ -121,7 +104,7 @@ func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
 	known := n.known()
 	// Only now, while it lives, can the last two part: the other one alone is no majority.
 	goes := len(known.Voters) == 2 || n.java.Lead()
-	if len(known.Voters) == 2 {
+	if goes {
 		n.parting.Add(1)
 		defer n.parting.Add(-1)
 	}

@@ -80,6 +80,19 @@ func (n *Node) applied(records []naming.Record, unasked bool) {
 	}
 }
 
+// clusterID returns the id of the cluster whose data this node holds, "" while it has none.
+func (n *Node) clusterID() string {
+	if !n.raft.Begun() {
+		return ""
+	}
+	id, _, err := n.raft.Document(voters.ClusterDocument)
+	if err != nil {
+		n.logs.Main.Error("cannot read the cluster id", "err", err)
+		return ""
+	}
+	return cmp.Or(string(id), voters.OriginalCluster)
+}
+
 // voterIDs returns the members of the store.
 func (n *Node) voterIDs() (ids []string) {
 	for _, v := range n.raft.Peers() {
@@ -130,18 +143,20 @@ func (n *Node) keepStore(ctx context.Context) {
 	t := time.NewTicker(storePause)
 	defer t.Stop()
 	for {
+		// First: the leader of the cluster before a recovery must not add anybody.
+		if err := n.expelled(); err != nil {
+			n.end(errors.Join(err, n.rememberExpelled()))
+			return
+		}
 		switch {
 		case !n.raft.HasState():
 			n.makeStore(ctx)
 		case n.raft.IsLeader():
 			n.adjustVoters(ctx)
 		}
-		if err := n.expelled(); err != nil {
-			n.end(errors.Join(err, n.rememberExpelled()))
-			return
-		}
 		n.membership().Announce(func(self *cluster.Member) {
 			self.Settled, self.Removed = self.Settled || n.raft.Begun(), n.nextRemoved(self.Removed)
+			self.Cluster = cmp.Or(n.clusterID(), self.Cluster)
 		})
 		select {
 		case <-t.C:
@@ -239,9 +254,6 @@ func (n *Node) storeReady() string {
 	}
 	if !n.raft.CaughtUp() {
 		return "the store is catching up with its leader"
-	}
-	if m := n.unknownRemoval(); m != nil {
-		return "the store lacks the removal of a member that " + m.Addr() + " knows of"
 	}
 	return ""
 }

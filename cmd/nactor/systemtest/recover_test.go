@@ -94,6 +94,27 @@ func TestRecover(t *testing.T) {
 	hasAll(restored)
 }
 
+func TestRecoveredHomesStayApart(t *testing.T) {
+	specs := proctest.Cluster(t, 3)
+	for i, spec := range specs[:2] {
+		s := proctest.Start(t, spec.Home)
+		newClient(t, s.Addr).must(http.MethodPost, configs, config("whose", fmt.Sprint("home-", i)))
+		s.Kill()
+		ran(t, 0, "", "recover", "--home", spec.Home, "--yes")
+	}
+	first := proctest.StartAll(t, specs[:1])[0]
+	second := specs[1].Launch(t)
+	proctest.Eventually(t, time.Minute, "the second home is unready and says why", func() bool {
+		err := proctest.OK(proctest.Send(second.Addr, "", http.MethodGet, configs+"?dataId=whose&group=G", ""))
+		return err != nil && strings.Contains(err.Error(), "holds the data of another cluster")
+	})
+	for _, s := range []*proctest.Server{first, proctest.StartAll(t, specs[2:])[0]} {
+		if got := kept(t, s.Addr, contents.BackupKinds...); !strings.Contains(got, "home-0") {
+			t.Errorf("%s has %s", s.Addr, got)
+		}
+	}
+}
+
 // checkHistoryMoves restores a history from an embedded store into a server with a database, and back.
 func checkHistoryMoves(t *testing.T, database *proctest.Server) {
 	t.Helper()
