@@ -63,7 +63,18 @@ func Recover(dir string, o Options) (kept string, err error) {
 func stage(dir string, o Options) error {
 	work := filepath.Join(dir, workDir)
 	next := filepath.Join(work, newDir)
-	if err := os.MkdirAll(next, 0o700); err != nil {
+	owner, err := os.Stat(filepath.Join(dir, file.DatabaseFile))
+	if err != nil {
+		owner, err = os.Stat(dir)
+	}
+	if err != nil {
+		return err
+	}
+	if err := os.RemoveAll(work); err != nil {
+		return err
+	}
+	// Under sudo, the server's user must be able to clean up whenever this is interrupted.
+	if err := errors.Join(os.MkdirAll(next, 0o700), files.ChownLike(work, owner)); err != nil {
 		return err
 	}
 	id := file.NewIdentity()
@@ -83,17 +94,12 @@ func stage(dir string, o Options) error {
 			return fmt.Errorf("create the new cluster: %w", err)
 		}
 	}
-	if exists(dir, file.IdentityFile) { // copied, not moved: without it a server would start empty
+	if ok, err := exists(dir, file.IdentityFile); err != nil {
+		return err
+	} else if ok { // copied, not moved: without it a server would start empty
 		if err := copyFile(filepath.Join(dir, file.IdentityFile), filepath.Join(work, file.IdentityFile)); err != nil {
 			return err
 		}
-	}
-	owner, err := os.Stat(filepath.Join(dir, file.DatabaseFile))
-	if err != nil {
-		owner, err = os.Stat(dir)
-	}
-	if err != nil {
-		return err
 	}
 	return errors.Join(files.ChownLike(work, owner), files.SyncDir(next), files.SyncDir(work), files.SyncDir(dir))
 }

@@ -159,7 +159,7 @@ func TestInterruptedRecovery(t *testing.T) {
 		rename, done = os.Rename, err == nil
 		if !done {
 			_, opens := file.OpenIdentity(dir, nil)
-			if swapped := !exists(dir, workDir, newDir); opens == nil && steps > 0 && !swapped {
+			if staged, _ := exists(dir, workDir, newDir); opens == nil && steps > 0 && staged {
 				t.Errorf("after %d steps a half-replaced store can be opened", steps)
 			}
 			if kept, err = Finish(dir); steps == 0 {

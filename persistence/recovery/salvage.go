@@ -4,6 +4,7 @@ package recovery
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +45,9 @@ func Export(dir, to string) (found *Found, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if interrupted(dir) {
+	if committed, err := interrupted(dir); err != nil {
+		return nil, err
+	} else if committed {
 		return nil, fmt.Errorf("%w: a recovery of %s was interrupted; run nactor recover again, or start the server", file.ErrLocked, dir)
 	}
 	return salvage(dir, to, file.NewIdentity())
@@ -61,8 +64,13 @@ func lockDir(dir string) (*os.File, error) {
 // salvage builds a standalone store from the database, the newest snapshot and the log of dir. One
 // of them may be damaged if the others make up for it.
 func salvage(dir, to string, id *file.Identity) (*Found, error) {
-	f := &Found{Member: exists(dir, raftlog.File), Members: map[string]string{}}
-	if !f.Member && !exists(dir, file.DatabaseFile) {
+	hasLog, logErr := exists(dir, raftlog.File)
+	hasDatabase, err := exists(dir, file.DatabaseFile)
+	if err := cmp.Or(err, logErr); err != nil {
+		return nil, err
+	}
+	f := &Found{Member: hasLog, Members: map[string]string{}}
+	if !hasLog && !hasDatabase {
 		return nil, fmt.Errorf("%w in %s", ErrNoData, dir)
 	}
 	damaged := f.copyDatabase(dir, to)
@@ -88,9 +96,12 @@ func isDamage(err error) bool {
 	return errors.Is(err, file.ErrCorrupt) || errors.Is(err, fs.ErrNotExist)
 }
 
-func exists(path ...string) bool {
+func exists(path ...string) (bool, error) {
 	_, err := os.Lstat(filepath.Join(path...))
-	return !errors.Is(err, fs.ErrNotExist)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 func (f *Found) copyDatabase(dir, to string) error {

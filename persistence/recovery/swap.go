@@ -25,11 +25,20 @@ const (
 // rename is replaced in tests, which stop a recovery at each step.
 var rename = os.Rename
 
-func interrupted(dir string) bool { return exists(dir, workDir, file.DatabaseFile) }
+// interrupted reports whether a recovery of dir was committed but not finished.
+func interrupted(dir string) (bool, error) {
+	committed, err := exists(dir, workDir, file.DatabaseFile)
+	if err != nil {
+		return false, fmt.Errorf("check for an interrupted recovery: %w; make %s accessible to this user", err, filepath.Join(dir, workDir))
+	}
+	return committed, nil
+}
 
 func commit(dir string) error {
 	work := filepath.Join(dir, workDir)
-	if !exists(dir, file.DatabaseFile) { // it was lost, and rebuilt from the log
+	if ok, err := exists(dir, file.DatabaseFile); err != nil {
+		return err
+	} else if !ok { // it was lost, and rebuilt from the log
 		return files.Write(filepath.Join(work, file.DatabaseFile), nil, 0o600)
 	}
 	return move(dir, work, file.DatabaseFile)
@@ -38,8 +47,8 @@ func commit(dir string) error {
 // Finish completes a recovery of dir that was interrupted after its commit, and returns where the
 // old files are. It cleans up after one that was interrupted earlier, and returns "" then.
 func Finish(dir string) (kept string, err error) {
-	if !exists(dir, workDir) {
-		return "", nil
+	if ok, err := exists(dir, workDir); !ok {
+		return "", err
 	}
 	lock, err := lockDir(dir)
 	if err != nil {
@@ -51,15 +60,23 @@ func Finish(dir string) (kept string, err error) {
 
 func finish(dir string) (kept string, err error) {
 	work := filepath.Join(dir, workDir)
-	if !interrupted(dir) {
-		return "", os.RemoveAll(work)
+	if committed, err := interrupted(dir); err != nil {
+		return "", err
+	} else if !committed {
+		_ = os.RemoveAll(work) // garbage must not keep a server from starting; stage reports it
+		return "", nil
 	}
 	if err := swap(dir, work); err != nil {
 		return "", fmt.Errorf("move the recovered files into %s: %w; fix that and run the command again", dir, err)
 	}
 	name := filepath.Join(dir, keptPrefix+time.Now().UTC().Format("20060102-150405"))
 	kept = name
-	for i := 2; exists(kept); i++ {
+	for i := 2; ; i++ {
+		if taken, err := exists(kept); err != nil {
+			return "", err
+		} else if !taken {
+			break
+		}
 		kept = fmt.Sprintf("%s-%d", name, i)
 	}
 	if err := rename(work, kept); err != nil {
@@ -70,7 +87,9 @@ func finish(dir string) (kept string, err error) {
 
 func swap(dir, work string) error {
 	next := filepath.Join(work, newDir)
-	if exists(next, file.DatabaseFile) { // the first of the new files to move, so these are old ones
+	if ok, err := exists(next, file.DatabaseFile); err != nil {
+		return err
+	} else if ok { // the first of the new files to move, so these are old ones
 		if err := move(dir, work, raftlog.File, machine.SnapshotDir); err != nil {
 			return err
 		}
@@ -85,7 +104,9 @@ func swap(dir, work string) error {
 // move moves those of the names that exist, durably and in order.
 func move(from, to string, names ...string) error {
 	for _, name := range names {
-		if !exists(from, name) {
+		if ok, err := exists(from, name); err != nil {
+			return err
+		} else if !ok {
 			continue
 		}
 		if err := rename(filepath.Join(from, name), filepath.Join(to, name)); err != nil {

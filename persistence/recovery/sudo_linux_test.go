@@ -1,0 +1,33 @@
+package recovery
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"nactor/persistence/document"
+)
+
+// What root leaves when it is interrupted at the prompt, the server's user can clean up.
+func TestInterruptedUnderSudo(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	const nobody = 65534
+	dir, no := survivor(t), errors.New("no")
+	must(t, os.Chmod(filepath.Dir(dir), 0o755), filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Chown(path, nobody, nobody))
+	}))
+	if err := stage(dir, Options{Prepare: func(*Found, document.Store) error { return no }}); !errors.Is(err, no) {
+		t.Fatal(err)
+	}
+	must(t, syscall.Seteuid(nobody))
+	kept, err := Finish(dir)
+	must(t, syscall.Seteuid(0), err)
+	if left, _ := exists(dir, workDir); left || kept != "" {
+		t.Errorf("%s is left: %v; kept %q", workDir, left, kept)
+	}
+}
