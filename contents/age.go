@@ -10,4 +10,7 @@ type Age struct {
 	LastChange time.Time `json:"lastChange,omitzero"`
 	// Unapplied counts the writes in a stale node's raft log that it does not know to be committed.
 	Unapplied int `json:"unapplied,omitempty"`
+	// LastResort is set if the node has no leader and knows no node that has one. Only then does it
+	// return its contents while it is unready.
+	LastResort bool `json:"-"`
 }

@@ -27,7 +27,7 @@ func (r *request) listContents() error {
 	}
 	from := r.contents()
 	if err := r.checkConfigs(); err != nil {
-		if !stale || r.age().LastChange.IsZero() { // an empty backup could replace a good one
+		if age := r.age(); !stale || !age.LastResort || age.LastChange.IsZero() { // an empty backup could replace a good one
 			return err
 		}
 		from.NoClients = true

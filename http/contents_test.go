@@ -93,18 +93,23 @@ func TestOverridesAreRestored(t *testing.T) {
 	}
 }
 
-// A node that is not ready returns its contents only on request, and only if it has ever had any.
+// A node that is not ready returns its contents only on request, if it has ever had any, and if no
+// other node can do better.
 func TestStaleContents(t *testing.T) {
 	for _, tt := range []struct {
 		state, query string
 		last         time.Time
+		lastResort   bool
 		code         int
 	}{
-		{"STARTING", "", time.Now(), 503}, {"DOWN", "", time.Now(), 503},
-		{"STARTING", "&stale=true", time.Time{}, 503}, {"STARTING", "&stale=true", time.Now(), 200},
+		{"STARTING", "", time.Now(), true, 503}, {"DOWN", "", time.Now(), true, 503},
+		{"STARTING", "&stale=true", time.Time{}, true, 503}, {"STARTING", "&stale=true", time.Now(), true, 200},
+		{"STARTING", "&stale=true", time.Now(), false, 503}, {"WRITE_ONLY", "&stale=true", time.Now(), false, 503},
 	} {
 		r := unserved(t, func(c *Config) {
-			c.Age = func() contents.Age { return contents.Age{Stale: "no leader", LastChange: tt.last} }
+			c.Age = func() contents.Age {
+				return contents.Age{Stale: "no leader", LastChange: tt.last, LastResort: tt.lastResort}
+			}
 		})
 		r.status = Status{State: tt.state}
 		if a := r.send("GET", contentsPath+"?kind=users"+tt.query, ""); a.code != tt.code {

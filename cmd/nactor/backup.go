@@ -105,7 +105,13 @@ func (b *backupRun) fromServer(ctx context.Context, address string) error {
 	defer from.Close()
 	age, err := from.Age(ctx)
 	if err == nil {
-		err = b.write(ctx, from.Name(), from.Contents)
+		err = b.write(ctx, from.Name(), from.Contents, func() error {
+			later, err := from.Age(ctx) // the node may have lost its leader meanwhile
+			if age.LastChange.IsZero() {
+				age = later
+			}
+			return err
+		})
 	}
 	if err != nil || age.LastChange.IsZero() {
 		return from.explain(err)
@@ -121,7 +127,7 @@ func (b *backupRun) fromServer(ctx context.Context, address string) error {
 
 func (b *backupRun) fromHome(ctx context.Context, dir string) error {
 	return withStoppedHome(dir, func(from source, found *recovery.Found) error {
-		if err := b.write(ctx, dir, from); err != nil {
+		if err := b.write(ctx, dir, from, func() error { return nil }); err != nil {
 			return err
 		}
 		b.partly = b.partly || len(found.Damage) > 0
@@ -131,10 +137,13 @@ func (b *backupRun) fromHome(ctx context.Context, dir string) error {
 	})
 }
 
-func (b *backupRun) write(ctx context.Context, name string, from source) error {
+// write calls check after all is read, and before an older file is replaced.
+func (b *backupRun) write(ctx context.Context, name string, from source, check func() error) error {
 	return writeFile(b.path, func(w io.Writer) (err error) {
-		b.partly, err = backup(ctx, b.cmd, name, from, b.kinds, w)
-		return err
+		if b.partly, err = backup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
+			return err
+		}
+		return check()
 	})
 }
 

@@ -3448,7 +3448,7 @@ paths:
         schema: {type: string}
       - name: stale
         in: query
-        description: Lets a node that is not ready return what it has, which may lack changes. One without data still responds with 503.
+        description: Lets a node that is not ready return what it has, which may lack changes, if it has no leader and knows no node that serves with one. Otherwise, or without data, it responds with 503.
         schema: {type: boolean, default: false}
       responses:
         '200':

@@ -50,7 +50,7 @@ func TestRecover(t *testing.T) {
 	}
 	survivor := specs[0].Launch(t)
 	proctest.Eventually(t, time.Minute, "the survivor responds", func() error {
-		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents/age", ""))
+		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
 	})
 	says(ran(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
 	survivor.Kill()
