@@ -1,9 +1,22 @@
 package quorum
 
-import "fmt"
+import (
+	"fmt"
+	"os"
+	"time"
+)
+
+// compactBackoff is the pause after a failed compaction, which every write would otherwise retry.
+const compactBackoff = 10 * time.Second
 
 // compactLog bounds the log in bytes, until Close. Raft itself only counts entries.
 func (r *Store) compactLog() {
+	if r.log == nil {
+		return
+	}
+	if err := r.shrinkLog(); err != nil {
+		r.opt.Logger.Warn("cannot shrink the raft log", "err", err)
+	}
 	for {
 		select {
 		case <-r.compact:
@@ -13,8 +26,14 @@ func (r *Store) compactLog() {
 		if !r.logTooLarge() { // signalled during the previous snapshot
 			continue
 		}
-		if err := r.truncateLog(); err != nil && r.life.Err() == nil {
-			r.opt.Logger.Warn("cannot compact the raft log", "err", err)
+		err := r.truncateLog()
+		if err == nil || r.life.Err() != nil {
+			continue
+		}
+		r.opt.Logger.Warn("cannot compact the raft log", "err", err, "backoff", compactBackoff)
+		select {
+		case <-time.After(compactBackoff):
+		case <-r.life.Done():
 		}
 	}
 }
@@ -23,6 +42,13 @@ func (r *Store) logTooLarge() bool { return r.log != nil && r.log.Size() > r.opt
 
 // truncateLog takes a snapshot, after which raft deletes all but the trailing entries.
 func (r *Store) truncateLog() error {
+	database, err := os.Stat(r.path()) // a snapshot is no larger
+	if err != nil {
+		return err
+	}
+	if err := r.space(database.Size()); err != nil {
+		return fmt.Errorf("take a snapshot: %w", err)
+	}
 	trailing, err := r.log.Newest(r.opt.SnapshotBytes/3, r.opt.TrailingEntries)
 	if err != nil {
 		return err
@@ -38,6 +64,11 @@ func (r *Store) truncateLog() error {
 	if snapshotErr != nil {
 		return fmt.Errorf("take a snapshot: %w", snapshotErr)
 	}
+	return r.shrinkLog()
+}
+
+// shrinkLog returns the free pages of an oversized log to the file system.
+func (r *Store) shrinkLog() error {
 	if err := r.space(2 * r.log.Size()); err != nil {
 		return err
 	}

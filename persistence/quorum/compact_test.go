@@ -2,9 +2,12 @@ package quorum
 
 import (
 	"bytes"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"nactor/cmd/nactor/proctest"
+	"nactor/persistence/file"
 )
 
 // A few large entries are far below raft's thresholds, which count entries.
@@ -22,5 +25,19 @@ func TestLogIsBoundedInBytes(t *testing.T) {
 			first, _ := n.log.FirstIndex()
 			return first > 10 && n.log.Size() <= limit
 		})
+	}
+}
+
+func TestCompactionNeedsRoom(t *testing.T) {
+	var free atomic.Int64
+	free.Store(1 << 40)
+	leader := newTestCluster(t, 1, func(o *Options) { o.FreeSpace = func(string) (int64, error) { return free.Load(), nil } }).leader()
+	if _, err := leader.PutDocument(t.Context(), "a", 0, []byte("a")); err != nil {
+		t.Fatal(err)
+	}
+	free.Store(file.MinFree + 1)
+	err := leader.truncateLog()
+	if taken := leader.raft.Stats()["last_snapshot_index"]; taken != "0" || err == nil || !strings.Contains(err.Error(), "disk is full") {
+		t.Errorf("snapshot at %s: %v", taken, err)
 	}
 }

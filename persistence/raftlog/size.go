@@ -34,10 +34,11 @@ func (l *Log) Newest(size int64, limit uint64) (n uint64, err error) {
 const shrinkFile = File + ".shrink"
 
 // Shrink rewrites the file without its free pages if it is larger than limit and mostly free:
-// bbolt reuses pages, but never returns them. Reads and writes wait meanwhile.
+// bbolt reuses pages, but never returns them. Reads and writes wait meanwhile. After a failed rename
+// it does nothing.
 func (l *Log) Shrink(limit int64) error {
 	info, err := os.Stat(l.path)
-	if err != nil || info.Size() <= max(limit, 4*l.Size()) {
+	if err != nil || l.pinned.Load() || info.Size() <= max(limit, 4*l.Size()) {
 		return err
 	}
 	l.swap.Lock()
@@ -52,6 +53,7 @@ func (l *Log) Shrink(limit int64) error {
 		return fmt.Errorf("copy the log to %s: %w", temp, errors.Join(err, os.RemoveAll(temp)))
 	}
 	if err := os.Rename(temp, l.path); err != nil {
+		l.pinned.Store(true)
 		return errors.Join(err, db.Close(), os.Remove(temp))
 	}
 	old := l.db
