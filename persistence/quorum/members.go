@@ -319,7 +319,6 @@ func (r *Store) awaitMembers(ctx context.Context, change func(), done func() boo
 			}
 		case <-changed:
 			changed = r.leader.Next()
-			// A leader that has removed itself ends before the removal is applied here.
 			if r.raft.State() != raft.Leader && !done() {
 				return errNotLeader
 			}

@@ -30,6 +30,12 @@ func (r *Store) removeHere(ctx context.Context, id string) error {
 	if err := r.enoughWithout(ctx, id); err != nil {
 		return err
 	}
+	if id == r.id.Store {
+		// The next leader removes this node. If this one did and then died, the other of two could
+		// be left with the old configuration and no quorum.
+		r.resign()
+		return errNotLeader
+	}
 	return r.awaitMembers(ctx, func() { r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Patience) },
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
