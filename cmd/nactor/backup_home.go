@@ -95,7 +95,7 @@ func printFound(out io.Writer, found *recovery.Found) {
 	}
 	fmt.Fprintf(out, "Its last change is from %s.", ago(found.LastChange))
 	if found.Member {
-		fmt.Fprint(out, " Later changes in its cluster are missing.")
+		fmt.Fprintf(out, " Later changes in its cluster are missing.\nIts last raft entry has term %d and index %d. The survivor with the highest term, then index, has the newest data.", found.Term, found.Index)
 	}
 	fmt.Fprintln(out)
 }

@@ -33,9 +33,9 @@ func recoverCommand() *cobra.Command {
 		Short: "Make a stopped node a new cluster of one, with its data",
 		Long: "Makes a stopped server the only member of a new cluster, which nodes with empty homes then join. Use it\n" +
 			"when a cluster has lost its quorum for good, or to make a standalone server the first node of a cluster.\n\n" +
-			"Stop all surviving nodes and run it on one of them only: the one with the newest data. Without --yes it\n" +
-			"shows how old the data is and asks first. The old files are kept in data/before-recovery-TIME. It is safe\n" +
-			"to interrupt.\n\n" +
+			"Stop all surviving nodes and run it on one of them only: the one whose last raft entry has the highest\n" +
+			"term, then index. Without --yes it shows these and asks first. The old files are kept in\n" +
+			"data/before-recovery-TIME. It is safe to interrupt.\n\n" +
 			"All old members are removed for good: changes that only they have are lost, and they exit when they meet\n" +
 			"the new cluster. docs/backup.md has the whole procedure.",
 		Example: "  nactor recover --home /srv/nacos\n" +

@@ -111,7 +111,8 @@ func seed(dir string, id *file.Identity, old *Found) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	if err := log.SetTerm(old.term + termGap); err != nil {
+	term := max(old.Term, old.currentTerm) + termGap
+	if err := log.SetTerm(term); err != nil {
 		return err
 	}
 	m, err := openMachine(dir, id, false)
@@ -120,6 +121,6 @@ func seed(dir string, id *file.Identity, old *Found) (err error) {
 	}
 	// The node corrects its address before it adds a second member.
 	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
-	index := old.index + indexGap + rand.Uint64N(indexGap) // nor do the logs of two recoveries match
-	return errors.Join(m.Seed(index, old.term+termGap, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
+	index := old.Index + indexGap + rand.Uint64N(indexGap) // nor do the logs of two recoveries match
+	return errors.Join(m.Seed(index, term, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
 }

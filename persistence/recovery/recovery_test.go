@@ -115,7 +115,7 @@ func TestExport(t *testing.T) {
 			if !errors.Is(err, tt.err) || instances != tt.instances || err == nil && len(found.Damage) != tt.damage {
 				t.Fatalf("%d instances, %+v, %v", instances, found, err)
 			}
-			if instances == 3 && (!found.LastChange.Equal(lastWrite) || len(found.Members) != 2) {
+			if instances == 3 && (!found.LastChange.Equal(lastWrite) || len(found.Members) != 2 || found.Term != 2 || found.Index != 12) {
 				t.Errorf("%+v", found)
 			}
 			if !maps.Equal(before, filesOf(t, dir)) {
@@ -175,7 +175,7 @@ func TestInterruptedRecovery(t *testing.T) {
 		}
 		found, instances, err := export(t, dir)
 		must(t, err)
-		if instances != 3 || len(found.Damage) > 0 || !slices.Equal(slices.Collect(maps.Keys(found.Members)), []string{found.ID}) || found.term <= 2 {
+		if instances != 3 || len(found.Damage) > 0 || !slices.Equal(slices.Collect(maps.Keys(found.Members)), []string{found.ID}) || found.Term <= 2 {
 			t.Errorf("after %d steps: %d instances, %+v", steps, instances, found)
 		}
 	}

@@ -34,7 +34,11 @@ type Found struct {
 	LastChange time.Time         // later changes in the cluster are missing
 	Damage     []string          // what could not be read
 
-	index, term uint64 // the highest seen
+	// Term and Index are those of a member's last raft entry. Of two members, the one with the higher
+	// term, or else the higher index, has the newer data.
+	Term, Index uint64
+
+	currentTerm uint64 // may be ahead of the last entry
 }
 
 // Export writes all data in dir to a standalone store in the empty directory to, under a new node
@@ -86,7 +90,7 @@ func salvage(dir, to string, id *file.Identity) (*Found, error) {
 	if err := f.replay(dir, to, id); err != nil {
 		return nil, errors.Join(damaged, err)
 	}
-	if f.Member && f.index <= 1 { // the first entry only names the members
+	if f.Member && f.Index <= 1 { // the first entry only names the members
 		return nil, errors.Join(damaged, fmt.Errorf("%w in %s: this node has never received any from its cluster", ErrNoData, dir))
 	}
 	return f, detach(to, id)
@@ -149,14 +153,14 @@ func (f *Found) replay(dir, to string, id *file.Identity) (err error) {
 	if f.Member = f.Member || m.AppliedIndex() > 0; !f.Member {
 		return nil
 	}
-	if f.index, err = m.CatchUpWithSnapshots(dir); err != nil {
+	if f.Index, err = m.CatchUpWithSnapshots(dir); err != nil {
 		return err
 	}
 	term, members, err := m.Position()
 	if err != nil {
 		return err
 	}
-	f.term = term
+	f.Term = term
 	f.noteMembers(members)
 	log, owner, err := raftlog.OpenReadOnly(dir)
 	if err == nil {
@@ -184,16 +188,16 @@ func (f *Found) applyLog(log *raftlog.Log, owner *file.Identity, m *machine.Mach
 	}
 	first, _ := log.FirstIndex() // these two cannot fail
 	last, _ := log.LastIndex()
-	if first > f.index+1 {
-		return file.Damaged("the log begins at entry %d, and the database and snapshots end at %d", first, f.index)
+	if first > f.Index+1 {
+		return file.Damaged("the log begins at entry %d, and the database and snapshots end at %d", first, f.Index)
 	}
 	f.ID = owner.Store
-	for i := max(f.index, first, 1); i <= last; i++ {
+	for i := max(f.Index, first, 1); i <= last; i++ {
 		var e raft.Log
 		if err := log.Entry(i, &e); err != nil {
 			return err
 		}
-		if e.Term < f.term { // a leftover that a snapshot has superseded
+		if e.Term < f.Term { // a leftover that a snapshot has superseded
 			break
 		}
 		if e.Type == raft.LogConfiguration {
@@ -206,13 +210,13 @@ func (f *Found) applyLog(log *raftlog.Log, owner *file.Identity, m *machine.Mach
 		if err, failed := m.Apply(&e).(error); failed {
 			return err
 		}
-		f.index, f.term = i, e.Term
+		f.Index, f.Term = i, e.Term
 		if !e.AppendedAt.IsZero() {
 			f.LastChange = e.AppendedAt
 		}
 	}
-	term, err := log.Term()
-	f.term = max(f.term, term)
+	var err error
+	f.currentTerm, err = log.Term()
 	return err
 }
 
