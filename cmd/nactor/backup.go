@@ -87,7 +87,7 @@ func locateHome(home string, server target) (address, stopped string, err error)
 	case pid == 0:
 		return "", dir, nil
 	case address == "":
-		return "", "", &coded{exitData, fmt.Errorf("process %d is starting in %s and does not answer yet: try again", pid, home)}
+		return "", "", &coded{exitData, fmt.Errorf("process %d is starting in %s and does not respond yet: try again", pid, home)}
 	}
 	return dialable(address), "", nil
 }

@@ -32,11 +32,11 @@ func recoverCommand() *cobra.Command {
 		Use:   "recover --home DIR",
 		Short: "Make a stopped node a new cluster of one, with its data",
 		Long: "Makes a stopped server the only member of a new cluster, which nodes with empty homes then join. Use it\n" +
-			"when a cluster has lost its quorum for good, or to make a standalone server the first node of a cluster.\n\n" +
+			"when a cluster has lost its quorum permanently, or to make a standalone server the first node of a cluster.\n\n" +
 			"Stop all surviving nodes and run it on one of them only: the one whose last raft entry has the highest\n" +
 			"term, then index. Without --yes it shows these and asks first. The old files are kept in\n" +
 			"data/before-recovery-TIME. It is safe to interrupt.\n\n" +
-			"All old members are removed for good: changes that only they have are lost, and they exit when they meet\n" +
+			"All old members are removed permanently: changes that only they have are lost, and they exit when they meet\n" +
 			"the new cluster. docs/backup.md has the whole procedure.",
 		Example: "  nactor recover --home /srv/nacos\n" +
 			"  nactor recover --home /srv/nacos --standalone --yes",
@@ -123,7 +123,7 @@ func printPlan(out io.Writer, dir string, found *recovery.Found, standalone bool
 		}
 	}
 	if slices.Sort(others); len(others) > 0 {
-		fmt.Fprintf(out, "These members will be removed for good: %s. If a quorum of them can come back, start them instead.\n", strings.Join(slices.Compact(others), ", "))
+		fmt.Fprintf(out, "These members will be removed permanently: %s. If a quorum of them can come back, start them instead.\n", strings.Join(slices.Compact(others), ", "))
 	}
 }
 

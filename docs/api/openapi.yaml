@@ -3412,7 +3412,7 @@ paths:
       description: The data is an empty object while the node is ready and has a leader, or is standalone.
       responses:
         '200':
-          description: The answer.
+          description: The response.
           content:
             application/json:
               schema:

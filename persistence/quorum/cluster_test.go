@@ -207,7 +207,7 @@ func TestMembers(t *testing.T) {
 	}
 	alive[0].crash(t) // three members, two of which live
 	err := leader.Remove(ctx, alive[1].NodeID())
-	if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 answer") {
+	if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 respond") {
 		t.Errorf("%v", err)
 	}
 	if err := c.leader().Remove(ctx, alive[0].NodeID()); err != nil {

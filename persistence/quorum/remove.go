@@ -47,7 +47,7 @@ func (r *Store) enoughWithout(ctx context.Context, id string) error {
 		return naming.Invalid("node %s is the last member of the cluster and cannot be removed", id)
 	}
 	if n := r.answering(ctx, rest); n <= len(rest)/2 {
-		return naming.Unavailable("node %s is not removed: of the %d nodes that would be left %d answer, and %d are needed; if the quorum is lost for good, see nactor recover --help", id, len(rest), n, len(rest)/2+1)
+		return naming.Unavailable("node %s is not removed: of the %d nodes that would be left %d respond, and %d are needed; if the quorum is lost permanently, see nactor recover --help", id, len(rest), n, len(rest)/2+1)
 	}
 	return nil
 }

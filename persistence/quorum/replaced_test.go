@@ -73,7 +73,7 @@ func TestSpare(t *testing.T) {
 			n.crash(t)
 		}
 	}
-	if err := leader.Spare(t.Context(), follower.NodeID()); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 answer") {
+	if err := leader.Spare(t.Context(), follower.NodeID()); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 respond") {
 		t.Errorf("too few are left: %v", err)
 	}
 	if len(leader.Peers()) != 3 {

@@ -28,7 +28,7 @@ func (n *Node) readRemoved() error {
 	}, func(err error) { n.logs.Main.Error("a change in the store is not understood", "err", err) })
 }
 
-// removedNodes returns the nodes that were removed for good.
+// removedNodes returns the nodes that were removed permanently.
 func (n *Node) removedNodes() *voters.RemovedNodes {
 	now, _ := n.removed.Newest()
 	return now
@@ -51,7 +51,7 @@ func (n *Node) nextRemoved(last string) string {
 	return ids[(slices.Index(ids, last)+1)%len(ids)]
 }
 
-// expelled tells that this node was removed for good. Its own store need not know: it hears
+// expelled tells that this node was removed permanently. Its own store need not know: it hears
 // it from those that are members.
 func (n *Node) expelled() error {
 	if n.parting.Load() > 0 {
@@ -144,7 +144,7 @@ func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
 		}
 	}
 	for _, d := range dead {
-		n.logs.Main.Warn("an operator has removed a node for good", "node", d.Address, "id", d.ID)
+		n.logs.Main.Warn("an operator has removed a node permanently", "node", d.Address, "id", d.ID)
 	}
 	return n.awaitRemoval(ctx, dead)
 }
@@ -159,7 +159,7 @@ func (n *Node) awaitRemoval(ctx context.Context, dead []voters.Removed) error {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return naming.Unavailable("the removal is decided, and is carried out as soon as a majority of the other members answers: %w", ctx.Err())
+			return naming.Unavailable("the removal is decided, and is carried out as soon as a majority of the other members responds: %w", ctx.Err())
 		}
 	}
 	return nil

@@ -187,7 +187,7 @@ func (n *Node) bootstrap() {
 }
 
 // adjustVoters makes the members of the store fit, of which this node is the leader: nodes that are here become
-// members or get their new address; nodes that left for good are removed.
+// members or get their new address; nodes that left permanently are removed.
 func (n *Node) adjustVoters(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -250,7 +250,7 @@ func (n *Node) storeReady() string {
 		if n.raft.Abstains() {
 			why += ", without this one, whose raft log is torn"
 		}
-		return why + " (if they are lost for good, see nactor recover --help)"
+		return why + " (if they are lost permanently, see nactor recover --help)"
 	}
 	if !n.raft.CaughtUp() {
 		return "the store is catching up with its leader"
