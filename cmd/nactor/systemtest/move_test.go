@@ -220,7 +220,7 @@ func TestImportIsContinued(t *testing.T) {
 	_ = first.Wait() // killed
 	t.Logf("killed after %d of %d", count(), all)
 
-	second := begin(50)
+	second := begin(200) // more than the first may have left in flight
 	t.Logf("the server is killed after %d of %d", count(), all)
 	here.Kill()
 	here = here.Restart()
