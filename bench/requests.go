@@ -24,7 +24,11 @@ func (f Fleet) Name(s int) string { return fmt.Sprintf("%s-%d", f.Prefix, s) }
 func (f Fleet) address(i int) (service string, ip string, port int) {
 	i %= f.Size()
 	s, n := i%f.Services, i/f.Services
-	return f.Name(s), fmt.Sprintf("10.%d.%d.%d", n>>16&255, n>>8&255, n&255), 8080
+	network := 10
+	if f.Persistent {
+		network = 127 // the server connects to them for health checks
+	}
+	return f.Name(s), fmt.Sprintf("%d.%d.%d.%d", network, n>>16&255, n>>8&255, n&255), 8080
 }
 
 const head = " HTTP/1.1\r\nHost: bench\r\nUser-Agent: Nacos-Go-Client:v1.1.6\r\nClient-Version: Nacos-Go-Client:v1.1.6\r\n" +
