@@ -13,6 +13,7 @@ import (
 	"nactor/actors"
 	"nactor/actors/actorpb"
 	"nactor/actors/actorstest"
+	"nactor/actors/clock"
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
 	"nactor/naming"
@@ -93,6 +94,32 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 	})
+}
+
+// An idle node notices a silent owner in the same time, wherever between two pings a command comes.
+func TestSilenceCountsFromAWaitingCommand(t *testing.T) {
+	for phase := time.Duration(0); phase < 2*clock.Repeat; phase += clock.Repeat / 5 {
+		synctest.Test(t, func(t *testing.T) {
+			silent := make(chan time.Time, 1)
+			var a *actorstest.Node
+			var cut atomic.Bool
+			a = actorstest.Start(t, actors.Config{Silent: func(string, bool) { silent <- time.Now() }}, func(_, _ string, m proto.Message) {
+				if m, ok := m.(*actorpb.Changes); ok && !cut.Load() {
+					a.Inboxes()[replication.InboxMerged]("b", &actorpb.Merged{Process: m.Process, From: m.From, To: m.To})
+				}
+			})
+			a.Follow(actorstest.OwnedBy("b", "b"))
+			time.Sleep(10*time.Second + phase)
+			cut.Store(true)
+			begun := time.Now()
+			if _, err := a.Do(t.Context(), key, naming.UpdateService{}); err == nil {
+				t.Error("a silent owner responded")
+			}
+			if d := (<-silent).Sub(begun); d > clock.Standstill+5*clock.MergedPause/2 {
+				t.Errorf("noticed after %v", d)
+			}
+		})
+	}
 }
 
 // The node that has taken a registration learns of it from the answer alone, the others from the feed.

@@ -117,7 +117,7 @@ func NewServices(cfg Config) *Services {
 	s.Host.Relayout(cfg.Begin)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Log: cfg.Log, Stood: s.stood,
+		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stood: s.stood,
 	})
 	s.Asker = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
 	if alone {

@@ -171,8 +171,12 @@ func (l *link) run() {
 			runtime.Gosched() // what others are about to say goes with it
 		case <-pause.C:
 			l.mu.Lock()
+			waiting := len(l.waiting) > 0
 			l.out = false
 			l.mu.Unlock()
+			if waiting && l.r.cfg.Awaiting != nil {
+				l.r.cfg.Awaiting(l.to)
+			}
 		case now := <-t.C:
 			l.again(now)
 		case <-l.quit:

@@ -53,6 +53,8 @@ type Config struct {
 	Owners   Owners
 	Send     func(to, inbox string, message proto.Message)
 	Log      Log // nil: this node is always up to date
+	// Awaiting is called when a node has not responded to a command at once. It may be nil.
+	Awaiting func(id string)
 	// Stood reports whether this node has stood still and does not take part yet; nil: never.
 	Stood func() bool
 }

@@ -25,7 +25,10 @@ type link struct {
 	wake wake.Signal
 	now  wake.Signal // somebody waits for changes that are to be sent
 	soon wake.Signal // nobody does
+	ping wake.Signal // the peer is to be asked for a sign of life
 	quit chan struct{}
+
+	awaited bool // a command waits for the peer; guarded by the replicator's mu
 
 	mu       sync.Mutex
 	next     uint64         // number of the next change to send
@@ -55,7 +58,7 @@ const (
 const gatherTime = 5 * time.Millisecond
 
 func newLink(r *Replicator, p Peer) *link {
-	l := &link{r: r, peer: p, wake: wake.New(), now: wake.New(), soon: wake.New(), quit: make(chan struct{}), sent: r.cfg.Clock.Now()}
+	l := &link{r: r, peer: p, wake: wake.New(), now: wake.New(), soon: wake.New(), ping: wake.New(), quit: make(chan struct{}), sent: r.cfg.Clock.Now()}
 	l.next = r.feed.join(l)
 	l.acked = l.next - 1
 	return l
@@ -86,6 +89,8 @@ func (l *link) run() {
 			case <-l.quit:
 				return
 			}
+		case <-l.ping:
+			l.pingIfIdle(0)
 		case <-t.C:
 			l.repeat()
 		case <-l.quit:
@@ -176,14 +181,21 @@ func (l *link) repeat() {
 	l.mu.Lock()
 	now := l.r.cfg.Clock.Now()
 	l.rewind(now, clock.Repeat)
-	idle := l.acked+1 == l.next && now.Since(l.sent) >= clock.Repeat
+	l.mu.Unlock()
+	l.pingIfIdle(clock.Repeat)
+	l.repeatDigest(now)
+	l.wake.Send()
+}
+
+// pingIfIdle asks the peer for a sign of life if nothing was sent or acknowledged for a time.
+func (l *link) pingIfIdle(d time.Duration) {
+	l.mu.Lock()
+	idle := l.acked+1 == l.next && l.r.cfg.Clock.Now().Since(l.sent) >= d
 	from := l.next
 	l.mu.Unlock()
 	if idle {
 		l.out(l.message(from, from-1))
 	}
-	l.repeatDigest(now)
-	l.wake.Send()
 }
 
 // rewind has all sent again that was not merged, if nothing was for a time. The lock is held.

@@ -396,6 +396,16 @@ func (r *Replicator) compare(all bool) {
 	}
 }
 
+// Awaiting notes that a command waits for a node. Its silence then counts from now, and not from the
+// next regular ping.
+func (r *Replicator) Awaiting(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if l := r.links[id]; l != nil {
+		l.awaited = true
+	}
+}
+
 // listen finds the nodes that do not answer any more, and those that do again.
 func (r *Replicator) listen() {
 	if r.cfg.Silent == nil {
@@ -405,6 +415,10 @@ func (r *Replicator) listen() {
 	news := map[string]bool{}
 	r.mu.Lock()
 	for id, l := range r.links {
+		if l.awaited {
+			l.awaited = false
+			l.ping.Send()
+		}
 		if silent := l.silent(now); silent != l.reported {
 			l.reported = silent
 			news[id] = silent
