@@ -67,15 +67,13 @@ func (c *Configurations) UpdateCapacity(ctx context.Context, s configs.Scope, ed
 	if len(key) > bbolt.MaxKeySize {
 		return naming.Invalid("limits cannot be stored for a name of %d bytes", len(s.Group)+len(s.Namespace))
 	}
-	return within(ctx, func() error {
-		return update(ctx, c.log, func(tx *bbolt.Tx) (file.Batch, error) {
-			limits, err := readCapacity(tx.Bucket(file.BucketSettings), s)
-			if err != nil {
-				return file.Batch{}, err
-			}
-			edit(&limits)
-			payload, err := marshal(limits)
-			return setting(tx, file.BucketSettings, key, &file.Change{Bucket: file.BucketSettings, Key: key, Payload: payload}), err
-		})
+	return update(ctx, ctx, c.log, func(tx *bbolt.Tx) (file.Batch, error) {
+		limits, err := readCapacity(tx.Bucket(file.BucketSettings), s)
+		if err != nil {
+			return file.Batch{}, err
+		}
+		edit(&limits)
+		payload, err := marshal(limits)
+		return setting(tx, file.BucketSettings, key, &file.Change{Bucket: file.BucketSettings, Key: key, Payload: payload}), err
 	})
 }

@@ -223,20 +223,18 @@ func (c *Configurations) OnChange(f func([]configs.Key)) { c.log.followConfigs(f
 
 // Change implements [configs.Store].
 func (c *Configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
-	return within(ctx, func() error {
-		var rest file.Batch
-		err := update(ctx, c.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
-			b, rest, err = c.compute(tx, names, compute)
-			return b, err
-		})
-		if err != nil || len(rest.Changes) == 0 {
-			return err
-		}
-		if err := submitAndWait(c.log, rest); err != nil {
-			return naming.Unavailable("all was written but the history of what is new: %w", err)
-		}
-		return nil
+	var rest file.Batch
+	err := update(ctx, ctx, c.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
+		b, rest, err = c.compute(tx, names, compute)
+		return b, err
 	})
+	if err != nil || len(rest.Changes) == 0 {
+		return err
+	}
+	if err := submit(ctx, c.log, rest); err != nil {
+		return naming.Unavailable("all was written but the history of what is new: %w", err)
+	}
+	return nil
 }
 
 // Sync implements [configs.Store].
@@ -283,10 +281,10 @@ func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute fun
 		return b, rest, err
 	}
 	for scope, assumed := range todo.Limits {
-		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
 		if stored, err := readCapacity(settings, scope); err != nil || stored != assumed {
 			return b, rest, cmp.Or(err, configs.ErrLimitsChanged)
 		}
+		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
 	}
 	if rest.Changes, err = c.plan(settings, configs.Changes{Past: splitHistory(&todo)}); err != nil {
 		return b, rest, err
@@ -539,7 +537,7 @@ func (c *Configurations) Forget(ctx context.Context, before int64) error {
 			return nil
 		})
 		if err == nil && len(b.Changes) > 0 {
-			err = submitAndWait(c.log, b)
+			err = submit(ctx, c.log, b)
 		}
 		if err != nil {
 			return fmt.Errorf("remove old history of configurations: %w", err)

@@ -112,8 +112,8 @@ func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute f
 		return naming.Invalid("%.200q cannot be the name of a document: it must have 1 to %d bytes", name, maxDocumentName)
 	}
 	key := documentKey(name)
-	return within(ctx, func() error {
-		err := update(ctx, d.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
+	return detached(ctx, func() error {
+		err := update(ctx, context.WithoutCancel(ctx), d.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
 			now, err := readDocument(tx, name)
 			if err != nil {
 				return b, err

@@ -14,10 +14,3 @@ type Log interface {
 	Submit(changes file.Batch, done func(error))
 	View(func(*bbolt.Tx) error) error
 }
-
-// submitAndWait returns when a batch is durable.
-func submitAndWait(log Log, b file.Batch) error {
-	written := make(chan error, 1)
-	log.Submit(b, func(err error) { written <- err })
-	return <-written
-}

@@ -177,9 +177,9 @@ func (s *Settings) change(ctx context.Context, bucket, key []byte, compute func(
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	return within(ctx, func() error {
+	return detached(ctx, func() error {
 		var change *file.Change
-		if err := update(ctx, s.log, func(tx *bbolt.Tx) (_ file.Batch, err error) {
+		if err := update(ctx, context.WithoutCancel(ctx), s.log, func(tx *bbolt.Tx) (_ file.Batch, err error) {
 			change, err = compute(tx)
 			return setting(tx, bucket, key, change), err
 		}); err != nil {

@@ -29,7 +29,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 		t.Helper()
 		changes, err := Plan([]naming.Record{storetest.Service(storetest.Key, i), storetest.Instance(storetest.Key, 1), storetest.Overlay(storetest.Key, 1)})
 		if err == nil {
-			err = submitAndWait(log, file.Batch{Changes: changes})
+			err = submit(t.Context(), log, file.Batch{Changes: changes})
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -132,7 +132,7 @@ func rewrite(t *testing.T, log Log, bucket, key []byte, oldnew ...string) {
 		}
 		after = bytes.Replace(after, []byte(oldnew[i]), []byte(oldnew[i+1]), 1)
 	}
-	if err := submitAndWait(log, file.Batch{Changes: []file.Change{{Bucket: bucket, Key: key, Payload: after}}}); err != nil {
+	if err := submit(t.Context(), log, file.Batch{Changes: []file.Change{{Bucket: bucket, Key: key, Payload: after}}}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -20,8 +20,8 @@ import (
 // A batch without changes is submitted too, and so are the expectations that come with an error
 // of compute: "nothing to change" and "exists already" hold only if the copy was current.
 //
-// ctx limits the attempts. A batch that was submitted is waited for, which the log bounds.
-func update(ctx context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, error)) error {
+// ctx limits the attempts, and wait how long a submitted batch is waited for.
+func update(ctx, wait context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, error)) error {
 	for {
 		var b file.Batch
 		var rejection error
@@ -39,7 +39,7 @@ func update(ctx context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, e
 		if len(b.Changes)+len(b.Expects) == 0 {
 			return rejection
 		}
-		switch err := submitAndWait(log, b); {
+		switch err := submit(wait, log, b); {
 		case err == nil:
 			return rejection
 		case !errors.Is(err, file.ErrConflict):
@@ -54,11 +54,22 @@ func expired(ctx context.Context) bool {
 	return ctx.Err() != nil || ok && time.Now().After(deadline)
 }
 
-// within returns the result of write, or an error when ctx ends first. write goes on in that case,
-// until the log responds.
-func within(ctx context.Context, write func() error) error {
+// submit returns when a batch is durable, or ctx ends.
+func submit(ctx context.Context, log Log, b file.Batch) error {
+	written := make(chan error, 1)
+	log.Submit(b, func(err error) { written <- err })
+	return await(ctx, written)
+}
+
+// detached runs a write that has to publish its result even if the caller has given up. The write
+// ends when the log responds, which is bounded.
+func detached(ctx context.Context, write func() error) error {
 	written := make(chan error, 1)
 	go func() { written <- write() }()
+	return await(ctx, written)
+}
+
+func await(ctx context.Context, written <-chan error) error {
 	select {
 	case err := <-written:
 		return err
@@ -69,9 +80,7 @@ func within(ctx context.Context, write func() error) error {
 
 // Barrier returns when this node's database has every write that was acknowledged, on any node,
 // before the call.
-func Barrier(ctx context.Context, log Log) error {
-	return within(ctx, func() error { return submitAndWait(log, file.Batch{}) })
-}
+func Barrier(ctx context.Context, log Log) error { return submit(ctx, log, file.Batch{}) }
 
 // A record that is removed, or set back, looks as if it had never changed, and a delayed write
 // would find what it expects. So such changes also replace a revision, a random token that the
