@@ -115,7 +115,7 @@ func (h *Host) MemberAway() { h.away.Store(int64(h.cfg.Clock.Now())) }
 // Rules returns the rules in force.
 func (h *Host) Rules() *naming.Rules { return h.rules.Load() }
 
-// ErrMoved answers a command that was not carried out because the service is leaving this node, or
+// ErrMoved rejects a command without executing it, because the service is leaving this node, or
 // because its version is too old to look up a receipt. The sender retries.
 var ErrMoved = errors.New("the service is moving to another node")
 

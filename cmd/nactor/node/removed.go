@@ -159,7 +159,7 @@ func (n *Node) awaitRemoval(ctx context.Context, dead []voters.Removed) error {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return naming.Unavailable("the removal is decided, and is carried out as soon as a majority of the other members responds: %w", ctx.Err())
+			return naming.Unavailable("the removal is stored, and takes effect as soon as a majority of the other members responds: %w", ctx.Err())
 		}
 	}
 	return nil
