@@ -56,6 +56,8 @@ func exitCode(err error) int {
 		return exitBind
 	case isData(err):
 		return exitData
+	case errors.As(err, new(*node.DiskError)):
+		return exitStorage
 	}
 	return exitFailure
 }

@@ -11,3 +11,12 @@ type SettingsError struct{ err error }
 
 func (e *SettingsError) Error() string { return e.err.Error() }
 func (e *SettingsError) Unwrap() error { return e.err }
+
+// DiskError says that a write to the disk has failed. The process must exit at once.
+type DiskError struct{ err error }
+
+func (e *DiskError) Error() string { return e.err.Error() }
+func (e *DiskError) Unwrap() error { return e.err }
+
+// diskFailed ends the node with a [DiskError].
+func (n *Node) diskFailed(err error) { n.end(&DiskError{err}) }

@@ -110,12 +110,14 @@ type Node struct {
 }
 
 // Start boots a node and returns when it serves. The error says what an operator can do;
-// nothing is left running then.
+// nothing is left running then, except after a [DiskError].
 func Start(ctx context.Context, o Options) (_ *Node, err error) {
 	n := &Node{cfg: o.Config, logs: o.Logs, release: prometheus.Labels{"version": o.Version, "commit": o.Commit}, upgrade: upgrade.New(), cluster: cluster.New(), quit: make(chan struct{}), ended: make(chan struct{}), memory: memoryForRequests(),
 		storeWake: wake.New(), missed: wake.New(), started: time.Now()}
 	defer func() {
-		if err != nil {
+		if disk, failed := errors.AsType[*DiskError](n.Err()); failed && err != nil {
+			err = disk
+		} else if err != nil {
 			err = errors.Join(err, n.shutdown(context.WithoutCancel(ctx)))
 		}
 	}()

@@ -59,7 +59,7 @@ func (n *Node) openPlatform(ctx context.Context) error {
 		return err
 	}
 	o := databaseOptions(n.cfg)
-	o.CopyDir, o.Logger, o.Fatal = filepath.Join(n.cfg.DataDir(), "database"), n.logs.Main, n.end
+	o.CopyDir, o.Logger, o.Fatal = filepath.Join(n.cfg.DataDir(), "database"), n.logs.Main, n.diskFailed
 	db, err := database.Open(ctx, o)
 	if err != nil {
 		return err

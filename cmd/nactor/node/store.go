@@ -33,7 +33,7 @@ type store interface {
 func (n *Node) openStore() error {
 	if !configured(n.cfg) {
 		bolt, err := alone.Open(alone.Options{
-			Dir: n.cfg.DataDir(), Logger: n.logs.Raft, MinFree: n.cfg.StoreMinFree, Fatal: n.end,
+			Dir: n.cfg.DataDir(), Logger: n.logs.Raft, MinFree: n.cfg.StoreMinFree, Fatal: n.diskFailed,
 			OnApply: func(records []naming.Record) { n.applied(records, false) },
 		})
 		if err == nil {
@@ -51,7 +51,7 @@ func (n *Node) openStore() error {
 		return fmt.Errorf("listen for the stores of other nodes: %w", err)
 	}
 	n.raft, err = quorum.Open(quorum.Options{
-		Dir: n.cfg.DataDir(), Logger: n.logs.Raft, MinFree: n.cfg.StoreMinFree, Fatal: n.end, Stream: stream,
+		Dir: n.cfg.DataDir(), Logger: n.logs.Raft, MinFree: n.cfg.StoreMinFree, Fatal: n.diskFailed, Stream: stream,
 		SnapshotEntries: n.cfg.StoreSnapshot, TrailingEntries: min(n.cfg.StoreSnapshot, trailingEntries),
 		AddressOf: n.raftAddress, Apart: n.apart, Heartbeat: storeHeartbeat, Lease: storeHeartbeat,
 		OnApply: n.applied,

@@ -128,6 +128,8 @@ func (n *Node) awaitSwitch(ctx context.Context) error {
 		}
 		select {
 		case <-t.C:
+		case <-n.ended:
+			return n.Err()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
