@@ -70,9 +70,12 @@ func (l *link) repeatDigest(now naming.Instant) {
 }
 
 // takeDigest takes the peer's digest. It is answered by the link's own goroutine: only the latest counts.
+// A duplicate is ignored: its answer would be split differently, and the peer could mix the parts of both.
 func (l *link) takeDigest(m *actorpb.Digest) {
 	l.mu.Lock()
-	l.digest = m
+	if m.Id != l.digestID {
+		l.digest, l.digestID = m, m.Id
+	}
 	l.mu.Unlock()
 	l.wake.Send()
 }

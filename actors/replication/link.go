@@ -39,9 +39,10 @@ type link struct {
 	again    naming.Instant // when what was not merged was last sent again, or more was merged
 	reported bool           // as silent
 
-	merged receipt         // what the peer was not told yet that is merged here
-	pull   pull            // what this node asks the peer for
-	digest *actorpb.Digest // what the peer asks for; nil: nothing
+	merged   receipt         // what the peer was not told yet that is merged here
+	pull     pull            // what this node asks the peer for
+	digest   *actorpb.Digest // what the peer asks for; nil: nothing
+	digestID uint64          // of its latest digest
 }
 
 // Bounds of what is on its way to one node.
