@@ -12,8 +12,20 @@ type tale struct {
 }
 
 func newTale(persistent bool) tale {
-	h := newHistory()
+	h := idleHistory()
 	return tale{h, h.newInstance(0, persistent)}
+}
+
+// idleHistory is a history on a machine that never stalls.
+func idleHistory() *history {
+	h := newHistory()
+	h.stalled = func(_, _ time.Time) time.Duration { return 0 }
+	return h
+}
+
+func (tl tale) busy() tale {
+	tl.stalled = func(from, to time.Time) time.Duration { return to.Sub(from) }
+	return tl
 }
 
 func at(seconds float64) instant { return instant(seconds * float64(time.Second)) }
@@ -94,6 +106,9 @@ func TestChecker(t *testing.T) {
 		"not listed by another node":        {withOther().life(20).list(1, 1.1, other), []string{lost}},
 		"not listed yet":                    {withOther().life(20).list(1, 0.9, other), nil},
 		"not listed by the one that it had": {withOther().life(20).list(0, 0.1, other), []string{ownWrite}},
+		"late on a busy machine":            {withOther().busy().life(20).list(1, 3, other), nil},
+		"lost on a busy machine":            {withOther().busy().life(20).list(1, 4.1, other), []string{lost}},
+		"own write on a busy machine":       {withOther().busy().life(20).list(0, 0.1, other), []string{ownWrite}},
 		"empty":                             {fresh().life(20).list(1, 2), []string{lost, emptyList}},
 		"empty before anything":             {fresh().write(register, 0, 5, acked).list(1, 2), nil},
 		"not acknowledged":                  {fresh().write(register, 0, 0, maybe).list(1, 2), nil},

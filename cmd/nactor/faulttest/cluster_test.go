@@ -108,13 +108,13 @@ func (c *cluster) start(order ...int) time.Duration {
 		c.nodes[i].launch()
 	}
 	for _, i := range order {
-		c.nodes[i].ready(readyTime)
+		c.nodes[i].ready()
 	}
 	return time.Since(begin)
 }
 
-// readyTime is how long a node may take until it serves.
-const readyTime = 30 * time.Second
+// hang is the timeout of all waits for an event. It detects a hang and does not judge speed.
+const hang = time.Minute
 
 // join starts one more node, which is told of one that lives.
 func (c *cluster) join(of *node) *node {
@@ -172,9 +172,9 @@ func (c *cluster) agreed() error {
 }
 
 // await waits until all nodes that serve agree on who is there.
-func (c *cluster) await(within time.Duration) time.Duration {
+func (c *cluster) await() time.Duration {
 	c.t.Helper()
-	return proctest.Eventually(c.t, within, "the members agree", c.agreed)
+	return proctest.Eventually(c.t, hang, "the members agree", c.agreed)
 }
 
 var leaderLine = regexp.MustCompile(`the leader has changed leader=(\S+) address=([^ :]+):\d+ term=(\d+)`)

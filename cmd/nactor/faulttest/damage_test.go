@@ -110,12 +110,10 @@ func lastValue(t *testing.T, f []byte) int {
 // lost from the others; it never serves anything else. As a new node it comes back.
 func TestDamagedFiles(t *testing.T) {
 	const fault = "F10 damaged files"
-	if testing.Short() {
-		t.Skip("short: faults of the disk are left out")
-	}
+	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await(10 * time.Second)
+	c.await()
 	const services, instances = 20, 400
 	for i := range instances {
 		in := c.history.newInstance(i%services, true)
@@ -138,11 +136,11 @@ func TestDamagedFiles(t *testing.T) {
 		return nil
 	}
 	for _, n := range c.nodes {
-		proctest.Eventually(t, 5*time.Second, "all instances are listed", func() error { return whole(n) })
+		proctest.Eventually(t, hang, "all instances are listed", func() error { return whole(n) })
 	}
 	victim := c.nodes[1]
 	data := filepath.Join(victim.spec.Home, "data")
-	victim.stop(20 * time.Second)
+	victim.stop()
 	kept := filepath.Join(c.dir, "kept")
 	if err := os.CopyFS(kept, os.DirFS(data)); err != nil {
 		t.Fatal(err)
@@ -154,7 +152,7 @@ func TestDamagedFiles(t *testing.T) {
 			restore(t, kept, data)
 			damage(t, filepath.Join(data, file), d.harm)
 			victim.launch()
-			switch err := victim.server.Ready(readyTime); {
+			switch err := victim.server.Ready(hang); {
 			case err == nil:
 				victim.served()
 				repaired++
@@ -164,7 +162,7 @@ func TestDamagedFiles(t *testing.T) {
 				} else {
 					t.Logf("%s: serves all", what)
 				}
-				victim.stop(20 * time.Second)
+				victim.stop()
 			case victim.ended():
 				refused++
 				code, said := victim.server.Wait(time.Second), victim.server.Output()+victim.tail("nacos.log", 4000)
@@ -184,13 +182,13 @@ func TestDamagedFiles(t *testing.T) {
 
 	begin := time.Now()
 	victim.launch("--replace-node")
-	victim.ready(readyTime)
-	c.await(10 * time.Second)
+	victim.ready()
+	c.await()
 	took := time.Since(begin)
 	if err := whole(victim); err != nil {
 		t.Errorf("as a new node: %v", err)
 	}
-	results.expect(t, took <= 15*time.Second, fault, "--replace-node → ready with all data", short(took).String(), "≤ 15s")
+	results.within(t, fault, "--replace-node → ready with all data", 1, 15*time.Second, last(took))
 	c.writable()
 }
 

@@ -10,30 +10,27 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // F7: one fsync of a node fails. The node ends at once, has promised nothing after the
 // fault, and comes back with all that it had promised before.
 func TestFailedSync(t *testing.T) {
 	const fault = "F7 EIO on fdatasync"
-	if testing.Short() {
-		t.Skip("short: faults of the disk are left out")
-	}
-	if _, err := exec.LookPath("strace"); err != nil {
-		results.skip(t, fault, "needs the command strace")
-	}
+	long(t)
 	if out, err := exec.Command("strace", "-qq", "-o", "/dev/null", "true").CombinedOutput(); err != nil {
-		results.skip(t, fault, fmt.Sprintf("processes cannot be traced: %v %s", err, out))
+		proctest.Require(t, fmt.Errorf("trace a process with strace: %w: %s", err, out))
 	}
 	p := usual
-	p.instances, p.savedIn, p.savedLife = 300, 100, [2]seconds{0.5, 3}
+	p.savedIn, p.savedLife = 100, [2]seconds{0.5, 3}
 	r := begin(t, fault, loopback{}, 3, p)
-	var ends []time.Duration
+	var ends []lap
 	wrong := 0
-	for i := range 4 {
-		r.well()
+	for i := range 3 {
+		r.await()
 		victim := r.nodes[i%3]
-		victim.stop(20 * time.Second)
+		victim.stop()
 		trace := filepath.Join(r.dir, fmt.Sprintf("strace%d", i))
 		plain := victim.spec.Prefix
 		// -D: the process that is started is the server, the tracer is its grandchild.
@@ -52,14 +49,14 @@ func TestFailedSync(t *testing.T) {
 			wrong++
 		}
 		if at := injected(t, trace); !at.IsZero() {
-			ends = append(ends, ended.Sub(at))
+			ends = append(ends, lap{at, ended})
 		}
 		victim.spec.Prefix = plain
 		victim.launch()
-		victim.ready(readyTime)
+		victim.ready()
 		r.traffic(2 * time.Second)
 	}
-	r.within("failed → process ended", ends, time.Second)
+	r.within("failed → process ended", time.Second, ends...)
 	r.expect(wrong == 0, "ends with another exit code than 5", fmt.Sprint(wrong), "0")
 	r.end()
 }

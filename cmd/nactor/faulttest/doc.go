@@ -8,11 +8,14 @@
 // acknowledged before. What was measured is gathered in one table, which ends the output of
 // go test.
 //
-// Cuts of the network need a network namespace for each node: root and nft. What a machine
-// cannot do is skipped, and the table says so.
+// Network partitions need root and nft, disk faults need strace. Most tests wait, and run in
+// parallel.
 //
-//	go test -short ./cmd/nactor/faulttest         # what CI runs
-//	go test -timeout 60m ./cmd/nactor/faulttest   # all faults
+//	go test -short -parallel 4 ./cmd/nactor/faulttest        # a killed owner, an upgrade and back
+//	go test -parallel 4 -timeout 60m ./cmd/nactor/faulttest  # everything
+//
+// A busy machine does not fail a time limit. Times whose limit the simulator proves are only
+// reported. Other limits are checked after the stalls of the machine are subtracted.
 //
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
 //
@@ -22,7 +25,7 @@
 // node has to fail at one point of the way, its process is built with the tag faultpoints
 // and told by NACTOR_FAULT.
 //
-//	go test -timeout 90m -run '^TestUpgrade' ./cmd/nactor/faulttest -args -upgrade
+//	go test -parallel 4 -timeout 60m -run '^TestUpgrade' ./cmd/nactor/faulttest
 //
 // A test that fails keeps the homes of its nodes and says where they are.
 package faulttest

@@ -48,9 +48,19 @@ const (
 	edited              // listed with this edit, if at all
 )
 
+// maxStall caps what a busy machine adds to a deadline, so that a lost write is found on any
+// machine.
+const maxStall = 3 * time.Second
+
+// after returns the deadline d after an instant, extended by the stalls of the machine.
+func (h *history) after(at instant, d time.Duration) instant {
+	from := h.began.Add(at)
+	return at + d + min(maxStall, h.stalled(from, from.Add(d+maxStall)))
+}
+
 // heard returns when a node has to know of a write that was acknowledged.
 func (h *history) heard(w write, node int) instant {
-	at := w.ret + listedAfter
+	at := h.after(w.ret, listedAfter)
 	if w.node == node && w.op == register {
 		at = w.ret // who took it shows it at once
 	}
@@ -62,10 +72,10 @@ func (h *history) heard(w write, node int) instant {
 		// In the order in which they began; a later one may come before the last has settled.
 		tr := &h.troubles[i]
 		if tr.parts(w.node, node) && tr.from <= at && tr.to >= begin {
-			at = max(at, tr.to+tr.settle)
+			at = max(at, h.after(tr.to, tr.settle))
 		}
-		if tr.set >= begin && tr.from <= w.ret+listedAfter {
-			at = max(at, tr.set+takenOver) // the owner may be on the other side
+		if tr.set >= begin && tr.from <= h.after(w.ret, listedAfter) {
+			at = max(at, h.after(tr.set, takenOver)) // the owner may be on the other side
 		}
 	}
 	return at

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"fmt"
 	"net"
 	"testing"
 	"time"
@@ -10,22 +11,17 @@ import (
 
 // F20: a node runs out of file descriptors. It lives, and answers once some are free.
 func TestFileDescriptors(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: limits are left out")
-	}
+	long(t)
 	const fault = "F20 64 file descriptors"
 	c := newCluster(t, loopback{}, 3)
 	poor := c.nodes[2]
 	poor.spec.Prefix = []string{"sh", "-c", `ulimit -n 64; exec "$0" "$@"`}
 	c.start()
 	// The clients keep to the others: their own connections would be too many.
-	c.await(10 * time.Second)
+	c.await()
 	r := &run{cluster: c, t: t, fault: fault}
 	r.load = startLoad(t, c.history, usual, c.nodes[:2])
 	r.load.steady()
-	r.steady = c.history.now()
-	r.traffic(2 * time.Second)
-	r.well()
 
 	var held []net.Conn
 	for range 200 {
@@ -45,9 +41,10 @@ func TestFileDescriptors(t *testing.T) {
 	for _, conn := range held {
 		conn.Close()
 	}
-	took := proctest.Eventually(t, 30*time.Second, "it answers again", func() error { _, err := poor.api.list(0); return err })
-	r.expect(len(held) > 64 && took <= 2*time.Second, "freed → answers again", short(took).String(), "≤ 2s")
-	again := r.await(30 * time.Second)
-	r.expect(again <= 10*time.Second, "freed → members agree", short(again).String(), "≤ 10s")
+	took := proctest.Eventually(t, hang, "it answers again", func() error { _, err := poor.api.list(0); return err })
+	r.within("freed → answers again", 2*time.Second, last(took))
+	r.expect(len(held) > 64, "connections held", fmt.Sprint(len(held)), "> 64")
+	again := r.await()
+	r.within("freed → members agree", 10*time.Second, last(again))
 	r.end()
 }

@@ -1,11 +1,11 @@
 package faulttest
 
 import (
-	"fmt"
 	"net"
-	"os"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // ground is where nodes live: loopback, or network namespaces that can be cut.
@@ -26,14 +26,11 @@ const httpPort = 21848
 
 const dialTime = 2 * time.Second
 
-// loopback gives each node an address of its own of 127.0.0.0/8, another block for each
-// test process. Nodes cannot be cut off: they dial from where the system likes.
+// loopback gives each node an address of its own in 127.0.0.0/8. Nodes cannot be cut off: they
+// dial from where the system likes.
 type loopback struct{}
 
-func (loopback) place(_ testing.TB, i int) (string, []string) {
-	pid := os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d", 64|pid>>8&63, pid&255, i+1), nil
-}
+func (loopback) place(testing.TB, int) (string, []string) { return proctest.Host(), nil }
 
 func (loopback) dial(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, dialTime) }
 

@@ -1,8 +1,11 @@
 package faulttest
 
 import (
+	"slices"
 	"sync"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
 )
 
 // instant is a time since a history began.
@@ -16,6 +19,7 @@ const forever = instant(1<<62 - 1)
 type history struct {
 	began   time.Time
 	variety variety
+	stalled func(from, to time.Time) time.Duration
 
 	mu        sync.Mutex
 	instances []*instance
@@ -25,7 +29,7 @@ type history struct {
 	wipes     []instant // all nodes died at once: what is not persistent is gone
 }
 
-func newHistory() *history { return &history{began: time.Now()} }
+func newHistory() *history { return &history{began: time.Now(), stalled: loadtest.Stalled} }
 
 func (h *history) now() instant { return time.Since(h.began) }
 
@@ -123,6 +127,12 @@ func (h *history) newInstance(service int, persistent bool) *instance {
 	return in
 }
 
+func (h *history) all() []*instance {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.instances)
+}
+
 func (h *history) instance(id int) *instance {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -188,23 +198,18 @@ func (h *history) wiped() {
 	h.wipes = append(h.wipes, h.now())
 }
 
-// counts returns how many writes were acknowledged and lists answered since an instant.
-func (h *history) counts(since instant) (writes, lists int) {
+// acknowledged returns the number of writes that were acknowledged.
+func (h *history) acknowledged() (writes int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, in := range h.instances {
 		in.mu.Lock()
 		for _, w := range in.writes {
-			if w.ret >= since && w.outcome == acked {
+			if w.outcome == acked {
 				writes++
 			}
 		}
 		in.mu.Unlock()
 	}
-	for _, r := range h.reads {
-		if r.ret >= since && r.err == "" {
-			lists++
-		}
-	}
-	return writes, lists
+	return writes
 }

@@ -12,19 +12,17 @@ import (
 
 // A node that loses only the raft port becomes unready and hands its services over.
 func TestCutRaftPort(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: cuts are left out")
-	}
-	ground := newNamespaces(t, "raft port of the leader")
+	long(t)
+	ground := newNamespaces(t)
 	c := newCluster(t, ground, 3)
 	c.start()
-	c.await(healed)
+	c.await()
 	victim, _ := c.leader()
 	for _, direction := range []string{"iifname", "oifname"} {
 		ground.nft(t, "add", "rule", "bridge", "faults", "cut", direction, device(victim.id), "tcp", "dport", strconv.Itoa(httpPort-1000), "drop")
 	}
 	for _, q := range [][2]string{{"GET", "/v1/console/health/readiness"}, {"POST", "/v1/auth/login?username=a&password=b"}} {
-		proctest.Eventually(t, 3*healed, q[1]+" says why it fails", func() error {
+		proctest.Eventually(t, hang, q[1]+" says why it fails", func() error {
 			if got := fmt.Sprint(victim.api.do(q[0], q[1], nil, time.Second, nil)); !strings.HasPrefix(got, "status 503") || !strings.Contains(got, "no contact with the raft leader") {
 				return fmt.Errorf("got %s", got)
 			}
@@ -34,8 +32,8 @@ func TestCutRaftPort(t *testing.T) {
 	other := c.except(victim)[0]
 	for service := range 24 { // a third of them were the victim's
 		in := c.history.newInstance(service, true)
-		proctest.Eventually(t, healed, "a persistent registration", func() error { return other.api.register(in) })
+		proctest.Eventually(t, hang, "a persistent registration", func() error { return other.api.register(in) })
 	}
 	ground.heal(t)
-	victim.ready(healed)
+	victim.ready()
 }

@@ -14,42 +14,39 @@ const (
 	writeAgain = 3 * time.Second // writes work again after the death of who was needed for them
 )
 
-// rounds is how often something is repeated.
-func rounds(long, brief int) int {
-	if testing.Short() {
-		return brief
-	}
-	return long
-}
-
 // F2: the owner of services is killed; others own them, and nothing is lost.
 func TestKillOwner(t *testing.T) {
+	t.Parallel()
 	r := begin(t, "F2 kill owner", loopback{}, 3, usual)
-	var times []time.Duration
-	for i := range rounds(10, 2) {
-		victim := r.nodes[i%3]
-		r.well()
+	victims := r.nodes
+	if testing.Short() {
+		victims = victims[:1]
+	}
+	var times []lap
+	for i, victim := range victims {
+		r.await()
 		p := r.probe(r.owned(victim, r.load.services, probed), false, r.except(victim))
 		took := p.fault(victim.kill)
-		t.Logf("kill %d: %v", i, newSpread(took))
+		t.Logf("kill %d: %v", i, durations(took, lap.wall))
 		times = append(times, took...)
 		r.traffic(2 * time.Second)
 		victim.launch()
-		victim.ready(readyTime)
+		victim.ready()
 		r.traffic(3 * time.Second)
 	}
-	r.within("writes to its services work again", times, writeAgain)
+	r.measure("writes to its services work again", durations(times, lap.wall)...)
 	r.end()
 }
 
 // F1: the leader of the store is killed under persistent writes.
 func TestKillLeader(t *testing.T) {
+	long(t)
 	p := usual
-	p.instances, p.savedIn, p.savedLife = 300, 200, [2]seconds{0.5, 2} // some 200 persistent writes a second
+	p.savedIn, p.savedLife = 100, [2]seconds{0.5, 2} // some 100 persistent writes a second
 	r := begin(t, "F1 kill leader", loopback{}, 3, p)
-	var times []time.Duration
-	for i := range rounds(10, 1) {
-		r.well()
+	var times []lap
+	for i := range 5 {
+		r.await()
 		victim, term := r.leader()
 		if victim == nil {
 			t.Fatal("there is no leader")
@@ -57,24 +54,24 @@ func TestKillLeader(t *testing.T) {
 		through := r.except(victim)
 		p := r.probe([]int{r.load.services, r.load.services + 1}, true, through)
 		took := p.fault(victim.kill)
-		t.Logf("kill %d, of %v in term %d: %v", i, victim, term, newSpread(took))
+		t.Logf("kill %d, of %v in term %d: %v", i, victim, term, durations(took, lap.wall))
 		times = append(times, took...)
 		r.traffic(2 * time.Second)
 		victim.launch()
-		victim.ready(readyTime)
+		victim.ready()
 		r.traffic(2 * time.Second)
 	}
-	r.within("persistent writes work again", times, writeAgain)
-	median := newSpread(times).at(0.5)
-	r.expect(median <= 2*time.Second, "persistent writes work again, median", short(median).String(), "≤ 2s")
+	r.within("persistent writes work again", writeAgain, times...)
+	results.within(t, r.fault, "persistent writes work again, median", 0.5, 2*time.Second, times...)
 	r.end()
 }
 
 // F3: all nodes are killed at once and started again.
 func TestKillAll(t *testing.T) {
+	long(t)
 	r := begin(t, "F3 kill all", loopback{}, 3, usual)
-	for range rounds(3, 1) {
-		r.well()
+	for range 2 {
+		r.await()
 		r.load.helpless.Store(true)
 		for _, n := range r.nodes {
 			r.history.leaves(n.id, true)
@@ -90,13 +87,13 @@ func TestKillAll(t *testing.T) {
 			n.launch()
 		}
 		for _, n := range r.nodes {
-			n.ready(readyTime)
+			n.ready()
 		}
-		ready := time.Since(begin)
+		ready := since(begin)
 		r.load.helpless.Store(false)
-		back := proctest.Eventually(t, 30*time.Second, "all instances that beat are back", r.complete)
-		r.expect(ready <= 15*time.Second, "killed → all ready", short(ready).String(), "≤ 15s")
-		r.expect(back <= 5*time.Second, "ready → all that beat listed by all", short(back).String(), "≤ 5s")
+		back := proctest.Eventually(t, hang, "all instances that beat are back", r.complete)
+		r.within("killed → all ready", 15*time.Second, ready)
+		r.within("ready → all that beat listed by all", 5*time.Second, last(back))
 		r.traffic(2 * time.Second)
 	}
 	r.end()

@@ -5,28 +5,26 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // How long after its registration at one node the others list an instance.
 func TestListedElsewhere(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: measurements are left out")
-	}
-	quiet := usual
-	quiet.instances, quiet.services, quiet.lists = 300, 100, 50
-	r := begin(t, "listed elsewhere", loopback{}, 3, quiet)
+	proctest.Long(t) // serial: other tests would stall the machine
+	r := begin(t, "listed elsewhere", loopback{}, 3, usual)
 	var mu sync.Mutex
-	var answered, listed []time.Duration
+	var answered, listed []lap
 	for i := range 600 {
 		from := r.nodes[i%3]
-		in := r.history.newInstance(i%quiet.services, false)
+		in := r.history.newInstance(i%usual.services, false)
 		begin := time.Now()
 		var wg sync.WaitGroup
 		for _, n := range r.except(from) {
 			wg.Go(func() {
 				tick := time.NewTicker(time.Millisecond)
 				defer tick.Stop()
-				for time.Since(begin) < 5*time.Second {
+				for time.Since(begin) < hang {
 					list, err := n.api.list(in.service)
 					if err == nil && slices.ContainsFunc(list, func(s shown) bool { return s.id == in.id }) {
 						break
@@ -35,22 +33,17 @@ func TestListedElsewhere(t *testing.T) {
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				listed = append(listed, time.Since(begin))
+				listed = append(listed, since(begin))
 			})
 		}
 		if r.load.attempt(in, register, from) != acked {
 			t.Errorf("%v does not take a registration", from)
 		}
-		answered = append(answered, time.Since(begin))
+		answered = append(answered, since(begin))
 		wg.Wait()
 		r.load.attempt(in, deregister, from)
 	}
-	a, l := newSpread(answered), newSpread(listed)
-	r.expect(a.at(0.99) <= time.Second, "registration at A → answered", p50p99(a), "p99 ≤ 1s")
-	r.expect(l.at(0.99) <= 50*time.Millisecond, "registration at A → listed by B, C", p50p99(l), "p99 ≤ 50ms")
+	results.within(t, r.fault, "registration at A → answered, p99", 0.99, time.Second, answered...)
+	results.within(t, r.fault, "registration at A → listed by B, C, p99", 0.99, 50*time.Millisecond, listed...)
 	r.end()
-}
-
-func p50p99(s spread) string {
-	return "p50 " + short(s.at(0.5)).String() + ", p99 " + short(s.at(0.99)).String()
 }

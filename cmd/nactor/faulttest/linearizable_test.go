@@ -35,7 +35,7 @@ var historyFaults = []historyFault{
 	{"kill the leader", func(c *cluster, leader, _ *node) func() { return c.crash(leader) }},
 	{"kill all", func(c *cluster, _, _ *node) func() { return c.crash(c.nodes...) }},
 	{"stop the leader", func(c *cluster, leader, _ *node) func() {
-		leader.stop(readyTime)
+		leader.stop()
 		return func() { c.start(leader.id) }
 	}},
 	{"cut the leader from a follower", func(c *cluster, leader, follower *node) func() {
@@ -78,20 +78,18 @@ func TestLinearizable(t *testing.T) {
 		restTime  = 3 * time.Second
 		burstTime = 600 * time.Millisecond
 	)
-	if testing.Short() {
-		t.Skip("short: cuts are left out")
-	}
-	c := newCluster(t, newNamespaces(t, fault), historytest.Nodes)
+	long(t)
+	c := newCluster(t, newNamespaces(t), historytest.Nodes)
 	c.more = []string{"--set", "nacos.core.support.upgrade.from.1x=false", "--set", "nactor.store.snapshot-threshold=512"}
 	for _, n := range c.nodes {
 		n.spec.Binary = *historyBinary
 	}
 	c.start()
-	proctest.Eventually(t, readyTime, "all nodes serve the 2.0 data model", c.upgraded)
+	proctest.Eventually(t, hang, "all nodes serve the 2.0 data model", c.upgraded)
 	begun := time.Now()
 	t.Logf("seed %d; times are seconds since %s", *historySeed, begun.Format("15:04:05.000"))
 	load := historytest.NewLoad(newDurableAPI(c), *historySeed, begun)
-	proctest.Eventually(t, readyTime, "all nodes accept writes", load.Probe)
+	proctest.Eventually(t, hang, "all nodes accept writes", load.Probe)
 
 	order := slices.Clone(historyFaults)
 	random := rand.New(rand.NewPCG(*historySeed, 1))
@@ -114,7 +112,7 @@ func TestLinearizable(t *testing.T) {
 			end()
 			t.Logf("%9.4f the fault has ended", time.Since(begun).Seconds())
 			for _, n := range c.nodes {
-				n.ready(readyTime)
+				n.ready()
 			}
 		}
 	}()

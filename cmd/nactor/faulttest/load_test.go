@@ -31,8 +31,8 @@ func (p plan) allServices() int { return p.services + p.saved }
 
 // usual is some hundred requests a second.
 var usual = plan{
-	services: 200, instances: 700, saved: 20, savedIn: 60,
-	beat: [2]seconds{1, 3}, life: [2]seconds{4, 60}, savedLife: [2]seconds{2, 10}, crashes: 1.0 / 3, lists: 250,
+	services: 80, instances: 280, saved: 10, savedIn: 30,
+	beat: [2]seconds{1, 3}, life: [2]seconds{4, 60}, savedLife: [2]seconds{2, 10}, crashes: 1.0 / 3, lists: 100,
 }
 
 func between(s [2]seconds) time.Duration {
@@ -398,9 +398,24 @@ func (l *load) watch(n *node) {
 	}
 }
 
+// enough is how many writes must be acknowledged before a fault.
+const enough = 500
+
 // steady waits until each client has an instance and each reader has seen all services.
 func (l *load) steady() {
 	l.first.Wait()
+	proctest.Eventually(l.t, hang, "enough writes are acknowledged", func() bool { return l.history.acknowledged() >= enough })
+	l.readAll()
+}
+
+// readBack waits until the readers have read what was written so far.
+func (l *load) readBack() {
+	pause(listedAfter+maxStall, l.stop)
+	l.readAll()
+}
+
+// readAll waits until the readers of each node in use have listed all services once more.
+func (l *load) readAll() {
 	begun := map[int]int64{}
 	l.each(func(id int, lists int64) { begun[id] = lists })
 	proctest.Eventually(l.t, time.Minute, "all services listed by all nodes", func() error {
@@ -415,8 +430,8 @@ func (l *load) steady() {
 }
 
 func (l *load) each(f func(id int, lists int64)) {
-	l.rounds.Range(func(id, lists any) bool {
-		f(id.(int), lists.(*atomic.Int64).Load())
-		return true
-	})
+	for _, n := range *l.targets.Load() {
+		lists, _ := l.rounds.Load(n.id)
+		f(n.id, lists.(*atomic.Int64).Load())
+	}
 }

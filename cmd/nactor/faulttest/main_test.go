@@ -4,13 +4,22 @@ import (
 	"os"
 	"testing"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
+		loadtest.MeasureStalls()
 		code := proctest.Run(m)
 		results.print(os.Stdout)
 		return code
 	}())
+}
+
+// long marks a test of the long tier that mostly waits, and so runs beside others.
+func long(t *testing.T) {
+	t.Helper()
+	proctest.Long(t)
+	t.Parallel()
 }

@@ -10,7 +10,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"nactor/cmd/nactor/proctest"
 
 	"golang.org/x/sys/unix"
 )
@@ -32,22 +35,21 @@ const (
 // namespacePrefix begins the names of all that this package makes.
 const namespacePrefix = "nactorfault"
 
-// newNamespaces makes the hub. On a machine that cannot, the test is skipped.
-func newNamespaces(t testing.TB, fault string) *namespaces {
+// networks counts the networks of this process.
+var networks atomic.Int64
+
+// newNamespaces makes the hub. It needs root, ip and nft.
+func newNamespaces(t testing.TB) *namespaces {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		results.skip(t, fault, "network namespaces need root")
-	}
 	for _, tool := range []string{"ip", "nft"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			results.skip(t, fault, "cuts of the network need the command "+tool)
-		}
+		_, err := exec.LookPath(tool)
+		proctest.Require(t, err)
 	}
 	removeStale(t)
-	n := &namespaces{prefix: fmt.Sprintf("%s%d-", namespacePrefix, os.Getpid())}
+	n := &namespaces{prefix: fmt.Sprintf("%s%d-%d-", namespacePrefix, os.Getpid(), networks.Add(1))}
 	hub := n.prefix + hubName
 	if out, err := exec.Command("ip", "netns", "add", hub).CombinedOutput(); err != nil {
-		results.skip(t, fault, fmt.Sprintf("no network namespace: %v %s", err, out))
+		proctest.Require(t, fmt.Errorf("add a network namespace, which needs root: %w: %s", err, out))
 	}
 	t.Cleanup(func() { removeNamespaces(t, n.prefix) })
 	must(t, "ip", "-n", hub, "link", "set", "lo", "up")

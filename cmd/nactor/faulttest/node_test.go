@@ -47,10 +47,10 @@ func (n *node) launch(more ...string) {
 }
 
 // ready waits until the node serves, and returns for how long.
-func (n *node) ready(within time.Duration) time.Duration {
+func (n *node) ready() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
-	if err := n.server.Ready(within); err != nil {
+	if err := n.server.Ready(hang); err != nil {
 		n.c.t.Fatalf("%v: %v", n, err)
 	}
 	n.served()
@@ -71,12 +71,12 @@ func (n *node) kill() {
 }
 
 // stop asks the process to end, waits, and returns how long it took.
-func (n *node) stop(within time.Duration) time.Duration {
+func (n *node) stop() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
 	n.c.history.leaves(n.id, false)
 	n.up = false
-	if code := n.server.Stop(within); code != 0 {
+	if code := n.server.Stop(hang); code != 0 {
 		n.c.t.Errorf("%v: exit code %d after SIGTERM", n, code)
 	}
 	return time.Since(begin)

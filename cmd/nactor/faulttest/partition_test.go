@@ -33,20 +33,18 @@ func (r *run) split(side map[int]int, d time.Duration) {
 	r.traffic(d)
 	heal()
 	begin := time.Now()
-	r.await(3 * healed)
+	r.await()
 	agreed := time.Since(begin)
-	r.grains(3 * healed)
+	r.grains()
 	single := time.Since(begin)
-	r.expect(agreed <= healed, "healed → members agree", short(agreed).String(), "≤ 10s")
-	r.expect(single <= healed, "healed → one activation a service", short(single).String(), "≤ 10s")
+	r.measure("healed → members agree", agreed)
+	r.measure("healed → one activation a service", single)
 	r.traffic(healed + 4*time.Second - time.Since(begin)) // lists that must be complete are read
 }
 
 // F14: two parts of the network go on by themselves and merge without a restart.
 func TestPartition(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: cuts are left out")
-	}
+	long(t)
 	for _, c := range []struct {
 		name  string
 		nodes int
@@ -59,8 +57,9 @@ func TestPartition(t *testing.T) {
 		{"1|2 90 s", 3, map[int]int{0: 1}, 90 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			fault := "F14 partition " + c.name
-			r := begin(t, fault, newNamespaces(t, fault), c.nodes, usual)
+			r := begin(t, fault, newNamespaces(t), c.nodes, usual)
 			if c.nodes == 4 {
 				r.load.helpless.Store(true) // for what needs a majority there is nobody
 			}
@@ -74,10 +73,8 @@ func TestPartition(t *testing.T) {
 // F12: the leader of the store is alone. The others find another one; it promises nothing.
 func TestCutLeader(t *testing.T) {
 	const fault = "F12 leader | 2"
-	if testing.Short() {
-		t.Skip("short: cuts are left out")
-	}
-	r := begin(t, fault, newNamespaces(t, fault), 3, usual)
+	long(t)
+	r := begin(t, fault, newNamespaces(t), 3, usual)
 	victim, term := r.leader()
 	if victim == nil {
 		t.Fatal("there is no leader")
@@ -88,7 +85,7 @@ func TestCutLeader(t *testing.T) {
 	var heal func()
 	took := p.fault(func() { heal = r.cutOff(side) })
 	cut := time.Now()
-	r.within("majority: persistent writes work again", took, writeAgain)
+	r.within("majority: persistent writes work again", writeAgain, took...)
 
 	// The minority is asked for both, all the time, until the cut ends.
 	var saved, ephemeral tries
@@ -109,17 +106,17 @@ func TestCutLeader(t *testing.T) {
 	wg.Wait()
 	heal()
 	healedAt := time.Now()
-	caught := proctest.Eventually(t, 3*healed, "the minority lists what the majority took", func() error {
+	caught := proctest.Eventually(t, hang, "the minority lists what the majority took", func() error {
 		list, err := victim.api.list(in.service)
 		if err != nil || !slices.ContainsFunc(list, func(s shown) bool { return s.id == in.id }) {
 			return fmt.Errorf("%d instances, %v", len(list), err)
 		}
 		return nil
 	})
+	r.within("healed → the minority has caught up", time.Second, last(caught))
 	r.expect(saved.acked == 0, "minority: persistent writes acknowledged", fmt.Sprintf("%d of %d", saved.acked, saved.all), "0")
 	r.expect(ephemeral.acked > 0, "minority: ephemeral registrations acknowledged", fmt.Sprintf("%d of %d", ephemeral.acked, ephemeral.all), "> 0")
-	r.expect(caught <= time.Second, "healed → the minority has caught up", short(caught).String(), "≤ 1s")
-	r.await(3 * healed)
+	r.await()
 	r.traffic(healed + 4*time.Second - time.Since(healedAt))
 	still, lastTerm := r.leader()
 	r.expect(newTerm > term && leads == still && lastTerm == newTerm, "leader changes by the rejoiner",

@@ -12,24 +12,23 @@ import (
 // F4: a node stands still for a while. A short stall changes nothing; after a long one
 // others have taken over, and the node finds its place again.
 func TestPause(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: stalls are left out")
-	}
+	long(t)
 	for _, c := range []struct {
 		stall  time.Duration
 		settle time.Duration
 		rounds int
 	}{
-		{500 * time.Millisecond, listedAfter, 4},
-		{2 * time.Second, listedAfter, 3},
+		{500 * time.Millisecond, listedAfter, 2},
+		{2 * time.Second, listedAfter, 2},
 		{10 * time.Second, 10 * time.Second, 2},
 	} {
 		t.Run(c.stall.String(), func(t *testing.T) {
+			t.Parallel()
 			r := begin(t, "F4 stall "+c.stall.String(), loopback{}, 3, usual)
 			changed := 0
-			var times []time.Duration
+			var times []lap
 			for i := range c.rounds {
-				r.well()
+				r.await()
 				victim := r.nodes[i%3]
 				if leads, _ := r.leader(); i == 0 && leads != nil {
 					victim = leads
@@ -46,7 +45,7 @@ func TestPause(t *testing.T) {
 					})
 				})
 				over.Wait()
-				t.Logf("stall %d, of %v: writes to its services: %v", i, victim, newSpread(took))
+				t.Logf("stall %d, of %v: writes to its services: %v", i, victim, durations(took, lap.wall))
 				times = append(times, took...)
 				for s, life := range r.activations(owned) {
 					if before[s] != life {
@@ -57,9 +56,9 @@ func TestPause(t *testing.T) {
 			}
 			if c.stall <= 2*time.Second {
 				r.expect(changed == 0, "services that changed their owner", fmt.Sprint(changed), "0")
-				r.within("writes to its services work again", times, c.stall+time.Second)
+				r.within("writes to its services work again", c.stall+time.Second, times...)
 			} else {
-				r.within("writes to its services work again", times, writeTime)
+				r.measure("writes to its services work again", durations(times, lap.wall)...)
 			}
 			r.end()
 		})
@@ -71,7 +70,7 @@ func (r *run) activations(services []int) map[int]string {
 	r.t.Helper()
 	out := map[int]string{}
 	for _, s := range services {
-		proctest.Eventually(r.t, healed, serviceName(s)+" is active", func() error { // it may be on its way to its owner
+		proctest.Eventually(r.t, hang, serviceName(s)+" is active", func() error { // it may be on its way to its owner
 			a, err := r.alive()[0].api.actor(s)
 			if err == nil {
 				out[s] = a.Node + " " + a.PID

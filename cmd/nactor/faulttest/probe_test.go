@@ -15,7 +15,7 @@ type probes struct {
 	begun sync.WaitGroup
 
 	mu    sync.Mutex
-	times []time.Duration
+	times []lap
 }
 
 // probe starts to write to each of the services through each of the nodes and returns when
@@ -33,9 +33,6 @@ func (r *run) probe(services []int, persistent bool, through []*node) *probes {
 	return p
 }
 
-// patience is how long a probe waits until a write works again.
-const patience = 20 * time.Second
-
 // write writes until a write works that began after the fault.
 func (p *probes) write(in *instance, n *node) {
 	begun := sync.OnceFunc(p.begun.Done)
@@ -47,10 +44,10 @@ func (p *probes) write(in *instance, n *node) {
 		after, now := instant(p.after.Load()), p.r.history.now()
 		switch {
 		case out == acked && after > 0 && call >= after:
-			p.took(now - p.since)
+			p.took(last(now - p.since))
 			return
-		case after > 0 && now-after > patience, after == 0 && now-began > time.Minute:
-			p.took(patience)
+		case after > 0 && now-after > hang, after == 0 && now-began > time.Minute:
+			p.r.t.Errorf("writes through %v do not work within %v", n, hang)
 			return
 		case out == acked:
 			begun()
@@ -61,14 +58,14 @@ func (p *probes) write(in *instance, n *node) {
 	}
 }
 
-func (p *probes) took(d time.Duration) {
+func (p *probes) took(d lap) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.times = append(p.times, d)
 }
 
 // fault causes a fault and returns how long after it each probe's writes worked again.
-func (p *probes) fault(cause func()) []time.Duration {
+func (p *probes) fault(cause func()) []lap {
 	p.since = p.r.history.now()
 	cause()
 	p.after.Store(int64(p.r.history.now()))

@@ -52,7 +52,7 @@ func (c *cluster) lose(n *node) {
 	c.t.Helper()
 	n.kill()
 	for _, other := range c.alive() {
-		proctest.Eventually(c.t, 10*time.Second, "it is seen as down", func() error {
+		proctest.Eventually(c.t, hang, "it is seen as down", func() error {
 			if s := other.state(n); s != "DOWN" {
 				return fmt.Errorf("%v shows %v as %q", other, n, s)
 			}
@@ -72,7 +72,7 @@ func (c *cluster) again() {
 		n.launch()
 	}
 	for _, n := range alive {
-		n.ready(readyTime)
+		n.ready()
 	}
 }
 
@@ -88,9 +88,10 @@ func (n *node) empty() {
 // the others have been restarted and never saw it; lost again, it is removed, and when it
 // comes back with its data it is told so.
 func TestLostForGood(t *testing.T) {
+	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await(10 * time.Second)
+	c.await()
 	lost := c.nodes[2]
 	if err := c.remove(c.nodes[0], lost.addr); err == nil || !strings.Contains(err.Error(), "stop it first") {
 		t.Errorf("one that is alive: %v", err)
@@ -107,22 +108,22 @@ func TestLostForGood(t *testing.T) {
 	lost.empty()
 	began := time.Now()
 	lost.launch()
-	lost.ready(readyTime)
-	c.await(10 * time.Second)
+	lost.ready()
+	c.await()
 	c.writable()
-	results.expect(t, time.Since(began) < 15*time.Second, "a node lost for good", "an empty one at its address → ready", short(time.Since(began)).String(), "< 15s")
+	results.within(t, "a node lost for good", "an empty one at its address → ready", 1, 15*time.Second, since(began))
 
 	c.lose(lost)
 	began = time.Now()
 	if err := c.remove(c.nodes[1], lost.addr); err != nil {
 		t.Fatal(err)
 	}
-	results.expect(t, time.Since(began) < 5*time.Second, "a node lost for good", "members remove", short(time.Since(began)).String(), "< 5s")
+	results.within(t, "a node lost for good", "members remove", 1, 5*time.Second, since(began))
 	if err := c.remove(c.nodes[0], lost.addr); err != nil {
 		t.Errorf("said twice: %v", err)
 	}
 	for _, n := range c.alive() {
-		proctest.Eventually(t, 5*time.Second, "nothing waits for it", func() error {
+		proctest.Eventually(t, hang, "nothing waits for it", func() error {
 			if waits, err := n.waitsFor(lost); err != nil || waits {
 				return fmt.Errorf("%v: %v %v", n, waits, err)
 			}
@@ -135,31 +136,31 @@ func TestLostForGood(t *testing.T) {
 	}
 
 	lost.launch() // with its data
-	if code := lost.server.Wait(readyTime); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
+	if code := lost.server.Wait(hang); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
 		t.Errorf("it comes back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
 	c.writable()
 	lost.launch("--replace-node")
-	lost.ready(readyTime)
-	c.await(10 * time.Second)
+	lost.ready()
+	c.await()
 	c.writable()
 
 	// One that was only away, against the operator's word.
 	lost.up = false
 	lost.server.Pause()
-	proctest.Eventually(t, 10*time.Second, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
+	proctest.Eventually(t, hang, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
 	lost.server.Resume()
-	if code := lost.server.Wait(readyTime); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
+	if code := lost.server.Wait(hang); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
 		t.Errorf("it is back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
-	c.await(10 * time.Second)
+	c.await()
 	c.writable()
 }
 
 // A node of 1.X is lost for good in the middle of an upgrade. It is waited for until it is
 // replaced, at its address or elsewhere, or removed; restarts of the others change nothing.
 func TestUpgradeLostForGood(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	ways := map[string]func(u *upgrade, lost *node){
 		"an empty node at its address": func(u *upgrade, lost *node) {
 			lost.empty()
@@ -181,6 +182,7 @@ func TestUpgradeLostForGood(t *testing.T) {
 	for name, way := range ways {
 		for _, again := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, others restarted %v", name, again), func(t *testing.T) {
+				t.Parallel()
 				u := beginUpgrade(t, "upgrade, a node lost for good", loopback{}, 3, true, mixture)
 				u.unfailing = false // a node is killed, and two voters of three need each other
 				lost := u.nodes[2]

@@ -34,14 +34,12 @@ func (f fleet) register(i int) []byte {
 
 // A node joins a cluster that holds a lot. Heartbeats go on meanwhile.
 func TestJoinLargeCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: measurements are left out")
-	}
+	proctest.Long(t) // serial: it needs the CPUs
 	const fault = "join, 20,000 × 5"
 	f := fleet{20_000, 5}
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await(10 * time.Second)
+	c.await()
 	begin := time.Now()
 	var wg sync.WaitGroup
 	for i, n := range c.nodes {
@@ -75,30 +73,28 @@ func TestJoinLargeCluster(t *testing.T) {
 
 	n := r.join(r.nodes[0])
 	begin = time.Now()
-	n.ready(time.Minute)
-	ready := time.Since(begin)
-	settled := proctest.Eventually(t, 2*time.Minute, "the new node owns its share", func() error {
+	n.ready()
+	r.within("started → ready", 30*time.Second, since(begin))
+	proctest.Eventually(t, 2*time.Minute, "the new node owns its share", func() error {
 		own, err := r.nodes[0].api.grainsOn(n.addr)
 		if share := f.services / 4; err == nil && own < share*8/10 {
 			return fmt.Errorf("%d grains on %v, of %d", own, n, share)
 		}
 		return err
 	})
-	moved := ready + settled
+	r.within("started → owns its share", time.Minute, since(begin))
 	during := beats.take()
 	r.load.add(n)
-	r.expect(ready <= 30*time.Second, "started → ready", short(ready).String(), "≤ 30s")
-	r.expect(moved <= time.Minute, "started → owns its share", short(moved).String(), "≤ 60s")
-	r.expect(len(before) > 0, "heartbeat before", fmt.Sprintf("%s (%d)", p50p99(before), len(before)), "")
-	r.expect(during.at(0.99) <= 100*time.Millisecond, "heartbeat during the move", fmt.Sprintf("%s, max %v (%d)", p50p99(during), short(during.max()), len(during)), "p99 ≤ 100ms")
+	r.measure("heartbeat before", durations(before, lap.wall)...)
+	results.within(t, fault, "heartbeat during the move, p99", 0.99, 100*time.Millisecond, during...)
 	r.expect(beats.errors() == 0, "heartbeats that failed", fmt.Sprint(beats.errors()), "0")
 	r.traffic(5 * time.Second)
 	results.add(row{fault, "VmRSS after, of 4 nodes", memory(), "", passed})
-	took := n.stop(30 * time.Second)
+	took := n.stop()
 	r.load.remove(n)
 	leave := beats.take()
-	r.expect(took <= 15*time.Second, "leaves: SIGTERM → exit 0", short(took).String(), "≤ 15s")
-	r.expect(leave.at(0.99) <= 100*time.Millisecond, "heartbeat while it leaves", fmt.Sprintf("%s, max %v (%d)", p50p99(leave), short(leave.max()), len(leave)), "p99 ≤ 100ms")
+	r.within("leaves: SIGTERM → exit 0", 15*time.Second, last(took))
+	results.within(t, fault, "heartbeat while it leaves, p99", 0.99, 100*time.Millisecond, leave...)
 	beats.stop()
 	r.end()
 }
@@ -116,7 +112,7 @@ type beater struct {
 	wg   sync.WaitGroup
 
 	mu     sync.Mutex
-	times  []time.Duration
+	times  []lap
 	failed int
 }
 
@@ -146,7 +142,7 @@ func (r *run) beater(f fleet) *beater {
 					return nil
 				})
 				b.mu.Lock()
-				b.times = append(b.times, time.Since(begin))
+				b.times = append(b.times, since(begin))
 				if err != nil {
 					b.failed++
 				}
@@ -168,10 +164,10 @@ func (b *beater) stop() {
 }
 
 // take returns the times since it was last asked.
-func (b *beater) take() spread {
+func (b *beater) take() []lap {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	out := newSpread(b.times)
+	out := b.times
 	b.times = nil
 	return out
 }

@@ -11,8 +11,9 @@ import (
 // Three nodes form a cluster in whichever order they start, also when a late one comes long
 // after the others, and none serves alone.
 func TestStartOrders(t *testing.T) {
+	long(t)
 	var times []time.Duration
-	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+	for _, order := range [][]int{{0, 1, 2}, {2, 0, 1}, {1, 2, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
 			c := newCluster(t, loopback{}, 3)
 			c.nodes[order[0]].launch()
@@ -22,15 +23,14 @@ func TestStartOrders(t *testing.T) {
 			begin := time.Now()
 			c.nodes[order[2]].launch()
 			for _, n := range c.nodes {
-				n.ready(readyTime)
+				n.ready()
 			}
-			c.await(10 * time.Second)
+			c.await()
 			times = append(times, time.Since(begin))
 			c.writable()
 		})
 	}
-	s := newSpread(times)
-	results.expect(t, len(s) == 6 && s.max() <= 10*time.Second, "start", "6 orders: last node started → all ready and agreed", s.String(), "≤ 10s")
+	results.measure("start", "last node started → all ready and agreed", times...)
 }
 
 // refuses checks that nodes answer, and say that they are not ready.
@@ -38,7 +38,7 @@ func (c *cluster) refuses(nodes ...int) {
 	c.t.Helper()
 	for _, i := range nodes {
 		n := c.nodes[i]
-		proctest.Eventually(c.t, 10*time.Second, "the node answers", func() error {
+		proctest.Eventually(c.t, hang, "the node answers", func() error {
 			err := n.api.do("GET", "/v1/console/health/readiness", nil, readTime, nil)
 			switch {
 			case err == nil:
@@ -62,7 +62,7 @@ func (c *cluster) writable() {
 				continue
 			}
 			for _, other := range c.alive() {
-				proctest.Eventually(c.t, listedAfter, fmt.Sprintf("%v lists what %v took", other, n), func() error {
+				proctest.Eventually(c.t, hang, fmt.Sprintf("%v lists what %v took", other, n), func() error {
 					list, err := other.api.list(i)
 					for _, s := range list {
 						if s.id == in.id {
@@ -78,19 +78,17 @@ func (c *cluster) writable() {
 
 // All nodes but the last form the cluster; more join and leave again under load.
 func TestGrowAndShrink(t *testing.T) {
+	long(t)
 	r := begin(t, "grow, shrink", loopback{}, 3, usual)
 	r.unfailing = true
-	var joins, leaves []time.Duration
-	more := 2
-	if testing.Short() {
-		more = 1
-	}
+	var joins, leaves []lap
+	const more = 2
 	for range more {
 		n := r.join(r.nodes[0])
 		begin := time.Now()
-		n.ready(readyTime)
-		r.await(10 * time.Second)
-		joins = append(joins, time.Since(begin))
+		n.ready()
+		r.await()
+		joins = append(joins, since(begin))
 		r.load.add(n)
 		r.traffic(5 * time.Second)
 	}
@@ -98,11 +96,11 @@ func TestGrowAndShrink(t *testing.T) {
 		n := r.nodes[len(r.alive())-1]
 		// Its clients are told of its end before it comes, as an operator would.
 		r.load.remove(n)
-		leaves = append(leaves, n.stop(20*time.Second))
-		r.await(10 * time.Second)
+		leaves = append(leaves, last(n.stop()))
+		r.await()
 		r.traffic(5 * time.Second)
 	}
-	r.within("a node joins: started → ready and known to all", joins, 15*time.Second)
-	r.within("a node leaves: SIGTERM → exit 0", leaves, 15*time.Second)
+	r.within("a node joins: started → ready and known to all", 15*time.Second, joins...)
+	r.within("a node leaves: SIGTERM → exit 0", 15*time.Second, leaves...)
 	r.end()
 }

@@ -18,12 +18,10 @@ import (
 // requests pile up. With CPU again, the cluster has to clean up by itself.
 func TestStarved(t *testing.T) {
 	const fault = "CPU starvation"
-	if testing.Short() {
-		t.Skip("short: starvation takes minutes")
-	}
+	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await(10 * time.Second)
+	c.await()
 	before := c.usage()
 
 	ctx, end := context.WithTimeout(t.Context(), time.Minute)
@@ -44,11 +42,11 @@ func TestStarved(t *testing.T) {
 
 	begin := time.Now()
 	for _, n := range c.nodes {
-		n.ready(readyTime)
+		n.ready()
 	}
-	c.await(readyTime)
+	c.await()
 	ready := time.Since(begin)
-	results.expect(t, ready <= 15*time.Second, fault, "CPU is back → all ready", short(ready).String(), "≤ 15s")
+	results.within(t, fault, "CPU is back → all ready", 1, 15*time.Second, last(ready))
 	for i, n := range c.nodes {
 		// Instances expire after 30 s, and their services a minute later.
 		proctest.Eventually(t, 4*time.Minute, fmt.Sprint(n, " has nothing left of dead clients"), func() error {

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
 )
 
 // results is the table that ends the output.
@@ -105,4 +107,38 @@ func short(d time.Duration) time.Duration {
 		return d.Round(100 * time.Microsecond)
 	}
 	return d.Round(time.Microsecond)
+}
+
+// lap is a time that was measured.
+type lap struct{ from, to time.Time }
+
+func since(from time.Time) lap { return lap{from, time.Now()} }
+
+// last returns the lap of a duration that has just ended.
+func last(d time.Duration) lap { return since(time.Now().Add(-d)) }
+
+func (l lap) wall() time.Duration { return l.to.Sub(l.from) }
+
+// net is the time that a busy machine does not explain.
+func (l lap) net() time.Duration { return l.wall() - loadtest.Stalled(l.from, l.to) }
+
+func durations(laps []lap, of func(lap) time.Duration) (s spread) {
+	for _, l := range laps {
+		s = append(s, of(l))
+	}
+	return newSpread(s)
+}
+
+// measure reports times whose limit the simulator proves.
+func (tb *table) measure(fault, what string, times ...time.Duration) {
+	tb.add(row{fault, what, newSpread(times).String(), "", measured})
+}
+
+// within checks a time limit that the simulator does not prove: a share of the laps must keep
+// it once the stalls of the machine are subtracted.
+func (tb *table) within(t testing.TB, fault, what string, share float64, limit time.Duration, laps ...lap) {
+	t.Helper()
+	wall, net := durations(laps, lap.wall).at(share), durations(laps, lap.net).at(share)
+	tb.expect(t, len(laps) > 0 && net <= limit, fault, what,
+		fmt.Sprintf("%v, without stalls %v (%d)", short(wall), short(net), len(laps)), "≤ "+limit.String())
 }

@@ -57,7 +57,7 @@ var awkward = []struct {
 // Services whose two structures are hard to compare, or never at rest, do not block the
 // switch, and come through it.
 func TestUpgradeAwkwardServices(t *testing.T) {
-	needsUpgrade(t, true)
+	long(t)
 	u := beginUpgrade(t, "awkward services", loopback{}, 3, true, mixture)
 	quit := make(chan struct{})
 	var clients sync.WaitGroup
@@ -101,7 +101,7 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 	})
 	u.stage("restart", func() {
 		u.replace(u.nodes[0], false)
-		u.goes("v2", true, decided)
+		u.goes("v2", true)
 		u.showsAwkward(true)
 	})
 	u.finish()
@@ -122,7 +122,7 @@ func (u *upgrade) showsAwkward(been bool) {
 			want = append(want, fmt.Sprintf("%v", o))
 		}
 		slices.Sort(want)
-		proctest.Eventually(u.t, 5*time.Second, a.name+": listed by all", func() error {
+		proctest.Eventually(u.t, hang, a.name+": listed by all", func() error {
 			first := ""
 			for i, n := range u.alive() {
 				got, err := n.api.odds(a.key)
@@ -142,7 +142,7 @@ func (u *upgrade) showsAwkward(been bool) {
 		})
 	}
 	for _, n := range u.alive() {
-		proctest.Eventually(u.t, time.Second, fmt.Sprintf("%v shows the empty service", n), func() error {
+		proctest.Eventually(u.t, hang, fmt.Sprintf("%v shows the empty service", n), func() error {
 			return n.api.do(http.MethodGet, "/v1/ns/service?serviceName=empty", nil, readTime, func(body []byte) error {
 				if !strings.Contains(string(body), `"odd":"yes"`) {
 					return fmt.Errorf("%s", body)

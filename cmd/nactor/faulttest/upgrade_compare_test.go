@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/valyala/fastjson"
 
@@ -84,7 +83,7 @@ func (u *upgrade) compare() {
 		}
 	}
 	u.agree()
-	proctest.Eventually(u.t, 5*time.Second, "all instances are listed", u.complete)
+	proctest.Eventually(u.t, hang, "all instances are listed", u.complete)
 	u.keepsDisabled()
 }
 

@@ -15,13 +15,13 @@ import (
 func (u *upgrade) plant(n *node, fault string) bool {
 	u.t.Helper()
 	u.since = time.Now()
-	n.stop(20 * time.Second)
+	n.stop()
 	n.fault = fault
 	n.launch()
 	n.fault = "" // the next process has none
 	d := &doomed{n: n, action: fault[strings.IndexByte(fault, '=')+1:]}
 	early := false
-	proctest.Eventually(u.t, readyTime, fmt.Sprintf("%v is ready", n), func() error {
+	proctest.Eventually(u.t, hang, fmt.Sprintf("%v is ready", n), func() error {
 		if early = d.happened(); early {
 			return nil
 		}
@@ -37,7 +37,7 @@ func (u *upgrade) plant(n *node, fault string) bool {
 		return false
 	}
 	n.served()
-	u.await(10 * time.Second)
+	u.await()
 	return true
 }
 
@@ -71,9 +71,9 @@ func (d *doomed) happened() bool {
 }
 
 // struck waits until the fault has struck.
-func (d *doomed) struck(within time.Duration) time.Time {
+func (d *doomed) struck() time.Time {
 	d.u.t.Helper()
-	proctest.Eventually(d.u.t, within, fmt.Sprintf("%v meets its fault", d.n), func() error {
+	proctest.Eventually(d.u.t, hang, fmt.Sprintf("%v meets its fault", d.n), func() error {
 		if !d.happened() {
 			return fmt.Errorf("end of its log:\n%s", d.n.tail(namingLog, 1000))
 		}

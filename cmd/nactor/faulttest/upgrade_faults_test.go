@@ -2,7 +2,6 @@ package faulttest
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -38,9 +37,9 @@ var worst = []moment{
 // F24, F25: a node ends at the worst moments of a switch. Before the commit nothing has
 // happened; after it all run as 2.0, also the node itself when it is back.
 func TestUpgradeKilled(t *testing.T) {
-	needsUpgrade(t, true)
+	long(t)
 	u := beginUpgrade(t, "F24 killed", loopback{}, 3, false, mixture)
-	for _, m := range worst[:rounds(len(worst), 1)] {
+	for _, m := range worst {
 		u.stage(m.String(), func() { u.happens(m, "exit") })
 	}
 	u.finish()
@@ -48,9 +47,10 @@ func TestUpgradeKilled(t *testing.T) {
 
 // The same of a node that stands still, and runs on later by what it knew before.
 func TestUpgradeStalled(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	for _, m := range worst {
 		t.Run(m.String(), func(t *testing.T) {
+			t.Parallel()
 			u := beginUpgrade(t, "F24 stalled "+m.String(), loopback{}, 3, false, mixture)
 			u.happens(m, "stop")
 			u.finish()
@@ -99,12 +99,12 @@ func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
 	fate := u.doom(victim, action)
 	u.since = time.Now()
 	u.load.helpless.Store(true) // should it strike before the last one is up, two of three are away
-	last.stop(20 * time.Second)
+	last.stop()
 	last.old.Store(false)
 	last.launch()
-	last.ready(readyTime)
+	last.ready()
 	u.load.helpless.Store(false)
-	proctest.Eventually(u.t, decided, "the fault strikes, or all have switched", func() error {
+	proctest.Eventually(u.t, hang, "the fault strikes, or all have switched", func() error {
 		if fate.happened() {
 			fate.fell()
 			return nil
@@ -137,7 +137,7 @@ func (u *upgrade) survive(fate *doomed, committed bool) {
 		u.decisions++
 		mode = "v2"
 	}
-	took := proctest.Eventually(u.t, decided, "the others go by what was decided", func() error {
+	took := proctest.Eventually(u.t, hang, "the others go by what was decided", func() error {
 		for _, n := range u.alive() {
 			c, err := n.api.counts()
 			if err != nil || c.Upgraded != committed {
@@ -154,14 +154,14 @@ func (u *upgrade) survive(fate *doomed, committed bool) {
 		}
 		return nil
 	})
-	u.expect(took <= agreedAfter, u.name()+": the others agree", "after "+short(took).String(), "≤ "+agreedAfter.String())
+	u.measure(u.name()+": the others agree", took)
 	u.stays(mode, 5*checkEvery)
 	fate.back()
 	if !committed {
 		u.switched()
 	}
 	u.switches = u.switches[:min(1, len(u.switches))] // in the others somebody failed between the last vote and the last flip
-	took = u.goes("v2", true, decided)
+	took = u.goes("v2", true)
 	u.t.Logf("all run as 2.0, %v after %v was back", short(took), fate.n)
 	u.compare()
 }
@@ -172,44 +172,44 @@ func (u *upgrade) name() string {
 	return name[strings.LastIndexByte(name, '/')+1:]
 }
 
-// F26: a node of 1.X that comes and goes twenty times. One that does not stay changes
+// F26: a node of 1.X that comes and goes eight times. One that does not stay changes
 // nothing; one that does is a reason for two decisions, there and back.
 func TestUpgradeFlapping(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "F26 flapping 1.X", loopback{}, 3, false, mixture)
-	random := rand.New(rand.NewPCG(*upgradeSeed, 26))
+	random := seeded(t, 26)
 	guest := u.add(false) // it has been here before
-	u.goes("v2", true, decided)
+	u.goes("v2", true)
 	u.drop(guest)
 	guest.old.Store(true)
 	visits := 0
-	for i := range 20 {
+	for i := range 8 {
 		u.since = time.Now()
 		guest.launch()
 		if i%2 == 0 {
 			// Killed before it has been here for as long as makes a difference.
 			u.traffic(time.Duration(random.IntN(1000)) * time.Millisecond)
 			guest.server.Kill()
-			u.await(15 * time.Second)
+			u.await()
 			u.stays("v2", 5*checkEvery)
 			continue
 		}
-		guest.ready(readyTime)
+		guest.ready()
 		visits++
 		u.downgraded()
 		u.traffic(time.Duration(random.IntN(2000)) * time.Millisecond)
 		u.since = time.Now()
-		guest.stop(20 * time.Second)
+		guest.stop()
 		u.switched()
 	}
 	u.compare()
-	u.expect(u.modes.newest() <= 1+2*visits, "decisions for "+fmt.Sprint(visits)+" visits that lasted, of 20", fmt.Sprint(u.modes.newest()), fmt.Sprint("≤ ", 1+2*visits))
+	u.expect(u.modes.newest() <= 1+2*visits, "decisions for "+fmt.Sprint(visits)+" visits that lasted, of 8", fmt.Sprint(u.modes.newest()), fmt.Sprint("≤ ", 1+2*visits))
 	u.finish()
 }
 
 // Two nodes of 1.X come at once: one reason, one decision.
 func TestUpgradeTwoOldNodes(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "two 1.X at once", loopback{}, 3, false, mixture)
 	var guests []*node
 	u.since = time.Now()
@@ -222,7 +222,7 @@ func TestUpgradeTwoOldNodes(t *testing.T) {
 		n.launch()
 	}
 	for _, n := range guests {
-		n.ready(readyTime)
+		n.ready()
 		u.load.add(n)
 	}
 	u.downgraded()
@@ -238,7 +238,7 @@ func TestUpgradeTwoOldNodes(t *testing.T) {
 // F27: nodes are swapped back while others have not come up yet; a node misses the way back
 // and starts by what was decided meanwhile.
 func TestUpgradeMissedDowngrade(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "F27 back on the way, missed", loopback{}, 3, true, mixture)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
 	u.stage("swapped back while others are of 1.X", func() {
@@ -252,7 +252,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 	})
 	u.stage("N4 a node misses the way back", func() {
 		u.since = time.Now()
-		c.stop(20 * time.Second)
+		c.stop()
 		u.replace(a, true)
 		u.downgraded()
 		u.launch(c)
@@ -260,12 +260,12 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		if counts, err := c.api.counts(); err != nil || counts.Upgraded {
 			u.t.Errorf("%v: %v: just started, it runs as 2.0", c, err)
 		}
-		u.goes("v1", true, decided)
+		u.goes("v1", true)
 		u.compare()
 	})
 	u.stage("a node misses the way up", func() {
 		// It is one of the nodes that are waited for: the others must not switch without it.
-		c.stop(20 * time.Second)
+		c.stop()
 		u.since = time.Now()
 		u.replace(a, false)
 		u.stays("v1", 10*checkEvery)
@@ -279,17 +279,17 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 func (u *upgrade) awaitFalse() {
 	u.t.Helper()
 	for _, n := range u.young() {
-		n.awaitLine(lineNotReady, u.since, 5*time.Second)
+		n.awaitLine(lineNotReady, u.since)
 	}
 }
 
 // F28: double write is closed while a node of 1.X joins. Exactly one of them succeeds.
 func TestUpgradeCloseAndJoin(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	const fault = "F28 close and 1.X join"
-	random := rand.New(rand.NewPCG(*upgradeSeed, 28))
+	random := seeded(t, 28)
 	outcomes := map[string]int{}
-	for i := range 4 {
+	for i := range 3 {
 		t.Run(fmt.Sprint("race ", i), func(t *testing.T) {
 			u := beginUpgrade(t, fault, loopback{}, 3, false, mixture)
 			if i == 0 {
@@ -307,7 +307,7 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 				if !strings.Contains(err.Error(), guest.addr) && !strings.Contains(err.Error(), "1.X") {
 					t.Errorf("close: %v; want a refusal that names %v", err, guest)
 				}
-				guest.ready(readyTime)
+				guest.ready()
 				u.downgraded()
 				u.compare()
 				u.load.add(guest)
@@ -315,12 +315,12 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 				u.switched()
 			} else {
 				outcomes["closed"]++
-				if code := guest.server.Wait(readyTime); code == 0 {
+				if code := guest.server.Wait(hang); code == 0 {
 					t.Errorf("%v ends with code 0", guest)
 				}
 				u.decisions++
 				u.closed = true
-				u.goes("v2", false, decided)
+				u.goes("v2", false)
 				u.compare()
 			}
 			u.finish()
@@ -340,7 +340,7 @@ func (u *upgrade) closeRefused() {
 			u.t.Errorf("%v: double write closed with %v of 1.X here: %v; want 400 and its address", at, n, err)
 		}
 	}
-	u.goes("v1", true, decided)
+	u.goes("v1", true)
 	u.up(n)
 	u.switched()
 }

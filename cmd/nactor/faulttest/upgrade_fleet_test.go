@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 )
 
@@ -136,7 +137,7 @@ func (b *beating) watch(n *node) {
 // 14,000 instances beat while the cluster is upgraded, taken back, and upgraded again: not
 // one of them vanishes or becomes unhealthy.
 func TestUpgradeFleet(t *testing.T) {
-	needsUpgrade(t, false)
+	proctest.Long(t) // serial: it needs the CPUs
 	quiet := mixture
 	quiet.services, quiet.instances, quiet.saved, quiet.savedIn, quiet.lists = 40, 300, 5, 20, 50
 	u := beginUpgrade(t, "14,000 beating instances", loopback{}, 3, true, quiet)

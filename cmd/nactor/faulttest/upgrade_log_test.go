@@ -41,14 +41,14 @@ func (n *node) logged(log, text string, since time.Time) []time.Time {
 }
 
 // awaitLine waits for a line that was written since, and returns when that was.
-func (n *node) awaitLine(text string, since time.Time, within time.Duration) time.Time {
+func (n *node) awaitLine(text string, since time.Time) time.Time {
 	n.c.t.Helper()
 	log := namingLog
 	if text == lineStarted {
 		log = "nacos.log"
 	}
 	var at []time.Time
-	proctest.Eventually(n.c.t, within, fmt.Sprintf("%v logs %q", n, text), func() error {
+	proctest.Eventually(n.c.t, hang, fmt.Sprintf("%v logs %q", n, text), func() error {
 		if at = n.logged(log, text, since); len(at) == 0 {
 			return fmt.Errorf("end of %s:\n%s", log, n.tail(log, 1000))
 		}

@@ -15,7 +15,7 @@ import (
 // The ways up and down, after etcd's tests of the same. The stages share a cluster: each
 // begins with what the one before has left, three nodes of 2.X that run as 2.0.
 func TestUpgradeMatrix(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	p := mixture
 	p.services, p.instances, p.saved, p.savedIn = 200, 2000, 20, 200
 	p.beat, p.life = [2]seconds{4, 6}, [2]seconds{10, 120}
@@ -29,8 +29,8 @@ func TestUpgradeMatrix(t *testing.T) {
 		u.down(c)
 		d := u.add(true)
 		u.replace(c, false)
-		c.awaitLine(lineNotReady, u.since, 5*time.Second)
-		u.goes("v1", true, decided)
+		c.awaitLine(lineNotReady, u.since)
+		u.goes("v1", true)
 		u.stays("v1", 10*checkEvery)
 		u.compare()
 		u.drop(d)
@@ -40,7 +40,7 @@ func TestUpgradeMatrix(t *testing.T) {
 	u.stage("U9 a node of 1.X joins after one came down", func() {
 		u.down(a)
 		d := u.add(true)
-		u.goes("v1", true, decided)
+		u.goes("v1", true)
 		u.compare()
 		u.up(a)
 		u.stays("v1", 10*checkEvery)
@@ -50,7 +50,7 @@ func TestUpgradeMatrix(t *testing.T) {
 	u.stage("U9 after two came down", func() {
 		u.down(a, b)
 		d := u.add(true)
-		u.goes("v1", true, decided)
+		u.goes("v1", true)
 		u.up(b, a)
 		u.stays("v1", 10*checkEvery)
 		u.drop(d)
@@ -60,10 +60,10 @@ func TestUpgradeMatrix(t *testing.T) {
 	u.stage("U10 a node joins and leaves at each point", func() {
 		join := func(mode string) {
 			d := u.add(false)
-			u.goes(mode, true, decided)
+			u.goes(mode, true)
 			u.compare()
 			u.drop(d)
-			u.goes(mode, true, decided)
+			u.goes(mode, true)
 		}
 		join("v2")
 		u.down(a)
@@ -89,7 +89,7 @@ func (u *upgrade) thereAndBack(nodes ...*node) {
 // U2: all nodes of 1.X are stopped and started as 2.X. What is persistent is complete, what
 // is not is back after a beat.
 func TestUpgradeAllAtOnce(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "U2 all at once", loopback{}, 3, true, mixture)
 	u.load.helpless.Store(true)
 	u.since = time.Now()
@@ -110,11 +110,11 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 		n.launch()
 	}
 	for _, n := range u.nodes {
-		n.ready(readyTime)
+		n.ready()
 	}
 	u.load.helpless.Store(false)
-	back := proctest.Eventually(t, 30*time.Second, "all instances that beat are back", u.complete)
-	u.expect(back <= 5*time.Second, "ready → all that beat listed by all", short(back).String(), "≤ 5s")
+	back := proctest.Eventually(t, hang, "all instances that beat are back", u.complete)
+	u.within("ready → all that beat listed by all", 5*time.Second, last(back))
 	u.switched()
 	u.compare()
 	u.finish()
@@ -122,7 +122,7 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 
 // U6: the decisions come out of a snapshot of the store, not out of its log.
 func TestUpgradeFromSnapshot(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "U6 from a snapshot", loopback{}, 3, true, mixture, "--set", "nactor.store.snapshot-threshold=10")
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
 	u.stage("up", func() { u.up(a, b, c); u.switched() })
@@ -140,13 +140,13 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 	u.stage("each node restarts", func() {
 		for _, n := range u.nodes {
 			u.replace(n, false)
-			u.goes("v2", true, decided)
+			u.goes("v2", true)
 		}
 		u.compare()
 	})
 	u.stage("a new node", func() {
 		d := u.add(false)
-		u.goes("v2", true, decided)
+		u.goes("v2", true)
 		u.compare()
 		u.drop(d)
 	})
@@ -157,7 +157,7 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 // U8: a node of 1.X joins between the decision and the last node that follows it. One node
 // stands still in the middle of its services until the other one is there.
 func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "U8 1.X joins during the switch", loopback{}, 3, false, mixture)
 	slow, last := u.nodes[1], u.nodes[2]
 	u.down(last)
@@ -166,17 +166,17 @@ func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	}
 	fate := u.doom(slow, "stop")
 	u.replace(last, false)
-	fate.struck(decided)
+	fate.struck()
 	d := u.joiner(u.nodes[0])
 	d.old.Store(true)
 	d.launch()
 	u.traffic(time.Second)
 	fate.back()
-	d.ready(readyTime)
+	d.ready()
 	u.modes.watch(d)
 	u.load.add(d)
 	u.decisions += 2 // up, and back for the new one
-	u.goes("v1", true, decided)
+	u.goes("v1", true)
 	u.compare()
 	u.drop(d)
 	u.switched()
@@ -187,7 +187,7 @@ func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 // U11: an instance is in both structures, with another weight in that of 2.0: all numbers are
 // equal. The switch must not come before they are the same, and must not bring the wrong one.
 func TestUpgradeComparesContents(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	const fault = "U11 contents"
 	u := beginUpgrade(t, fault, loopback{}, 3, true, mixture)
 	u.up(u.nodes[0], u.nodes[1])
@@ -227,7 +227,7 @@ func TestUpgradeComparesContents(t *testing.T) {
 		}
 		return nil
 	}
-	proctest.Eventually(t, 5*time.Second, "the difference is seen", differ)
+	proctest.Eventually(t, hang, "the difference is seen", differ)
 	u.up(u.nodes[2])
 	u.switched()
 	for _, n := range u.nodes {

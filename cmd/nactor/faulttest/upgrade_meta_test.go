@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/valyala/fastjson"
 
@@ -33,7 +32,7 @@ func (u *upgrade) described() {
 	u.t.Helper()
 	for s := range describedServices {
 		for _, n := range u.alive() {
-			proctest.Eventually(u.t, 5*time.Second, fmt.Sprintf("%v shows the metadata of %s", n, serviceName(s)), func() error {
+			proctest.Eventually(u.t, hang, fmt.Sprintf("%v shows the metadata of %s", n, serviceName(s)), func() error {
 				return n.api.do(http.MethodGet, "/v1/ns/service?"+n.api.variety.params(s), nil, readTime, func(body []byte) error {
 					v, err := fastjson.ParseBytes(body)
 					if err == nil && (v.GetFloat64("protectThreshold") != threshold(s) || string(v.GetStringBytes("metadata", "owner")) != fmt.Sprintf("team-%d", s)) {

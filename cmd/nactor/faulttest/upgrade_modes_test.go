@@ -139,7 +139,7 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 			}
 			gap := s.call - open.at
 			*apart = max(*apart, gap)
-			if gap > together {
+			if s.call > m.history.after(open.at, together) {
 				wrong = append(wrong, fmt.Sprintf("node %d is upgraded: %v at %v; node %d had changed at %v", s.node, s.upgraded, s.call, open.node, open.at))
 			}
 		}
@@ -175,7 +175,7 @@ const modeSettle = 2 * time.Second
 // report notes the verdict in the table. epochs is how many decisions there were reasons for.
 func (m *modes) report(t testing.TB, fault string, epochs int) {
 	t.Helper()
-	for end := time.Now().Add(modeSettle); m.newest() < epochs && time.Now().Before(end); {
+	for end := time.Now().Add(hang); m.newest() < epochs && time.Now().Before(end); {
 		time.Sleep(modeEvery) // the last decision may be newer than the last sample
 	}
 	m.stop()

@@ -41,7 +41,7 @@ func TestModes(t *testing.T) {
 		"a third one is never heard": {samples: slices.Concat(both(0), []modeSample{say(2, 7, true, 1)})},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHistory()
+			h := idleHistory()
 			h.troubles, h.absences = c.troubles, c.absences
 			m := &modes{history: h, samples: c.samples}
 			slices.SortStableFunc(m.samples, func(a, b modeSample) int { return int(a.ret - b.ret) })

@@ -19,7 +19,7 @@ var nacosFaults = [][2]string{
 }
 
 func TestUpgradeNacos(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	const fault = "where Nacos goes wrong"
 	for _, n := range nacosFaults {
 		results.add(row{fault, n[0], "see " + n[1], "", ""})

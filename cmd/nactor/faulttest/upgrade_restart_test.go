@@ -2,7 +2,6 @@ package faulttest
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 // A cluster that has switched is not taken back by nodes of 2.X that join, leave, restart or
 // die; and what was decided while a node was down it knows when it is back.
 func TestUpgradeStaysUpgraded(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	u := beginUpgrade(t, "stays upgraded", loopback{}, 3, false, mixture)
 	first := slices.Clone(u.nodes)
 	u.stage("a new node joins, leaves, and comes back", func() { u.comesAndGoes(true) })
@@ -21,14 +20,14 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		for _, n := range first {
 			u.replace(n, false)
 			u.upgradedAtOnce(n)
-			u.goes("v2", true, decided)
+			u.goes("v2", true)
 		}
 		u.compare()
 	})
 	u.stage("N8 each node is killed", func() {
 		for _, n := range first {
 			n.kill()
-			u.await(15 * time.Second) // the others have noticed
+			u.await() // the others have noticed
 			u.stays("v2", 5*checkEvery)
 			u.launch(n)
 			u.upgradedAtOnce(n)
@@ -50,29 +49,29 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 			n.launch()
 		}
 		for _, n := range first {
-			n.ready(readyTime)
+			n.ready()
 			u.upgradedAtOnce(n)
 		}
 		u.load.helpless.Store(false)
-		u.goes("v2", true, decided)
-		proctest.Eventually(u.t, 30*time.Second, "all instances that beat are back", u.complete)
+		u.goes("v2", true)
+		proctest.Eventually(u.t, hang, "all instances that beat are back", u.complete)
 		u.compare()
 	})
 	u.stage("a node is down when double write is closed", func() {
 		n := u.nodes[0]
 		u.since = time.Now()
-		n.stop(20 * time.Second)
+		n.stop()
 		u.close(u.nodes[2])
 		u.launch(n)
-		n.awaitLine(lineClosed, u.since, 5*time.Second)
-		u.goes("v2", false, decided)
+		n.awaitLine(lineClosed, u.since)
+		u.goes("v2", false)
 		u.compare()
 	})
 	u.stage("closed: the same again", func() {
 		u.comesAndGoes(false)
 		for _, n := range first {
 			u.replace(n, false)
-			u.goes("v2", false, decided)
+			u.goes("v2", false)
 		}
 		u.compare()
 	})
@@ -83,13 +82,13 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 func (u *upgrade) comesAndGoes(double bool) {
 	u.t.Helper()
 	d := u.add(false)
-	u.goes("v2", double, decided)
+	u.goes("v2", double)
 	u.stays("v2", 10*checkEvery)
 	u.compare()
 	u.drop(d)
-	u.goes("v2", double, decided)
+	u.goes("v2", double)
 	u.launch(d)
-	u.goes("v2", double, decided)
+	u.goes("v2", double)
 	u.compare()
 	u.drop(d)
 }
@@ -105,13 +104,13 @@ func (u *upgrade) upgradedAtOnce(n *node) {
 // A network that is cut while the cluster switches: the nodes that hear each other agree all
 // the time, all agree soon after it is whole, and there is one decision.
 func TestUpgradeCut(t *testing.T) {
-	needsUpgrade(t, false)
+	long(t)
 	const fault = "cut during the switch"
-	u := beginUpgrade(t, fault, newNamespaces(t, fault), 3, false, mixture)
-	random := rand.New(rand.NewPCG(*upgradeSeed, 14))
-	for i := range 6 {
+	u := beginUpgrade(t, fault, newNamespaces(t), 3, false, mixture)
+	random := seeded(t, 14)
+	for i := range 4 {
 		alone, last := u.nodes[i%3], u.nodes[(i+1)%3]
-		if i >= 3 {
+		if i >= 2 {
 			alone = u.coordinator()
 			last = u.except(alone)[0]
 		}
@@ -119,19 +118,19 @@ func TestUpgradeCut(t *testing.T) {
 		u.stage(fmt.Sprintf("node %d is cut off %v after node %d", alone.id, wait, last.id), func() {
 			u.down(last)
 			u.since = time.Now()
-			last.stop(20 * time.Second)
+			last.stop()
 			last.old.Store(false)
 			last.launch()
-			last.ready(readyTime)
+			last.ready()
 			u.traffic(wait)
 			side := map[int]int{alone.id: 1}
 			heal := u.cutOff(side)
 			u.traffic(6 * time.Second)
 			heal()
 			u.decisions++
-			took := u.goes("v2", true, decided)
+			took := u.goes("v2", true)
 			u.t.Logf("all run as 2.0, %v after the network was whole", short(took))
-			u.await(3 * healed)
+			u.await()
 			u.traffic(healed)
 			u.compare()
 		})

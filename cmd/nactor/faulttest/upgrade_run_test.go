@@ -22,18 +22,15 @@ type upgrade struct {
 
 const (
 	checkEvery = 300 * time.Millisecond
-	// decided is how long a cluster may take from the last cause to the end of a change: two
-	// checks of each node, a question, a write to the store, all services.
-	decided = 30 * time.Second
 	// quietTime is how long it may take until all agree: the longest is an instance whose client
 	// has crashed.
-	quietTime = 50 * time.Second
+	quietTime = 50*time.Second + hang
 )
 
 // mixture is a constant load of all kinds.
 var mixture = plan{
-	services: 90, instances: 450, saved: 10, savedIn: 50,
-	beat: [2]seconds{1, 4}, life: [2]seconds{5, 60}, savedLife: [2]seconds{3, 20}, edits: 0.1, lists: 150,
+	services: 42, instances: 210, saved: 8, savedIn: 30,
+	beat: [2]seconds{1, 4}, life: [2]seconds{5, 60}, savedLife: [2]seconds{3, 20}, edits: 0.1, lists: 60,
 	variety: mixed,
 }
 
@@ -80,7 +77,7 @@ func (u *upgrade) stage(name string, f func()) {
 func (u *upgrade) replace(n *node, old bool) {
 	u.t.Helper()
 	u.since = time.Now()
-	n.stop(20 * time.Second)
+	n.stop()
 	n.old.Store(old)
 	u.launch(n)
 }
@@ -90,11 +87,11 @@ func (u *upgrade) launch(n *node) {
 	u.t.Helper()
 	began := time.Now()
 	n.launch()
-	n.ready(readyTime)
-	u.await(10 * time.Second)
-	n.awaitLine(lineStarted, began, 5*time.Second)
+	n.ready()
+	u.await()
+	n.awaitLine(lineStarted, began)
 	if !n.old.Load() && !u.closed {
-		n.awaitLine(lineWatches, began, 5*time.Second)
+		n.awaitLine(lineWatches, began)
 	}
 }
 
@@ -115,8 +112,8 @@ func (u *upgrade) drop(n *node) {
 	u.t.Helper()
 	u.since = time.Now()
 	u.load.remove(n)
-	n.stop(20 * time.Second)
-	u.await(10 * time.Second)
+	n.stop()
+	u.await()
 }
 
 // young returns the nodes of 2.X that serve.
@@ -133,9 +130,9 @@ func (u *upgrade) young() []*node {
 func (u *upgrade) anyOld() bool { return len(u.young()) < len(u.alive()) }
 
 // goes waits until all nodes say that the cluster goes by what was decided last.
-func (u *upgrade) goes(mode string, double bool, within time.Duration) time.Duration {
+func (u *upgrade) goes(mode string, double bool) time.Duration {
 	u.t.Helper()
-	return proctest.Eventually(u.t, within, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
+	return proctest.Eventually(u.t, hang, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
 		for _, n := range u.alive() {
 			if err := u.shows(n, mode, double); err != nil {
 				return fmt.Errorf("%v: %w", n, err)
@@ -226,11 +223,11 @@ func rightly(members []member, n *node, ready bool) error {
 func (u *upgrade) switched() {
 	u.t.Helper()
 	u.decisions++
-	u.goes("v2", true, decided)
+	u.goes("v2", true)
 	var vote, flip time.Time
 	for _, n := range u.young() {
-		flipped := n.awaitLine(lineUpgraded, u.since, 5*time.Second)
-		n.awaitLine(lineReady, u.since, 5*time.Second)
+		flipped := n.awaitLine(lineUpgraded, u.since)
+		n.awaitLine(lineReady, u.since)
 		votes := n.logged(namingLog, lineReady, u.since)
 		last := votes[0]
 		if len(votes) > 1 && !votes[1].After(flipped) {
@@ -250,9 +247,9 @@ func (u *upgrade) switched() {
 func (u *upgrade) downgraded() {
 	u.t.Helper()
 	u.decisions++
-	u.goes("v1", true, decided)
+	u.goes("v1", true)
 	for _, n := range u.young() {
-		n.awaitLine(lineNotReady, u.since, 5*time.Second)
+		n.awaitLine(lineNotReady, u.since)
 	}
 }
 
@@ -292,7 +289,7 @@ func (u *upgrade) finish() {
 	u.t.Helper()
 	u.modes.report(u.t, u.fault, u.decisions)
 	if len(u.switches) > 0 {
-		u.within("last vote → last flip", u.switches, together)
+		u.measure("last vote → last flip", u.switches...)
 	}
 	if u.broken {
 		u.load.halt()

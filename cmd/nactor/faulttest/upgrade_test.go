@@ -3,38 +3,30 @@ package faulttest
 import (
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 )
 
-var (
-	upgrades    = flag.Bool("upgrade", false, "run the tests of the upgrade")
-	upgradeSeed = flag.Uint64("upgrade.seed", uint64(time.Now().UnixNano()), "seed of what the tests of the upgrade choose")
-)
+var upgradeSeed = flag.Uint64("upgrade.seed", uint64(time.Now().UnixNano()), "seed of the random choices of the upgrade tests")
 
-// needsUpgrade skips a test that is not asked for.
-func needsUpgrade(t *testing.T, short bool) {
-	t.Helper()
-	if !*upgrades {
-		t.Skip("needs -upgrade")
-	}
-	if testing.Short() && !short {
-		t.Skip("short: left out")
-	}
+// seeded returns random numbers that -upgrade.seed repeats.
+func seeded(t *testing.T, stream uint64) *rand.Rand {
 	t.Logf("-upgrade.seed=%d", *upgradeSeed)
+	return rand.New(rand.NewPCG(*upgradeSeed, stream))
 }
 
 // A cluster of 1.X is upgraded as the manual says, node by node, taken back the same way,
 // upgraded again, and double write is closed; all under load. Nobody who reads from any node
 // sees an instance that beats vanish or become unhealthy.
 func TestUpgradeFullRun(t *testing.T) {
-	needsUpgrade(t, true)
-	p, run := mixture, 5*time.Second
+	t.Parallel()
+	p, run := mixture, 2*time.Second
 	if !testing.Short() {
 		p.services, p.instances, p.saved, p.savedIn = 270, 1350, 30, 150 // 300 × 5
 		p.beat, p.crashes = [2]seconds{3, 5}, 0.1
-		run = 20 * time.Second
+		run = 10 * time.Second
 	}
 	u := beginUpgrade(t, "upgrade, whole way", loopback{}, 3, true, p)
 	u.describe()
@@ -64,6 +56,12 @@ func TestUpgradeFullRun(t *testing.T) {
 		written += len(n.logged(namingLog, lineDecided, time.Time{}))
 	}
 	u.expect(written == u.decisions, "decisions taken, those in vain included", fmt.Sprint(written), fmt.Sprint(u.decisions))
+	edits := 0
+	for _, in := range u.history.all() {
+		least, _ := in.edited()
+		edits += least
+	}
+	u.expect(edits > 20, "edits acknowledged", fmt.Sprint(edits), "> 20")
 	u.finish()
 }
 
@@ -73,8 +71,8 @@ func (u *upgrade) up(nodes ...*node) {
 	for i, n := range nodes {
 		u.replace(n, false)
 		if i < len(nodes)-1 {
-			n.awaitLine(lineNotReady, u.since, 5*time.Second)
-			u.goes("v1", true, decided)
+			n.awaitLine(lineNotReady, u.since)
+			u.goes("v1", true)
 			u.compare()
 		}
 	}
@@ -103,9 +101,9 @@ func (u *upgrade) close(through *node) {
 	}
 	u.decisions++
 	u.closed = true
-	u.goes("v2", false, decided)
+	u.goes("v2", false)
 	for _, n := range u.young() {
-		n.awaitLine(lineClosed, u.since, 5*time.Second)
+		n.awaitLine(lineClosed, u.since)
 	}
 }
 
@@ -120,8 +118,8 @@ func (u *upgrade) staysClosed() {
 	u.refused(u.nodes[2])
 	u.nodes[2].old.Store(false)
 	u.launch(u.nodes[2])
-	u.goes("v2", false, decided)
-	u.nodes[2].awaitLine(lineClosed, u.since, 5*time.Second)
+	u.goes("v2", false)
+	u.nodes[2].awaitLine(lineClosed, u.since)
 	u.compare()
 }
 
@@ -129,18 +127,18 @@ func (u *upgrade) staysClosed() {
 func (u *upgrade) refused(n *node) {
 	u.t.Helper()
 	if n.up {
-		n.stop(20 * time.Second)
+		n.stop()
 	}
 	u.since = time.Now()
 	n.old.Store(true)
 	n.launch()
-	code := n.server.Wait(readyTime)
+	code := n.server.Wait(hang)
 	u.expect(code != 0, "1.X after the close: exit code", fmt.Sprint(code), "not 0")
 	said := n.server.Output() + n.tail("nacos.log", 4000)
 	if !strings.Contains(strings.ToLower(said), "double write") {
 		u.t.Errorf("%v does not say why it ends:\n%s", n, said)
 	}
 	for _, other := range u.young() {
-		other.awaitLine("refused", u.since, 5*time.Second)
+		other.awaitLine("refused", u.since)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,11 +19,13 @@ import (
 
 // cluster is Java nodes with instances that send heartbeats, and one that is persistent.
 type cluster struct {
-	t        *testing.T
-	nodes    []*javatest.Node
-	saved    int           // persistent instances, each of a service of its own
-	patience time.Duration // for how long a node may lack something or refuse a change
+	t     *testing.T
+	nodes []*javatest.Node
+	saved int // persistent instances, each of a service of its own
 }
+
+// hang is the timeout of all waits for an event.
+const hang = time.Minute
 
 // How many services send heartbeats, and with how many instances each.
 const (
@@ -33,13 +34,13 @@ const (
 )
 
 func startSimulated(t *testing.T) *cluster {
+	t.Parallel()
 	proctest.Binary(t)
-	javatest.Simulate(t)
-	return start(t, 5*time.Second)
+	return start(t, javatest.Simulate(t, 3))
 }
 
-func start(t *testing.T, patience time.Duration) *cluster {
-	c := &cluster{t: t, nodes: javatest.Start(t, slices.Repeat([]string{javatest.Nacos1}, 3)...), patience: patience}
+func start(t *testing.T, nodes []*javatest.Node) *cluster {
+	c := &cluster{t: t, nodes: nodes}
 	c.save(c.nodes[0])
 	for i := range beating {
 		for ip := range instances {
@@ -52,8 +53,8 @@ func start(t *testing.T, patience time.Duration) *cluster {
 
 func (c *cluster) register(n *javatest.Node, service string, ip int, more string) {
 	c.t.Helper()
-	proctest.Eventually(c.t, c.patience, "an instance is registered", func() error {
-		return proctest.OK(proctest.Send(n.Addr, "", http.MethodPost, fmt.Sprintf("/nacos/v1/ns/instance?serviceName=%s&ip=10.0.0.%d&port=80%s", service, ip, more), ""))
+	proctest.Eventually(c.t, hang, "an instance is registered", func() error {
+		return proctest.OK(proctest.Send(n.Addr, "", http.MethodPost, fmt.Sprintf("/nacos/v1/ns/instance?serviceName=%s&ip=127.1.0.%d&port=80%s", service, ip, more), ""))
 	})
 }
 
@@ -69,18 +70,18 @@ func (c *cluster) complete() {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		for i := range beating {
-			proctest.Eventually(c.t, c.patience, "all instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("s", i), instances) })
+			proctest.Eventually(c.t, hang, "all instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("s", i), instances) })
 		}
 		for i := range c.saved {
-			proctest.Eventually(c.t, c.patience, "the persistent instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("persistent", i), 1) })
+			proctest.Eventually(c.t, hang, "the persistent instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("persistent", i), 1) })
 		}
 	}
 }
 
 // step runs nactor upgrade. Everything is at all nodes then.
-func (c *cluster) step(args ...string) {
+func (c *cluster) step(n *javatest.Node, args ...string) {
 	c.t.Helper()
-	if err := upgrade(c.t, args...); err != nil {
+	if err := upgrade(c.t, n, args...); err != nil {
 		c.t.Fatal(err)
 	}
 	c.complete()
@@ -102,7 +103,7 @@ const returnSteps = 7
 // strike begins to give a node back and lets an accident happen when a step begins.
 func (c *cluster) strike(back *javatest.Node, step int, what accident, other *javatest.Node) {
 	c.t.Helper()
-	cmd := command(c.t, "return", "--home", back.Home)
+	cmd := command(c.t, back, "return")
 	out := &watched{until: fmt.Sprintf("[%d/%d]", step, returnSteps), seen: make(chan struct{})}
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Start(); err != nil {
@@ -129,7 +130,7 @@ func (c *cluster) happen(cmd *exec.Cmd, back *javatest.Node, what accident, othe
 	case otherKilled:
 		other.Kill()
 	case javaKilled:
-		proctest.Eventually(c.t, 10*time.Second, "Java runs", func() bool {
+		proctest.Eventually(c.t, hang, "Java runs", func() bool {
 			java, _ := javahome.Find(back.Home)
 			return java != nil && syscall.Kill(java.PID, syscall.SIGKILL) == nil
 		})
@@ -159,7 +160,7 @@ func (c *cluster) goOn(nodes ...*javatest.Node) {
 		failed := false
 		for _, n := range nodes {
 			if java, _ := javahome.Find(n.Home); java == nil || javahome.IsReturning(n.Home) {
-				failed = upgrade(c.t, "return", "--home", n.Home) != nil || failed
+				failed = upgrade(c.t, n, "return") != nil || failed
 			}
 		}
 		if !failed {
@@ -185,8 +186,11 @@ func (c *cluster) together() {
 // TestAccidentsOnTheWayBack lets each accident happen in each step, for the first, the second and the last Java node that
 // comes back. Run a part of it with -run '/the_Java_node_dies/step_5'.
 func TestAccidentsOnTheWayBack(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
 	for _, what := range []accident{interrupted, killed, javaKilled, otherKilled} {
 		t.Run(string(what), func(t *testing.T) {
+			t.Parallel()
 			for step := 1; step <= returnSteps; step++ {
 				if what == javaKilled && step < 3 {
 					continue // it does not run yet
@@ -200,12 +204,12 @@ func TestAccidentsOnTheWayBack(t *testing.T) {
 func accidentInStep(t *testing.T, what accident, step int) {
 	c := startSimulated(t)
 	for _, n := range c.nodes {
-		c.step("replace", "--home", n.Home)
+		c.step(n, "replace")
 	}
-	c.step("status", "--wait", "v2", "--server", c.nodes[0].Addr)
+	c.step(c.nodes[0], "status", "--wait", "v2")
 	for i, n := range c.nodes {
 		if what == otherKilled && i == 0 { // there is no other yet
-			c.step("return", "--home", n.Home)
+			c.step(n, "return")
 			continue
 		}
 		c.strike(n, step, what, c.nodes[0])
@@ -217,6 +221,7 @@ func accidentInStep(t *testing.T, what accident, step int) {
 // TestAccidentsOfJava lets accidents happen to real Java nodes: in each lap some to the first, to the second and to the last
 // one that comes back.
 func TestAccidentsOfJava(t *testing.T) {
+	proctest.Long(t)
 	type mishap struct {
 		step int
 		what accident
@@ -228,11 +233,11 @@ func TestAccidentsOfJava(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("lap ", i+1), func(t *testing.T) {
 			proctest.Binary(t)
-			c := start(t, time.Minute)
+			c := start(t, javatest.Start(t, javatest.Nacos1, javatest.Nacos1, javatest.Nacos1))
 			for _, n := range c.nodes {
-				c.step("replace", "--home", n.Home)
+				c.step(n, "replace")
 			}
-			c.step("status", "--wait", "v2", "--server", c.nodes[0].Addr)
+			c.step(c.nodes[0], "status", "--wait", "v2")
 			for i, n := range c.nodes {
 				for _, m := range lap[i] {
 					c.strike(n, m.step, m.what, c.nodes[0])
@@ -246,18 +251,20 @@ func TestAccidentsOfJava(t *testing.T) {
 
 // TestReplaceInstead has Nactor take a place again whose return was interrupted.
 func TestReplaceInstead(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
 	for _, step := range []int{3, 4, 5, 6} {
 		t.Run(fmt.Sprint("step ", step), func(t *testing.T) {
 			c := startSimulated(t)
 			for _, n := range c.nodes {
-				c.step("replace", "--home", n.Home)
+				c.step(n, "replace")
 			}
-			c.step("status", "--wait", "v2", "--server", c.nodes[0].Addr)
+			c.step(c.nodes[0], "status", "--wait", "v2")
 			c.strike(c.nodes[0], step, killed, nil)
-			c.step("replace", "--home", c.nodes[0].Home)
-			c.step("return", "--home", c.nodes[0].Home)
+			c.step(c.nodes[0], "replace")
+			c.step(c.nodes[0], "return")
 			c.strike(c.nodes[1], step, killed, nil)
-			c.step("replace", "--home", c.nodes[1].Home)
+			c.step(c.nodes[1], "replace")
 			c.save(c.nodes[0])
 			c.complete()
 		})

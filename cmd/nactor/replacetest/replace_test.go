@@ -28,24 +28,29 @@ var (
 	persistent = flag.Int("persistent", 10, "persistent services, with two instances each")
 )
 
-// upgrade runs nactor upgrade as an operator does.
-func upgrade(t testing.TB, args ...string) error {
+// upgrade runs nactor upgrade for a node, as an operator does.
+func upgrade(t testing.TB, n *javatest.Node, args ...string) error {
 	t.Helper()
 	begun := time.Now()
-	out, err := command(t, args...).CombinedOutput()
-	t.Logf("nactor upgrade %v, from %s: %v\n%s", args, begun.Format("15:04:05.0"), err, out)
+	out, err := command(t, n, args...).CombinedOutput()
+	t.Logf("nactor upgrade %v for %s, from %s: %v\n%s", args, n.Addr, begun.Format("15:04:05.0"), err, out)
 	return err
 }
 
-func command(t testing.TB, args ...string) *exec.Cmd {
+func command(t testing.TB, n *javatest.Node, args ...string) *exec.Cmd {
 	t.Helper()
-	cmd := exec.Command(proctest.Binary(t), append([]string{"upgrade"}, args...)...)
-	cmd.Env = javatest.Environment()
+	target := []string{"--home", n.Home}
+	if args[0] == "status" {
+		target = []string{"--server", n.Addr}
+	}
+	cmd := exec.Command(proctest.Binary(t), slices.Concat([]string{"upgrade"}, args, target)...)
+	cmd.Env = n.Env
 	return cmd
 }
 
 // begin starts three Java nodes of 1.4, or one of each of some releases, with a load on them.
 func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
+	proctest.Long(t)
 	proctest.Binary(t) // while nobody waits
 	if releases == nil {
 		releases = slices.Repeat([]string{javatest.Nacos1}, 3)
@@ -82,7 +87,7 @@ func TestRoundTrip(t *testing.T) {
 	for _, n := range nodes {
 		l.noticed(replace(t, n), n, "replaced")
 	}
-	if err := upgrade(t, "status", "--wait", "v2", "--server", nodes[0].Addr); err != nil {
+	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 	pause(t, 20*time.Second)
@@ -103,7 +108,7 @@ func TestRoundTrip(t *testing.T) {
 	for _, n := range nodes {
 		l.noticed(replace(t, n), n, "replaced again")
 	}
-	if err := upgrade(t, "status", "--wait", "v2", "--server", nodes[0].Addr); err != nil {
+	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 }
@@ -115,7 +120,7 @@ func TestHalfUpgraded(t *testing.T) {
 	for _, n := range nodes {
 		l.noticed(replace(t, n), n, "replaced")
 	}
-	if err := upgrade(t, "status", "--wait", "v2", "--server", nodes[0].Addr); err != nil {
+	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 }
@@ -128,7 +133,7 @@ func signIn(n *javatest.Node, password string) error {
 func replace(t *testing.T, n *javatest.Node) time.Duration {
 	t.Helper()
 	begun := time.Now()
-	if err := upgrade(t, "replace", "--home", n.Home); err != nil {
+	if err := upgrade(t, n, "replace"); err != nil {
 		t.Fatal(err)
 	}
 	return time.Since(begun)
@@ -141,7 +146,7 @@ func giveBack(t *testing.T, n *javatest.Node) time.Duration {
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { startBehind(ctx, n) })
-	err := upgrade(t, "return", "--home", n.Home)
+	err := upgrade(t, n, "return")
 	cancel()
 	wg.Wait()
 	if err != nil {
@@ -202,7 +207,7 @@ func TestAccidents(t *testing.T) {
 	nodes, l := begin(t)
 
 	// The command is interrupted while Java still runs; the operator goes back, and begins again.
-	cmd := command(t, "replace", "--home", nodes[2].Home)
+	cmd := command(t, nodes[2], "replace")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +215,7 @@ func TestAccidents(t *testing.T) {
 	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.Wait())); err != nil {
 		t.Fatal(err)
 	}
-	if err := upgrade(t, "return", "--home", nodes[2].Home); err != nil {
+	if err := upgrade(t, nodes[2], "return"); err != nil {
 		t.Error(err)
 	}
 	pause(t, settle)
@@ -219,12 +224,12 @@ func TestAccidents(t *testing.T) {
 
 	// A Java node dies. Nothing may be replaced then but the dead one.
 	nodes[1].Kill()
-	if upgrade(t, "replace", "--home", nodes[0].Home) == nil {
+	if upgrade(t, nodes[0], "replace") == nil {
 		t.Error("a Java node was replaced while another was dead")
 	}
 	pause(t, settle)
 	l.report("a Java node was killed")
-	if err := upgrade(t, "replace", "--home", nodes[1].Home, "-p", "embedded"); err != nil {
+	if err := upgrade(t, nodes[1], "replace", "-p", "embedded"); err != nil {
 		t.Error(err)
 	}
 	pause(t, settle)
@@ -234,14 +239,14 @@ func TestAccidents(t *testing.T) {
 	nodes[2].Kill()
 	pause(t, settle)
 	l.report("a node of Nactor was killed")
-	if err := upgrade(t, "replace", "--home", nodes[2].Home); err != nil {
+	if err := upgrade(t, nodes[2], "replace"); err != nil {
 		t.Error(err)
 	}
 	// The last Java node has lost its majority, and cannot tell its configurations any more.
-	if upgrade(t, "replace", "--home", nodes[0].Home) == nil {
+	if upgrade(t, nodes[0], "replace") == nil {
 		t.Error("the last Java node was replaced although its configurations could not be copied")
 	}
-	if err := upgrade(t, "replace", "--home", nodes[0].Home, "--skip-copy"); err != nil {
+	if err := upgrade(t, nodes[0], "replace", "--skip-copy"); err != nil {
 		t.Error(err)
 	}
 	pause(t, settle)
@@ -249,7 +254,7 @@ func TestAccidents(t *testing.T) {
 	if c := l.report("the last Java node was replaced", nodes[0].Addr, nodes[2].Addr); c.missing+c.unhealthy+c.back+c.configs+c.errors+c.blind > 0 {
 		t.Errorf("clients noticed: %+v", c)
 	}
-	if err := upgrade(t, "status", "--wait", "v2", "--server", nodes[0].Addr); err != nil {
+	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 	l.end()
@@ -265,7 +270,7 @@ func TestInterruptedReturn(t *testing.T) {
 	l.noticed(replace(t, back), back, "replaced")
 
 	var out bytes.Buffer
-	cmd := command(t, "return", "--home", back.Home)
+	cmd := command(t, back, "return")
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

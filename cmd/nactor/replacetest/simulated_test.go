@@ -24,8 +24,8 @@ func TestSimulated(t *testing.T) {
 	if err := proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPut, "/nacos/v1/ns/cluster?serviceName=persistent0&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7", "")); err != nil {
 		t.Fatal(err)
 	}
-	step("replace", "--home", nodes[0].Home)
-	step("return", "--home", nodes[0].Home)
+	step(nodes[0], "replace")
+	step(nodes[0], "return")
 
 	// Whoever reads the output may go.
 	reader, output, err := os.Pipe()
@@ -33,7 +33,7 @@ func TestSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	reader.Close()
-	cmd := command(t, "replace", "--home", nodes[0].Home)
+	cmd := command(t, nodes[0], "replace")
 	cmd.Stdout = output
 	if err := cmd.Run(); err != nil {
 		t.Errorf("without anybody who reads its output, replace fails: %v", err)
@@ -49,7 +49,7 @@ func TestSimulated(t *testing.T) {
 	if err := os.WriteFile(settings, append(right, "\nnactor.cluster.key=which-the-other-has-not\n"...), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if upgrade(t, "replace", "--home", nodes[1].Home) == nil {
+	if upgrade(t, nodes[1], "replace") == nil {
 		t.Error("a Java node was replaced by one that cannot join the others")
 	}
 	if java, err := javahome.Find(nodes[1].Home); err != nil || java == nil {
@@ -58,19 +58,19 @@ func TestSimulated(t *testing.T) {
 	if err := os.WriteFile(settings, right, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	step("return", "--home", nodes[1].Home)
+	step(nodes[1], "return")
 
 	for _, n := range nodes[1:] {
-		step("replace", "--home", n.Home)
+		step(n, "replace")
 	}
-	step("status", "--wait", "v2", "--server", nodes[0].Addr)
+	step(nodes[0], "status", "--wait", "v2")
 	if a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/catalog/service?serviceName=DEFAULT_GROUP@@persistent0", ""); err != nil || !strings.Contains(a.Body, `"room":"7"`) {
 		t.Errorf("a cluster has lost the metadata that only one Java node told: %v, %v", a, err)
 	}
 
 	// Whatever happens on the way back, there is a way on.
 	c.strike(nodes[2], 5, killed, nil)
-	if upgrade(t, "return", "--home", nodes[1].Home) == nil {
+	if upgrade(t, nodes[1], "return") == nil {
 		t.Error("a node was given back while another one had not everything")
 	}
 	c.goOn(nodes[2])
@@ -92,7 +92,7 @@ func sendHeartbeats(t *testing.T, nodes []*javatest.Node, services, instances in
 		for {
 			for i := range services {
 				for ip := range instances {
-					beat := fmt.Sprintf("/nacos/v1/ns/instance/beat?serviceName=DEFAULT_GROUP@@s%d&ip=10.0.0.%d&port=80", i, ip)
+					beat := fmt.Sprintf("/nacos/v1/ns/instance/beat?serviceName=DEFAULT_GROUP@@s%d&ip=127.1.0.%d&port=80", i, ip)
 					for _, n := range nodes {
 						if proctest.OK(proctest.Send(n.Addr, "Nacos-Go-Client:v1.0.0", http.MethodPut, beat, "")) == nil {
 							break

@@ -25,19 +25,11 @@ func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 //go:embed last-release.txt
 var lastRelease string
 
-// oldProgram returns the program of the last release. Where the history is missing, as in an unpacked archive, the test is
-// skipped, but not in CI.
+// oldProgram returns the binary of the last release, which needs the git history.
 func oldProgram(t *testing.T) string {
 	t.Helper()
 	bin, err := buildOld()
-	switch {
-	case err == nil:
-	case os.Getenv("CI") != "":
-		t.Fatal(err)
-	default:
-		fmt.Fprintln(os.Stderr, "SKIPPED: updates from the last release are not tested:", err)
-		t.Skip(err)
-	}
+	proctest.Require(t, err)
 	return bin
 }
 

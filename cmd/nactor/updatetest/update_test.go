@@ -15,7 +15,7 @@ import (
 
 const (
 	user, password = "nacos", "only-for-this-test"
-	patience       = 30 * time.Second
+	patience       = time.Minute // detects a hang
 )
 
 // setting is a way to run a cluster.
@@ -25,6 +25,7 @@ type setting struct {
 	upgrade string   // what the cluster says of the upgrade before it is updated
 	closes  bool     // double write is closed first
 	signIn  bool
+	short   bool     // runs under -short
 	clients []string // official ones of 2.x that are connected
 }
 
@@ -32,7 +33,7 @@ var settings = map[string]setting{
 	"1.x":    {last: []string{"--as-version=1.4.2"}, upgrade: "upgraded = false"},
 	"closed": {upgrade: "upgraded = true", closes: true},
 	"double write, a key, sign-in, and a client of 2.x": {
-		upgrade: "upgraded = true", signIn: true, clients: []string{"go-2.3.2"}, args: []string{
+		short: true, upgrade: "upgraded = true", signIn: true, clients: []string{"go-2.3.2"}, args: []string{
 			"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
 			"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
 			"--set", "nactor.auth.admin-password=" + password,
@@ -139,10 +140,12 @@ func TestUpdate(t *testing.T) {
 	for name, s := range settings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if !s.short {
+				proctest.Long(t)
+			}
 			for _, sdk := range s.clients { // building it takes longer than the rest
-				if _, err := clienttest.Named(sdk).Prepare(); err != nil {
-					t.Skip(err)
-				}
+				_, err := clienttest.Named(sdk).Prepare()
+				proctest.Require(t, err)
 			}
 			c := start(t, s, old)
 			c.load.start(t, s.clients...)
@@ -157,6 +160,7 @@ func TestUpdate(t *testing.T) {
 
 // A node that speaks only later versions of the protocol between nodes serves nobody and says which node is why. The others go on.
 func TestNoVersionInCommon(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	later := laterProgram(t)
 	c := start(t, setting{upgrade: "upgraded = true"}, "")

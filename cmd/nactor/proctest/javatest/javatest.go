@@ -43,6 +43,7 @@ const StartTime = 15 * time.Minute
 type Node struct {
 	Addr string // host:port of its HTTP front, which is its name in the cluster
 	Home string
+	Env  []string // for commands that start Java in the home
 
 	t    testing.TB
 	cmd  *exec.Cmd
@@ -59,31 +60,41 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 			t.Skipf("SKIPPED, NOT PROVEN: this needs real Java nodes: set %s to an unpacked release of Nacos", release)
 		}
 	}
-	nodes := make([]*Node, len(releases))
-	list := ""
-	for i, port := range ports(t, len(nodes)) {
-		addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-		nodes[i] = &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), t: t}
-		list += addr + "\n"
+	var addrs []string
+	for _, port := range ports(t, len(releases)) {
+		addrs = append(addrs, net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	}
-	for i, node := range nodes {
-		if err := install(os.Getenv(releases[i]), node.Home, node.Addr, list); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			node.Kill()
-			if t.Failed() {
-				t.Logf("end of the output of the Java node on %s:\n%s", node.Addr, node.tail())
-			}
-		})
+	var nodes []*Node
+	for i, addr := range addrs {
+		nodes = append(nodes, newNode(t, os.Getenv(releases[i]), addr, addrs))
 	}
 	return nodes
+}
+
+// newNode makes the home of a node from the release in a directory.
+func newNode(t testing.TB, release, addr string, members []string) *Node {
+	t.Helper()
+	node := &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), Env: environment(), t: t}
+	if err := install(release, node.Home, addr, strings.Join(members, "\n")+"\n"); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		node.Kill()
+		if t.Failed() {
+			t.Logf("end of the output of the Java node on %s:\n%s", node.Addr, node.tail())
+		}
+	})
+	return node
 }
 
 // Start starts a cluster with a node of each release, and waits until all serve.
 func Start(t testing.TB, releases ...string) []*Node {
 	t.Helper()
-	nodes := Cluster(t, releases...)
+	return start(t, Cluster(t, releases...))
+}
+
+func start(t testing.TB, nodes []*Node) []*Node {
+	t.Helper()
 	for _, node := range nodes {
 		node.Launch()
 	}
@@ -170,9 +181,9 @@ func install(from, home, addr, members string) error {
 // heap is small, and the rest makes a start quick that shares two cores.
 var heap = []string{"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
 
-// Environment is what a start with bin/startup.sh needs so that a Nacos that was made for Java 8
+// environment is what a start with bin/startup.sh needs so that a Nacos that was made for Java 8
 // runs on a later one.
-func Environment() []string {
+func environment() []string {
 	var opens []string
 	for _, p := range []string{"java.lang", "java.lang.reflect", "java.io", "java.math", "java.net", "java.nio", "java.text", "java.util", "java.util.concurrent", "sun.nio.ch"} {
 		opens = append(opens, "--add-opens=java.base/"+p+"=ALL-UNNAMED")
@@ -189,7 +200,7 @@ func (n *Node) Launch(options ...string) {
 	args = append(args, "-jar", n.Home+"/target/nacos-server.jar", "--spring.config.additional-location=file:"+n.Home+"/conf/",
 		"--logging.config="+n.Home+"/conf/nacos-logback.xml", "--server.max-http-header-size=524288", "nacos.nacos")
 	n.cmd = exec.Command("setsid", append([]string{"java"}, args...)...) // a session of its own, as servers have
-	n.cmd.Env, n.cmd.Dir = Environment(), n.Home                         // it writes where it is
+	n.cmd.Env, n.cmd.Dir = n.Env, n.Home                                 // it writes where it is
 	if err := os.MkdirAll(filepath.Join(n.Home, "logs"), 0o755); err != nil {
 		n.t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/magiconair/properties"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/distro/distrotest"
 )
 
@@ -32,9 +33,10 @@ type simulator struct {
 // The environment variable with the socket that the process of a simulated node connects to.
 const simulated = "SIMULATED_JAVA"
 
-// Simulate has the nodes of 1.x of a test be simulated, so that it needs no release of Nacos. Each has a home and a process
-// called java, as any other, and serves as long as that lives. TestMain must begin with [BeJava].
-func Simulate(t testing.TB) {
+// Simulate starts a cluster of n simulated nodes of 1.x, which needs no release of Nacos. Each
+// has a home and a process called java, and serves as long as that lives. TestMain must begin
+// with [BeJava].
+func Simulate(t testing.TB, n int) []*Node {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{"bin/startup.sh": "#!/bin/sh\n", "conf/application.properties": "", "target/nacos-server.jar": ""} {
@@ -56,9 +58,6 @@ func Simulate(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(Nacos1, dir)
-	t.Setenv(simulated, l.Addr().String())
-	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 	s := &simulator{t: t}
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -74,6 +73,17 @@ func Simulate(t testing.TB) {
 		l.Close()
 		work.Wait() // the processes have ended: they belong to nodes, which came later
 	})
+	var addrs []string
+	for range n {
+		addrs = append(addrs, net.JoinHostPort(proctest.Host(), proctest.Port))
+	}
+	var nodes []*Node
+	for _, addr := range addrs {
+		node := newNode(t, dir, addr, addrs)
+		node.Env = append(node.Env, simulated+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+		nodes = append(nodes, node)
+	}
+	return start(t, nodes)
 }
 
 // BeJava is all that the process of a simulated node does. In any other process it does nothing.

@@ -1,0 +1,2 @@
+// Package loadtest supports the tests that run real clusters under load.
+package loadtest

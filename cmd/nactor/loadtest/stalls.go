@@ -1,0 +1,68 @@
+package loadtest
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"sort"
+	"sync"
+	"time"
+)
+
+// Stalled returns for how long some process of this machine waited for a CPU or a disk between
+// two times. That bounds how much a busy machine has delayed a server, so a test subtracts it
+// before it checks a time limit. Time that was not measured counts as stalled: without Linux's
+// pressure stall information, no limit can fail.
+func Stalled(from, to time.Time) time.Duration {
+	meter.mu.Lock()
+	defer meter.mu.Unlock()
+	s := meter.samples
+	first := sort.Search(len(s), func(i int) bool { return s[i].at.After(from) }) - 1
+	last := min(sort.Search(len(s), func(i int) bool { return !s[i].at.Before(to) }), len(s)-1)
+	if first < 0 {
+		return to.Sub(from)
+	}
+	return min(to.Sub(from), s[last].total-s[first].total+max(0, to.Sub(s[last].at)))
+}
+
+type stallSample struct {
+	at    time.Time
+	total time.Duration
+}
+
+var meter struct {
+	mu      sync.Mutex
+	samples []stallSample
+}
+
+// MeasureStalls samples the machine for [Stalled] until the process exits.
+var MeasureStalls = sync.OnceFunc(func() {
+	go func() {
+		for range time.Tick(20 * time.Millisecond) {
+			total, err := readPressure()
+			if err != nil {
+				fmt.Fprintln(os.Stderr, "time limits are not checked: read the stalls of this machine:", err)
+				return
+			}
+			meter.mu.Lock()
+			meter.samples = append(meter.samples, stallSample{time.Now(), total})
+			meter.mu.Unlock()
+		}
+	}()
+})
+
+func readPressure() (total time.Duration, err error) {
+	for _, file := range []string{"/proc/pressure/cpu", "/proc/pressure/io"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return 0, err
+		}
+		_, rest, _ := bytes.Cut(text, []byte("total=")) // of the first line, "some"
+		var micros time.Duration
+		if _, err := fmt.Sscan(string(rest), &micros); err != nil {
+			return 0, fmt.Errorf("parse %s: %w", file, err)
+		}
+		total += micros * time.Microsecond
+	}
+	return total, nil
+}
