@@ -6,9 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"nactor/naming"
-
 	"pgregory.net/rapid"
+
+	"nactor/cmd/nactor/proctest/randtest"
+	"nactor/naming"
 )
 
 func nodeIDs(n int) []string {
@@ -43,7 +44,7 @@ func TestRingIsEven(t *testing.T) {
 // A node that comes takes its share and moves nothing else; the ring depends on who is in
 // it and on nothing more.
 func TestRingMovesLittle(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		ids := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-f0-9]{8}`), 1, 8, rapid.ID[string]).Draw(t, "ids")
 		fresh := rapid.StringMatching(`[g-z]{8}`).Draw(t, "fresh")
 		before, after := newRing(slices.Clone(ids)), newRing(append(slices.Clone(ids), fresh))

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 func TestKey(t *testing.T) {
@@ -182,7 +184,7 @@ func TestParseProbes(t *testing.T) {
 // What a client is told names what it listens to.
 func TestProbesThereAndBack(t *testing.T) {
 	name := rapid.StringMatching(`[a-z0-9_.:-]{1,9}`)
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		var list []byte
 		var want []Probe
 		for range rapid.IntRange(1, 5).Draw(t, "n") {

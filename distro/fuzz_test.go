@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/namingtest"
 )
@@ -40,7 +41,7 @@ func FuzzRequests(f *testing.F) {
 
 // What is sent to Java nodes and comes back is the same, and in plain ASCII.
 func TestDatumsRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		v := &naming.View{Key: namingtest.Keys().Draw(t, "key"), Instances: rapid.SliceOfN(namingtest.Instances(namingtest.Addrs()), 1, 4).Draw(t, "instances")}
 		v.Key.Name += rapid.SampledFrom([]string{"", "ü", "𝄞"}).Draw(t, "letter")
 		var want []*naming.Instance

@@ -2,12 +2,12 @@ package grpc
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 )
 
@@ -80,9 +80,7 @@ func TestGather(t *testing.T) {
 // waited for, nothing that changed is forgotten, and the agenda agrees with the subscriptions.
 func TestAgenda(t *testing.T) {
 	c, keys := subscriber(t, newRig(t, nil), 20)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := randtest.New(t)
 	now := time.Now()
 	changed := map[naming.Key]bool{}
 	for range 20_000 {

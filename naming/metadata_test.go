@@ -2,17 +2,19 @@ package naming
 
 import (
 	"maps"
-	"math/rand/v2"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 // Metadata does what a map does.
 func TestMetadataAgainstMaps(t *testing.T) {
+	rng := randtest.New(t)
 	random := func() map[string]string {
 		m := map[string]string{}
-		for range rand.IntN(6) {
-			m[string(rune('a'+rand.IntN(6)))] = string(rune('0' + rand.IntN(3)))
+		for range rng.IntN(6) {
+			m[string(rune('a'+rng.IntN(6)))] = string(rune('0' + rng.IntN(3)))
 		}
 		return m
 	}

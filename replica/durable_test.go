@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/namingtest"
 )
@@ -55,7 +56,7 @@ func sameView(a, b *naming.View) bool {
 // What the store has written and what other nodes say meet in any order, and every node shows the
 // same in the end: what one shows that has read the store at its start.
 func TestStoreAndNodesMeetInAnyOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
 		records, all := writes(t), registrations(t)
 		ledger := namingtest.Ledger{}
@@ -246,7 +247,7 @@ func TestDeregisteredBeforeItsServiceIsReshaped(t *testing.T) {
 
 // Whatever comes, counts, names and digests are those of the views.
 func TestBooks(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		r := newRig(naming.V2)
 		all := registrations(t)
 		ledger := namingtest.Ledger{}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/namingtest"
 )
@@ -97,7 +98,7 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 // Whatever nodes say, merged in any order, in any batches and however often, leaves each store
 // with the same: of each instance the greatest version, and the last verdict on it.
 func TestStoresConverge(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
 		all := registrations(t)
 		want := greatest(structure, all)
@@ -142,7 +143,7 @@ func TestStoresConverge(t *testing.T) {
 // An owner and another node that have learned different things know the same after one exchange,
 // and the owner has answered with exactly what the other did not know.
 func TestExchange(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
 		all, p := registrations(t), key.Partition()
 		owner, other := newRig(structure), newRig(structure)

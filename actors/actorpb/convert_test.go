@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/namingtest"
 	"nactor/naming/service"
@@ -28,7 +29,7 @@ func through[M proto.Message](t rapid.TB, m, into M) M {
 
 func TestCommandsTravel(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		cmd := namingtest.Commands(namingtest.Addrs()).Draw(t, "command")
 		version := naming.Version{Time: 5, Node: 6}
 		pb, ok := FromCommand(7, key, cmd, version)
@@ -95,7 +96,7 @@ func normal(cmd naming.Command) naming.Command {
 
 // What a structure holds of a service travels.
 func TestViewsTravel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		for s := range life(t) {
 			if !s.Exists() {
 				continue

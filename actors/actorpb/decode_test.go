@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/replica"
 )
@@ -34,7 +35,7 @@ func TestRegistrationsTravel(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
 	const ended, sent, travels = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // clocks differ by so much
 	connected := &naming.Instance{IP: "::1", Port: 1, Cluster: "c", Ephemeral: true, Client: &naming.Client{ID: "7", Node: "a"}}
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		all := []naming.Registration{connected.Registration()}
 		for _, events := range life(t) {
 			for _, event := range events {

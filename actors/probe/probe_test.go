@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 )
 
@@ -489,7 +490,7 @@ func TestAdapt(t *testing.T) {
 
 // Whatever the switches say, checks neither run all the time nor cease.
 func TestAdaptBounds(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		params := naming.HealthParams{Max: rapid.Int().Draw(t, "max"), Min: rapid.Int().Draw(t, "min"), Factor: rapid.Float64().Draw(t, "factor")}
 		took := time.Duration(rapid.Int64Min(0).Draw(t, "took"))
 		g := &target{interval: time.Duration(rapid.Int64Range(int64(minInterval), int64(24*time.Hour)).Draw(t, "interval"))}

@@ -27,6 +27,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 const (
@@ -691,9 +693,7 @@ func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 func TestFuzzedBatches(t *testing.T) {
 	const batches = 100_000
 	n := capturing(t)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := randtest.New(t)
 	passed := 0
 	for range batches {
 		b := n.random(r)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/distro"
 	"nactor/distro/distrotest"
 )
@@ -52,6 +52,7 @@ func startAt(t testing.TB, self string, members []string) *starter {
 
 // Two nodes of ours take the place of Java nodes at the same moment. One makes the store.
 func TestOneOfTwoMakesTheStore(t *testing.T) {
+	rng := randtest.New(t)
 	for round := range 20 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			members := distrotest.Addresses(t, 3)
@@ -61,9 +62,10 @@ func TestOneOfTwoMakesTheStore(t *testing.T) {
 			}
 			var made atomic.Int32
 			var wg sync.WaitGroup
-			for _, i := range rand.Perm(3)[:2] {
+			for _, i := range rng.Perm(3)[:2] {
+				offset := time.Duration(rng.Int64N(int64(4 * time.Millisecond)))
 				wg.Go(func() {
-					time.Sleep(rand.N(4 * time.Millisecond)) // the moment is what is tried
+					time.Sleep(offset) // the moment is what is tried
 					java[i].Stop()
 					s := startAt(t, members[i], members)
 					for begin := time.Now(); made.Load() == 0; {

@@ -6,13 +6,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/service"
 )
 
 // Whatever both hold, the commands make ours what Java has, and then there is nothing left to do.
 func TestPlanReachesWhatJavaHolds(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
 		rules := naming.DefaultRules()
 		rules.HealthCheck = false

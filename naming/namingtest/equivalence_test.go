@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 )
 
@@ -23,7 +24,7 @@ import (
 //   - services without an operator's metadata (only 1.x protects those), so each begins with some;
 //   - removing a service that has instances; weights between 0 and 0.01.
 func TestStructuresAgree(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		one, two := newWorld(V1), newWorld(V2)
 		c := common{world: one, edited: map[naming.Addr]bool{}}
 		both := func(cmd naming.Command) {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 )
 
@@ -86,7 +87,7 @@ func history(t *rapid.T, addrs *rapid.Generator[naming.Addr], do func(naming.Com
 
 func forBoth(t *testing.T, check func(t *rapid.T, m Model)) {
 	for _, m := range []Model{V1, V2} {
-		t.Run(m.String(), func(t *testing.T) { rapid.Check(t, func(t *rapid.T) { check(t, m) }) })
+		t.Run(m.String(), func(t *testing.T) { randtest.Check(t, func(t *rapid.T) { check(t, m) }) })
 	}
 }
 

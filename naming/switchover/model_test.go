@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/naming/switchover"
 )
@@ -602,7 +603,7 @@ func TestModel(t *testing.T) {
 		}
 	}
 	seen := &sights{}
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		w := newWorld(t, seen)
 		t.Repeat(w.actions())
 		w.live()

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming/switchover"
 )
 
@@ -57,7 +58,7 @@ func TestDecodeRefuses(t *testing.T) {
 }
 
 func TestEncodeDecode(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	randtest.Check(t, func(t *rapid.T) {
 		s := switchover.State{
 			Epoch: rapid.Uint64().Draw(t, "epoch"),
 			Mode:  rapid.SampledFrom([]switchover.Mode{switchover.V1, switchover.V2}).Draw(t, "mode"),

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/persistence/storetest"
 )
@@ -15,7 +16,7 @@ import (
 func TestModel(t *testing.T) {
 	keys := []naming.Key{storetest.Key, {Namespace: "public", Group: "DEFAULT_GROUP", Name: "s!"}, {Namespace: "p", Group: "g", Name: "s"}}
 	make := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}
-	rapid.Check(t, func(rt *rapid.T) {
+	randtest.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		if err != nil {
 			rt.Fatal(err)

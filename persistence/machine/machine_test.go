@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	"pgregory.net/rapid"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
@@ -94,7 +95,7 @@ func encodeCommand(o entries.Origin, batches ...file.Batch) []byte {
 // hold the same, also one that was made of a snapshot in between.
 func TestMachineIsDeterministic(t *testing.T) {
 	kinds := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}
-	rapid.Check(t, func(rt *rapid.T) {
+	randtest.Check(t, func(rt *rapid.T) {
 		one, two, three := newMachine(t, t.TempDir()), newMachine(t, t.TempDir()), newMachine(t, t.TempDir())
 		var log []*raft.Log
 		numbers := map[string]uint64{}

@@ -1,0 +1,45 @@
+// Package randtest seeds randomized tests. Under -short the seed is fixed, so that a new draw
+// cannot fail an unrelated change. Otherwise each run draws a new one. -rapid.seed sets it.
+package randtest
+
+import (
+	"flag"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// seed picks the seed of this process and passes it on to rapid.
+var seed = sync.OnceValue(func() uint64 {
+	f := flag.Lookup("rapid.seed").Value
+	n := f.(flag.Getter).Get().(uint64)
+	switch {
+	case n != 0:
+		return n
+	case testing.Short():
+		n = 1
+	default:
+		n = rand.Uint64()
+	}
+	if err := f.Set(strconv.FormatUint(n, 10)); err != nil {
+		panic(err)
+	}
+	return n
+})
+
+// New returns a seeded generator and logs how to repeat the run.
+func New(t testing.TB) *rand.Rand {
+	t.Helper()
+	t.Logf("repeat with -rapid.seed=%d", seed())
+	return rand.New(rand.NewPCG(seed(), 0))
+}
+
+// Check is [rapid.Check] with the seed of this package.
+func Check(t *testing.T, property func(*rapid.T)) {
+	t.Helper()
+	seed()
+	rapid.Check(t, property)
+}
