@@ -40,393 +40,422 @@ func (n *testNode) crash(t testing.TB) {
 }
 
 func TestLeaderDies(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	var acknowledged sync.Map
-	var next atomic.Int64
-	stop := make(chan struct{})
-	var writers sync.WaitGroup
-	for _, n := range c.nodes {
-		writers.Go(func() {
-			for {
-				select {
-				case <-stop:
-					return
-				default:
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		var acknowledged sync.Map
+		var next atomic.Int64
+		stop := make(chan struct{})
+		var writers sync.WaitGroup
+		for _, n := range c.nodes {
+			writers.Go(func() {
+				for {
+					select {
+					case <-stop:
+						return
+					default:
+					}
+					r := storetest.Instance(storetest.Key, int(next.Add(1)))
+					switch err := storetest.Commit(n, r); {
+					case err == nil:
+						acknowledged.Store(r.Addr, true)
+					case naming.KindOf(err) != naming.KindUnavailable:
+						t.Error(err)
+					case n.isClosed():
+						return
+					default:
+						time.Sleep(time.Millisecond) // a closing node rejects at once: let virtual time advance
+					}
 				}
-				r := storetest.Instance(storetest.Key, int(next.Add(1)))
-				switch err := storetest.Commit(n, r); {
-				case err == nil:
-					acknowledged.Store(r.Addr, true)
-				case naming.KindOf(err) != naming.KindUnavailable:
-					t.Error(err)
-				case n.isClosed():
-					return
-				}
-			}
-		})
-	}
-	proctest.Eventually(t, patience, "some writes", func() bool { return next.Load() > 50 })
-	leader := c.leader()
-	leader.crash(t)
-	died := time.Now()
-	storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
-	t.Logf("a write after %v", time.Since(died))
-	close(stop)
-	writers.Wait()
-	c.start(leader)
-	held := map[naming.Addr]bool{}
-	for _, n := range c.nodes {
-		proctest.Eventually(t, patience, "caught up", n.CaughtUp)
-		clear(held)
-		for _, in := range storetest.ServicesOf(t, n)[storetest.Key].Instances {
-			held[in.Addr()] = true
+			})
 		}
-		acknowledged.Range(func(a, _ any) bool {
-			if !held[a.(naming.Addr)] {
-				t.Errorf("node %s lost %v", n.addr, a)
+		proctest.Eventually(t, patience, "some writes", func() bool { return next.Load() > 50 })
+		leader := c.leader()
+		leader.crash(t)
+		storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
+		close(stop)
+		writers.Wait()
+		c.start(leader)
+		held := map[naming.Addr]bool{}
+		for _, n := range c.nodes {
+			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+			clear(held)
+			for _, in := range storetest.ServicesOf(t, n)[storetest.Key].Instances {
+				held[in.Addr()] = true
 			}
-			return true
-		})
-	}
-	c.agree(storetest.ServicesOf(t, c.leader()))
+			acknowledged.Range(func(a, _ any) bool {
+				if !held[a.(naming.Addr)] {
+					t.Errorf("node %s lost %v", n.addr, a)
+				}
+				return true
+			})
+		}
+		c.agree(storetest.ServicesOf(t, c.leader()))
+	})
 }
 
 func TestMinorityRefuses(t *testing.T) {
-	c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
-	last := c.leader()
-	for _, n := range c.nodes {
-		if n != last {
-			n.crash(t)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
+		last := c.leader()
+		for _, n := range c.nodes {
+			if n != last {
+				n.crash(t)
+			}
 		}
-	}
-	begin := time.Now()
-	err := storetest.Commit(last, storetest.Instance(storetest.Key, 1))
-	if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "no quorum: this node sees 1 of 3 nodes") {
-		t.Errorf("%v", err)
-	}
-	if d := time.Since(begin); d > patience/2 {
-		t.Errorf("after %v", d)
-	}
-	if _, ok := last.Saved(storetest.Key); ok {
-		t.Error("it is there")
-	}
+		begin := time.Now()
+		err := storetest.Commit(last, storetest.Instance(storetest.Key, 1))
+		if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "no quorum: this node sees 1 of 3 nodes") {
+			t.Errorf("%v", err)
+		}
+		if d := time.Since(begin); d > patience/2 {
+			t.Errorf("after %v", d)
+		}
+		if _, ok := last.Saved(storetest.Key); ok {
+			t.Error("it is there")
+		}
+	})
 }
 
 func TestAllRestart(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	for i := range 20 {
-		storetest.MustCommit(t, c.nodes[i%3], storetest.Instance(storetest.Key, i), storetest.Overlay(storetest.Key, i))
-	}
-	want := storetest.ServicesOf(t, c.leader())
-	c.agree(want)
-	var ids []string
-	for _, n := range c.nodes {
-		ids = append(ids, n.NodeID())
-		n.crash(t)
-	}
-	for i, n := range c.nodes { // at new addresses
-		c.start(n)
-		if n.NodeID() != ids[i] || !n.HasState() {
-			t.Error("it is another node")
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		for i := range 20 {
+			storetest.MustCommit(t, c.nodes[i%3], storetest.Instance(storetest.Key, i), storetest.Overlay(storetest.Key, i))
 		}
-		if err := n.Bootstrap([]Server{{n.NodeID(), n.addr}}); err == nil {
-			t.Error("a cluster was made a second time")
+		want := storetest.ServicesOf(t, c.leader())
+		c.agree(want)
+		var ids []string
+		for _, n := range c.nodes {
+			ids = append(ids, n.NodeID())
+			n.crash(t)
 		}
-	}
-	c.agree(want)
-	storetest.MustCommit(t, c.follower(), storetest.Instance(storetest.Key, 99))
-	for _, n := range c.nodes {
-		proctest.Eventually(t, patience, "caught up", n.CaughtUp)
-	}
+		for i, n := range c.nodes { // at new addresses
+			c.start(n)
+			if n.NodeID() != ids[i] || !n.HasState() {
+				t.Error("it is another node")
+			}
+			if err := n.Bootstrap([]Server{{n.NodeID(), n.addr}}); err == nil {
+				t.Error("a cluster was made a second time")
+			}
+		}
+		c.agree(want)
+		storetest.MustCommit(t, c.follower(), storetest.Instance(storetest.Key, 99))
+		for _, n := range c.nodes {
+			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+		}
+	})
 }
 
 // The nodes of a new cluster do not make it at the same moment.
 func TestClusterBeginsOnceAMajorityHasMadeIt(t *testing.T) {
-	c := &testCluster{t: t, addrs: map[string]string{}}
-	var servers []Server
-	for range 3 {
-		n := c.add(t.TempDir(), nil)
-		servers = append(servers, Server{n.NodeID(), n.addr})
-	}
-	if err := c.nodes[0].Bootstrap(servers); err != nil {
-		t.Fatal(err)
-	}
-	if n := c.nodes[0]; !n.HasState() || n.Begun() {
-		t.Errorf("one of three has made it: state %v, begun %v", n.HasState(), n.Begun())
-	}
-	if err := c.nodes[1].Bootstrap(servers); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range c.nodes { // the third is told by the leader
-		proctest.Eventually(t, patience, "the cluster has begun", n.Begun)
-	}
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := emptyCluster(t)
+		var servers []Server
+		for range 3 {
+			n := c.add(t.TempDir(), nil)
+			servers = append(servers, Server{n.NodeID(), n.addr})
+		}
+		if err := c.nodes[0].Bootstrap(servers); err != nil {
+			t.Fatal(err)
+		}
+		if n := c.nodes[0]; !n.HasState() || n.Begun() {
+			t.Errorf("one of three has made it: state %v, begun %v", n.HasState(), n.Begun())
+		}
+		if err := c.nodes[1].Bootstrap(servers); err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range c.nodes { // the third is told by the leader
+			proctest.Eventually(t, patience, "the cluster has begun", n.Begun)
+		}
+	})
 }
 
 func TestMembers(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	ctx := t.Context()
-	storetest.MustCommit(t, c.follower(), storetest.Batch(0, 100)...)
-	fourth := c.add(t.TempDir(), nil)
-	if fourth.HasState() {
-		t.Error("it has state")
-	}
-	if err := c.follower().AddVoter(ctx, "nobody", "127.0.0.1:1"); naming.KindOf(err) != naming.KindUnavailable {
-		t.Errorf("a node that does not answer: %v", err)
-	}
-	if err := c.follower().AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
-		t.Fatal(err)
-	}
-	c.agree(storetest.ServicesOf(t, c.nodes[0]))
-	proctest.Eventually(t, patience, "caught up", fourth.CaughtUp)
-	storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 200))
-
-	// The same node elsewhere: elections find it, and the members can be told.
-	fourth.crash(t)
-	c.start(fourth)
-	storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 201))
-	if err := c.nodes[0].AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
-		t.Fatal(err)
-	}
-	proctest.Eventually(t, patience, "the new address", func() bool { return fourth.hasVoter(fourth.NodeID(), fourth.addr) })
-
-	// Two of four are dead: neither of the others may go.
-	leader := c.leader()
-	var dead, alive []*testNode
-	for _, n := range c.nodes {
-		if n != leader && len(dead) < 1 {
-			n.crash(t)
-			dead = append(dead, n)
-		} else if n != leader {
-			alive = append(alive, n)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		ctx := t.Context()
+		storetest.MustCommit(t, c.follower(), storetest.Batch(0, 100)...)
+		fourth := c.add(t.TempDir(), nil)
+		if fourth.HasState() {
+			t.Error("it has state")
 		}
-	}
-	if err := leader.Remove(ctx, dead[0].NodeID()); err != nil {
-		t.Fatal(err)
-	}
-	alive[0].crash(t) // three members, two of which live
-	err := leader.Remove(ctx, alive[1].NodeID())
-	if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 respond") {
-		t.Errorf("%v", err)
-	}
-	if err := c.leader().Remove(ctx, alive[0].NodeID()); err != nil {
-		t.Fatal(err)
-	}
-	storetest.MustCommit(t, alive[1], storetest.Instance(storetest.Key, 202))
+		if err := c.follower().AddVoter(ctx, "nobody", "127.0.0.1:1"); naming.KindOf(err) != naming.KindUnavailable {
+			t.Errorf("a node that does not answer: %v", err)
+		}
+		if err := c.follower().AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
+			t.Fatal(err)
+		}
+		c.agree(storetest.ServicesOf(t, c.nodes[0]))
+		proctest.Eventually(t, patience, "caught up", fourth.CaughtUp)
+		storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 200))
+
+		// The same node elsewhere: elections find it, and the members can be told.
+		fourth.crash(t)
+		c.start(fourth)
+		storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 201))
+		if err := c.nodes[0].AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
+			t.Fatal(err)
+		}
+		proctest.Eventually(t, patience, "the new address", func() bool { return fourth.hasVoter(fourth.NodeID(), fourth.addr) })
+
+		// Two of four are dead: neither of the others may go.
+		leader := c.leader()
+		var dead, alive []*testNode
+		for _, n := range c.nodes {
+			if n != leader && len(dead) < 1 {
+				n.crash(t)
+				dead = append(dead, n)
+			} else if n != leader {
+				alive = append(alive, n)
+			}
+		}
+		if err := leader.Remove(ctx, dead[0].NodeID()); err != nil {
+			t.Fatal(err)
+		}
+		alive[0].crash(t) // three members, two of which live
+		err := leader.Remove(ctx, alive[1].NodeID())
+		if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 respond") {
+			t.Errorf("%v", err)
+		}
+		if err := c.leader().Remove(ctx, alive[0].NodeID()); err != nil {
+			t.Fatal(err)
+		}
+		storetest.MustCommit(t, alive[1], storetest.Instance(storetest.Key, 202))
+	})
 }
 
 // A node that comes without anything gets all in a snapshot, and learns of new members
 // although it was away.
 func TestSnapshots(t *testing.T) {
-	small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 20_000 }
-	c := newTestCluster(t, 3, small)
-	c.leader()
-	away := c.follower()
-	away.crash(t)
-	for i := range 60 {
-		storetest.MustCommit(t, c.follower(), storetest.Batch(i*10, 10)...)
-	}
-	for _, n := range c.nodes {
-		if n != away {
-			proctest.Eventually(t, patience, "a shorter log", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 20_000 }
+		c := newTestCluster(t, 3, small)
+		c.leader()
+		away := c.follower()
+		away.crash(t)
+		for i := range 60 {
+			storetest.MustCommit(t, c.follower(), storetest.Batch(i*10, 10)...)
 		}
-	}
-	c.start(away)
-	fresh := c.add(t.TempDir(), small)
-	if err := c.leader().AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
-		t.Fatal(err)
-	}
-	want := storetest.ServicesOf(t, c.leader())
-	c.agree(want)
-	for _, n := range []*testNode{away, fresh} {
-		n.mu.Lock()
-		if len(n.applied) == 0 {
-			t.Error("nobody was told of what came in a snapshot")
+		for _, n := range c.nodes {
+			if n != away {
+				proctest.Eventually(t, patience, "a shorter log", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
+			}
 		}
-		n.mu.Unlock()
-	}
-	for _, n := range c.nodes {
-		n.crash(t)
-	}
-	for _, n := range c.nodes {
-		c.start(n)
-	}
-	c.agree(want)
-	storetest.MustCommit(t, away, storetest.Instance(storetest.Key, 1000))
+		c.start(away)
+		fresh := c.add(t.TempDir(), small)
+		if err := c.leader().AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
+			t.Fatal(err)
+		}
+		want := storetest.ServicesOf(t, c.leader())
+		c.agree(want)
+		for _, n := range []*testNode{away, fresh} {
+			n.mu.Lock()
+			if len(n.applied) == 0 {
+				t.Error("nobody was told of what came in a snapshot")
+			}
+			n.mu.Unlock()
+		}
+		for _, n := range c.nodes {
+			n.crash(t)
+		}
+		for _, n := range c.nodes {
+			c.start(n)
+		}
+		c.agree(want)
+		storetest.MustCommit(t, away, storetest.Instance(storetest.Key, 1000))
+	})
 }
 
 // Two nodes change different switches, and namespaces, at once: none is lost.
 func TestSettingsOfACluster(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	var all []*records.Settings
-	var calls atomic.Int64
-	for _, n := range c.nodes {
-		s, err := n.Settings(func(*naming.Switches) { calls.Add(1) })
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		var all []*records.Settings
+		var calls atomic.Int64
+		for _, n := range c.nodes {
+			s, err := n.Settings(func(*naming.Switches) { calls.Add(1) })
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, s)
 		}
-		all = append(all, s)
-	}
-	ctx := t.Context()
-	var changes sync.WaitGroup
-	for i, entry := range []string{"check", "lightBeatEnabled", "defaultInstanceEphemeral"} {
-		changes.Go(func() {
-			if err := all[i].SetSwitch(ctx, entry, "false", false); err != nil {
-				t.Error(err)
-			}
-			if ok, err := all[i].CreateNamespace(ctx, naming.Namespace{ID: "same", Name: fmt.Sprint(i)}); err != nil {
-				t.Error(err)
-			} else if ok {
-				calls.Add(1000)
-			}
-			if _, err := all[i].CreateNamespace(ctx, naming.Namespace{ID: fmt.Sprint("own-", i)}); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	changes.Wait()
-	for _, s := range all {
-		proctest.Eventually(t, patience, "all settings everywhere", func() bool {
-			sw := s.Switches()
-			return !sw.HealthCheckEnabled && !sw.LightBeatEnabled && !sw.DefaultInstanceEphemeral && len(s.Namespaces()) == 4 &&
-				reflect.DeepEqual(s.Namespaces(), all[0].Namespaces())
-		})
-	}
-	if n := calls.Load(); n/1000 != 1 || n%1000 < 7 {
-		t.Errorf("the namespace was made %d times, %d calls", n/1000, n%1000)
-	}
+		ctx := t.Context()
+		var changes sync.WaitGroup
+		for i, entry := range []string{"check", "lightBeatEnabled", "defaultInstanceEphemeral"} {
+			changes.Go(func() {
+				if err := all[i].SetSwitch(ctx, entry, "false", false); err != nil {
+					t.Error(err)
+				}
+				if ok, err := all[i].CreateNamespace(ctx, naming.Namespace{ID: "same", Name: fmt.Sprint(i)}); err != nil {
+					t.Error(err)
+				} else if ok {
+					calls.Add(1000)
+				}
+				if _, err := all[i].CreateNamespace(ctx, naming.Namespace{ID: fmt.Sprint("own-", i)}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		changes.Wait()
+		for _, s := range all {
+			proctest.Eventually(t, patience, "all settings everywhere", func() bool {
+				sw := s.Switches()
+				return !sw.HealthCheckEnabled && !sw.LightBeatEnabled && !sw.DefaultInstanceEphemeral && len(s.Namespaces()) == 4 &&
+					reflect.DeepEqual(s.Namespaces(), all[0].Namespaces())
+			})
+		}
+		if n := calls.Load(); n/1000 != 1 || n%1000 < 7 {
+			t.Errorf("the namespace was made %d times, %d calls", n/1000, n%1000)
+		}
+	})
 }
 
 func TestDocumentsOfACluster(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	type seen struct {
-		mu       sync.Mutex
-		versions []uint64
-		last     string
-	}
-	var all [3]seen
-	for i, n := range c.nodes {
-		n.OnDocument(func(name string, value []byte, version uint64) {
-			s := &all[i]
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if name != "upgrade" || len(s.versions) > 0 && version <= s.versions[len(s.versions)-1] {
-				t.Errorf("%s %d after %v", name, version, s.versions)
-			}
-			s.versions, s.last = append(s.versions, version), string(value)
-		})
-	}
-	var won atomic.Int64
-	var all3 sync.WaitGroup
-	for i, n := range c.nodes {
-		all3.Go(func() {
-			v, err := n.PutDocument(t.Context(), "upgrade", 0, []byte(fmt.Sprint(i)))
-			switch {
-			case err == nil && v == 1:
-				won.Add(1)
-			case !errors.Is(err, persistence.ErrConflict):
-				t.Error(v, err)
-			}
-			all[i].mu.Lock()
-			defer all[i].mu.Unlock()
-			if len(all[i].versions) != 1 {
-				t.Errorf("node %d was answered before its followers were told: %v", i, all[i].versions)
-			}
-		})
-	}
-	all3.Wait()
-	if won.Load() != 1 {
-		t.Errorf("%d of three made the same version", won.Load())
-	}
-	if v, err := c.nodes[1].PutDocument(t.Context(), "upgrade", 1, []byte("end")); v != 2 || err != nil {
-		t.Fatal(v, err)
-	}
-	for i := range all {
-		proctest.Eventually(t, patience, "everybody is told", func() bool {
-			all[i].mu.Lock()
-			defer all[i].mu.Unlock()
-			return all[i].last == "end"
-		})
-	}
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		type seen struct {
+			mu       sync.Mutex
+			versions []uint64
+			last     string
+		}
+		var all [3]seen
+		for i, n := range c.nodes {
+			n.OnDocument(func(name string, value []byte, version uint64) {
+				s := &all[i]
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				if name != "upgrade" || len(s.versions) > 0 && version <= s.versions[len(s.versions)-1] {
+					t.Errorf("%s %d after %v", name, version, s.versions)
+				}
+				s.versions, s.last = append(s.versions, version), string(value)
+			})
+		}
+		var won atomic.Int64
+		var all3 sync.WaitGroup
+		for i, n := range c.nodes {
+			all3.Go(func() {
+				v, err := n.PutDocument(t.Context(), "upgrade", 0, []byte(fmt.Sprint(i)))
+				switch {
+				case err == nil && v == 1:
+					won.Add(1)
+				case !errors.Is(err, persistence.ErrConflict):
+					t.Error(v, err)
+				}
+				all[i].mu.Lock()
+				defer all[i].mu.Unlock()
+				if len(all[i].versions) != 1 {
+					t.Errorf("node %d was answered before its followers were told: %v", i, all[i].versions)
+				}
+			})
+		}
+		all3.Wait()
+		if won.Load() != 1 {
+			t.Errorf("%d of three made the same version", won.Load())
+		}
+		if v, err := c.nodes[1].PutDocument(t.Context(), "upgrade", 1, []byte("end")); v != 2 || err != nil {
+			t.Fatal(v, err)
+		}
+		for i := range all {
+			proctest.Eventually(t, patience, "everybody is told", func() bool {
+				all[i].mu.Lock()
+				defer all[i].mu.Unlock()
+				return all[i].last == "end"
+			})
+		}
+	})
 }
 
 // A full disk refuses before harm; a leader with one lets others lead.
 func TestFullDiskOfALeader(t *testing.T) {
-	var full sync.Map
-	c := newTestCluster(t, 3, func(o *Options) {
-		dir := o.Dir
-		o.Fatal = func(err error) { t.Errorf("fatal: %v", err) }
-		o.FreeSpace = func(string) (int64, error) {
-			if _, ok := full.Load(dir); ok {
-				return 1, nil
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		var full sync.Map
+		c := newTestCluster(t, 3, func(o *Options) {
+			dir := o.Dir
+			o.Fatal = func(err error) { t.Errorf("fatal: %v", err) }
+			o.FreeSpace = func(string) (int64, error) {
+				if _, ok := full.Load(dir); ok {
+					return 1, nil
+				}
+				return 1 << 40, nil
 			}
-			return 1 << 40, nil
+		})
+		leader, follower := c.leader(), c.follower()
+		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 1))
+		full.Store(leader.dir, true)
+		if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "disk is full") {
+			t.Errorf("%v", err)
 		}
+		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 3))
+		if c.leader() == leader {
+			t.Error("it leads still")
+		}
+		full.Delete(leader.dir)
+		proctest.Eventually(t, patience, "room again", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
+		c.agree(storetest.ServicesOf(t, leader))
 	})
-	leader, follower := c.leader(), c.follower()
-	storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 1))
-	full.Store(leader.dir, true)
-	if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "disk is full") {
-		t.Errorf("%v", err)
-	}
-	begin := time.Now()
-	storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 3))
-	t.Logf("another node leads after %v", time.Since(begin))
-	if c.leader() == leader {
-		t.Error("it leads still")
-	}
-	full.Delete(leader.dir)
-	proctest.Eventually(t, patience, "room again", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
-	c.agree(storetest.ServicesOf(t, leader))
 }
 
 func TestCloseOfACluster(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	leader, follower := c.leader(), c.follower()
-	if err := leader.Close(); err != nil { // hands over
-		t.Fatal(err)
-	}
-	begin := time.Now()
-	storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 1))
-	t.Logf("the next write after %v", time.Since(begin))
-	if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable {
-		t.Error(err)
-	}
-	if err := leader.AddVoter(context.Background(), "x", "y:1"); naming.KindOf(err) != naming.KindUnavailable {
-		t.Error(err)
-	}
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		leader, follower := c.leader(), c.follower()
+		if err := leader.Close(); err != nil { // hands over
+			t.Fatal(err)
+		}
+		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 1))
+		if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable {
+			t.Error(err)
+		}
+		if err := leader.AddVoter(context.Background(), "x", "y:1"); naming.KindOf(err) != naming.KindUnavailable {
+			t.Error(err)
+		}
+	})
 }
 
 func TestLeaderIsRemoved(t *testing.T) {
-	notQuick(t)
+	t.Parallel()
 	for _, by := range []string{"itself", "another"} {
 		t.Run(by, func(t *testing.T) {
-			c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
-			leader, asked := c.leader(), c.follower()
-			if by == "itself" {
-				asked = leader
-			}
-			if err := asked.Remove(t.Context(), leader.NodeID()); err != nil {
-				t.Fatal(err)
-			}
-			rest := c.nodes[0]
-			if rest == leader {
-				rest = c.nodes[1]
-			}
-			storetest.MustCommit(t, rest, storetest.Instance(storetest.Key, 1))
-			if len(rest.Peers()) != 2 {
-				t.Errorf("members: %v", rest.Peers())
-			}
-			if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable {
-				t.Error(err)
-			}
-			if err := rest.AddVoter(t.Context(), leader.NodeID(), leader.addr); err != nil {
-				t.Fatal(err)
-			}
-			proctest.Eventually(t, patience, "it is back", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
+			t.Parallel()
+			inVirtualTime(t, func(t *testing.T) {
+				c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
+				leader, asked := c.leader(), c.follower()
+				if by == "itself" {
+					asked = leader
+				}
+				if err := asked.Remove(t.Context(), leader.NodeID()); err != nil {
+					t.Fatal(err)
+				}
+				rest := c.nodes[0]
+				if rest == leader {
+					rest = c.nodes[1]
+				}
+				storetest.MustCommit(t, rest, storetest.Instance(storetest.Key, 1))
+				if len(rest.Peers()) != 2 {
+					t.Errorf("members: %v", rest.Peers())
+				}
+				if err := storetest.Commit(leader, storetest.Instance(storetest.Key, 2)); naming.KindOf(err) != naming.KindUnavailable {
+					t.Error(err)
+				}
+				if err := rest.AddVoter(t.Context(), leader.NodeID(), leader.addr); err != nil {
+					t.Fatal(err)
+				}
+				proctest.Eventually(t, patience, "it is back", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
+			})
 		})
 	}
 }

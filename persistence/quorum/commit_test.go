@@ -17,134 +17,145 @@ import (
 )
 
 func TestBeforeThereIsACluster(t *testing.T) {
-	c := &testCluster{t: t, addrs: map[string]string{}}
-	n := c.add(t.TempDir(), func(o *Options) { o.Patience = 100 * time.Millisecond })
-	if err := storetest.Commit(n, storetest.Instance(storetest.Key, 1)); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "not a member of a cluster yet") {
-		t.Error(err)
-	}
-	if n.HasState() || n.CaughtUp() || n.IsLeader() || len(n.Peers()) != 0 || n.VerifyLeader() == nil {
-		t.Errorf("%+v", n.Status())
-	}
-	if _, ok := n.Leader(); ok {
-		t.Error("there is a leader")
-	}
-	me := Server{n.NodeID(), n.addr}
-	for what, servers := range map[string][]Server{
-		"nobody": nil, "others": {{"x", "a:1"}}, "twice": {me, me}, "no address": {me, {"x", ""}}, "no id": {me, {"", "a:1"}},
-	} {
-		if err := n.Bootstrap(servers); naming.KindOf(err) != naming.KindInvalid {
-			t.Errorf("%s: %v", what, err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := emptyCluster(t)
+		n := c.add(t.TempDir(), func(o *Options) { o.Patience = 100 * time.Millisecond })
+		if err := storetest.Commit(n, storetest.Instance(storetest.Key, 1)); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "not a member of a cluster yet") {
+			t.Error(err)
 		}
-	}
-	if err := n.Bootstrap([]Server{me}); err != nil {
-		t.Fatal(err)
-	}
-	proctest.Eventually(t, patience, "a write", func() bool { return storetest.Commit(n, storetest.Instance(storetest.Key, 1)) == nil })
-	proctest.Eventually(t, patience, "caught up", n.CaughtUp)
-	if err := n.Remove(t.Context(), me.ID); naming.KindOf(err) != naming.KindInvalid {
-		t.Errorf("the last one: %v", err)
-	}
-	if s := n.Status(); s.State != "Leader" || s.Leader != me || s.Term == 0 || s.AppliedIndex == 0 || s.CommitIndex < s.AppliedIndex || !reflect.DeepEqual(s.Peers, []Server{me}) || s.Err != nil {
-		t.Errorf("%+v", s)
-	}
+		if n.HasState() || n.CaughtUp() || n.IsLeader() || len(n.Peers()) != 0 || n.VerifyLeader() == nil {
+			t.Errorf("%+v", n.Status())
+		}
+		if _, ok := n.Leader(); ok {
+			t.Error("there is a leader")
+		}
+		me := Server{n.NodeID(), n.addr}
+		for what, servers := range map[string][]Server{
+			"nobody": nil, "others": {{"x", "a:1"}}, "twice": {me, me}, "no address": {me, {"x", ""}}, "no id": {me, {"", "a:1"}},
+		} {
+			if err := n.Bootstrap(servers); naming.KindOf(err) != naming.KindInvalid {
+				t.Errorf("%s: %v", what, err)
+			}
+		}
+		if err := n.Bootstrap([]Server{me}); err != nil {
+			t.Fatal(err)
+		}
+		proctest.Eventually(t, patience, "a write", func() bool { return storetest.Commit(n, storetest.Instance(storetest.Key, 1)) == nil })
+		proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+		if err := n.Remove(t.Context(), me.ID); naming.KindOf(err) != naming.KindInvalid {
+			t.Errorf("the last one: %v", err)
+		}
+		if s := n.Status(); s.State != "Leader" || s.Leader != me || s.Term == 0 || s.AppliedIndex == 0 || s.CommitIndex < s.AppliedIndex || !reflect.DeepEqual(s.Peers, []Server{me}) || s.Err != nil {
+			t.Errorf("%+v", s)
+		}
+	})
 }
 
 // Batches of a node are made in order; every caller gets one answer; a full queue, and what
 // is too large, are refused at once.
 func TestQueueOfAMember(t *testing.T) {
-	notQuick(t)
-	c := newTestCluster(t, 3, func(o *Options) { calm(o); o.Patience = 20 * time.Second }) // megabytes, under the race detector
-	n := c.follower()
-	storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 0))
-	var large []naming.Record
-	for i := range 10 {
-		r := storetest.Instance(storetest.Key, i)
-		r.Instance.Metadata = naming.MetadataOf(map[string]string{"k": strings.Repeat("x", 1<<20)})
-		large = append(large, r)
-	}
-	if err := storetest.Commit(n, large...); naming.KindOf(err) != naming.KindInvalid {
-		t.Errorf("a large batch: %v", err)
-	}
-	storetest.MustCommit(t, n, large[:5]...)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		n := c.follower()
+		storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 0))
+		var large []naming.Record
+		for i := range 10 {
+			r := storetest.Instance(storetest.Key, i)
+			r.Instance.Metadata = naming.MetadataOf(map[string]string{"k": strings.Repeat("x", 1<<20)})
+			large = append(large, r)
+		}
+		if err := storetest.Commit(n, large...); naming.KindOf(err) != naming.KindInvalid {
+			t.Errorf("a large batch: %v", err)
+		}
+		storetest.MustCommit(t, n, large[:5]...)
 
-	held, release := make(chan struct{}), make(chan struct{})
-	n.Commit(nil, func(error) { close(held); <-release })
-	<-held
-	const more = 9
-	var last, ok, refused atomic.Int64
-	var answers sync.WaitGroup
-	answers.Add(entries.MaxBatches + more)
-	for i := range entries.MaxBatches + more {
-		r := storetest.Service(storetest.Key, i)
-		n.Commit([]naming.Record{r}, func(err error) {
-			switch {
-			case err == nil:
-				if int(last.Swap(int64(i))) > i {
-					t.Error("answers are out of order")
+		held, release := make(chan struct{}), make(chan struct{})
+		n.Commit(nil, func(error) { close(held); <-release })
+		<-held
+		const more = 9
+		var last, ok, refused atomic.Int64
+		var answers sync.WaitGroup
+		answers.Add(entries.MaxBatches + more)
+		for i := range entries.MaxBatches + more {
+			r := storetest.Service(storetest.Key, i)
+			n.Commit([]naming.Record{r}, func(err error) {
+				switch {
+				case err == nil:
+					if int(last.Swap(int64(i))) > i {
+						t.Error("answers are out of order")
+					}
+					ok.Add(1)
+				case naming.KindOf(err) == naming.KindUnavailable:
+					refused.Add(1)
+				default:
+					t.Error(err)
 				}
-				ok.Add(1)
-			case naming.KindOf(err) == naming.KindUnavailable:
-				refused.Add(1)
-			default:
-				t.Error(err)
-			}
-			answers.Done()
-		})
-	}
-	if refused.Load() != more {
-		t.Errorf("%d were refused at once, want %d", refused.Load(), more)
-	}
-	close(release)
-	answers.Wait()
-	if ok.Load() != entries.MaxBatches {
-		t.Errorf("%d were written", ok.Load())
-	}
-	s, _ := n.Saved(storetest.Key)
-	if want := storetest.Service(storetest.Key, entries.MaxBatches-1).Service; !reflect.DeepEqual(s.Meta, want) {
-		t.Errorf("%+v is not the last one's", s.Meta)
-	}
+				answers.Done()
+			})
+		}
+		if refused.Load() != more {
+			t.Errorf("%d were refused at once, want %d", refused.Load(), more)
+		}
+		close(release)
+		answers.Wait()
+		if ok.Load() != entries.MaxBatches {
+			t.Errorf("%d were written", ok.Load())
+		}
+		s, _ := n.Saved(storetest.Key)
+		if want := storetest.Service(storetest.Key, entries.MaxBatches-1).Service; !reflect.DeepEqual(s.Meta, want) {
+			t.Errorf("%+v is not the last one's", s.Meta)
+		}
+	})
 }
 
 // A follower without space takes nothing, harms nothing, and comes back by itself.
 func TestFullDiskOfAFollower(t *testing.T) {
-	var full sync.Map
-	missed := wake.New()
-	c := newTestCluster(t, 3, func(o *Options) {
-		dir := o.Dir
-		o.OnMissed = missed.Send
-		o.Fatal = func(err error) { t.Errorf("fatal: %v", err) }
-		o.FreeSpace = func(string) (int64, error) {
-			if _, ok := full.Load(dir); ok {
-				return 1, nil
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		var full sync.Map
+		missed := wake.New()
+		c := newTestCluster(t, 3, func(o *Options) {
+			dir := o.Dir
+			o.OnMissed = missed.Send
+			o.Fatal = func(err error) { t.Errorf("fatal: %v", err) }
+			o.FreeSpace = func(string) (int64, error) {
+				if _, ok := full.Load(dir); ok {
+					return 1, nil
+				}
+				return 1 << 40, nil
 			}
-			return 1 << 40, nil
+		})
+		leader, n := c.leader(), c.follower()
+		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))
+		c.agree(storetest.ServicesOf(t, leader))
+		full.Store(n.dir, true)
+		for i := range 10 {
+			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 10+i))
 		}
+		if s, _ := n.Saved(storetest.Key); len(s.Instances) != 1 {
+			t.Errorf("it took %d", len(s.Instances)-1)
+		}
+		if err := storetest.Commit(n, storetest.Instance(storetest.Key, 2)); !strings.Contains(fmt.Sprint(err), "disk is full") {
+			t.Error(err)
+		}
+		<-missed
+		proctest.Eventually(t, patience, "it knows for how long it has lacked them", func() bool { return n.Behind() > 50*time.Millisecond })
+		full.Delete(n.dir)
+		c.agree(storetest.ServicesOf(t, leader))
+		proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
 	})
-	leader, n := c.leader(), c.follower()
-	storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))
-	c.agree(storetest.ServicesOf(t, leader))
-	full.Store(n.dir, true)
-	for i := range 10 {
-		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 10+i))
-	}
-	if s, _ := n.Saved(storetest.Key); len(s.Instances) != 1 {
-		t.Errorf("it took %d", len(s.Instances)-1)
-	}
-	if err := storetest.Commit(n, storetest.Instance(storetest.Key, 2)); !strings.Contains(fmt.Sprint(err), "disk is full") {
-		t.Error(err)
-	}
-	<-missed
-	proctest.Eventually(t, patience, "it knows for how long it has lacked them", func() bool { return n.Behind() > 50*time.Millisecond })
-	full.Delete(n.dir)
-	c.agree(storetest.ServicesOf(t, leader))
-	proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
 }
 
 // A leader may die with changes that it alone had: who had no room for them lacks nothing, also if it leads now.
 func TestNotBehindWhatWasLost(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	for _, n := range []*testNode{c.leader(), c.follower()} {
-		n.missed(n.raft.LastIndex() + 5)
-		proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
-	}
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		for _, n := range []*testNode{c.leader(), c.follower()} {
+			n.missed(n.raft.LastIndex() + 5)
+			proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
+		}
+	})
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"nactor/auth"
 	"nactor/cmd/nactor/proctest"
@@ -18,125 +17,139 @@ import (
 
 // What one node of a cluster publishes the others show and tell of, whoever leads.
 func TestConfigurationsOfACluster(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	told := make([]chan []configs.Key, len(c.nodes))
-	for i, n := range c.nodes {
-		told[i] = make(chan []configs.Key, 16)
-		n.Configurations().OnChange(func(keys []configs.Key) { told[i] <- keys })
-	}
-	for i, n := range c.nodes {
-		p := configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: "x"}
-		s := n.Configurations()
-		if err := s.Change(t.Context(), []configs.Name{p.Name}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		told := make([]chan []configs.Key, len(c.nodes))
+		for i, n := range c.nodes {
+			told[i] = make(chan []configs.Key, 16)
+			n.Configurations().OnChange(func(keys []configs.Key) { told[i] <- keys })
 		}
-		if got, err := s.Get(p.Name); got == nil || err != nil {
-			t.Errorf("node %d does not show what it published: %v", i, err)
-		}
-		for j, other := range c.nodes {
-			if keys := <-told[j]; len(keys) != 1 || keys[0] != p.Key {
-				t.Errorf("node %d tells of %v", j, keys)
+		for i, n := range c.nodes {
+			p := configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: "x"}
+			s := n.Configurations()
+			if err := s.Change(t.Context(), []configs.Name{p.Name}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
+				t.Fatal(err)
 			}
-			if got, err := other.Configurations().Get(p.Name); got == nil || err != nil {
-				t.Errorf("node %d tells of what it does not show: %v", j, err)
+			if got, err := s.Get(p.Name); got == nil || err != nil {
+				t.Errorf("node %d does not show what it published: %v", i, err)
+			}
+			for j, other := range c.nodes {
+				if keys := <-told[j]; len(keys) != 1 || keys[0] != p.Key {
+					t.Errorf("node %d tells of %v", j, keys)
+				}
+				if got, err := other.Configurations().Get(p.Name); got == nil || err != nil {
+					t.Errorf("node %d tells of what it does not show: %v", j, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // The largest text can be replaced by another one, whichever node takes it: both are in one write.
 func TestLargestConfigurationOfACluster(t *testing.T) {
-	// With the race detector, on a busy machine, copying a text takes longer than leaders last in other tests, and a write waits.
-	c := newTestCluster(t, 3, func(o *Options) { o.Heartbeat, o.Lease, o.Patience = 2*time.Second, 2*time.Second, time.Minute })
-	c.leader()
-	n := configs.Name{Key: configs.Key{Group: "G", DataID: "large"}}
-	for i := range c.nodes {
-		p := configs.Publish{Name: n, Content: strings.Repeat(fmt.Sprint(i), configs.MaxContent)}
-		s := c.nodes[i].Configurations()
-		if err := s.Change(t.Context(), []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		n := configs.Name{Key: configs.Key{Group: "G", DataID: "large"}}
+		for i := range c.nodes {
+			p := configs.Publish{Name: n, Content: strings.Repeat(fmt.Sprint(i), configs.MaxContent)}
+			s := c.nodes[i].Configurations()
+			if err := s.Change(t.Context(), []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := s.Get(n); err != nil || got.Content != p.Content {
+				t.Fatalf("the text is not what was published: %v", err)
+			}
 		}
-		if got, err := s.Get(n); err != nil || got.Content != p.Content {
-			t.Fatalf("the text is not what was published: %v", err)
-		}
-	}
+	})
 }
 
 // As many texts as an import may have are written by a cluster, with their history.
 func TestLargestImportOfACluster(t *testing.T) {
-	c := newTestCluster(t, 1, nil)
-	c.leader()
-	s := c.nodes[0].Configurations()
-	var list []*configs.Publish
-	var names []configs.Name
-	for i, size := range []int{configs.MaxContent, configs.MaxContent, 1 << 20} {
-		p := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: strings.Repeat("x", size)}
-		list, names = append(list, p), append(names, p.Name)
-	}
-	if err := s.Change(t.Context(), names, func(now []*configs.Config) (configs.Changes, error) {
-		todo, _, err := configs.Merge(list, now, configs.Abort, 1)
-		return todo, err
-	}); err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range list {
-		if got, err := s.Get(p.Name); err != nil || got == nil || got.Content != p.Content {
-			t.Errorf("%s is not what was imported: %v", p.DataID, err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 1, nil)
+		c.leader()
+		s := c.nodes[0].Configurations()
+		var list []*configs.Publish
+		var names []configs.Name
+		for i, size := range []int{configs.MaxContent, configs.MaxContent, 1 << 20} {
+			p := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: strings.Repeat("x", size)}
+			list, names = append(list, p), append(names, p.Name)
 		}
-		past, _, err := s.History(p.Key, 0, 1)
-		if err != nil || len(past) != 1 {
-			t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(past), err)
+		if err := s.Change(t.Context(), names, func(now []*configs.Config) (configs.Changes, error) {
+			todo, _, err := configs.Merge(list, now, configs.Abort, 1)
+			return todo, err
+		}); err != nil {
+			t.Fatal(err)
 		}
-		if first, err := s.Past("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
-			t.Errorf("the history of %s lacks its text: %v", p.DataID, err)
+		for _, p := range list {
+			if got, err := s.Get(p.Name); err != nil || got == nil || got.Content != p.Content {
+				t.Errorf("%s is not what was imported: %v", p.DataID, err)
+			}
+			past, _, err := s.History(p.Key, 0, 1)
+			if err != nil || len(past) != 1 {
+				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(past), err)
+			}
+			if first, err := s.Past("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
+				t.Errorf("the history of %s lacks its text: %v", p.DataID, err)
+			}
 		}
-	}
+	})
 }
 
 // Changes of all nodes count, each node shows its own at once, and two that must not both be
 // made are not.
 func TestAccountsOfACluster(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	var all []*records.Accounts
-	for _, n := range c.nodes {
-		a, err := records.OpenAccounts(n)
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		var all []*records.Accounts
+		for _, n := range c.nodes {
+			a, err := records.OpenAccounts(n)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, a)
 		}
-		all = append(all, a)
-	}
-	ctx := t.Context()
-	var first atomic.Int64
-	var group sync.WaitGroup
-	for i, a := range all {
-		group.Go(func() {
-			name := fmt.Sprintf("admin%d", i)
-			switch err := a.Change(ctx, auth.FirstAdmin{User: auth.User{Name: name}}); {
-			case err == nil:
-				first.Add(1)
-			case naming.KindOf(err) != naming.KindInvalid:
-				t.Error(err)
-			}
-			name = fmt.Sprintf("user%d", i)
-			if err := a.Change(ctx, auth.CreateUser{User: auth.User{Name: name}}); err != nil {
-				t.Error(err)
-			}
-			if _, ok := a.Accounts().User(name); !ok {
-				t.Errorf("node %d does not show what it changed", i)
-			}
-		})
-	}
-	group.Wait()
-	if first.Load() != 1 {
-		t.Errorf("there are %d first administrators", first.Load())
-	}
-	for _, a := range all {
-		proctest.Eventually(t, patience, "all users on all nodes", func() bool { return len(a.Accounts().Tables().Users) == 4 })
-	}
+		ctx := t.Context()
+		var first atomic.Int64
+		var group sync.WaitGroup
+		for i, a := range all {
+			group.Go(func() {
+				name := fmt.Sprintf("admin%d", i)
+				switch err := a.Change(ctx, auth.FirstAdmin{User: auth.User{Name: name}}); {
+				case err == nil:
+					first.Add(1)
+				case naming.KindOf(err) != naming.KindInvalid:
+					t.Error(err)
+				}
+				name = fmt.Sprintf("user%d", i)
+				if err := a.Change(ctx, auth.CreateUser{User: auth.User{Name: name}}); err != nil {
+					t.Error(err)
+				}
+				if _, ok := a.Accounts().User(name); !ok {
+					t.Errorf("node %d does not show what it changed", i)
+				}
+			})
+		}
+		group.Wait()
+		if first.Load() != 1 {
+			t.Errorf("there are %d first administrators", first.Load())
+		}
+		for _, a := range all {
+			proctest.Eventually(t, patience, "all users on all nodes", func() bool { return len(a.Accounts().Tables().Users) == 4 })
+		}
+	})
 }
 
 func TestUnknownFieldsSurviveInACluster(t *testing.T) {
-	storetest.KeepsUnknown(t, newTestCluster(t, 1, nil).leader())
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		storetest.KeepsUnknown(t, newTestCluster(t, 1, nil).leader())
+	})
 }

@@ -22,19 +22,21 @@ func (c *campaigns) Write(line []byte) (int, error) {
 
 func TestCrashedLeaderIsNotWaitedFor(t *testing.T) {
 	t.Parallel()
-	var started campaigns
-	c := newTestCluster(t, 3, func(o *Options) {
-		o.Heartbeat, o.Patience, o.Logger = 2*time.Second, time.Minute, slog.New(slog.NewTextHandler(&started, nil))
+	inVirtualTime(t, func(t *testing.T) {
+		var started campaigns
+		c := newTestCluster(t, 3, func(o *Options) {
+			o.Heartbeat, o.Patience, o.Logger = 2*time.Second, time.Minute, slog.New(slog.NewTextHandler(&started, nil))
+		})
+		for _, n := range c.nodes {
+			storetest.MustCommit(t, n, storetest.Service(storetest.Key, 1))
+		}
+		if started.Load() > 0 {
+			t.Fatal("an election was started against a live leader")
+		}
+		c.leader().crash(t)
+		storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
+		if started.Load() == 0 {
+			t.Error("the followers waited for raft's timeout")
+		}
 	})
-	for _, n := range c.nodes {
-		storetest.MustCommit(t, n, storetest.Service(storetest.Key, 1))
-	}
-	if started.Load() > 0 {
-		t.Fatal("an election was started against a live leader")
-	}
-	c.leader().crash(t)
-	storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
-	if started.Load() == 0 {
-		t.Error("the followers waited for raft's timeout")
-	}
 }

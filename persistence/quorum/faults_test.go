@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"nactor/cmd/nactor/proctest"
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/persistence"
 	"nactor/persistence/alone"
@@ -76,7 +76,9 @@ func contentsOf(t testing.TB, dir string) map[string]string {
 }
 
 func TestDamagedLogIsFound(t *testing.T) {
-	c, n, want := raftSample(t, nil)
+	t.Parallel()
+	patient := func(o *Options) { o.Patience = patience } // subtests cannot share virtual time
+	c, n, want := raftSample(t, patient)
 	path := filepath.Join(n.dir, raftlog.File)
 	sound, err := os.ReadFile(path)
 	if err != nil {
@@ -110,7 +112,7 @@ func TestDamagedLogIsFound(t *testing.T) {
 		refusedRaft(t, c, n, raftlog.File, persistence.ErrLost)
 	})
 	t.Run("of another node", func(t *testing.T) {
-		_, other, _ := raftSample(t, nil)
+		_, other, _ := raftSample(t, patient)
 		b, err := os.ReadFile(filepath.Join(other.dir, raftlog.File))
 		if err == nil {
 			err = os.WriteFile(path, b, 0o600)
@@ -142,50 +144,52 @@ func TestDamagedLogIsFound(t *testing.T) {
 
 // One wrong bit anywhere in the log's file: it is refused, or the node holds what it held.
 func TestWrongBitsOfALog(t *testing.T) {
-	c, n, want := raftSample(t, nil)
-	path := filepath.Join(n.dir, raftlog.File)
-	f, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	seed := uint64(os.Getpid())
-	rng := rand.New(rand.NewPCG(seed, 0))
-	used, refused := filetest.UsedPages(t, f), 0
-	tries := 150
-	if testing.Short() {
-		tries = 20
-	}
-	for range tries {
-		at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)
-		g := bytes.Clone(f)
-		g[at] ^= 1 << bit
-		if err := os.WriteFile(path, g, 0o600); err != nil {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c, n, want := raftSample(t, nil)
+		path := filepath.Join(n.dir, raftlog.File)
+		f, err := os.ReadFile(path)
+		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := raftlog.Open(n.dir, n.id, nil, func(err error) { t.Errorf("fatal: %v", err) })
-		if err != nil {
-			refused++
-			continue
+		rng := randtest.New(t)
+		used, refused := filetest.UsedPages(t, f), 0
+		tries := 150
+		if testing.Short() {
+			tries = 20
 		}
-		last, _ := l.LastIndex()
-		for i := uint64(1); i <= last; i++ {
-			if err := l.GetLog(i, &raft.Log{}); err != nil {
-				t.Errorf("seed %d: bit %d of byte %d: %v", seed, bit, at, err)
+		for range tries {
+			at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)
+			g := bytes.Clone(f)
+			g[at] ^= 1 << bit
+			if err := os.WriteFile(path, g, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			l, err := raftlog.Open(n.dir, n.id, nil, func(err error) { t.Errorf("fatal: %v", err) })
+			if err != nil {
+				refused++
+				continue
+			}
+			last, _ := l.LastIndex()
+			for i := uint64(1); i <= last; i++ {
+				if err := l.GetLog(i, &raft.Log{}); err != nil {
+					t.Errorf("bit %d of byte %d: %v", bit, at, err)
+				}
+			}
+			if err := l.Close(); err != nil {
+				t.Fatal(err)
 			}
 		}
-		if err := l.Close(); err != nil {
+		t.Logf("%d of %d were refused, the others were in unused bytes", refused, tries)
+		if refused == 0 {
+			t.Error("nothing was refused")
+		}
+		if err := os.WriteFile(path, f, 0o600); err != nil {
 			t.Fatal(err)
 		}
-	}
-	t.Logf("%d of %d were refused, the others were in unused bytes", refused, tries)
-	if refused == 0 {
-		t.Error("nothing was refused")
-	}
-	if err := os.WriteFile(path, f, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c.start(n)
-	c.agree(want)
+		c.start(n)
+		c.agree(want)
+	})
 }
 
 // entryKey is where an entry is in the log.
@@ -193,7 +197,7 @@ func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, i
 
 // The log's content was changed by a tool: the file is sound.
 func TestTamperedLogIsFound(t *testing.T) {
-	notQuick(t)
+	t.Parallel()
 	for name, d := range map[string]struct {
 		change func(tx *bbolt.Tx) error
 		want   error
@@ -229,81 +233,94 @@ func TestTamperedLogIsFound(t *testing.T) {
 		}, persistence.ErrNewer},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, n, _ := raftSample(t, nil)
-			db, err := bbolt.Open(filepath.Join(n.dir, raftlog.File), 0o600, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := errors.Join(db.Update(d.change), db.Close()); err != nil {
-				t.Fatal(err)
-			}
-			t.Log(refusedRaft(t, c, n, raftlog.File, d.want))
+			t.Parallel()
+			inVirtualTime(t, func(t *testing.T) {
+				c, n, _ := raftSample(t, nil)
+				db, err := bbolt.Open(filepath.Join(n.dir, raftlog.File), 0o600, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := errors.Join(db.Update(d.change), db.Close()); err != nil {
+					t.Fatal(err)
+				}
+				t.Log(refusedRaft(t, c, n, raftlog.File, d.want))
+			})
 		})
 	}
 }
 
 // Damaged, moved aside, and back as another node.
 func TestReplaceNode(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	broken := c.follower()
-	storetest.MustCommit(t, broken, storetest.Batch(0, 50)...)
-	want, old := storetest.ServicesOf(t, broken), broken.NodeID()
-	if _, err := ReplaceNode(broken.dir); !errors.Is(err, persistence.ErrLocked) {
-		t.Errorf("a node that runs: %v", err)
-	}
-	broken.crash(t)
-	if err := os.Truncate(filepath.Join(broken.dir, raftlog.File), 5000); err != nil {
-		t.Fatal(err)
-	}
-	refusedRaft(t, c, broken, raftlog.File, persistence.ErrCorrupt)
-	aside, err := ReplaceNode(broken.dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{file.DatabaseFile, raftlog.File, file.IdentityFile, machine.SnapshotDir} {
-		if _, err := os.Stat(filepath.Join(aside, name)); err != nil {
-			t.Error(err)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		broken := c.follower()
+		storetest.MustCommit(t, broken, storetest.Batch(0, 50)...)
+		want, old := storetest.ServicesOf(t, broken), broken.NodeID()
+		if _, err := ReplaceNode(broken.dir); !errors.Is(err, persistence.ErrLocked) {
+			t.Errorf("a node that runs: %v", err)
 		}
-	}
-	c.start(broken)
-	if broken.NodeID() == old || broken.HasState() {
-		t.Error("it is the same node")
-	}
-	if err := errors.Join(c.leader().AddVoter(t.Context(), broken.NodeID(), broken.addr), c.leader().Remove(t.Context(), old)); err != nil {
-		t.Fatal(err)
-	}
-	c.agree(want)
-	storetest.MustCommit(t, broken, storetest.Instance(storetest.Key, 99))
+		broken.crash(t)
+		if err := os.Truncate(filepath.Join(broken.dir, raftlog.File), 5000); err != nil {
+			t.Fatal(err)
+		}
+		refusedRaft(t, c, broken, raftlog.File, persistence.ErrCorrupt)
+		aside, err := ReplaceNode(broken.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{file.DatabaseFile, raftlog.File, file.IdentityFile, machine.SnapshotDir} {
+			if _, err := os.Stat(filepath.Join(aside, name)); err != nil {
+				t.Error(err)
+			}
+		}
+		c.start(broken)
+		if broken.NodeID() == old || broken.HasState() {
+			t.Error("it is the same node")
+		}
+		if err := errors.Join(c.leader().AddVoter(t.Context(), broken.NodeID(), broken.addr), c.leader().Remove(t.Context(), old)); err != nil {
+			t.Fatal(err)
+		}
+		c.agree(want)
+		storetest.MustCommit(t, broken, storetest.Instance(storetest.Key, 99))
+	})
 }
 
 func TestModesDoNotMix(t *testing.T) {
+	t.Parallel()
 	t.Run("alone, then member", func(t *testing.T) {
-		c := &testCluster{t: t, addrs: map[string]string{}}
-		n := &testNode{dir: t.TempDir()}
-		alone := func(r naming.Record) {
-			t.Helper()
-			b, err := alone.Open(alone.Options{Dir: n.dir})
-			if err != nil {
+		t.Parallel()
+		inVirtualTime(t, func(t *testing.T) {
+			c := emptyCluster(t)
+			n := &testNode{dir: t.TempDir()}
+			alone := func(r naming.Record) {
+				t.Helper()
+				b, err := alone.Open(alone.Options{Dir: n.dir})
+				if err != nil {
+					t.Fatal(err)
+				}
+				storetest.MustCommit(t, b, r)
+				if err := b.Close(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			alone(storetest.Instance(storetest.Key, 1))
+			t.Log(refusedRaft(t, c, n, file.DatabaseFile, persistence.ErrMode))
+			alone(naming.Record{Kind: naming.RecordInstance, Key: storetest.Key, Addr: storetest.Instance(storetest.Key, 1).Addr, Delete: true}) // it is as it was
+			c.start(n)                                                                                                                           // empty again
+			if err := n.Close(); err != nil {
 				t.Fatal(err)
 			}
-			storetest.MustCommit(t, b, r)
-			if err := b.Close(); err != nil {
-				t.Fatal(err)
-			}
-		}
-		alone(storetest.Instance(storetest.Key, 1))
-		t.Log(refusedRaft(t, c, n, file.DatabaseFile, persistence.ErrMode))
-		alone(naming.Record{Kind: naming.RecordInstance, Key: storetest.Key, Addr: storetest.Instance(storetest.Key, 1).Addr, Delete: true}) // it is as it was
-		c.start(n)                                                                                                                           // empty again
-		if err := n.Close(); err != nil {
-			t.Fatal(err)
-		}
+		})
 	})
 	t.Run("member, then alone", func(t *testing.T) {
-		_, n, _ := raftSample(t, nil)
-		if _, err := alone.Open(alone.Options{Dir: n.dir}); !errors.Is(err, persistence.ErrMode) {
-			t.Error(err)
-		}
+		t.Parallel()
+		inVirtualTime(t, func(t *testing.T) {
+			_, n, _ := raftSample(t, nil)
+			if _, err := alone.Open(alone.Options{Dir: n.dir}); !errors.Is(err, persistence.ErrMode) {
+				t.Error(err)
+			}
+		})
 	})
 }
 
@@ -337,55 +354,58 @@ func (b *breakable) put(t *testing.T, name, device string) {
 
 // A node whose disk fails once ends, and never acknowledges again; the others go on.
 func TestFirstFaultOfAMember(t *testing.T) {
-	notQuick(t)
+	t.Parallel()
 	for _, file := range []string{raftlog.File, file.DatabaseFile} {
 		for _, device := range []string{"/dev/full", "/dev/null"} {
 			for _, leads := range []bool{true, false} {
 				name := file + " " + filepath.Base(device) + map[bool]string{true: " leader", false: " follower"}[leads]
 				t.Run(name, func(t *testing.T) {
-					var mu sync.Mutex
-					fatal := map[string][]error{}
-					disks := map[string]*breakable{}
-					c := newTestCluster(t, 3, func(o *Options) {
-						dir, disk := o.Dir, &breakable{files: map[string]*os.File{}}
-						o.OpenFile, disks[dir] = disk.open, disk
-						o.Fatal = func(err error) {
-							mu.Lock()
-							defer mu.Unlock()
-							fatal[dir] = append(fatal[dir], err)
+					t.Parallel()
+					inVirtualTime(t, func(t *testing.T) {
+						var mu sync.Mutex
+						fatal := map[string][]error{}
+						disks := map[string]*breakable{}
+						c := newTestCluster(t, 3, func(o *Options) {
+							dir, disk := o.Dir, &breakable{files: map[string]*os.File{}}
+							o.OpenFile, disks[dir] = disk.open, disk
+							o.Fatal = func(err error) {
+								mu.Lock()
+								defer mu.Unlock()
+								fatal[dir] = append(fatal[dir], err)
+							}
+						})
+						victim := c.leader()
+						if !leads {
+							victim = c.follower()
 						}
+						storetest.MustCommit(t, victim, storetest.Instance(storetest.Key, 1))
+						c.agree(storetest.ServicesOf(t, victim))
+						path := filepath.Join(victim.dir, file)
+						disks[victim.dir].put(t, path, device)
+						err := storetest.Commit(victim, storetest.Instance(storetest.Key, 2))
+						if err == nil {
+							t.Error("it was acknowledged")
+						}
+						proctest.Eventually(t, patience, "Fatal", func() bool { mu.Lock(); defer mu.Unlock(); return len(fatal[victim.dir]) == 1 })
+						disks[victim.dir].put(t, path, path) // well again
+						if err := storetest.Commit(victim, storetest.Instance(storetest.Key, 3)); err == nil || naming.KindOf(err) == naming.KindUnavailable {
+							t.Errorf("a later write: %v", err)
+						}
+						for i, n := range c.nodes {
+							if n != victim {
+								storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 10+i))
+							}
+						}
+						_ = victim.Close() // may fail, must not hang
+						mu.Lock()
+						if len(fatal) != 1 || len(fatal[victim.dir]) != 1 || !strings.Contains(fatal[victim.dir][0].Error(), path) {
+							t.Errorf("Fatal was called with %v", fatal)
+						}
+						mu.Unlock()
+						c.start(victim)
+						proctest.Eventually(t, patience, "caught up", victim.CaughtUp)
+						c.agree(storetest.ServicesOf(t, c.leader()))
 					})
-					victim := c.leader()
-					if !leads {
-						victim = c.follower()
-					}
-					storetest.MustCommit(t, victim, storetest.Instance(storetest.Key, 1))
-					c.agree(storetest.ServicesOf(t, victim))
-					path := filepath.Join(victim.dir, file)
-					disks[victim.dir].put(t, path, device)
-					err := storetest.Commit(victim, storetest.Instance(storetest.Key, 2))
-					if err == nil {
-						t.Error("it was acknowledged")
-					}
-					proctest.Eventually(t, patience, "Fatal", func() bool { mu.Lock(); defer mu.Unlock(); return len(fatal[victim.dir]) == 1 })
-					disks[victim.dir].put(t, path, path) // well again
-					if err := storetest.Commit(victim, storetest.Instance(storetest.Key, 3)); err == nil || naming.KindOf(err) == naming.KindUnavailable {
-						t.Errorf("a later write: %v", err)
-					}
-					for i, n := range c.nodes {
-						if n != victim {
-							storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 10+i))
-						}
-					}
-					_ = victim.Close() // may fail, must not hang
-					mu.Lock()
-					if len(fatal) != 1 || len(fatal[victim.dir]) != 1 || !strings.Contains(fatal[victim.dir][0].Error(), path) {
-						t.Errorf("Fatal was called with %v", fatal)
-					}
-					mu.Unlock()
-					c.start(victim)
-					proctest.Eventually(t, patience, "caught up", victim.CaughtUp)
-					c.agree(storetest.ServicesOf(t, c.leader()))
 				})
 			}
 		}
@@ -394,7 +414,7 @@ func TestFirstFaultOfAMember(t *testing.T) {
 
 // Damaged snapshots are moved aside; what is missing is made of the database, or refused.
 func TestDamagedSnapshots(t *testing.T) {
-	notQuick(t)
+	t.Parallel()
 	small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 5_000 }
 	snapshots := func(t *testing.T, n *testNode) []string {
 		dirs, err := filepath.Glob(filepath.Join(n.dir, machine.SnapshotDir, "snapshots", "*"))
@@ -420,53 +440,59 @@ func TestDamagedSnapshots(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, n, want := raftSample(t, small)
-			dirs := snapshots(t, n)
-			half := filepath.Join(n.dir, machine.SnapshotDir, "snapshots", "9-9-9.tmp")
-			if err := os.Mkdir(half, 0o700); err != nil {
-				t.Fatal(err)
-			}
-			for _, d := range dirs {
-				if err := damage(d); err != nil {
+			t.Parallel()
+			inVirtualTime(t, func(t *testing.T) {
+				c, n, want := raftSample(t, small)
+				dirs := snapshots(t, n)
+				half := filepath.Join(n.dir, machine.SnapshotDir, "snapshots", "9-9-9.tmp")
+				if err := os.Mkdir(half, 0o700); err != nil {
 					t.Fatal(err)
 				}
-			}
-			c.start(n)
-			c.agree(want)
-			storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 1000))
-			if _, err := os.Stat(half); err == nil {
-				t.Error("half a snapshot is still there")
-			}
-			aside, err := filepath.Glob(filepath.Join(n.dir, machine.SnapshotDir, "damaged", "*"))
-			if err != nil || len(aside) != len(dirs) {
-				t.Error(aside, err)
-			}
-			// Others can be given what it made.
-			fresh := c.add(t.TempDir(), small)
-			if err := n.AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
-				t.Fatal(err)
-			}
-			c.agree(storetest.ServicesOf(t, n))
-			if first, _ := fresh.log.FirstIndex(); first < 5 {
-				t.Errorf("its log begins at %d: it did not get a snapshot", first)
-			}
+				for _, d := range dirs {
+					if err := damage(d); err != nil {
+						t.Fatal(err)
+					}
+				}
+				c.start(n)
+				c.agree(want)
+				storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 1000))
+				if _, err := os.Stat(half); err == nil {
+					t.Error("half a snapshot is still there")
+				}
+				aside, err := filepath.Glob(filepath.Join(n.dir, machine.SnapshotDir, "damaged", "*"))
+				if err != nil || len(aside) != len(dirs) {
+					t.Error(aside, err)
+				}
+				// Others can be given what it made.
+				fresh := c.add(t.TempDir(), small)
+				if err := n.AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
+					t.Fatal(err)
+				}
+				c.agree(storetest.ServicesOf(t, n))
+				if first, _ := fresh.log.FirstIndex(); first < 5 {
+					t.Errorf("its log begins at %d: it did not get a snapshot", first)
+				}
+			})
 		})
 	}
 }
 
 // A process that was killed while a snapshot took the place of the database.
 func TestInterruptedRestore(t *testing.T) {
-	small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 5_000 }
-	c, n, want := raftSample(t, small)
-	// The snapshot is there, half a database beside it, and the database is as it was when
-	// there was nothing.
-	path := filepath.Join(n.dir, file.DatabaseFile)
-	if err := errors.Join(os.Remove(path), file.CreateFile(n.dir, file.DatabaseFile, n.id, file.Buckets), os.WriteFile(filepath.Join(n.dir, machine.RestoreFile), []byte("half"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	c.start(n)
-	c.agree(want)
-	if _, err := os.Stat(filepath.Join(n.dir, machine.RestoreFile)); err == nil {
-		t.Error("half a database is still there")
-	}
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 5_000 }
+		c, n, want := raftSample(t, small)
+		// The snapshot is there, half a database beside it, and the database is as it was when
+		// there was nothing.
+		path := filepath.Join(n.dir, file.DatabaseFile)
+		if err := errors.Join(os.Remove(path), file.CreateFile(n.dir, file.DatabaseFile, n.id, file.Buckets), os.WriteFile(filepath.Join(n.dir, machine.RestoreFile), []byte("half"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		c.start(n)
+		c.agree(want)
+		if _, err := os.Stat(filepath.Join(n.dir, machine.RestoreFile)); err == nil {
+			t.Error("half a database is still there")
+		}
+	})
 }

@@ -30,7 +30,8 @@ func membersOf(dir string, options func(*Options)) []*testNode {
 // acknowledged.
 func writeAsCluster(dir string) {
 	fail := func(err error) { fmt.Fprintln(os.Stderr, err); os.Exit(1) }
-	c := &testCluster{addrs: map[string]string{}, nodes: membersOf(dir, func(o *Options) { often(o); o.Fatal = fail })}
+	c := emptyCluster(nil).overTCP()
+	c.nodes = membersOf(dir, func(o *Options) { often(o); o.Fatal = fail })
 	var servers []Server
 	for _, n := range c.nodes {
 		if err := c.tryStart(n); err != nil {
@@ -61,6 +62,7 @@ func writeAsCluster(dir string) {
 
 // All members are killed at once, several times.
 func TestKillAllMembers(t *testing.T) {
+	t.Parallel()
 	rounds := 4
 	if testing.Short() {
 		rounds = 1
@@ -88,35 +90,38 @@ func TestKillAllMembers(t *testing.T) {
 		if len(acknowledged) < 300 {
 			t.Fatalf("only %d writes: the child failed", len(acknowledged))
 		}
-		c := &testCluster{t: t, addrs: map[string]string{}, nodes: membersOf(dir, often)}
-		for _, n := range c.nodes {
-			c.start(n)
-		}
-		storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, round)) // all before it is applied then
-		want := storetest.ServicesOf(t, c.leader())
-		c.agree(want)
-		saved, there := want[storetest.Key], map[naming.Addr]bool{}
-		for _, in := range saved.Instances {
-			there[in.Addr()] = true
-		}
-		for n := range acknowledged {
-			if addr := storetest.Instance(storetest.Key, n).Addr; !there[addr] || saved.Overlays[addr] == nil {
-				t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, n, len(acknowledged))
+		inVirtualTime(t, func(t *testing.T) {
+			c := emptyCluster(t)
+			c.nodes = membersOf(dir, often)
+			for _, n := range c.nodes {
+				c.start(n)
 			}
-		}
-		if len(saved.Instances) != len(saved.Overlays) {
-			t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overlays))
-		}
-		for _, n := range c.nodes {
-			n.crash(t)
-		}
-		t.Logf("round %d: %d acknowledged, %d there", round, len(acknowledged), len(saved.Instances))
+			storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, round)) // all before it is applied then
+			want := storetest.ServicesOf(t, c.leader())
+			c.agree(want)
+			saved, there := want[storetest.Key], map[naming.Addr]bool{}
+			for _, in := range saved.Instances {
+				there[in.Addr()] = true
+			}
+			for n := range acknowledged {
+				if addr := storetest.Instance(storetest.Key, n).Addr; !there[addr] || saved.Overlays[addr] == nil {
+					t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, n, len(acknowledged))
+				}
+			}
+			if len(saved.Instances) != len(saved.Overlays) {
+				t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overlays))
+			}
+			for _, n := range c.nodes {
+				n.crash(t)
+			}
+			t.Logf("round %d: %d acknowledged, %d there", round, len(acknowledged), len(saved.Instances))
+		})
 	}
 }
 
 // How long writes are refused when the leader dies, with the time-outs of production.
 func BenchmarkLeaderDies(b *testing.B) {
-	c := newTestCluster(b, 3, func(o *Options) { o.Heartbeat = time.Second })
+	c := emptyCluster(b).overTCP().bootstrap(3, func(o *Options) { o.Heartbeat = time.Second })
 	storetest.MustCommit(b, c.follower(), storetest.Instance(storetest.Key, 0))
 	var longest time.Duration
 	for range b.N {
@@ -138,7 +143,7 @@ func BenchmarkLeaderDies(b *testing.B) {
 func BenchmarkRaftCommit(b *testing.B) {
 	for _, callers := range []int{1, 64, 512} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
-			c := newTestCluster(b, 3, func(o *Options) { o.Heartbeat = time.Second })
+			c := emptyCluster(b).overTCP().bootstrap(3, func(o *Options) { o.Heartbeat = time.Second })
 			s := c.follower()
 			storetest.MustCommit(b, s, storetest.Instance(storetest.Key, 0))
 			before := s.Status().CommitIndex

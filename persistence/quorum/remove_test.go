@@ -9,25 +9,28 @@ import (
 )
 
 func TestLeaderIsRemovedByItsSuccessor(t *testing.T) {
-	c := newTestCluster(t, 2, nil)
-	old := c.leader()
-	if _, err := old.PutDocument(t.Context(), "a", 0, []byte("a")); err != nil {
-		t.Fatal(err)
-	}
-	term := old.term()
-	if err := old.Remove(t.Context(), old.NodeID()); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range c.nodes {
-		if n == old {
-			continue
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 2, nil)
+		old := c.leader()
+		if _, err := old.PutDocument(t.Context(), "a", 0, []byte("a")); err != nil {
+			t.Fatal(err)
 		}
-		var removal raft.Log
-		proctest.Eventually(t, patience, "the removal is applied", func() bool {
-			return n.entry(n.Index(), &removal) == nil && removal.Type == raft.LogConfiguration
-		})
-		if removal.Term <= term || len(n.Peers()) != 1 {
-			t.Errorf("removed in term %d, after a leader of term %d; members %v", removal.Term, term, n.Peers())
+		term := old.term()
+		if err := old.Remove(t.Context(), old.NodeID()); err != nil {
+			t.Fatal(err)
 		}
-	}
+		for _, n := range c.nodes {
+			if n == old {
+				continue
+			}
+			var removal raft.Log
+			proctest.Eventually(t, patience, "the removal is applied", func() bool {
+				return n.entry(n.Index(), &removal) == nil && removal.Type == raft.LogConfiguration
+			})
+			if removal.Term <= term || len(n.Peers()) != 1 {
+				t.Errorf("removed in term %d, after a leader of term %d; members %v", removal.Term, term, n.Peers())
+			}
+		}
+	})
 }

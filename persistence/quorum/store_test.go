@@ -3,7 +3,6 @@ package quorum
 import (
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -11,26 +10,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 	"nactor/persistence/storetest"
 )
 
-// tcpStream is plain TCP on this machine, which a test can cut.
-type tcpStream struct{ net.Listener }
-
-func (tcpStream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	return net.DialTimeout("tcp", string(to), timeout)
-}
-
 // testCluster is a cluster of nodes in this process.
 type testCluster struct {
-	t     testing.TB
-	nodes []*testNode
-	mu    sync.Mutex
-	addrs map[string]string // where nodes are now
+	t      testing.TB
+	listen func() (stream, error)
+	nodes  []*testNode
+	mu     sync.Mutex
+	addrs  map[string]string // where nodes are now
 }
 
 type testNode struct {
@@ -49,10 +40,26 @@ func (c *testCluster) addressOf(id string) (string, bool) {
 	return a, ok
 }
 
-// NewTestCluster starts n nodes that are one cluster.
+// emptyCluster returns a cluster without nodes, on a network in memory.
+func emptyCluster(t testing.TB) *testCluster {
+	return &testCluster{t: t, listen: newMemNetwork().listen, addrs: map[string]string{}}
+}
+
+// newTestCluster starts n nodes that are one cluster.
 func newTestCluster(t testing.TB, n int, options func(*Options)) *testCluster {
 	t.Helper()
-	c := &testCluster{t: t, addrs: map[string]string{}}
+	return emptyCluster(t).bootstrap(n, options)
+}
+
+// overTCP puts the nodes that start from now on on loopback.
+func (c *testCluster) overTCP() *testCluster {
+	c.listen = listenTCP
+	return c
+}
+
+func (c *testCluster) bootstrap(n int, options func(*Options)) *testCluster {
+	t := c.t
+	t.Helper()
 	var servers []Server
 	for i := range n {
 		node := c.add(filepath.Join(t.TempDir(), fmt.Sprint(i)), options)
@@ -88,12 +95,12 @@ func (c *testCluster) start(n *testNode) {
 }
 
 func (c *testCluster) tryStart(n *testNode) error {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := c.listen()
 	if err != nil {
 		return err
 	}
 	n.addr = l.Addr().String()
-	o := Options{Dir: n.dir, Stream: tcpStream{l}, AddressOf: c.addressOf, Heartbeat: 300 * time.Millisecond,
+	o := Options{Dir: n.dir, Stream: l, AddressOf: c.addressOf, Heartbeat: 300 * time.Millisecond,
 		OnApply: func(records []naming.Record, unasked bool) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
@@ -120,14 +127,6 @@ func (c *testCluster) tryStart(n *testNode) error {
 	c.addrs[n.NodeID()] = n.addr
 	c.mu.Unlock()
 	return nil
-}
-
-// notQuick leaves a test out of the quick loop: it takes seconds, mostly for elections.
-func notQuick(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("short: takes seconds")
-	}
 }
 
 // patience is how long a cluster may take to do what a test waits for.
@@ -168,22 +167,25 @@ func (c *testCluster) agree(want map[naming.Key]naming.Saved) {
 }
 
 func TestAnyNodeTakesWrites(t *testing.T) {
-	c := newTestCluster(t, 3, nil)
-	c.leader()
-	for i, n := range c.nodes {
-		storetest.MustCommit(t, n, storetest.Instance(storetest.Key, i), storetest.Service(storetest.Key, i))
-		s, ok := n.Saved(storetest.Key)
-		if !ok || len(s.Instances) != i+1 || s.Meta == nil {
-			t.Errorf("node %d does not see its own write: %+v", i, s)
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		c.leader()
+		for i, n := range c.nodes {
+			storetest.MustCommit(t, n, storetest.Instance(storetest.Key, i), storetest.Service(storetest.Key, i))
+			s, ok := n.Saved(storetest.Key)
+			if !ok || len(s.Instances) != i+1 || s.Meta == nil {
+				t.Errorf("node %d does not see its own write: %+v", i, s)
+			}
 		}
-	}
-	c.agree(storetest.ServicesOf(t, c.nodes[2]))
-	for _, n := range c.nodes {
-		proctest.Eventually(t, patience, "caught up", n.CaughtUp)
-		n.mu.Lock()
-		if len(n.applied) == 0 || n.applied[0] != storetest.Key {
-			t.Errorf("told of %v, want of the two writes of others", n.applied)
+		c.agree(storetest.ServicesOf(t, c.nodes[2]))
+		for _, n := range c.nodes {
+			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+			n.mu.Lock()
+			if len(n.applied) == 0 || n.applied[0] != storetest.Key {
+				t.Errorf("told of %v, want of the two writes of others", n.applied)
+			}
+			n.mu.Unlock()
 		}
-		n.mu.Unlock()
-	}
+	})
 }
