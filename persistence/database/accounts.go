@@ -24,7 +24,7 @@ func (a accounts) Changed() <-chan struct{} { return a.store.changed.Next() }
 // Change implements [auth.Store]. The rules look at all accounts, so no two nodes may change them at the same
 // time: the transaction is serializable.
 func (a accounts) Change(ctx context.Context, c auth.Change) error {
-	if err := a.store.change(ctx, answerTime, sql.LevelSerializable, func(q session) error {
+	if err := a.store.change(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
 		now, err := q.accounts()
 		if err != nil {
 			return err

@@ -64,7 +64,7 @@ func (q session) confirmLimits(assumed map[configs.Scope]configs.Capacity) error
 // UpdateCapacity implements [configs.Store].
 func (c configurations) UpdateCapacity(ctx context.Context, scope configs.Scope, edit func(*configs.Capacity)) error {
 	table, name := capacityRow(scope)
-	if err := c.store.change(ctx, answerTime, sql.LevelReadCommitted, func(q session) error {
+	if err := c.store.change(ctx, c.store.opt.QueryTimeout, sql.LevelReadCommitted, func(q session) error {
 		limits, err := q.capacity(scope, " FOR UPDATE")
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ func (c configurations) Change(ctx context.Context, names []configs.Name, comput
 	for i, n := range names {
 		keys[i] = n.Key // also if nothing changes: the copy may lack what the caller asked for
 	}
-	err := c.store.change(ctx, answerTime+time.Duration(len(names))*textTime, sql.LevelReadCommitted, func(q session) error {
+	err := c.store.change(ctx, c.store.opt.QueryTimeout+time.Duration(len(names))*textTime, sql.LevelReadCommitted, func(q session) error {
 		now, err := q.present(names)
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"time"
 
 	"nactor/configs"
 	"nactor/naming"
@@ -111,7 +112,7 @@ func (s *Store) copyRound(r *round) error {
 		keys = append(keys, k)
 	}
 	for some := range slices.Chunk(keys, roundKeys) {
-		if err := s.copyTexts(some, nil); err != nil {
+		if err := s.copyTexts(some, nil, s.opt.QueryTimeout); err != nil {
 			return err
 		}
 	}
@@ -120,16 +121,16 @@ func (s *Store) copyRound(r *round) error {
 
 func (s *Store) copyLists() error {
 	var l *lists
-	if err := s.query(context.Background(), answerTime, func(q session) (err error) { l, err = q.lists(); return err }); err != nil {
+	if err := s.query(context.Background(), s.opt.QueryTimeout, func(q session) (err error) { l, err = q.lists(); return err }); err != nil {
 		return err
 	}
 	return s.show(l)
 }
 
 // copyTexts reads what a table has of some configurations; nil: what all have. The caller has the turn.
-func (s *Store) copyTexts(keys []configs.Key, only *textTable) error {
+func (s *Store) copyTexts(keys []configs.Key, only *textTable, timeout time.Duration) error {
 	found, tables := map[configs.Name]*configs.Config{}, []*textTable{only}
-	if err := s.query(context.Background(), answerTime, func(q session) error {
+	if err := s.query(context.Background(), timeout, func(q session) error {
 		if only == nil {
 			tables = q.generation.texts
 		}

@@ -91,11 +91,11 @@ func (s *Store) follow(ctx context.Context) error {
 	if m == nil || s.Health() != nil || time.Since(s.feed.compared) > compareEvery {
 		return s.catchUp(ctx)
 	}
-	if err := m.writable(ctx); err != nil {
+	if err := m.writable(ctx, s.opt.QueryTimeout); err != nil {
 		return err
 	}
 	var keys, released []configs.Key
-	if err := s.query(ctx, answerTime, func(q session) (err error) { keys, released, err = s.feed.read(q); return err }); err != nil {
+	if err := s.query(ctx, s.opt.QueryTimeout, func(q session) (err error) { keys, released, err = s.feed.read(q); return err }); err != nil {
 		return err
 	}
 	if err := s.adopt(ctx, s.feed.settling); err != nil { // not at once: Nacos 2.5 writes one table after the other

@@ -43,9 +43,14 @@ func testFollow(t *testing.T, server *databasetest.Server) {
 	if err := here.Configurations().Change(t.Context(), []configs.Name{name("a")}, remove); err != nil {
 		t.Fatal(err)
 	}
-	<-told
-	if e, err := there.Configurations().Entry(name("a").Key); e != nil || err != nil {
-		t.Errorf("after it was removed: %+v, %v", e, err)
+	// The tables are read one after the other, so the beta release may go one round earlier.
+	for removed := false; !removed; {
+		<-told
+		e, err := there.Configurations().Entry(name("a").Key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		removed = e == nil
 	}
 
 	// What is changed by hand has no history: somebody has to say so.
@@ -105,7 +110,7 @@ func testLateEntry(t *testing.T, server *databasetest.Server) {
 	s, stop := open(t, options(t, d))
 	defer stop()
 	publish(t, s, "late", "before")
-	id := d.Text(t, "SELECT id FROM config_info") // it is another one if publishing took two attempts
+	id := d.Text(t, "SELECT id FROM config_info")
 	slow := d.Begin(t)
 	slow.Exec(t, "UPDATE config_info SET content = 'after' WHERE id = "+id, "INSERT INTO his_config_info (id, data_id, group_id, content, tenant_id, op_type) VALUES (1, 'late', 'DEFAULT_GROUP', 'before', '', 'U')")
 	other, stopOther := open(t, options(t, d))

@@ -17,7 +17,7 @@ import (
 // History implements [configs.Store].
 func (c configurations) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
 	where, args := whereKey(key)
-	err = c.store.query(context.Background(), answerTime, func(q session) error {
+	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
 		where := where + " AND " + q.formal
 		n, err := q.number("SELECT COUNT(*) FROM his_config_info WHERE "+where, args...)
 		if err != nil {
@@ -58,7 +58,7 @@ func (c configurations) Previous(group, dataID string, configID int64) (*configs
 }
 
 func (c configurations) onePast(where string, args ...any) (p *configs.Past, err error) {
-	err = c.store.query(context.Background(), answerTime, func(q session) error {
+	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
 		list, err := q.past("content", q.formal+" AND "+where, args...)
 		if len(list) > 0 {
 			p = list[0]
@@ -100,7 +100,7 @@ func (q session) past(content, where string, args ...any) (list []*configs.Past,
 func (c configurations) Forget(ctx context.Context, before int64) error {
 	for {
 		var deleted int64
-		err := c.store.change(ctx, answerTime, sql.LevelReadCommitted, func(q session) (err error) {
+		err := c.store.change(ctx, c.store.opt.QueryTimeout, sql.LevelReadCommitted, func(q session) (err error) {
 			// MySQL takes no LIMIT right below IN.
 			deleted, err = q.exec("DELETE FROM his_config_info WHERE nid IN (SELECT nid FROM (SELECT nid FROM his_config_info WHERE gmt_modified < ? ORDER BY nid LIMIT 1000) AS old)", q.column(before))
 			return err

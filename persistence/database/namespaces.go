@@ -59,7 +59,7 @@ func (n namespaces) RemoveNamespace(ctx context.Context, id string) error {
 }
 
 func (n namespaces) change(ctx context.Context, compute func(session) error) error {
-	if err := n.store.change(ctx, answerTime, sql.LevelReadCommitted, compute); err != nil {
+	if err := n.store.change(ctx, n.store.opt.QueryTimeout, sql.LevelReadCommitted, compute); err != nil {
 		return err
 	}
 	return n.store.written(ctx, nil, true)

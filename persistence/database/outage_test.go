@@ -35,14 +35,11 @@ func testOutage(t *testing.T, server *databasetest.Server) {
 	for w := range acknowledged {
 		writers.Go(func() {
 			for i := int64(1); load.Err() == nil; i++ {
-				begin := time.Now()
 				switch err := put(load, s, fmt.Sprint("writer", w), fmt.Sprint(i)); {
 				case err == nil:
 					acknowledged[w].Store(i)
 				case naming.KindOf(err) != naming.KindUnavailable:
 					t.Errorf("refused with %v", err)
-				case time.Since(begin) > 10*time.Second:
-					t.Errorf("refused after %v", time.Since(begin))
 				}
 				if c := get(t, s, "always"); c == nil {
 					t.Error("a configuration is gone")
@@ -87,17 +84,21 @@ func testAway(t *testing.T, server *databasetest.Server) {
 	if ok, err := s.Namespaces().CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "Development"}); !ok || err != nil {
 		t.Fatal(ok, err)
 	}
+	stop()
 
+	// The default timeout ends a write to a paused database: nothing else would.
+	impatient := o
+	impatient.QueryTimeout = 0
+	s, stop = open(t, impatient)
+	defer stop()
 	server.Pause()
-	var begin time.Time
 	var err error
 	proctest.Eventually(t, time.Minute, "it stands still", func() bool {
-		begin = time.Now()
-		err = put(t.Context(), s, "a", begin.String())
+		err = put(t.Context(), s, "a", "2")
 		return err != nil
 	})
-	if naming.KindOf(err) != naming.KindUnavailable || time.Since(begin) > 10*time.Second {
-		t.Errorf("a database that stands still: %v after %v", err, time.Since(begin))
+	if naming.KindOf(err) != naming.KindUnavailable || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a database that stands still: %v", err)
 	}
 	server.Continue()
 	stop()
@@ -179,10 +180,11 @@ func put(ctx context.Context, s *database.Store, dataID, text string) error {
 	})
 }
 
-// publish publishes a text, again when a busy machine needs longer than a change may take.
 func publish(t *testing.T, s *database.Store, dataID, text string) {
 	t.Helper()
-	proctest.Eventually(t, time.Minute, "published", func() error { return put(t.Context(), s, dataID, text) })
+	if err := put(t.Context(), s, dataID, text); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func name(dataID string) configs.Name {

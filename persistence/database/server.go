@@ -59,7 +59,7 @@ func newMySQL(o *Options, dsn string) (*server, error) {
 	c.Logger = &mysql.NopLogger{} // what it logs is returned as an error too
 	c.Timeout, c.ReadTimeout, c.WriteTimeout = o.ConnectTimeout, longTime, longTime
 	// What does not fit is refused, not cut off; nobody waits for a row longer than for an answer.
-	c.Params["sql_mode"], c.Params["innodb_lock_wait_timeout"] = "'STRICT_TRANS_TABLES'", fmt.Sprint(int(answerTime.Seconds()))
+	c.Params["sql_mode"], c.Params["innodb_lock_wait_timeout"] = "'STRICT_TRANS_TABLES'", fmt.Sprint(int(o.QueryTimeout.Seconds()))
 	if err := c.Apply(mysql.Charset("utf8mb4", "")); err != nil {
 		return nil, err
 	}
@@ -109,8 +109,8 @@ func (s *server) time(t time.Time) int64 {
 }
 
 // writable returns why the server cannot be written to.
-func (s *server) writable(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+func (s *server) writable(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	query := "SELECT @@global.read_only, @@global.innodb_read_only"
 	if s.platform == PostgreSQL {
@@ -133,7 +133,7 @@ func off(setting string) bool { return setting == "0" || strings.EqualFold(setti
 func (s *Store) choose(ctx context.Context) (*server, error) {
 	var all error
 	for _, candidate := range s.servers {
-		err := candidate.writable(ctx)
+		err := candidate.writable(ctx, s.opt.QueryTimeout)
 		if err == nil {
 			return candidate, nil
 		}

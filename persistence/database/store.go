@@ -37,6 +37,7 @@ type Options struct {
 
 	MaxOpen, MaxIdle int           // connections; 0: 20 and 2
 	ConnectTimeout   time.Duration // 0: 3 s
+	QueryTimeout     time.Duration // while a client waits; 0: 3 s
 	// How long a connection is kept that nobody uses, and how long any; 0: for ever.
 	IdleTime, LifeTime time.Duration
 
@@ -55,6 +56,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.ConnectTimeout == 0 {
 		o.ConnectTimeout = answerTime
+	}
+	if o.QueryTimeout == 0 {
+		o.QueryTimeout = answerTime
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)

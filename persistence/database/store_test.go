@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/configs"
 	"nactor/configs/configstest"
 	"nactor/naming/namingtest"
@@ -46,16 +48,14 @@ func testPlatform(t *testing.T, platform string) {
 			})
 		}
 	})
-	if testing.Short() {
-		return
-	}
 	t.Run("outage", func(t *testing.T) { testOutage(t, server) })
-	t.Run("away", func(t *testing.T) { testAway(t, server) })
+	t.Run("away", func(t *testing.T) { proctest.Long(t); testAway(t, server) })
 }
 
 func options(t *testing.T, d databasetest.Database) database.Options {
 	return database.Options{
 		Platform: database.Platform(d.Platform), Servers: []string{d.DSN()}, CopyDir: t.TempDir(), Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		ConnectTimeout: time.Minute, QueryTimeout: time.Minute, // only detect a hang
 		Fatal: func(err error) { t.Error(err) },
 	}
 }

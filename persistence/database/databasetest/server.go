@@ -37,18 +37,13 @@ type Server struct {
 	ends chan struct{} // closed when it has ended
 }
 
-// Start starts a server. The test is skipped where the server is not installed, and fails there when
-// CI=true.
+// Start starts a server. One that is not installed is a missing prerequisite: see
+// [proctest.Require].
 func Start(t testing.TB, platform string) *Server {
 	t.Helper()
 	s := &Server{Platform: platform, t: t}
 	install, err := s.find()
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal(err)
-		}
-		t.Skipf("NOT TESTED: %v", err)
-	}
+	proctest.Require(t, err)
 	if s.dir, err = os.MkdirTemp("", "nactor-database-"); err != nil {
 		t.Fatal(err)
 	}
