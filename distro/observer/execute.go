@@ -104,7 +104,6 @@ func (o *Observer) refresh(ctx context.Context, f *distro.Follower, key naming.K
 // tell tells all other nodes, of either make, what this one has changed, until ctx ends. A Java node that misses it learns
 // it from the sums of the responsible one.
 func (o *Observer) tell(ctx context.Context, m *distro.Mirror) {
-	o.untold.remove(o.untold.all()) // the mirror is a new one
 	for {
 		select {
 		case <-o.untold.wake:

@@ -73,7 +73,7 @@ func TestOneOfTwoMakesTheStore(t *testing.T) {
 							s.made.Store(true)
 							made.Add(1)
 						}
-						if time.Since(begin) > 10*time.Second {
+						if time.Since(begin) > time.Minute {
 							t.Error("nobody makes a store")
 							return
 						}

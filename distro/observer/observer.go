@@ -504,10 +504,12 @@ func (o *Observer) Written(key naming.Key, removed bool) {
 // copiedAtOnce is how many services are copied at a time.
 const copiedAtOnce = 8
 
+// copyRetry is the delay before a failed copy is repeated. Nothing else would report a removal.
+const copyRetry = time.Second
+
 // copyWritten copies the services that were written to, until ctx ends. Those that were removed are removed here, too:
 // of others the persistent instances stay when the Java nodes do not know them; see [Plan].
 func (o *Observer) copyWritten(ctx context.Context, f *distro.Follower, written *keySet, removed bool) {
-	written.remove(written.all()) // everything is copied anew
 	for {
 		select {
 		case <-written.wake:
@@ -522,7 +524,15 @@ func (o *Observer) copyWritten(ctx context.Context, f *distro.Follower, written 
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				if !o.refresh(ctx, f, key) || !removed || o.copied() != f || f.Mirror.View(key) != nil || o.Reader.View(key) == nil {
+				if !o.refresh(ctx, f, key) {
+					time.AfterFunc(copyRetry, func() {
+						if ctx.Err() == nil {
+							written.add(key)
+						}
+					})
+					return
+				}
+				if !removed || o.copied() != f || f.Mirror.View(key) != nil || o.Reader.View(key) == nil {
 					return
 				}
 				if _, err := o.Registry.Do(ctx, key, naming.RemoveService{}); err != nil {

@@ -8,10 +8,13 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/distro"
 	"nactor/distro/distrotest"
 	"nactor/naming"
@@ -92,11 +95,7 @@ func beside(t *testing.T, members []string, self string, change func(*Config)) (
 
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for begin := time.Now(); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Since(begin) > 20*time.Second {
-			t.Fatalf("not in time: %s", what)
-		}
-	}
+	proctest.Eventually(t, time.Minute, what, holds)
 }
 
 func register(t *testing.T, node, service, ip string) {
@@ -124,6 +123,7 @@ func lists(r naming.Reader, service string, ips ...string) bool {
 }
 
 func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	register(t, members[0], "s", "1.1.1.1")
@@ -143,8 +143,9 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
 
 	// A persistent service that the Java nodes have lost stays, one that somebody removes does not.
-	in.Ephemeral = false
-	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
+	persistent := *in
+	persistent.Ephemeral = false
+	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: &persistent}); err != nil {
 		t.Fatal(err)
 	}
 	if err := o.Reconcile(t.Context()); err != nil || !lists(registry, "p", "9.9.9.9") {
@@ -167,8 +168,35 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 	}
 }
 
+// flaky fails the next request for a service's instances once it is armed.
+type flaky struct{ armed atomic.Bool }
+
+func (f *flaky) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/distro/datum") && f.armed.Swap(false) {
+		return nil, context.DeadlineExceeded
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	var java flaky
+	o, registry := beside(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	in := &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
+	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+	java.armed.Store(true)
+	o.Written(key("p"), true)
+	eventually(t, "the service is removed", func() bool { return !java.armed.Load() && registry.View(key("p")) == nil })
+}
+
 // An operator has this cluster lead, before the last Java node stops: what that one was told last is here.
 func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not tell this node of changes
 	o, registry := beside(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
@@ -190,6 +218,7 @@ func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
 
 // The last Java node crashes and is started again. Its clients go on to use it, so it leads again.
 func TestTheLastJavaNodeComesBack(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, registry := beside(t, members, members[1], nil)
@@ -209,6 +238,7 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 
 // The same, while the nodes of this cluster are restarted: they find it there, and have not seen it come.
 func TestTheLastJavaNodeIsBack(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
@@ -223,6 +253,7 @@ func TestTheLastJavaNodeIsBack(t *testing.T) {
 
 // Nobody has a complete copy: then nobody leads, whatever has happened to the Java nodes.
 func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, _ := beside(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
@@ -238,6 +269,7 @@ func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 
 // A Java node takes this one for responsible and sends it what its client writes: all others hear of it.
 func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 3)
 	for _, a := range members[:2] {
 		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.Patient})
@@ -276,6 +308,7 @@ func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
 
 // Before it is decided who leads, the registry is empty. Nobody is told that he is unknown.
 func TestSaysNothingBeforeItKnows(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	o, _ := beside(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
@@ -290,6 +323,7 @@ func TestSaysNothingBeforeItKnows(t *testing.T) {
 
 // A Java node comes back. It leads again as soon as it has the persistent instances, and not before.
 func TestJavaLeadsAgain(t *testing.T) {
+	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	o, registry := beside(t, members, members[1], func(c *Config) {
 		c.Store = &documents{value: []byte(`{"java":false}`), version: 2}
@@ -353,6 +387,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 
 // A node says what it has from the Java nodes itself, not what another node of ours has copied.
 func TestDatums(t *testing.T) {
+	t.Parallel()
 	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.Patient})[0]
 	register(t, java.Address, "s", "10.0.0.1")
 	o, registry := beside(t, []string{java.Address}, "", nil)

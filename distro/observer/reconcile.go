@@ -52,6 +52,10 @@ func (o *Observer) observe(ctx context.Context) {
 		}
 		oldest := func() []string { return o.For(naming.Key{}) } // it is believed first
 		f := &distro.Follower{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
+		// Everything is copied anew. Forget the old notes before that begins, or new ones get lost.
+		for _, s := range []*keySet{&o.written, &o.removed, &o.untold} {
+			s.remove(s.all())
+		}
 		o.copies.Store(&copying{f, lead})
 		term, end := context.WithCancel(ctx)
 		var wg sync.WaitGroup
