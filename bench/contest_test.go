@@ -63,11 +63,10 @@ func TestRefusalsAreSeen(t *testing.T) {
 			requests: [][]byte{fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: test\r\n\r\n", path)}}
 		var o Outcome
 		var err error
-		for range 100 { // a busy machine may come to one request, or to none
+		// Three requests mean that two responses were read. A busy machine needs longer for that.
+		for asked.Store(0); asked.Load() < 3 && load.time < time.Minute; load.time *= 2 {
 			asked.Store(0)
-			if o, err = load.run(t.Context()); asked.Load() >= 2 {
-				break
-			}
+			o, err = load.run(t.Context())
 		}
 		s := score{total: Outcome{Latency: histogram()}}
 		s.add(o, 0, err)

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // The other side gets another key, and takes no token any more that it gave before.
@@ -33,13 +35,9 @@ func TestSignsInAgain(t *testing.T) {
 	defer func() { cancel(); <-ended }()
 	for _, k := range []int32{1, 2} {
 		key.Store(k)
-		for late := time.Now().Add(3 * signInPause); ; time.Sleep(10 * time.Millisecond) {
-			if _, err = s.server.Get(ctx, "/x", nil); err == nil {
-				break
-			}
-			if time.Now().After(late) {
-				t.Fatalf("with key %d: %v", k, err)
-			}
-		}
+		proctest.Eventually(t, time.Minute, fmt.Sprint("a request succeeds with key ", k), func() error {
+			_, err := s.server.Get(ctx, "/x", nil)
+			return err
+		})
 	}
 }

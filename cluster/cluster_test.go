@@ -29,7 +29,6 @@ func (echo) Receive(ctx actor.Context) {
 
 // One cluster for the package: a stop and a start take seconds in the framework.
 func TestStandalone(t *testing.T) {
-	begun := time.Now()
 	c := New()
 	made := func() {} // called when an actor of the kind "made" is made
 	err := c.StartStandalone(Config{
@@ -43,7 +42,6 @@ func TestStandalone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Stop(t.Context())
-	t.Logf("up after %v", time.Since(begun))
 
 	t.Run("identities are activated once", func(t *testing.T) {
 		for _, identity := range []string{"public@@g@@s", "a/b$1:c", "", "服务 with space"} {
@@ -51,7 +49,7 @@ func TestStandalone(t *testing.T) {
 			if again := c.Activate("echo", identity); !again.Equal(pid) {
 				t.Errorf("%q: activated twice, %v and %v", identity, pid, again)
 			}
-			got, err := c.System().Root.RequestFuture(pid, "who", 5*time.Second).Result()
+			got, err := c.System().Root.RequestFuture(pid, "who", time.Minute).Result()
 			if err != nil || !strings.HasPrefix(fmt.Sprint(got), "echo:"+identity+"$") {
 				t.Errorf("%q says it is %q, %v", identity, got, err)
 			}
@@ -89,7 +87,7 @@ func TestStandalone(t *testing.T) {
 			if pid == nil {
 				t.Error("not activated")
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("it waits for the first attempt")
 		}
 	})
@@ -104,7 +102,7 @@ func TestStandalone(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		client := remote.NewRemotingClient(conn)
 		// Unguarded, this call ends the process.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/distro"
 	"nactor/distro/distrotest"
 	"nactor/naming"
@@ -46,11 +47,7 @@ func do(t *testing.T, method, address, path string, params ...string) string {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("it did not happen in 20 s that %s", what)
-		}
-	}
+	proctest.Eventually(t, time.Minute, what, ok)
 }
 
 // observe starts a node of ours at an address among Java nodes: a follower and the routes that it

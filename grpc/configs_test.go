@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"nactor/configs"
@@ -83,30 +84,32 @@ func steady(t *testing.T, body string) map[string]any {
 // A client is told to look at what it listens to, under the name that it gave it; switching off the
 // pushes of services has nothing to do with it.
 func TestConfigPush(t *testing.T) {
-	r := newRig(t, nil)
-	off := *r.switches.Load()
-	off.PushEnabled = false
-	r.switches.Store(&off)
-	p := r.dial()
-	p.setup()
-	const name = `"dataId":"a","group":"G","tenant":"public"`
-	if _, body := p.ask(typeConfigListen, `{"listen":true,"configListenContexts":[{`+name+`,"md5":""}]}`); !bytes.Contains([]byte(body), []byte(`"changedConfigs":[]`)) {
-		t.Fatal(body)
-	}
-	for _, text := range []string{"one", "two"} { // the second although the client has not said that it has the first
-		if err := r.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a"}}, Content: text}); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		r := newMemRig(t, nil)
+		off := *r.switches.Load()
+		off.PushEnabled = false
+		r.switches.Store(&off)
+		p := r.dial()
+		p.setup()
+		const name = `"dataId":"a","group":"G","tenant":"public"`
+		if _, body := p.ask(typeConfigListen, `{"listen":true,"configListenContexts":[{`+name+`,"md5":""}]}`); !bytes.Contains([]byte(body), []byte(`"changedConfigs":[]`)) {
+			t.Fatal(body)
 		}
-		kind, body := p.pushed()
-		if kind != typeConfigNotify || body["dataId"] != "a" || body["group"] != "G" || body["tenant"] != "public" || body["module"] != "config" {
-			t.Errorf("%s %v", kind, body)
+		for _, text := range []string{"one", "two"} { // the second although the client has not said that it has the first
+			if err := r.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a"}}, Content: text}); err != nil {
+				t.Fatal(err)
+			}
+			kind, body := p.pushed()
+			if kind != typeConfigNotify || body["dataId"] != "a" || body["group"] != "G" || body["tenant"] != "public" || body["module"] != "config" {
+				t.Errorf("%s %v", kind, body)
+			}
+			p.send("ConfigChangeNotifyResponse", `{"requestId":"`+body["requestId"].(string)+`","resultCode":200}`)
 		}
-		p.send("ConfigChangeNotifyResponse", `{"requestId":"`+body["requestId"].(string)+`","resultCode":200}`)
-	}
-	p.ask(typeConfigListen, `{"listen":false,"configListenContexts":[{`+name+`}]}`)
-	if n := r.server.cfg.Configs.Listened(); n != 0 {
-		t.Errorf("%d are listened to", n)
-	}
+		p.ask(typeConfigListen, `{"listen":false,"configListenContexts":[{`+name+`}]}`)
+		if n := r.server.cfg.Configs.Listened(); n != 0 {
+			t.Errorf("%d are listened to", n)
+		}
+	})
 }
 
 // The end of a connection is the end of its listening.

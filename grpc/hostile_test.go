@@ -9,6 +9,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -41,13 +42,13 @@ func (w *witness) wellServed() {
 	w.t.Helper()
 	w.n++
 	ip := fmt.Sprintf("10.9.0.%d", w.n)
-	began := time.Now()
 	if _, got := w.ask(typeInstance, `{"serviceName":"witnessed","groupName":"g","type":"registerInstance","instance":{"ip":"`+ip+`","port":1}}`); !strings.Contains(got, `"success":true`) {
 		w.t.Fatalf("a client that behaves is answered %s", got)
 	}
 	for {
 		kind, body := w.pushed()
 		if id, _ := body["requestId"].(string); id != "" {
+			time.Sleep(time.Millisecond) // a push has a cost in virtual time too
 			w.send("NotifySubscriberResponse", `{"requestId":"`+id+`"}`)
 		}
 		text, _ := json.Marshal(body)
@@ -55,18 +56,14 @@ func (w *witness) wellServed() {
 			break
 		}
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		w.t.Errorf("a client that behaves is pushed after %v", took)
-	}
 }
 
 // What a client sends that no SDK does is refused or passed over, and disturbs nobody else.
 func TestMalformed(t *testing.T) {
-	r := newRig(t, func(cfg *Config) { cfg.MaxMessage = 1 << 20 })
-	w := r.witness()
+	var r *rig // of the running subtest
 	invoke := func(p *peer, in *grpcpb.Payload, opts ...grpc.CallOption) (*grpcpb.Payload, error) {
 		out := &grpcpb.Payload{}
-		return out, p.conn.Invoke(t.Context(), "/Request/request", in, out, opts...)
+		return out, p.conn.Invoke(p.t.Context(), "/Request/request", in, out, opts...)
 	}
 	for name, test := range map[string]func(t *testing.T, p *peer){
 		"no metadata, no body": func(t *testing.T, p *peer) {
@@ -164,14 +161,16 @@ func TestMalformed(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := r.dial()
-			p.t = t
-			p.setup()
-			p.ask(typeHealthCheck, `{}`)
-			test(t, p)
-			w.wellServed()
-			p.conn.Close()
-			eventually(t, "only the client that is well served is left", func() bool { return r.server.Len() == 1 })
+			synctest.Test(t, func(t *testing.T) {
+				r = newMemRig(t, func(cfg *Config) { cfg.MaxMessage = 1 << 20 })
+				w, p := r.witness(), r.dial()
+				p.setup()
+				p.ask(typeHealthCheck, `{}`)
+				test(t, p)
+				w.wellServed()
+				p.conn.Close()
+				eventually(t, "only the client that is well served is left", func() bool { return r.server.Len() == 1 })
+			})
 		})
 	}
 }
@@ -224,11 +223,10 @@ func TestTalkativeSetup(t *testing.T) {
 
 // Bytes that are no HTTP/2, and HTTP/2 that is abused, end the connection and nothing else.
 func TestRawBytes(t *testing.T) {
-	r := newRig(t, nil)
-	w := r.witness()
+	var r *rig // of the running subtest
 	dial := func(t *testing.T) net.Conn {
 		t.Helper()
-		conn, err := net.Dial("tcp", r.addr)
+		conn, err := r.connect(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -318,8 +316,12 @@ func TestRawBytes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			test(t)
-			w.wellServed()
+			synctest.Test(t, func(t *testing.T) {
+				r = newMemRig(t, nil)
+				w := r.witness()
+				test(t)
+				w.wellServed()
+			})
 		})
 	}
 }

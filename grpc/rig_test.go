@@ -12,9 +12,11 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/test/bufconn"
 
 	"nactor/auth/access"
 	"nactor/auth/authtest"
+	"nactor/cmd/nactor/proctest"
 	"nactor/configs/configstest"
 	"nactor/configs/service"
 	"nactor/grpc/grpcpb"
@@ -28,6 +30,7 @@ type rig struct {
 	t        testing.TB
 	server   *Server
 	addr     string
+	connect  func(context.Context) (net.Conn, error)
 	starting atomic.Bool
 	by1X     atomic.Bool
 	switches atomic.Pointer[naming.Switches]
@@ -42,10 +45,43 @@ func newRig(t testing.TB, change func(*Config)) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return rigOn(t, l, change)
+	r := rigOn(t, l, change)
+	r.connect = func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", r.addr) }
+	return r
 }
 
-// rigOn is [newRig] on a listener.
+// newMemRig is [newRig] with connections in memory, for tests in virtual time.
+func newMemRig(t testing.TB, change func(*Config)) *rig {
+	t.Helper()
+	l := &memListener{Listener: bufconn.Listen(64 << 10)}
+	r := rigOn(t, l, change)
+	r.connect = l.DialContext
+	return r
+}
+
+// memListener gives each connection a remote address of its own.
+type memListener struct {
+	*bufconn.Listener
+	accepted int
+}
+
+func (l *memListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	l.accepted++
+	return from{c, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1000 + l.accepted}}, nil
+}
+
+// from is a connection with a remote address.
+type from struct {
+	net.Conn
+	remote net.Addr
+}
+
+func (f from) RemoteAddr() net.Addr { return f.remote }
+
 func rigOn(t testing.TB, l net.Listener, change func(*Config)) *rig {
 	t.Helper()
 	r := &rig{Oracle: namingtest.NewOracle(namingtest.V2), t: t, conns: map[string]*fakeConnection{}}
@@ -183,6 +219,7 @@ type peer struct {
 // dial connects without a setup.
 func (r *rig) dial(opts ...grpc.DialOption) *peer {
 	r.t.Helper()
+	opts = append(opts, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return r.connect(ctx) }))
 	conn, err := grpc.NewClient("passthrough:///"+r.addr, append(opts, grpc.WithTransportCredentials(insecure.NewCredentials()))...)
 	if err != nil {
 		r.t.Fatal(err)
@@ -247,7 +284,7 @@ func (p *peer) pushed() (kind string, body map[string]any) {
 			p.t.Fatal(err)
 		}
 		return in.GetMetadata().GetType(), body
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		p.t.Fatal("no push")
 	}
 	return "", nil
@@ -255,10 +292,5 @@ func (p *peer) pushed() (kind string, body map[string]any) {
 
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); {
-		if time.Now().After(end) {
-			t.Fatalf("not within 10 s: %s", what)
-		}
-		time.Sleep(time.Millisecond)
-	}
+	proctest.Eventually(t, time.Minute, what, ok)
 }

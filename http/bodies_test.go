@@ -31,7 +31,7 @@ func publishing(t *testing.T, r *rig, query, more string) (c net.Conn, answer fu
 	}
 	return c, func() string {
 		t.Helper()
-		if err := c.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		if err := c.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		line, err := bufio.NewReader(c).ReadString('\n')
@@ -45,7 +45,7 @@ func publishing(t *testing.T, r *rig, query, more string) (c net.Conn, answer fu
 // reserved waits until memory is reserved, or is not.
 func reserved(t *testing.T, memory *budget.Budget, want bool) {
 	t.Helper()
-	for end := time.Now().Add(10 * time.Second); (memory.Used() > 0) != want; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); (memory.Used() > 0) != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("%d bytes are reserved", memory.Used())
 		}

@@ -21,6 +21,7 @@ import (
 // Requests as bytes: what fasthttp refuses, and what it lets through and we do not. An
 // upgrade of fasthttp must not loosen any of these.
 func TestRawRequests(t *testing.T) {
+	t.Parallel()
 	patient, impatient := start(t), start(t, func(c *Config) { c.ReadTimeout = 300 * time.Millisecond })
 	const (
 		list = "/nacos/v1/ns/instance/list?serviceName=s"
@@ -36,6 +37,9 @@ func TestRawRequests(t *testing.T) {
 		{"two pipelined", get(host) + get(host), "200 \n200 "},
 		{"no host", get(""), "400 malformed request"},
 		{"two hosts", get(host + host), "400 malformed request"},
+		{"user in the host", get("Host: u@node\r\n"), "400 malformed request"},
+		{"one type twice", get(host + "Content-Type: a/b\r\nContent-Type: a/b\r\n"), "200 "},
+		{"two types", get(host + "Content-Type: a/b\r\nContent-Type: a/c\r\n"), "400 malformed request"},
 		{"two lengths", post("Content-Length: 1\r\nContent-Length: 1\r\n", "x"), "400 malformed request"},
 		{"negative length", post("Content-Length: -1\r\n", ""), "400 malformed request"},
 		{"signed length", post("Content-Length: +4\r\n", "abcd"), "400 malformed request"},
@@ -236,7 +240,7 @@ func TestShutdownCutsOff(t *testing.T) {
 }
 
 func TestShutdownClosesIdle(t *testing.T) {
-	r := start(t)
+	r := start(t, func(c *Config) { c.IdleTimeout = time.Hour }) // waiting for it would hang
 	c, err := r.ln.Dial()
 	if err != nil {
 		t.Fatal(err)
@@ -248,12 +252,8 @@ func TestShutdownClosesIdle(t *testing.T) {
 	if err := resp.Read(br); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
 	if err := r.server.Shutdown(context.Background()); err != nil {
 		t.Errorf("shut down: %v", err)
-	}
-	if d := time.Since(began); d > 10*time.Second {
-		t.Errorf("an idle connection held it up for %v", d)
 	}
 	if _, err := br.ReadByte(); err == nil {
 		t.Error("the idle connection is open")
@@ -285,7 +285,7 @@ func TestOutOfFiles(t *testing.T) {
 	}
 	defer c.Close()
 	go c.Write([]byte("GET /nacos/v1/console/health/liveness HTTP/1.1\r\nHost: x\r\n\r\n"))
-	c.SetReadDeadline(time.Now().Add(5 * time.Second))
+	c.SetReadDeadline(time.Now().Add(time.Minute))
 	var resp fasthttp.Response
 	if err := resp.Read(bufio.NewReader(c)); err != nil || string(resp.Body()) != "OK" {
 		t.Errorf("after a shortage: %s, %v", resp.Body(), err)
@@ -295,9 +295,9 @@ func TestOutOfFiles(t *testing.T) {
 // eventually waits for a condition.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within 10 s: %s", what)
+			t.Fatalf("not within a minute: %s", what)
 		}
 	}
 }

@@ -342,7 +342,7 @@ func start(t testing.TB, change ...func(*Config)) *rig {
 	r.ln, r.served = fasthttputil.NewInmemoryListener(), make(chan error, 1)
 	go func() { r.served <- r.server.Serve(fromHere{r.ln}) }()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		if err := r.server.Shutdown(ctx); err != nil && !strings.Contains(err.Error(), "cut off") {
 			t.Errorf("shut down: %v", err)
@@ -442,7 +442,7 @@ func (r *rig) do(req *fasthttp.Request, resp *fasthttp.Response) error {
 		return err
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(10 * time.Second))
+	c.SetDeadline(time.Now().Add(time.Minute))
 	bw := bufio.NewWriter(c)
 	if err := req.Write(bw); err != nil {
 		return err
@@ -468,7 +468,7 @@ func (r *rig) raw(b string) string {
 	br := bufio.NewReader(c)
 	for {
 		resp := fasthttp.AcquireResponse()
-		c.SetReadDeadline(time.Now().Add(3 * time.Second))
+		c.SetReadDeadline(time.Now().Add(time.Minute))
 		if err := resp.Read(br); err != nil {
 			return out.String()
 		}

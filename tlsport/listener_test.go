@@ -46,7 +46,7 @@ func echo(t *testing.T, f Files, plain bool) string {
 			if err != nil {
 				return
 			}
-			c.SetDeadline(time.Now().Add(5 * time.Second))
+			c.SetDeadline(time.Now().Add(time.Minute))
 			go func() {
 				defer c.Close()
 				io.Copy(c, c)
@@ -63,7 +63,7 @@ func say(c net.Conn, err error) (string, error) {
 		return "", err
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(5 * time.Second))
+	c.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := c.Write([]byte("hello\n")); err != nil {
 		return "", err
 	}

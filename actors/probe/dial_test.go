@@ -43,7 +43,7 @@ func closed(t *testing.T) naming.Addr {
 
 // once makes one check, again if a busy machine did not answer in time.
 func (p *Prober) once(plan *plan, addr naming.Addr) (out outcome) {
-	for range 10 {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		if out = p.probe(plan, addr); !out.busy || out.status != 0 {
 			break
 		}
@@ -78,7 +78,7 @@ func TestTCP(t *testing.T) {
 			t.Errorf("port %d: %+v", port, out)
 		}
 	}
-	if out := p.once(plain, naming.Addr{IP: "no such name", Port: 80}); out.finding != failed {
+	if out := p.probe(plain, naming.Addr{IP: "no such name", Port: 80}); out.finding != failed {
 		t.Errorf("%+v", out)
 	}
 	if l6, err := net.Listen("tcp", "[::1]:0"); err == nil {
@@ -358,7 +358,7 @@ func TestNetwork(t *testing.T) {
 		shown.Healthy = !healthy
 		p.Watch(view(meta, &shown))
 		tick := time.NewTicker(5 * time.Millisecond)
-		for deadline := time.After(10 * time.Second); ; {
+		for deadline := time.After(time.Minute); ; {
 			p.hurry()
 			select {
 			case <-tick.C:

@@ -25,6 +25,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"nactor/actors/probe/mysqltest"
+	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 )
 
@@ -105,13 +106,7 @@ func TestMySQL(t *testing.T) {
 			if strings.HasPrefix(strings.ToLower(strings.Join(s.Queries(), "")), "delete") {
 				t.Error("the command was run")
 			}
-			for range 100 { // the end of the connection arrives by and by
-				if open, _ := s.Connections(); open == 0 {
-					return
-				}
-				time.Sleep(10 * time.Millisecond)
-			}
-			t.Error("the connection was left open")
+			proctest.Eventually(t, time.Minute, "the connection is closed", func() bool { open, _ := s.Connections(); return open == 0 })
 		})
 	}
 	if out := p.once(mysqlPlan("u", "p", "select 1"), closed(t)); out.finding != failedNow || out.String()[:6] != "mysql:" {
@@ -119,14 +114,7 @@ func TestMySQL(t *testing.T) {
 	}
 	s := mysqltest.Server{User: "u", Password: "p", Answers: answers}
 	p.once(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
-	for i := 0; ; i++ {
-		if _, quits := s.Connections(); quits == 1 {
-			break
-		}
-		if time.Sleep(10 * time.Millisecond); i == 100 {
-			t.Fatal("no farewell: the server counts an aborted client")
-		}
-	}
+	proctest.Eventually(t, time.Minute, "the client quits, or the server counts it as aborted", func() bool { _, quits := s.Connections(); return quits > 0 })
 }
 
 // The fake server is one for others too.
@@ -389,7 +377,7 @@ func TestRealMySQL(t *testing.T) {
 		{"u", "pässword", readOnlyCommand, passed, ""},
 		{"u", "pässword", "select 1 union select 2", passed, ""},
 		{"u", "pässword", "show global status", passed, ""},
-		{"u", "pässword", "select repeat('x', 1000) from information_schema.columns", passed, ""},
+		{"u", "pässword", "select repeat('x', 1000) from information_schema.collations", passed, ""},
 		{"u", "pässword", "call mysql.two()", passed, ""},
 		{"empty", "", "select null, 1", passed, ""},
 		{"u", "p", "select 1", failedNow, "1045"},
@@ -401,7 +389,11 @@ func TestRealMySQL(t *testing.T) {
 		{"u", "pässword", "load data local infile '/etc/hostname' into table mysql.user", failedNow, "run the command"},
 		{"tls", "p", "select 1", passed, ""},
 	} {
-		out := p.once(mysqlPlan(c.user, c.password, c.command), addr)
+		check := p.once
+		if c.err == "timeout" {
+			check = p.probe // once would repeat it
+		}
+		out := check(mysqlPlan(c.user, c.password, c.command), addr)
 		text := ""
 		if out.err != nil {
 			text = out.err.Error()
@@ -432,7 +424,7 @@ func realMySQL(t *testing.T) naming.Addr {
 	}
 	daemon := find("mariadbd", "mysqld")
 	if daemon == "" {
-		t.Skip("NOT TESTED: checks by MYSQL against a real server; neither mariadbd nor mysqld is installed")
+		proctest.Require(t, errors.New("neither mariadbd nor mysqld is installed (Debian: mariadb-server)"))
 	}
 	dir := t.TempDir()
 	data, init := filepath.Join(dir, "data"), filepath.Join(dir, "init.sql")
@@ -444,7 +436,7 @@ func realMySQL(t *testing.T) naming.Addr {
 			t.Fatalf("%s: %v\n%s", name, err, out)
 		}
 	}
-	common := []string{"--no-defaults", "--datadir=" + data}
+	common := []string{"--no-defaults", "--datadir=" + data, "--innodb-flush-method=nosync", "--innodb-log-file-size=16M"}
 	if os.Getuid() == 0 {
 		common = append(common, "--user=root")
 	}
@@ -484,13 +476,7 @@ func realMySQL(t *testing.T) naming.Addr {
 		}
 	})
 	p := real(t)
-	for range 600 {
-		if out := p.probe(mysqlPlan("u", "pässword", "select 1"), addr); out.finding == passed {
-			return addr
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	t.Fatal("the server did not start in a minute")
+	proctest.Eventually(t, time.Minute, "the server starts", func() bool { return p.probe(mysqlPlan("u", "pässword", "select 1"), addr).finding == passed })
 	return addr
 }
 

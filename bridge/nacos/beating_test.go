@@ -27,7 +27,7 @@ func TestHealthOfACopy(t *testing.T) {
 		if !healthy {
 			want += "-"
 		}
-		proctest.Eventually(t, 20*time.Second, "the list to be "+want, func() bool {
+		proctest.Eventually(t, time.Minute, "the list to be "+want, func() bool {
 			return there.Listed(nacostest.Service{Namespace: "public", Group: "g", Name: "s"}) == want
 		})
 	}
@@ -59,7 +59,7 @@ func TestRecordOfAnApplication(t *testing.T) {
 			defer s.Close()
 			service := nacostest.Service{Namespace: "public", Group: "g", Name: "s"}
 			there.Register("app", service, nacostest.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: true, Ephemeral: true})
-			proctest.Eventually(t, 10*time.Second, "the application to be listed", func() bool { return there.Listed(service) != "" })
+			proctest.Eventually(t, time.Minute, "the application to be listed", func() bool { return there.Listed(service) != "" })
 
 			in := &naming.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: c.weight, Healthy: c.healthy, Enabled: true, Ephemeral: true}
 			replaced, err := s.keep(t.Context(), work{copied: copied{in: in, since: time.Now().Add(-c.age)}, key: naming.Key{Namespace: "public", Group: "g", Name: "s"}})

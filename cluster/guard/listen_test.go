@@ -61,7 +61,7 @@ const ping = "longer than the head of a TLS record"
 
 // echoes reports whether the peer on c answers.
 func echoes(c net.Conn) error {
-	if err := c.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		return err
 	}
 	if _, err := c.Write([]byte(ping)); err != nil {
@@ -300,14 +300,14 @@ func TestHalfOpen(t *testing.T) {
 	}
 	// The peer left its place again, so of 501 that came 256 at most are there.
 	eventually(t, "the oldest had to go", func() bool { return l.Rejected()[ReasonCrowded] == n+1-maxPending })
-	silent[0].SetReadDeadline(time.Now().Add(10 * time.Second))
+	silent[0].SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := silent[0].Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the oldest connection: %v", err)
 	}
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
-	silent[n-1].SetReadDeadline(time.Now().Add(10 * time.Second))
+	silent[n-1].SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := silent[n-1].Read(make([]byte, 1)); err == nil || errors.Is(err, syscall.ETIMEDOUT) {
 		t.Errorf("the newest connection: %v", err)
 	}
@@ -418,7 +418,7 @@ func TestRaftStream(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		nt := raft.NewNetworkTransport(s, 1, 5*time.Second, io.Discard)
+		nt := raft.NewNetworkTransport(s, 1, time.Minute, io.Discard)
 		t.Cleanup(func() { nt.Close() })
 		return s, nt
 	}

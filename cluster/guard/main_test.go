@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 func TestMain(m *testing.M) {
@@ -23,10 +25,5 @@ func TestMain(m *testing.M) {
 
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within 10 s: %s", what)
-		}
-		time.Sleep(time.Millisecond)
-	}
+	proctest.Eventually(t, time.Minute, what, ok)
 }

@@ -72,7 +72,7 @@ var world = sync.OnceValue(func() (w struct{ plain, keyed [2]*node }) {
 				cfg.NextProtos = []string{"h2"}
 				c = tls.Client(c, cfg)
 			}
-			must(c.SetDeadline(time.Now().Add(10 * time.Second)))
+			must(c.SetDeadline(time.Now().Add(time.Minute)))
 			_, err = c.Read(make([]byte, 1))
 			must(err)
 			open = append(open, c)
@@ -206,7 +206,7 @@ func batch(b *remote.MessageBatch) *remote.RemoteMessage {
 
 // send sends messages on a stream of its own and returns how the stream ended.
 func send(t testing.TB, c remote.RemotingClient, messages ...*remote.RemoteMessage) error {
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	s, err := c.Receive(ctx)
 	if err != nil {
@@ -691,7 +691,10 @@ func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 }
 
 func TestFuzzedBatches(t *testing.T) {
-	const batches = 100_000
+	batches := 100_000
+	if testing.Short() {
+		batches = 10_000
+	}
 	n := capturing(t)
 	r := randtest.New(t)
 	passed := 0

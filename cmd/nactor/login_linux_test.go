@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 func TestNewPasswordIsTypedTwice(t *testing.T) {
@@ -35,9 +37,7 @@ func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 	t.Helper()
 	open := func(name string) *os.File {
 		f, err := os.OpenFile(name, os.O_RDWR|unix.O_NOCTTY, 0)
-		if err != nil {
-			t.Skip("there are no terminals here:", err)
-		}
+		proctest.Require(t, err)
 		t.Cleanup(func() { f.Close() })
 		return f
 	}

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -118,20 +119,11 @@ func (r result) want(t *testing.T, code int, texts ...string) {
 	}
 }
 
-// notQuick skips a test in the quick loop, where TestStartAndShutdown is the one that starts a
-// real server.
-func notQuick(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("short: starts real servers")
-	}
-}
-
 func TestStartAndShutdown(t *testing.T) {
 	for _, shell := range []string{"sh", "bash"} {
 		t.Run(shell, func(t *testing.T) {
 			if shell == "bash" {
-				notQuick(t)
+				proctest.Long(t)
 			}
 			t.Parallel()
 			h := newScriptHome(t)
@@ -201,7 +193,7 @@ func TestStartAndShutdown(t *testing.T) {
 }
 
 func TestStartupSaysWhyNot(t *testing.T) {
-	notQuick(t)
+	proctest.Long(t)
 	h := newScriptHome(t)
 	start := filepath.Join(h.dir, "bin", "startup.sh")
 	h.run("sh", "/", start, "-h").want(t, 0, "Usage: startup.sh")
@@ -226,7 +218,7 @@ func TestStartupSaysWhyNot(t *testing.T) {
 // A server that was killed leaves its process id behind; the next start must not mind,
 // nor the shutdown take it for running, even when the id has gone to another process.
 func TestStalePID(t *testing.T) {
-	notQuick(t)
+	proctest.Long(t)
 	h := newScriptHome(t)
 	start, shutdown := filepath.Join(h.dir, "bin", "startup.sh"), filepath.Join(h.dir, "bin", "shutdown.sh")
 	h.run("sh", "/", start, "-m", "standalone").want(t, 0)
@@ -244,17 +236,15 @@ func TestStalePID(t *testing.T) {
 // waitGone waits until nobody holds the lock of the home any more.
 func waitGone(t *testing.T, h *scriptHome) {
 	t.Helper()
-	for range 1_000_000 {
-		if pid, _, _ := servedBy(filepath.Join(h.dir, "data")); pid == 0 {
-			return
-		}
-	}
-	t.Fatal("the killed server still holds its lock")
+	proctest.Eventually(t, time.Minute, "the killed server releases its lock", func() bool {
+		pid, _, _ := servedBy(filepath.Join(h.dir, "data"))
+		return pid == 0
+	})
 }
 
 // Two starts at once: one serves, the other says so and leaves it alone.
 func TestStartsRace(t *testing.T) {
-	notQuick(t)
+	proctest.Long(t)
 	h := newScriptHome(t)
 	start := filepath.Join(h.dir, "bin", "startup.sh")
 	var results [3]result

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/naming/switchover"
 )
 
@@ -81,13 +83,16 @@ func TestUpgradeWait(t *testing.T) {
 		}
 		u.says.Store(&done)
 	}()
-	if code, stdout, stderr = runHere(append(wait, "30s")...); code != 0 || !strings.Contains(stdout, "done") {
+	if code, stdout, stderr = runHere(append(wait, "1m")...); code != 0 || !strings.Contains(stdout, "done") {
 		t.Error(code, stdout, stderr)
 	}
 	u.Close()
-	if code, _, stderr = runHere(append(wait, "300ms")...); code != exitFailure || !strings.Contains(stderr, "connection refused") {
-		t.Error(code, stderr)
-	}
+	proctest.Eventually(t, time.Minute, "the last error is reported", func() error { // the timeout may interrupt a request
+		if code, _, stderr = runHere(append(wait, "300ms")...); code != exitFailure || !strings.Contains(stderr, "connection refused") {
+			return fmt.Errorf("exit code %d: %s", code, stderr)
+		}
+		return nil
+	})
 }
 
 // The node that was asked may be the one that is being replaced.
@@ -108,7 +113,7 @@ func TestAnotherServerIsAsked(t *testing.T) {
 func TestUpgradeWatch(t *testing.T) {
 	other := startUpgrading(t, explained(switchover.Done, switchover.V2))
 	first := startUpgrading(t, explained(switchover.Waiting, switchover.V1, member(other.addr(), "alive", true)))
-	ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	out := writes(func(text string) {
 		if strings.Contains(text, "waits to switch") {

@@ -50,7 +50,7 @@ func next(t *testing.T, told <-chan string) string {
 	select {
 	case s := <-told:
 		return s
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the node was told of nothing")
 	}
 	return ""

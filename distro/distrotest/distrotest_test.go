@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest"
 	"nactor/distro"
 	"nactor/naming"
 )
@@ -29,11 +30,7 @@ func send(t *testing.T, agent, method, address, target string) int {
 
 func wait(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("it did not happen in 20 s that %s", what)
-		}
-	}
+	proctest.Eventually(t, time.Minute, what, ok)
 }
 
 // How a member answers reports decides whether it is responsible for services.

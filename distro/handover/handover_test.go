@@ -33,7 +33,7 @@ func clusterOf(t *testing.T, timing distrotest.Timing) ([]*distrotest.Node, *han
 	for _, n := range nodes {
 		c.Nodes = append(c.Nodes, n.Address)
 	}
-	proctest.Eventually(t, 10*time.Second, "the nodes know each other", func() bool {
+	proctest.Eventually(t, time.Minute, "the nodes know each other", func() bool {
 		for _, n := range nodes {
 			if !n.Judged() || slices.ContainsFunc(n.Members(), func(m distro.Member) bool { return m.State != distro.StateUp }) {
 				return false
@@ -54,12 +54,13 @@ func register(t *testing.T, address, service, more string) {
 
 // Services are written down again that not all nodes have with all their persistent instances, and no others.
 func TestRepair(t *testing.T) {
+	t.Parallel()
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
 	var nodes []*distrotest.Node
 	for _, a := range c.Nodes {
 		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // none knows what the other saves
 	}
-	proctest.Eventually(t, 10*time.Second, "the nodes take persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
+	proctest.Eventually(t, time.Minute, "the nodes take persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
 	create := func(address, service string) {
 		t.Helper()
 		if err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/service?serviceName="+service, "")); err != nil {
@@ -80,12 +81,13 @@ func TestRepair(t *testing.T) {
 
 // Whoever is about to be responsible for a service has heard of its heartbeats.
 func TestShield(t *testing.T) {
+	t.Parallel()
 	nodes, c := clusterOf(t, distrotest.Patient)
 	const services = 12
 	for i := range services {
 		register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
 	}
-	proctest.Eventually(t, 10*time.Second, "all nodes have all services", func() bool {
+	proctest.Eventually(t, time.Minute, "all nodes have all services", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *distrotest.Node) bool { return len(n.Datums()) < services })
 	})
 	now := distro.NewRing(c.Nodes...)
@@ -115,6 +117,7 @@ func TestShield(t *testing.T) {
 
 // What a node has not told anybody does not go with it.
 func TestTell(t *testing.T) {
+	t.Parallel()
 	silent := distrotest.Patient
 	silent.Push, silent.Verify = time.Hour, time.Hour
 	nodes, c := clusterOf(t, silent)
@@ -169,6 +172,7 @@ func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
 
 // A node that comes back has what clients change while it is told what there is.
 func TestJoin(t *testing.T) {
+	t.Parallel()
 	alone := distrotest.Fast // nobody tells anybody anything but what this test sends
 	alone.Report, alone.Push, alone.Verify, alone.Expire = time.Hour, time.Hour, time.Hour, time.Hour
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 3)}
@@ -178,7 +182,7 @@ func TestJoin(t *testing.T) {
 		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: alone, Raft: raft, WarmUp: true}))
 	}
 	for _, n := range nodes {
-		proctest.Eventually(t, 5*time.Second, "it has asked the others for their data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
+		proctest.Eventually(t, time.Minute, "it has asked the others for their data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
 	}
 	for i := range 2 {
 		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
@@ -221,8 +225,9 @@ func TestJoin(t *testing.T) {
 
 // A node that leaves takes no majority with it.
 func TestLeaveRaft(t *testing.T) {
+	t.Parallel()
 	nodes, c := cluster(t)
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for i, want := range []int{2, 1, 1} { // the last one stays
 		if err := c.LeaveRaft(ctx, nodes[i].Address); err != nil {
@@ -237,6 +242,7 @@ func TestLeaveRaft(t *testing.T) {
 
 // A paused node refuses what it is told to, and takes all instances for alive.
 func TestPause(t *testing.T) {
+	t.Parallel()
 	nodes, c := cluster(t)
 	list := func(i int) int {
 		t.Helper()
@@ -253,7 +259,7 @@ func TestPause(t *testing.T) {
 	spared, judged := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
 	register(t, nodes[0].Address, spared.Name, "")
 	register(t, nodes[0].Address, judged.Name, "")
-	proctest.Eventually(t, 10*time.Second, "another node deletes what does not beat", func() bool { return len(nodes[1].Datums()[judged]) == 0 })
+	proctest.Eventually(t, time.Minute, "another node deletes what does not beat", func() bool { return len(nodes[1].Datums()[judged]) == 0 })
 	if d := nodes[0].Datums()[spared]; len(d) != 1 || !d[0].Healthy {
 		t.Errorf("the paused node has %+v", d)
 	}
@@ -268,11 +274,12 @@ func TestPause(t *testing.T) {
 	if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
 		t.Errorf("afterwards it answers %d, %v", list(0), err)
 	}
-	proctest.Eventually(t, 10*time.Second, "the node deletes what does not beat", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
+	proctest.Eventually(t, time.Minute, "the node deletes what does not beat", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
 }
 
 // A node that was paused gives its switches to the others, again until they have them. One that still is does not.
 func TestResume(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		resumes bool
 		shared  int
@@ -305,6 +312,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
 func TestSilent(t *testing.T) {
+	t.Parallel()
 	lists := func(beats ...int64) distro.Datums {
 		var list []distro.Instance
 		for i, at := range beats {
@@ -319,6 +327,7 @@ func TestSilent(t *testing.T) {
 
 // Preflight says what stands in the way.
 func TestPreflight(t *testing.T) {
+	t.Parallel()
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
 	levels := func() map[string]handover.Level {
@@ -347,6 +356,7 @@ func TestPreflight(t *testing.T) {
 
 // A Nacos that cannot be replaced node by node is told apart, and preflight says what comes along to a new cluster.
 func TestPreflightOfLaterNacos(t *testing.T) {
+	t.Parallel()
 	const contents = "3 services with 8 instances, and 8 configurations"
 	for _, version := range []string{"2.5.1", "3.0.3"} {
 		c := &distro.Client{}
@@ -369,6 +379,7 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 
 // A Java node that comes back has our users, and no administrator whose password everybody knows.
 func TestRestoreAccounts(t *testing.T) {
+	t.Parallel()
 	const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
 	const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
 	for _, c := range []struct {
@@ -392,7 +403,7 @@ func TestRestoreAccounts(t *testing.T) {
 		defer from.Close()
 		java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
 		password := ""
-		proctest.Eventually(t, 10*time.Second, "the Java node takes the users", func() (err error) {
+		proctest.Eventually(t, time.Minute, "the Java node takes the users", func() (err error) {
 			password, err = (&handover.Cluster{Client: &distro.Client{}}).RestoreAccounts(t.Context(), from, java.Address)
 			return err
 		})
@@ -415,10 +426,11 @@ func TestRestoreAccounts(t *testing.T) {
 
 // A Java node that comes back gets the persistent services.
 func TestRestore(t *testing.T) {
+	t.Parallel()
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
 	back := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-	proctest.Eventually(t, 10*time.Second, "the Java node takes persistent services", back.Judged)
+	proctest.Eventually(t, time.Minute, "the Java node takes persistent services", back.Judged)
 	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
 		t.Fatalf("%d services were written: %v", n, err)
 	}

@@ -2,36 +2,35 @@ package client
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
 // Answers have whole seconds, and the moment at which one ends tells more.
 func TestAhead(t *testing.T) {
-	const behind = time.Minute
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Date", time.Now().Add(-behind).UTC().Format(http.TimeFormat))
-	}))
-	defer server.Close()
-	c := New(server.URL, Options{})
-	for late := time.Now().Add(10 * time.Second); (c.Ahead() + behind).Abs() > 100*time.Millisecond; {
-		if time.Now().After(late) {
-			t.Fatalf("it is taken to be %v ahead, not %v behind", c.Ahead(), behind)
+	synctest.Test(t, func(t *testing.T) {
+		const behind, step = time.Minute, 70 * time.Millisecond
+		c := New("late:8848", Options{})
+		c.http.Transport = lateClock(behind)
+		time.Sleep(time.Second / 2)
+		for begin := time.Now(); time.Since(begin) < 5*time.Second; time.Sleep(step) {
+			if _, err := c.Get(t.Context(), "/", nil); err != nil {
+				t.Fatal(err)
+			}
+			if off := (c.Ahead() + behind).Abs(); off > step && time.Since(begin) > time.Second {
+				t.Fatalf("after %v it is %v off", time.Since(begin), off)
+			}
 		}
-		if _, err := c.Get(t.Context(), "/", nil); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for range 20 { // the knowledge stays
-		time.Sleep(50 * time.Millisecond)
-		if _, err := c.Get(t.Context(), "/", nil); err != nil {
-			t.Fatal(err)
-		}
-		if off := (c.Ahead() + behind).Abs(); off > 100*time.Millisecond {
-			t.Fatalf("later it is %v off", off)
-		}
-	}
+	})
+}
+
+// lateClock is a server whose clock is behind.
+type lateClock time.Duration
+
+func (l lateClock) RoundTrip(*http.Request) (*http.Response, error) {
+	date := time.Now().Add(-time.Duration(l)).UTC().Format(http.TimeFormat)
+	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Date": {date}}, Body: http.NoBody}, nil
 }
 
 func TestReason(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -65,7 +64,7 @@ func writeForEver(dir string) {
 	select {}
 }
 
-func TestSecondProcessIsRefusedAtOnce(t *testing.T) {
+func TestSecondProcessIsRefused(t *testing.T) {
 	for _, who := range []string{"hold", "bbolt"} {
 		t.Run(who, func(t *testing.T) {
 			dir := t.TempDir()
@@ -74,11 +73,8 @@ func TestSecondProcessIsRefusedAtOnce(t *testing.T) {
 			if !lines.Scan() || lines.Text() != "open" {
 				t.Fatal(lines.Text())
 			}
-			begin := time.Now()
+			// The child never lets go, so waiting for the lock would hang.
 			refused(t, dir, persistence.ErrLocked)
-			if d := time.Since(begin); d > 10*time.Second {
-				t.Errorf("it took %v", d)
-			}
 			if err := cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}

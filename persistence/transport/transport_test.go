@@ -5,12 +5,13 @@ import (
 	"errors"
 	"math"
 	"net"
-	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/test/bufconn"
 )
 
 // An answer of an absurd term, from a member or somebody at its address.
@@ -79,34 +80,33 @@ func TestForwardFrames(t *testing.T) {
 
 // Connections that say nothing cost a bounded amount: the oldest have to go.
 func TestSilentConnections(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := newMux(listenOnly{l}, nil, func(string, ...any) {})
-	m.start()
-	defer m.Close()
-	first, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer first.Close()
-	for range maxSilent {
-		c, err := net.Dial("tcp", l.Addr().String())
+	synctest.Test(t, func(t *testing.T) {
+		l := bufconn.Listen(1)
+		m := newMux(listenOnly{l}, nil, func(string, ...any) {})
+		m.start()
+		defer m.Close()
+		first, err := l.Dial()
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer c.Close()
-	}
-	_ = first.SetReadDeadline(time.Now().Add(firstWords / 2))
-	if _, err := first.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("the oldest one is still held: %v", err)
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if n := len(m.silent); n > maxSilent {
-		t.Errorf("%d connections are held", n)
-	}
+		defer first.Close()
+		for range maxSilent {
+			c, err := l.Dial()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+		}
+		begin := time.Now()
+		if _, err := first.Read(make([]byte, 1)); err == nil || time.Since(begin) > 0 {
+			t.Errorf("the oldest one is still held: %v", err)
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if n := len(m.silent); n > maxSilent {
+			t.Errorf("%d connections are held", n)
+		}
+	})
 }
 
 // listenOnly reaches nobody.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // running starts a process whose command line is that of a Java node. It ends with the test.
@@ -33,9 +35,8 @@ func running(t *testing.T, home string, args ...string) {
 }
 
 func TestFind(t *testing.T) {
-	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
-		t.Skip("this system has no /proc")
-	}
+	_, err := os.Stat("/proc/self/cmdline")
+	proctest.Require(t, err)
 	home, other := t.TempDir(), t.TempDir()
 	link := filepath.Join(t.TempDir(), "nacos")
 	if err := os.Symlink(home, link); err != nil {
