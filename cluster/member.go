@@ -44,6 +44,7 @@ type Member struct {
 	RemotePort, RaftPort, SerfPort int
 
 	Version string // of Nacos, as it presents itself
+	Release string // of Nactor; "": it predates 0.2.0, which began to report it
 	Speaks  protocol.Range
 	State   State
 	Ready   *bool  // readyToUpgrade; nil: does not say
@@ -100,6 +101,7 @@ const (
 	tagID         = "id"
 	tagBegan      = "t"
 	tagVersion    = "v"
+	tagRelease    = "nv"
 	tagSpeaks     = "p"
 	tagHost       = "h"
 	tagHTTP       = "http"
@@ -117,12 +119,18 @@ const (
 	tagLeaderless = "nl"
 )
 
+// maxRelease bounds the release in its tag, so that all tags fit beside the longest host name.
+const maxRelease = 24
+
 // tags is the inverse of parseMember.
 func (m *Member) tags() map[string]string {
 	t := map[string]string{
 		tagID: m.ID, tagBegan: strconv.FormatUint(m.began, 36), tagVersion: m.Version, tagHost: m.Host,
 		tagHTTP: strconv.Itoa(m.HTTPPort), tagRemote: strconv.Itoa(m.RemotePort), tagRaft: strconv.Itoa(m.RaftPort),
 		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State),
+	}
+	if m.Release != "" {
+		t[tagRelease] = m.Release[:min(len(m.Release), maxRelease)]
 	}
 	if m.Speaks != protocol.Untold {
 		t[tagSpeaks] = m.Speaks.String()
@@ -157,7 +165,7 @@ func (m *Member) tags() map[string]string {
 // parseMember reads what a member says of itself. False: it is not one of ours.
 func parseMember(process string, t map[string]string) (*Member, bool) {
 	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagSpeaks]), State: State(t[tagState]), Settled: t[tagSettled] == "1", Closed: t[tagClosed] == "1", Removed: t[tagRemoved],
-		Cluster: t[tagCluster], Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
+		Release: t[tagRelease], Cluster: t[tagCluster], Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
 		p, err := strconv.ParseUint(t[tag], 10, 16)

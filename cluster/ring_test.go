@@ -3,11 +3,13 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
+	"nactor/cluster/protocol"
 	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 )
@@ -119,11 +121,32 @@ func TestFitter(t *testing.T) {
 	}
 }
 
+// Serf refuses to start, or to update the tags, if they take more than 512 bytes.
+func TestLargestTagsFit(t *testing.T) {
+	no, id := false, "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f"
+	m := &Member{
+		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
+		Version: "2.0.3", Release: strings.Repeat("1", 100), Speaks: protocol.Spoken(), State: Joining, Ready: &no,
+		Settled: true, Closed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
+		began: uint64(time.Now().UnixMilli()),
+	}
+	size := 4 // serf's magic byte, and MessagePack's header of a map
+	for key, value := range m.tags() {
+		size += 1 + len(key) + 1 + len(value)
+		if len(value) > 31 {
+			size += 2
+		}
+	}
+	if size > 512 {
+		t.Errorf("the tags take %d bytes", size)
+	}
+}
+
 func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", State: Ready, Ready: &yes, Settled: true, Full: true, Behind: true, began: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, Ready: &yes, Settled: true, Full: true, Behind: true, began: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.Ready != yes {
@@ -132,13 +155,6 @@ func TestTagsRoundTrip(t *testing.T) {
 	got.Ready = m.Ready
 	if *got != *m {
 		t.Errorf("%+v, want %+v", got, m)
-	}
-	size := 0
-	for k, v := range m.tags() {
-		size += len(k) + len(v) + 4
-	}
-	if size > 400 {
-		t.Errorf("the tags take %d bytes; serf allows 512", size)
 	}
 	for _, tags := range []map[string]string{nil, {"id": "x"}, {"id": "x", "h": "y", "http": "0"}} {
 		if m, ok := parseMember("p", tags); ok {

@@ -46,6 +46,7 @@ type Member struct {
 	Port           int    // HTTP
 	State          string // STARTING, UP, SUSPICIOUS, DOWN, ISOLATION
 	Version        string // of Nacos
+	Release        string // of Nactor; "": a Java node, or one that was never seen
 	RaftPort       int
 	LastRefresh    time.Time // zero: nothing was heard of it yet
 	ReadyToUpgrade *bool     // nil: does not say (standalone, 1.x)
@@ -78,6 +79,7 @@ func (m Member) shown() any {
 			RaftPort    string `json:"raftPort"`
 			Ready       *bool  `json:"readyToUpgrade,omitempty"`
 			Version     string `json:"version,omitempty"`
+			Release     string `json:"nactorVersion,omitempty"`
 			Problem     string `json:"problem,omitempty"`
 		}
 	)
@@ -89,7 +91,7 @@ func (m Member) shown() any {
 		Address   string          `json:"address"`
 		Failed    int             `json:"failAccessCnt"`
 		Abilities json.RawMessage `json:"abilities,omitempty"`
-	}{m.IP, m.Port, m.State, extend{RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version, Problem: m.Problem}, m.Address(), m.FailedAccesses, nil}
+	}{m.IP, m.Port, m.State, extend{RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version, Release: m.Release, Problem: m.Problem}, m.Address(), m.FailedAccesses, nil}
 	if !m.LastRefresh.IsZero() {
 		out.Extend.LastRefresh = m.LastRefresh.UnixMilli()
 	}

@@ -18,9 +18,12 @@ func membersCommand() *cobra.Command {
 		Use:   "members",
 		Short: "List the nodes of a cluster",
 		Long: "Lists the nodes of a cluster, as one of them sees the others.\n\n" +
+			"  VERSION           the Nacos version that the node reports\n" +
 			"  READY TO UPGRADE  whether the node is ready to switch to 2.0; - when it has nothing to upgrade\n" +
 			"  STORE             whether the node leads the store of persistent data (raft) or follows\n" +
-			"  HEARD             when the node was last known to be alive",
+			"  HEARD             when the node was last known to be alive\n" +
+			"  NACTOR            the node's Nactor version; - for a Java node or one not seen yet, and for\n" +
+			"                    all nodes if the queried one is older than 0.2.0",
 		Example: "  nactor members --server 10.0.0.1:8848",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,6 +51,7 @@ func printMembers(w io.Writer, body []byte, now time.Time) error {
 			Address, State string
 			ExtendInfo     struct {
 				Version         string
+				NactorVersion   string
 				RaftPort        string
 				LastRefreshTime int64
 				ReadyToUpgrade  *bool
@@ -62,7 +66,7 @@ func printMembers(w io.Writer, body []byte, now time.Time) error {
 		return fmt.Errorf("the answer is not a list of members: %w", err)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD")
+	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD\tNACTOR")
 	for _, m := range answer.Data {
 		e := m.ExtendInfo
 		ready, store, heard := "-", "-", "-"
@@ -78,7 +82,7 @@ func printMembers(w io.Writer, body []byte, now time.Time) error {
 		if e.LastRefreshTime > 0 {
 			heard = now.Sub(time.UnixMilli(e.LastRefreshTime)).Round(time.Second).String() + " ago"
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\n", plain(m.Address), plain(m.State), or(plain(e.Version), "-"), ready, store, heard)
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", plain(m.Address), plain(m.State), or(plain(e.Version), "-"), ready, store, heard, or(plain(e.NactorVersion), "-"))
 	}
 	if err := tw.Flush(); err != nil {
 		return err

@@ -6161,7 +6161,8 @@ components:
               additionalProperties: false
             raftPort: {type: string}
             readyToUpgrade: {type: boolean}
-            version: {type: string}
+            version: {type: string, description: The Nacos version that the node reports.}
+            nactorVersion: {type: string, description: 'The version of Nactor. Absent for a Java node, and for a node that has not been seen yet.'}
             problem: {type: string, description: 'Why the node cannot take part in the cluster. Absent: it can.'}
           required: [raftPort]
           additionalProperties: false

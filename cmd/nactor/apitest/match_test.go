@@ -142,6 +142,7 @@ var passing = map[string]bool{
 	"lastRefTime": true, "timestamp": true, "lastRefreshTime": true, "cpu": true, "load": true, "mem": true, "term": true, "pid": true,
 	"revision": true, "handled": true, "lastBeat": true, "lastBeatMillisAgo": true, "serviceCount": true, "instanceCount": true,
 	"raftMetaData": true, "raftPort": true, "total": true, "succeed": true, "decidedAt": true, "epoch": true, "mailbox": true, "id": true,
+	"nactorVersion": true,
 }
 
 // pattern makes of an answer what [differs] takes, with names for what is the server's own.

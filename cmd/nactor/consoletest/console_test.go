@@ -162,6 +162,7 @@ func TestPublishedPort(t *testing.T) {
 	p := b.open(port.Listener.Addr().String(), "#/")
 	p.sees("No service is registered here yet")
 	p.click("Nodes")
+	p.sees("Nactor 0.")
 	p.sees("as Nacos")
 }
 

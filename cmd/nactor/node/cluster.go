@@ -26,6 +26,7 @@ func (n *Node) self() cluster.Member {
 	return cluster.Member{
 		ID: n.store.NodeID(), Host: n.cfg.IP, HTTPPort: n.listener.Addr().(*net.TCPAddr).Port,
 		RemotePort: n.cfg.RemotePort(), RaftPort: n.cfg.RaftPort(), SerfPort: n.cfg.SerfPort(), Version: n.cfg.AsVersion,
+		Release: n.release["version"],
 		Full:    n.store.Writable() != nil,
 		Cluster: n.clusterID(),
 		Settled: n.raft.Begun(), // from the first word on: else a new node could make a cluster of its own with those that restart

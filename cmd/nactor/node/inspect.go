@@ -55,7 +55,7 @@ func (n *Node) Self() http.Member {
 	}
 	return http.Member{
 		IP: n.cfg.IP, Port: port, State: "UP", Version: n.cfg.AsVersion, RaftPort: port - 1000, LastRefresh: time.Now(),
-		GRPC: !switchover.Old(n.cfg.AsVersion), Problem: problem,
+		GRPC: !switchover.Old(n.cfg.AsVersion), Problem: problem, Release: n.release["version"],
 	}
 }
 
@@ -144,6 +144,9 @@ func (n *Node) withStore(of *cluster.Member) http.Member {
 	return m
 }
 
+// unreportedRelease is the version of every release whose nodes do not gossip theirs.
+const unreportedRelease = "0.1.0-dev"
+
 // member shows a member in Nacos's words.
 func member(m *cluster.Member) http.Member {
 	state := "DOWN"
@@ -163,7 +166,7 @@ func member(m *cluster.Member) http.Member {
 	}
 	return http.Member{
 		IP: m.Host, Port: m.HTTPPort, State: state, Version: m.Version, RaftPort: m.RaftPort, LastRefresh: seen, ReadyToUpgrade: m.Ready,
-		GRPC: !switchover.Old(m.Version),
+		GRPC: !switchover.Old(m.Version), Release: cmp.Or(m.Release, unreportedRelease),
 	}
 }
 

@@ -16,6 +16,8 @@ export async function load(_, signal) {
 
 const up = n => n.state === 'UP'
 const heard = at => at ? time(at) : '–'
+const release = ({ nactorVersion, version }) => nactorVersion ? html`Nactor ${nactorVersion} <small>${t('as Nacos {version}', { version })}</small>`
+  : version ? `Nacos ${version}` : '–'
 const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
 
 export const view = nodes => html`
@@ -23,7 +25,7 @@ export const view = nodes => html`
     { head: t('Address'), cell: n => html`<span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}` },
     { head: t('State'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
       ${n.extendInfo.problem && html`<p>${said(n.extendInfo.problem)}</p>`}` },
-    { head: t('Release'), cell: n => html`${n.release || '–'} ${n.extendInfo.version && html`<small>${t('as Nacos {version}', { version: n.extendInfo.version })}</small>`}` },
+    { head: t('Release'), cell: n => release(n.extendInfo) },
     ...administers() ? [
       { head: t('Load'), number: true, cell: n => n.load >= 0 ? number(n.load) : '–' },
       { head: t('Disk left'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
