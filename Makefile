@@ -8,9 +8,13 @@ SHELL := /bin/bash
 export GOFLAGS := -buildvcs=false -trimpath $(GOFLAGS)
 export CGO_ENABLED ?= 0
 
-VERSION := $(or $(patsubst v%,%,$(shell git describe --tags --match 'v[0-9]*' --dirty 2>/dev/null)),$(shell cat VERSION))
-COMMIT := $(or $(shell git rev-parse --short=12 HEAD 2>/dev/null),unknown)
-LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+# A source archive has no .git, and may be unpacked inside another repository. It has its commit
+# in cmd/nactor/version.go, and the commit's time as that of its files.
+git = $(if $(wildcard .git),$(shell git $(1) 2>/dev/null))
+VERSION := $(or $(patsubst v%,%,$(call git,describe --tags --match 'v[0-9]*' --dirty)),$(shell cat VERSION))
+COMMIT := $(call git,rev-parse HEAD)
+SOURCE_DATE_EPOCH ?= $(or $(call git,log -1 --format=%ct),$(shell date -r VERSION +%s))
+LDFLAGS := -s -w -X main.version=$(VERSION) $(if $(COMMIT),-X main.revision=$(COMMIT))
 FUZZTIME ?= 10s
 TEST_TIMEOUT ?= 10m
 CONFORMANCE := ./cmd/nactor/apitest ./cmd/nactor/conformance
@@ -178,16 +182,17 @@ install: build ## install the programs and their manual below PREFIX (/usr/local
 	install -d "$(DESTDIR)$(PREFIX)/bin" "$(DESTDIR)$(PREFIX)/share/doc/nactor"
 	install target/nactor target/nactor-bench "$(DESTDIR)$(PREFIX)/bin"
 	target/nactor manual "$(DESTDIR)$(PREFIX)/share"
+	packaging/docs.sh "$(DESTDIR)$(PREFIX)/share/doc/nactor"
 	install -m 644 LICENSE "$(DESTDIR)$(PREFIX)/share/doc/nactor"
 	go run ./packaging/notices ./cmd/nactor ./cmd/nactor-bench >"$(DESTDIR)$(PREFIX)/share/doc/nactor/NOTICES"
 
 .PHONY: dist
 dist: ## archives for Linux, macOS and Windows, to unpack over a Nacos or anywhere, in target/dist
-	VERSION=$(VERSION) LDFLAGS='$(LDFLAGS)' packaging/archives.sh $(SYSTEMS)
+	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) LDFLAGS='$(LDFLAGS)' packaging/archives.sh $(SYSTEMS)
 
 .PHONY: packages
 packages: ## a deb and an rpm for this machine's processor, in target/dist
-	VERSION=$(VERSION) packaging/packages.sh
+	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) packaging/packages.sh
 
 .PHONY: packages-try
 packages-try: packages ## install, start, update and remove the deb, in a namespace (needs root)

@@ -3,12 +3,17 @@
 # the package. Nothing of that is seen outside: it happens in namespaces, above the files of this system.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-deb=$(ls target/dist/nactor_*.deb)
+deb=$(ls -t target/dist/nactor_*.deb | sed -n 1p) # other versions may be there too
+
+skip() { # fails when CI is set, as the Go tests do
+    [ -z "${CI:-}" ] || { echo "missing prerequisite (CI is set): $1" >&2; exit 1; }
+    echo "SKIPPED: $1"
+    exit 0
+}
 
 if [ "${1:-}" != inside ]; then
     if [ "$(id -u)" -ne 0 ] || ! command -v dpkg >/dev/null || ! unshare --mount --pid --fork --net true 2>/dev/null; then
-        echo "SKIPPED: to install the deb in a namespace takes root, dpkg and a kernel that allows it"
-        exit 0
+        skip "to install the deb in a namespace takes root, dpkg and a kernel that allows it"
     fi
     exec unshare --mount --pid --fork --net "$0" inside
 fi
@@ -17,8 +22,7 @@ root=/mnt/root
 mount -t tmpfs tmpfs /mnt
 mkdir /mnt/upper /mnt/work "$root"
 if ! mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work "$root" 2>/dev/null; then
-    echo "SKIPPED: no overlay of this system can be mounted here"
-    exit 0
+    skip "no overlay of this system can be mounted here"
 fi
 mount -t proc proc "$root/proc"
 mount --bind /dev "$root/dev"
@@ -45,7 +49,8 @@ ask() { curl -sSf "$@"; }
 instances=localhost:8848/nacos/v1/ns/instance
 
 step install
-dpkg -i /first.deb >/dev/null
+dpkg --path-include='/usr/share/doc/*' -i /first.deb >/dev/null # minimal images exclude docs
+[ -s /usr/share/doc/nactor/docs/backup.md ]
 [ "$(stat -c '%U %a' /var/lib/nactor)" = 'nactor 750' ]
 [ "$(stat -c '%U:%G %a' /etc/nactor/application.properties)" = 'root:nactor 640' ]
 if command -v systemd-analyze >/dev/null; then

@@ -103,14 +103,6 @@ func TestHelpNamesExitCodes(t *testing.T) {
 	}
 }
 
-func TestVersion(t *testing.T) {
-	for _, args := range []string{"version", "--version"} {
-		if code, stdout, _ := runHere(args); code != 0 || !strings.HasPrefix(stdout, "nactor dev (speaks as Nacos 2.") {
-			t.Errorf("%s: exit %d: %s", args, code, stdout)
-		}
-	}
-}
-
 func TestExitCodes(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

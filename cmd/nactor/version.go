@@ -1,29 +1,65 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/config"
 )
 
-// Set by the linker: see the Makefile.
+// The Makefile overrides both through the linker. The defaults serve a plain go build.
 var (
-	version = "dev"
-	commit  = "unknown"
+	version  = "0.2.0"       // a test holds it equal to the file VERSION
+	revision = "$Format:%H$" // git archive substitutes the commit, see .gitattributes
 )
 
+var commit = shortCommit(revision, debug.ReadBuildInfo)
+
+// shortCommit abbreviates rev or, if that was not substituted, the commit that go build recorded.
+func shortCommit(rev string, buildInfo func() (*debug.BuildInfo, bool)) string {
+	if !strings.HasPrefix(rev, "$") {
+		return fmt.Sprintf("%.12s", rev)
+	}
+	if info, ok := buildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				return fmt.Sprintf("%.12s", s.Value)
+			}
+		}
+	}
+	return "unknown"
+}
+
 func versionCommand() *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	c := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
-		Args:  cobra.NoArgs,
-		Run: func(cmd *cobra.Command, _ []string) {
-			fmt.Fprintln(cmd.OutOrStdout(), versionLine())
+		Long: "Prints the version of this binary and the Nacos version that it reports by default.\n" +
+			"\"nactor members\" shows the versions of running nodes.",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !asJSON {
+				fmt.Fprintln(cmd.OutOrStdout(), versionLine())
+				return nil
+			}
+			body, err := json.Marshal(map[string]string{
+				"nactorVersion": version, "nacosVersion": config.NacosVersion, "commit": commit,
+				"goVersion": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH,
+			})
+			if err != nil {
+				return err
+			}
+			return printJSON(cmd.OutOrStdout(), body)
 		},
 	}
+	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return c
 }
 
 func versionLine() string {

@@ -1,0 +1,64 @@
+package docs
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	productFile = regexp.MustCompile(`\.(go|js|sh|cmd|yaml|properties|example|service|default)$`)
+	pageName    = regexp.MustCompile(`\bdocs/[\w/-]+\.(md|yaml)\b`)
+)
+
+// Every page that a message, a help text or a shipped file names is among those that are shipped.
+func TestNamedPagesAreShipped(t *testing.T) {
+	shipped := t.TempDir()
+	if out, err := exec.Command("../packaging/docs.sh", shipped).CombinedOutput(); err != nil {
+		t.Fatalf("packaging/docs.sh: %v\n%s", err, out)
+	}
+	source, named := os.DirFS(".."), 0
+	err := fs.WalkDir(source, ".", func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (path == ".git" || path == "target" || path == "data" || path == "logs" || d.Name() == "testdata" || d.Name() == "node_modules"):
+			return fs.SkipDir
+		case d.IsDir() || !productFile.MatchString(path) || strings.HasSuffix(path, "_test.go"):
+			return nil
+		}
+		text, err := fs.ReadFile(source, path)
+		for _, page := range pageName.FindAllString(string(text), -1) {
+			named++
+			if _, err := os.Stat(filepath.Join(shipped, page)); err != nil {
+				t.Errorf("%s names %s, which is not shipped", path, page)
+			}
+		}
+		return err
+	})
+	if err != nil || named == 0 {
+		t.Fatalf("found %d names of pages: %v", named, err)
+	}
+	for _, recipe := range []string{"Makefile", "packaging/archives.sh", "deploy/Containerfile"} {
+		if text, err := fs.ReadFile(source, recipe); err != nil || !strings.Contains(string(text), "packaging/docs.sh ") {
+			t.Errorf("%s does not run packaging/docs.sh: %v", recipe, err)
+		}
+	}
+}
+
+func TestPagesNameTheVersion(t *testing.T) {
+	file, err := os.ReadFile("../VERSION")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, version := pages(t), strings.TrimSpace(string(file))
+	for _, page := range []string{"README.md", "README.zh-CN.md", "CHANGELOG.md"} {
+		if !strings.Contains(all[page], " "+version) {
+			t.Errorf("%s does not name version %s", page, version)
+		}
+	}
+}
