@@ -43,8 +43,8 @@ func rootCommand() *cobra.Command {
 		Short: "A server that takes the place of Nacos",
 		Long: "Nactor takes the place of a Nacos server. \"nactor server\" runs a node; the other commands ask a\n" +
 			"running one.\n\n" +
-			"Messages name pages in docs/. That directory is in the sources, in the home that an archive or the\n" +
-			"container image brings, and in /usr/share/doc/nactor (make install: below its PREFIX).\n\n" +
+			"Messages name pages in docs/. Find that directory in the server's home (archive, container image),\n" +
+			"in /usr/share/doc/nactor (deb, rpm), in PREFIX/share/doc/nactor (make install), or in the sources.\n\n" +
 			exitCodesHelp,
 		Version:       versionLine(),
 		SilenceUsage:  true,

@@ -16,7 +16,8 @@ export async function load(_, signal) {
 
 const up = n => n.state === 'UP'
 const heard = at => at ? time(at) : '–'
-const release = ({ nactorVersion, version }) => nactorVersion ? html`Nactor ${nactorVersion} <small>${t('as Nacos {version}', { version })}</small>`
+const release = ({ nactorVersion, version }) => nactorVersion
+  ? html`<span class="release">Nactor ${nactorVersion}<br /><small>${t('as Nacos {version}', { version })}</small></span>`
   : version ? `Nacos ${version}` : '–'
 const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
 
