@@ -69,6 +69,12 @@ func TestDamageIsFound(t *testing.T) {
 			clear(f[at+filetest.PageSize/2 : at+filetest.PageSize])
 			return f
 		},
+		"a lower key in a branch": func(t *testing.T, f []byte) []byte {
+			// Still in order, so searches work; only a write would go wrong.
+			element := filetest.UsedPage(t, f, filetest.BranchPage) + filetest.PageHeader
+			f[element+4]-- // the size of its key
+			return f
+		},
 		"a page that is not there": func(t *testing.T, f []byte) []byte {
 			f[filetest.UsedPage(t, f, filetest.BranchPage)+filetest.PageHeader+8+7] = 0x40
 			return f
@@ -234,12 +240,11 @@ func TestWrongBits(t *testing.T) {
 	b := open(t, dir)
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
-	n, refused := 400, 0
+	n, seed, refused := 400, rand.Uint64(), 0
 	if testing.Short() {
-		n = 50
+		n, seed = 50, 1
 	}
 	used := filetest.UsedPages(t, f)[2:] // without the meta pages: TestTornMetaPage
-	seed := uint64(os.Getpid())
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for range n {
 		at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)

@@ -78,8 +78,8 @@ func (p *pages) page(id uint64) ([]byte, error) {
 // leafFunc is given each element of a leaf; bucket tells that value is a bucket's header.
 type leafFunc func(key, value []byte, bucket bool) error
 
-// tree walks the pages under id. Keys are at least low and less than high, when there is
-// one: a scan finds all keys however they are ordered, a search only those in their place.
+// tree walks the pages under id. The first key is low and all are less than high, where these
+// are set: a scan finds all keys however they are ordered, a search only those in their place.
 func (p *pages) tree(id uint64, low, high []byte, f leafFunc) error {
 	b, err := p.page(id)
 	if err != nil {
@@ -159,9 +159,12 @@ func span(b []byte, count int, at, n uint64) ([]byte, bool) {
 	return b[at : at+n : at+n], true
 }
 
+// inOrder checks a key against the one before it or, for the first key of a page, against the
+// page's entry in its parent. That must be equal, not just lower: bbolt finds the entry by the
+// first key when it rewrites the page, and would add a second entry beside a damaged one.
 func inOrder(id uint64, key, low, high []byte, after bool) error {
 	c := bytes.Compare(key, low)
-	if c < 0 || c == 0 && after || high != nil && bytes.Compare(key, high) >= 0 {
+	if after && c <= 0 || !after && low != nil && c != 0 || high != nil && bytes.Compare(key, high) >= 0 {
 		return Damaged("the keys of page %d are out of order", id)
 	}
 	return nil

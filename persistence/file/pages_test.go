@@ -1,7 +1,9 @@
 package file
 
 import (
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -41,6 +43,39 @@ func sample(t testing.TB) []byte {
 		t.Fatal(err)
 	}
 	return b
+}
+
+// The checks are stricter than bbolt's own, so they must hold for every tree that bbolt writes,
+// through splits, merges and deletions of first keys.
+func TestVerifyAcceptsRewrittenTrees(t *testing.T) {
+	dir := t.TempDir()
+	if err := create(dir); err != nil {
+		t.Fatal(err)
+	}
+	path, rng := filepath.Join(dir, DatabaseFile), rand.New(rand.NewPCG(1, 0))
+	for round := range 60 {
+		var changes []Change
+		for range 3 {
+			from, value := rng.IntN(2000), make([]byte, 1+rng.IntN(600))
+			if rng.IntN(2) == 0 {
+				value = nil // deletes
+			}
+			for i := range rng.IntN(500) {
+				// Long keys make a deep tree.
+				changes = append(changes, Change{BucketInstances, fmt.Appendf(nil, "%0200d", from+i), value})
+			}
+		}
+		db, err := Open(path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(Update(db, func(tx *bbolt.Tx) error { return Apply(tx, changes) }), db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Verify(path); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+	}
 }
 
 type readerAt []byte
