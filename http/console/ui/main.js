@@ -85,10 +85,11 @@ function draw() {
 // showCurrent scrolls the menu of a phone to the page that is shown.
 const showCurrent = () => document.querySelector('[aria-current=page]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
 
-addEventListener('hashchange', async event => {
+addEventListener('hashchange', event => {
   const before = new URL(event.oldURL).hash.split('?')[0]
-  await load()
+  load() // draws the new page's frame at once
   if (before === location.hash.split('?')[0]) return
+  // Not after the data has arrived: the user may be typing by then.
   document.querySelector('h1').focus()
   showCurrent()
 })
