@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -37,7 +36,7 @@ func (e edition) start(t *testing.T) *proctest.Server {
 	spec := proctest.Cluster(t, 1)[0]
 	spec.Mode, spec.Args = e.mode, append(spec.Args, e.args...)
 	s := spec.Launch(t)
-	if err := s.Ready(20 * time.Second); err != nil {
+	if err := s.Ready(proctest.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	return s

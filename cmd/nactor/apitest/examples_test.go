@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -173,7 +172,7 @@ func (s *spec) reads(title string) {
 	}
 	for _, ver := range []string{"", "&ver=v1", "&ver=v2"} {
 		for _, n := range s.nodes {
-			proctest.Eventually(s, within, title+ver, func() error { return e.shownBy(send(s, n.Addr, e.method, e.curl.target+ver, "")) })
+			proctest.Eventually(s, proctest.Timeout, title+ver, func() error { return e.shownBy(send(s, n.Addr, e.method, e.curl.target+ver, "")) })
 		}
 	}
 }
@@ -185,7 +184,7 @@ func (s *spec) in(target, text string, structures ...string) {
 	for _, n := range s.nodes {
 		for _, ver := range []string{"v1", "v2"} {
 			want := slices.Contains(structures, ver)
-			proctest.Eventually(s, within, fmt.Sprintf("%s in %s: %v", text, ver, want), func() error {
+			proctest.Eventually(s, proctest.Timeout, fmt.Sprintf("%s in %s: %v", text, ver, want), func() error {
 				a := send(s, n.Addr, "GET", target+"&ver="+ver, "")
 				if strings.Contains(a.Body, text) != want {
 					return errors.New(a.String())
@@ -302,7 +301,7 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 		t.Fatal(a)
 	}
 	for _, n := range nodes {
-		proctest.Eventually(t, 10*time.Second, "double write is closed", func() error {
+		proctest.Eventually(t, proctest.Timeout, "double write is closed", func() error {
 			a := send(t, n.Addr, "GET", "/nacos/v1/ns/upgrade/ops/metrics", "")
 			if !strings.Contains(a.Body, "isDoubleWriteEnabled           = false\n") || !strings.Contains(a.Body, "serviceCountV1                 =     0\n") {
 				return errors.New(a.Body)

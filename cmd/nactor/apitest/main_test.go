@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -30,13 +29,9 @@ func send(t testing.TB, addr, method, target, body string) answer {
 func upgraded(t *testing.T) []*proctest.Server {
 	nodes := proctest.StartCluster(t, 3, "--set", "nactor.upgrade.check-interval=500")
 	for _, n := range nodes {
-		proctest.Eventually(t, 30*time.Second, "upgraded", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "upgraded", func() bool {
 			return strings.Contains(send(t, n.Addr, "GET", "/nacos/v1/ns/upgrade/ops/metrics", "").Body, "upgraded                       = true\n")
 		})
 	}
 	return nodes
 }
-
-// within is how long a node has to show what another one has acknowledged, on a machine that
-// does much else besides; they are to do it within 1 s.
-const within = 3 * time.Second

@@ -109,7 +109,7 @@ func seenByOthers(t *testing.T, nodes []*proctest.Server, i int, do, read, has s
 		if n == by {
 			continue
 		}
-		proctest.Eventually(t, within, do+": seen by another node", func() error {
+		proctest.Eventually(t, proctest.Timeout, do+": seen by another node", func() error {
 			if a := send(t, n.Addr, "GET", "/nacos/v1"+read, ""); a.Code != 200 && a.Code != 404 || strings.Contains(a.Body, text) == not {
 				return errors.New(a.String())
 			}
@@ -156,7 +156,7 @@ func logLevelOfOne(t *testing.T, nodes []*proctest.Server) {
 	}
 	seenByOthers(t, nodes, 2, "POST /ns/instance?serviceName=pushed&ip=1.1.1.1&port=80", "/ns/instance/list?serviceName=pushed", `"ip":"1.1.1.1"`)
 	for i, c := range clients {
-		if err := c.SetReadDeadline(time.Now().Add(within)); err != nil {
+		if err := c.SetReadDeadline(time.Now().Add(proctest.Timeout)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := c.Read(make([]byte, 1<<16)); err != nil {
@@ -164,7 +164,7 @@ func logLevelOfOne(t *testing.T, nodes []*proctest.Server) {
 		}
 	}
 	const line = "service=public@@DEFAULT_GROUP@@pushed"
-	proctest.Eventually(t, within, "the push is logged", func() error {
+	proctest.Eventually(t, proctest.Timeout, "the push is logged", func() error {
 		if log := nodes[0].Log("naming-push.log"); !strings.Contains(log, line) {
 			return errors.New("only " + log)
 		}

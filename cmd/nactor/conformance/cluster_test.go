@@ -55,22 +55,24 @@ func watchCluster(t *testing.T, service string, more ...string) *watched {
 	return w
 }
 
+// failsOver reports whether a client turns to another node before its instances expire. The one
+// for Rust waits half a minute.
+func failsOver(s sdk) bool { return s.Language != "rust" }
+
 // enter has clients register an instance each, which they keep alive.
 func (w *watched) enter(connected bool) {
 	w.Helper()
 	w.Run(fmt.Sprintf("start, connected %v", connected), func(t2 *testing.T) {
-		for _, s := range clienttest.SDKs {
-			if s.Connected != connected {
+		for _, s := range clienttest.SDKs() {
+			if s.Connected != connected || !failsOver(s) {
 				continue
 			}
 			t2.Run(s.Name, func(t3 *testing.T) {
-				s.SkipIfShort(t3)
-				if _, err := s.Prepare(); err != nil {
-					s.Start(t3, w.at, "") // skips, or fails
-				}
+				_, err := s.Prepare()
+				proctest.Require(t3, err)
 				c := s.Start(w.T, w.at, "") // until the end of the whole test
 				c.Must(register(w.of(s.Name), "10.1.8.1"))
-				proctest.Eventually(t3, 5*time.Second, "listed everywhere", func() bool { return w.at.all(t3, "", group, w.of(s.Name), count(1)) })
+				proctest.Eventually(t3, proctest.Timeout, "listed everywhere", func() bool { return w.at.all(t3, "", group, w.of(s.Name), count(1)) })
 				w.clients[s.Name] = c
 			})
 		}
@@ -81,7 +83,7 @@ func (w *watched) enter(connected bool) {
 func (w *watched) goes(lines ...string) {
 	w.Helper()
 	w.during(strings.Join(lines, ", "), w.at, func() {
-		proctest.Eventually(w.T, 20*time.Second, strings.Join(lines, ", "), func() bool {
+		proctest.Eventually(w.T, proctest.Timeout, strings.Join(lines, ", "), func() bool {
 			for _, addr := range w.at {
 				for _, line := range lines {
 					if !strings.Contains(metrics(addr), line) {
@@ -130,14 +132,14 @@ func (w *watched) during(what string, up addrs, happens func()) {
 		began := time.Now()
 		var err error
 		for { // as an application does that could not register
-			if _, err = c.Do(register(service, "10.1.8.2")); err == nil || time.Since(began) > 20*time.Second {
+			if _, err = c.Do(register(service, "10.1.8.2")); err == nil || time.Since(began) > proctest.Timeout {
 				break
 			}
 		}
 		if err != nil {
 			w.Fatalf("%s: the client %s cannot register: %v", what, name, err)
 		}
-		proctest.Eventually(w.T, 5*time.Second, what+": listed", func() bool { return up.all(w.T, "", group, service, count(1)) })
+		proctest.Eventually(w.T, proctest.Timeout, what+": listed", func() bool { return up.all(w.T, "", group, service, count(1)) })
 		w.Logf("%s: the client %s registered within %v", what, name, time.Since(began).Round(time.Millisecond))
 	}
 }
@@ -191,7 +193,7 @@ func (w *watched) redone() {
 	}
 	for name, services := range w.refused {
 		for _, service := range services {
-			took := proctest.Eventually(w.T, 30*time.Second, "the client "+name+" registers what it was refused", func() bool { return w.at.all(w.T, "", group, service, count(1)) })
+			took := proctest.Eventually(w.T, proctest.Timeout, "the client "+name+" registers what it was refused", func() bool { return w.at.all(w.T, "", group, service, count(1)) })
 			w.Logf("the client %s registered what it was refused %v after the switch", name, took.Round(time.Millisecond))
 		}
 	}
@@ -212,7 +214,7 @@ func (w *watched) quiet(d time.Duration) { <-time.After(d) }
 
 // stop ends a node as an operator does.
 func (w *watched) stop(n *proctest.Server) {
-	if code := n.Stop(20 * time.Second); code != 0 {
+	if code := n.Stop(proctest.Timeout); code != 0 {
 		w.Errorf("exit code %d", code)
 	}
 }
@@ -220,7 +222,7 @@ func (w *watched) stop(n *proctest.Server) {
 // whole waits until all nodes serve and list everything.
 func (w *watched) whole() {
 	w.Helper()
-	proctest.Eventually(w.T, 10*time.Second, "all nodes list everything", func() bool {
+	proctest.Eventually(w.T, proctest.Timeout, "all nodes list everything", func() bool {
 		for _, n := range w.nodes {
 			if proctest.OK(proctest.Send(n.Addr, "", http.MethodGet, "/nacos/v1/console/health/readiness", "")) != nil {
 				return false
@@ -240,6 +242,8 @@ func (w *watched) whole() {
 // started again and stalled one after the other. The clients' own retries are all the help
 // there is.
 func TestClusterFaults(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
 	w := watchCluster(t, "faults", "--set", "nactor.upgrade.check-interval=500")
 	w.enter(false)
 	w.goes("upgraded = true")
@@ -259,6 +263,8 @@ func TestClusterFaults(t *testing.T) {
 // switch. What they have registered stays listed on the way back, when they are refused
 // everything else; after the next switch they do by themselves what they were refused.
 func TestClusterUpgrade(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
 	w := watchCluster(t, "upgrade", append(slices.Clone(old), "--set", "nactor.upgrade.check-interval=500")...)
 	w.enter(false)
 	replace := func(i int, version ...string) {

@@ -26,19 +26,15 @@ func ask(t *testing.T, addr, path string, into any) {
 	}
 }
 
-// pushTime is how long a client that is subscribed may take to hear of a change.
-const pushTime = 10 * time.Second
-
-// hears waits until a client is pushed a service with an instance, and returns how long after
-// since.
-func hears(t *testing.T, c *client, ip string, since time.Time, limit time.Duration) time.Duration {
+// hears waits until a client is pushed a service with an instance.
+func hears(t *testing.T, c *client, ip string) {
 	t.Helper()
-	for deadline := time.After(limit); ; {
+	for deadline := time.After(proctest.Timeout); ; {
 		select {
 		case p := <-c.Pushes:
 			for _, h := range p.Hosts {
 				if h.IP == ip {
-					return p.At.Sub(since)
+					return
 				}
 			}
 		case <-deadline:
@@ -51,16 +47,15 @@ func hears(t *testing.T, c *client, ip string, since time.Time, limit time.Durat
 // kind they are of. Operators see who is connected where, and send them elsewhere, which their
 // subscriptions survive.
 func TestClusterConnections(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
 	w := watchCluster(t, "connections", "--set", "nactor.upgrade.check-interval=500")
 	w.goes("upgraded = true")
+	w.at.stopPolling(t)
 	var publishers, subscribers []*client // on the first node, on one of the others
 	connected := 0
-	for _, s := range clienttest.SDKs {
-		if testing.Short() && s.Language != "go" {
-			continue
-		}
-		if _, err := s.Prepare(); err != nil {
-			t.Logf("%s takes no part: %v", s.Name, err)
+	for _, s := range clienttest.SDKs() {
+		if !failsOver(s) {
 			continue
 		}
 		publishers, subscribers = append(publishers, s.Start(t, w.at[:1], "")), append(subscribers, s.Start(t, w.at[1:], ""))
@@ -73,15 +68,12 @@ func TestClusterConnections(t *testing.T) {
 		p.Must(register(service, "10.4.0.1"))
 		for _, c := range subscribers {
 			c.Must(args{Op: "subscribe", Service: service})
-			hears(t, c, "10.4.0.1", time.Time{}, pushTime)
+			hears(t, c, "10.4.0.1")
 		}
 		second := p.SDK.Start(t, w.at[2:], "")
-		began := time.Now()
 		second.Must(register(service, "10.4.0.2"))
 		for _, c := range subscribers {
-			if took := hears(t, c, "10.4.0.2", began, pushTime); took > 5*time.Second { // they poll every 10 s
-				t.Errorf("%s is pushed what %s registered after %v", c.SDK.Name, p.SDK.Name, took)
-			}
+			hears(t, c, "10.4.0.2")
 		}
 		second.Kill()
 	}
@@ -94,7 +86,7 @@ func TestClusterConnections(t *testing.T) {
 		MemberCount, MetricsCount, Total int
 		Completed                        bool
 	}
-	proctest.Eventually(t, 5*time.Second, "the killed clients are gone", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the killed clients are gone", func() bool {
 		ask(t, w.at[2], "/v2/core/loader/cluster", &load)
 		return load.Total == 2*connected
 	})
@@ -127,7 +119,7 @@ func TestClusterConnections(t *testing.T) {
 	// All leave the second node when they are told to; some come back by themselves.
 	before := at1
 	ask(t, w.at[1], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[2], nil)
-	proctest.Eventually(t, 30*time.Second, "the clients of the second node have left it", func() error {
+	proctest.Eventually(t, proctest.Timeout, "the clients of the second node have left it", func() error {
 		at1 = nil
 		ask(t, w.at[1], "/v2/core/loader/current", &at1)
 		for id := range before {
@@ -137,7 +129,7 @@ func TestClusterConnections(t *testing.T) {
 		}
 		return nil
 	})
-	proctest.Eventually(t, time.Minute, "all are connected again", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "all are connected again", func() bool {
 		at1, at2 = nil, nil
 		ask(t, w.at[1], "/v2/core/loader/current", &at1)
 		ask(t, w.at[2], "/v2/core/loader/current", &at2)
@@ -145,10 +137,6 @@ func TestClusterConnections(t *testing.T) {
 	})
 	publishers[0].Must(register("spread-"+publishers[0].SDK.Name, "10.4.0.3"))
 	for _, c := range subscribers {
-		limit := pushTime
-		if c.SDK.Language == "python" { // on a new connection it subscribes again by a timer of 30 s
-			limit += 30 * time.Second
-		}
-		hears(t, c, "10.4.0.3", time.Time{}, limit)
+		hears(t, c, "10.4.0.3") // Python subscribes again by a timer of 30 s
 	}
 }

@@ -42,7 +42,7 @@ func guarded(t *testing.T, set ...string) *proctest.Server {
 		_, err := signedIn(s.Addr, http.MethodPost, path, v)
 		return err == nil
 	}
-	proctest.Eventually(t, 10*time.Second, "the administrator", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the administrator", func() bool {
 		return admin("/v1/auth/users", url.Values{"username": {"reader"}, "password": {userPassword}})
 	})
 	if !admin("/v1/auth/users", url.Values{"username": {"writer"}, "password": {userPassword}}) {
@@ -92,12 +92,11 @@ func healthy(addr, service string) bool {
 
 // Clients with a name and a password do what their roles allow, beyond the life of a token.
 func TestCredentials(t *testing.T) {
+	t.Parallel()
 	s := guarded(t)
 	t.Run("sdk", func(t *testing.T) {
-		each(t, func(t *testing.T, sdk sdk) {
-			if sdk.Language == "rust" {
-				t.Skip("its runner takes no password")
-			}
+		takesPassword := func(s sdk) bool { return s.Language != "rust" }
+		eachOf(t, takesPassword, func(t *testing.T, sdk sdk) {
 			as := func(user, password string) *client {
 				c := sdk.Run(t)
 				// Some clients say here already that the password is wrong.
@@ -110,7 +109,7 @@ func TestCredentials(t *testing.T) {
 			writer := as("writer", userPassword)
 			writer.Must(register(service, "10.2.1.1"))
 			begin := time.Now()
-			proctest.Eventually(t, 5*time.Second, "registered", func() bool { return healthy(s.Addr, service) })
+			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, service) })
 
 			reader := as("reader", userPassword)
 			if h := reader.Must(args{Op: "list", Service: service}).Hosts; len(h) != 1 {
@@ -134,28 +133,29 @@ func TestCredentials(t *testing.T) {
 				t.Error("the instance has gone with the first token")
 			}
 			writer.Must(register("late-"+sdk.Name, "10.2.1.4"))
-			proctest.Eventually(t, 5*time.Second, "registered with a new token", func() bool { return healthy(s.Addr, "late-"+sdk.Name) })
+			proctest.Eventually(t, proctest.Timeout, "registered with a new token", func() bool { return healthy(s.Addr, "late-"+sdk.Name) })
 		})
 	})
 }
 
 // Clients of 2.x connect by TLS, with the settings that they have for Nacos.
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ca := tlsporttest.NewAuthority(t, dir)
 	cert, key := ca.IssueFiles(t, dir, "server")
 	const prefix = "nacos.remote.server.rpc.tls."
 	s := guarded(t, prefix+"enableTls=true", prefix+"certChainFile=file:"+cert, prefix+"certPrivateKey="+key, prefix+"compatibility=false")
 	t.Run("sdk", func(t *testing.T) {
-		each(t, func(t *testing.T, sdk sdk) {
-			if !slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, sdk.Name) {
-				t.Skip("it knows no TLS")
-			}
+		hasTLS := func(s sdk) bool {
+			return slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, s.Name)
+		}
+		eachOf(t, hasTLS, func(t *testing.T, sdk sdk) {
 			c := sdk.Run(t)
 			// Python's demands a certificate of its own, whether the server does or not.
 			c.Must(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: "writer", Password: userPassword, CA: ca.File, Cert: cert, Key: key})
 			c.Must(register("tls-"+sdk.Name, "10.2.2.1"))
-			proctest.Eventually(t, 5*time.Second, "registered", func() bool { return healthy(s.Addr, "tls-"+sdk.Name) })
+			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, "tls-"+sdk.Name) })
 		})
 	})
 }

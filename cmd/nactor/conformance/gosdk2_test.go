@@ -15,9 +15,10 @@ import (
 // The naming API of the Go SDK for 2.x in full: every method that it exports, with what
 // applications rely on.
 func TestGoSDK2(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
-	i := slices.IndexFunc(clienttest.SDKs, func(s sdk) bool { return s.Language == "go" && s.Connected })
-	sdk := clienttest.SDKs[i]
+	at.stopPolling(t)
+	sdk := clienttest.Named("go-2.3.2")
 	c, consumer := sdk.Start(t, at, ""), sdk.Start(t, at, "")
 	const service = "api"
 	of := func(op string) args { return args{Op: op, Service: service} }
@@ -31,7 +32,7 @@ func TestGoSDK2(t *testing.T) {
 	// pushed waits for a push with these instances.
 	pushed := func(want ...string) {
 		t.Helper()
-		for deadline := time.After(5 * time.Second); ; {
+		for deadline := time.After(proctest.Timeout); ; {
 			select {
 			case p := <-consumer.Pushes:
 				if slices.Equal(ips(p.Hosts), want) {
@@ -67,7 +68,7 @@ func TestGoSDK2(t *testing.T) {
 	b.Op, b.IPs = "batch", []string{"10.3.0.2", "10.3.0.3"}
 	c.Must(b) // in place of what the client published before
 	pushed("10.3.0.2 1 ", "10.3.0.3 1 ")
-	proctest.Eventually(t, 5*time.Second, "listed by HTTP", func() bool { return at.all(t, "", group, service, count(2)) })
+	proctest.Eventually(t, proctest.Timeout, "listed by HTTP", func() bool { return at.all(t, "", group, service, count(2)) })
 
 	s := consumer.Must(of("service"))
 	if len(s.Hosts) != 2 || s.Services[0] != group+"@@"+service || !s.Serves {
@@ -104,15 +105,15 @@ func TestGoSDK2(t *testing.T) {
 	persistent := register(service+"-kept", "10.3.0.4")
 	persistent.Ephemeral = false
 	c.Must(persistent)
-	proctest.Eventually(t, 5*time.Second, "the persistent instance", func() bool { return at.all(t, "", group, service+"-kept", count(1)) })
+	proctest.Eventually(t, proctest.Timeout, "the persistent instance", func() bool { return at.all(t, "", group, service+"-kept", count(1)) })
 	persistent.Op = "deregister"
 	c.Must(persistent)
-	proctest.Eventually(t, 5*time.Second, "the persistent instance is gone", func() bool { return at.all(t, "", group, service+"-kept", count(0)) })
+	proctest.Eventually(t, proctest.Timeout, "the persistent instance is gone", func() bool { return at.all(t, "", group, service+"-kept", count(0)) })
 
 	gone := register(service, "10.3.0.2")
 	gone.Op = "deregister"
 	c.Must(gone)
 	consumer.Must(register(service+"-last", "10.3.0.6"))
 	consumer.Must(args{Op: "close"})
-	proctest.Eventually(t, 5*time.Second, "what a closed client published is gone", func() bool { return at.all(t, "", group, service+"-last", count(0)) })
+	proctest.Eventually(t, proctest.Timeout, "what a closed client published is gone", func() bool { return at.all(t, "", group, service+"-last", count(0)) })
 }

@@ -37,6 +37,16 @@ func server(t *testing.T) (at addrs, own *proctest.Server) {
 	return addrs{own.Addr}, own
 }
 
+// stopPolling tells clients to cache lists for an hour, so what they learn was pushed.
+func (at addrs) stopPolling(t testing.TB) {
+	t.Helper()
+	for _, entry := range []string{"pushCacheMillis", "defaultCacheMillis"} {
+		if err := proctest.OK(proctest.Send(at[0], "", http.MethodPut, "/nacos/v1/ns/operator/switches?value=3600000&entry="+entry, "")); err != nil {
+			t.Fatalf("set %s: %v", entry, err)
+		}
+	}
+}
+
 // all reports whether every server lists hosts of the service for which ok is true.
 func (at addrs) all(t testing.TB, namespace, group, service string, ok func([]host) bool) bool {
 	t.Helper()

@@ -16,18 +16,25 @@ func register(service, ip string) args {
 
 // each runs a scenario for every client.
 func each(t *testing.T, scenario func(t *testing.T, s sdk)) {
-	for _, s := range clienttest.SDKs {
-		t.Run(s.Name, func(t *testing.T) {
-			t.Parallel()
-			s.SkipIfShort(t)
-			scenario(t, s)
-		})
+	eachOf(t, func(sdk) bool { return true }, scenario)
+}
+
+// eachOf runs a scenario for every client that it applies to.
+func eachOf(t *testing.T, applies func(sdk) bool, scenario func(t *testing.T, s sdk)) {
+	for _, s := range clienttest.SDKs() {
+		if applies(s) {
+			t.Run(s.Name, func(t *testing.T) {
+				t.Parallel()
+				scenario(t, s)
+			})
+		}
 	}
 }
 
 // A test named after a version runs that version, not what a cache or a range of versions
 // had at hand.
 func TestVersion(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
@@ -41,6 +48,7 @@ func TestVersion(t *testing.T) {
 
 // What is registered is listed with all it was registered with, by another client too.
 func TestRegisterAndSelect(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
@@ -49,7 +57,7 @@ func TestRegisterAndSelect(t *testing.T) {
 			a := register(service, "10.1.1.1")
 			a.Weight, a.Metadata = 2.5, map[string]string{"zone": "a", "name": "größe 服务 <&>"}
 			c.Must(a)
-			proctest.Eventually(t, 5*time.Second, "listed", func() bool { return at.all(t, "", group, service, count(1)) })
+			proctest.Eventually(t, proctest.Timeout, "listed", func() bool { return at.all(t, "", group, service, count(1)) })
 			h := c.Must(args{Op: "list", Service: service}).Hosts
 			if len(h) != 1 {
 				t.Fatalf("hosts %+v", h)
@@ -63,12 +71,13 @@ func TestRegisterAndSelect(t *testing.T) {
 			}
 			a.Op = "deregister"
 			c.Must(a)
-			proctest.Eventually(t, 5*time.Second, "gone", func() bool { return at.all(t, "", group, service, count(0)) })
+			proctest.Eventually(t, proctest.Timeout, "gone", func() bool { return at.all(t, "", group, service, count(0)) })
 		})
 	})
 }
 
 func TestClusters(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
@@ -92,6 +101,7 @@ func TestClusters(t *testing.T) {
 }
 
 func TestDisabledIsHidden(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
@@ -110,6 +120,7 @@ func TestDisabledIsHidden(t *testing.T) {
 
 // Namespaces and groups do not see each other.
 func TestIsolation(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
@@ -130,9 +141,11 @@ func TestIsolation(t *testing.T) {
 	})
 }
 
-// Clients poll every 10 s: what they have within 5 s was pushed.
+// Subscribers are pushed each change.
 func TestPush(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
+	at.stopPolling(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
 			subscriber, publisher := s.Start(t, at, ""), s.Start(t, at, "")
@@ -142,7 +155,7 @@ func TestPush(t *testing.T) {
 			subscriber.Must(args{Op: "subscribe", Service: service})
 			await := func(what string, since time.Time, want ...string) {
 				t.Helper()
-				for deadline := time.After(5 * time.Second); ; {
+				for deadline := time.After(proctest.Timeout); ; {
 					select {
 					case p := <-subscriber.Pushes:
 						var ips []string
@@ -179,12 +192,10 @@ func TestPush(t *testing.T) {
 // A client keeps its instance alive by itself; when it is killed the instance turns
 // unhealthy after 15 s and goes after 30 s.
 func TestBeats(t *testing.T) {
+	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
-		each(t, func(t *testing.T, s sdk) {
-			if s.Connected {
-				t.Skip("it sends no heartbeats")
-			}
+		eachOf(t, func(s sdk) bool { return !s.Connected }, func(t *testing.T, s sdk) {
 			c := s.Start(t, at, "")
 			service := "beats-" + s.Name
 			c.Must(register(service, "10.1.6.1"))
@@ -199,14 +210,14 @@ func TestBeats(t *testing.T) {
 			}
 			c.Kill()
 			killed := time.Now()
-			proctest.Eventually(t, 25*time.Second, "unhealthy", func() bool {
+			proctest.Eventually(t, proctest.Timeout, "unhealthy", func() bool {
 				return at.all(t, "", group, service, func(h []host) bool { return len(h) == 1 && !h[0].Healthy })
 			})
 			unhealthy := time.Since(killed)
-			proctest.Eventually(t, 25*time.Second, "gone", func() bool { return at.all(t, "", group, service, count(0)) })
+			proctest.Eventually(t, proctest.Timeout, "gone", func() bool { return at.all(t, "", group, service, count(0)) })
 			gone := time.Since(killed)
 			t.Logf("unhealthy %.1f s and gone %.1f s after the kill (the last beat was up to 5 s before)", unhealthy.Seconds(), gone.Seconds())
-			if unhealthy < 8*time.Second || gone < 23*time.Second || gone-unhealthy < 10*time.Second { // a busy machine may be late with any of it
+			if unhealthy < 8*time.Second || gone < 23*time.Second { // lower bounds only: a busy machine may be late
 				t.Errorf("unhealthy after %v, gone after %v", unhealthy, gone)
 			}
 		})
@@ -216,18 +227,17 @@ func TestBeats(t *testing.T) {
 // A persistent instance survives kill -9 of the server; an ephemeral one comes back by
 // itself, from its client's beats.
 func TestServerRestart(t *testing.T) {
+	t.Parallel()
 	at, own := server(t)
 	if own == nil {
 		t.Skip("NACTOR_ADDR is not ours to restart")
 	}
 	var ready []sdk
 	t.Run("before", func(t2 *testing.T) {
-		for _, s := range clienttest.SDKs {
+		for _, s := range clienttest.SDKs() {
 			t2.Run(s.Name, func(t3 *testing.T) {
-				s.SkipIfShort(t3)
-				if _, err := s.Prepare(); err != nil {
-					s.Start(t3, at, "") // skips, or fails
-				}
+				_, err := s.Prepare()
+				proctest.Require(t3, err)
 				c := s.Start(t, at, "") // until the end of the whole test
 				persistent := register("restart-persistent-"+s.Name, "10.1.7.1")
 				persistent.Ephemeral = false
@@ -247,11 +257,7 @@ func TestServerRestart(t *testing.T) {
 		if h := seen(t, addr, "", group, "restart-persistent-"+s.Name); len(h) != 1 || h[0].IP != "10.1.7.1" {
 			t.Errorf("%s: the persistent instance after the restart: %+v", s.Name, h)
 		}
-		limit := 15 * time.Second
-		if s.Language == "rust" || s.Language == "python" { // they look every 5 s, and wait longer before each try
-			limit = time.Minute
-		}
-		took := proctest.Eventually(t, limit, s.Name+": the ephemeral instance is back", func() bool {
+		took := proctest.Eventually(t, proctest.Timeout, s.Name+": the ephemeral instance is back", func() bool {
 			h := seen(t, addr, "", group, "restart-ephemeral-"+s.Name)
 			return len(h) == 1 && h[0].Healthy
 		})

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -50,11 +51,7 @@ func startBrowser(t *testing.T) *browser {
 		}
 	}
 	if bin == "" {
-		const missing = "there is no Chromium: the web console is not tested (apt-get install chromium)"
-		if os.Getenv("CI") != "" {
-			t.Fatal(missing)
-		}
-		t.Skip(missing)
+		proctest.Require(t, errors.New("there is no Chromium for the web console (Debian: chromium)"))
 	}
 	theirs, send, err := os.Pipe()
 	if err != nil {
@@ -146,7 +143,7 @@ func (b *browser) call(session, method string, params, result any) {
 				b.t.Fatalf("%s: %v", method, err)
 			}
 		}
-	case <-time.After(30 * time.Second):
+	case <-time.After(proctest.Timeout):
 		b.t.Fatalf("%s: the browser does not answer", method)
 	}
 }
@@ -237,7 +234,7 @@ func (p *page) until(what, expression string) {
 			p.t.Logf("the page at %v:\n%v", p.eval("location.href"), p.eval("document.body?.innerText"))
 		}
 	}()
-	proctest.Eventually(p.t, 40*time.Second, what, func() bool { return p.eval("Boolean("+expression+")") == true })
+	proctest.Eventually(p.t, proctest.Timeout, what, func() bool { return p.eval("Boolean("+expression+")") == true })
 	holds = true
 }
 

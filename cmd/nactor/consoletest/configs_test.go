@@ -3,7 +3,6 @@ package consoletest
 import (
 	"net/http"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -24,7 +23,7 @@ func TestConfigurations(t *testing.T) {
 	}
 	clientsRead := func(text string) {
 		t.Helper()
-		proctest.Eventually(t, 5*time.Second, "clients read "+text, func() bool {
+		proctest.Eventually(t, proctest.Timeout, "clients read "+text, func() bool {
 			a, err := proctest.Send(s.Addr, "", "GET", "/nacos/v1/cs/configs?dataId=orders.yaml&group=SHOP", "")
 			return err == nil && a.Body == text
 		})

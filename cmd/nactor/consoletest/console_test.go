@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -46,9 +45,9 @@ func TestServices(t *testing.T) {
 	pushed := subscribe(t, s.Addr, "orders")
 	p.sees(subscriberAgent)
 	p.click("Take offline")
-	proctest.Eventually(t, 5*time.Second, "a subscriber is told that there is no instance", func() bool { return strings.Contains(pushed(), `"hosts":[]`) })
+	proctest.Eventually(t, proctest.Timeout, "a subscriber is told that there is no instance", func() bool { return strings.Contains(pushed(), `"hosts":[]`) })
 	p.click("Put online")
-	proctest.Eventually(t, 5*time.Second, "a subscriber is told that the instance is back", func() bool { return strings.Contains(pushed(), "10.0.0.5") })
+	proctest.Eventually(t, proctest.Timeout, "a subscriber is told that the instance is back", func() bool { return strings.Contains(pushed(), "10.0.0.5") })
 }
 
 // Where sign-in is on, the first administrator is made with the code of the server, signs in, and
@@ -59,7 +58,7 @@ func TestSignIn(t *testing.T) {
 	p := b.open(s.Addr, "#/services")
 	p.sees("The first administrator")
 	var code string
-	proctest.Eventually(t, 10*time.Second, "the server offers a code", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the server offers a code", func() bool {
 		text, err := os.ReadFile(s.Home + "/data/first-admin.code")
 		code = strings.TrimSpace(string(text))
 		return err == nil && code != ""
@@ -148,7 +147,7 @@ func TestPlainAddress(t *testing.T) {
 	p.fill("Password", "correct horse")
 	p.press("Enter")
 	turnOff()
-	proctest.Eventually(t, 5*time.Second, "the switch is off", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the switch is off", func() bool {
 		return strings.Contains(must(t, s.Addr, "GET", "/v1/ns/operator/switches"), `"pushEnabled":false`)
 	})
 }
@@ -202,7 +201,7 @@ func TestClusters(t *testing.T) {
 	p.eval("document.querySelector('th input').click()")
 	p.sees("2 chosen")
 	p.until("the button for all is there", "[...document.querySelectorAll('.chosen button')].find(b => b.innerText === 'Take offline')?.click() ?? true")
-	proctest.Eventually(t, 5*time.Second, "clients are given the rest", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "clients are given the rest", func() bool {
 		list := must(t, s.Addr, "GET", "/v1/ns/instance/list?serviceName=orders")
 		return strings.Contains(list, "10.0.0.5") && !strings.Contains(list, "10.0.0.6") && !strings.Contains(list, "10.0.0.7")
 	})

@@ -93,16 +93,12 @@ func keepBusy(t *testing.T, addr string) {
 // axe checks a page for what keeps people with disabilities out.
 const axe = "axe-core@4.14.1"
 
-// readAxe returns its script, or "" where it cannot be had.
+// readAxe returns its script.
 func readAxe(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if out, err := exec.Command("npm", "install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--no-fund", axe).CombinedOutput(); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("npm install %s: %v\n%s", axe, err, out)
-		}
-		t.Logf("accessibility is not checked, there is no %s: %v\n%s", axe, err, out)
-		return ""
+		proctest.Require(t, fmt.Errorf("npm install %s: %w\n%s", axe, err, out))
 	}
 	script, err := os.ReadFile(filepath.Join(dir, "node_modules/axe-core/axe.min.js"))
 	if err != nil {
@@ -128,9 +124,7 @@ func TestPages(t *testing.T) {
 		if *screenshots != "" && what.name == "overview" {
 			p.until("the charts have something to show", `/[23]\d seconds ago/.test(document.body.innerText)`)
 		}
-		if script != "" {
-			p.eval(script + "; true")
-		}
+		p.eval(script + "; true")
 		for size, wide := range map[string][2]int{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}} {
 			for look, dark := range map[string]bool{"light": false, "dark": true} {
 				p.look(wide[0], wide[1], dark)
@@ -138,7 +132,7 @@ func TestPages(t *testing.T) {
 				if *screenshots != "" {
 					p.shoot(filepath.Join(*screenshots, name+".png"))
 				}
-				if script == "" || dark && size == "tablet" { // its colours are those of the others
+				if dark && (size == "tablet" || testing.Short()) { // a tablet's colours are those of the others
 					continue
 				}
 				if found := p.eval(`axe.run().then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact))

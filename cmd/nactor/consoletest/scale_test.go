@@ -11,10 +11,8 @@ import (
 // How soon pages are there with 10,000 services of 10 instances each and 10,000 configurations. Times are printed,
 // not judged: machines differ.
 func TestManyServices(t *testing.T) {
-	services := 10_000
-	if testing.Short() {
-		services = 1000
-	}
+	proctest.Long(t)
+	const services = 10_000
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	must(t, s.Addr, "PUT", "/v1/ns/operator/switches?entry=check&value=false") // nobody sends heartbeats

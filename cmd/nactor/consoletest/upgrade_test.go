@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -12,6 +11,7 @@ import (
 // An operator follows three nodes from 1.X to 2.0, back, and up again, and closes double write. The
 // page goes on by itself when its own node is replaced.
 func TestUpgrade(t *testing.T) {
+	proctest.Long(t)
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)
 	for i := range specs {
@@ -25,7 +25,7 @@ func TestUpgrade(t *testing.T) {
 	nodes := proctest.StartAll(t, first)
 	replace := func(i int, args []string) {
 		t.Helper()
-		nodes[i].Stop(20 * time.Second)
+		nodes[i].Stop(proctest.Timeout)
 		nodes[i] = nodes[i].RestartAs(args...)
 	}
 	p := b.open(specs[0].Addr, "#/upgrade")
@@ -58,7 +58,7 @@ func TestUpgrade(t *testing.T) {
 	p.click("Close for good")
 	p.sees("The logic of 2.0 is in force, for good.")
 	for _, n := range nodes {
-		proctest.Eventually(t, 5*time.Second, "double write is closed on each node", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "double write is closed on each node", func() bool {
 			return strings.Contains(must(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 )
 
 // placed counts the hosts of this test process.
@@ -42,7 +41,7 @@ func StartAll(t testing.TB, specs []Spec) []*Server {
 		servers[i] = spec.Launch(t)
 	}
 	for _, s := range servers {
-		if err := s.Ready(time.Minute); err != nil {
+		if err := s.Ready(Timeout); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -113,7 +113,7 @@ type Spec struct {
 func Start(t testing.TB, home string, args ...string) *Server {
 	t.Helper()
 	s := Launch(t, home, args...)
-	if err := s.Ready(20 * time.Second); err != nil {
+	if err := s.Ready(Timeout); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -135,7 +135,7 @@ func (s *Server) RestartAs(args ...string) *Server {
 	spec := s.spec
 	spec.Args = args
 	again := spec.Launch(s.t)
-	if err := again.Ready(20 * time.Second); err != nil {
+	if err := again.Ready(Timeout); err != nil {
 		s.t.Fatal(err)
 	}
 	return again

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// Timeout bounds a wait that only has to detect a hang. It says nothing about speed: the
+// simulator checks timing in virtual time, and package bench measures rates.
+const Timeout = time.Minute
+
 // Eventually waits until a condition holds, and returns how long that took. The error of a
 // condition says what is missing. A condition that does not hold in time fails the test.
 func Eventually[C func() bool | func() error](t testing.TB, within time.Duration, what string, condition C) time.Duration {

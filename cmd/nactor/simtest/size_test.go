@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/proctest"
+
 	"nactor/cluster/simnet"
 	"nactor/naming"
 )
 
 // TestSizes measures what a cluster costs, and how soon it does what it promises, with 3 to 25 nodes. docs/sizing.md has the table.
 func TestSizes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("short: measures clusters of up to 25 nodes")
-	}
+	proctest.Long(t)
 	const registrations = 200
 	for _, size := range []int{3, 5, 9, 15, 25} {
 		var names []string

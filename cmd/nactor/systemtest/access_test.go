@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/bench"
 	"nactor/cmd/nactor/proctest"
@@ -38,6 +37,7 @@ func (c *client) signIn(user, password string) string {
 
 // What is changed of the users on one node holds on the others at once, wherever they are kept.
 func TestAccessOfACluster(t *testing.T) {
+	t.Parallel()
 	t.Run("embedded", func(t *testing.T) { accessOfACluster(t) })
 	t.Run("database", func(t *testing.T) {
 		accessOfACluster(t, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").Settings()...)
@@ -74,7 +74,7 @@ func accessOfACluster(t *testing.T, args ...string) {
 		}
 		here.must(http.MethodPost, auth+"/roles", as(admin, "username", name, "role", "R"))
 		here.must(http.MethodPost, auth+"/permissions", as(admin, "role", "R", "resource", ":*:*", "action", "r"))
-		proctest.Eventually(t, 5*time.Second, "the role counts on another node", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "the role counts on another node", func() bool {
 			code, _, _ := there.do(http.MethodGet, list, as(token, "pageNo", "1", "pageSize", "9"))
 			return code == 200
 		})
@@ -82,7 +82,7 @@ func accessOfACluster(t *testing.T, args ...string) {
 		if here.signIn(name, "second") == "" {
 			t.Errorf("the new password of %s does not work on another node", name)
 		}
-		proctest.Eventually(t, 5*time.Second, "the old password is over", func() bool { return here.signIn(name, "first") == "" })
+		proctest.Eventually(t, proctest.Timeout, "the old password is over", func() bool { return here.signIn(name, "first") == "" })
 	}
 }
 
@@ -98,7 +98,7 @@ func TestFirstAdministrator(t *testing.T) {
 		t.Fatal("there is a password that everybody knows")
 	}
 	code := filepath.Join(s.Home, "data", "first-admin.code")
-	proctest.Eventually(t, 5*time.Second, "the code", func() bool { _, err := os.Stat(code); return err == nil })
+	proctest.Eventually(t, proctest.Timeout, "the code", func() bool { _, err := os.Stat(code); return err == nil })
 	for _, args := range [][]string{
 		{"user", "create", "nacos", "--admin", "--home", s.Home}, {"login", "--server", s.Addr}, {"members", "--server", s.Addr},
 		{"user", "create", "second", "--admin", "--server", s.Addr}, {"actors", "--server", s.Addr},
@@ -107,8 +107,8 @@ func TestFirstAdministrator(t *testing.T) {
 			t.Fatalf("%v: %v\n%s", args, err, out)
 		}
 	}
-	proctest.Eventually(t, 5*time.Second, "the code is over", func() bool { _, err := os.Stat(code); return err != nil })
-	s.Stop(20 * time.Second)
+	proctest.Eventually(t, proctest.Timeout, "the code is over", func() bool { _, err := os.Stat(code); return err != nil })
+	s.Stop(proctest.Timeout)
 
 	// Who has lost all passwords, but not the machine.
 	t.Setenv("NACTOR_PASSWORD", "battery staple")
@@ -116,7 +116,7 @@ func TestFirstAdministrator(t *testing.T) {
 		t.Fatal(err, out)
 	}
 	s = s.Restart()
-	proctest.Eventually(t, 5*time.Second, "the new password", func() bool { return c.signIn("nacos", "battery staple") != "" })
+	proctest.Eventually(t, proctest.Timeout, "the new password", func() bool { return c.signIn("nacos", "battery staple") != "" })
 	if c.signIn("nacos", adminPassword) != "" {
 		t.Error("the old password still works")
 	}
@@ -129,6 +129,7 @@ func TestFirstAdministrator(t *testing.T) {
 // Anybody can register an instance at this server's own address and choose the path that is asked
 // there. That must not make an administrator, also where nobody has to sign in.
 func TestOwnHealthChecksAreNobody(t *testing.T) {
+	t.Parallel()
 	s := proctest.Start(t, t.TempDir())
 	c := newClient(t, s.Addr)
 	port := s.Addr[strings.LastIndexByte(s.Addr, ':')+1:]
@@ -144,14 +145,15 @@ func TestOwnHealthChecksAreNobody(t *testing.T) {
 	c.must(http.MethodPut, "/nacos/v1/ns/cluster", url.Values{"serviceName": {"trap"}, "clusterName": {"DEFAULT"}, "checkPort": {port}, "useInstancePort4Check": {"true"},
 		"healthChecker": {`{"type":"HTTP","path":"` + path + `","headers":"Nactor-Health-Check:|X:y","expectedResponseCode":200}`}})
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"trap"}, "ip": {"127.0.0.1"}, "port": {port}, "ephemeral": {"false"}})
-	proctest.Eventually(t, 30*time.Second, "the check is refused", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the check is refused", func() bool {
 		return strings.Contains(s.Log("audit.log"), "GET "+path) && !c.healthOf("trap", own)
 	})
 }
 
-// Heartbeats that bring a token are nearly as fast as those to a server that asks for none: turns of
-// both, side by side, until their ratio is plain.
+// A token adds little to the CPU time of a heartbeat. Servers with and without authentication
+// take turns until the median ratio is clear.
 func TestTokensAreCheap(t *testing.T) {
+	proctest.Long(t)
 	secret, err := nactor(t, "secret")
 	if err != nil {
 		t.Fatal(secret, err)
@@ -167,15 +169,17 @@ func TestTokensAreCheap(t *testing.T) {
 		guarded.must(http.MethodPost, "/nacos/v1/auth/"+what, admin)
 	}
 	query.Set("accessToken", guarded.signIn("app", "battery"))
-	rate := func(c *client) float64 {
+	cost := func(c *client) float64 {
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
-		return load(t, c.addr, bench.Load{Connections: 8, Count: 5000, Request: func(int) []byte { return raw }}).Rate()
+		before := c.processorTime()
+		load(t, c.addr, bench.Load{Count: 30_000, Request: func(int) []byte { return raw }})
+		return c.processorTime() - before
 	}
 	var ratios []float64
 	for len(ratios) < 60 {
-		a, b := rate(open), rate(guarded)
-		ratios = append(ratios, b/a)
+		without, with := cost(open), cost(guarded)
+		ratios = append(ratios, without/with)
 		slices.Sort(ratios)
 		if middle := ratios[len(ratios)/2]; len(ratios) >= 7 && middle >= 0.9 {
 			t.Logf("%.2f after %d turns", middle, len(ratios))

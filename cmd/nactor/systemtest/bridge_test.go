@@ -64,7 +64,7 @@ func (s *sides) show(applications ...int) {
 		want = append(want, fmt.Sprint(app(i).IP, ":80"))
 	}
 	all := strings.Join(want, " ")
-	proctest.Eventually(s, 10*time.Second, "both sides to list "+all, func() error {
+	proctest.Eventually(s, proctest.Timeout, "both sides to list "+all, func() error {
 		if here, there := s.listedHere(), s.there.Listed(bridged); here != all || there != all {
 			return fmt.Errorf("here %q, there %q", here, there)
 		}
@@ -138,7 +138,7 @@ func TestBridge(t *testing.T) {
 			s.registerHere(2)
 			s.there.PutConfig("old", "a: 1")
 			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours"}})
-			proctest.Eventually(t, 10*time.Second, "the old server to list its application", func() bool { return s.there.Listed(bridged) != "" })
+			proctest.Eventually(t, proctest.Timeout, "the old server to list its application", func() bool { return s.there.Listed(bridged) != "" })
 			out, err := nactor(t, "bridge", "start", "--to", s.there.Addr, "--server", s.here.addr, "--preview")
 			if err != nil || !strings.Contains(out, "listed here, too\n  public@@DEFAULT_GROUP@@s: 1\n") || !strings.Contains(out, "copied here\n  public/g/old\n") || s.there.Config("new") != nil {
 				t.Errorf("%v %s", err, out)
@@ -172,7 +172,7 @@ func TestBridge(t *testing.T) {
 
 			// The server starts again: what has moved here stays listed there.
 			end = s.steady(2, never, always)
-			if code := server.Stop(20 * time.Second); code != 0 {
+			if code := server.Stop(proctest.Timeout); code != 0 {
 				t.Error("exit code", code)
 			}
 			server.Restart()
@@ -195,7 +195,7 @@ func TestBridge(t *testing.T) {
 			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"contested"}, "group": {"g"}, "content": {"earlier"}})
 			s.there.PutConfig("contested", "later")
 			s.there.Restart()
-			proctest.Eventually(t, 10*time.Second, "the copies to be back", func() bool {
+			proctest.Eventually(t, proctest.Timeout, "the copies to be back", func() bool {
 				return s.there.Listed(bridged) == "127.0.1.2:80"
 			})
 			s.registerThere(1)
@@ -206,11 +206,11 @@ func TestBridge(t *testing.T) {
 			// It ends when it has just registered something there, which lists do not show yet.
 			kept := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}
 			s.here.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {app(8).IP}, "port": {"80"}, "ephemeral": {"false"}})
-			proctest.Eventually(t, 10*time.Second, "the copy to be registered", func() bool { return s.there.Registered(kept, app(8).IP) })
+			proctest.Eventually(t, proctest.Timeout, "the copy to be registered", func() bool { return s.there.Registered(kept, app(8).IP) })
 			if out, err := nactor(t, "bridge", "stop", "--server", s.here.addr); err != nil {
 				t.Error(out)
 			}
-			proctest.Eventually(t, 20*time.Second, "each side to list its own", func() bool {
+			proctest.Eventually(t, proctest.Timeout, "each side to list its own", func() bool {
 				return s.listedHere() == "127.0.1.2:80" && s.there.Listed(bridged) == "127.0.1.1:80" && s.there.Listed(kept) == "" && len(s.here.list("kept")) == 2
 			})
 
@@ -237,7 +237,7 @@ func (s *sides) persistent() {
 	}
 	both := func(want int) {
 		s.Helper()
-		proctest.Eventually(s, 10*time.Second, fmt.Sprintf("both sides to list it %d times", want), func() error {
+		proctest.Eventually(s, proctest.Timeout, fmt.Sprintf("both sides to list it %d times", want), func() error {
 			if list, there := s.here.list("kept"), s.there.Listed(service); len(list) != want || strings.Count(there, in.IP) != want {
 				return fmt.Errorf("here %v, there %q", list, there)
 			}
@@ -294,7 +294,7 @@ func TestBridgeIsRefusedPersistentInstance(t *testing.T) {
 	s.show(1)
 	told := func(want bool) {
 		t.Helper()
-		proctest.Eventually(t, 30*time.Second, fmt.Sprint("that the bridge has a problem to be ", want), func() bool {
+		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("that the bridge has a problem to be ", want), func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
 			return err == nil && strings.Contains(out, "a persistent instance of service public@@DEFAULT_GROUP@@s cannot") == want
 		})
@@ -323,7 +323,7 @@ func (s *sides) config(dataID string, more ...string) string {
 // both waits until both sides have the same text; "": none.
 func (s *sides) both(dataID, want string) {
 	s.Helper()
-	proctest.Eventually(s, 10*time.Second, dataID+" to be "+want+" on both sides", func() error {
+	proctest.Eventually(s, proctest.Timeout, dataID+" to be "+want+" on both sides", func() error {
 		there := ""
 		if x := s.there.Config(dataID); x != nil {
 			there = x.Content
@@ -351,9 +351,9 @@ func TestBridgeLeavesNothingBehind(t *testing.T) {
 			s.show(1, 2)
 			s.registerHere(1)
 			end(s)
-			proctest.Eventually(t, 20*time.Second, "only what has moved to be listed", func() bool { return s.listedHere() == "127.0.1.1:80" })
+			proctest.Eventually(t, proctest.Timeout, "only what has moved to be listed", func() bool { return s.listedHere() == "127.0.1.1:80" })
 			s.leaveHere(1)
-			proctest.Eventually(t, 10*time.Second, "nothing to be listed", func() bool { return s.listedHere() == "" })
+			proctest.Eventually(t, proctest.Timeout, "nothing to be listed", func() bool { return s.listedHere() == "" })
 		})
 	}
 }
@@ -365,7 +365,7 @@ func TestBridgeToItself(t *testing.T) {
 	if out, err := nactor(t, "bridge", "start", "--to", addr, "--server", addr); err != nil {
 		t.Fatal(out)
 	}
-	proctest.Eventually(t, 10*time.Second, "the status to say so", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the status to say so", func() bool {
 		out, err := nactor(t, "bridge", "status", "--server", addr)
 		return err == nil && strings.Contains(out, "leads to itself")
 	})
@@ -380,9 +380,9 @@ func (s *sides) configurations() {
 		s.Errorf("the copy is %+v", x)
 	}
 	s.there.PutConfig("new", "b: 1") // which takes away the description
-	proctest.Eventually(s, 10*time.Second, "the description to go", func() bool { return !strings.Contains(s.config("new", "all"), "ours") })
+	proctest.Eventually(s, proctest.Timeout, "the description to go", func() bool { return !strings.Contains(s.config("new", "all"), "ours") })
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours again"}, "type": {"yaml"}, "use": {"ours only"}})
-	proctest.Eventually(s, 10*time.Second, "type and description to be there", func() bool {
+	proctest.Eventually(s, proctest.Timeout, "type and description to be there", func() bool {
 		x := s.there.Config("new")
 		return x.Desc == "ours again" && x.Type == "yaml"
 	})
@@ -413,7 +413,7 @@ func (s *sides) configurations() {
 	// Clients may use a namespace that nobody has created. What is there is copied once.
 	before := s.there.ConfigWrites()
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"tenant": {"nowhere"}, "dataId": {"n"}, "group": {"g"}, "content": {"n: 1"}})
-	proctest.Eventually(s, 10*time.Second, "the copy", func() bool { return s.there.ConfigWrites() > before })
+	proctest.Eventually(s, proctest.Timeout, "the copy", func() bool { return s.there.ConfigWrites() > before })
 	time.Sleep(3 * time.Second) // the bridge compares each second
 	if n := s.there.ConfigWrites() - before; n != 1 {
 		s.Errorf("a configuration was written %d times there", n)
@@ -447,7 +447,7 @@ func (s *sides) releases() {
 	}
 	both := func(name, there, want string) {
 		s.Helper()
-		proctest.Eventually(s, 20*time.Second, name+" to be "+want+" on both sides", func() error {
+		proctest.Eventually(s, proctest.Timeout, name+" to be "+want+" on both sides", func() error {
 			if ours, theirs := here("new", name), s.there.Release("new", there); ours != want || theirs != want {
 				return fmt.Errorf("here %q, there %q", ours, theirs)
 			}
@@ -488,11 +488,11 @@ func (s *sides) missing() {
 		for i := range many {
 			s.there.PutConfig(fmt.Sprint("many", i), "a: 1")
 		}
-		proctest.Eventually(s, 10*time.Second, "all configurations to be here", func() bool { return here() == many })
+		proctest.Eventually(s, proctest.Timeout, "all configurations to be here", func() bool { return here() == many })
 		for i := range many {
 			s.there.RemoveConfig(fmt.Sprint("many", i), true)
 		}
-		proctest.Eventually(s, 10*time.Second, "the bridge to ask", func() bool {
+		proctest.Eventually(s, proctest.Timeout, "the bridge to ask", func() bool {
 			out, err := nactor(s.T, "bridge", "status", "--server", s.here.addr)
 			return err == nil && strings.Contains(out, "12 configurations have vanished")
 		})
@@ -501,7 +501,7 @@ func (s *sides) missing() {
 	if out, err := nactor(s.T, "bridge", "missing", "removed", "--server", s.here.addr); err != nil {
 		s.Fatal(out)
 	}
-	proctest.Eventually(s, 10*time.Second, "them to go here too", func() bool { return here() == 0 })
+	proctest.Eventually(s, proctest.Timeout, "them to go here too", func() bool { return here() == 0 })
 	vanish()
 	if n := here(); n != many {
 		s.Errorf("%d configurations are here, want %d", n, many)
@@ -509,7 +509,7 @@ func (s *sides) missing() {
 	if out, err := nactor(s.T, "bridge", "missing", "lost", "--server", s.here.addr); err != nil {
 		s.Fatal(out)
 	}
-	proctest.Eventually(s, 10*time.Second, "them to be there again", func() bool { return s.there.Config("many0") != nil })
+	proctest.Eventually(s, proctest.Timeout, "them to be there again", func() bool { return s.there.Config("many0") != nil })
 }
 
 // While the other side is away, a configuration is changed on one side and removed on the other, and a release is changed on both. The bridge
@@ -526,7 +526,7 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	}
 	release := url.Values{"dataId": {"c"}, "group": {"g"}, "content": {"first"}, "tag": {"blue"}}
 	s.here.must("POST", "/nacos/v1/cs/configs", release)
-	proctest.Eventually(t, 20*time.Second, "the release to be there", func() bool { return s.there.Release("c", "tag_blue") == "first" })
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Release("c", "tag_blue") == "first" })
 	s.there.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
 	s.both("a", "2")
 
@@ -542,7 +542,7 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	s.both("a", "ours")
 	s.both("b", "theirs")
 	for _, want := range []string{"g/a: the change here counts", "g/b: the change on the other side counts", "g/c, release tag/blue: the change on the other side counts"} {
-		proctest.Eventually(t, 20*time.Second, "the status to say "+want, func() bool {
+		proctest.Eventually(t, proctest.Timeout, "the status to say "+want, func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
 			return err == nil && strings.Contains(out, want) && strings.Count(out, "changed on both sides") == 3
 		})
@@ -557,7 +557,7 @@ func TestBridgeRemovesReleasesWithConfiguration(t *testing.T) {
 	s.start()
 	s.both("a", "1")
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
-	proctest.Eventually(t, 20*time.Second, "the release to be there", func() bool { return s.there.Release("a", "tag_blue") == "2" })
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Release("a", "tag_blue") == "2" })
 	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
 	s.both("a", "")
 	if left := s.there.Release("a", "tag_blue"); left != "" {
@@ -613,7 +613,7 @@ func TestBridgeGoesOnWithAnotherNode(t *testing.T) {
 		}
 		kept := url.Values{"serviceName": {"kept"}, "ip": {app(7).IP}, "port": {"80"}, "ephemeral": {"false"}}
 		isKept := func(want bool) {
-			proctest.Eventually(t, 10*time.Second, fmt.Sprintf("the persistent instance to be there: %v", want), func() error {
+			proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("the persistent instance to be there: %v", want), func() error {
 				if s.there.Registered(nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7).IP) != want {
 					return errors.New("it is not so")
 				}

@@ -30,6 +30,7 @@ func clientsAddr(t testing.TB, httpAddr string) string {
 // Clients of 2.x that come, register, subscribe and go, half of them without a word, leave no
 // connection, service, goroutine or file behind, and no memory that grows with each of them.
 func TestClientsLeaveNothing(t *testing.T) {
+	proctest.Long(t)
 	const (
 		clients = 300
 		rounds  = 4
@@ -90,7 +91,7 @@ func TestClientsLeaveNothing(t *testing.T) {
 		if t.Failed() {
 			t.FailNow()
 		}
-		proctest.Eventually(t, 20*time.Second, "all are pushed", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "all are pushed", func() bool {
 			mu.Lock()
 			defer mu.Unlock()
 			return len(told) == clients
@@ -105,7 +106,7 @@ func TestClientsLeaveNothing(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		proctest.Eventually(t, 30*time.Second, "connections and services are gone", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "connections and services are gone", func() bool {
 			u := usage(bench.ReadUsage)
 			return u.Connections == 0 && u.Services == 0
 		})

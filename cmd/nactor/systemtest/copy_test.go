@@ -13,6 +13,7 @@ import (
 
 // A node in a copy of another's home ends, and the other does not notice.
 func TestCopiedHome(t *testing.T) {
+	t.Parallel()
 	specs := proctest.Cluster(t, 4)
 	var servers []*proctest.Server
 	var clients []*client
@@ -21,11 +22,11 @@ func TestCopiedHome(t *testing.T) {
 	}
 	for _, spec := range specs[:3] {
 		s := spec.Launch(t)
-		t.Cleanup(func() { s.Stop(10 * time.Second) })
+		t.Cleanup(func() { s.Stop(proctest.Timeout) })
 		servers, clients = append(servers, s), append(clients, newClient(t, s.Addr))
 	}
 	for _, s := range servers {
-		if err := s.Ready(20 * time.Second); err != nil {
+		if err := s.Ready(proctest.Timeout); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -35,7 +36,7 @@ func TestCopiedHome(t *testing.T) {
 	}
 	s := copied.Launch(t)
 	ended := make(chan int, 1)
-	go func() { ended <- s.Wait(40 * time.Second) }()
+	go func() { ended <- s.Wait(proctest.Timeout) }()
 	for i, open := 0, true; open; i++ {
 		select {
 		case code := <-ended:
@@ -49,7 +50,7 @@ func TestCopiedHome(t *testing.T) {
 			service := fmt.Sprintf("s%d-%d", n, i)
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", instance(service, 1))
 			for m, other := range clients {
-				proctest.Eventually(t, 5*time.Second, fmt.Sprintf("node %d lists what node %d has taken", m, n), func() bool { return len(other.list(service)) == 1 })
+				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("node %d lists what node %d has taken", m, n), func() bool { return len(other.list(service)) == 1 })
 			}
 		}
 		time.Sleep(50 * time.Millisecond) // a pace, not a wait

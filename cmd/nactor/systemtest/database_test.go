@@ -3,6 +3,7 @@ package systemtest
 import (
 	"crypto/md5"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -34,9 +35,9 @@ func (c *client) read(id string) string {
 	return body
 }
 
-// awaitChange asks to be told when a text changes, as clients of 1.x do.
-func (c *client) awaitChange(id, md5 string) (told <-chan time.Time) {
-	out := make(chan time.Time, 1)
+// awaitChange starts a long poll as 1.x clients do, and delivers its response or error.
+func (c *client) awaitChange(id, md5 string) <-chan string {
+	out := make(chan string, 1)
 	go func() {
 		probe := url.Values{"Listening-Configs": {id + "\x02G\x02" + md5 + "\x01"}}
 		req, err := http.NewRequest(http.MethodPost, "http://"+c.addr+configs+"/listener", strings.NewReader(probe.Encode()))
@@ -46,16 +47,20 @@ func (c *client) awaitChange(id, md5 string) (told <-chan time.Time) {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		req.Header.Set("Long-Pulling-Timeout", "30000")
 		resp, err := http.DefaultClient.Do(req)
-		if err == nil {
-			resp.Body.Close()
-			out <- time.Now()
+		if err != nil {
+			out <- err.Error()
+			return
 		}
+		defer resp.Body.Close()
+		body, _ := io.ReadAll(resp.Body) // what is missing fails the comparison
+		out <- string(body)
 	}()
 	return out
 }
 
 // A server on its own takes a database of each kind, and says so as Nacos does.
 func TestDatabaseOfOne(t *testing.T) {
+	t.Parallel()
 	for _, platform := range []string{databasetest.MySQL, databasetest.PostgreSQL} {
 		t.Run(platform, func(t *testing.T) {
 			d := databasetest.Start(t, platform).Create(t, "nacos")
@@ -70,7 +75,7 @@ func TestDatabaseOfOne(t *testing.T) {
 				t.Error("the password of the database is in a log")
 			}
 			checkHistoryMoves(t, s)
-			s.Stop(10 * time.Second)
+			s.Stop(proctest.Timeout)
 
 			// All of it is in the database.
 			c = newClient(t, proctest.Start(t, t.TempDir(), d.Settings()...).Addr)
@@ -81,31 +86,28 @@ func TestDatabaseOfOne(t *testing.T) {
 	}
 }
 
-// What is published on one node reaches listeners on the others much sooner than they look by themselves.
+// A node notifies the others of what it publishes, and they notify their listeners.
 // While the database is away they all go on, but for changes; also one that starts.
 func TestDatabaseOfACluster(t *testing.T) {
+	t.Parallel()
 	server := databasetest.Start(t, databasetest.MySQL)
-	c := startTrio(t, server.Create(t, "nacos").Settings()...)
+	d := server.Create(t, "nacos")
+	c := startTrio(t, d.Settings()...)
 	here, there := c.clients[0], c.clients[2]
 
-	const looks = time.Second // how often a node looks by itself
-	soon, rounds := 0, 12
+	// Nodes also poll the history. With the name hidden there, only a notification can help.
+	d.Exec(t, "CREATE TRIGGER hide BEFORE INSERT ON his_config_info FOR EACH ROW SET NEW.data_id = 'hidden'")
 	here.must(http.MethodPost, configs, config("heard", "0"))
 	c.everywhere("the text", func(c *client) bool { return c.read("heard") == "0" })
-	for i := 1; i <= rounds; i++ {
-		told := there.awaitChange("heard", fmt.Sprintf("%x", md5.Sum([]byte(strconv.Itoa(i-1)))))
-		proctest.Eventually(t, 5*time.Second, "the client waits", func() bool {
-			return strings.Contains(there.must(http.MethodGet, configs+"/listener", config("heard", "")), "127.0.0.1")
-		})
-		begin := time.Now()
-		here.must(http.MethodPost, configs, config("heard", strconv.Itoa(i)))
-		if (<-told).Sub(begin) < looks/2 {
-			soon++
-		}
+	notified := there.awaitChange("heard", fmt.Sprintf("%x", md5.Sum([]byte("0"))))
+	proctest.Eventually(t, proctest.Timeout, "the client waits", func() bool {
+		return strings.Contains(there.must(http.MethodGet, configs+"/listener", config("heard", "")), "127.0.0.1")
+	})
+	here.must(http.MethodPost, configs, config("heard", "1"))
+	if got := <-notified; !strings.HasPrefix(got, "heard") {
+		t.Errorf("the long poll ended with %q", got)
 	}
-	if soon < rounds-2 {
-		t.Errorf("%d of %d changes came soon", soon, rounds)
-	}
+	d.Exec(t, "DROP TRIGGER hide")
 	here.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
 	c.everywhere("the namespace", func(c *client) bool { return strings.Contains(c.must(http.MethodGet, namespaces, nil), "Development") })
 
@@ -116,7 +118,7 @@ func TestDatabaseOfACluster(t *testing.T) {
 	w := startWriters(t, here, there)
 	w.await(10)
 	server.Kill()
-	proctest.Eventually(t, 10*time.Second, "the health tells", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the health tells", func() bool {
 		return strings.Contains(here.must(http.MethodGet, "/nacos/actuator/health", nil), `"db":{"status":"DOWN"}`)
 	})
 	code, body, err := here.do(http.MethodPost, configs, config("refused", "x"))
@@ -126,9 +128,9 @@ func TestDatabaseOfACluster(t *testing.T) {
 	if text := here.must(http.MethodGet, "/nacos/actuator/prometheus", nil); !strings.Contains(text, "\nnactor_database_up 0\n") {
 		t.Error("the metric says that the database is there")
 	}
-	c.nodes[1].Stop(20 * time.Second)
+	c.nodes[1].Stop(proctest.Timeout)
 	c.nodes[1] = c.nodes[1].Restart()
-	if got := c.clients[1].read("heard"); got != strconv.Itoa(rounds) {
+	if got := c.clients[1].read("heard"); got != "1" {
 		t.Errorf("a node that has started without database reads %q", got)
 	}
 	time.Sleep(away) // what holds for a moment has to hold for this long
@@ -144,6 +146,7 @@ func TestDatabaseOfACluster(t *testing.T) {
 
 // A Java node of the same cluster and database is told what has changed: it does not look by itself.
 func TestDatabaseBesideJava(t *testing.T) {
+	t.Parallel()
 	a := amongJava(t, 2)
 	a.stopJava(1)
 	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").Settings()...)
@@ -151,7 +154,7 @@ func TestDatabaseBesideJava(t *testing.T) {
 	const main, release = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
 	told := func(what string, times int) {
 		t.Helper()
-		proctest.Eventually(t, 10*time.Second, "the Java node is told of "+what, func() bool {
+		proctest.Eventually(t, proctest.Timeout, "the Java node is told of "+what, func() bool {
 			return strings.Count(strings.Join(a.java[0].Reread(), " ")+" ", what+" ") == times
 		})
 	}
@@ -220,7 +223,7 @@ func (w *writers) await(more int) {
 		return w.total
 	}
 	until := count() + more
-	proctest.Eventually(w, 20*time.Second, "texts are acknowledged", func() bool { return count() >= until })
+	proctest.Eventually(w, proctest.Timeout, "texts are acknowledged", func() bool { return count() >= until })
 }
 
 // end returns the last text of each writer that was acknowledged.

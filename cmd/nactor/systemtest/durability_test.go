@@ -13,6 +13,7 @@ import (
 
 // Every persistent registration that was acknowledged before kill -9 is there afterwards.
 func TestAcknowledgedSurvivesKill(t *testing.T) {
+	t.Parallel()
 	const (
 		perSecond = 1000
 		services  = 20
@@ -78,7 +79,7 @@ func TestAcknowledgedSurvivesKill(t *testing.T) {
 					n = 0
 				}
 			}
-			if !killed && time.Since(begin) > 2*time.Second {
+			if !killed && (count.Load() >= 2*perSecond || t.Failed()) {
 				stop.Store(true)
 				server.Kill()
 				killed = true
@@ -87,11 +88,7 @@ func TestAcknowledgedSurvivesKill(t *testing.T) {
 		tick.Stop()
 		close(jobs)
 		wg.Wait()
-		rate := float64(count.Load()) / 2
-		t.Logf("round %d: %d acknowledged before the kill, %.0f/s", round, count.Load(), rate)
-		if count.Load() < 100 {
-			t.Errorf("too little traffic to prove anything")
-		}
+		t.Logf("round %d: %d acknowledged before the kill", round, count.Load())
 		next = (round + 1) * 1_000_000
 	}
 	server := proctest.Start(t, home)

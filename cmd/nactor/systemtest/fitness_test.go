@@ -16,6 +16,7 @@ import (
 // A node that cannot write leaves queries and persistent instances to the others, says why, and is back by itself. Its
 // database is away meanwhile, which has the same effect as a full disk and needs no disk of its own.
 func TestNodeThatCannotWriteStepsBack(t *testing.T) {
+	t.Parallel()
 	servers := proctest.StartCluster(t, 3)
 	sick, well := newClient(t, servers[2].Addr), newClient(t, servers[0].Addr)
 	const configs, instances, readiness = "/nacos/v1/cs/configs", "/nacos/v1/ns/instance", "/nacos/v1/console/health/readiness"
@@ -25,7 +26,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 	}
 	reads := func(want string) {
 		t.Helper()
-		proctest.Eventually(t, 20*time.Second, "it has the configuration "+want, func() error {
+		proctest.Eventually(t, proctest.Timeout, "it has the configuration "+want, func() error {
 			if code, body, err := sick.do(http.MethodGet, configs, config); code != http.StatusOK || body != want {
 				return fmt.Errorf("%d %s %v", code, body, err)
 			}
@@ -42,7 +43,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	publish("new")
-	proctest.Eventually(t, 5*time.Second, "it is not ready, and says why", func() error {
+	proctest.Eventually(t, proctest.Timeout, "it is not ready, and says why", func() error {
 		if code, body, err := sick.do(http.MethodGet, readiness, nil); code != http.StatusServiceUnavailable || !strings.Contains(body, "was deleted") {
 			return fmt.Errorf("%d %s %v", code, body, err)
 		}
@@ -51,12 +52,12 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 	if code, body, _ := sick.do(http.MethodGet, configs, config); code != http.StatusServiceUnavailable {
 		t.Errorf("a configuration that it may not have: %d %s", code, body)
 	}
-	proctest.Eventually(t, 5*time.Second, "others say what is wrong with it", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "others say what is wrong with it", func() bool {
 		return strings.Contains(well.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil), servers[2].Addr+" takes no persistent changes")
 	})
 	for i := range 20 { // more services than chance leaves to the others
 		service := fmt.Sprint("s", i)
-		proctest.Eventually(t, 10*time.Second, "a persistent instance is taken", func() error {
+		proctest.Eventually(t, proctest.Timeout, "a persistent instance is taken", func() error {
 			code, body, err := well.do(http.MethodPost, instances, instance(service, 1, "ip", "127.0.0.1", "ephemeral", "false"))
 			if code != http.StatusOK {
 				return fmt.Errorf("%s: %d %s %v", service, code, body, err)
@@ -70,14 +71,14 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 		if !strings.HasPrefix(answer, "503") {
 			t.Error("who waited for a change is told", answer)
 		}
-	case <-time.After(5 * time.Second):
+	case <-time.After(proctest.Timeout):
 		t.Error("a client still waits for changes that this node does not hear of")
 	}
 
 	if err := os.Rename(database+".away", database); err != nil {
 		t.Fatal(err)
 	}
-	proctest.Eventually(t, 20*time.Second, "it is ready again", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "it is ready again", func() bool {
 		code, _, _ := sick.do(http.MethodGet, readiness, nil)
 		return code == http.StatusOK
 	})

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"strconv"
 	"testing"
-	"time"
 
 	"nactor/actors/probe/mysqltest"
 	"nactor/cmd/nactor/proctest"
@@ -152,7 +151,7 @@ func TestHealthCheckers(t *testing.T) {
 	for round := range 2 {
 		for _, k := range cases {
 			for port, healthy := range k.ports {
-				proctest.Eventually(t, 30*time.Second, fmt.Sprintf("%s: port %d healthy: %v", k.name, port, healthy), func() bool { return c.healthOf(k.name, port) == healthy })
+				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("%s: port %d healthy: %v", k.name, port, healthy), func() bool { return c.healthOf(k.name, port) == healthy })
 			}
 		}
 		if c.healthOf("none", open) || !c.healthOf("none", nobody) {
@@ -200,10 +199,10 @@ func TestHealthCheckers(t *testing.T) {
 	c.setCluster("mysql", 80, true, `{"type":"MYSQL","user":"u","pwd":"p","cmd":"selekt"}`)
 	c.setCluster("none", nobody, false, `{"type":"TCP"}`)
 	c.setCluster("tcp", 80, true, `{"type":"NONE"}`)
-	proctest.Eventually(t, 20*time.Second, "another check port", func() bool { return c.healthOf("tcp-dead-port", open) })
-	proctest.Eventually(t, 20*time.Second, "another path", func() bool { return !c.healthOf("http-path", portOf(t, web)) })
-	proctest.Eventually(t, 20*time.Second, "another command", func() bool { return !c.healthOf("mysql", master) })
-	proctest.Eventually(t, 20*time.Second, "checks where there were none", func() bool { return !c.healthOf("none", nobody) })
+	proctest.Eventually(t, proctest.Timeout, "another check port", func() bool { return c.healthOf("tcp-dead-port", open) })
+	proctest.Eventually(t, proctest.Timeout, "another path", func() bool { return !c.healthOf("http-path", portOf(t, web)) })
+	proctest.Eventually(t, proctest.Timeout, "another command", func() bool { return !c.healthOf("mysql", master) })
+	proctest.Eventually(t, proctest.Timeout, "checks where there were none", func() bool { return !c.healthOf("none", nobody) })
 	if code, body := health("tcp", nobody); code != http.StatusOK || !c.healthOf("tcp", nobody) {
 		t.Errorf("checks have ended: %d %s", code, body)
 	}

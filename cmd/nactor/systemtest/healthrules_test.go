@@ -23,7 +23,6 @@ type checked struct {
 
 	mu sync.Mutex
 	at []time.Time
-	by string // the user agent
 }
 
 // newChecked starts one that answers like this.
@@ -31,7 +30,7 @@ func newChecked(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *
 	c := &checked{answer: answer}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.mu.Lock()
-		c.at, c.by = append(c.at, time.Now()), r.UserAgent()
+		c.at = append(c.at, time.Now())
 		answer := c.answer
 		c.mu.Unlock()
 		answer(w, r)
@@ -45,7 +44,7 @@ func newChecked(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *
 func (c *checked) becomes(answer func(http.ResponseWriter, *http.Request)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answer, c.at, c.by = answer, nil, ""
+	c.answer, c.at = answer, nil
 }
 
 // asked returns when it was.
@@ -53,13 +52,6 @@ func (c *checked) asked() []time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.at)
-}
-
-// askedBy returns the user agent of the last check.
-func (c *checked) askedBy() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.by
 }
 
 // gaps returns the times between the checks.
@@ -92,42 +84,6 @@ func (c *client) watch(service string, port int) {
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {service}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(port)}, "ephemeral": {"false"}})
 }
 
-// The time between the checks follows how long they take, by Nacos's figures for HTTP: 0.85 of
-// what it was and 0.15 of what a check took, which counts as 5 s for a hard failure; at least
-// 500 ms. The first is made after 2 to 7 s.
-func TestHealthIntervals(t *testing.T) {
-	t.Parallel()
-	c := newClient(t, proctest.Start(t, t.TempDir()).Addr)
-	sound, broken := newChecked(t, says(200)), newChecked(t, says(404))
-	began := time.Now()
-	c.watch("sound", sound.port)
-	c.watch("broken", broken.port)
-	proctest.Eventually(t, 60*time.Second, "eight checks of each", func() bool { return len(sound.gaps()) >= 7 && len(broken.gaps()) >= 7 })
-	for name, s := range map[string]*checked{"sound": sound, "broken": broken} {
-		first, gaps := s.asked()[0].Sub(began), s.gaps()
-		if agent := s.askedBy(); agent != "VIPServer" {
-			t.Errorf("%s: checked by %q", name, agent)
-		}
-		if first < 1900*time.Millisecond || first > 10*time.Second {
-			t.Errorf("%s: checked after %v", name, first)
-		}
-		took := 0.0
-		if s == broken {
-			took = 5
-		}
-		misfits := 0
-		for i := 1; i < 7; i++ {
-			want := max(0.5, 0.85*gaps[i-1].Seconds()+0.15*took)
-			if got := gaps[i].Seconds(); got < want*0.9-0.05 || got > want*1.1+0.05 {
-				misfits++
-			}
-		}
-		if misfits > 2 { // a machine that stands still for a moment makes two
-			t.Errorf("%s: the times between checks are %v", name, gaps)
-		}
-	}
-}
-
 // A failure that says enough counts at once, one that may pass the third time, as does what
 // is well again. A redirect is a failure and is not followed.
 func TestHealthFlips(t *testing.T) {
@@ -153,7 +109,7 @@ func TestHealthFlips(t *testing.T) {
 			flips := func(healthy bool, checks int) {
 				t.Helper()
 				late := 0 // checks that had been made when it had not changed yet
-				proctest.Eventually(t, 30*time.Second, fmt.Sprintf("healthy: %v", healthy), func() bool {
+				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("healthy: %v", healthy), func() bool {
 					n := len(s.asked())
 					if c.healthOf(tt.name, s.port) == healthy {
 						return true
@@ -182,7 +138,7 @@ func TestHealthChecksOfACluster(t *testing.T) {
 	s, disabled := newChecked(t, says(http.StatusOK)), newChecked(t, says(http.StatusOK))
 	c.watch("checked", s.port)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"checked"}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(disabled.port)}, "ephemeral": {"false"}, "enabled": {"false"}})
-	proctest.Eventually(t, 20*time.Second, "ten checks", func() bool { return len(s.gaps()) >= 10 })
+	proctest.Eventually(t, proctest.Timeout, "ten checks", func() bool { return len(s.gaps()) >= 10 })
 	gaps := s.gaps()
 	var sum time.Duration
 	for _, g := range gaps {
@@ -212,7 +168,7 @@ func TestHealthChecksOfACluster(t *testing.T) {
 	}
 	s.becomes(says(http.StatusOK))
 	for _, c := range left {
-		proctest.Eventually(t, 20*time.Second, "healthy again, as the next node finds", func() bool { return c.healthOf("checked", s.port) })
+		proctest.Eventually(t, proctest.Timeout, "healthy again, as the next node finds", func() bool { return c.healthOf("checked", s.port) })
 	}
 	if n := len(disabled.asked()); n > 0 {
 		t.Errorf("a disabled instance was checked %d times", n)

@@ -51,7 +51,7 @@ func amongJavaWith(t testing.TB, n int, signIn *distrotest.SignIn) *among {
 	for i := range n {
 		a.startJava(i)
 	}
-	proctest.Eventually(t, 5*time.Second, "the Java nodes know each other", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the Java nodes know each other", func() bool {
 		for _, node := range a.java {
 			if slices.ContainsFunc(node.Members(), func(m distro.Member) bool { return m.State != distro.StateUp }) {
 				return false
@@ -84,7 +84,7 @@ func (a *among) start(i int) *proctest.Server {
 	a.t.Helper()
 	s := a.specs[i].Launch(a.t)
 	a.ours[i] = s
-	if err := s.Ready(20 * time.Second); err != nil {
+	if err := s.Ready(proctest.Timeout); err != nil {
 		a.t.Fatal(err)
 	}
 	return s
@@ -161,6 +161,7 @@ func (b *beating) one(members []string, n int, instance string) {
 
 // A cluster of Java nodes becomes one of ours, node by node. Clients do not notice.
 func TestTakesOverFromJava(t *testing.T) {
+	t.Parallel()
 	const services, instances = 20, 3
 	a := amongJava(t, 3)
 	for i := range services {
@@ -170,7 +171,7 @@ func TestTakesOverFromJava(t *testing.T) {
 			}
 		}
 	}
-	proctest.Eventually(t, 5*time.Second, "a persistent instance is registered", func() error {
+	proctest.Eventually(t, proctest.Timeout, "a persistent instance is registered", func() error {
 		return write(a.members[0], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.1&port=80&ephemeral=false")
 	})
 	a.raft.Publish(map[string]string{"lasting": "old", "passing": "soon gone"})
@@ -185,7 +186,7 @@ func TestTakesOverFromJava(t *testing.T) {
 	}
 
 	for i := range a.members {
-		proctest.Eventually(t, 5*time.Second, "every Java node has everything", func() error { return all(i) })
+		proctest.Eventually(t, proctest.Timeout, "every Java node has everything", func() error { return all(i) })
 	}
 
 	a.stopJava(2)
@@ -196,7 +197,7 @@ func TestTakesOverFromJava(t *testing.T) {
 	if err := write(a.members[2], http.MethodPost, "/instance?serviceName=new&ip=10.0.0.1&port=80"); err != nil {
 		t.Error(err)
 	}
-	proctest.Eventually(t, 5*time.Second, "what was written through ours is shown", func() error {
+	proctest.Eventually(t, proctest.Timeout, "what was written through ours is shown", func() error {
 		return errors.Join(shows(a.members[0], "new", 1), shows(a.members[2], "new", 1))
 	})
 
@@ -207,7 +208,7 @@ func TestTakesOverFromJava(t *testing.T) {
 	}
 
 	a.raft.Publish(map[string]string{"lasting": "new"})
-	proctest.Eventually(t, 20*time.Second, "ours copy the configurations", func() error {
+	proctest.Eventually(t, proctest.Timeout, "ours copy the configurations", func() error {
 		answer, err := proctest.Send(a.members[2], "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=configurations", "")
 		if err == nil && (!strings.Contains(answer.Body, "new") || strings.Contains(answer.Body, "gone")) {
 			err = fmt.Errorf("here are %v", answer)
@@ -215,7 +216,7 @@ func TestTakesOverFromJava(t *testing.T) {
 		return err
 	})
 	a.stopJava(0)
-	took := proctest.Eventually(t, 5*time.Second, "ours take over", func() error {
+	took := proctest.Eventually(t, proctest.Timeout, "ours take over", func() error {
 		return write(a.members[2], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.2&port=80&ephemeral=false")
 	})
 	t.Logf("persistent writes work %v after the last Java node has stopped", took)
@@ -234,21 +235,21 @@ func TestTakesOverFromJava(t *testing.T) {
 		t.Error(err)
 	}
 	for i := range a.members {
-		proctest.Eventually(t, 5*time.Second, "all is there", func() error { return errors.Join(shows(a.members[i], "new", 1), shows(a.members[i], "p", 2)) })
+		proctest.Eventually(t, proctest.Timeout, "all is there", func() error { return errors.Join(shows(a.members[i], "new", 1), shows(a.members[i], "p", 2)) })
 	}
-	took = proctest.Eventually(t, 40*time.Second, "the cluster runs as 2.0", func() error { return a.says(0, `"mode":"v2"`) })
+	took = proctest.Eventually(t, proctest.Timeout, "the cluster runs as 2.0", func() error { return a.says(0, `"mode":"v2"`) })
 	t.Logf("2.0 serves %v after the last Java node was replaced", took)
 	if n := clients.unknown.Load(); n > 0 {
 		t.Errorf("of %d heartbeats %d were for nobody that is known", clients.sent.Load(), n)
 	}
 
 	// And back.
-	a.ours[2].Stop(20 * time.Second)
+	a.ours[2].Stop(proctest.Timeout)
 	a.raft = distrotest.NewRaft()
 	a.startJava(2)
-	proctest.Eventually(t, 10*time.Second, "the Java node has the ephemeral instances", func() error { return shows(a.members[2], "s0", instances) })
+	proctest.Eventually(t, proctest.Timeout, "the Java node has the ephemeral instances", func() error { return shows(a.members[2], "s0", instances) })
 	lead := func() error { return a.lead(0, "java") }
-	proctest.Eventually(t, 10*time.Second, "the cluster goes back to 1.X for the Java node", func() error { return a.says(0, `"mode":"v1"`) })
+	proctest.Eventually(t, proctest.Timeout, "the cluster goes back to 1.X for the Java node", func() error { return a.says(0, `"mode":"v1"`) })
 	for range 10 {
 		if err := lead(); err == nil {
 			t.Fatal("the Java node leads without the persistent instances and configurations")
@@ -261,16 +262,16 @@ func TestTakesOverFromJava(t *testing.T) {
 		}
 	}
 	for ip := range 2 {
-		proctest.Eventually(t, 10*time.Second, "the Java node takes persistent instances", func() error {
+		proctest.Eventually(t, proctest.Timeout, "the Java node takes persistent instances", func() error {
 			return write(a.members[2], http.MethodPost, fmt.Sprintf("/instance?serviceName=p&ip=10.0.0.%d&port=80&ephemeral=false", ip+1))
 		})
 	}
-	proctest.Eventually(t, 20*time.Second, "the Java node leads", lead)
+	proctest.Eventually(t, proctest.Timeout, "the Java node leads", lead)
 	if err := write(a.members[0], http.MethodPost, "/instance?serviceName=late&ip=10.0.0.1&port=80"); err != nil {
 		t.Error(err)
 	}
 	for i := range a.members {
-		proctest.Eventually(t, 5*time.Second, "the Java node decides", func() error {
+		proctest.Eventually(t, proctest.Timeout, "the Java node decides", func() error {
 			return errors.Join(shows(a.members[i], "late", 1), shows(a.members[i], "p", 2), shows(a.members[i], "s0", instances))
 		})
 	}
@@ -292,6 +293,7 @@ func (a *among) lead(i int, by string) error {
 // Three nodes of ours start at once beside the last Java node, and make one cluster. Then the last Java
 // node goes, and with it, by kill -9, the node of ours that would have to decide.
 func TestTakesOverWithoutTheLeader(t *testing.T) {
+	t.Parallel()
 	const services, instances = 5, 3
 	a := amongJava(t, 4)
 	for i := range services {
@@ -301,7 +303,7 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 			}
 		}
 	}
-	proctest.Eventually(t, 5*time.Second, "the last Java node has everything", func() error { return a.all(0, services, instances) })
+	proctest.Eventually(t, proctest.Timeout, "the last Java node has everything", func() error { return a.all(0, services, instances) })
 	clients := a.beat(services, instances)
 	for i := 1; i < 4; i++ {
 		a.stopJava(i)
@@ -310,12 +312,12 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 		a.ours[i] = a.specs[i].Launch(t)
 	}
 	for _, s := range a.ours {
-		if err := s.Ready(30 * time.Second); err != nil {
+		if err := s.Ready(proctest.Timeout); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var leader int
-	proctest.Eventually(t, 10*time.Second, "all are in one store", func() error {
+	proctest.Eventually(t, proctest.Timeout, "all are in one store", func() error {
 		for i := range a.ours {
 			answer, err := proctest.Send(a.members[i], "", http.MethodGet, "/nacos/v1/core/cluster/self", "")
 			if err := proctest.OK(answer, err); err != nil {
@@ -349,9 +351,9 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	a.ours[leader].Kill()
 	a.stopJava(0)
 	left := 1 + leader%3
-	took := proctest.Eventually(t, 15*time.Second, "the others take over", func() error { return a.says(left, `"by":"nactor"`) })
+	took := proctest.Eventually(t, proctest.Timeout, "the others take over", func() error { return a.says(left, `"by":"nactor"`) })
 	t.Logf("took over %v after the last Java node and the leader had gone", took)
-	proctest.Eventually(t, 5*time.Second, "persistent instances are taken", func() error {
+	proctest.Eventually(t, proctest.Timeout, "persistent instances are taken", func() error {
 		return write(a.members[left], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.1&port=80&ephemeral=false")
 	})
 	if err := a.all(left, services, instances); err != nil {
@@ -385,6 +387,7 @@ func (a *among) all(i, services, instances int) error {
 // Clients that have to sign in do so at any node, and all take their tokens, although the Java nodes have the
 // key that they were shipped with, which a node of ours does not take for its own.
 func TestTakesOverSignedIn(t *testing.T) {
+	t.Parallel()
 	key := auth.DecodeSecret(auth.ShippedSecret)
 	control, _ := accesstest.Control(t, func(c *access.Config) { c.Secret = func() (auth.Secret, error) { return key, nil } })
 	a := amongJavaWith(t, 2, &distrotest.SignIn{Control: control, IdentityKey: "Who-Am-I", IdentityValue: "one of you"})
@@ -418,14 +421,14 @@ func TestTakesOverSignedIn(t *testing.T) {
 			t.Errorf("%s: nobody has to sign in", when)
 		}
 	}
-	proctest.Eventually(t, 10*time.Second, "the Java nodes trust each other", func() bool { return a.java[0].Judged() && a.java[1].Judged() })
+	proctest.Eventually(t, proctest.Timeout, "the Java nodes trust each other", func() bool { return a.java[0].Judged() && a.java[1].Judged() })
 	check("among Java nodes")
 	a.stopJava(1)
 	a.start(1)
 	check("with one of ours")
 	a.stopJava(0)
 	a.start(0)
-	proctest.Eventually(t, 10*time.Second, "ours lead", func() error { return a.says(0, `"by":"nactor"`) })
+	proctest.Eventually(t, proctest.Timeout, "ours lead", func() error { return a.says(0, `"by":"nactor"`) })
 	check("without Java nodes")
 }
 

@@ -13,10 +13,11 @@ import (
 
 // The limit of connections from one address can be set: behind a load balancer all clients have one.
 func TestConnectionsFromOneAddress(t *testing.T) {
+	t.Parallel()
 	const most = 3
 	s := proctest.Start(t, t.TempDir(), "--set", fmt.Sprintf("nactor.http.max-connections-per-ip=%d", most))
 	http.DefaultClient.CloseIdleConnections() // of who asked whether the server is ready
-	served, deadline := 0, time.Now().Add(10*time.Second)
+	served, deadline := 0, time.Now().Add(proctest.Timeout)
 	for {
 		c, err := net.Dial("tcp", s.Addr)
 		if err != nil {

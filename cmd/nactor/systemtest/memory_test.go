@@ -23,11 +23,12 @@ import (
 // However many large requests come, a server takes no more memory than it may, and heartbeats go on meanwhile. Without a
 // budget each of these would take several times as much.
 func TestMemory(t *testing.T) {
+	proctest.Long(t)
 	const soft, hard = 64 << 20, 200 << 20 // the second has room for files that are mapped, and for what is not collected yet
 	s := proctest.Spec{
 		Mode: "standalone", Addr: fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t)), Home: t.TempDir(), Env: []string{fmt.Sprintf("GOMEMLIMIT=%d", soft)},
 	}.Launch(t)
-	if err := s.Ready(20 * time.Second); err != nil {
+	if err := s.Ready(proctest.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	c := newClient(t, s.Addr)

@@ -210,7 +210,7 @@ func TestImportIsContinued(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		proctest.Eventually(t, 30*time.Second, "some configurations", func() bool { return count() >= min(was+more, all) })
+		proctest.Eventually(t, proctest.Timeout, "some configurations", func() bool { return count() >= min(was+more, all) })
 		return cmd
 	}
 	first := begin(50)
@@ -289,7 +289,7 @@ func startNacos(t *testing.T, release string) string {
 	t.Helper()
 	from := os.Getenv(release)
 	if from == "" {
-		t.Skipf("SKIPPED, NOT PROVEN: this needs a real Nacos: set %s to an unpacked release", release)
+		t.Skipf("needs a real Nacos: set %s to an unpacked release", release)
 	}
 	home, port := t.TempDir(), strconv.Itoa(proctest.FreePort(t))
 	if err := os.CopyFS(filepath.Join(home, "conf"), os.DirFS(filepath.Join(from, "conf"))); err != nil {

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -25,7 +24,7 @@ func TestReadySaysWhatANodeWaitsFor(t *testing.T) {
 	specs := proctest.Cluster(t, 2)
 	first := specs[0].Launch(t)
 	for _, which := range [][]string{{"--home", first.Home}, {"--server", first.Addr}} {
-		proctest.Eventually(t, 20*time.Second, "the reason", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "the reason", func() bool {
 			out, err := nactor(t, append([]string{"ready"}, which...)...)
 			if err == nil {
 				t.Fatal("half a cluster is ready")
@@ -50,10 +49,10 @@ func TestStopOfAll(t *testing.T) {
 	}
 	for _, n := range c.nodes { // as people do, one after the other
 		n.Terminate()
-		proctest.Eventually(t, 5*time.Second, "the signal", func() bool { return strings.Contains(n.Log("nacos.log"), "Nacos received SIGTERM") })
+		proctest.Eventually(t, proctest.Timeout, "the signal", func() bool { return strings.Contains(n.Log("nacos.log"), "Nacos received SIGTERM") })
 	}
 	for i, n := range c.nodes {
-		if code := n.Wait(8 * time.Second); code != 0 {
+		if code := n.Wait(proctest.Timeout); code != 0 {
 			t.Errorf("node %d: exit code %d", i+1, code)
 		}
 		_, ending, _ := strings.Cut(n.Log("nacos.log"), "Nacos received SIGTERM")

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 	"nactor/contents"
@@ -38,7 +37,7 @@ func TestRecover(t *testing.T) {
 		}
 	}
 	says(ran(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
-	first.Stop(time.Minute)
+	first.Stop(proctest.Timeout)
 	says(ran(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
 	says(ran(t, 2, "yes\n", "recover", "--home", home), "--yes")
 	ran(t, 0, "", "recover", "--home", home, "--yes")
@@ -49,7 +48,7 @@ func TestRecover(t *testing.T) {
 		s.Kill()
 	}
 	survivor := specs[0].Launch(t)
-	proctest.Eventually(t, time.Minute, "the survivor responds", func() error {
+	proctest.Eventually(t, proctest.Timeout, "the survivor responds", func() error {
 		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
 	})
 	says(ran(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
@@ -62,13 +61,13 @@ func TestRecover(t *testing.T) {
 	newClient(t, returned[0].Addr).must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"split"}, "group": {"G"}, "content": {"brain"}})
 	survivor = proctest.StartAll(t, specs[:1])[0]
 	for _, s := range returned {
-		if code := s.Wait(time.Minute); code != 4 {
+		if code := s.Wait(proctest.Timeout); code != 4 {
 			t.Errorf("an old member exited with code %d", code)
 		}
 	}
 	hasAll(survivor)
 	survivor.Kill()
-	if code := specs[1].Launch(t).Wait(time.Minute); code != 4 {
+	if code := specs[1].Launch(t).Wait(proctest.Timeout); code != 4 {
 		t.Errorf("an old member that was started again exited with code %d", code)
 	}
 
@@ -76,12 +75,12 @@ func TestRecover(t *testing.T) {
 	nodes := proctest.StartAll(t, specs)
 	hasAll(nodes...)
 
-	nodes[2].Stop(time.Minute)
-	proctest.Eventually(t, time.Minute, "the third member is removed", func() error {
+	nodes[2].Stop(proctest.Timeout)
+	proctest.Eventually(t, proctest.Timeout, "the third member is removed", func() error {
 		return proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", nodes[2].Addr)))
 	})
 	ran(t, 0, "", "members", "remove", nodes[1].Addr, "--yes", "--server", nodes[1].Addr)
-	nodes[1].Wait(time.Minute)
+	nodes[1].Wait(proctest.Timeout)
 	nodes[0].Kill()
 	last := proctest.StartAll(t, specs[:1])[0]
 	hasAll(last)
@@ -95,6 +94,7 @@ func TestRecover(t *testing.T) {
 }
 
 func TestRecoveredHomesStayApart(t *testing.T) {
+	t.Parallel()
 	specs := proctest.Cluster(t, 3)
 	for i, spec := range specs[:2] {
 		s := proctest.Start(t, spec.Home)
@@ -104,7 +104,7 @@ func TestRecoveredHomesStayApart(t *testing.T) {
 	}
 	first := proctest.StartAll(t, specs[:1])[0]
 	second := specs[1].Launch(t)
-	proctest.Eventually(t, time.Minute, "the second home is unready and says why", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the second home is unready and says why", func() bool {
 		err := proctest.OK(proctest.Send(second.Addr, "", http.MethodGet, configs+"?dataId=whose&group=G", ""))
 		return err != nil && strings.Contains(err.Error(), "holds the data of another cluster")
 	})

@@ -17,6 +17,7 @@ import (
 
 // What released versions have stored is served as they served it.
 func TestReleasedData(t *testing.T) {
+	t.Parallel()
 	for _, fixture := range []string{"04ea347-backup", "04ea347-cluster", "04ea347-standalone", "new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed"} {
 		t.Run(fixture, func(t *testing.T) {
 			dir := proctest.Unpack(t, fixture)

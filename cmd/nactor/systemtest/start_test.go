@@ -16,11 +16,12 @@ import (
 
 // What keeps a server from starting is told by the exit code and by words.
 func TestRefusalsToStart(t *testing.T) {
+	t.Parallel()
 	damage := func(change func(path string) error) func(t *testing.T, home string) []string {
 		return func(t *testing.T, home string) []string {
 			first := proctest.Start(t, home)
 			newClient(t, first.Addr).must(http.MethodPost, "/nacos/v1/ns/instance", instance("s", 1, "ephemeral", "false"))
-			if code := first.Stop(10 * time.Second); code != 0 {
+			if code := first.Stop(proctest.Timeout); code != 0 {
 				t.Fatalf("exit code %d", code)
 			}
 			if err := change(filepath.Join(home, "data", "nactor.db")); err != nil {
@@ -64,7 +65,7 @@ func TestRefusalsToStart(t *testing.T) {
 			home := t.TempDir()
 			more := c.prepare(t, home)
 			s := proctest.Launch(t, home, more...)
-			if code := s.Wait(10 * time.Second); code != c.code {
+			if code := s.Wait(proctest.Timeout); code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
 			if out := s.Output() + s.Log("nacos.log"); !strings.Contains(out, c.says) {
@@ -76,6 +77,7 @@ func TestRefusalsToStart(t *testing.T) {
 
 // A stop answers what was accepted and is quick; the next start has what was durable.
 func TestGracefulStop(t *testing.T) {
+	t.Parallel()
 	home := t.TempDir()
 	s := proctest.Start(t, home)
 	c := newClient(t, s.Addr)
@@ -83,7 +85,7 @@ func TestGracefulStop(t *testing.T) {
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("s", 2))
 	c.must(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"check"}, "value": {"false"}})
 	begin := time.Now()
-	if code := s.Stop(10 * time.Second); code != 0 {
+	if code := s.Stop(proctest.Timeout); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
 	t.Logf("stopped in %v", time.Since(begin).Round(time.Millisecond))
@@ -103,7 +105,7 @@ func TestGracefulStop(t *testing.T) {
 	c.must(http.MethodDelete, "/nacos/v1/ns/instance", instance("s", 2))
 	last := instance("s", 3)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", last)
-	proctest.Eventually(t, 5*time.Second, "the last instance is written down", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the last instance is written down", func() bool {
 		text, err := os.ReadFile(filepath.Join(home, "data", "instances.log"))
 		return err == nil && strings.Contains(string(text), last.Get("ip"))
 	})

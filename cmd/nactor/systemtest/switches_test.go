@@ -132,7 +132,7 @@ func effects() []entry {
 				"healthCheckWhiteList", "[]", "pushCSharpVersion", `"0.9.0"`), // as in Nacos a batch sets neither
 			effect: func(c *client) string { // checks go on; actors/probe shows what the bounds do
 				c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"quick"}, "ip": {"127.0.0.1"}, "port": {"1"}, "ephemeral": {"false"}})
-				proctest.Eventually(c.t, 20*time.Second, "unhealthy", func() bool { return !c.healthOf("quick", 1) })
+				proctest.Eventually(c.t, proctest.Timeout, "unhealthy", func() bool { return !c.healthOf("quick", 1) })
 				return ""
 			}},
 		{name: "clientBeatInterval", value: "7000", fields: shows("clientBeatInterval", "7000"), effect: func(c *client) string {
@@ -158,7 +158,7 @@ func effects() []entry {
 			return say([]bool{c.healthOf("silent", 80), c.healthOf("unchecked", 1)}, []bool{true, true})
 		}},
 		{name: "check", value: "TRUE", fields: shows("healthCheckEnabled", "true"), effect: func(c *client) string {
-			proctest.Eventually(c.t, 20*time.Second, "what was missed is caught up with", func() bool { return len(c.list("silent")) == 0 && !c.healthOf("unchecked", 1) })
+			proctest.Eventually(c.t, proctest.Timeout, "what was missed is caught up with", func() bool { return len(c.list("silent")) == 0 && !c.healthOf("unchecked", 1) })
 			return ""
 		}},
 		{name: "healthCheckTimes", value: "4", fields: shows("checkTimes", "4")}, // actors/probe shows what it does
@@ -280,7 +280,7 @@ func (c *trio) kill() {
 func (c *trio) everywhere(what string, ok func(c *client) bool) {
 	c.Helper()
 	for i, client := range c.clients {
-		proctest.Eventually(c, 5*time.Second, fmt.Sprintf("%s on node %d", what, i+1), func() bool { return ok(client) })
+		proctest.Eventually(c, proctest.Timeout, fmt.Sprintf("%s on node %d", what, i+1), func() bool { return ok(client) })
 	}
 }
 
@@ -300,7 +300,7 @@ func TestSwitchesTakeEffectElsewhere(t *testing.T) {
 	t.Parallel()
 	c := startTrio(t, "--set", "nactor.upgrade.check-interval=500")
 	for i, client := range c.clients {
-		proctest.Eventually(t, 30*time.Second, fmt.Sprintf("node %d runs as 2.0", i+1), func() bool {
+		proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("node %d runs as 2.0", i+1), func() bool {
 			return strings.Contains(client.must(http.MethodGet, "/nacos/v1/ns/upgrade/ops/metrics", nil), "upgraded                       = true")
 		})
 	}
@@ -386,5 +386,5 @@ func TestSwitchesOfACluster(t *testing.T) {
 	nodes[2].Kill()
 	<-nodes[2].Ended()
 	nodes[2].Restart()
-	proctest.Eventually(t, 10*time.Second, "the switches of all after a restart", func() bool { return maps.Equal(clients[2].switches(), want) })
+	proctest.Eventually(t, proctest.Timeout, "the switches of all after a restart", func() bool { return maps.Equal(clients[2].switches(), want) })
 }

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 	"nactor/tlsport/tlsporttest"
@@ -17,6 +16,7 @@ import (
 // The port of HTTP takes TLS, plain HTTP from this machine, and from elsewhere only while that is
 // wanted. A new certificate needs no restart.
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	outside := notLoopback(t)
 	dir := t.TempDir()
 	ca := tlsporttest.NewAuthority(t, dir)
@@ -26,7 +26,7 @@ func TestTLS(t *testing.T) {
 	_, port, _ := net.SplitHostPort(s.Addr)
 	get := func(url string) (int, string, error) {
 		name := ""
-		client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
+		client := http.Client{Timeout: proctest.Timeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
 			RootCAs: ca.Pool(), ServerName: "localhost", VerifyConnection: func(c tls.ConnectionState) error {
 				name = c.PeerCertificates[0].Subject.CommonName
 				return nil
@@ -50,11 +50,11 @@ func TestTLS(t *testing.T) {
 		}
 	}
 	ca.IssueFiles(t, dir, "second")
-	proctest.Eventually(t, 20*time.Second, "the new certificate", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the new certificate", func() bool {
 		_, name, _ := get("https://" + s.Addr)
 		return name == "second"
 	})
-	if code := s.Stop(20 * time.Second); code != 0 {
+	if code := s.Stop(proctest.Timeout); code != 0 {
 		t.Error("exit code", code)
 	}
 	s.RestartAs(append(args, "--set", "server.address=", "--set", "nactor.ssl.plain=true")...)
@@ -63,7 +63,7 @@ func TestTLS(t *testing.T) {
 	}
 	// Scripts ask a server that listens on one address only there, and need no certificate.
 	bound := proctest.Spec{Mode: "standalone", Addr: net.JoinHostPort(outside, strconv.Itoa(proctest.FreePort(t))), Home: t.TempDir(), Args: args}.Launch(t)
-	if err := bound.Ready(20 * time.Second); err != nil {
+	if err := bound.Ready(proctest.Timeout); err != nil {
 		t.Error(err)
 	}
 	if out, err := nactor(t, "actors", "--server", bound.Addr); err != nil {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/proctest"
 )
 
 // Host is an instance as a client shows it.
@@ -122,13 +124,7 @@ func (s SDK) Start(t testing.TB, at []string, namespace string) *Client {
 func (s SDK) Run(t testing.TB) *Client {
 	t.Helper()
 	command, err := s.Prepare()
-	if errors.Is(err, errAbsent) {
-		fmt.Fprintf(os.Stderr, "SKIPPED: %s is not tested: %v\n", s.Name, err)
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	proctest.Require(t, err)
 	c := &Client{t: t, SDK: s, Pushes: make(chan Push, 1000), waiting: map[int]chan line{}, gone: make(chan struct{})}
 	c.cmd = exec.Command(command[0], command[1:]...)
 	if c.in, err = c.cmd.StdinPipe(); err != nil {

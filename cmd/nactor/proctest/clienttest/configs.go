@@ -13,7 +13,7 @@ func Config(op, id, text string) Args { return Args{Op: op, Service: id, Text: t
 // Gets waits until a client reads a text, "" for none.
 func (c *Client) Gets(id, text string) {
 	c.t.Helper()
-	proctest.Eventually(c.t, 5*time.Second, fmt.Sprintf("%s reads %q", c.SDK.Name, text), func() error {
+	proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%s reads %q", c.SDK.Name, text), func() error {
 		r, err := c.Do(Config("getConfig", id, ""))
 		if err == nil && r.Text != text {
 			err = fmt.Errorf("it reads %q", r.Text)
@@ -62,7 +62,7 @@ func (c *Client) Told(text string, within time.Duration) {
 // Publishes publishes a text as an application does, which tries again.
 func (c *Client) Publishes(id, text string) {
 	c.t.Helper()
-	proctest.Eventually(c.t, 20*time.Second, c.SDK.Name+" publishes", func() error {
+	proctest.Eventually(c.t, proctest.Timeout, c.SDK.Name+" publishes", func() error {
 		_, err := c.Do(Config("publishConfig", id, text))
 		return err
 	})

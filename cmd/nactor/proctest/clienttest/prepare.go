@@ -1,7 +1,6 @@
 package clienttest
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,6 +23,8 @@ type SDK struct {
 	// Prepare builds the runner and returns the command that starts it. An error means that this
 	// machine cannot run it.
 	Prepare func() ([]string, error)
+
+	long bool
 }
 
 // official is a client of 1.x. What it prepares is kept for the whole run.
@@ -43,35 +44,35 @@ func connected(s SDK) SDK {
 	return s
 }
 
-// SDKs are all clients that are tested.
-var SDKs = []SDK{
+// long leaves a client to make ci-full: it takes long to build, or another version of it speaks
+// the same protocol.
+func long(s SDK) SDK {
+	s.long = true
+	return s
+}
+
+var all = []SDK{
 	official("go", "1.1.6", builder.goClient),
 	official("node", "2.6.3", builder.node),
-	official("java", "1.4.2", builder.java),
+	long(official("java", "1.4.2", builder.java)),
 	official("java", "1.4.8", builder.java),
 	connected(official("go", "2.3.2", builder.goClient2)),
 	connected(official("python", "3.2.0", builder.python)),
-	connected(official("rust", "0.8.3", builder.rust)),
-	connected(official("java", "2.0.4", builder.java)),
-	connected(official("java", "2.5.1", builder.java)),
+	long(connected(official("rust", "0.8.3", builder.rust))),
+	long(connected(official("java", "2.0.4", builder.java))),
+	long(connected(official("java", "2.5.1", builder.java))),
 	connected(official("java", "3.1.1", builder.java)),
+}
+
+// SDKs returns the clients to test: all, or under -short one for each language and protocol.
+func SDKs() []SDK {
+	return slices.DeleteFunc(slices.Clone(all), func(s SDK) bool { return s.long && testing.Short() })
 }
 
 // Named returns the client with a name, such as java-1.4.2.
 func Named(name string) SDK {
-	return SDKs[slices.IndexFunc(SDKs, func(s SDK) bool { return s.Name == name })]
+	return all[slices.IndexFunc(all, func(s SDK) bool { return s.Name == name })]
 }
-
-// SkipIfShort leaves out the clients that take long to build.
-func (s SDK) SkipIfShort(t testing.TB) {
-	t.Helper()
-	if testing.Short() && slices.Contains([]string{"java", "python", "rust"}, s.Language) {
-		t.Skip("short: the clients for Java, Python and Rust are left out")
-	}
-}
-
-// errAbsent: a client is skipped where the tool that builds it, or its registry, is not there.
-var errAbsent = errors.New("its tool or registry is not available")
 
 // builder builds the runner of a client.
 type builder struct {
@@ -164,43 +165,41 @@ func (b builder) python() ([]string, error) {
 		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt", "-c", "constraints.txt"},
 	} {
 		if err := run(b.from("python"), args[0], args[1:]...); err != nil {
-			return nil, fmt.Errorf("%w: %w", errAbsent, err)
+			return nil, err
 		}
 	}
 	return runner, os.WriteFile(installed, want, 0o644)
 }
 
+// maven serializes builds: concurrent downloads corrupt Maven's local repository.
+var maven sync.Mutex
+
 func (b builder) java() ([]string, error) {
-	if _, err := exec.LookPath("mvn"); err != nil {
-		return nil, fmt.Errorf("%w: %w", errAbsent, err)
-	}
 	// A directory for each version, and nothing of an earlier build: jars of two versions in
 	// one class path are neither.
 	dir := filepath.Join(b.out, "java-"+b.version)
 	if err := os.CopyFS(dir, os.DirFS(b.from("java"))); err != nil {
 		return nil, err
 	}
+	maven.Lock()
+	defer maven.Unlock()
 	if err := run(dir, "mvn", "-q", "-B", "-Dnacos.client.version="+b.version, "package", "dependency:copy-dependencies"); err != nil {
-		return nil, fmt.Errorf("%w: %w", errAbsent, err)
+		return nil, err
 	}
 	classes := filepath.Join(dir, "target", "runner.jar") + ":" + filepath.Join(dir, "target", "dependency", "*")
 	home := filepath.Join(dir, "home")
-	return []string{"java", "-Xmx128m", "-XX:+UseSerialGC", "-Duser.home=" + home, "-DJM.LOG.PATH=" + home, "-DJM.SNAPSHOT.PATH=" + home,
+	return []string{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=" + home, "-DJM.LOG.PATH=" + home, "-DJM.SNAPSHOT.PATH=" + home,
 		"-Dcom.alibaba.nacos.naming.cache.dir=" + home, "-cp", classes, "Runner"}, nil
 }
 
-// rust/Cargo.lock says which version. To build it takes minutes, and it waits for half of one
-// before it registers again, so only NACTOR_CONFORMANCE_RUST has it built and run.
+// rust/Cargo.lock says which version. The first build takes minutes.
 func (b builder) rust() ([]string, error) {
-	if os.Getenv("NACTOR_CONFORMANCE_RUST") == "" {
-		return nil, fmt.Errorf("%w: make conformance-rust builds and runs it", errAbsent)
-	}
 	dir, err := cacheDir("rust-" + b.version)
 	if err != nil {
 		return nil, err
 	}
 	if err := run(b.from("rust"), "cargo", "build", "--quiet", "--locked", "--target-dir", dir); err != nil {
-		return nil, fmt.Errorf("%w: %w", errAbsent, err)
+		return nil, err
 	}
 	return []string{filepath.Join(dir, "debug", "runner")}, nil
 }
