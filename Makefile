@@ -16,23 +16,16 @@ COMMIT := $(call git,rev-parse HEAD)
 SOURCE_DATE_EPOCH ?= $(or $(call git,log -1 --format=%ct),$(shell date -r VERSION +%s))
 LDFLAGS := -s -w -X main.version=$(VERSION) $(if $(COMMIT),-X main.revision=$(COMMIT))
 FUZZTIME ?= 10s
-TEST_TIMEOUT ?= 10m
-CONFORMANCE := ./cmd/nactor/apitest ./cmd/nactor/conformance
-SYSTEM := ./cmd/nactor/systemtest
-SIM := ./cmd/nactor/simtest
-FAULTS := ./cmd/nactor/faulttest
-CONSOLE := ./cmd/nactor/consoletest
-REPLACE := ./cmd/nactor/replacetest
-UPDATE := ./cmd/nactor/updatetest
-# All packages but the suites that have targets of their own.
-UNITS = $$(go list ./... | grep -vE '/cmd/nactor/(apitest|conformance|systemtest|simtest|faulttest|consoletest|replacetest|updatetest)$$')
 SEEDS ?= 10
 SEED ?= 1
-
-# $(call step,name,command): runs the command under a heading and prints its time.
-define step
-@echo "== $(1)"; begin=$$SECONDS; $(2); echo "== $(1): $$((SECONDS - begin)) s"
-endef
+# SHORT=-short selects the part of a suite that make ci runs.
+SHORT ?=
+# All packages but the suites that have targets of their own.
+UNITS = $$(go list ./... | grep -vE '/cmd/nactor/(apitest|conformance|systemtest|simtest|faulttest|consoletest|replacetest|updatetest)$$')
+# go test, which also records its results for the summary of .ci/stages.
+GOTEST = go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile target/results/$@.json -- -vet=off
+# Suites of real processes mostly wait, and depend on files that the test cache does not know.
+SUITE = $(GOTEST) $(SHORT) -count=1 -timeout $(if $(SHORT),15m,60m)
 
 .PHONY: help
 help: ## print the targets
@@ -48,98 +41,73 @@ build: ## build target/nactor, and target/nactor-bench beside it
 	go build -ldflags '$(LDFLAGS)' -o target/ ./cmd/nactor ./cmd/nactor-bench
 
 .PHONY: test
-test: ## the quick tests: run them before each commit
-	$(call step,vet,$(MAKE) --no-print-directory vet)
-	$(call step,units,go test -short -vet=off $(UNITS))
-	$(call step,simulator,go test -short -vet=off $(SIM) -args -sim.seeds=3)
+test: vet ## the quick tests: run them before each commit
+	$(GOTEST) -short $(UNITS) ./cmd/nactor/simtest
+
+STAGES := test lint race sim system faults update replace conformance console
 
 .PHONY: ci
-ci: test ## all that is checked before a merge (.ci/run calls it)
-	$(call step,lint,go tool staticcheck ./...)
-	$(call step,lint-console,$(MAKE) --no-print-directory lint-console)
-	$(call step,systems,$(MAKE) --no-print-directory systems)
-	$(call step,packages,$(MAKE) --no-print-directory packages-try)
-	$(call step,race,CGO_ENABLED=1 go test -race -vet=off -timeout $(TEST_TIMEOUT) $(UNITS))
-	$(call step,sim,$(MAKE) --no-print-directory sim SEEDS=40 SEED=4)
-	$(call step,system,$(MAKE) --no-print-directory system)
-	$(call step,cluster,$(MAKE) --no-print-directory cluster-short)
-	$(call step,update,$(MAKE) --no-print-directory update-short)
-	$(call step,upgrade,$(MAKE) --no-print-directory upgrade-short)
-	$(call step,replace,$(MAKE) --no-print-directory replace-short)
-	$(call step,conformance,$(MAKE) --no-print-directory conformance)
-	$(call step,console,$(MAKE) --no-print-directory console)
+ci: ## what each change must pass (.ci/run calls it)
+	@SHORT=-short SEEDS=20 SEED=2 .ci/stages $(STAGES)
+
+.PHONY: ci-full
+ci-full: ## what each release must pass: the same with the long tests, and more (needs root)
+	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) fuzz systems packages-try
 
 .PHONY: vet
-vet: ## gofmt, go vet, syntax of the scripts
-	@bad=$$(gofmt -l .); [ -z "$$bad" ] || { echo "not gofmt-ed (gofmt -w mends it):"; echo "$$bad"; exit 1; }
+vet: ## gofmt and go vet
+	@bad=$$(gofmt -l .); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
 	go vet ./...
-	@for s in bin/*.sh packaging/files/*.sh; do sh -n "$$s"; bash -n "$$s"; done; for s in packaging/*.sh .ci/run; do bash -n "$$s"; done
 
-.PHONY: conformance
-conformance: ## the HTTP API request by request, then official clients, against real servers (SHORT=-short for a part)
-	go test $(SHORT) -count=1 -p 1 -parallel 16 -timeout 20m $(CONFORMANCE)
-
-.PHONY: conformance-rust
-conformance-rust: ## the same for the client for Rust, which takes minutes to build once
-	NACTOR_CONFORMANCE_RUST=1 go test -count=1 -parallel 4 -timeout 30m -skip '^TestCluster(Faults|Upgrade|Connections)|^TestGoSDK2' -run '^Test/^(sdk|before)$$/^rust' $(CONFORMANCE)
-
-.PHONY: system
-system: ## real servers under load and faults (SHORT=-short for a tenth of the load)
-	go test $(SHORT) -count=1 -timeout $(TEST_TIMEOUT) $(SYSTEM)
-
-.PHONY: console
-console: ## the web console in a real Chromium: what operators do, accessibility, times with 100,000 instances
-	go test $(SHORT) -count=1 -v -timeout $(TEST_TIMEOUT) $(CONSOLE) | grep -v '^=== '
-
-.PHONY: lint-console
-lint-console: ## the scripts of the web console, with ESLint (needs npm)
+.PHONY: lint
+lint: ## Go, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
+	go tool staticcheck ./...
+	for module in cmd/nactor/proctest/clienttest/go*/; do go vet -C "$$module" ./...; done
+	shellcheck bin/*.sh packaging/*.sh packaging/files/*.sh .ci/*
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint
 	@npm ci --prefix target/.lint --ignore-scripts --no-audit --no-fund --silent
 	target/.lint/node_modules/.bin/eslint --config target/.lint/eslint.config.js http/console/ui
 
-.PHONY: screenshots
-screenshots: ## pictures of all pages of the web console, in target/screenshots
-	go test -count=1 -run '^TestPages$$' $(CONSOLE) -args -screenshots "$(CURDIR)/target/screenshots"
+.PHONY: vulncheck
+vulncheck: ## known vulnerabilities in the code that is linked (queries the Go vulnerability database)
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/nactor ./cmd/nactor-bench
+
+.PHONY: race
+race: ## the tests of all packages with the race detector (needs gcc)
+	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) -timeout 20m $(UNITS)
 
 .PHONY: sim
 sim: ## clusters in virtual time with random faults: SEEDS runs from SEED on
-	go test -count=1 -run '^TestSim' -timeout $(TEST_TIMEOUT) $(SIM) -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
+	$(SUITE) ./cmd/nactor/simtest -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
-.PHONY: cluster-short
-cluster-short: ## real clusters of three on loopback under load and the faults that need no root
-	go test -short -count=1 -v -timeout $(TEST_TIMEOUT) $(FAULTS) | grep -vE '^(=== |\s+--- PASS)'
+.PHONY: system
+system: ## real servers: health checks, switches, backup, import, bridge, databases, scale
+	$(SUITE) -parallel 8 ./cmd/nactor/systemtest
 
 .PHONY: faults
-faults: ## all faults, also cut networks and failing disks (needs root; minutes)
-	go test -count=1 -v -timeout 60m $(FAULTS)
-
-.PHONY: update-short
-update-short: ## clusters of the last release are updated to this one under load, node by node, and go back
-	go test -count=1 -v -parallel 4 -timeout $(TEST_TIMEOUT) $(UPDATE) | grep -vE '^(=== |\s+--- PASS)'
+faults: ## real clusters under load: faults, and the upgrade from 1.X to 2.0 (partitions need root)
+	$(SUITE) -parallel 4 ./cmd/nactor/faulttest
 
 .PHONY: update
-update: ## the same five times in a row, with time between the nodes
-	go test -count=1 -v -parallel 4 -timeout 30m $(UPDATE) -args -rounds 5 -pause 8s | grep -vE '^(=== |\s+--- PASS)'
-
-.PHONY: upgrade-short
-upgrade-short: ## real clusters of 1.X upgraded to 2.X and back under load, in short
-	go test -short -count=1 -v -run '^TestUpgrade' -timeout $(TEST_TIMEOUT) $(FAULTS) -args -upgrade | grep -vE '^(=== |\s+--- PASS)'
-
-.PHONY: upgrade
-upgrade: ## all of the upgrade: ways back, faults at the worst moments, 14,000 instances (root for the cuts)
-	go test -count=1 -v -run '^TestUpgrade' -timeout 90m $(FAULTS) -args -upgrade
-
-.PHONY: upgrade-matrix
-upgrade-matrix: ## only the ways up and down
-	go test -count=1 -v -run '^TestUpgradeMatrix' -timeout 30m $(FAULTS) -args -upgrade
-
-.PHONY: replace-short
-replace-short: ## simulated Java nodes are replaced and come back, with some accidents
-	go test -count=1 -run '^TestSimulated$$' -timeout $(TEST_TIMEOUT) $(REPLACE)
+update: ## a rolling upgrade from the last release and back, under load (needs the git history)
+	$(SUITE) -parallel 4 ./cmd/nactor/updatetest
 
 .PHONY: replace
-replace: ## real Java nodes are replaced and come back under load (needs NACOS_1X_HOME), simulated ones with an accident in each step; an hour and a half
-	go test -count=1 -v -timeout 150m $(REPLACE)
+replace: ## simulated Java nodes are replaced and come back; real ones too if NACOS_1X_HOME names a release
+	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./cmd/nactor/replacetest
+
+.PHONY: conformance
+conformance: ## the HTTP API request by request, then the official clients
+	$(SUITE) -p 1 -parallel 8 ./cmd/nactor/apitest ./cmd/nactor/conformance
+
+.PHONY: console
+console: ## the web console in Chromium: workflows and accessibility
+	$(SUITE) ./cmd/nactor/consoletest
+
+.PHONY: screenshots
+screenshots: ## pictures of all pages of the web console, in target/screenshots
+	go test -count=1 -run '^TestPages$$' ./cmd/nactor/consoletest -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
 bench: build ## measure this machine beside a bare handler
@@ -163,12 +131,12 @@ bench-go: ## Go benchmarks of all packages
 
 .PHONY: fuzz
 fuzz: ## each fuzz target for FUZZTIME (10s)
-	@git grep -lE '^func Fuzz' -- '*_test.go' | xargs -n1 dirname | sort -u | while read -r dir; do \
-		grep -hoE '^func Fuzz[A-Za-z0-9_]*' "$$dir"/*_test.go | sed 's/^func //' | sort -u | while read -r f; do \
-			echo "== $$dir $$f"; \
-			go test -run '^$$' -fuzz "^$$f\$$" -fuzztime $(FUZZTIME) "./$$dir" </dev/null; \
-		done; \
-	done
+	@go test -vet=off -list '^Fuzz' $$(grep -rlE '^func Fuzz' --include '*_test.go' . | xargs -n1 dirname | sort -u) | \
+		awk '/^Fuzz/ { names[n++] = $$1 } /^ok/ { while (n) print $$2, names[--n] }' | \
+		while read -r package name; do \
+			echo "$$package $$name"; \
+			go test -vet=off -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "$$package" </dev/null | grep -v '^fuzz: '; \
+		done
 
 .PHONY: systems
 systems: ## compile for macOS and Windows, and look whether all that is linked has a licence that is known

@@ -1,0 +1,29 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch: # before a release
+
+permissions:
+  contents: read
+
+jobs:
+  ci-full:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container:
+      image: rust:1-bookworm # Debian, with the toolchain for the Rust client
+      options: --init --privileged # network and mount namespaces
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the last release is built from the history
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: .ci/run ci-full # installs what is missing, then make ci-full
+      - run: make vulncheck
+        if: ${{ !cancelled() }}
