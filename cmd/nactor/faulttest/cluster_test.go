@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -23,8 +24,8 @@ type cluster struct {
 	more    []string // arguments of all nodes
 	dir     string   // of the homes
 	nodes   []*node
-	history *history
-	variety variety
+	history *loadtest.History
+	variety loadtest.Variety
 }
 
 // clusterKey is the secret of the nodes; those on loopback do without.
@@ -37,7 +38,7 @@ func newCluster(t testing.TB, g ground, n int) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, owner: t, ground: g, dir: dir, history: newHistory()}
+	c := &cluster{t: t, owner: t, ground: g, dir: dir, history: loadtest.NewHistory()}
 	t.Cleanup(c.close)
 	var members []string
 	for range n {
@@ -55,8 +56,8 @@ func (c *cluster) newNode() *node {
 	id := len(c.nodes)
 	host, prefix := c.ground.place(c.t, id)
 	n := &node{id: id, addr: fmt.Sprintf("%s:%d", host, httpPort), c: c}
-	n.api = newEndpoint(n.addr, c.ground.dial)
-	n.api.variety = c.variety
+	n.api = api{loadtest.NewEndpoint(id, n.addr, c.ground.dial)}
+	n.api.Variety = c.variety
 	home := filepath.Join(c.dir, fmt.Sprintf("node%d", id))
 	if err := os.MkdirAll(home, 0o755); err != nil {
 		c.t.Fatal(err)
@@ -88,10 +89,10 @@ func (c *cluster) close() {
 }
 
 // mix makes services and instances differ. Nothing must have been registered yet.
-func (c *cluster) mix(v variety) {
-	c.variety, c.history.variety = v, v
+func (c *cluster) mix(v loadtest.Variety) {
+	c.variety, c.history.Variety = v, v
 	for _, n := range c.nodes {
-		n.api.variety = v
+		n.api.Variety = v
 	}
 }
 
@@ -113,9 +114,6 @@ func (c *cluster) start(order ...int) time.Duration {
 	return time.Since(begin)
 }
 
-// hang is the timeout of all waits for an event. It detects a hang and does not judge speed.
-const hang = time.Minute
-
 // join starts one more node, which is told of one that lives.
 func (c *cluster) join(of *node) *node {
 	c.t.Helper()
@@ -129,7 +127,7 @@ func (c *cluster) joiner(of *node) *node {
 	c.t.Helper()
 	n := c.newNode()
 	n.spec.Args = append(n.spec.Args, "--join", of.addr)
-	c.history.leaves(n.id, false)
+	c.history.Leaves(n.id, false)
 	return n
 }
 
@@ -140,6 +138,13 @@ func (c *cluster) alive() []*node {
 		if n.up {
 			out = append(out, n)
 		}
+	}
+	return out
+}
+
+func endpoints(nodes []*node) (out []*loadtest.Endpoint) {
+	for _, n := range nodes {
+		out = append(out, n.api.Endpoint)
 	}
 	return out
 }
@@ -174,7 +179,7 @@ func (c *cluster) agreed() error {
 // await waits until all nodes that serve agree on who is there.
 func (c *cluster) await() time.Duration {
 	c.t.Helper()
-	return proctest.Eventually(c.t, hang, "the members agree", c.agreed)
+	return proctest.Eventually(c.t, proctest.Timeout, "the members agree", c.agreed)
 }
 
 var leaderLine = regexp.MustCompile(`the leader has changed leader=(\S+) address=([^ :]+):\d+ term=(\d+)`)
@@ -211,6 +216,3 @@ func (c *cluster) owned(of *node, limit, want int) []int {
 	}
 	return out
 }
-
-// serviceName returns the name of a service of the load.
-func serviceName(s int) string { return fmt.Sprintf("fault-%d", s) }

@@ -116,15 +116,15 @@ func TestDamagedFiles(t *testing.T) {
 	c.await()
 	const services, instances = 20, 400
 	for i := range instances {
-		in := c.history.newInstance(i%services, true)
-		if err := c.nodes[i%3].api.register(in); err != nil {
+		in := c.history.NewInstance(i%services, true)
+		if err := c.nodes[i%3].api.Register(in); err != nil {
 			t.Fatal(err)
 		}
 	}
 	whole := func(n *node) error {
 		all := 0
 		for s := range services {
-			list, err := n.api.list(s)
+			list, err := n.api.List(s)
 			if err != nil {
 				return err
 			}
@@ -136,7 +136,7 @@ func TestDamagedFiles(t *testing.T) {
 		return nil
 	}
 	for _, n := range c.nodes {
-		proctest.Eventually(t, hang, "all instances are listed", func() error { return whole(n) })
+		proctest.Eventually(t, proctest.Timeout, "all instances are listed", func() error { return whole(n) })
 	}
 	victim := c.nodes[1]
 	data := filepath.Join(victim.spec.Home, "data")
@@ -152,7 +152,7 @@ func TestDamagedFiles(t *testing.T) {
 			restore(t, kept, data)
 			damage(t, filepath.Join(data, file), d.harm)
 			victim.launch()
-			switch err := victim.server.Ready(hang); {
+			switch err := victim.server.Ready(proctest.Timeout); {
 			case err == nil:
 				victim.served()
 				repaired++

@@ -2,9 +2,8 @@
 // under load, breaks or replaces them, and checks that every promise made to a client was
 // kept.
 //
-// A scenario starts a [cluster], puts a [load] on it that registers, beats, deregisters and
-// lists on all nodes, waits until all is well, causes a fault, waits until all is well
-// again, and has the [check] compare each list that any node showed with what was
+// A scenario starts a [cluster], puts the load of package loadtest on it, causes a fault,
+// waits for the recovery, and checks each list that any node showed against what was
 // acknowledged before. What was measured is gathered in one table, which ends the output of
 // go test.
 //

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -20,16 +21,16 @@ func TestFileDescriptors(t *testing.T) {
 	// The clients keep to the others: their own connections would be too many.
 	c.await()
 	r := &run{cluster: c, t: t, fault: fault}
-	r.load = startLoad(t, c.history, usual, c.nodes[:2])
-	r.load.steady()
+	r.load = loadtest.Start(t, c.history, usual, endpoints(c.nodes[:2]))
+	r.load.Steady()
 
 	var held []net.Conn
 	for range 200 {
-		conn, err := net.DialTimeout("tcp4", poor.addr, dialTime)
+		conn, err := net.DialTimeout("tcp4", poor.addr, 2*time.Second)
 		if err != nil {
 			break // the queue of the system is full too
 		}
-		conn.Write([]byte("GET /nacos/v1/ns/instance/list?serviceName=" + serviceName(0) + " HTTP/1.1\r\n"))
+		conn.Write([]byte("GET /nacos/v1/ns/instance/list?serviceName=" + loadtest.ServiceName(0) + " HTTP/1.1\r\n"))
 		held = append(held, conn)
 	}
 	r.traffic(5 * time.Second)
@@ -41,7 +42,7 @@ func TestFileDescriptors(t *testing.T) {
 	for _, conn := range held {
 		conn.Close()
 	}
-	took := proctest.Eventually(t, hang, "it answers again", func() error { _, err := poor.api.list(0); return err })
+	took := proctest.Eventually(t, proctest.Timeout, "it answers again", func() error { _, err := poor.api.List(0); return err })
 	r.within("freed → answers again", 2*time.Second, last(took))
 	r.expect(len(held) > 64, "connections held", fmt.Sprint(len(held)), "> 64")
 	again := r.await()

@@ -3,7 +3,6 @@ package faulttest
 import (
 	"net"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/proctest"
 )
@@ -24,15 +23,15 @@ type ground interface {
 // the system gives to connections.
 const httpPort = 21848
 
-const dialTime = 2 * time.Second
-
 // loopback gives each node an address of its own in 127.0.0.0/8. Nodes cannot be cut off: they
 // dial from where the system likes.
 type loopback struct{}
 
 func (loopback) place(testing.TB, int) (string, []string) { return proctest.Host(), nil }
 
-func (loopback) dial(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, dialTime) }
+func (loopback) dial(addr string) (net.Conn, error) {
+	return net.DialTimeout("tcp4", addr, proctest.Timeout)
+}
 
 func (loopback) cut(t testing.TB, _ map[int]int) { t.Fatal("loopback cannot be cut") }
 

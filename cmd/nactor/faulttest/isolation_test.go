@@ -22,8 +22,8 @@ func TestCutRaftPort(t *testing.T) {
 		ground.nft(t, "add", "rule", "bridge", "faults", "cut", direction, device(victim.id), "tcp", "dport", strconv.Itoa(httpPort-1000), "drop")
 	}
 	for _, q := range [][2]string{{"GET", "/v1/console/health/readiness"}, {"POST", "/v1/auth/login?username=a&password=b"}} {
-		proctest.Eventually(t, hang, q[1]+" says why it fails", func() error {
-			if got := fmt.Sprint(victim.api.do(q[0], q[1], nil, time.Second, nil)); !strings.HasPrefix(got, "status 503") || !strings.Contains(got, "no contact with the raft leader") {
+		proctest.Eventually(t, proctest.Timeout, q[1]+" says why it fails", func() error {
+			if got := fmt.Sprint(victim.api.Do(q[0], q[1], nil, time.Second, nil)); !strings.HasPrefix(got, "status 503") || !strings.Contains(got, "no contact with the raft leader") {
 				return fmt.Errorf("got %s", got)
 			}
 			return nil
@@ -31,8 +31,8 @@ func TestCutRaftPort(t *testing.T) {
 	}
 	other := c.except(victim)[0]
 	for service := range 24 { // a third of them were the victim's
-		in := c.history.newInstance(service, true)
-		proctest.Eventually(t, hang, "a persistent registration", func() error { return other.api.register(in) })
+		in := c.history.NewInstance(service, true)
+		proctest.Eventually(t, proctest.Timeout, "a persistent registration", func() error { return other.api.Register(in) })
 	}
 	ground.heal(t)
 	victim.ready()

@@ -1,11 +1,10 @@
 package faulttest
 
 import (
-	"fmt"
-	"slices"
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -25,7 +24,7 @@ func TestKillOwner(t *testing.T) {
 	var times []lap
 	for i, victim := range victims {
 		r.await()
-		p := r.probe(r.owned(victim, r.load.services, probed), false, r.except(victim))
+		p := r.probe(r.owned(victim, r.load.Services, probed), false, r.except(victim))
 		took := p.fault(victim.kill)
 		t.Logf("kill %d: %v", i, durations(took, lap.wall))
 		times = append(times, took...)
@@ -42,7 +41,7 @@ func TestKillOwner(t *testing.T) {
 func TestKillLeader(t *testing.T) {
 	long(t)
 	p := usual
-	p.savedIn, p.savedLife = 100, [2]seconds{0.5, 2} // some 100 persistent writes a second
+	p.SavedIn, p.SavedLife = 100, [2]loadtest.Seconds{0.5, 2} // some 100 persistent writes a second
 	r := begin(t, "F1 kill leader", loopback{}, 3, p)
 	var times []lap
 	for i := range 5 {
@@ -52,7 +51,7 @@ func TestKillLeader(t *testing.T) {
 			t.Fatal("there is no leader")
 		}
 		through := r.except(victim)
-		p := r.probe([]int{r.load.services, r.load.services + 1}, true, through)
+		p := r.probe([]int{r.load.Services, r.load.Services + 1}, true, through)
 		took := p.fault(victim.kill)
 		t.Logf("kill %d, of %v in term %d: %v", i, victim, term, durations(took, lap.wall))
 		times = append(times, took...)
@@ -72,17 +71,17 @@ func TestKillAll(t *testing.T) {
 	r := begin(t, "F3 kill all", loopback{}, 3, usual)
 	for range 2 {
 		r.await()
-		r.load.helpless.Store(true)
+		r.load.Helpless.Store(true)
 		for _, n := range r.nodes {
-			r.history.leaves(n.id, true)
+			r.history.Leaves(n.id, true)
 			n.up = false
 		}
 		begin := time.Now()
-		r.history.wiped()
+		r.history.Wiped()
 		for _, n := range r.nodes {
 			n.server.Kill()
 		}
-		r.history.wiped() // what was answered while they died died with the last one
+		r.history.Wiped() // what was answered while they died died with the last one
 		for _, n := range r.nodes {
 			n.launch()
 		}
@@ -90,8 +89,8 @@ func TestKillAll(t *testing.T) {
 			n.ready()
 		}
 		ready := since(begin)
-		r.load.helpless.Store(false)
-		back := proctest.Eventually(t, hang, "all instances that beat are back", r.complete)
+		r.load.Helpless.Store(false)
+		back := r.recovered()
 		r.within("killed → all ready", 15*time.Second, ready)
 		r.within("ready → all that beat listed by all", 5*time.Second, last(back))
 		r.traffic(2 * time.Second)
@@ -99,32 +98,15 @@ func TestKillAll(t *testing.T) {
 	r.end()
 }
 
-// complete tells which instance that beats is not listed by some node, nil if all are.
-func (r *run) complete() error {
-	want := map[int][]int{}
-	r.load.living.Range(func(in, _ any) bool {
-		i := in.(*instance)
-		if i.disabled || r.history.doubtful(i) {
-			return true
-		}
-		want[i.service] = append(want[i.service], i.id)
-		return true
-	})
-	for service, ids := range want {
-		for _, n := range r.alive() {
-			list, err := n.api.list(service)
-			if err != nil {
-				return fmt.Errorf("%v: %w", n, err)
-			}
-			for _, id := range ids {
-				if !slices.ContainsFunc(list, func(s shown) bool { return s.id == id }) {
-					in := r.history.instance(id)
-					if _, still := r.load.living.Load(in); still {
-						return fmt.Errorf("%v does not list %s", n, in.story())
-					}
-				}
-			}
-		}
-	}
-	return nil
+// complete returns an error unless all nodes that serve list all live instances.
+func (r *run) complete() error { return r.load.Complete(endpoints(r.alive())...) }
+
+// recovered waits until all live instances are listed again, and returns how long that took.
+// Meanwhile none is registered: a slow check would always find one that is still on its way.
+func (r *run) recovered() time.Duration {
+	r.t.Helper()
+	begin := time.Now()
+	defer r.load.Quiet(r.t)()
+	proctest.Eventually(r.t, proctest.Timeout, "all instances that beat are back", r.complete)
+	return time.Since(begin)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -17,16 +18,16 @@ func TestListedElsewhere(t *testing.T) {
 	var answered, listed []lap
 	for i := range 600 {
 		from := r.nodes[i%3]
-		in := r.history.newInstance(i%usual.services, false)
+		in := r.history.NewInstance(i%usual.Services, false)
 		begin := time.Now()
 		var wg sync.WaitGroup
 		for _, n := range r.except(from) {
 			wg.Go(func() {
 				tick := time.NewTicker(time.Millisecond)
 				defer tick.Stop()
-				for time.Since(begin) < hang {
-					list, err := n.api.list(in.service)
-					if err == nil && slices.ContainsFunc(list, func(s shown) bool { return s.id == in.id }) {
+				for time.Since(begin) < proctest.Timeout {
+					list, err := n.api.List(in.Service)
+					if err == nil && slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID }) {
 						break
 					}
 					<-tick.C
@@ -36,12 +37,12 @@ func TestListedElsewhere(t *testing.T) {
 				listed = append(listed, since(begin))
 			})
 		}
-		if r.load.attempt(in, register, from) != acked {
+		if r.load.Attempt(in, loadtest.Register, from.api.Endpoint) != loadtest.Acked {
 			t.Errorf("%v does not take a registration", from)
 		}
 		answered = append(answered, since(begin))
 		wg.Wait()
-		r.load.attempt(in, deregister, from)
+		r.load.Attempt(in, loadtest.Deregister, from.api.Endpoint)
 	}
 	results.within(t, r.fault, "registration at A → answered, p99", 0.99, time.Second, answered...)
 	results.within(t, r.fault, "registration at A → listed by B, C, p99", 0.99, 50*time.Millisecond, listed...)

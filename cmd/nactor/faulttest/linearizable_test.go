@@ -85,11 +85,11 @@ func TestLinearizable(t *testing.T) {
 		n.spec.Binary = *historyBinary
 	}
 	c.start()
-	proctest.Eventually(t, hang, "all nodes serve the 2.0 data model", c.upgraded)
+	proctest.Eventually(t, proctest.Timeout, "all nodes serve the 2.0 data model", c.upgraded)
 	begun := time.Now()
 	t.Logf("seed %d; times are seconds since %s", *historySeed, begun.Format("15:04:05.000"))
 	load := historytest.NewLoad(newDurableAPI(c), *historySeed, begun)
-	proctest.Eventually(t, hang, "all nodes accept writes", load.Probe)
+	proctest.Eventually(t, proctest.Timeout, "all nodes accept writes", load.Probe)
 
 	order := slices.Clone(historyFaults)
 	random := rand.New(rand.NewPCG(*historySeed, 1))

@@ -4,13 +4,11 @@ import (
 	"os"
 	"testing"
 
-	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
-		loadtest.MeasureStalls()
 		code := proctest.Run(m)
 		results.print(os.Stdout)
 		return code

@@ -137,7 +137,7 @@ func (n *namespaces) dial(addr string) (net.Conn, error) {
 			done <- result{nil, err}
 			return
 		}
-		conn, err := net.DialTimeout("tcp4", addr, dialTime)
+		conn, err := net.DialTimeout("tcp4", addr, proctest.Timeout)
 		done <- result{conn, err}
 	}()
 	r := <-done

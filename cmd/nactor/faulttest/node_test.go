@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -19,7 +20,7 @@ type node struct {
 	addr   string // host:port of the HTTP front
 	spec   proctest.Spec
 	server *proctest.Server // the latest process; nil: none yet
-	api    *endpoint
+	api    api
 	c      *cluster
 	up     bool // it is expected to serve
 
@@ -50,7 +51,7 @@ func (n *node) launch(more ...string) {
 func (n *node) ready() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
-	if err := n.server.Ready(hang); err != nil {
+	if err := n.server.Ready(proctest.Timeout); err != nil {
 		n.c.t.Fatalf("%v: %v", n, err)
 	}
 	n.served()
@@ -60,12 +61,12 @@ func (n *node) ready() time.Duration {
 // served notes that the node serves.
 func (n *node) served() {
 	n.up = true
-	n.c.history.returns(n.id)
+	n.c.history.Returns(n.id)
 }
 
 // kill ends the process at once. It returns when the process has ended.
 func (n *node) kill() {
-	n.c.history.leaves(n.id, true)
+	n.c.history.Leaves(n.id, true)
 	n.up = false
 	n.server.Kill()
 }
@@ -74,9 +75,9 @@ func (n *node) kill() {
 func (n *node) stop() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
-	n.c.history.leaves(n.id, false)
+	n.c.history.Leaves(n.id, false)
 	n.up = false
-	if code := n.server.Stop(hang); code != 0 {
+	if code := n.server.Stop(proctest.Timeout); code != 0 {
 		n.c.t.Errorf("%v: exit code %d after SIGTERM", n, code)
 	}
 	return time.Since(begin)
@@ -85,13 +86,13 @@ func (n *node) stop() time.Duration {
 // pause stops the process in its tracks; the function that is returned lets it run on.
 func (n *node) pause(settle time.Duration) (resume func()) {
 	n.c.t.Helper()
-	over := n.c.history.begin(trouble{side: map[int]int{n.id: 1}, settle: settle, asleep: true})
-	n.c.history.leaves(n.id, false)
+	over := n.c.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: settle, Asleep: true})
+	n.c.history.Leaves(n.id, false)
 	n.server.Pause()
 	return func() {
 		n.server.Resume()
 		over()
-		n.c.history.returns(n.id)
+		n.c.history.Returns(n.id)
 	}
 }
 

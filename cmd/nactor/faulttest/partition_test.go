@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -16,9 +17,9 @@ const healed = 10 * time.Second
 // cutOff cuts the network, until heal is called.
 func (r *run) cutOff(side map[int]int) (heal func()) {
 	r.t.Helper()
-	over := r.history.begin(trouble{side: side, settle: healed})
+	over := r.history.Begin(loadtest.Trouble{Side: side, Settle: healed})
 	r.ground.cut(r.t, side)
-	r.history.effective()
+	r.history.Effective()
 	return func() {
 		r.t.Helper()
 		r.ground.heal(r.t)
@@ -61,10 +62,10 @@ func TestPartition(t *testing.T) {
 			fault := "F14 partition " + c.name
 			r := begin(t, fault, newNamespaces(t), c.nodes, usual)
 			if c.nodes == 4 {
-				r.load.helpless.Store(true) // for what needs a majority there is nobody
+				r.load.Helpless.Store(true) // for what needs a majority there is nobody
 			}
 			r.split(c.side, c.time)
-			r.load.helpless.Store(false)
+			r.load.Helpless.Store(false)
 			r.end()
 		})
 	}
@@ -81,7 +82,7 @@ func TestCutLeader(t *testing.T) {
 	}
 	side := map[int]int{victim.id: 1}
 	majority := r.except(victim)
-	p := r.probe([]int{r.load.services, r.load.services + 1}, true, majority)
+	p := r.probe([]int{r.load.Services, r.load.Services + 1}, true, majority)
 	var heal func()
 	took := p.fault(func() { heal = r.cutOff(side) })
 	cut := time.Now()
@@ -98,17 +99,17 @@ func TestCutLeader(t *testing.T) {
 	r.traffic(15*time.Second - time.Since(cut))
 	leads, newTerm := r.leader()
 	// What the majority has taken meanwhile has to reach the minority.
-	in := r.history.newInstance(r.load.services, true)
-	if r.load.attempt(in, register, majority[0]) != acked {
+	in := r.history.NewInstance(r.load.Services, true)
+	if r.load.Attempt(in, loadtest.Register, majority[0].api.Endpoint) != loadtest.Acked {
 		t.Errorf("%v takes no persistent instance during the cut", majority[0])
 	}
 	close(stop)
 	wg.Wait()
 	heal()
 	healedAt := time.Now()
-	caught := proctest.Eventually(t, hang, "the minority lists what the majority took", func() error {
-		list, err := victim.api.list(in.service)
-		if err != nil || !slices.ContainsFunc(list, func(s shown) bool { return s.id == in.id }) {
+	caught := proctest.Eventually(t, proctest.Timeout, "the minority lists what the majority took", func() error {
+		list, err := victim.api.List(in.Service)
+		if err != nil || !slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID }) {
 			return fmt.Errorf("%d instances, %v", len(list), err)
 		}
 		return nil
@@ -133,13 +134,13 @@ type tries struct {
 func (c *tries) run(r *run, n *node, persistent bool, stop chan struct{}) {
 	service := 0
 	if persistent {
-		service = r.load.services
+		service = r.load.Services
 	}
-	for pause(50*time.Millisecond, stop) {
-		out := r.load.attempt(r.history.newInstance(service, persistent), register, n)
+	for loadtest.Pause(50*time.Millisecond, stop) {
+		out := r.load.Attempt(r.history.NewInstance(service, persistent), loadtest.Register, n.api.Endpoint)
 		c.mu.Lock()
 		c.all++
-		if out == acked {
+		if out == loadtest.Acked {
 			c.acked++
 		}
 		c.mu.Unlock()

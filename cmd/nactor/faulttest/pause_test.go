@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -18,8 +19,8 @@ func TestPause(t *testing.T) {
 		settle time.Duration
 		rounds int
 	}{
-		{500 * time.Millisecond, listedAfter, 2},
-		{2 * time.Second, listedAfter, 2},
+		{500 * time.Millisecond, loadtest.ListedAfter, 2},
+		{2 * time.Second, loadtest.ListedAfter, 2},
 		{10 * time.Second, 10 * time.Second, 2},
 	} {
 		t.Run(c.stall.String(), func(t *testing.T) {
@@ -33,7 +34,7 @@ func TestPause(t *testing.T) {
 				if leads, _ := r.leader(); i == 0 && leads != nil {
 					victim = leads
 				}
-				owned := r.owned(victim, r.load.services, probed)
+				owned := r.owned(victim, r.load.Services, probed)
 				before := r.activations(owned)
 				p := r.probe(owned, false, r.except(victim))
 				var over sync.WaitGroup
@@ -70,7 +71,7 @@ func (r *run) activations(services []int) map[int]string {
 	r.t.Helper()
 	out := map[int]string{}
 	for _, s := range services {
-		proctest.Eventually(r.t, hang, serviceName(s)+" is active", func() error { // it may be on its way to its owner
+		proctest.Eventually(r.t, proctest.Timeout, loadtest.ServiceName(s)+" is active", func() error { // it may be on its way to its owner
 			a, err := r.alive()[0].api.actor(s)
 			if err == nil {
 				out[s] = a.Node + " " + a.PID

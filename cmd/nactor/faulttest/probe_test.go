@@ -4,13 +4,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
+	"nactor/cmd/nactor/proctest"
 )
 
 // probes write to some services through some nodes, without ever asking another one.
 type probes struct {
 	r     *run
-	since instant      // of the fault
-	after atomic.Int64 // instant at which it has happened; 0: not yet
+	since loadtest.Instant // of the fault
+	after atomic.Int64     // instant at which it has happened; 0: not yet
 	wg    sync.WaitGroup
 	begun sync.WaitGroup
 
@@ -24,7 +27,7 @@ func (r *run) probe(services []int, persistent bool, through []*node) *probes {
 	p := &probes{r: r}
 	for _, s := range services {
 		for _, n := range through {
-			in := r.history.newInstance(s, persistent)
+			in := r.history.NewInstance(s, persistent)
 			p.begun.Add(1)
 			p.wg.Go(func() { p.write(in, n) })
 		}
@@ -34,25 +37,25 @@ func (r *run) probe(services []int, persistent bool, through []*node) *probes {
 }
 
 // write writes until a write works that began after the fault.
-func (p *probes) write(in *instance, n *node) {
+func (p *probes) write(in *loadtest.Instance, n *node) {
 	begun := sync.OnceFunc(p.begun.Done)
 	defer begun()
-	began := p.r.history.now()
+	began := p.r.history.Now()
 	for {
-		call := p.r.history.now()
-		out := p.r.load.attempt(in, register, n)
-		after, now := instant(p.after.Load()), p.r.history.now()
+		call := p.r.history.Now()
+		out := p.r.load.Attempt(in, loadtest.Register, n.api.Endpoint)
+		after, now := loadtest.Instant(p.after.Load()), p.r.history.Now()
 		switch {
-		case out == acked && after > 0 && call >= after:
+		case out == loadtest.Acked && after > 0 && call >= after:
 			p.took(last(now - p.since))
 			return
-		case after > 0 && now-after > hang, after == 0 && now-began > time.Minute:
-			p.r.t.Errorf("writes through %v do not work within %v", n, hang)
+		case after > 0 && now-after > proctest.Timeout, after == 0 && now-began > time.Minute:
+			p.r.t.Errorf("writes through %v do not work within %v", n, proctest.Timeout)
 			return
-		case out == acked:
+		case out == loadtest.Acked:
 			begun()
 		}
-		if !pause(20*time.Millisecond, p.r.load.stop) {
+		if !p.r.load.Sleep(20 * time.Millisecond) {
 			return
 		}
 	}
@@ -66,9 +69,9 @@ func (p *probes) took(d lap) {
 
 // fault causes a fault and returns how long after it each probe's writes worked again.
 func (p *probes) fault(cause func()) []lap {
-	p.since = p.r.history.now()
+	p.since = p.r.history.Now()
 	cause()
-	p.after.Store(int64(p.r.history.now()))
+	p.after.Store(int64(p.r.history.Now()))
 	p.wg.Wait()
 	return p.times
 }

@@ -29,7 +29,7 @@ func (n *node) waitsFor(other *node) (bool, error) {
 		WaitsFor []string
 		Members  []struct{ Address string }
 	}
-	if err := n.api.get("/v1/ns/upgrade/ops/explain", &x); err != nil {
+	if err := n.api.Get("/v1/ns/upgrade/ops/explain", &x); err != nil {
 		return false, err
 	}
 	text, err := json.Marshal(x)
@@ -52,7 +52,7 @@ func (c *cluster) lose(n *node) {
 	c.t.Helper()
 	n.kill()
 	for _, other := range c.alive() {
-		proctest.Eventually(c.t, hang, "it is seen as down", func() error {
+		proctest.Eventually(c.t, proctest.Timeout, "it is seen as down", func() error {
 			if s := other.state(n); s != "DOWN" {
 				return fmt.Errorf("%v shows %v as %q", other, n, s)
 			}
@@ -123,7 +123,7 @@ func TestLostForGood(t *testing.T) {
 		t.Errorf("said twice: %v", err)
 	}
 	for _, n := range c.alive() {
-		proctest.Eventually(t, hang, "nothing waits for it", func() error {
+		proctest.Eventually(t, proctest.Timeout, "nothing waits for it", func() error {
 			if waits, err := n.waitsFor(lost); err != nil || waits {
 				return fmt.Errorf("%v: %v %v", n, waits, err)
 			}
@@ -136,7 +136,7 @@ func TestLostForGood(t *testing.T) {
 	}
 
 	lost.launch() // with its data
-	if code := lost.server.Wait(hang); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
+	if code := lost.server.Wait(proctest.Timeout); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
 		t.Errorf("it comes back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
 	c.writable()
@@ -148,9 +148,9 @@ func TestLostForGood(t *testing.T) {
 	// One that was only away, against the operator's word.
 	lost.up = false
 	lost.server.Pause()
-	proctest.Eventually(t, hang, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
+	proctest.Eventually(t, proctest.Timeout, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
 	lost.server.Resume()
-	if code := lost.server.Wait(hang); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
+	if code := lost.server.Wait(proctest.Timeout); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
 		t.Errorf("it is back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
 	c.await()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -14,13 +15,19 @@ type run struct {
 	*cluster
 	t     testing.TB
 	fault string
-	load  *load
+	load  *loadtest.Load
 	// unfailing: a client that asks one node after the other always gets an answer.
 	unfailing bool
 }
 
+// usual is some hundred requests a second.
+var usual = loadtest.Plan{
+	Services: 80, Instances: 280, Saved: 10, SavedIn: 30,
+	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, SavedLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
+}
+
 // begin starts a cluster of n nodes with a load and returns when all is well.
-func begin(t testing.TB, fault string, g ground, n int, p plan) *run {
+func begin(t testing.TB, fault string, g ground, n int, p loadtest.Plan) *run {
 	t.Helper()
 	c := newCluster(t, g, n)
 	c.start()
@@ -28,18 +35,18 @@ func begin(t testing.TB, fault string, g ground, n int, p plan) *run {
 }
 
 // loaded puts a load on a cluster that runs and returns when all is well.
-func (c *cluster) loaded(t testing.TB, fault string, p plan) *run {
+func (c *cluster) loaded(t testing.TB, fault string, p loadtest.Plan) *run {
 	t.Helper()
 	c.await()
-	c.mix(p.variety)
+	c.mix(p.Variety)
 	r := &run{cluster: c, t: t, fault: fault}
-	r.load = startLoad(t, c.history, p, c.alive())
-	r.load.steady()
+	r.load = loadtest.Start(t, c.history, p, endpoints(c.alive()))
+	r.load.Steady()
 	return r
 }
 
 // traffic lets the load work for some time.
-func (r *run) traffic(d time.Duration) { pause(d, r.load.stop) }
+func (r *run) traffic(d time.Duration) { r.load.Sleep(d) }
 
 // expect notes a figure of this fault.
 func (r *run) expect(ok bool, what, measured, limit string) {
@@ -60,34 +67,43 @@ func (r *run) measure(what string, times ...time.Duration) { results.measure(r.f
 func (r *run) end() {
 	r.t.Helper()
 	r.await()
-	r.load.settle()
+	r.load.Settle()
 	r.agree()
 	r.measure("one activation a service", r.grains())
 	r.lastWrites()
-	r.load.readBack()
-	r.load.halt()
-	r.t.Logf("requests: %d answered, %d of them by another node than the first, %d not at all", r.load.answers.Load(), r.load.turned.Load(), r.load.gaveUp.Load())
-	r.history.check().report(r.t, r.fault, len(r.history.troubles) > 0)
-	r.expect(r.load.gaveUp.Load() == 0 || !r.unfailing, "client calls that no node answered", fmt.Sprintf("%d of %d", r.load.gaveUp.Load(), r.load.answers.Load()),
-		map[bool]string{true: "0"}[r.unfailing])
-	if why := r.load.why.Load(); why != nil {
-		r.t.Logf("the last client call that no node answered: %s", *why)
+	r.load.ReadBack()
+	r.check()
+}
+
+// check stops the load and reports what its clients saw.
+func (r *run) check() {
+	r.t.Helper()
+	r.load.Halt()
+	v := r.load.Check()
+	allowed := []loadtest.Kind{loadtest.Forgotten}
+	if !r.unfailing {
+		allowed = append(allowed, loadtest.Unanswered)
 	}
+	err := v.Err(allowed...)
+	if err != nil {
+		r.t.Error(err)
+	}
+	r.expect(err == nil, "violations", v.String(), "")
 }
 
 // agree waits until all nodes show the same of each service.
 func (r *run) agree() {
 	r.t.Helper()
 	took := time.Duration(0)
-	for s := range r.load.allServices() {
-		took += proctest.Eventually(r.t, hang, fmt.Sprintf("all nodes show the same of %s", serviceName(s)), func() error {
-			var first []shown
+	for s := range r.load.AllServices() {
+		took += proctest.Eventually(r.t, proctest.Timeout, fmt.Sprintf("all nodes show the same of %s", loadtest.ServiceName(s)), func() error {
+			var first []loadtest.Shown
 			for i, n := range r.alive() {
-				list, err := n.api.list(s)
+				list, err := n.api.List(s)
 				if err != nil {
 					return fmt.Errorf("%v: %w", n, err)
 				}
-				slices.SortFunc(list, func(a, b shown) int { return a.id - b.id })
+				slices.SortFunc(list, func(a, b loadtest.Shown) int { return a.ID - b.ID })
 				if i == 0 {
 					first = list
 				} else if !slices.Equal(first, list) {
@@ -105,8 +121,8 @@ func (r *run) grains() time.Duration {
 	r.t.Helper()
 	begin := time.Now()
 	for _, n := range r.alive() {
-		proctest.Eventually(r.t, hang, "one activation a service", func() error {
-			all, err := n.api.actors(10 * r.load.allServices())
+		proctest.Eventually(r.t, proctest.Timeout, "one activation a service", func() error {
+			all, err := n.api.actors(10 * r.load.AllServices())
 			if err != nil {
 				return err
 			}
@@ -131,8 +147,8 @@ func (r *run) lastWrites() {
 	r.t.Helper()
 	for _, persistent := range []bool{false, true} {
 		for _, n := range r.alive() {
-			in := r.history.newInstance(map[bool]int{false: 0, true: r.load.services}[persistent], persistent)
-			if out := r.load.attempt(in, register, n); out != acked {
+			in := r.history.NewInstance(map[bool]int{false: 0, true: r.load.Services}[persistent], persistent)
+			if out := r.load.Attempt(in, loadtest.Register, n.api.Endpoint); out != loadtest.Acked {
 				r.t.Errorf("%v does not take the last write (persistent: %v)", n, persistent)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -57,7 +58,7 @@ func TestJoinLargeCluster(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	t.Logf("%d registrations in %v, %.0f/s", f.size(), short(time.Since(begin)), float64(f.size())/time.Since(begin).Seconds())
+	t.Logf("%d registrations in %v, %.0f/s", f.size(), loadtest.Short(time.Since(begin)), float64(f.size())/time.Since(begin).Seconds())
 	r := c.loaded(t, fault, usual)
 	memory := func() string {
 		var out []string
@@ -84,14 +85,14 @@ func TestJoinLargeCluster(t *testing.T) {
 	})
 	r.within("started → owns its share", time.Minute, since(begin))
 	during := beats.take()
-	r.load.add(n)
+	r.load.Add(n.api.Endpoint)
 	r.measure("heartbeat before", durations(before, lap.wall)...)
 	results.within(t, fault, "heartbeat during the move, p99", 0.99, 100*time.Millisecond, during...)
 	r.expect(beats.errors() == 0, "heartbeats that failed", fmt.Sprint(beats.errors()), "0")
 	r.traffic(5 * time.Second)
 	results.add(row{fault, "VmRSS after, of 4 nodes", memory(), "", passed})
 	took := n.stop()
-	r.load.remove(n)
+	r.load.Remove(n.api.Endpoint)
 	leave := beats.take()
 	r.within("leaves: SIGTERM → exit 0", 15*time.Second, last(took))
 	results.within(t, fault, "heartbeat while it leaves, p99", 0.99, 100*time.Millisecond, leave...)
@@ -100,9 +101,9 @@ func TestJoinLargeCluster(t *testing.T) {
 }
 
 // grainsOn returns how many grains are active on the node with an address.
-func (e *endpoint) grainsOn(addr string) (int, error) {
+func (e api) grainsOn(addr string) (int, error) {
 	var v struct{ Data struct{ Count int } }
-	err := e.get("/v1/core/ops/actors?pageNo=1&pageSize=1&node="+addr, &v)
+	err := e.Get("/v1/core/ops/actors?pageNo=1&pageSize=1&node="+addr, &v)
 	return v.Data.Count, err
 }
 
@@ -135,7 +136,7 @@ func (r *run) beater(f fleet) *beater {
 				}
 				n := nodes[rand.IntN(len(nodes))]
 				begin := time.Now()
-				err := n.api.do(http.MethodPut, "/v1/ns/instance/beat?"+f.params(rand.IntN(f.size())), []byte{}, writeTime, func(body []byte) error {
+				err := n.api.Do(http.MethodPut, "/v1/ns/instance/beat?"+f.params(rand.IntN(f.size())), []byte{}, loadtest.WriteTime, func(body []byte) error {
 					if !strings.Contains(string(body), "10200") {
 						return fmt.Errorf("answer %s", body)
 					}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -38,12 +39,12 @@ func (c *cluster) refuses(nodes ...int) {
 	c.t.Helper()
 	for _, i := range nodes {
 		n := c.nodes[i]
-		proctest.Eventually(c.t, hang, "the node answers", func() error {
-			err := n.api.do("GET", "/v1/console/health/readiness", nil, readTime, nil)
+		proctest.Eventually(c.t, proctest.Timeout, "the node answers", func() error {
+			err := n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTime, nil)
 			switch {
 			case err == nil:
 				c.t.Fatalf("%v is ready without the others", n)
-			case unsent(err):
+			case loadtest.Unsent(err):
 				return err
 			}
 			return nil
@@ -56,16 +57,16 @@ func (c *cluster) writable() {
 	c.t.Helper()
 	for i, n := range c.alive() {
 		for _, persistent := range []bool{false, true} {
-			in := c.history.newInstance(i, persistent)
-			if err := n.api.register(in); err != nil {
+			in := c.history.NewInstance(i, persistent)
+			if err := n.api.Register(in); err != nil {
 				c.t.Errorf("%v: register, persistent %v: %v", n, persistent, err)
 				continue
 			}
 			for _, other := range c.alive() {
-				proctest.Eventually(c.t, hang, fmt.Sprintf("%v lists what %v took", other, n), func() error {
-					list, err := other.api.list(i)
+				proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%v lists what %v took", other, n), func() error {
+					list, err := other.api.List(i)
 					for _, s := range list {
-						if s.id == in.id {
+						if s.ID == in.ID {
 							return nil
 						}
 					}
@@ -89,13 +90,13 @@ func TestGrowAndShrink(t *testing.T) {
 		n.ready()
 		r.await()
 		joins = append(joins, since(begin))
-		r.load.add(n)
+		r.load.Add(n.api.Endpoint)
 		r.traffic(5 * time.Second)
 	}
 	for range more {
 		n := r.nodes[len(r.alive())-1]
 		// Its clients are told of its end before it comes, as an operator would.
-		r.load.remove(n)
+		r.load.Remove(n.api.Endpoint)
 		leaves = append(leaves, last(n.stop()))
 		r.await()
 		r.traffic(5 * time.Second)

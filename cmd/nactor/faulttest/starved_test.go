@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -61,12 +62,12 @@ func TestStarved(t *testing.T) {
 			if err != nil || u.Heap > before[i].Heap+16<<20 || u.Goroutines > 2*before[i].Goroutines {
 				return fmt.Errorf("%+v, before %+v, %v", u, before[i], err)
 			}
-			t.Logf("%v after %v: %+v, before %+v", n, short(time.Since(begin)), u, before[i])
+			t.Logf("%v after %v: %+v, before %+v", n, loadtest.Short(time.Since(begin)), u, before[i])
 			return nil
 		})
 	}
 	for _, n := range c.nodes {
-		if err := n.api.register(c.history.newInstance(0, true)); err != nil {
+		if err := n.api.Register(c.history.NewInstance(0, true)); err != nil {
 			t.Errorf("%v takes no persistent instance: %v", n, err)
 		}
 	}
@@ -87,7 +88,7 @@ func (c *cluster) usage() (all []bench.Usage) {
 // CPU limit on a busy host.
 func (n *node) starve(ctx context.Context) {
 	for ctx.Err() == nil {
-		period := between([2]seconds{0.1, 1.5})
+		period := loadtest.Between([2]loadtest.Seconds{0.1, 1.5})
 		n.server.Pause()
 		time.Sleep(period * 97 / 100)
 		n.server.Resume()
@@ -102,7 +103,7 @@ func (c *churn) run(ctx context.Context, n *node) {
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		var err error
 		if id := int(c.started.Add(1)); id%2 == 0 {
-			err = n.api.register(n.c.history.newInstance(id, false))
+			err = n.api.Register(n.c.history.NewInstance(id, false))
 		} else {
 			err = connectAndDie(ctx, n, id)
 		}
@@ -115,7 +116,7 @@ func (c *churn) run(ctx context.Context, n *node) {
 }
 
 func connectAndDie(ctx context.Context, n *node, id int) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTime)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.WriteTime)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(n.addr)
 	client, err := bench.Connect(ctx, net.JoinHostPort(host, strconv.Itoa(httpPort+1000)), nil)
@@ -123,5 +124,5 @@ func connectAndDie(ctx context.Context, n *node, id int) error {
 		return err
 	}
 	defer client.Abort()
-	return client.Register(ctx, serviceName(id), address(id, false), 80, "n", "1")
+	return client.Register(ctx, loadtest.ServiceName(id), loadtest.Address(id, false), 80, "n", "1")
 }

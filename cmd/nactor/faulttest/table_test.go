@@ -93,20 +93,7 @@ func (s spread) at(share float64) time.Duration {
 func (s spread) max() time.Duration { return s.at(1) }
 
 func (s spread) String() string {
-	return fmt.Sprintf("median %v, max %v (%d)", short(s.at(0.5)), short(s.max()), len(s))
-}
-
-// short rounds a time to what is worth reading.
-func short(d time.Duration) time.Duration {
-	switch {
-	case d > 10*time.Second:
-		return d.Round(100 * time.Millisecond)
-	case d > 100*time.Millisecond:
-		return d.Round(10 * time.Millisecond)
-	case d > time.Millisecond:
-		return d.Round(100 * time.Microsecond)
-	}
-	return d.Round(time.Microsecond)
+	return fmt.Sprintf("median %v, max %v (%d)", loadtest.Short(s.at(0.5)), loadtest.Short(s.max()), len(s))
 }
 
 // lap is a time that was measured.
@@ -140,5 +127,5 @@ func (tb *table) within(t testing.TB, fault, what string, share float64, limit t
 	t.Helper()
 	wall, net := durations(laps, lap.wall).at(share), durations(laps, lap.net).at(share)
 	tb.expect(t, len(laps) > 0 && net <= limit, fault, what,
-		fmt.Sprintf("%v, without stalls %v (%d)", short(wall), short(net), len(laps)), "≤ "+limit.String())
+		fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(laps)), "≤ "+limit.String())
 }

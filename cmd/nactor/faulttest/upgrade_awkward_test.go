@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 )
@@ -66,12 +67,12 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 		meta := fmt.Sprintf("/v1/ns/service?serviceName=%s&groupName=%s&namespaceId=%s&protectThreshold=0&metadata=%s",
 			a.key.Name, url.QueryEscape(a.key.Group), a.key.Namespace, url.QueryEscape(`{"odd":"yes"}`))
 		if len(a.has) == 0 {
-			if err := u.nodes[i%3].api.do(http.MethodPost, meta, nil, writeTime, nil); err != nil {
+			if err := u.nodes[i%3].api.Do(http.MethodPost, meta, nil, loadtest.WriteTime, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 		}
 		for j, o := range a.has {
-			if err := u.nodes[(i+j)%3].api.do(http.MethodPost, "/v1/ns/instance?"+o.params(a.key), nil, writeTime, nil); err != nil {
+			if err := u.nodes[(i+j)%3].api.Do(http.MethodPost, "/v1/ns/instance?"+o.params(a.key), nil, loadtest.WriteTime, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 			if !o.persistent {
@@ -122,7 +123,7 @@ func (u *upgrade) showsAwkward(been bool) {
 			want = append(want, fmt.Sprintf("%v", o))
 		}
 		slices.Sort(want)
-		proctest.Eventually(u.t, hang, a.name+": listed by all", func() error {
+		proctest.Eventually(u.t, proctest.Timeout, a.name+": listed by all", func() error {
 			first := ""
 			for i, n := range u.alive() {
 				got, err := n.api.odds(a.key)
@@ -142,8 +143,8 @@ func (u *upgrade) showsAwkward(been bool) {
 		})
 	}
 	for _, n := range u.alive() {
-		proctest.Eventually(u.t, hang, fmt.Sprintf("%v shows the empty service", n), func() error {
-			return n.api.do(http.MethodGet, "/v1/ns/service?serviceName=empty", nil, readTime, func(body []byte) error {
+		proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the empty service", n), func() error {
+			return n.api.Do(http.MethodGet, "/v1/ns/service?serviceName=empty", nil, loadtest.ReadTime, func(body []byte) error {
 				if !strings.Contains(string(body), `"odd":"yes"`) {
 					return fmt.Errorf("%s", body)
 				}
@@ -154,7 +155,7 @@ func (u *upgrade) showsAwkward(been bool) {
 }
 
 // odds returns what a node lists of a service, sorted.
-func (e *endpoint) odds(k naming.Key) ([]string, error) {
+func (e api) odds(k naming.Key) ([]string, error) {
 	var list struct {
 		Hosts []struct {
 			IP          string
@@ -163,7 +164,7 @@ func (e *endpoint) odds(k naming.Key) ([]string, error) {
 			Ephemeral   bool
 		}
 	}
-	err := e.get("/v1/ns/instance/list?serviceName="+url.QueryEscape(k.Grouped())+"&namespaceId="+k.Namespace, &list)
+	err := e.Get("/v1/ns/instance/list?serviceName="+url.QueryEscape(k.Grouped())+"&namespaceId="+k.Namespace, &list)
 	var out []string
 	for _, h := range list.Hosts {
 		out = append(out, odd{h.IP, h.Port, h.ClusterName, !h.Ephemeral}.String())
@@ -174,9 +175,9 @@ func (e *endpoint) odds(k naming.Key) ([]string, error) {
 
 // beatOdd beats for an instance, through any node.
 func (u *upgrade) beatOdd(k naming.Key, o odd, quit chan struct{}) {
-	for i := 0; pause(2*time.Second, quit); i++ {
+	for i := 0; loadtest.Pause(2*time.Second, quit); i++ {
 		for j := range u.nodes {
-			if u.nodes[(i+j)%3].api.do(http.MethodPut, "/v1/ns/instance/beat?"+o.params(k), []byte{}, writeTime, nil) == nil {
+			if u.nodes[(i+j)%3].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+o.params(k), []byte{}, loadtest.WriteTime, nil) == nil {
 				break
 			}
 		}
@@ -187,9 +188,9 @@ const restlessIP = "10.241.0.1"
 
 // disturb changes a service ten times a second.
 func (u *upgrade) disturb(k naming.Key, quit chan struct{}) {
-	for i := 0; pause(100*time.Millisecond, quit); i++ {
+	for i := 0; loadtest.Pause(100*time.Millisecond, quit); i++ {
 		o := odd{ip: restlessIP, port: 1 + i/2%50}
 		method := map[bool]string{true: http.MethodPost, false: http.MethodDelete}[i%2 == 0]
-		u.nodes[i%3].api.do(method, "/v1/ns/instance?"+o.params(k), nil, writeTime, nil) // one that fails is made up for by the next
+		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTime, nil) // one that fails is made up for by the next
 	}
 }

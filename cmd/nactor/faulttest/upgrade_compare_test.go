@@ -3,11 +3,11 @@ package faulttest
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"github.com/valyala/fastjson"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -19,21 +19,16 @@ type tally struct {
 
 func (u *upgrade) tally() (k tally) {
 	services := map[int]bool{}
-	u.load.living.Range(func(in, _ any) bool {
-		i := in.(*instance)
-		services[i.service] = true
+	for _, i := range u.load.Living() {
+		services[i.Service] = true
 		k.instances++
-		if !i.persistent {
+		if !i.Persistent {
 			k.ephemeral++
 		}
-		return true
-	})
+	}
 	k.services = len(services)
-	u.history.mu.Lock()
-	all := slices.Clone(u.history.instances)
-	u.history.mu.Unlock()
-	for _, in := range all {
-		if u.history.doubtful(in) {
+	for _, in := range u.history.All() {
+		if u.history.Doubtful(in) {
 			k.doubts++
 		}
 	}
@@ -47,7 +42,7 @@ func (k tally) about(n, known int) bool { return n >= known-k.doubts && n <= kno
 // are what clients know of.
 func (u *upgrade) compare() {
 	u.t.Helper()
-	resume := u.load.quiet(u.t)
+	resume := u.load.Quiet(u.t)
 	defer resume()
 	double := true
 	took := proctest.Eventually(u.t, quietTime, "the structures are equal, and as clients know", func() error {
@@ -76,14 +71,14 @@ func (u *upgrade) compare() {
 		}
 		return nil
 	})
-	u.t.Logf("%s: equal after %v: %+v", u.t.Name(), short(took), u.tally())
+	u.t.Logf("%s: equal after %v: %+v", u.t.Name(), loadtest.Short(took), u.tally())
 	for _, n := range u.young() {
 		if err := n.api.metricsForm(); err != nil {
 			u.t.Errorf("%v: metrics as text: %v", n, err)
 		}
 	}
 	u.agree()
-	proctest.Eventually(u.t, hang, "all instances are listed", u.complete)
+	proctest.Eventually(u.t, proctest.Timeout, "all instances are listed", u.complete)
 	u.keepsDisabled()
 }
 
@@ -118,38 +113,23 @@ func (u *upgrade) counted(c counts, want tally) error {
 func (u *upgrade) keepsDisabled() {
 	u.t.Helper()
 	asked := 0
-	u.load.living.Range(func(key, _ any) bool {
-		in := key.(*instance)
-		if !in.disabled {
-			return true
+	for _, in := range u.load.Living() {
+		if !in.Disabled || asked == 30 {
+			continue
 		}
 		for _, n := range u.alive() {
 			edit := -1
-			err := n.api.do(http.MethodGet, "/v1/ns/instance?"+n.api.params(in), nil, readTime, func(body []byte) (err error) {
-				edit, err = strconv.Atoi(fastjson.GetString(body, "metadata", editKey))
+			err := n.api.Do(http.MethodGet, "/v1/ns/instance?"+n.api.Params(in), nil, loadtest.ReadTime, func(body []byte) (err error) {
+				edit, err = strconv.Atoi(fastjson.GetString(body, "metadata", loadtest.EditKey))
 				return err
 			})
-			if least, most := in.edited(); err != nil || edit < least || edit > most {
-				u.t.Errorf("%v: disabled instance %d of service %d with edit %d of %d to %d: %v", n, in.id, in.service, edit, least, most, err)
+			if least, most := in.Edited(); err != nil || edit < least || edit > most {
+				u.t.Errorf("%v: disabled instance %d of service %d with edit %d of %d to %d: %v", n, in.ID, in.Service, edit, least, most, err)
 			}
 		}
 		asked++
-		return asked < 30
-	})
+	}
 	if asked == 0 {
 		u.t.Error("there is no disabled instance")
 	}
-}
-
-// edited returns between which edits an instance may be: the last that was acknowledged and
-// the last that was asked for.
-func (in *instance) edited() (least, most int) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for _, w := range in.writes {
-		if w.op == edit && w.outcome == acked {
-			least = w.edit
-		}
-	}
-	return least, in.edits
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -21,11 +22,11 @@ func (u *upgrade) plant(n *node, fault string) bool {
 	n.fault = "" // the next process has none
 	d := &doomed{n: n, action: fault[strings.IndexByte(fault, '=')+1:]}
 	early := false
-	proctest.Eventually(u.t, hang, fmt.Sprintf("%v is ready", n), func() error {
+	proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v is ready", n), func() error {
 		if early = d.happened(); early {
 			return nil
 		}
-		return n.api.do("GET", "/v1/console/health/readiness", nil, readTime, nil)
+		return n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTime, nil)
 	})
 	if !early {
 		u.traffic(5 * checkEvery) // what a node does once it is there
@@ -54,9 +55,9 @@ type doomed struct {
 func (u *upgrade) doom(n *node, action string) *doomed {
 	d := &doomed{u: u, n: n, action: action, over: func() {}}
 	if action == "stop" {
-		d.over = u.history.begin(trouble{side: map[int]int{n.id: 1}, settle: healed, asleep: true})
+		d.over = u.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: healed, Asleep: true})
 	}
-	u.history.leaves(n.id, action != "stop")
+	u.history.Leaves(n.id, action != "stop")
 	return d
 }
 
@@ -73,7 +74,7 @@ func (d *doomed) happened() bool {
 // struck waits until the fault has struck.
 func (d *doomed) struck() time.Time {
 	d.u.t.Helper()
-	proctest.Eventually(d.u.t, hang, fmt.Sprintf("%v meets its fault", d.n), func() error {
+	proctest.Eventually(d.u.t, proctest.Timeout, fmt.Sprintf("%v meets its fault", d.n), func() error {
 		if !d.happened() {
 			return fmt.Errorf("end of its log:\n%s", d.n.tail(namingLog, 1000))
 		}
@@ -90,7 +91,7 @@ func (d *doomed) back() {
 	d.u.t.Helper()
 	switch {
 	case !d.hit:
-		d.u.history.returns(d.n.id)
+		d.u.history.Returns(d.n.id)
 	case d.action == "stop":
 		d.n.server.Resume()
 		d.n.served()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -98,13 +99,13 @@ func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
 	}
 	fate := u.doom(victim, action)
 	u.since = time.Now()
-	u.load.helpless.Store(true) // should it strike before the last one is up, two of three are away
+	u.load.Helpless.Store(true) // should it strike before the last one is up, two of three are away
 	last.stop()
 	last.old.Store(false)
 	last.launch()
 	last.ready()
-	u.load.helpless.Store(false)
-	proctest.Eventually(u.t, hang, "the fault strikes, or all have switched", func() error {
+	u.load.Helpless.Store(false)
+	proctest.Eventually(u.t, proctest.Timeout, "the fault strikes, or all have switched", func() error {
 		if fate.happened() {
 			fate.fell()
 			return nil
@@ -137,7 +138,7 @@ func (u *upgrade) survive(fate *doomed, committed bool) {
 		u.decisions++
 		mode = "v2"
 	}
-	took := proctest.Eventually(u.t, hang, "the others go by what was decided", func() error {
+	took := proctest.Eventually(u.t, proctest.Timeout, "the others go by what was decided", func() error {
 		for _, n := range u.alive() {
 			c, err := n.api.counts()
 			if err != nil || c.Upgraded != committed {
@@ -162,7 +163,7 @@ func (u *upgrade) survive(fate *doomed, committed bool) {
 	}
 	u.switches = u.switches[:min(1, len(u.switches))] // in the others somebody failed between the last vote and the last flip
 	took = u.goes("v2", true)
-	u.t.Logf("all run as 2.0, %v after %v was back", short(took), fate.n)
+	u.t.Logf("all run as 2.0, %v after %v was back", loadtest.Short(took), fate.n)
 	u.compare()
 }
 
@@ -223,7 +224,7 @@ func TestUpgradeTwoOldNodes(t *testing.T) {
 	}
 	for _, n := range guests {
 		n.ready()
-		u.load.add(n)
+		u.load.Add(n.api.Endpoint)
 	}
 	u.downgraded()
 	u.compare()
@@ -310,12 +311,12 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 				guest.ready()
 				u.downgraded()
 				u.compare()
-				u.load.add(guest)
+				u.load.Add(guest.api.Endpoint)
 				u.drop(guest)
 				u.switched()
 			} else {
 				outcomes["closed"]++
-				if code := guest.server.Wait(hang); code == 0 {
+				if code := guest.server.Wait(proctest.Timeout); code == 0 {
 					t.Errorf("%v ends with code 0", guest)
 				}
 				u.decisions++

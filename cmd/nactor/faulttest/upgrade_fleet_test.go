@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 )
@@ -37,7 +38,7 @@ func (b *beating) begin(t *testing.T) {
 	b.last, b.quit = make([]atomic.Int64, b.size()), make(chan struct{})
 	load := bench.Load{Addr: b.u.nodes[0].addr, Connections: 16, Count: b.size(), Request: func(i int) []byte {
 		body := b.params(i)
-		b.last[i].Store(int64(b.u.history.now()))
+		b.last[i].Store(int64(b.u.history.Now()))
 		return fmt.Appendf(nil, "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: fleet\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 	}}
 	if o, err := load.Run(context.Background()); err != nil || o.Errors > 0 {
@@ -50,7 +51,7 @@ func (b *beating) begin(t *testing.T) {
 			for next := time.Now(); ; next = next.Add(period) {
 				for i := c; i < b.size(); i += clients {
 					due := next.Add(period * time.Duration(i) / time.Duration(b.size()))
-					if !pause(time.Until(due), b.quit) {
+					if !loadtest.Pause(time.Until(due), b.quit) {
 						return
 					}
 					b.beat(i)
@@ -59,7 +60,7 @@ func (b *beating) begin(t *testing.T) {
 		})
 	}
 	t.Cleanup(b.stop)
-	b.u.traffic(2 * listedAfter) // all nodes must know of all by now
+	b.u.traffic(2 * loadtest.ListedAfter) // all nodes must know of all by now
 	for _, n := range b.u.nodes {
 		b.wg.Go(func() { b.watch(n) })
 	}
@@ -78,8 +79,8 @@ func (b *beating) stop() {
 func (b *beating) beat(i int) {
 	nodes := b.u.nodes
 	for j := range nodes {
-		call := b.u.history.now()
-		err := nodes[(i+j)%len(nodes)].api.do(http.MethodPut, "/v1/ns/instance/beat?"+b.params(i), []byte{}, writeTime, nil)
+		call := b.u.history.Now()
+		err := nodes[(i+j)%len(nodes)].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+b.params(i), []byte{}, loadtest.WriteTime, nil)
 		if err == nil {
 			b.beats.Add(1)
 			b.last[i].Store(int64(call))
@@ -103,9 +104,9 @@ func (b *beating) watch(n *node) {
 		var list struct {
 			Hosts []struct{ Healthy bool }
 		}
-		begun := b.u.history.now()
-		if err := n.api.get(fmt.Sprintf("/v1/ns/instance/list?serviceName=beating-%d", s), &list); err != nil {
-			if !pause(50*time.Millisecond, b.quit) { // it is being replaced; the load judges that
+		begun := b.u.history.Now()
+		if err := n.api.Get(fmt.Sprintf("/v1/ns/instance/list?serviceName=beating-%d", s), &list); err != nil {
+			if !loadtest.Pause(50*time.Millisecond, b.quit) { // it is being replaced; the load judges that
 				return
 			}
 			continue
@@ -121,7 +122,7 @@ func (b *beating) watch(n *node) {
 			continue
 		}
 		for i := s; i < b.size(); i += b.services {
-			if begun-instant(b.last[i].Load()) > naming.DefaultBeatTimeout-margin {
+			if begun-loadtest.Instant(b.last[i].Load()) > naming.DefaultBeatTimeout-loadtest.Margin {
 				b.late.Add(1)
 				well++
 			}
@@ -139,7 +140,7 @@ func (b *beating) watch(n *node) {
 func TestUpgradeFleet(t *testing.T) {
 	proctest.Long(t) // serial: it needs the CPUs
 	quiet := mixture
-	quiet.services, quiet.instances, quiet.saved, quiet.savedIn, quiet.lists = 40, 300, 5, 20, 50
+	quiet.Services, quiet.Instances, quiet.Saved, quiet.SavedIn, quiet.Lists = 40, 300, 5, 20, 50
 	u := beginUpgrade(t, "14,000 beating instances", loopback{}, 3, true, quiet)
 	b := &beating{fleet: fleet{1400, 10}, u: u}
 	b.begin(t)

@@ -48,7 +48,7 @@ func (n *node) awaitLine(text string, since time.Time) time.Time {
 		log = "nacos.log"
 	}
 	var at []time.Time
-	proctest.Eventually(n.c.t, hang, fmt.Sprintf("%v logs %q", n, text), func() error {
+	proctest.Eventually(n.c.t, proctest.Timeout, fmt.Sprintf("%v logs %q", n, text), func() error {
 		if at = n.logged(log, text, since); len(at) == 0 {
 			return fmt.Errorf("end of %s:\n%s", log, n.tail(log, 1000))
 		}

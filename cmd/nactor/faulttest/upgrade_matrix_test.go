@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -17,8 +18,8 @@ import (
 func TestUpgradeMatrix(t *testing.T) {
 	long(t)
 	p := mixture
-	p.services, p.instances, p.saved, p.savedIn = 200, 2000, 20, 200
-	p.beat, p.life = [2]seconds{4, 6}, [2]seconds{10, 120}
+	p.Services, p.Instances, p.Saved, p.SavedIn = 200, 2000, 20, 200
+	p.Beat, p.Life = [2]loadtest.Seconds{4, 6}, [2]loadtest.Seconds{10, 120}
 	u := beginUpgrade(t, "upgrade matrix", loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
 	u.stage("U1 one by one", func() { u.compare(); u.up(a, b, c); u.switched(); u.compare() })
@@ -91,20 +92,20 @@ func (u *upgrade) thereAndBack(nodes ...*node) {
 func TestUpgradeAllAtOnce(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "U2 all at once", loopback{}, 3, true, mixture)
-	u.load.helpless.Store(true)
+	u.load.Helpless.Store(true)
 	u.since = time.Now()
 	for _, n := range u.nodes {
-		u.history.leaves(n.id, true)
+		u.history.Leaves(n.id, true)
 		n.up = false
 	}
-	u.history.wiped()
+	u.history.Wiped()
 	for _, n := range u.nodes {
 		n.server.Terminate()
 	}
 	for _, n := range u.nodes {
 		n.server.Wait(20 * time.Second)
 	}
-	u.history.wiped()
+	u.history.Wiped()
 	for _, n := range u.nodes {
 		n.old.Store(false)
 		n.launch()
@@ -112,8 +113,8 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 	for _, n := range u.nodes {
 		n.ready()
 	}
-	u.load.helpless.Store(false)
-	back := proctest.Eventually(t, hang, "all instances that beat are back", u.complete)
+	u.load.Helpless.Store(false)
+	back := u.recovered()
 	u.within("ready → all that beat listed by all", 5*time.Second, last(back))
 	u.switched()
 	u.compare()
@@ -174,7 +175,7 @@ func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	fate.back()
 	d.ready()
 	u.modes.watch(d)
-	u.load.add(d)
+	u.load.Add(d.api.Endpoint)
 	u.decisions += 2 // up, and back for the new one
 	u.goes("v1", true)
 	u.compare()
@@ -197,10 +198,10 @@ func TestUpgradeComparesContents(t *testing.T) {
 	// A service that lives on the node of 1.X has one structure only.
 	for i := 0; name == ""; i++ {
 		tried := fmt.Sprint("contents", i)
-		if err := n.do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, writeTime, nil); err != nil {
+		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, loadtest.WriteTime, nil); err != nil {
 			t.Fatal(err)
 		}
-		err := n.do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+tried+addr, nil, writeTime, nil)
+		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+tried+addr, nil, loadtest.WriteTime, nil)
 		if err == nil {
 			name = tried
 		} else if i == 20 {
@@ -212,12 +213,12 @@ func TestUpgradeComparesContents(t *testing.T) {
 		for _, n := range u.young() {
 			for ver, want := range map[string]float64{"v1": 1, "v2": 2} {
 				var in struct{ Weight float64 }
-				if err := n.api.get("/v1/ns/upgrade/ops/instance?ver="+ver+"&serviceName="+name+addr, &in); err != nil || in.Weight != want {
+				if err := n.api.Get("/v1/ns/upgrade/ops/instance?ver="+ver+"&serviceName="+name+addr, &in); err != nil || in.Weight != want {
 					return fmt.Errorf("%v has weight %v in %s (%v), want %v", n, in.Weight, ver, err, want)
 				}
 			}
 			var list struct{ Doms []string }
-			if err := n.api.get("/v1/ns/upgrade/ops/service/list?ver=v2&pageNo=1&pageSize=1000", &list); err != nil || !slices.Contains(list.Doms, name) {
+			if err := n.api.Get("/v1/ns/upgrade/ops/service/list?ver=v2&pageNo=1&pageSize=1000", &list); err != nil || !slices.Contains(list.Doms, name) {
 				return fmt.Errorf("%v lists %v (%v) in v2", n, list.Doms, err)
 			}
 			x, err := n.api.explain()
@@ -227,12 +228,12 @@ func TestUpgradeComparesContents(t *testing.T) {
 		}
 		return nil
 	}
-	proctest.Eventually(t, hang, "the difference is seen", differ)
+	proctest.Eventually(t, proctest.Timeout, "the difference is seen", differ)
 	u.up(u.nodes[2])
 	u.switched()
 	for _, n := range u.nodes {
 		var list struct{ Hosts []struct{ Weight float64 } }
-		if err := n.api.get("/v1/ns/instance/list?serviceName="+name, &list); err != nil || len(list.Hosts) != 1 || list.Hosts[0].Weight != 1 {
+		if err := n.api.Get("/v1/ns/instance/list?serviceName="+name, &list); err != nil || len(list.Hosts) != 1 || list.Hosts[0].Weight != 1 {
 			t.Errorf("%v lists %v %v, want the one with weight 1", n, list, err)
 		}
 	}

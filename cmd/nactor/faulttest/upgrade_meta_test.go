@@ -7,6 +7,7 @@ import (
 
 	"github.com/valyala/fastjson"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -20,8 +21,8 @@ func (u *upgrade) describe() {
 	u.t.Helper()
 	for s := range describedServices {
 		meta := url.QueryEscape(fmt.Sprintf(`{"owner":"team-%d"}`, s))
-		path := fmt.Sprintf("/v1/ns/service?%s&protectThreshold=%v&metadata=%s", u.variety.params(s), threshold(s), meta)
-		if err := u.nodes[s%len(u.nodes)].api.do(http.MethodPut, path, nil, writeTime, nil); err != nil {
+		path := fmt.Sprintf("/v1/ns/service?%s&protectThreshold=%v&metadata=%s", u.variety.Params(s), threshold(s), meta)
+		if err := u.nodes[s%len(u.nodes)].api.Do(http.MethodPut, path, nil, loadtest.WriteTime, nil); err != nil {
 			u.t.Fatal(err)
 		}
 	}
@@ -32,8 +33,8 @@ func (u *upgrade) described() {
 	u.t.Helper()
 	for s := range describedServices {
 		for _, n := range u.alive() {
-			proctest.Eventually(u.t, hang, fmt.Sprintf("%v shows the metadata of %s", n, serviceName(s)), func() error {
-				return n.api.do(http.MethodGet, "/v1/ns/service?"+n.api.variety.params(s), nil, readTime, func(body []byte) error {
+			proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the metadata of %s", n, loadtest.ServiceName(s)), func() error {
+				return n.api.Do(http.MethodGet, "/v1/ns/service?"+n.api.Variety.Params(s), nil, loadtest.ReadTime, func(body []byte) error {
 					v, err := fastjson.ParseBytes(body)
 					if err == nil && (v.GetFloat64("protectThreshold") != threshold(s) || string(v.GetStringBytes("metadata", "owner")) != fmt.Sprintf("team-%d", s)) {
 						err = fmt.Errorf("%s", body)

@@ -7,11 +7,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
+	"nactor/cmd/nactor/proctest"
 )
 
 // modes watches by which logic each node of 2.X goes, all the time.
 type modes struct {
-	history *history
+	history *loadtest.History
 	quit    chan struct{}
 	wg      sync.WaitGroup
 
@@ -22,7 +25,7 @@ type modes struct {
 // modeSample is what a node said of itself and of the cluster.
 type modeSample struct {
 	node      int
-	call, ret instant
+	call, ret loadtest.Instant
 	upgraded  bool // it runs as 2.0
 	epoch     int  // of the cluster, as it knows
 	mode      string
@@ -47,13 +50,13 @@ func (c *cluster) watchModes() *modes {
 // watch follows a node. A node of 1.X, or one that is down, says nothing.
 func (m *modes) watch(n *node) {
 	m.wg.Go(func() {
-		for pause(modeEvery, m.quit) {
-			s := modeSample{node: n.id, call: m.history.now()}
+		for loadtest.Pause(modeEvery, m.quit) {
+			s := modeSample{node: n.id, call: m.history.Now()}
 			counts, err := n.api.counts()
 			if err != nil {
 				continue
 			}
-			s.ret, s.upgraded = m.history.now(), counts.Upgraded
+			s.ret, s.upgraded = m.history.Now(), counts.Upgraded
 			s.epoch = -1
 			if x, err := n.api.explain(); err == nil && x.Mode != "" { // else: who is asked has just begun
 				s.epoch, s.mode, s.double = x.Epoch, x.Mode, x.DoubleWrite
@@ -118,12 +121,12 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 	// The first node that is seen to go another way opens a gap. Each node that is seen on the
 	// old way after that widens it.
 	type change struct {
-		at   instant
+		at   loadtest.Instant
 		node int
 		to   bool
 	}
 	var open *change
-	now, heard := map[int]bool{}, map[int]instant{}
+	now, heard := map[int]bool{}, map[int]loadtest.Instant{}
 	agreed := false // all that were heard of lately went the same way
 	common := false
 	for _, s := range m.samples {
@@ -139,7 +142,7 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 			}
 			gap := s.call - open.at
 			*apart = max(*apart, gap)
-			if s.call > m.history.after(open.at, together) {
+			if s.call > m.history.After(open.at, together) {
 				wrong = append(wrong, fmt.Sprintf("node %d is upgraded: %v at %v; node %d had changed at %v", s.node, s.upgraded, s.call, open.node, open.at))
 			}
 		}
@@ -157,16 +160,8 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 // excused reports whether a node need not know what another one does: they do not hear each
 // other, or it has only just come back.
 func (m *modes) excused(s modeSample, other int) bool {
-	m.history.mu.Lock()
-	defer m.history.mu.Unlock()
-	for i := range m.history.troubles {
-		if tr := &m.history.troubles[i]; tr.parts(s.node, other) && tr.from <= s.ret && tr.to+modeSettle >= s.call {
-			return true
-		}
-	}
-	return slices.ContainsFunc(m.history.absences, func(a absence) bool {
-		return (a.node == s.node || a.node == other) && a.from <= s.ret && a.to+modeEvery >= s.call
-	})
+	return m.history.Parted(s.node, other, s.call-modeSettle, s.ret) ||
+		m.history.Away(s.node, s.call-modeEvery, s.ret) || m.history.Away(other, s.call-modeEvery, s.ret)
 }
 
 // modeSettle is how long after nodes hear each other again they may go different ways.
@@ -175,15 +170,15 @@ const modeSettle = 2 * time.Second
 // report notes the verdict in the table. epochs is how many decisions there were reasons for.
 func (m *modes) report(t testing.TB, fault string, epochs int) {
 	t.Helper()
-	for end := time.Now().Add(hang); m.newest() < epochs && time.Now().Before(end); {
+	for end := time.Now().Add(proctest.Timeout); m.newest() < epochs && time.Now().Before(end); {
 		time.Sleep(modeEvery) // the last decision may be newer than the last sample
 	}
 	m.stop()
 	wrong, apart := m.verdict()
-	for _, s := range wrong[:min(len(wrong), maxSamples)] {
+	for _, s := range wrong[:min(len(wrong), 4)] {
 		t.Error(s)
 	}
-	results.expect(t, len(wrong) == 0, fault, "nodes go by different logics for at most", short(apart).String(), "≤ "+together.String())
+	results.expect(t, len(wrong) == 0, fault, "nodes go by different logics for at most", loadtest.Short(apart).String(), "≤ "+together.String())
 	newest := m.newest()
 	results.expect(t, newest == epochs, fault, "decisions of the cluster", fmt.Sprint(newest), fmt.Sprint(epochs))
 }

@@ -3,6 +3,8 @@ package faulttest
 import (
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
 )
 
 // Where the upgrade of Nacos 2.0.3 goes wrong, and which test shows that ours does not.
@@ -26,7 +28,7 @@ func TestUpgradeNacos(t *testing.T) {
 	}
 	// Instances come and go all the time.
 	p := mixture
-	p.life, p.beat, p.crashes = [2]seconds{1, 3}, [2]seconds{1, 2}, 0
+	p.Life, p.Beat, p.Crashes = [2]loadtest.Seconds{1, 3}, [2]loadtest.Seconds{1, 2}, 0
 	u := beginUpgrade(t, fault, loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
 	u.stage("N3 with one of 1.X left, a node of 2.X restarts", func() {
@@ -68,8 +70,8 @@ func (u *upgrade) forsake(change func()) {
 	begun := time.Now()
 	const dead = 60
 	for i := range dead {
-		in := u.history.newInstance(i%u.load.services, false)
-		if u.load.attempt(in, register, u.nodes[1+i%2]) != acked {
+		in := u.history.NewInstance(i%u.load.Services, false)
+		if u.load.Attempt(in, loadtest.Register, u.nodes[1+i%2].api.Endpoint) != loadtest.Acked {
 			u.t.Fatal("a registration is not answered")
 		}
 	}

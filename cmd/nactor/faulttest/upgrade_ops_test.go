@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"nactor/cmd/nactor/loadtest"
 )
 
 // explanation is what a node says about where the upgrade stands.
@@ -33,8 +35,8 @@ type explanation struct {
 	}
 }
 
-func (e *endpoint) explain() (x explanation, err error) {
-	err = e.get("/v1/ns/upgrade/ops/explain", &x)
+func (e api) explain() (x explanation, err error) {
+	err = e.Get("/v1/ns/upgrade/ops/explain", &x)
 	return x, err
 }
 
@@ -71,8 +73,8 @@ type counts struct {
 	Only2 string `json:"service.V2.not.in.V1"`
 }
 
-func (e *endpoint) counts() (c counts, err error) {
-	err = e.get("/v1/ns/upgrade/ops/metrics?json=true", &c)
+func (e api) counts() (c counts, err error) {
+	err = e.Get("/v1/ns/upgrade/ops/metrics?json=true", &c)
 	return c, err
 }
 
@@ -88,9 +90,9 @@ var metricKeys = []string{
 var countForm = regexp.MustCompile(`^ *\d+$`)
 
 // metricsForm tells what is wrong with the form of the metrics as text.
-func (e *endpoint) metricsForm() error {
+func (e api) metricsForm() error {
 	var text string
-	if err := e.do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, readTime, func(body []byte) error {
+	if err := e.Do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, loadtest.ReadTime, func(body []byte) error {
 		text = string(body)
 		return nil
 	}); err != nil {
@@ -117,8 +119,8 @@ func (e *endpoint) metricsForm() error {
 }
 
 // closeDoubleWrite asks a node to close double write.
-func (e *endpoint) closeDoubleWrite() error { return e.setDoubleWrite(false) }
+func (e api) closeDoubleWrite() error { return e.setDoubleWrite(false) }
 
-func (e *endpoint) setDoubleWrite(on bool) error {
-	return e.do(http.MethodPut, fmt.Sprintf("/v1/ns/operator/switches?entry=doubleWriteEnabled&value=%v", on), nil, 2*writeTime, nil)
+func (e api) setDoubleWrite(on bool) error {
+	return e.Do(http.MethodPut, fmt.Sprintf("/v1/ns/operator/switches?entry=doubleWriteEnabled&value=%v", on), nil, 2*loadtest.WriteTime, nil)
 }

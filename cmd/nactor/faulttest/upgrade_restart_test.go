@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/cmd/nactor/loadtest"
 )
 
 // A cluster that has switched is not taken back by nodes of 2.X that join, leave, restart or
@@ -35,16 +35,16 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		u.compare()
 	})
 	u.stage("all are killed at once", func() {
-		u.load.helpless.Store(true)
+		u.load.Helpless.Store(true)
 		for _, n := range first {
-			u.history.leaves(n.id, true)
+			u.history.Leaves(n.id, true)
 			n.up = false
 		}
-		u.history.wiped()
+		u.history.Wiped()
 		for _, n := range first {
 			n.server.Kill()
 		}
-		u.history.wiped()
+		u.history.Wiped()
 		for _, n := range first {
 			n.launch()
 		}
@@ -52,9 +52,9 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 			n.ready()
 			u.upgradedAtOnce(n)
 		}
-		u.load.helpless.Store(false)
+		u.load.Helpless.Store(false)
 		u.goes("v2", true)
-		proctest.Eventually(u.t, hang, "all instances that beat are back", u.complete)
+		u.recovered()
 		u.compare()
 	})
 	u.stage("a node is down when double write is closed", func() {
@@ -129,7 +129,7 @@ func TestUpgradeCut(t *testing.T) {
 			heal()
 			u.decisions++
 			took := u.goes("v2", true)
-			u.t.Logf("all run as 2.0, %v after the network was whole", short(took))
+			u.t.Logf("all run as 2.0, %v after the network was whole", loadtest.Short(took))
 			u.await()
 			u.traffic(healed)
 			u.compare()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
 
@@ -24,18 +25,18 @@ const (
 	checkEvery = 300 * time.Millisecond
 	// quietTime is how long it may take until all agree: the longest is an instance whose client
 	// has crashed.
-	quietTime = 50*time.Second + hang
+	quietTime = 50*time.Second + proctest.Timeout
 )
 
 // mixture is a constant load of all kinds.
-var mixture = plan{
-	services: 42, instances: 210, saved: 8, savedIn: 30,
-	beat: [2]seconds{1, 4}, life: [2]seconds{5, 60}, savedLife: [2]seconds{3, 20}, edits: 0.1, lists: 60,
-	variety: mixed,
+var mixture = loadtest.Plan{
+	Services: 42, Instances: 210, Saved: 8, SavedIn: 30,
+	Beat: [2]loadtest.Seconds{1, 4}, Life: [2]loadtest.Seconds{5, 60}, SavedLife: [2]loadtest.Seconds{3, 20}, Edits: 0.1, Lists: 60,
+	Variety: loadtest.Mixed,
 }
 
 // beginUpgrade starts a new cluster of 1.X or of 2.X under load.
-func beginUpgrade(t *testing.T, fault string, g ground, size int, old bool, p plan, args ...string) *upgrade {
+func beginUpgrade(t *testing.T, fault string, g ground, size int, old bool, p loadtest.Plan, args ...string) *upgrade {
 	t.Helper()
 	c := newCluster(t, g, size)
 	c.more = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkEvery.Milliseconds())}, args...)
@@ -67,7 +68,7 @@ func (u *upgrade) stage(name string, f func()) {
 			if u.broken = t.Failed(); t.Skipped() {
 				return // its row says why
 			}
-			results.add(row{u.fault, name, "done in " + short(time.Since(begin)).String(), "", map[bool]string{false: passed, true: failed}[u.broken]})
+			results.add(row{u.fault, name, "done in " + loadtest.Short(time.Since(begin)).String(), "", map[bool]string{false: passed, true: failed}[u.broken]})
 		}()
 		f()
 	})
@@ -103,7 +104,7 @@ func (u *upgrade) add(old bool) *node {
 	u.since = time.Now()
 	u.launch(n)
 	u.modes.watch(n)
-	u.load.add(n)
+	u.load.Add(n.api.Endpoint)
 	return n
 }
 
@@ -111,7 +112,7 @@ func (u *upgrade) add(old bool) *node {
 func (u *upgrade) drop(n *node) {
 	u.t.Helper()
 	u.since = time.Now()
-	u.load.remove(n)
+	u.load.Remove(n.api.Endpoint)
 	n.stop()
 	u.await()
 }
@@ -132,7 +133,7 @@ func (u *upgrade) anyOld() bool { return len(u.young()) < len(u.alive()) }
 // goes waits until all nodes say that the cluster goes by what was decided last.
 func (u *upgrade) goes(mode string, double bool) time.Duration {
 	u.t.Helper()
-	return proctest.Eventually(u.t, hang, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
+	return proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
 		for _, n := range u.alive() {
 			if err := u.shows(n, mode, double); err != nil {
 				return fmt.Errorf("%v: %w", n, err)
@@ -292,8 +293,7 @@ func (u *upgrade) finish() {
 		u.measure("last vote → last flip", u.switches...)
 	}
 	if u.broken {
-		u.load.halt()
-		u.history.check().report(u.t, u.fault, true) // it may tell why
+		u.check() // it may tell why
 		return
 	}
 	u.end()

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/loadtest"
+	"nactor/cmd/nactor/proctest"
 )
 
 var upgradeSeed = flag.Uint64("upgrade.seed", uint64(time.Now().UnixNano()), "seed of the random choices of the upgrade tests")
@@ -24,8 +27,8 @@ func TestUpgradeFullRun(t *testing.T) {
 	t.Parallel()
 	p, run := mixture, 2*time.Second
 	if !testing.Short() {
-		p.services, p.instances, p.saved, p.savedIn = 270, 1350, 30, 150 // 300 × 5
-		p.beat, p.crashes = [2]seconds{3, 5}, 0.1
+		p.Services, p.Instances, p.Saved, p.SavedIn = 270, 1350, 30, 150 // 300 × 5
+		p.Beat, p.Crashes = [2]loadtest.Seconds{3, 5}, 0.1
 		run = 10 * time.Second
 	}
 	u := beginUpgrade(t, "upgrade, whole way", loopback{}, 3, true, p)
@@ -57,8 +60,8 @@ func TestUpgradeFullRun(t *testing.T) {
 	}
 	u.expect(written == u.decisions, "decisions taken, those in vain included", fmt.Sprint(written), fmt.Sprint(u.decisions))
 	edits := 0
-	for _, in := range u.history.all() {
-		least, _ := in.edited()
+	for _, in := range u.history.All() {
+		least, _ := in.Edited()
 		edits += least
 	}
 	u.expect(edits > 20, "edits acknowledged", fmt.Sprint(edits), "> 20")
@@ -132,7 +135,7 @@ func (u *upgrade) refused(n *node) {
 	u.since = time.Now()
 	n.old.Store(true)
 	n.launch()
-	code := n.server.Wait(hang)
+	code := n.server.Wait(proctest.Timeout)
 	u.expect(code != 0, "1.X after the close: exit code", fmt.Sprint(code), "not 0")
 	said := n.server.Output() + n.tail("nacos.log", 4000)
 	if !strings.Contains(strings.ToLower(said), "double write") {

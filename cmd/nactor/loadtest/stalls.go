@@ -35,8 +35,8 @@ var meter struct {
 	samples []stallSample
 }
 
-// MeasureStalls samples the machine for [Stalled] until the process exits.
-var MeasureStalls = sync.OnceFunc(func() {
+// measureStalls samples the machine for [Stalled] until the process exits.
+var measureStalls = sync.OnceFunc(func() {
 	go func() {
 		for range time.Tick(20 * time.Millisecond) {
 			total, err := readPressure()

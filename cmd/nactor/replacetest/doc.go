@@ -1,8 +1,8 @@
-// Package replacetest replaces real Java nodes of Nacos 1.4 under load, as an operator does, and
-// counts what clients noticed. It needs an installation of Nacos, which NACOS_1X_HOME names, and takes
-// ten minutes or more:
+// Package replacetest replaces Java nodes of Nacos 1.4 under the load of package loadtest, as an
+// operator does, gives their places back, and checks what clients noticed.
 //
-//	NACOS_1X_HOME=/opt/nacos make replace
+// Most tests simulate the Java nodes, and -short runs one of them. The others need an unpacked
+// release of Nacos and take an hour. They are skipped without it:
 //
-// One test does the same with simulated Java nodes and little load.
+//	NACOS_1X_HOME=/opt/nacos go test -parallel 4 -timeout 150m ./cmd/nactor/replacetest
 package replacetest

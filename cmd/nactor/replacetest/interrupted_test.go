@@ -3,35 +3,31 @@ package replacetest
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/javahome"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 	"nactor/cmd/nactor/proctest/javatest"
 	"nactor/distro"
 )
 
-// cluster is Java nodes with instances that send heartbeats, and one that is persistent.
+// cluster is Java nodes under a small load without official clients.
 type cluster struct {
+	*load
 	t     *testing.T
-	nodes []*javatest.Node
-	saved int // persistent instances, each of a service of its own
+	saved int // persistent instances that the test has added
 }
 
-// hang is the timeout of all waits for an event.
-const hang = time.Minute
-
-// How many services send heartbeats, and with how many instances each.
-const (
-	beating   = 10
-	instances = 3
-)
+// small has no configs, which simulated nodes do not serve.
+var small = loadtest.Plan{
+	Services: 10, Lasting: 30, Beat: [2]loadtest.Seconds{1, 1}, Saved: 1, SavedIn: 1, Probed: true, Lists: 20,
+}
 
 func startSimulated(t *testing.T) *cluster {
 	t.Parallel()
@@ -40,47 +36,29 @@ func startSimulated(t *testing.T) *cluster {
 }
 
 func start(t *testing.T, nodes []*javatest.Node) *cluster {
-	c := &cluster{t: t, nodes: nodes}
-	c.save(c.nodes[0])
-	for i := range beating {
-		for ip := range instances {
-			c.register(c.nodes[ip], fmt.Sprint("s", i), ip, "")
-		}
-	}
-	sendHeartbeats(t, c.nodes, beating, instances)
-	return c
+	return &cluster{t: t, load: startLoad(t, nodes, small)}
 }
 
-func (c *cluster) register(n *javatest.Node, service string, ip int, more string) {
-	c.t.Helper()
-	proctest.Eventually(c.t, hang, "an instance is registered", func() error {
-		return proctest.OK(proctest.Send(n.Addr, "", http.MethodPost, fmt.Sprintf("/nacos/v1/ns/instance?serviceName=%s&ip=127.1.0.%d&port=80%s", service, ip, more), ""))
-	})
-}
-
-// save registers one more persistent instance at a node.
+// save registers a persistent instance in a new service at a node.
 func (c *cluster) save(n *javatest.Node) {
 	c.t.Helper()
-	c.register(n, fmt.Sprint("persistent", c.saved), 0, "&ephemeral=false")
+	in := c.history.NewInstance(small.AllServices()+c.saved, true)
 	c.saved++
+	proctest.Eventually(c.t, proctest.Timeout, "an instance is registered", func() error {
+		return c.Save(in, c.endpoints[slices.Index(c.nodes, n)])
+	})
 }
 
 // complete fails the test unless all nodes list everything.
 func (c *cluster) complete() {
 	c.t.Helper()
-	for _, n := range c.nodes {
-		for i := range beating {
-			proctest.Eventually(c.t, hang, "all instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("s", i), instances) })
-		}
-		for i := range c.saved {
-			proctest.Eventually(c.t, hang, "the persistent instances are listed at "+n.Addr, func() error { return lists(n, fmt.Sprint("persistent", i), 1) })
-		}
-	}
+	proctest.Eventually(c.t, proctest.Timeout, "all nodes list everything", func() error { return c.Complete(c.endpoints...) })
 }
 
 // step runs nactor upgrade. Everything is at all nodes then.
 func (c *cluster) step(n *javatest.Node, args ...string) {
 	c.t.Helper()
+	c.change(n)
 	if err := upgrade(c.t, n, args...); err != nil {
 		c.t.Fatal(err)
 	}
@@ -130,7 +108,7 @@ func (c *cluster) happen(cmd *exec.Cmd, back *javatest.Node, what accident, othe
 	case otherKilled:
 		other.Kill()
 	case javaKilled:
-		proctest.Eventually(c.t, hang, "Java runs", func() bool {
+		proctest.Eventually(c.t, proctest.Timeout, "Java runs", func() bool {
 			java, _ := javahome.Find(back.Home)
 			return java != nil && syscall.Kill(java.PID, syscall.SIGKILL) == nil
 		})

@@ -17,7 +17,9 @@ import (
 	"time"
 
 	"nactor/cmd/nactor/javahome"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
+	"nactor/cmd/nactor/proctest/clienttest"
 	"nactor/cmd/nactor/proctest/javatest"
 	"nactor/distro"
 )
@@ -56,9 +58,7 @@ func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 		releases = slices.Repeat([]string{javatest.Nacos1}, 3)
 	}
 	nodes := javatest.Start(t, releases...)
-	var addresses []string
 	for _, n := range nodes {
-		addresses = append(addresses, n.Addr)
 		// The instances that are checked are on this machine.
 		settings, err := os.OpenFile(filepath.Join(n.Home, "conf/application.properties"), os.O_APPEND|os.O_WRONLY, 0)
 		if err != nil {
@@ -69,7 +69,15 @@ func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 		}
 		settings.Close()
 	}
-	l := startLoad(t, addresses, *services, *each, *persistent)
+	p := loadtest.Plan{
+		ClientServices: *services, ClientInstances: *services * *each, ClientChurn: true,
+		Saved: *persistent, SavedIn: 2 * *persistent, Probed: true, Beat: [2]loadtest.Seconds{5, 5},
+		Configs: 20, ChangingConfigs: 2, Lists: 60,
+	}
+	for _, name := range []string{"java-1.4.2", "go-1.1.6", "node-2.6.3"} {
+		p.Clients = append(p.Clients, clienttest.Named(name).Start(t, addresses(nodes), ""))
+	}
+	l := startLoad(t, nodes, p)
 	pause(t, 20*time.Second) // so that the last changes are old, as in a cluster that has run for long
 	l.report("before")
 	return nodes, l
@@ -85,7 +93,7 @@ func pause(t testing.TB, d time.Duration) {
 func TestRoundTrip(t *testing.T) {
 	nodes, l := begin(t)
 	for _, n := range nodes {
-		l.noticed(replace(t, n), n, "replaced")
+		l.unnoticed(t, replace, n, "replaced")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
@@ -97,7 +105,7 @@ func TestRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range slices.Backward(nodes) { // the last one that was replaced knows most
-		l.noticed(giveBack(t, n), n, "returned")
+		l.unnoticed(t, giveBack, n, "returned")
 		if err := signIn(n, password); err != nil {
 			t.Errorf("the password of our administrator: %v", err)
 		}
@@ -106,7 +114,7 @@ func TestRoundTrip(t *testing.T) {
 		}
 	}
 	for _, n := range nodes {
-		l.noticed(replace(t, n), n, "replaced again")
+		l.unnoticed(t, replace, n, "replaced again")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
@@ -118,7 +126,7 @@ func TestRoundTrip(t *testing.T) {
 func TestHalfUpgraded(t *testing.T) {
 	nodes, l := begin(t, javatest.Nacos1, javatest.Nacos2, javatest.Nacos2)
 	for _, n := range nodes {
-		l.noticed(replace(t, n), n, "replaced")
+		l.unnoticed(t, replace, n, "replaced")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
@@ -188,18 +196,13 @@ func startBehind(ctx context.Context, n *javatest.Node) {
 // after the last heartbeat that it knows of.
 const settle = 35 * time.Second
 
-func (l *load) noticed(took time.Duration, n *javatest.Node, what string) {
+// unnoticed replaces a node or gives it back, and fails the test if clients notice.
+func (l *load) unnoticed(t *testing.T, do func(*testing.T, *javatest.Node) time.Duration, n *javatest.Node, what string) {
 	l.t.Helper()
+	l.change(n)
+	took := do(t, n)
 	pause(l.t, settle)
-	l.noNotice(what+" "+n.Addr+" in "+took.Round(100*time.Millisecond).String(), n.Addr)
-}
-
-// noNotice fails the test when clients have noticed anything.
-func (l *load) noNotice(what string, changed ...string) {
-	l.t.Helper()
-	if c := l.report(what, changed...); c != (toll{}) {
-		l.t.Errorf("%s: clients noticed: %+v", what, c)
-	}
+	l.noNotice(what + " " + n.Addr + " in " + took.Round(100*time.Millisecond).String())
 }
 
 // TestAccidents is an upgrade in which everything goes wrong that may.
@@ -220,7 +223,7 @@ func TestAccidents(t *testing.T) {
 	}
 	pause(t, settle)
 	l.noNotice("interrupted and gone back")
-	l.noticed(replace(t, nodes[2]), nodes[2], "replaced")
+	l.unnoticed(t, replace, nodes[2], "replaced")
 
 	// A Java node dies. Nothing may be replaced then but the dead one.
 	nodes[1].Kill()
@@ -239,6 +242,8 @@ func TestAccidents(t *testing.T) {
 	nodes[2].Kill()
 	pause(t, settle)
 	l.report("a node of Nactor was killed")
+	l.change(nodes[0])
+	l.change(nodes[2])
 	if err := upgrade(t, nodes[2], "replace"); err != nil {
 		t.Error(err)
 	}
@@ -251,24 +256,20 @@ func TestAccidents(t *testing.T) {
 	}
 	pause(t, settle)
 	// Configurations could not be changed before.
-	if c := l.report("the last Java node was replaced", nodes[0].Addr, nodes[2].Addr); c.missing+c.unhealthy+c.back+c.configs+c.errors+c.blind > 0 {
-		t.Errorf("clients noticed: %+v", c)
-	}
+	l.noNotice("the last Java node was replaced", loadtest.Unanswered)
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
-	l.end()
-	if lacks, err := l.lacking(nodes[0].Addr); err != nil || len(lacks) > 0 {
-		t.Errorf("it lacks %v, %v", lacks, err)
-	}
+	proctest.Eventually(t, proctest.Timeout, "all nodes list everything", func() error { return l.Complete(l.endpoints...) })
 }
 
 // TestInterruptedReturn interrupts the command when the Java node that comes back has just begun to listen.
 func TestInterruptedReturn(t *testing.T) {
 	nodes, l := begin(t)
 	back := nodes[2]
-	l.noticed(replace(t, back), back, "replaced")
+	l.unnoticed(t, replace, back, "replaced")
 
+	l.change(back)
 	var out bytes.Buffer
 	cmd := command(t, back, "return")
 	cmd.Stdout, cmd.Stderr = &out, &out
@@ -295,10 +296,11 @@ func TestInterruptedReturn(t *testing.T) {
 		}
 	}
 	pause(t, settle)
-	if c := l.report("interrupted", back.Addr); c != (toll{blind: 1}) { // that node serves nobody until the command goes on
-		t.Errorf("clients noticed: %+v", c)
+	// That node serves nobody until the command goes on.
+	if blind := l.noNotice("interrupted", loadtest.Blind).Count(loadtest.Blind); blind != 1 {
+		t.Errorf("%d nodes and clients showed nothing, want only %s", blind, back.Addr)
 	}
-	l.noticed(giveBack(t, back), back, "returned")
+	l.unnoticed(t, giveBack, back, "returned")
 }
 
 // ignoreExit leaves out that a command has failed, as one does that is interrupted.

@@ -1,18 +1,15 @@
 package replacetest
 
 import (
-	"context"
-	"fmt"
-	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"nactor/cmd/nactor/javahome"
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 	"nactor/cmd/nactor/proctest/javatest"
 )
@@ -21,10 +18,14 @@ import (
 func TestSimulated(t *testing.T) {
 	c := startSimulated(t)
 	nodes, step := c.nodes, c.step
-	if err := proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPut, "/nacos/v1/ns/cluster?serviceName=persistent0&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7", "")); err != nil {
+	saved := loadtest.ServiceName(small.Services)
+	c.report("before")
+	if err := proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPut, "/nacos/v1/ns/cluster?serviceName="+saved+"&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7", "")); err != nil {
 		t.Fatal(err)
 	}
 	step(nodes[0], "replace")
+	c.comeAndGo(nodes[0])
+	c.noNotice("replaced")
 	step(nodes[0], "return")
 
 	// Whoever reads the output may go.
@@ -64,11 +65,20 @@ func TestSimulated(t *testing.T) {
 		step(n, "replace")
 	}
 	step(nodes[0], "status", "--wait", "v2")
-	if a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/catalog/service?serviceName=DEFAULT_GROUP@@persistent0", ""); err != nil || !strings.Contains(a.Body, `"room":"7"`) {
+	if a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/catalog/service?serviceName=DEFAULT_GROUP@@"+saved, ""); err != nil || !strings.Contains(a.Body, `"room":"7"`) {
 		t.Errorf("a cluster has lost the metadata that only one Java node told: %v, %v", a, err)
 	}
 
+	c.comeAndGo(nodes[1])
+	c.noNotice("all replaced")
+	if !testing.Short() {
+		c.expires()
+	}
+
 	// Whatever happens on the way back, there is a way on.
+	for _, n := range nodes {
+		c.change(n)
+	}
 	c.strike(nodes[2], 5, killed, nil)
 	if upgrade(t, nodes[1], "return") == nil {
 		t.Error("a node was given back while another one had not everything")
@@ -80,42 +90,41 @@ func TestSimulated(t *testing.T) {
 	c.strike(nodes[0], 4, javaKilled, nil)
 	c.goOn(nodes[0])
 	c.together()
+	c.ReadBack()
+	c.noNotice("accidents on the way back")
 }
 
-// sendHeartbeats sends the heartbeats of all instances, each to the first node that takes it, until the test ends.
-func sendHeartbeats(t *testing.T, nodes []*javatest.Node, services, instances int) {
-	ctx, end := context.WithCancel(context.Background())
-	var work sync.WaitGroup
-	work.Go(func() {
-		every := time.NewTicker(time.Second)
-		defer every.Stop()
-		for {
-			for i := range services {
-				for ip := range instances {
-					beat := fmt.Sprintf("/nacos/v1/ns/instance/beat?serviceName=DEFAULT_GROUP@@s%d&ip=127.1.0.%d&port=80", i, ip)
-					for _, n := range nodes {
-						if proctest.OK(proctest.Send(n.Addr, "Nacos-Go-Client:v1.0.0", http.MethodPut, beat, "")) == nil {
-							break
-						}
-					}
-				}
-			}
-			select {
-			case <-every.C:
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
-	t.Cleanup(func() { end(); work.Wait() })
-}
-
-// lists is an error unless a node lists so many healthy instances of a service.
-func lists(n *javatest.Node, service string, want int) error {
-	shown, err := list(n.Addr, service)
-	maps.DeleteFunc(shown, func(_ string, healthy bool) bool { return !healthy })
-	if err == nil && len(shown) != want {
-		err = fmt.Errorf("%d healthy instances of %s, not %d", len(shown), service, want)
+// comeAndGo registers an instance in each service through a node and deregisters it. The readers
+// see both states.
+func (c *cluster) comeAndGo(n *javatest.Node) {
+	c.t.Helper()
+	var all []*loadtest.Instance
+	for service := range small.Services { // each node owns some
+		all = append(all, c.history.NewInstance(service, false))
 	}
-	return err
+	for _, op := range []loadtest.Operation{loadtest.Register, loadtest.Deregister} {
+		for _, in := range all {
+			c.write(in, op, n)
+		}
+		c.ReadBack()
+	}
+}
+
+func (c *cluster) write(in *loadtest.Instance, op loadtest.Operation, n *javatest.Node) {
+	c.t.Helper()
+	proctest.Eventually(c.t, proctest.Timeout, "a write is acknowledged", func() bool {
+		return c.Attempt(in, op, c.endpoints[slices.Index(c.nodes, n)]) == loadtest.Acked
+	})
+}
+
+// expires checks that an instance without heartbeats is removed: the pause of expiry ends with the
+// replacement.
+func (c *cluster) expires() {
+	c.t.Helper()
+	in := c.history.NewInstance(0, false)
+	c.write(in, loadtest.Register, c.nodes[0])
+	proctest.Eventually(c.t, 2*proctest.Timeout, "an instance without heartbeats expires", func() bool {
+		list, err := c.endpoints[0].List(in.Service)
+		return err == nil && !slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID })
+	})
 }

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 	"nactor/cmd/nactor/proctest/clienttest"
+	"nactor/naming"
 )
 
 const (
 	user, password = "nacos", "only-for-this-test"
-	patience       = time.Minute // detects a hang
 )
 
 // setting is a way to run a cluster.
@@ -46,11 +47,16 @@ type cluster struct {
 	t     *testing.T
 	specs []proctest.Spec
 	nodes []*proctest.Server
-	*load
+	at    []string // their addresses
+	token string   // empty: authentication is off
+
+	history   *loadtest.History
+	endpoints []*loadtest.Endpoint
+	load      *loadtest.Load
 }
 
 func start(t *testing.T, s setting, program string) *cluster {
-	c := &cluster{t: t, specs: proctest.Cluster(t, 3), load: &load{}}
+	c := &cluster{t: t, specs: proctest.Cluster(t, 3), history: loadtest.NewHistory()}
 	for i := range c.specs {
 		c.specs[i].Binary = program
 		c.specs[i].Args = append(c.specs[i].Args, "--set", "nactor.upgrade.check-interval=500")
@@ -60,7 +66,7 @@ func start(t *testing.T, s setting, program string) *cluster {
 	c.specs[2].Args = append(c.specs[2].Args, s.last...)
 	c.nodes = proctest.StartAll(t, c.specs)
 	if s.signIn {
-		proctest.Eventually(t, patience, "somebody can sign in", c.signIn)
+		proctest.Eventually(t, proctest.Timeout, "somebody can sign in", c.signIn)
 	}
 	c.says(s.upgrade)
 	if s.closes {
@@ -71,6 +77,53 @@ func start(t *testing.T, s setting, program string) *cluster {
 		c.says("isDoubleWriteEnabled = false")
 	}
 	return c
+}
+
+// call sends a request to a node. Status 0 means that it did not respond.
+func (c *cluster) call(at, method, path string, params url.Values) (status int, body string) {
+	if c.token != "" {
+		params.Set("accessToken", c.token)
+	}
+	a, err := proctest.Send(at, "", method, "/nacos/v1"+path+"?"+params.Encode(), "")
+	if err != nil {
+		return 0, err.Error()
+	}
+	return a.Code, a.Body
+}
+
+// startLoad starts the load, with the official clients that are named.
+func (c *cluster) startLoad(sdks ...string) {
+	c.t.Helper()
+	p := loadtest.Plan{
+		Services: 10, Instances: 30, Lasting: 60, Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 20},
+		Saved: 2, SavedIn: 6, SavedLife: [2]loadtest.Seconds{4, 20}, Configs: 2, ChangingConfigs: 2, Lists: 50,
+		ClientServices: len(sdks), ClientInstances: len(sdks),
+	}
+	for _, sdk := range sdks {
+		client := clienttest.Named(sdk).Run(c.t)
+		client.Must(clienttest.Args{Op: "create", Servers: strings.Join(c.at, ","), Dir: c.t.TempDir(), User: user, Password: password})
+		p.Clients = append(p.Clients, client)
+	}
+	for i, at := range c.at {
+		e := loadtest.NewEndpoint(i, at, nil)
+		e.Token = c.token
+		c.endpoints = append(c.endpoints, e)
+	}
+	c.load = loadtest.Start(c.t, c.history, p, c.endpoints)
+	c.load.Steady()
+}
+
+// check fails the test if a client has noticed anything. It first waits until an instance whose
+// heartbeats were lost would be unhealthy.
+func (c *cluster) check() {
+	c.t.Helper()
+	c.load.Sleep(naming.DefaultBeatTimeout + time.Second)
+	c.load.Halt()
+	v := c.load.Check()
+	c.t.Log("violations:", v)
+	if err := v.Err(); err != nil {
+		c.t.Error(err)
+	}
 }
 
 func (c *cluster) signIn() bool {
@@ -86,7 +139,7 @@ func (c *cluster) signIn() bool {
 func (c *cluster) says(what string) {
 	c.t.Helper()
 	for _, at := range c.at {
-		proctest.Eventually(c.t, patience, at+" says "+what, func() bool {
+		proctest.Eventually(c.t, proctest.Timeout, at+" says "+what, func() bool {
 			_, body := c.call(at, http.MethodGet, "/ns/upgrade/ops/metrics", url.Values{})
 			return strings.Contains(strings.Join(strings.Fields(body), " "), what)
 		})
@@ -96,7 +149,8 @@ func (c *cluster) says(what string) {
 // run stops a node and starts another program in its place.
 func (c *cluster) run(i int, program string) {
 	c.t.Helper()
-	c.nodes[i].Stop(patience)
+	c.history.Leaves(i, false)
+	c.nodes[i].Stop(proctest.Timeout)
 	c.specs[i].Binary = program
 	c.nodes[i] = c.specs[i].Launch(c.t)
 }
@@ -106,9 +160,10 @@ func (c *cluster) update(program string) {
 	c.t.Helper()
 	for i, at := range c.at {
 		c.run(i, program)
-		if err := c.nodes[i].Ready(patience); err != nil {
+		if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
 			c.t.Fatal(err)
 		}
+		c.history.Returns(i)
 		c.together(at)
 		time.Sleep(*pause)
 	}
@@ -119,14 +174,14 @@ func (c *cluster) together(at string) {
 	c.t.Helper()
 	text := time.Now().String()
 	params := func() url.Values { return url.Values{"dataId": {"updated"}, "group": {"DEFAULT_GROUP"}} }
-	proctest.Eventually(c.t, patience, "a configuration is published at "+at, func() bool {
+	proctest.Eventually(c.t, proctest.Timeout, "a configuration is published at "+at, func() bool {
 		p := params()
 		p.Set("content", text)
 		status, _ := c.call(at, http.MethodPost, "/cs/configs", p)
 		return status == http.StatusOK
 	})
 	for _, other := range c.at {
-		proctest.Eventually(c.t, patience, other+" has the configuration that was published at "+at, func() bool {
+		proctest.Eventually(c.t, proctest.Timeout, other+" has the configuration that was published at "+at, func() bool {
 			status, body := c.call(other, http.MethodGet, "/cs/configs", params())
 			return status == http.StatusOK && body == text
 		})
@@ -148,12 +203,12 @@ func TestUpdate(t *testing.T) {
 				proctest.Require(t, err)
 			}
 			c := start(t, s, old)
-			c.load.start(t, s.clients...)
+			c.startLoad(s.clients...)
 			for range *rounds {
 				c.update("")
 				c.update(old)
 			}
-			c.judge(t)
+			c.check()
 		})
 	}
 }
@@ -164,30 +219,30 @@ func TestNoVersionInCommon(t *testing.T) {
 	t.Parallel()
 	later := laterProgram(t)
 	c := start(t, setting{upgrade: "upgraded = true"}, "")
-	c.load.start(t)
+	c.startLoad()
 	c.run(2, later)
 	speaks := c.at[2] + " speaks protocol versions 1001-1002"
 	for _, at := range c.at {
-		proctest.Eventually(t, patience, at+" says why "+c.at[2]+" takes no part", func() bool {
+		proctest.Eventually(t, proctest.Timeout, at+" says why "+c.at[2]+" takes no part", func() bool {
 			_, body := c.call(at, http.MethodGet, "/core/cluster/nodes", url.Values{})
 			return strings.Contains(body, speaks)
 		})
 	}
-	proctest.Eventually(t, patience, "its readiness says why", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "its readiness says why", func() bool {
 		status, body := c.call(c.at[2], http.MethodGet, "/console/health/readiness", url.Values{})
 		return status == http.StatusServiceUnavailable && strings.Contains(body, speaks)
 	})
-	if wrong, answers := c.list(c.at[2], "updated-0"); answers {
-		t.Errorf("it lists instances: %q", wrong)
+	if list, err := c.endpoints[2].List(0); err == nil {
+		t.Errorf("it lists instances: %v", list)
 	}
-	c.judge(t)
+	c.check()
 	for i, n := range c.nodes {
 		if !strings.Contains(n.Log("nacos.log"), speaks) {
 			t.Errorf("the log of node %d does not say why", i)
 		}
 	}
 	c.run(2, "") // and back
-	if err := c.nodes[2].Ready(patience); err != nil {
+	if err := c.nodes[2].Ready(proctest.Timeout); err != nil {
 		t.Error(err)
 	}
 }

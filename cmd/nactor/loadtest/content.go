@@ -1,4 +1,4 @@
-package faulttest
+package loadtest
 
 import (
 	"encoding/json"
@@ -11,41 +11,41 @@ import (
 	"nactor/naming"
 )
 
-// variety says whether services and instances differ in more than their names and addresses.
-type variety bool
+// Variety says whether services and instances differ in more than their names and addresses.
+type Variety bool
 
 const (
-	plain variety = false
-	// mixed: several namespaces, groups and clusters, contents that change, some instances
+	plain Variety = false
+	// Mixed: several namespaces, groups and clusters, contents that change, some instances
 	// disabled.
-	mixed variety = true
+	Mixed Variety = true
 )
 
-// key returns the service that a number stands for.
-func (v variety) key(service int) naming.Key {
-	k := naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: serviceName(service)}
-	if v == mixed {
+// Key returns the service that a number stands for.
+func (v Variety) Key(service int) naming.Key {
+	k := naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: ServiceName(service)}
+	if v == Mixed {
 		k.Namespace = [...]string{naming.DefaultNamespace, "blue", "green"}[service%3]
 		k.Group = [...]string{naming.DefaultGroup, "orders"}[service/3%2]
 	}
 	return k
 }
 
-// params names a service as clients do.
-func (v variety) params(service int) string {
-	k := v.key(service)
+// Params names a service as clients do.
+func (v Variety) Params(service int) string {
+	k := v.Key(service)
 	return "serviceName=" + url.QueryEscape(k.Grouped()) + "&namespaceId=" + k.Namespace
 }
 
-func (v variety) cluster(id int) string {
-	if v == mixed && id%3 == 2 {
+func (v Variety) cluster(id int) string {
+	if v == Mixed && id%3 == 2 {
 		return "west"
 	}
 	return naming.DefaultCluster
 }
 
 // disabled: an operator has taken the instance out of the lists. It beats all the same.
-func (v variety) disabled(id int) bool { return v == mixed && id%10 == 9 }
+func (v Variety) disabled(id int) bool { return v == Mixed && id%10 == 9 }
 
 // content is what an instance says of itself besides its address.
 type content struct {
@@ -53,17 +53,17 @@ type content struct {
 	metadata map[string]string
 }
 
-// editKey is the metadata that tells which edit a content comes from.
-const editKey = "edit"
+// EditKey is the metadata that tells which edit a content comes from.
+const EditKey = "edit"
 
 // content returns what an instance says after a number of edits: another weight, a value
 // that changes, a key that comes and one that goes.
-func (v variety) content(id, edit int) content {
+func (v Variety) content(id, edit int) content {
 	if v == plain {
 		return content{weight: 1, metadata: map[string]string{}}
 	}
 	return content{weight: float64(1 + (id+edit)%9), metadata: map[string]string{
-		editKey: strconv.Itoa(edit), fmt.Sprint("key-", edit%3): strconv.Itoa(id),
+		EditKey: strconv.Itoa(edit), fmt.Sprint("key-", edit%3): strconv.Itoa(id),
 	}}
 }
 
@@ -76,17 +76,17 @@ func (c content) json() string {
 }
 
 // read returns what a list shows of an instance.
-func (v variety) read(host *fastjson.Value) shown {
-	s := shown{id: idOf(string(host.GetStringBytes("ip"))), healthy: host.GetBool("healthy")}
-	if v == plain || s.id < 0 {
+func (v Variety) read(host *fastjson.Value) Shown {
+	s := Shown{ID: idOf(string(host.GetStringBytes("ip"))), healthy: host.GetBool("healthy")}
+	if v == plain || s.ID < 0 {
 		return s
 	}
 	c := content{weight: host.GetFloat64("weight"), metadata: map[string]string{}}
 	host.GetObject("metadata").Visit(func(k []byte, value *fastjson.Value) { c.metadata[string(k)] = string(value.GetStringBytes()) })
-	edit, err := strconv.Atoi(c.metadata[editKey])
+	edit, err := strconv.Atoi(c.metadata[EditKey])
 	s.edit = edit
-	s.torn = err != nil || !v.content(s.id, edit).within(c) ||
-		string(host.GetStringBytes("clusterName")) != v.cluster(s.id) || !host.GetBool("enabled")
+	s.torn = err != nil || !v.content(s.ID, edit).within(c) ||
+		string(host.GetStringBytes("clusterName")) != v.cluster(s.ID) || !host.GetBool("enabled")
 	return s
 }
 
@@ -99,4 +99,12 @@ func (c content) within(other content) bool {
 		}
 	}
 	return c.weight == other.weight
+}
+
+// ServiceName returns the name of a service of the load.
+func ServiceName(s int) string {
+	if isConfig(s) {
+		return fmt.Sprintf("config-%d", s-firstConfig)
+	}
+	return fmt.Sprintf("load-%d", s)
 }

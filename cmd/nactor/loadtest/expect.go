@@ -1,4 +1,4 @@
-package faulttest
+package loadtest
 
 import (
 	"slices"
@@ -9,13 +9,15 @@ import (
 
 // What is promised.
 const (
-	// listedAfter is how long after an acknowledgement every node has to list what it was about.
-	listedAfter = time.Second
+	// ListedAfter is how long after an acknowledgement every node has to list what it was about.
+	ListedAfter = time.Second
+	// javaListedAfter is the same among Java nodes, which need up to 2 s.
+	javaListedAfter = 4 * time.Second
 	// takenOver is how long after an owner was cut off those that it had not told yet hear from
 	// the next one: what one other node has is enough to acknowledge a write.
 	takenOver = 4 * time.Second
-	// margin is what is left to the nodes before a time-out runs out.
-	margin      = time.Second
+	// Margin is what is left to the nodes before a time-out runs out.
+	Margin      = time.Second
 	expirySlack = 5 * time.Second
 	// lingering is how long a node that runs may take for a request that its client gave up.
 	lingering = naming.MaxRequestTime + time.Second
@@ -30,10 +32,10 @@ const (
 
 // demand is what one node must show of one instance in a read that begins and ends in it.
 type demand struct {
-	from, to instant
+	from, to Instant
 	what     need
-	since    instant // of the write that it follows from
-	own      instant // until then it is demanded only because the node took the write itself
+	since    Instant // of the write that it follows from
+	own      Instant // until then it is demanded only because the node took the write itself
 	edit     int     // edited: what is shown is at least as new
 }
 
@@ -52,63 +54,88 @@ const (
 // machine.
 const maxStall = 3 * time.Second
 
-// after returns the deadline d after an instant, extended by the stalls of the machine.
-func (h *history) after(at instant, d time.Duration) instant {
-	from := h.began.Add(at)
-	return at + d + min(maxStall, h.stalled(from, from.Add(d+maxStall)))
+// After returns the deadline d after an instant, extended by the stalls of the machine.
+func (h *History) After(at Instant, d time.Duration) Instant {
+	return at + d + min(maxStall, h.stalls(at, at+d+maxStall))
+}
+
+func (h *History) stalls(from, to Instant) time.Duration {
+	if h.stalled == nil {
+		return 0
+	}
+	return h.stalled(h.began.Add(from), h.began.Add(to))
+}
+
+// starved reports whether a request timed out while the machine was mostly stalled.
+func (h *History) starved(call, ret Instant) bool {
+	return ret-call >= ReadTime && h.stalls(call, ret) > (ret-call)/2
+}
+
+// spread returns how long a write may take to reach all nodes.
+func (h *History) spread() time.Duration {
+	if h.Java {
+		return javaListedAfter
+	}
+	return ListedAfter
 }
 
 // heard returns when a node has to know of a write that was acknowledged.
-func (h *history) heard(w write, node int) instant {
-	at := h.after(w.ret, listedAfter)
-	if w.node == node && w.op == register {
+func (h *History) heard(w write, node int) Instant {
+	at := h.After(w.ret, h.spread())
+	if h.Java {
+		return at
+	}
+	if w.node == node && w.op == Register {
 		at = w.ret // who took it shows it at once
 	}
 	if w.node == node {
 		return at
 	}
 	begin := w.call
-	for i := range h.troubles {
+	for i := range h.Troubles {
 		// In the order in which they began; a later one may come before the last has settled.
-		tr := &h.troubles[i]
-		if tr.parts(w.node, node) && tr.from <= at && tr.to >= begin {
-			at = max(at, h.after(tr.to, tr.settle))
+		tr := &h.Troubles[i]
+		if tr.parts(w.node, node) && tr.From <= at && tr.To >= begin {
+			at = max(at, h.After(tr.To, tr.Settle))
 		}
-		if tr.set >= begin && tr.from <= h.after(w.ret, listedAfter) {
-			at = max(at, h.after(tr.set, takenOver)) // the owner may be on the other side
+		if tr.set >= begin && tr.From <= h.After(w.ret, ListedAfter) {
+			at = max(at, h.After(tr.set, takenOver)) // the owner may be on the other side
 		}
 	}
 	return at
 }
 
 // demands returns what a node must show of an instance, and when.
-func (h *history) demands(in *instance, node int) []demand {
-	if in.disabled {
+func (h *History) demands(in *Instance, node int) []demand {
+	if in.Disabled {
 		return []demand{{to: forever, what: hidden}}
 	}
 	out := h.edits(in, node)
 	for i, w := range in.writes {
-		if w.op == edit || w.outcome != acked || w.op != deregister && h.overtaken(in, i) {
+		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.overtaken(in, i) {
 			continue
 		}
 		next := forever // when its client asked for something that may end this state
 		for _, later := range in.writes[i+1:] {
-			if later.op != edit && (w.op == deregister) != (later.op == deregister) {
+			if later.op != edit && (w.op == Deregister) != (later.op == Deregister) {
 				next = later.call
 				break
 			}
 		}
-		from, own := h.heard(w, node), instant(0)
+		from, own := h.heard(w, node), Instant(0)
 		if w.node == node {
-			own = w.ret + listedAfter
+			own = w.ret + ListedAfter
 		}
-		if w.op == deregister {
+		if w.op == Deregister {
 			if from, ok := h.gone(in, i, from); ok && from < next {
 				out = append(out, demand{from: from, to: next, what: absent, since: w.call})
 			}
 			continue
 		}
-		if in.persistent {
+		if in.managed {
+			out = append(out, demand{from: from, to: next, what: healthy, since: w.call})
+		}
+		if in.Persistent || in.managed {
 			out = append(out, demand{from: from, to: next, what: present, since: w.call, own: own})
 			continue
 		}
@@ -118,10 +145,10 @@ func (h *history) demands(in *instance, node int) []demand {
 			}
 		}
 		out = append(out,
-			demand{from: from, to: min(next, w.call+naming.DefaultDeleteTimeout-margin), what: present, since: w.call, own: own},
+			demand{from: from, to: min(next, w.call+naming.DefaultDeleteTimeout-Margin), what: present, since: w.call, own: own},
 			demand{from: from, to: min(next, w.call+naming.DefaultBeatTimeout-h.margin(w)), what: healthy, since: w.call})
 	}
-	if d, ok := h.silent(in); ok {
+	if d, ok := h.silent(in); ok && !h.Java {
 		out = append(out, d)
 	}
 	return out
@@ -130,17 +157,17 @@ func (h *history) demands(in *instance, node int) []demand {
 // edits returns from when on an instance must be shown with which edits. One whose client
 // got no answer may be carried out late, and end a newer one; a deregistration that got none
 // may have taken what is stored, and not the instance.
-func (h *history) edits(in *instance, node int) []demand {
+func (h *History) edits(in *Instance, node int) []demand {
 	var out []demand
-	late := instant(0)
+	late := Instant(0)
 	for i, w := range in.writes {
 		switch {
-		case w.outcome == maybe && w.op != deregister:
+		case w.outcome == maybe && w.op != Deregister:
 			late = max(late, h.end(w))
 		case w.op == edit && w.call > late:
 			to := forever
 			for _, later := range in.writes[i+1:] {
-				if later.op == deregister && later.outcome == maybe {
+				if later.op == Deregister && later.outcome == maybe {
 					to = later.call
 					break
 				}
@@ -154,27 +181,27 @@ func (h *history) edits(in *instance, node int) []demand {
 // margin returns how long before its time-out an instance may turn unhealthy. A beat that
 // was taken while the nodes lost or found each other may not have reached the owner; the
 // next ones do.
-func (h *history) margin(w write) time.Duration {
-	for i := range h.troubles {
-		if tr := &h.troubles[i]; w.ret >= tr.from-margin && w.call <= tr.to+tr.settle {
+func (h *History) margin(w write) time.Duration {
+	for i := range h.Troubles {
+		if tr := &h.Troubles[i]; w.ret >= tr.From-Margin && w.call <= tr.To+tr.Settle {
 			return lostBeat
 		}
 	}
-	return margin
+	return Margin
 }
 
 // settling reports whether nodes that did not hear each other still have to agree.
-func (h *history) settling(r read) bool {
-	return slices.ContainsFunc(h.troubles, func(tr trouble) bool { return r.call <= tr.to+tr.settle && r.ret >= tr.to })
+func (h *History) settling(r read) bool {
+	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return r.call <= tr.To+tr.Settle && r.ret >= tr.To })
 }
 
 // end returns until when a write that its client gave up may be carried out. A node that
 // is paused finds it waiting when it runs on.
-func (h *history) end(w write) instant {
+func (h *History) end(w write) Instant {
 	end := w.ret
-	for i := range h.troubles {
-		if tr := &h.troubles[i]; tr.asleep && tr.side[w.node] != 0 && tr.from <= w.ret && tr.to >= w.call {
-			end = max(end, tr.to)
+	for i := range h.Troubles {
+		if tr := &h.Troubles[i]; tr.Asleep && tr.Side[w.node] != 0 && tr.From <= w.ret && tr.To >= w.call {
+			end = max(end, tr.To)
 		}
 	}
 	return end + lingering
@@ -182,30 +209,30 @@ func (h *history) end(w write) instant {
 
 // overtaken reports whether a deregistration from before the i-th write may have been
 // carried out after it.
-func (h *history) overtaken(in *instance, i int) bool {
+func (h *History) overtaken(in *Instance, i int) bool {
 	for _, w := range in.writes[:i] {
-		if w.op == deregister && w.outcome == maybe && h.end(w) >= in.writes[i].call {
+		if w.op == Deregister && w.outcome == maybe && h.end(w) >= in.writes[i].call {
 			return true
 		}
 	}
 	return false
 }
 
-// doubtful reports whether a request that its client gave up may have undone a later one for
+// Doubtful reports whether a request that its client gave up may have undone a later one for
 // good. An ephemeral instance's next beat, or the lack of it, ends the doubt.
-func (h *history) doubtful(in *instance) bool {
+func (h *History) Doubtful(in *Instance) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if !in.persistent {
+	if !in.Persistent {
 		return false
 	}
 	doubt := false
 	for i, w := range in.writes {
 		switch {
 		case w.op == edit:
-		case w.outcome == acked:
+		case w.outcome == Acked:
 			// One that was asked for after all that may linger settles it.
 			doubt = slices.ContainsFunc(in.writes[:i], func(before write) bool {
 				return before.op != edit && before.outcome == maybe && h.end(before) >= w.call
@@ -220,12 +247,12 @@ func (h *history) doubtful(in *instance) bool {
 // gone returns when what was deregistered by the i-th write must have gone, known to the
 // node at from. A request from before that its client gave up may have been carried out
 // after it; then the instance is one that expires.
-func (h *history) gone(in *instance, i int, from instant) (instant, bool) {
+func (h *History) gone(in *Instance, i int, from Instant) (Instant, bool) {
 	for _, w := range in.writes[:i] {
-		if w.outcome != maybe || w.op == deregister || w.op == edit || h.end(w) < in.writes[i].call {
+		if w.outcome != maybe || w.op == Deregister || w.op == edit && !isConfig(in.Service) || h.end(w) < in.writes[i].call {
 			continue
 		}
-		if in.persistent {
+		if in.Persistent || in.managed {
 			return 0, false
 		}
 		from = max(from, h.expiry(h.end(w)))
@@ -235,21 +262,21 @@ func (h *history) gone(in *instance, i int, from instant) (instant, bool) {
 
 // silent returns when an ephemeral instance must have gone because its client says no more,
 // or has never got an answer to its deregistration.
-func (h *history) silent(in *instance) (demand, bool) {
-	if in.persistent || len(in.writes) == 0 {
+func (h *History) silent(in *Instance) (demand, bool) {
+	if in.Persistent || in.managed || len(in.writes) == 0 {
 		return demand{}, false
 	}
 	last := in.writes[len(in.writes)-1]
-	if last.op == deregister && last.outcome == acked {
+	if last.op == Deregister && last.outcome == Acked {
 		return demand{}, false
 	}
-	var at, call instant
+	var at, call Instant
 	for _, w := range in.writes {
 		end := w.ret
 		if w.outcome == maybe {
 			end = h.end(w)
 		}
-		if w.op != deregister && w.op != edit {
+		if w.op != Deregister && w.op != edit {
 			at, call = max(at, end), w.call
 		}
 	}
@@ -257,28 +284,28 @@ func (h *history) silent(in *instance) (demand, bool) {
 }
 
 // expiry returns when an instance that was last heard of at an instant must have gone.
-func (h *history) expiry(at instant) instant {
+func (h *History) expiry(at Instant) Instant {
 	end := at + naming.DefaultDeleteTimeout + expirySlack
-	for _, a := range h.absences {
-		if a.sudden && a.from >= at && a.from <= end {
+	for _, a := range h.Absences {
+		if a.sudden && a.From >= at && a.From <= end {
 			end += grace
 		}
-		for _, moved := range []instant{a.from, a.to} {
+		for _, moved := range []Instant{a.From, a.To} {
 			if moved >= at && moved <= end {
 				end = max(end, moved+spared+expirySlack)
 			}
 		}
 	}
-	for i := range h.troubles {
-		tr := &h.troubles[i]
-		if tr.from > end || tr.to < at {
+	for i := range h.Troubles {
+		tr := &h.Troubles[i]
+		if tr.From > end || tr.To < at {
 			continue
 		}
 		end += grace // the side without the owner takes over
-		if tr.asleep {
-			end += tr.to - tr.from // who sleeps does not count the time
+		if tr.Asleep {
+			end += tr.To - tr.From // who sleeps does not count the time
 		}
-		end = max(end, tr.to+tr.settle)
+		end = max(end, tr.To+tr.Settle)
 	}
-	return end
+	return end + h.stalls(at, end) // a node does not count the time in which it cannot run
 }

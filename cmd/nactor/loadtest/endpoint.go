@@ -1,0 +1,180 @@
+package loadtest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/valyala/fasthttp"
+	"github.com/valyala/fastjson"
+)
+
+// Endpoint speaks to one node as clients do. It is safe for concurrent use.
+type Endpoint struct {
+	host    *fasthttp.HostClient
+	id      int // of its node in the history
+	addr    string
+	Token   string // access token; empty: authentication is off
+	Variety Variety
+}
+
+const (
+	// WriteTime is how long a client waits for an answer before it asks another node.
+	WriteTime = 6 * time.Second
+	ReadTime  = 5 * time.Second
+)
+
+// NewEndpoint returns the endpoint of a node. A nil dial is the usual one.
+func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endpoint {
+	if dial == nil {
+		dial = func(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, ReadTime) }
+	}
+	return &Endpoint{id: id, addr: addr, host: &fasthttp.HostClient{
+		Addr: addr, Dial: dial, MaxConns: 2000, MaxIdleConnDuration: 10 * time.Second, NoDefaultUserAgentHeader: true,
+		MaxIdemponentCallAttempts: 2, // a connection that the server has closed meanwhile
+	}}
+}
+
+// Do sends a request and hands a 200 answer's body to use, which must not keep it.
+func (e *Endpoint) Do(method, path string, body []byte, within time.Duration, use func(body []byte) error) error {
+	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseRequest(req)
+	defer fasthttp.ReleaseResponse(resp)
+	req.Header.SetMethod(method)
+	req.SetRequestURI("http://" + e.addr + "/nacos" + path)
+	if e.Token != "" {
+		req.URI().QueryArgs().Add("accessToken", e.Token)
+	}
+	req.Header.SetUserAgent("Nacos-Java-Client:v1.4.2")
+	if body != nil {
+		req.Header.SetContentType("application/x-www-form-urlencoded")
+		req.SetBody(body)
+	}
+	if err := e.host.DoTimeout(req, resp, within); err != nil {
+		return err
+	}
+	if code := resp.StatusCode(); code != fasthttp.StatusOK {
+		return statusError{code, string(resp.Body())}
+	}
+	if use == nil {
+		return nil
+	}
+	return use(resp.Body())
+}
+
+// statusError is a response other than 200.
+type statusError struct {
+	code int
+	body string
+}
+
+func (e statusError) Error() string { return fmt.Sprintf("status %d: %.200s", e.code, e.body) }
+
+// Get decodes the data of an answer into v.
+func (e *Endpoint) Get(path string, v any) error {
+	return e.Do(http.MethodGet, path, nil, ReadTime, func(body []byte) error { return json.Unmarshal(body, v) })
+}
+
+// Params names an instance. Its id is in its address.
+func (e *Endpoint) Params(in *Instance) string {
+	return fmt.Sprintf("%s&clusterName=%s&ip=%s&port=%d&ephemeral=%v", e.Variety.Params(in.Service), e.Variety.cluster(in.ID), Address(in.ID, in.Persistent), in.port, !in.Persistent)
+}
+
+// describe is params with what the instance says of itself.
+func (e *Endpoint) describe(in *Instance) string {
+	if e.Variety == plain {
+		return e.Params(in)
+	}
+	c := e.Variety.content(in.ID, in.edits)
+	return fmt.Sprintf("%s&weight=%v&enabled=%v&metadata=%s", e.Params(in), c.weight, !in.Disabled, url.QueryEscape(c.json()))
+}
+
+// Address returns the address of an instance. Persistent ones are probed by the servers:
+// theirs is on loopback.
+func Address(id int, persistent bool) string {
+	if persistent {
+		return fmt.Sprintf("127.%d.%d.%d", 1+id>>16&31, id>>8&255, id&255)
+	}
+	return fmt.Sprintf("10.%d.%d.%d", 1+id>>16&31, id>>8&255, id&255)
+}
+
+// idOf returns the instance that has an address, -1 if none can have it.
+func idOf(ip string) int {
+	var net, a, b, c int
+	if n, _ := fmt.Sscanf(ip, "%d.%d.%d.%d", &net, &a, &b, &c); n != 4 || net != 10 && net != 127 || a < 1 {
+		return -1
+	}
+	return (a-1)<<16 | b<<8 | c
+}
+
+func (e *Endpoint) Register(in *Instance) error {
+	return e.Do(http.MethodPost, "/v1/ns/instance?"+e.describe(in), nil, WriteTime, nil)
+}
+
+// send makes one attempt at a write.
+func (e *Endpoint) send(in *Instance, op Operation) (Outcome, error) {
+	switch {
+	case isConfig(in.Service):
+		return Acked, e.writeConfig(in, op)
+	case op == Register:
+		return Acked, e.Register(in)
+	case op == edit:
+		return Acked, e.Do(http.MethodPut, "/v1/ns/instance?"+e.describe(in), nil, WriteTime, nil)
+	case op == Deregister:
+		return Acked, e.Do(http.MethodDelete, "/v1/ns/instance?"+e.Params(in), nil, WriteTime, nil)
+	}
+	known, err := e.beat(in)
+	if !known {
+		return stranger, err
+	}
+	return Acked, err
+}
+
+// beat returns whether the node knows the instance, or does now. Half of the instances beat
+// as the Java client does, the others tell all about themselves each time, as the Go client
+// does.
+func (e *Endpoint) beat(in *Instance) (known bool, err error) {
+	body := []byte{}
+	if in.ID%2 == 1 && !in.Disabled { // a beat cannot say that an instance is disabled
+		c := e.Variety.content(in.ID, in.edits)
+		body = fmt.Appendf(nil, `beat={"ip":"%s","port":8080,"weight":%v,"serviceName":"%s","cluster":"%s","metadata":%s,"scheduled":true}`,
+			Address(in.ID, in.Persistent), c.weight, e.Variety.Key(in.Service).Grouped(), e.Variety.cluster(in.ID), url.QueryEscape(c.json()))
+	}
+	err = e.Do(http.MethodPut, "/v1/ns/instance/beat?"+e.Params(in), body, WriteTime, func(body []byte) error {
+		known = fastjson.GetInt(body, "code") == 10200
+		return nil
+	})
+	return known, err
+}
+
+// List returns what the node shows of a service.
+func (e *Endpoint) List(service int) (out []Shown, err error) {
+	if isConfig(service) {
+		return e.getConfig(service)
+	}
+	err = e.Do(http.MethodGet, "/v1/ns/instance/list?"+e.Variety.Params(service), nil, ReadTime, func(body []byte) error {
+		p := parsers.Get()
+		defer parsers.Put(p)
+		v, err := p.ParseBytes(body)
+		if err != nil {
+			return err
+		}
+		for _, host := range v.GetArray("hosts") {
+			out = append(out, e.Variety.read(host))
+		}
+		return nil
+	})
+	return out, err
+}
+
+var parsers fastjson.ParserPool
+
+// Unsent reports whether a request cannot have reached the server.
+func Unsent(err error) bool {
+	var op *net.OpError
+	return errors.As(err, &op) && op.Op == "dial"
+}
