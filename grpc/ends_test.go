@@ -316,6 +316,7 @@ func TestRoster(t *testing.T) {
 		a, b := r.dial(), r.dial()
 		a.setup()
 		a.ask(typeHealthCheck, `{}`)
+		time.Sleep(time.Millisecond) // b is the newer one
 		b.setup()
 		b.ask(typeHealthCheck, `{}`)
 		list := r.server.Clients()
