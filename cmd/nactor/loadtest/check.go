@@ -13,19 +13,19 @@ import (
 // Kind is a kind of violation. The numbers are the invariants of the documentation.
 type Kind string
 
-// What clients can notice besides wrong lists.
+// The kinds that some tests allow.
 const (
-	Unanswered Kind = "unanswered"  // no node accepted a write
-	Forgotten  Kind = "forgotten"   // a heartbeat was told to register again
-	Blind      Kind = "blind"       // a node answered no list, or an official client got no push
-	FailedRead Kind = "failed read" // of a node that is up
+	Unhealthy  Kind = "I5 unhealthy" // an instance that beats is shown as unhealthy
+	Unanswered Kind = "unanswered"   // no node accepted a write
+	Forgotten  Kind = "forgotten"    // a heartbeat was told to register again
+	Blind      Kind = "blind"        // a node answered no list, or an official client got no push
+	FailedRead Kind = "failed read"  // of a node that is up
 )
 
 const (
 	lost      Kind = "I1 lost"        // an acknowledged registration is not listed
 	lostSaved Kind = "I4 lost"        // the same of a persistent one
 	ownWrite  Kind = "own write lost" // what a node took is not listed by the same node a moment later
-	unhealthy Kind = "I5 unhealthy"   // an instance that beats is shown as unhealthy
 	ghost     Kind = "I6 ghost"       // a deregistered instance is listed
 	undead    Kind = "I6 undead"      // an instance without beats is listed
 	unknown   Kind = "I6 unknown"     // nobody has registered what is listed
@@ -227,7 +227,7 @@ func (d demand) breach(r read, in *Instance, s Shown, listed bool) Kind {
 	case d.what == present && !listed:
 		return lost
 	case d.what == healthy && listed && !s.healthy:
-		return unhealthy
+		return Unhealthy
 	case d.what == absent && listed:
 		return ghost
 	case d.what == expired && listed:

@@ -27,6 +27,9 @@ func TestSimulated(t *testing.T) {
 	c.comeAndGo(nodes[0])
 	c.noNotice("replaced")
 	step(nodes[0], "return")
+	// Known gap: during a return on a busy machine, a simulated Java node may list an instance as
+	// unhealthy until its next heartbeat. The tests with real Java nodes allow nothing.
+	c.noNotice("returned", loadtest.Unhealthy)
 
 	// Whoever reads the output may go.
 	reader, output, err := os.Pipe()
@@ -34,6 +37,7 @@ func TestSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	reader.Close()
+	c.change(nodes[0])
 	cmd := command(t, nodes[0], "replace")
 	cmd.Stdout = output
 	if err := cmd.Run(); err != nil {
@@ -91,7 +95,7 @@ func TestSimulated(t *testing.T) {
 	c.goOn(nodes[0])
 	c.together()
 	c.ReadBack()
-	c.noNotice("accidents on the way back")
+	c.noNotice("accidents on the way back", loadtest.Unhealthy) // heartbeats fail meanwhile
 }
 
 // comeAndGo registers an instance in each service through a node and deregisters it. The readers

@@ -192,6 +192,7 @@ func (c *cluster) together(at string) {
 func TestUpdate(t *testing.T) {
 	t.Parallel()
 	old := oldProgram(t)
+	proctest.Binary(t) // now, not while a node is down
 	for name, s := range settings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
