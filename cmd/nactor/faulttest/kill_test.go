@@ -89,7 +89,6 @@ func TestKillAll(t *testing.T) {
 			n.ready()
 		}
 		ready := since(begin)
-		r.load.Helpless.Store(false)
 		back := r.recovered()
 		r.within("killed → all ready", 15*time.Second, ready)
 		r.within("ready → all that beat listed by all", 5*time.Second, last(back))
@@ -108,5 +107,6 @@ func (r *run) recovered() time.Duration {
 	begin := time.Now()
 	defer r.load.Quiet(r.t)()
 	proctest.Eventually(r.t, proctest.Timeout, "all instances that beat are back", r.complete)
+	r.load.Helpless.Store(false) // until now an edit may have found no instance
 	return time.Since(begin)
 }

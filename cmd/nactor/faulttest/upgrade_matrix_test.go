@@ -113,7 +113,6 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 	for _, n := range u.nodes {
 		n.ready()
 	}
-	u.load.Helpless.Store(false)
 	back := u.recovered()
 	u.within("ready → all that beat listed by all", 5*time.Second, last(back))
 	u.switched()

@@ -52,7 +52,6 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 			n.ready()
 			u.upgradedAtOnce(n)
 		}
-		u.load.Helpless.Store(false)
 		u.goes("v2", true)
 		u.recovered()
 		u.compare()
