@@ -42,7 +42,7 @@ build: ## build target/nactor, and target/nactor-bench beside it
 
 .PHONY: test
 test: vet ## the quick tests: run them before each commit
-	$(GOTEST) -short $(UNITS) ./cmd/nactor/simtest
+	$(GOTEST) -short -p 4 $(UNITS) ./cmd/nactor/simtest
 
 STAGES := test lint race sim system faults update replace conformance console
 
@@ -75,7 +75,7 @@ vulncheck: ## known vulnerabilities in the code that is linked (queries the Go v
 
 .PHONY: race
 race: ## the tests of all packages with the race detector (needs gcc)
-	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) -timeout 20m $(UNITS)
+	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) -p 4 -timeout 20m $(UNITS)
 
 .PHONY: sim
 sim: ## clusters in virtual time with random faults: SEEDS runs from SEED on

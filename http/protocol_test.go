@@ -38,6 +38,7 @@ func TestRawRequests(t *testing.T) {
 		{"no host", get(""), "400 malformed request"},
 		{"two hosts", get(host + host), "400 malformed request"},
 		{"one type twice", get(host + "Content-Type: a/b\r\nContent-Type: a/b\r\n"), "200 "},
+		{"two types", get(host + "Content-Type: a/b\r\nContent-Type: a/c\r\n"), "200 "}, // see fasthttp in go.mod
 		{"two lengths", post("Content-Length: 1\r\nContent-Length: 1\r\n", "x"), "400 malformed request"},
 		{"negative length", post("Content-Length: -1\r\n", ""), "400 malformed request"},
 		{"signed length", post("Content-Length: +4\r\n", "abcd"), "400 malformed request"},

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"log/slog"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,6 +12,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"nactor/cmd/nactor/proctest/randtest"
 	"nactor/naming"
 	"nactor/persistence"
 	"nactor/persistence/file"
@@ -240,12 +240,12 @@ func TestWrongBits(t *testing.T) {
 	b := open(t, dir)
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
-	n, seed, refused := 400, rand.Uint64(), 0
+	n, refused := 400, 0
 	if testing.Short() {
-		n, seed = 50, 1
+		n = 50
 	}
 	used := filetest.UsedPages(t, f)[2:] // without the meta pages: TestTornMetaPage
-	rng := rand.New(rand.NewPCG(seed, 0))
+	rng := randtest.New(t)
 	for range n {
 		at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)
 		f[at] ^= 1 << bit
@@ -253,7 +253,7 @@ func TestWrongBits(t *testing.T) {
 			refused++
 		}
 		if f[at] ^= 1 << bit; t.Failed() {
-			t.Fatalf("seed %d: bit %d of byte %d", seed, bit, at)
+			t.Fatalf("bit %d of byte %d", bit, at)
 		}
 	}
 	t.Logf("%d of %d were refused, the others were in unused bytes", refused, n)

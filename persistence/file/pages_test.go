@@ -3,12 +3,13 @@ package file
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 const pageSize = 4096
@@ -52,7 +53,7 @@ func TestVerifyAcceptsRewrittenTrees(t *testing.T) {
 	if err := create(dir); err != nil {
 		t.Fatal(err)
 	}
-	path, rng := filepath.Join(dir, DatabaseFile), rand.New(rand.NewPCG(1, 0))
+	path, rng := filepath.Join(dir, DatabaseFile), randtest.New(t)
 	for round := range 60 {
 		var changes []Change
 		for range 3 {
