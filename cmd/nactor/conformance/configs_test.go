@@ -35,7 +35,7 @@ func useConfigs(t *testing.T, at addrs) {
 			for _, namespace := range []string{"", "dev"} {
 				publisher, listener := s.Start(t, at, namespace), s.Start(t, at, namespace)
 				id := "config-" + s.Name
-				publisher.Must(clienttest.Config("publishConfig", id, largeText))
+				publisher.Publishes(id, largeText)
 				listener.Gets(id, largeText)
 				listener.Listens(id, publisher)
 				publisher.Must(clienttest.Config("publishConfig", id, "last"))

@@ -62,7 +62,7 @@ public class Runner {
         reply.set("id", request.get("id"));
         try {
             ObjectNode ok = JSON.createObjectNode();
-            act(request, ok);
+            actWhenConnected(request, ok);
             ok.put("sdk", SDK);
             reply.set("ok", ok);
         } catch (Throwable e) {
@@ -104,6 +104,24 @@ public class Runner {
     private static synchronized void say(ObjectNode line) {
         OUT.println(line);
         OUT.flush();
+    }
+
+    // A 2.x client rejects calls until its first connection is up, which can take a cold JVM
+    // longer than the SDK waits. Such a call never reached the server.
+    static void actWhenConnected(JsonNode request, ObjectNode ok) throws Exception {
+        long deadline = System.currentTimeMillis() + 50_000;
+        while (true) {
+            try {
+                act(request, ok);
+                return;
+            } catch (Exception e) {
+                boolean starting = (e + " " + e.getCause()).contains("current status:STARTING");
+                if (!starting || System.currentTimeMillis() > deadline) {
+                    throw e;
+                }
+                Thread.sleep(100);
+            }
+        }
     }
 
     private static void act(JsonNode request, ObjectNode ok) throws Exception {
