@@ -251,10 +251,15 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		u.up(a, b, c)
 		u.switched()
 	})
+	replaceA := func(old bool) { // while c is down, so that the store has no majority
+		u.load.Helpless.Store(true)
+		defer u.load.Helpless.Store(false)
+		u.replace(a, old)
+	}
 	u.stage("N4 a node misses the way back", func() {
 		u.since = time.Now()
 		c.stop()
-		u.replace(a, true)
+		replaceA(true)
 		u.downgraded()
 		u.launch(c)
 		// Not for a moment by 2.0: it has asked before it serves.
@@ -268,7 +273,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		// It is one of the nodes that are waited for: the others must not switch without it.
 		c.stop()
 		u.since = time.Now()
-		u.replace(a, false)
+		replaceA(false)
 		u.stays("v1", 10*checkEvery)
 		u.launch(c)
 		u.switched()

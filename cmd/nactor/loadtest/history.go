@@ -58,7 +58,7 @@ type Instance struct {
 	edits  int // that were asked for
 }
 
-// what a write asks for.
+// Operation is what a write asks for.
 type Operation int
 
 const (
