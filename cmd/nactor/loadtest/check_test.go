@@ -142,6 +142,8 @@ func TestChecker(t *testing.T) {
 		"healthy again after a beat":             {fresh().life(0).write(beat, 0, 20, Acked).list(1, 20.5, ill).list(1, 22, well), nil},
 		"still unhealthy after a beat":           {fresh().life(0).write(beat, 0, 20, Acked).list(1, 22, ill), []Kind{Unhealthy}},
 		"a beat that was not answered":           {fresh().life(0).write(beat, 0, 10, maybe).list(1, 16, ill), nil},
+		"a beat that died with its node":         {fresh().life(5).away(1, 5.1, 9, true).list(0, 16, ill).list(0, 31), nil},
+		"a beat long before its node died":       {fresh().life(5).away(1, 7, 9, true).list(0, 16, ill), []Kind{Unhealthy}},
 		"gone early":                             {fresh().life(0).list(1, 28), []Kind{lost, emptyList}},
 		"gone in time":                           {fresh().life(0).list(1, 31), nil},
 		"undead":                                 {fresh().life(0).list(1, 36, ill), []Kind{undead}},

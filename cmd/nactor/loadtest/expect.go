@@ -112,7 +112,7 @@ func (h *History) demands(in *Instance, node int) []demand {
 	}
 	out := h.edits(in, node)
 	for i, w := range in.writes {
-		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.overtaken(in, i) {
+		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.overtaken(in, i) || h.diedWithNode(w) {
 			continue
 		}
 		next := forever // when its client asked for something that may end this state
@@ -188,6 +188,14 @@ func (h *History) margin(w write) time.Duration {
 		}
 	}
 	return Margin
+}
+
+// diedWithNode reports whether a node was killed so soon after a heartbeat that no other may know
+// of it. Unlike a registration, a heartbeat is acknowledged before it is replicated.
+func (h *History) diedWithNode(w write) bool {
+	return w.op == beat && slices.ContainsFunc(h.Absences, func(a Absence) bool {
+		return a.sudden && a.Node == w.node && a.From >= w.call && a.From <= h.After(w.ret, ListedAfter)
+	})
 }
 
 // settling reports whether nodes that did not hear each other still have to agree.
