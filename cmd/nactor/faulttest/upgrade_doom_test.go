@@ -94,7 +94,7 @@ func (d *doomed) back() {
 		d.u.history.Returns(d.n.id)
 	case d.action == "stop":
 		d.n.server.Resume()
-		d.n.served()
+		d.n.ready() // after a long pause it is unready until it has caught up
 	default:
 		d.u.launch(d.n)
 	}
