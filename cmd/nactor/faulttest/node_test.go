@@ -92,6 +92,11 @@ func (n *node) pause(settle time.Duration) (resume func()) {
 	return func() {
 		n.server.Resume()
 		over()
+		if settle > loadtest.ListedAfter { // after a long pause it is unready until it has caught up
+			if err := n.server.Ready(proctest.Timeout); err != nil {
+				n.c.t.Errorf("%v: %v", n, err)
+			}
+		}
 		n.c.history.Returns(n.id)
 	}
 }
