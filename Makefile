@@ -91,7 +91,7 @@ faults: ## real clusters under load: faults, and the upgrade from 1.X to 2.0 (pa
 
 .PHONY: update
 update: ## a rolling upgrade from the last release and back, under load (needs the git history)
-	$(SUITE) -parallel 4 ./cmd/nactor/updatetest
+	$(SUITE) -parallel 4 ./cmd/nactor/updatetest $(if $(SHORT),,-args -rounds 2 -pause 8s)
 
 .PHONY: replace
 replace: ## simulated Java nodes are replaced and come back; real ones too if NACOS_1X_HOME names a release

@@ -3,6 +3,7 @@
 # the package. Nothing of that is seen outside: it happens in namespaces, above the files of this system.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+# shellcheck disable=SC2012 # the names are ours
 deb=$(ls -t target/dist/nactor_*.deb | sed -n 1p) # other versions may be there too
 
 skip() { # fails when CI is set, as the Go tests do

@@ -28,6 +28,9 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       - run: .ci/run
       - run: make vulncheck
         if: ${{ !cancelled() }}

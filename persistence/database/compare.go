@@ -115,7 +115,7 @@ func (g *group) read() error {
 		return nil
 	}
 	g.store.turn <- struct{}{}
-	err := g.store.copyTexts(g.keys, g.table, longTime) // megabytes, and no client waits for them
+	err := g.store.copyTexts(g.keys, g.table, longTime) // megabytes; a timeout would restart the whole comparison
 	<-g.store.turn
 	g.keys, g.size = g.keys[:0], 0
 	return err

@@ -14,7 +14,8 @@
 //	go test -parallel 4 -timeout 60m ./cmd/nactor/faulttest  # everything
 //
 // A busy machine does not fail a time limit. Times whose limit the simulator proves are only
-// reported. Other limits are checked after the stalls of the machine are subtracted.
+// reported. Other limits are checked after the stalls of the machine, at most three seconds,
+// are subtracted.
 //
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
 //

@@ -107,7 +107,9 @@ func last(d time.Duration) lap { return since(time.Now().Add(-d)) }
 func (l lap) wall() time.Duration { return l.to.Sub(l.from) }
 
 // net is the time that a busy machine does not explain.
-func (l lap) net() time.Duration { return l.wall() - loadtest.Stalled(l.from, l.to) }
+func (l lap) net() time.Duration {
+	return l.wall() - min(loadtest.MaxStall, loadtest.Stalled(l.from, l.to))
+}
 
 func durations(laps []lap, of func(lap) time.Duration) (s spread) {
 	for _, l := range laps {

@@ -8,6 +8,7 @@ import (
 
 	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 // agreedAfter is how long after the death of a coordinator all others must go by the same:
@@ -25,10 +26,11 @@ func (m moment) String() string {
 	return map[bool]string{true: "coordinator", false: "voter"}[m.coordinator] + " at " + strings.TrimPrefix(m.point, "upgrade.")
 }
 
+// worst lacks upgrade.mid-broadcast, which a new coordinator reaches as it starts. The simulator
+// covers it.
 var worst = []moment{
 	{true, "upgrade.after-commit", true},
 	{true, "upgrade.before-commit", false},
-	{true, "upgrade.mid-broadcast", true},
 	{true, "upgrade.before-done", true},
 	{true, "upgrade.mid-flip", true},
 	{false, "upgrade.vote", false},
@@ -178,7 +180,7 @@ func (u *upgrade) name() string {
 func TestUpgradeFlapping(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "F26 flapping 1.X", loopback{}, 3, false, mixture)
-	random := seeded(t, 26)
+	random := randtest.New(t)
 	guest := u.add(false) // it has been here before
 	u.goes("v2", true)
 	u.drop(guest)
@@ -293,7 +295,7 @@ func (u *upgrade) awaitFalse() {
 func TestUpgradeCloseAndJoin(t *testing.T) {
 	long(t)
 	const fault = "F28 close and 1.X join"
-	random := seeded(t, 28)
+	random := randtest.New(t)
 	outcomes := map[string]int{}
 	for i := range 3 {
 		t.Run(fmt.Sprint("race ", i), func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/cmd/nactor/loadtest"
+	"nactor/cmd/nactor/proctest/randtest"
 )
 
 // A cluster that has switched is not taken back by nodes of 2.X that join, leave, restart or
@@ -106,7 +107,7 @@ func TestUpgradeCut(t *testing.T) {
 	long(t)
 	const fault = "cut during the switch"
 	u := beginUpgrade(t, fault, newNamespaces(t), 3, false, mixture)
-	random := seeded(t, 14)
+	random := randtest.New(t)
 	for i := range 4 {
 		alone, last := u.nodes[i%3], u.nodes[(i+1)%3]
 		if i >= 2 {

@@ -1,9 +1,7 @@
 package faulttest
 
 import (
-	"flag"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -11,14 +9,6 @@ import (
 	"nactor/cmd/nactor/loadtest"
 	"nactor/cmd/nactor/proctest"
 )
-
-var upgradeSeed = flag.Uint64("upgrade.seed", uint64(time.Now().UnixNano()), "seed of the random choices of the upgrade tests")
-
-// seeded returns random numbers that -upgrade.seed repeats.
-func seeded(t *testing.T, stream uint64) *rand.Rand {
-	t.Logf("-upgrade.seed=%d", *upgradeSeed)
-	return rand.New(rand.NewPCG(*upgradeSeed, stream))
-}
 
 // A cluster of 1.X is upgraded as the manual says, node by node, taken back the same way,
 // upgraded again, and double write is closed; all under load. Nobody who reads from any node

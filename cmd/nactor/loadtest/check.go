@@ -150,7 +150,6 @@ func (h *History) check() *Verdict {
 		switch {
 		// A Java node that starts serves configs before it has them.
 		case (r.err != "" || h.Java && isConfig(r.service)) && h.excused(r):
-		case r.err != "" && h.starved(r.call, r.ret):
 		case r.err != "":
 			v.fail(FailedRead, r.node, r.call, "node %d at %v: %s", r.node, r.call, r.err)
 		default:

@@ -164,7 +164,7 @@ func TestChecker(t *testing.T) {
 		"undead on a busy machine":               {fresh().busy().life(0).list(1, 71, ill), []Kind{undead}},
 		"expires late on a busy machine":         {fresh().busy().life(0).list(1, 40, ill), nil},
 		"read timed out":                         {fresh().life(5).timeout(1, 2), []Kind{FailedRead}},
-		"read timed out on a busy machine":       {fresh().busy().life(5).timeout(1, 2), nil},
+		"read timed out on a busy machine":       {fresh().busy().life(5).timeout(1, 2), []Kind{FailedRead}},
 		"read failed on a busy machine":          {fresh().busy().life(5).error(1, 2), []Kind{FailedRead}},
 		"read failed":                            {fresh().life(5).error(1, 2), []Kind{FailedRead}},
 		"read failed while it was down":          {fresh().life(20).away(1, 1, 10, true).error(1, 2).error(1, 0.995).list(1, 11, well), nil},

@@ -43,7 +43,7 @@ func (l *Load) changeConfig(in *Instance) {
 		for _, op := range []Operation{edit, edit, edit, Deregister, Register} {
 			wait := publishEvery
 			if op != edit {
-				wait += javaListedAfter + maxStall
+				wait += javaListedAfter + MaxStall
 			}
 			if !l.Sleep(wait) {
 				return

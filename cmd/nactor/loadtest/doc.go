@@ -8,5 +8,5 @@
 //
 // The checker does not judge the speed of a busy machine: the time that a write has to reach other
 // nodes grows with what [Stalled] measures, by at most three seconds. Expiry may be late by the
-// stalls, and a request may time out during them.
+// stalls.
 package loadtest

@@ -50,13 +50,13 @@ const (
 	edited              // listed with this edit, if at all
 )
 
-// maxStall caps what a busy machine adds to a deadline, so that a lost write is found on any
+// MaxStall caps what a busy machine adds to a deadline, so that every limit can fail on any
 // machine.
-const maxStall = 3 * time.Second
+const MaxStall = 3 * time.Second
 
 // After returns the deadline d after an instant, extended by the stalls of the machine.
 func (h *History) After(at Instant, d time.Duration) Instant {
-	return at + d + min(maxStall, h.stalls(at, at+d+maxStall))
+	return at + d + min(MaxStall, h.stalls(at, at+d+MaxStall))
 }
 
 func (h *History) stalls(from, to Instant) time.Duration {
@@ -64,11 +64,6 @@ func (h *History) stalls(from, to Instant) time.Duration {
 		return 0
 	}
 	return h.stalled(h.began.Add(from), h.began.Add(to))
-}
-
-// starved reports whether a request timed out while the machine was mostly stalled.
-func (h *History) starved(call, ret Instant) bool {
-	return ret-call >= ReadTime && h.stalls(call, ret) > (ret-call)/2
 }
 
 // spread returns how long a write may take to reach all nodes.

@@ -341,9 +341,9 @@ func (l *Load) keep(in *Instance, life [2]Seconds) bool {
 
 // ask sends a write, and notes when no node accepts it.
 func (l *Load) ask(in *Instance, op Operation) bool {
-	call, helpless := l.history.Now(), l.Helpless.Load()
+	helpless := l.Helpless.Load()
 	err := l.anyNode(in, op)
-	if excused := helpless || l.history.Java && op == beat || l.history.starved(call, l.history.Now()); !excused {
+	if excused := helpless || l.history.Java && op == beat; !excused {
 		l.unanswered(in, op, err)
 	}
 	return err == nil

@@ -59,7 +59,7 @@ func (l *Load) Steady() {
 
 // ReadBack waits until the readers have read what was written so far.
 func (l *Load) ReadBack() {
-	l.Sleep(l.history.spread() + maxStall)
+	l.Sleep(l.history.spread() + MaxStall)
 	l.readAll()
 }
 

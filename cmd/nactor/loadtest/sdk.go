@@ -25,7 +25,7 @@ const (
 	// two Java nodes may both own it, and overwrite each other's changes that are closer.
 	changeEvery = 5 * time.Second
 	// pushLag is how old the content of a push may be when it arrives.
-	pushLag = maxStall
+	pushLag = MaxStall
 	// noNode is where writes of official clients go.
 	noNode = -1
 )

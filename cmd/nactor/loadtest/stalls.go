@@ -11,8 +11,7 @@ import (
 
 // Stalled returns for how long some process of this machine waited for a CPU or a disk between
 // two times. That bounds how much a busy machine has delayed a server, so a test subtracts it
-// before it checks a time limit. Time that was not measured counts as stalled: without Linux's
-// pressure stall information, no limit can fail.
+// before it checks a time limit. Without Linux's pressure stall information it is zero.
 func Stalled(from, to time.Time) time.Duration {
 	meter.mu.Lock()
 	defer meter.mu.Unlock()
@@ -20,7 +19,7 @@ func Stalled(from, to time.Time) time.Duration {
 	first := sort.Search(len(s), func(i int) bool { return s[i].at.After(from) }) - 1
 	last := min(sort.Search(len(s), func(i int) bool { return !s[i].at.Before(to) }), len(s)-1)
 	if first < 0 {
-		return to.Sub(from)
+		return 0
 	}
 	return min(to.Sub(from), s[last].total-s[first].total+max(0, to.Sub(s[last].at)))
 }
@@ -41,7 +40,7 @@ var measureStalls = sync.OnceFunc(func() {
 		for range time.Tick(20 * time.Millisecond) {
 			total, err := readPressure()
 			if err != nil {
-				fmt.Fprintln(os.Stderr, "time limits are not checked: read the stalls of this machine:", err)
+				fmt.Fprintln(os.Stderr, "time limits make no allowance for a busy machine:", err)
 				return
 			}
 			meter.mu.Lock()
