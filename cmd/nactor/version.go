@@ -14,8 +14,11 @@ import (
 
 // The Makefile overrides both through the linker. The defaults serve a plain go build.
 var (
-	version  = "0.2.0"       // a test holds it equal to the file VERSION
-	revision = "$Format:%H$" // git archive substitutes the commit, see .gitattributes
+	// A test holds this equal to the file VERSION.
+	version = "0.2.0"
+	// git archive substitutes the commit, see .gitattributes. A comment at the end of these lines
+	// would be misaligned afterwards, and fail the gofmt check.
+	revision = "$Format:%H$"
 )
 
 var commit = shortCommit(revision, debug.ReadBuildInfo)
