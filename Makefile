@@ -15,7 +15,8 @@ VERSION := $(or $(patsubst v%,%,$(call git,describe --tags --match 'v[0-9]*' --d
 COMMIT := $(call git,rev-parse HEAD)
 SOURCE_DATE_EPOCH ?= $(or $(call git,log -1 --format=%ct),$(shell date -r VERSION +%s))
 LDFLAGS := -s -w -X main.version=$(VERSION) $(if $(COMMIT),-X main.revision=$(COMMIT))
-FUZZTIME ?= 10s
+# A number of inputs: with a duration, go test -fuzz may report its own deadline as a failure.
+FUZZTIME ?= 20000x
 SEEDS ?= 10
 SEED ?= 1
 # SHORT=-short selects the part of a suite that make ci runs.
@@ -130,7 +131,7 @@ bench-go: ## Go benchmarks of all packages
 	go test -run '^$$' -bench . -benchmem ./...
 
 .PHONY: fuzz
-fuzz: ## each fuzz target for FUZZTIME (10s)
+fuzz: ## each fuzz target for FUZZTIME, such as 20000x or 10m
 	@go test -vet=off -list '^Fuzz' $$(grep -rlE '^func Fuzz' --include '*_test.go' . | xargs -n1 dirname | sort -u) | \
 		awk '/^Fuzz/ { names[n++] = $$1 } /^ok/ { while (n) print $$2, names[--n] }' | \
 		while read -r package name; do \

@@ -57,7 +57,7 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 	t.Helper()
 	for _, release := range releases {
 		if os.Getenv(release) == "" {
-			t.Skipf("SKIPPED, NOT PROVEN: this needs real Java nodes: set %s to an unpacked release of Nacos", release)
+			t.Skipf("needs a real Nacos: set %s to an unpacked release", release)
 		}
 	}
 	var addrs []string
