@@ -39,7 +39,8 @@ type Transport struct {
 	preVote raft.WithPreVote
 	mux     *mux // nil: simulated
 
-	responses responses
+	responses  responses
+	heartbeats chan raft.RPC // acknowledged, on their way to raft
 
 	out    chan raft.RPC
 	cut    atomic.Bool // nothing in, nothing out
@@ -96,7 +97,10 @@ func Wrap(inner raft.Transport, f Forwarder, n Node) (*Transport, error) {
 	if !ok {
 		return nil, errors.New("the transport knows no pre-vote")
 	}
-	return &Transport{Forwarder: f, node: n, inner: inner, preVote: preVote, out: make(chan raft.RPC), closed: make(chan struct{})}, nil
+	return &Transport{
+		Forwarder: f, node: n, inner: inner, preVote: preVote,
+		heartbeats: make(chan raft.RPC, 1), out: make(chan raft.RPC), closed: make(chan struct{}),
+	}, nil
 }
 
 // Cut ends all talk: this node has failed.
@@ -114,20 +118,25 @@ func (t *Transport) Start() {
 		for {
 			select {
 			case rpc := <-t.inner.Consumer():
-				if !t.check(rpc) {
-					continue
+				if t.check(rpc) {
+					t.deliver(rpc)
 				}
-				select {
-				case t.out <- rpc:
-				case <-t.closed:
-					rpc.Respond(nil, raft.ErrTransportShutdown)
-					return
-				}
+			case rpc := <-t.heartbeats:
+				t.deliver(rpc)
 			case <-t.closed:
 				return
 			}
 		}
 	})
+}
+
+// deliver hands a message to raft's main loop.
+func (t *Transport) deliver(rpc raft.RPC) {
+	select {
+	case t.out <- rpc:
+	case <-t.closed:
+		rpc.Respond(nil, raft.ErrTransportShutdown)
+	}
 }
 
 // Campaign has this node's raft start an election at once, as a leader would ask it to when it
@@ -279,15 +288,6 @@ func (t *Transport) EncodePeer(id raft.ServerID, _ raft.ServerAddress) []byte { 
 
 // DecodePeer implements [raft.Transport].
 func (t *Transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
-
-// SetHeartbeatHandler implements [raft.Transport].
-func (t *Transport) SetHeartbeatHandler(f func(raft.RPC)) {
-	t.inner.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if t.check(rpc) {
-			f(rpc)
-		}
-	})
-}
 
 // AppendEntriesPipeline implements [raft.Transport]. A pipeline would need a check of its
 // own, and gains little when entries are gathered before.

@@ -1,0 +1,27 @@
+package transport
+
+import "github.com/hashicorp/raft"
+
+// SetHeartbeatHandler implements [raft.Transport], but does not use raft's handler. That one
+// changes the term beside raft's main loop: a deposed leader may then append an entry with its
+// successor's term, which passes the log matching check, and the replicas diverge for good.
+func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) { t.inner.SetHeartbeatHandler(t.heartbeat) }
+
+// heartbeat queues a heartbeat for raft's main loop. One of the current term is acknowledged at
+// once, so that a follower's slow fsync does not cost the leader its lease.
+func (t *Transport) heartbeat(rpc raft.RPC) {
+	if !t.check(rpc) {
+		return
+	}
+	m, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if !ok || m.Term != t.node.Term() {
+		t.deliver(rpc)
+		return
+	}
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: m.Term, Success: true}, nil)
+	select {
+	case t.heartbeats <- raft.RPC{Command: m, RespChan: make(chan raft.RPCResponse, 1)}:
+	default: // one is waiting already, and will reset the election timer
+	}
+}
