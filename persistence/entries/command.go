@@ -32,6 +32,19 @@ type Command struct {
 	Batches []file.Batch
 }
 
+// Validate returns an error for a record that cannot be parsed. The leader must keep such a
+// command out of the log: applying it would stop every node.
+func (c Command) Validate() error {
+	for _, b := range c.Batches {
+		for _, change := range b.Changes {
+			if _, _, err := records.RecordOf(change); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // Origin tells a command from all others.
 type Origin struct {
 	Node          string

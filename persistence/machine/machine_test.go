@@ -261,7 +261,7 @@ func FuzzRaftCommand(f *testing.F) {
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := entries.Decode(data)
-		if err != nil {
+		if err != nil || c.Validate() != nil { // the leader rejects it
 			return
 		}
 		again, err := entries.Decode(encodeCommand(c.Origin, c.Batches...))

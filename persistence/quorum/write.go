@@ -297,6 +297,9 @@ var errNoLeader = errors.New("there is no leader")
 // committed and applied.
 func (r *Store) applyHere(ctx context.Context, data []byte) error {
 	c, err := entries.Decode(data)
+	if err == nil {
+		err = c.Validate()
+	}
 	if err != nil || len(data) > entries.MaxSize {
 		return naming.Invalid("a command that cannot be read: %w", err)
 	}
