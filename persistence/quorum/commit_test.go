@@ -12,6 +12,8 @@ import (
 	"nactor/cmd/nactor/proctest"
 	"nactor/naming"
 	"nactor/persistence/entries"
+	"nactor/persistence/file"
+	"nactor/persistence/records"
 	"nactor/persistence/storetest"
 	"nactor/wake"
 )
@@ -49,6 +51,25 @@ func TestBeforeThereIsACluster(t *testing.T) {
 		if s := n.Status(); s.State != "Leader" || s.Leader != me || s.Term == 0 || s.AppliedIndex == 0 || s.CommitIndex < s.AppliedIndex || !reflect.DeepEqual(s.Peers, []Server{me}) || s.Err != nil {
 			t.Errorf("%+v", s)
 		}
+	})
+}
+
+// Applying a record that cannot be parsed would stop every node.
+func TestLeaderRejectsUnparsableRecords(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		leader := newTestCluster(t, 3, nil).leader()
+		changes, err := records.Plan([]naming.Record{storetest.Service(storetest.Key, 1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		changes[0].Payload = []byte("{")
+		batch := entries.AppendBatch(nil, file.Batch{Changes: changes})
+		request := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: leader.NodeID(), Number: 1}, [][]byte{batch})
+		if err := readAnswer(leader.Serve(t.Context(), request)); naming.KindOf(err) != naming.KindInvalid {
+			t.Errorf("got %v, want an invalid command", err)
+		}
+		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))
 	})
 }
 

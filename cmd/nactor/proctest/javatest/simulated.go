@@ -23,7 +23,8 @@ import (
 
 // simulator runs the nodes of [Simulate].
 type simulator struct {
-	t testing.TB
+	t     testing.TB
+	ports sync.Map // address → *sync.Mutex, held while a node listens there
 
 	mu    sync.Mutex
 	raft  *distrotest.Raft
@@ -120,6 +121,10 @@ func (s *simulator) serve(process net.Conn) {
 		return
 	}
 	address := net.JoinHostPort(settings.GetString("server.address", ""), settings.GetString("server.port", ""))
+	// A real process frees its ports as it exits; its simulation does a moment later.
+	held, _ := s.ports.LoadOrStore(address, new(sync.Mutex))
+	held.(*sync.Mutex).Lock()
+	defer held.(*sync.Mutex).Unlock()
 	ended := make(chan struct{})
 	go func() {
 		_, _ = io.Copy(io.Discard, in)
