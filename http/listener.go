@@ -24,14 +24,25 @@ type patient struct {
 // Accept implements [net.Listener].
 func (l patient) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ECONNABORTED) ||
-		errors.Is(err, syscall.ENOBUFS) || errors.Is(err, syscall.ENOMEM) {
+	// Retry sooner than fasthttp would: a backlog of closed connections exhausts the descriptors
+	// again and again, each time for a moment.
+	for i := 0; i < 100 && shortage(err); i++ {
+		time.Sleep(10 * time.Millisecond)
+		c, err = l.Listener.Accept()
+	}
+	if shortage(err) {
 		return nil, passing{err}
 	}
 	if err != nil {
 		return nil, err
 	}
 	return &paced{Conn: socket.Direct(c), reads: pace{timeout: l.read}, writes: pace{timeout: l.write}}, nil
+}
+
+// shortage reports whether Accept may succeed later.
+func shortage(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ECONNABORTED) ||
+		errors.Is(err, syscall.ENOBUFS) || errors.Is(err, syscall.ENOMEM)
 }
 
 // passing is an error that is worth waiting out.
