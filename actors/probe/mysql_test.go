@@ -436,7 +436,7 @@ func realMySQL(t *testing.T) naming.Addr {
 			t.Fatalf("%s: %v\n%s", name, err, out)
 		}
 	}
-	common := []string{"--no-defaults", "--datadir=" + data, "--innodb-flush-method=nosync", "--innodb-log-file-size=16M"}
+	common := []string{"--no-defaults", "--datadir=" + data, "--tmpdir=" + dir, "--innodb-flush-method=nosync", "--innodb-log-file-size=16M"}
 	if os.Getuid() == 0 {
 		common = append(common, "--user=root")
 	}

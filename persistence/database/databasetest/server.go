@@ -83,7 +83,8 @@ func (s *Server) find() (programs [2]string, err error) {
 // install makes the files of the server. What it commits survives its process, not the machine.
 func (s *Server) install(programs [2]string, port int) error {
 	data := filepath.Join(s.dir, "data")
-	quick := []string{"--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
+	// A server that starts deletes the temporary tables in its tmpdir, also those of other servers.
+	quick := []string{"--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
 	setup := append([]string{programs[0], "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"}, quick...)
 	s.run = append([]string{
 		programs[1], "--no-defaults", "--datadir=" + data, "--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
