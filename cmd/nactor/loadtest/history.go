@@ -74,7 +74,7 @@ func (o Operation) String() string { return [...]string{"register", "beat", "der
 type Outcome int
 
 const (
-	// maybe: no answer, or an error; it may have been carried out, or be carried out yet.
+	// maybe: no response, or an error; the write may have been applied, or be applied later.
 	maybe Outcome = iota
 	Acked
 	// stranger: a beat's instance is not known to the server; nothing was changed.

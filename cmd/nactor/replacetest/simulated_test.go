@@ -95,7 +95,7 @@ func TestSimulated(t *testing.T) {
 	c.goOn(nodes[0])
 	c.together()
 	c.ReadBack()
-	c.noNotice("accidents on the way back", loadtest.Unhealthy) // heartbeats fail meanwhile
+	c.noNotice("accidents during the rollback", loadtest.Unhealthy) // heartbeats fail meanwhile
 }
 
 // comeAndGo registers an instance in each service through a node and deregisters it. The readers
