@@ -22,7 +22,7 @@ SEED ?= 1
 # SHORT=-short selects the part of a suite that make ci runs.
 SHORT ?=
 # All packages but the suites that have targets of their own.
-UNITS = $$(go list ./... | grep -vE '/cmd/nactor/(apitest|conformance|systemtest|simtest|faulttest|consoletest|replacetest|updatetest)$$')
+UNITS = $$(go list ./... | grep -vE '/test/(api|conformance|console|faults|replace|sim|system|update)$$')
 # go test, which also records its results for the summary of .ci/stages.
 GOTEST = go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile target/results/$@.json -- -vet=off
 # Suites of real processes mostly wait, and depend on files that the test cache does not know.
@@ -43,7 +43,7 @@ build: ## build target/nactor, and target/nactor-bench beside it
 
 .PHONY: test
 test: vet ## the quick tests: run them before each commit
-	$(GOTEST) -short -p 4 $(UNITS) ./cmd/nactor/simtest
+	$(GOTEST) -short -p 4 $(UNITS) ./test/sim
 
 STAGES := test lint race sim system faults update replace conformance console
 
@@ -63,8 +63,8 @@ vet: ## gofmt and go vet
 .PHONY: lint
 lint: ## Go, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
 	go tool staticcheck ./...
-	for module in cmd/nactor/proctest/clienttest/go*/; do go vet -C "$$module" ./...; done
-	shellcheck bin/*.sh packaging/*.sh packaging/files/*.sh .ci/*
+	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
+	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint
 	@npm ci --prefix target/.lint --ignore-scripts --no-audit --no-fund --silent
@@ -80,35 +80,35 @@ race: ## the tests of all packages with the race detector (needs gcc)
 
 .PHONY: sim
 sim: ## clusters in virtual time with random faults: SEEDS runs from SEED on
-	$(SUITE) ./cmd/nactor/simtest -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
+	$(SUITE) ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
 .PHONY: system
 system: ## real servers: health checks, switches, backup, import, bridge, databases, scale
-	$(SUITE) -parallel 8 ./cmd/nactor/systemtest
+	$(SUITE) -parallel 8 ./test/system
 
 .PHONY: faults
 faults: ## real clusters under load: faults, and the upgrade from 1.X to 2.0 (partitions need root)
-	$(SUITE) -parallel 4 ./cmd/nactor/faulttest
+	$(SUITE) -parallel 4 ./test/faults
 
 .PHONY: update
 update: ## a rolling upgrade from the last release and back, under load (needs the git history)
-	$(SUITE) -parallel 4 ./cmd/nactor/updatetest $(if $(SHORT),,-args -rounds 2 -pause 8s)
+	$(SUITE) -parallel 4 ./test/update $(if $(SHORT),,-args -rounds 2 -pause 8s)
 
 .PHONY: replace
 replace: ## simulated Java nodes are replaced and come back; real ones too if NACOS_1X_HOME names a release
-	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./cmd/nactor/replacetest
+	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./test/replace
 
 .PHONY: conformance
 conformance: ## the HTTP API request by request, then the official clients
-	$(SUITE) -p 1 -parallel 8 ./cmd/nactor/apitest ./cmd/nactor/conformance
+	$(SUITE) -p 1 -parallel 8 ./test/api ./test/conformance
 
 .PHONY: console
 console: ## the web console in Chromium: workflows and accessibility
-	$(SUITE) ./cmd/nactor/consoletest
+	$(SUITE) ./test/console
 
 .PHONY: screenshots
 screenshots: ## pictures of all pages of the web console, in target/screenshots
-	go test -count=1 -run '^TestPages$$' ./cmd/nactor/consoletest -args -screenshots "$(CURDIR)/target/screenshots"
+	go test -count=1 -run '^TestPages$$' ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
 bench: build ## measure this machine beside a bare handler
@@ -143,7 +143,7 @@ fuzz: ## each fuzz target for FUZZTIME, such as 20000x or 10m
 systems: ## compile for macOS and Windows, and look whether all that is linked has a licence that is known
 	GOOS=darwin GOARCH=arm64 go build ./cmd/nactor ./cmd/nactor-bench
 	GOOS=windows GOARCH=amd64 go build ./cmd/nactor ./cmd/nactor-bench
-	go run ./packaging/notices ./cmd/nactor ./cmd/nactor-bench >/dev/null
+	go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench >/dev/null
 
 PREFIX ?= /usr/local
 .PHONY: install
@@ -151,17 +151,17 @@ install: build ## install the programs and their manual below PREFIX (/usr/local
 	install -d "$(DESTDIR)$(PREFIX)/bin" "$(DESTDIR)$(PREFIX)/share/doc/nactor"
 	install target/nactor target/nactor-bench "$(DESTDIR)$(PREFIX)/bin"
 	target/nactor manual "$(DESTDIR)$(PREFIX)/share"
-	packaging/docs.sh "$(DESTDIR)$(PREFIX)/share/doc/nactor"
+	deploy/packaging/docs.sh "$(DESTDIR)$(PREFIX)/share/doc/nactor"
 	install -m 644 LICENSE "$(DESTDIR)$(PREFIX)/share/doc/nactor"
-	go run ./packaging/notices ./cmd/nactor ./cmd/nactor-bench >"$(DESTDIR)$(PREFIX)/share/doc/nactor/NOTICES"
+	go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench >"$(DESTDIR)$(PREFIX)/share/doc/nactor/NOTICES"
 
 .PHONY: dist
 dist: ## archives for Linux, macOS and Windows, to unpack over a Nacos or anywhere, in target/dist
-	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) LDFLAGS='$(LDFLAGS)' packaging/archives.sh $(SYSTEMS)
+	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) LDFLAGS='$(LDFLAGS)' deploy/packaging/archives.sh $(SYSTEMS)
 
 .PHONY: packages
 packages: ## a deb and an rpm for this machine's processor, in target/dist
-	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) packaging/packages.sh
+	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) deploy/packaging/packages.sh
 
 .PHONY: packages-try
 packages-try: packages ## install, start, update and remove the deb, in a namespace (needs root)

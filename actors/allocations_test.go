@@ -7,7 +7,7 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/actorstest"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // What the owner of a service allocates for a heartbeat and a registration, so that nobody makes it more

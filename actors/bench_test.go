@@ -7,7 +7,7 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/actorstest"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func named(i int) naming.Key { return naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint("s", i)} }

@@ -15,12 +15,12 @@ import (
 	"nactor/actors/actorstest"
 	"nactor/actors/clock"
 	"nactor/actors/partitions"
+	"nactor/actors/replica"
 	"nactor/actors/replication"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/internal/naming"
 )
 
-// nodes are the services of some nodes, a millisecond apart. package simtest has whole clusters.
+// nodes are the services of some nodes, a millisecond apart. test/sim has whole clusters.
 type nodes map[string]*actorstest.Node
 
 // startNodes starts nodes that do not know each other yet. lose reports whether a message is lost.

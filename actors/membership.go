@@ -12,7 +12,7 @@ import (
 	"nactor/actors/partitions"
 	"nactor/actors/query"
 	"nactor/actors/replication"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Inboxes returns what takes the messages of other nodes, by the name of the inbox. Each is

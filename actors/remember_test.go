@@ -11,7 +11,7 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/actorstest"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Instances are listed again after a restart, and go if their clients do not come back.

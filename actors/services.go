@@ -13,11 +13,11 @@ import (
 	"nactor/actors/forward"
 	"nactor/actors/partitions"
 	"nactor/actors/query"
+	"nactor/actors/replica"
 	"nactor/actors/replication"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Peers is how the actors of a node reach those of other nodes. Package cluster implements it.

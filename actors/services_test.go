@@ -14,8 +14,8 @@ import (
 	"nactor/actors"
 	"nactor/actors/actorstest"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/naming/namingtest"
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
 )
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}

@@ -13,7 +13,7 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/actorstest"
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // A node that stood still carries out nothing that waited and credits no heartbeat of that time, until it

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"nactor/bench"
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/logging"
 	"nactor/cmd/nactor/node"
+	"nactor/internal/logging"
+	"nactor/internal/settings"
 )
 
 // The whole path, from a socket on loopback to the grain and back, beside a bare handler.
@@ -17,7 +17,7 @@ import (
 
 func startNode(b *testing.B) string {
 	b.Helper()
-	cfg, err := config.Load(config.Options{Home: b.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=0"}})
+	cfg, err := settings.Load(settings.Options{Home: b.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=0"}})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/types/known/anypb"
 
-	"nactor/grpc/grpcpb"
+	"nactor/internal/grpc/grpcpb"
 )
 
 // Client is a client of 2.x on one connection, without the caches, queues and threads of an

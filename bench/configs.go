@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/valyala/fasthttp"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // ConfigsOptions are the knobs of the benchmark of configurations.

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // nodes is the size of the clusters that the benchmarks start.

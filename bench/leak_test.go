@@ -11,10 +11,10 @@ import (
 	"go.uber.org/goleak"
 
 	"nactor/bench"
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/logging"
 	"nactor/cmd/nactor/node"
-	"nactor/cmd/nactor/proctest"
+	"nactor/internal/logging"
+	"nactor/internal/settings"
+	"nactor/test/proctest"
 )
 
 // A node that had clients of 2.x, some of which are still there when it ends, and the clients
@@ -27,7 +27,7 @@ func TestNothingRunsOn(t *testing.T) {
 		// Ends by itself, within a minute of a gossip of Proto.Actor's with nobody.
 		goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/cluster.(*Gossiper).StartGossiping.NewThrottle.func3.1"))
 	port := proctest.FreePort(t)
-	cfg, err := config.Load(config.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port)}})
+	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port)}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // upgradeOptions are the settings of the benchmark of the upgrade. Services are those of each of the

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 
 	"github.com/asynkron/protoactor-go/actor"
 	pacluster "github.com/asynkron/protoactor-go/cluster"

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Ring says which node owns which partition: the one with the highest weight of all that

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/cluster/protocol"
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
+	"nactor/internal/naming"
+	"nactor/test/randtest"
 )
 
 func nodeIDs(n int) []string {

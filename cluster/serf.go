@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"nactor/cluster/protocol"
-	"nactor/wake"
+	"nactor/internal/wake"
 )
 
 // Gossip configures the membership of one node.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/files"
+	"nactor/internal/files"
 )
 
 // nextStart returns the number of a process that starts now, later than those of all earlier

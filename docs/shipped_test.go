@@ -18,8 +18,8 @@ var (
 // Every page that a message, a help text or a shipped file names is among those that are shipped.
 func TestNamedPagesAreShipped(t *testing.T) {
 	shipped := t.TempDir()
-	if out, err := exec.Command("../packaging/docs.sh", shipped).CombinedOutput(); err != nil {
-		t.Fatalf("packaging/docs.sh: %v\n%s", err, out)
+	if out, err := exec.Command("../deploy/packaging/docs.sh", shipped).CombinedOutput(); err != nil {
+		t.Fatalf("deploy/packaging/docs.sh: %v\n%s", err, out)
 	}
 	source, named := os.DirFS(".."), 0
 	err := fs.WalkDir(source, ".", func(path string, d fs.DirEntry, err error) error {
@@ -43,9 +43,9 @@ func TestNamedPagesAreShipped(t *testing.T) {
 	if err != nil || named == 0 {
 		t.Fatalf("found %d names of pages: %v", named, err)
 	}
-	for _, recipe := range []string{"Makefile", "packaging/archives.sh", "deploy/Containerfile"} {
-		if text, err := fs.ReadFile(source, recipe); err != nil || !strings.Contains(string(text), "packaging/docs.sh ") {
-			t.Errorf("%s does not run packaging/docs.sh: %v", recipe, err)
+	for _, recipe := range []string{"Makefile", "deploy/packaging/archives.sh", "deploy/Containerfile"} {
+		if text, err := fs.ReadFile(source, recipe); err != nil || !strings.Contains(string(text), "deploy/packaging/docs.sh ") {
+			t.Errorf("%s does not run deploy/packaging/docs.sh: %v", recipe, err)
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/naming"
 )
 
 // admit decides whether a request may pass to its handler: after its route is found and its

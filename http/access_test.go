@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/auth/access/accesstest"
-	"nactor/auth/authtest"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/auth/authtest"
 )
 
 // openControl is that of a server where nobody has to sign in.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // accounts returns the routes of users, roles and permissions. Nacos has those of users under

@@ -14,7 +14,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // hostile is what people and programs put into a parameter.

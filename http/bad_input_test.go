@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Whatever is wrong with a request: the answer says so, nothing is changed, no handler

@@ -3,8 +3,8 @@ package http
 import (
 	"encoding/json"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) putMetadata() error    { return r.editMetadata(false) }

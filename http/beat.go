@@ -5,8 +5,8 @@ import (
 
 	"github.com/valyala/fastjson"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 var beatParsers fastjson.ParserPool

@@ -13,11 +13,11 @@ import (
 	"github.com/valyala/fasthttp/fasthttputil"
 	"github.com/valyala/fastjson"
 
-	"nactor/auth/access/accesstest"
-	"nactor/configs"
-	"nactor/configs/configstest"
-	"nactor/configs/service"
-	"nactor/naming"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
 )
 
 // still is a registry that knows everybody and does nothing: what is measured is the front.

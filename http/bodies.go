@@ -9,7 +9,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // A large body is decided on before it is read, as if every client asked first: fasthttp calls [Server.expect] then. The

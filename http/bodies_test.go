@@ -13,9 +13,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth/access"
-	"nactor/auth/access/accesstest"
-	"nactor/budget"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/budget"
 )
 
 // publishing sends the headers of a publication of 1 MB, and what else there is; answer reads what comes back.

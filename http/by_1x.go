@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // Where the 1.x structure serves, Nacos answers in other words and shapes: 2.0.3 before the

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // The catalog is what the console shows.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // A client here is an address: whoever registers instances, is subscribed to services or listens to

@@ -8,12 +8,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"nactor/auth/access"
-	"nactor/budget"
-	"nactor/configs"
-	"nactor/configs/service"
-	"nactor/contents"
-	"nactor/naming"
+	"nactor/internal/auth/access"
+	"nactor/internal/backup"
+	"nactor/internal/budget"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
 )
 
 // Config is what the front needs of its node. The fields up to Access must be set.
@@ -41,7 +41,7 @@ type Config struct {
 	// Database returns why configurations cannot be changed now, nil if they can. nil: they always can.
 	Database func() error
 	// Age returns how old the data of this node may be. nil: it is current.
-	Age      func() contents.Age
+	Age      func() backup.Age
 	Identity Identity
 
 	By1X        func() bool                        // whether the logic of 1.X is in force; nil: never

@@ -10,10 +10,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/configs/archive"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/archive"
+	"nactor/internal/naming"
 )
 
 // maxExport bounds the texts of one archive.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // shownCapacity is what Nacos shows of the limits of a group or a namespace: its defaults where nobody

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/configs/syntax"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/syntax"
+	"nactor/internal/naming"
 )
 
 // What the console asks of configurations that Nacos's does not.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // What an operator sees before and beside a change of configurations.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/configs/service"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
 )
 
 // form is one of several requests that Nacos has under one method and path, and tells apart by a

@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"time"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // shownPast is an entry of the history.

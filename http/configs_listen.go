@@ -9,10 +9,10 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/configs/service"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
 )
 
 // probes returns what a client of 1.x listens to.

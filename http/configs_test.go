@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/auth"
-	"nactor/auth/access/accesstest"
-	"nactor/configs"
-	"nactor/configs/archive"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/configs"
+	"nactor/internal/configs/archive"
+	"nactor/internal/naming"
 )
 
 // hold sends a request that waits for a change of a configuration, and returns when it waits.

@@ -7,7 +7,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/http/console"
-	"nactor/naming/wire"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) liveness() error {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"nactor/contents"
-	"nactor/contents/server"
-	"nactor/naming"
+	"nactor/internal/backup"
+	"nactor/internal/backup/server"
+	"nactor/internal/naming"
 )
 
 // contentsPath serves what backup, restore and import need and Nacos's API does not have: hashes of
@@ -20,7 +20,7 @@ func (r *request) contents() *server.Server {
 
 // listContents answers with objects of one kind, those that come after an id; none: that was all.
 func (r *request) listContents() error {
-	kind, after := contents.Kind(r.spring("kind")), r.springOr("after", "")
+	kind, after := backup.Kind(r.spring("kind")), r.springOr("after", "")
 	stale := r.springBool("stale", false)
 	if r.err != nil {
 		return r.err
@@ -36,12 +36,12 @@ func (r *request) listContents() error {
 	if err != nil {
 		return err
 	}
-	return r.result(append([]*contents.Object{}, list...))
+	return r.result(append([]*backup.Object{}, list...))
 }
 
-func (r *request) age() contents.Age {
+func (r *request) age() backup.Age {
 	if r.s.cfg.Age == nil {
-		return contents.Age{}
+		return backup.Age{}
 	}
 	return r.s.cfg.Age()
 }
@@ -59,13 +59,13 @@ func (r *request) putContent() error {
 	if r.err != nil {
 		return r.err
 	}
-	var o contents.Object
+	var o backup.Object
 	if err := json.Unmarshal(r.Request.Body(), &o); err != nil {
 		return naming.Invalid("the body is not an object of a backup: %v", err)
 	}
 	r.about = string(o.Kind()) + " " + o.ID()
 	sync := r.s.cfg.SyncConfigs
-	if k := o.Kind(); k == contents.Services || k == contents.Switches {
+	if k := o.Kind(); k == backup.Services || k == backup.Switches {
 		sync = r.s.cfg.SyncStore
 	}
 	if err := upToDate(sync); err != nil {

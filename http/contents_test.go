@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/contents"
+	"nactor/internal/backup"
 )
 
 // Each line gives the server an object that it has with other content: it stays, would be changed
@@ -107,8 +107,8 @@ func TestStaleContents(t *testing.T) {
 		{"STARTING", "&stale=true", time.Now(), false, 503}, {"WRITE_ONLY", "&stale=true", time.Now(), false, 503},
 	} {
 		r := unserved(t, func(c *Config) {
-			c.Age = func() contents.Age {
-				return contents.Age{Stale: "no leader", LastChange: tt.last, LastResort: tt.lastResort}
+			c.Age = func() backup.Age {
+				return backup.Age{Stale: "no leader", LastChange: tt.last, LastResort: tt.lastResort}
 			}
 		})
 		r.status = Status{State: tt.state}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // members are all nodes, in the order in which Nacos shows them.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // fail answers an error that a handler returned. This is the one place where kinds become

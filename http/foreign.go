@@ -7,8 +7,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // What Nacos's servers say to each other, and operations on parts that are not here, are

@@ -12,7 +12,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // handler is a server without connections.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // gate is Nacos's traffic filter on the naming API: URLs that an operator closed, then the

@@ -1,8 +1,8 @@
 package http
 
 import (
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // updateCluster creates or replaces what is said about one cluster of a service.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/auth"
-	"nactor/auth/access/accesstest"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access/accesstest"
 )
 
 // What was wrong with Nacos, once or still, and must not be here. Those of the token's key are in

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Inspector looks into the actors of the cluster.

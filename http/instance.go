@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // do carries out a command. The registry bounds the time it takes.

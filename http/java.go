@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Numbers and booleans as Java reads them, with its messages.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // javaSide is a cluster in which Java nodes lead.

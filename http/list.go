@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) listInstances() error {

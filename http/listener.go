@@ -11,7 +11,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/socket"
+	"nactor/internal/socket"
 )
 
 // patient is a listener that outlives a shortage: fasthttp takes an error of Accept for

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Loader tells of the clients of 2.x that are connected, and has them connect elsewhere. A

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // crowd is a [Loader] that notes what it is told.

@@ -4,7 +4,7 @@ import (
 	"hash/maphash"
 	"sync/atomic"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func (r *request) metadata() naming.Metadata {

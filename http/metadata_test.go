@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Instances with the same metadata share it, and none is given another's.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // listNamespaces has three answers: whether an id is taken, one namespace, or all. Which one

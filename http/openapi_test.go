@@ -13,9 +13,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"nactor/auth"
-	"nactor/auth/authtest"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/authtest"
+	"nactor/internal/naming"
 )
 
 // document is docs/api/openapi.yaml.

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/auth"
-	"nactor/contents"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/auth"
+	"nactor/internal/backup"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) showSwitches() error {
@@ -26,7 +26,7 @@ func (r *request) setSwitch() error {
 	if err := naming.CheckName("entry", entry); err != nil {
 		return err
 	}
-	if _, shared := contents.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.sendOn() {
+	if _, shared := backup.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.sendOn() {
 		return nil // this cluster copies it from there
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)

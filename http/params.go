@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Parameters come from the query and, unless the method is GET, from a form in the body; a

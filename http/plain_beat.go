@@ -1,6 +1,6 @@
 package http
 
-import "nactor/naming"
+import "nactor/internal/naming"
 
 // plainBeat reads the JSON of a beat as nearly all clients write it: without escapes, every member of its
 // own type, metadata of strings. Metadata is read when it is needed. False: it is something else, or broken.

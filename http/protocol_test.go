@@ -15,7 +15,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fasthttp/fasthttputil"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Requests as bytes: what fasthttp refuses, and what it lets through and we do not. An

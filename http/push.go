@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // subscribe takes a list query that names a UDP port for a subscription, if its client

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func TestSubscribe(t *testing.T) {

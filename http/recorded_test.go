@@ -18,9 +18,9 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/auth/authtest"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/authtest"
 )
 
 // recorded is one request to a running Nacos 2.0.3 that demands a login, and its answer.

@@ -16,11 +16,11 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/auth/authtest"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/authtest"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // recordedV2 is one request of the API v2 to a running Nacos 2.5.1, and its answer.

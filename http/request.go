@@ -7,9 +7,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth/access"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/auth/access"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 const (

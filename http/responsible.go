@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // responsibleForService tells which node carries out what is asked of a service.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // settings are the registry seen as naming.Settings, which has a Namespaces of its own.

@@ -21,12 +21,12 @@ import (
 	"github.com/valyala/fasthttp/fasthttputil"
 	"go.uber.org/goleak"
 
-	"nactor/configs"
-	"nactor/configs/configstest"
-	"nactor/configs/service"
-	"nactor/naming"
-	"nactor/naming/namingtest"
-	states "nactor/naming/service"
+	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+	states "nactor/internal/naming/service"
 )
 
 func TestMain(m *testing.M) {

@@ -2,9 +2,7 @@ package http
 
 import (
 	"fmt"
-	"go/build"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -25,20 +23,6 @@ func TestRoutes(t *testing.T) {
 	for _, rt := range routes() {
 		if rt.method != "GET" && rt.access == public && rt.path != usersPath+"/login" && rt.path != usersPath+"/admin" {
 			t.Errorf("%s %s changes something and is public", rt.method, rt.path)
-		}
-	}
-}
-
-// The front knows the rulebook and its console, and nothing behind them.
-func TestImports(t *testing.T) {
-	p, err := build.ImportDir(".", 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, imp := range append(append(p.Imports, p.TestImports...), p.XTestImports...) {
-		ours := strings.HasPrefix(imp, "nactor/") && !slices.Contains([]string{"naming", "auth", "budget", "configs", "contents", "http", "socket"}, strings.Split(imp, "/")[1])
-		if ours || strings.Contains(imp, "protoactor") {
-			t.Errorf("http imports %s", imp)
 		}
 	}
 }

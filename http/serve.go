@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // maxParams is Tomcat's limit divided by ten; the busiest endpoint takes fourteen.

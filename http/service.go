@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) createService() error {

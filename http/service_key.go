@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // key reads which service a request of the instance endpoints is about.

@@ -12,9 +12,9 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fastjson"
 
-	"nactor/auth/access"
-	"nactor/auth/access/accesstest"
-	"nactor/configs"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/configs"
 )
 
 // Whatever the short way answers, the ordinary way answers the same, byte for byte, and has the same done.

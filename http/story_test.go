@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 var update = flag.Bool("update", false, "write the stories in testdata anew; look at what changes")

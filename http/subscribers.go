@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // listSubscribers lists who is pushed of the services whose name and group contain what is

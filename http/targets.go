@@ -8,9 +8,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/naming"
 )
 
 // Prometheus finds out here what to scrape (http_sd): each instance is a target.

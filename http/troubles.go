@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // condition is how many instances of a service are healthy.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/auth"
-	"nactor/auth/access/accesstest"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access/accesstest"
 )
 
 // Services without a healthy instance come first, then those with unhealthy ones; who may not read one is not

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/naming/switchover"
-	"nactor/naming/wire"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/naming/wire"
 )
 
 // Upgrade tells where the cluster is on its way from 1.X to 2.0.

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // upgraded is a cluster in the middle of an upgrade.

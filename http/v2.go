@@ -6,9 +6,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/configs"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // The API v2 of Nacos 2.2 to 2.5 is another front before what the API v1 does: its parameters have

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // A party is who publishes instances or is subscribed, as the structure of 2.0 tells clients apart: by

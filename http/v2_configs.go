@@ -3,7 +3,7 @@ package http
 import (
 	"encoding/json"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // shownPastV2 is an entry of the history, which has no releases for some clients.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func (r *request) livenessV2() error {

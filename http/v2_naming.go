@@ -1,8 +1,8 @@
 package http
 
 import (
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 func (r *request) showInstanceV2() error {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"iter"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

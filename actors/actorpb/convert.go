@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // FromSubscriptions returns the answer to question id.

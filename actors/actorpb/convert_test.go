@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
-	"nactor/naming/namingtest"
-	"nactor/naming/service"
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+	"nactor/internal/naming/service"
+	"nactor/test/randtest"
 )
 
 // through sends a message over the wire.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/VictoriaMetrics/easyproto"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // DecodeService is the inverse of [EncodeService]. What it returns shares no memory with b.

@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
+	"nactor/test/randtest"
 )
 
 // generated is what earlier releases make of registrations, by the generated types.

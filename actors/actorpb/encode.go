@@ -3,7 +3,7 @@ package actorpb
 import (
 	"github.com/VictoriaMetrics/easyproto"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Registrations are most of what nodes send and what a standalone server writes down. They are encoded and decoded without

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // shared has metadata that was read lately. The instances of an application have the same: they share its memory, which

@@ -16,10 +16,10 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/actors/partitions"
+	"nactor/actors/replica"
 	"nactor/actors/replication"
 	"nactor/cluster/protocol"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/internal/naming"
 )
 
 // Node has the services of one node. It ends with the test.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func TestTimeoutsAreInOrder(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Cluster draws the versions of registrations. It is a hybrid clock: it starts from the wall

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Clock tells the instant that it is.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // ClientKind is the kind of the actors of connections.

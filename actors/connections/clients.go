@@ -10,8 +10,8 @@ import (
 
 	"nactor/actors/clock"
 	"nactor/actors/query"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // Config is what clients need of their node.

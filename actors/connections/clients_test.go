@@ -15,7 +15,7 @@ import (
 	"nactor/actors/actorstest"
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // node is a node "a" that owns all services, and its connections.

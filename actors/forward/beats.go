@@ -8,8 +8,8 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // beats are heartbeats on their way to the owners of their services. Whom they go to is decided when

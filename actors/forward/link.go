@@ -8,10 +8,10 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
+	"nactor/actors/replica"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // link is what goes to one node, and who waits for its answers. What gathers while a message is

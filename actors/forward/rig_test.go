@@ -11,10 +11,10 @@ import (
 
 	"nactor/actors/clock"
 	"nactor/actors/forward"
+	"nactor/actors/replica"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}

@@ -11,10 +11,10 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
+	"nactor/actors/replica"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Inbox is for what other nodes send.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // A command that is not answered is sent again, always with the same version.

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 
 	"nactor/actors/replication"
-	"nactor/naming"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Topology is who is here and who owns what. Immutable.

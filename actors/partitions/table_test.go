@@ -7,7 +7,7 @@ import (
 
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // services notes what they are told to do.

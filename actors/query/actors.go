@@ -10,7 +10,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/service"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Active returns the active services whose identity contains part, on this node and on

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
+	"nactor/actors/replica"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/internal/naming"
 )
 
 // Inbox is for what other nodes send.

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 var _ naming.Audience = (*Asker)(nil)

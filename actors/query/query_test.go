@@ -14,8 +14,8 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/actorstest"
 	"nactor/actors/query"
-	"nactor/naming"
-	states "nactor/naming/service"
+	"nactor/internal/naming"
+	states "nactor/internal/naming/service"
 )
 
 func service(i int) naming.Key {

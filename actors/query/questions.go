@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Questions matches the answers of other nodes to the questions they were asked.

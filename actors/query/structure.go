@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 var _ naming.Structures = (*Asker)(nil)

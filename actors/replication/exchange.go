@@ -6,7 +6,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // pull is what this node asks a peer for: all that it knows of the partitions whose sums differ.

@@ -11,8 +11,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // A partition that was found equal, or was sent, is not compared again, however many others differ. Under load each further look

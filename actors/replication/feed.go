@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // feed is the log of what changed in the services of this node. Each link reads it at its own pace.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // A change is answered when enough nodes have merged it, and when nobody is left who could.

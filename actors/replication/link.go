@@ -7,8 +7,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/wake"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Peer is another node that can be spoken to.

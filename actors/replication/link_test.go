@@ -10,8 +10,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // A node may answer just when all is about to be sent to it again. What comes next still reaches it.

@@ -9,7 +9,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Changes that somebody waits for are sent and answered at once, one by one; others gather, and are answered

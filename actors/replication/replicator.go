@@ -16,8 +16,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // The inboxes for what other nodes send. Acknowledgements have their own: they must not wait for

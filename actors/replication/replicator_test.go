@@ -12,8 +12,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // Whatever happens to their messages, nodes end up with the same.

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // network connects the replicators of some nodes.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // alarms wake grains at their deadlines. One timer does it for all of them: with one each, a service would take a tenth

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func TestAlarms(t *testing.T) {

@@ -1,6 +1,6 @@
 package service
 
-import "nactor/naming"
+import "nactor/internal/naming"
 
 // Heard is a heartbeat that came a while ago, perhaps to another node.
 type Heard struct {

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // call is one command on its way to a grain and back. It is pooled: the caller owns it

@@ -3,7 +3,7 @@ package service
 import (
 	"slices"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Count is what one structure holds.

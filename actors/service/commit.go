@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // In a cluster the store decides every durable command, because this node's copy may be stale.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"nactor/actors/service"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // restartPause is how long a grain that has failed waits before it begins again, unless a message comes before.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"nactor/naming"
-	"nactor/naming/service"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
+	"nactor/internal/naming/service"
 )
 
 // grain is an actor, and the service of this node that it works for at the moment; see sleep.go.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // maxPending bounds how many unanswered calls a service may have; more are refused, so

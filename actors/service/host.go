@@ -11,8 +11,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"nactor/actors/clock"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
 )
 
 // Kind names services in the list of actors; the identity of one is [naming.Key.String].
@@ -27,7 +27,7 @@ type Committer interface {
 	Commit(batch []naming.Record, done func(error))
 }
 
-// Health checks the instances of services whose clients send no heartbeats. Package probe
+// Health checks the instances of services whose clients send no heartbeats. Package healthcheck
 // implements it. Both methods return at once.
 type Health interface {
 	// Watch shows it the newest view of a service that lives here.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Info is what an active service says of itself.

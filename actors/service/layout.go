@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"nactor/naming"
-	"nactor/naming/service"
-	"nactor/naming/switchover"
+	"nactor/internal/naming"
+	"nactor/internal/naming/service"
+	"nactor/internal/naming/switchover"
 )
 
 // Layout returns what the services of this node go by.

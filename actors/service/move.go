@@ -3,7 +3,7 @@ package service
 import (
 	"sync"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // follow makes the state what readers are shown. What was not published yet is published first;

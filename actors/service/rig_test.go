@@ -11,9 +11,9 @@ import (
 
 	"nactor/actors/actorstest"
 	"nactor/actors/clock"
+	"nactor/actors/replica"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/replica"
+	"nactor/internal/naming"
 )
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}

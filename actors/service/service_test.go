@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/actors/service"
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Readers here come first, then the other nodes, then who asked.

@@ -3,7 +3,7 @@ package upgrade
 import (
 	"fmt"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // reasons tells why this node is not ready, a sentence each; none when it is.

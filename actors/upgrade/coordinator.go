@@ -8,7 +8,7 @@ import (
 	pacluster "github.com/asynkron/protoactor-go/cluster"
 
 	"nactor/actors/actorpb"
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // Kind is the grain kind of the coordinator.

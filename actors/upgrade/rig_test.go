@@ -19,8 +19,8 @@ import (
 	"nactor/actors/clock"
 	"nactor/actors/service"
 	"nactor/cluster/protocol"
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 const (

@@ -16,10 +16,10 @@ import (
 	"nactor/actors/clock"
 	"nactor/actors/query"
 	"nactor/actors/service"
-	"nactor/naming"
-	"nactor/naming/switchover"
-	"nactor/persistence/document"
-	"nactor/wake"
+	"nactor/internal/document"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/wake"
 )
 
 // Inbox is the name under which other nodes send the messages of the upgrade.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 // The lines of Nacos that operators look for.

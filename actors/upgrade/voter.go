@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // voter checks whether this node is ready to run as 2.0, and says so.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"nactor/actors/actorpb"
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 func toReport(r switchover.Report) *actorpb.UpgradeReport {

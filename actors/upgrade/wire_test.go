@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // All that a node says of itself arrives. A word of an older node, which does not know the

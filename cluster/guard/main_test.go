@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/test/proctest"
 )
 
 func TestMain(m *testing.M) {

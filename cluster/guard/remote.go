@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"nactor/socket"
+	"nactor/internal/socket"
 )
 
 // DefaultMaxBytes bounds a batch of messages on the wire, unless a policy says otherwise.

@@ -28,7 +28,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"nactor/cmd/nactor/proctest/randtest"
+	"nactor/test/randtest"
 )
 
 const (

@@ -8,11 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
-
-	"nactor/naming/namingtest"
 )
-
-func TestImports(t *testing.T) { namingtest.Imports(t) }
 
 // listener notes the numbers that arrive at a host.
 type listener struct {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/contents"
-	"nactor/files"
-	api "nactor/http/client"
+	"nactor/internal/backup"
+	"nactor/internal/files"
+	api "nactor/internal/nacosclient"
 	"nactor/persistence/recovery"
 )
 
@@ -37,7 +37,7 @@ func backupCommand() *cobra.Command {
 			"  nactor backup old-nacos.gz --server http://old-nacos:8848",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			kinds, err := kindsOf(only, contents.BackupKinds)
+			kinds, err := kindsOf(only, backup.BackupKinds)
 			if err != nil {
 				return err
 			}
@@ -67,7 +67,7 @@ func backupCommand() *cobra.Command {
 	}
 	server.flag(c)
 	c.Flags().StringVar(&home, "home", "", "`directory` of the server; if that is stopped, its files are read and not changed")
-	kindsFlag(c, &only, contents.BackupKinds)
+	kindsFlag(c, &only, backup.BackupKinds)
 	return c
 }
 
@@ -96,7 +96,7 @@ func locateHome(home string, server target) (address, stopped string, err error)
 type backupRun struct {
 	cmd    *cobra.Command
 	path   string
-	kinds  []contents.Kind
+	kinds  []backup.Kind
 	partly bool // something is missing, and the report says what
 }
 
@@ -140,16 +140,16 @@ func (b *backupRun) fromHome(ctx context.Context, dir string) error {
 // write calls check after all is read, and before an older file is replaced.
 func (b *backupRun) write(ctx context.Context, name string, from source, check func() error) error {
 	return writeFile(b.path, func(w io.Writer) (err error) {
-		if b.partly, err = backup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
+		if b.partly, err = runBackup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
 			return err
 		}
 		return check()
 	})
 }
 
-// backup writes the contents of a server. It reports whether the server has not told all.
-func backup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []contents.Kind, w io.Writer) (untold bool, err error) {
-	b, err := contents.NewWriter(w, name, time.Now())
+// runBackup writes the contents of a server. It reports whether the server has not told all.
+func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []backup.Kind, w io.Writer) (untold bool, err error) {
+	b, err := backup.NewWriter(w, name, time.Now())
 	if err != nil {
 		return false, err
 	}
@@ -157,7 +157,7 @@ func backup(ctx context.Context, cmd *cobra.Command, name string, from source, k
 	for _, kind := range kinds {
 		n := 0
 		for o, err := range from(ctx, kind) {
-			var lack *contents.Untold
+			var lack *backup.Untold
 			switch {
 			case errors.As(err, &lack):
 				untold = true
@@ -196,7 +196,7 @@ func writeFile(path string, write func(io.Writer) error) error {
 }
 
 func restoreCommand() *cobra.Command {
-	m := mover{all: contents.BackupKinds}
+	m := mover{all: backup.BackupKinds}
 	c := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Bring back what a backup has",
@@ -212,13 +212,13 @@ func restoreCommand() *cobra.Command {
 				return err
 			}
 			defer f.Close()
-			for o, err := range contents.Read(f) {
+			for o, err := range backup.Read(f) {
 				if err != nil {
 					return fmt.Errorf("nothing was restored from %s: %w", args[0], err)
 				}
 				m.rules.WithHistory = m.rules.WithHistory || o.History != nil
 			}
-			return m.move(cmd, func(ctx context.Context, kind contents.Kind) iter.Seq2[*contents.Object, error] {
+			return m.move(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 				return ofKind(f, kind)
 			})
 		},
@@ -228,13 +228,13 @@ func restoreCommand() *cobra.Command {
 }
 
 // ofKind yields the objects of a kind that a backup has.
-func ofKind(f io.ReadSeeker, kind contents.Kind) iter.Seq2[*contents.Object, error] {
-	return func(yield func(*contents.Object, error) bool) {
+func ofKind(f io.ReadSeeker, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+	return func(yield func(*backup.Object, error) bool) {
 		if _, err := f.Seek(0, io.SeekStart); err != nil {
 			yield(nil, err)
 			return
 		}
-		for o, err := range contents.Read(f) {
+		for o, err := range backup.Read(f) {
 			if err == nil && o.Kind() != kind {
 				continue
 			}

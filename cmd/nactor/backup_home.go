@@ -11,15 +11,15 @@ import (
 	"slices"
 	"time"
 
-	"nactor/auth/access"
-	"nactor/configs/service"
-	"nactor/contents"
-	"nactor/contents/server"
-	"nactor/naming"
+	"nactor/actors/replica"
+	"nactor/internal/auth/access"
+	"nactor/internal/backup"
+	"nactor/internal/backup/server"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
 	"nactor/persistence/alone"
 	"nactor/persistence/records"
 	"nactor/persistence/recovery"
-	"nactor/replica"
 )
 
 // withStoppedHome calls use with the contents of the stopped server whose data directory is dir. It
@@ -45,10 +45,10 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 	}
 	_, err = os.Stat(filepath.Join(dir, "database"))
 	external := err == nil
-	return use(func(ctx context.Context, kind contents.Kind) iter.Seq2[*contents.Object, error] {
-		return func(yield func(*contents.Object, error) bool) {
-			if external && !slices.Contains([]contents.Kind{contents.Switches, contents.Services}, kind) &&
-				!yield(nil, &contents.Untold{What: fmt.Sprintf("%s in the external database: back that up with its own tools", kind)}) {
+	return use(func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+		return func(yield func(*backup.Object, error) bool) {
+			if external && !slices.Contains([]backup.Kind{backup.Switches, backup.Services}, kind) &&
+				!yield(nil, &backup.Untold{What: fmt.Sprintf("%s in the external database: back that up with its own tools", kind)}) {
 				return
 			}
 			for o, err := range s.Contents(kind) {

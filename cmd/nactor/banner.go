@@ -7,11 +7,11 @@ import (
 	"net"
 	"strconv"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // banner prints what is about to run.
-func banner(w io.Writer, cfg *config.Config, pid int) {
+func banner(w io.Writer, cfg *settings.Config, pid int) {
 	fmt.Fprintf(w, `
 Nactor %s, as Nacos %s
 Running in %s mode, `+modules(cfg.Functions)+`
@@ -24,12 +24,12 @@ Console: http://%s/nacos/
 }
 
 // startedLine is the line that operators and scripts of Nacos wait for, to the letter.
-func startedLine(cfg *config.Config) string {
+func startedLine(cfg *settings.Config) string {
 	return fmt.Sprintf("Nacos started successfully in %s mode. use %s storage", modeName(cfg.Mode), cfg.Storage)
 }
 
-func modeName(m config.Mode) string {
-	if m == config.Standalone {
+func modeName(m settings.Mode) string {
+	if m == settings.Standalone {
 		return "stand alone"
 	}
 	return string(m)

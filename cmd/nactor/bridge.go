@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/bridge"
-	api "nactor/http/client"
+	"nactor/internal/migrate/bridge"
+	api "nactor/internal/nacosclient"
 )
 
 const (

@@ -3,7 +3,7 @@ package main
 import (
 	"os"
 
-	"nactor/files"
+	"nactor/internal/files"
 )
 
 // claim takes a file for this process until it ends. False: another one has it.

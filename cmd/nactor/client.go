@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	api "nactor/http/client"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/settings"
 )
 
 // client asks a running server for an operator, who is told what to do about a refusal.
@@ -25,7 +25,7 @@ func newClient(server string) *client {
 
 // newClientWith shows the token that is kept for the server, unless the options have one.
 func newClientWith(server string, o api.Options) *client {
-	server = strings.TrimSuffix(strings.TrimSuffix(server, "/"), config.ContextPath)
+	server = strings.TrimSuffix(strings.TrimSuffix(server, "/"), settings.ContextPath)
 	c := &client{server: strings.TrimPrefix(server, "http://")}
 	if o.Token == nil {
 		o.Token = func() string { return tokenFor(c.Name()) }

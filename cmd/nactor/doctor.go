@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"nactor/cmd/nactor/config"
 	"nactor/cmd/nactor/doctor"
-	api "nactor/http/client"
-	"nactor/naming/switchover"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 )
 
 func doctorCommand() *cobra.Command {
@@ -42,7 +42,7 @@ func doctorCommand() *cobra.Command {
 			case server != "":
 				findings = examine(cmd.Context(), server)
 			default:
-				dir, err := config.FindHome(home)
+				dir, err := settings.FindHome(home)
 				if err != nil {
 					return &coded{exitUsage, err}
 				}
@@ -82,7 +82,7 @@ func examineHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	}
 	o, told := startedWith(pid)
 	o.Home = home
-	cfg, err := config.Load(o)
+	cfg, err := settings.Load(o)
 	if err == nil && told {
 		err = incomplete(cfg)
 	}
@@ -92,10 +92,10 @@ func examineHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	}
 	if !told { // what flags would say
 		if len(cfg.Database.Servers) == 0 {
-			cfg.Storage = config.Embedded
+			cfg.Storage = settings.Embedded
 		}
 		if len(cfg.Peers)+len(cfg.Join) == 0 {
-			cfg.Mode = config.Standalone
+			cfg.Mode = settings.Standalone
 		}
 	}
 	findings = append(findings, doctor.Between(ctx, cfg, others(ctx, cfg))...)
@@ -114,9 +114,9 @@ func examineHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 }
 
 // others returns the listed nodes of Nactor that run, without the one of these settings.
-func others(ctx context.Context, cfg *config.Config) (running []string) {
+func others(ctx context.Context, cfg *settings.Config) (running []string) {
 	for _, p := range cfg.Peers {
-		if p == (config.Peer{Host: cfg.IP, Port: cfg.Port}) {
+		if p == (settings.Peer{Host: cfg.IP, Port: cfg.Port}) {
 			continue
 		}
 		if state, err := newClient(p.String()).State(ctx); err == nil && !switchover.Old(state.Version) {
@@ -127,7 +127,7 @@ func others(ctx context.Context, cfg *config.Config) (running []string) {
 }
 
 // startedWith returns the flags and the environment that a server was started with, where the system tells them.
-func startedWith(pid int) (o config.Options, told bool) {
+func startedWith(pid int) (o settings.Options, told bool) {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	environ, err2 := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
@@ -138,7 +138,7 @@ func startedWith(pid int) (o config.Options, told bool) {
 	var replace bool
 	serverFlags(f, &o, &replace)
 	if f.Parse(args[2:]) != nil {
-		return config.Options{}, false // of another release
+		return settings.Options{}, false // of another release
 	}
 	o.Clustered, o.Environ = clustered(f, o), strings.Split(string(environ), "\x00")
 	return o, true

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"nactor/cmd/nactor/config"
 	"nactor/cmd/nactor/node"
-	"nactor/files"
+	"nactor/internal/files"
+	"nactor/internal/settings"
 )
 
 // The files that tell which process serves a home. The first one is locked while the
@@ -131,7 +131,7 @@ func removeIfThere(path string) error {
 }
 
 // changedSinceStart reports whether settings have changed since the server of a home has started.
-func changedSinceStart(cfg *config.Config) bool {
+func changedSinceStart(cfg *settings.Config) bool {
 	started, err := os.Stat(filepath.Join(cfg.DataDir(), pidFile))
 	if err != nil {
 		return false

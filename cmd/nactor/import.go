@@ -6,13 +6,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/contents"
-	api "nactor/http/client"
+	"nactor/internal/backup"
+	api "nactor/internal/nacosclient"
 )
 
 func importCommand() *cobra.Command {
 	var from string
-	m := mover{all: contents.Kinds}
+	m := mover{all: backup.Kinds}
 	c := &cobra.Command{
 		Use:   "import --from http://old-nacos:8848",
 		Short: "Take over what another Nacos keeps",

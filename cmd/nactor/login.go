@@ -19,9 +19,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"nactor/files"
-	api "nactor/http/client"
-	"nactor/textfile"
+	"nactor/internal/files"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/textfile"
 )
 
 const signInPath = "/v1/auth/users/login"

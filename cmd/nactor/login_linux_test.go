@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/test/proctest"
 )
 
 func TestNewPasswordIsTypedTwice(t *testing.T) {

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/proctest"
+	"nactor/internal/settings"
+	"nactor/test/proctest"
 )
 
 // The alerts and the dashboard ask for metrics that a node of a cluster has.
 func TestMonitoringAsksForWhatIsThere(t *testing.T) {
 	address := fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t))
 	port := strings.TrimPrefix(address, "127.0.0.1:")
-	told := string(metrics(t, config.Options{Mode: "cluster", Storage: "embedded", Members: address, Set: []string{"server.port=" + port, "server.address=127.0.0.1"}}))
-	// With a database only (systemtest asks for it), and after a request of a client of 2.x.
+	told := string(metrics(t, settings.Options{Mode: "cluster", Storage: "embedded", Members: address, Set: []string{"server.port=" + port, "server.address=127.0.0.1"}}))
+	// With a database only (test/system asks for it), and after a request of a client of 2.x.
 	told += "nactor_database_up 1\ngrpc_server_requests_seconds_count 1\n"
 	names := regexp.MustCompile(`\b(?:nactor|nacos|http_server|grpc_server|process|jvm|go|system)_[a-z_]+`)
 	monitor := regexp.MustCompile(`module=\\?"(\w+)\\?", name=\\?"(\w+)\\?"`)

@@ -16,21 +16,21 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"nactor/contents"
-	api "nactor/http/client"
+	"nactor/internal/backup"
+	api "nactor/internal/nacosclient"
 )
 
 // patience is for how long a move waits for a server that has answered before: an election or a
 // restart does not end it.
 const patience = 20 * time.Second
 
-// source yields the objects of a kind, and errors of type [contents.Untold] for what it cannot tell.
-type source func(context.Context, contents.Kind) iter.Seq2[*contents.Object, error]
+// source yields the objects of a kind, and errors of type [backup.Untold] for what it cannot tell.
+type source func(context.Context, backup.Kind) iter.Seq2[*backup.Object, error]
 
 // mover brings the contents of a source to a running server.
 type mover struct {
 	server target
-	all    []contents.Kind // that the source can have
+	all    []backup.Kind // that the source can have
 	kinds  []string
 	rules  api.Rules
 	token  func() string // for the server; nil: the one that is kept for it
@@ -44,21 +44,21 @@ func (m *mover) flags(c *cobra.Command) {
 	kindsFlag(c, &m.kinds, m.all)
 }
 
-func kindsFlag(c *cobra.Command, kinds *[]string, all []contents.Kind) {
+func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
 	c.Flags().StringSliceVar(kinds, "only", nil, fmt.Sprintf("only these `kinds`, with commas between: %s", strings.Trim(fmt.Sprint(all), "[]")))
 }
 
 // kindsOf returns the kinds that --only names, in their order; all if it names none.
-func kindsOf(names []string, all []contents.Kind) ([]contents.Kind, error) {
+func kindsOf(names []string, all []backup.Kind) ([]backup.Kind, error) {
 	if len(names) == 0 {
 		return all, nil
 	}
 	for _, name := range names {
-		if !slices.Contains(all, contents.Kind(name)) {
+		if !slices.Contains(all, backup.Kind(name)) {
 			return nil, &coded{exitUsage, fmt.Errorf("--only: %q is none of %v", name, all)}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(k contents.Kind) bool { return !slices.Contains(names, string(k)) }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(k backup.Kind) bool { return !slices.Contains(names, string(k)) }), nil
 }
 
 // interruptible returns a context that ends when somebody interrupts the program. The second time
@@ -79,14 +79,14 @@ func (m *mover) move(cmd *cobra.Command, from source) error {
 	if err != nil {
 		return err
 	}
-	m.rules.WithHistory = m.rules.WithHistory && slices.Contains(kinds, contents.Histories)
+	m.rules.WithHistory = m.rules.WithHistory && slices.Contains(kinds, backup.Histories)
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	r := newReport(cmd, m.rules)
 	return r.end(ctx, m.bring(ctx, kinds, from, r))
 }
 
-func (m *mover) bring(ctx context.Context, kinds []contents.Kind, from source, r *report) error {
+func (m *mover) bring(ctx context.Context, kinds []backup.Kind, from source, r *report) error {
 	to := newClientWith(m.server.address(), api.Options{Patience: patience, Token: m.token})
 	defer to.Close()
 	for _, kind := range kinds {
@@ -97,11 +97,11 @@ func (m *mover) bring(ctx context.Context, kinds []contents.Kind, from source, r
 	return nil
 }
 
-func (m *mover) kind(ctx context.Context, to *client, kind contents.Kind, from source, r *report) error {
+func (m *mover) kind(ctx context.Context, to *client, kind backup.Kind, from source, r *report) error {
 	var broken error
-	objects := func(yield func(*contents.Object) bool) {
+	objects := func(yield func(*backup.Object) bool) {
 		for o, err := range from(ctx, kind) {
-			var untold *contents.Untold
+			var untold *backup.Untold
 			switch {
 			case errors.As(err, &untold):
 				r.untold = append(r.untold, untold.What)
@@ -131,7 +131,7 @@ type report struct {
 	progress progress
 	rules    api.Rules
 
-	kind                                       contents.Kind
+	kind                                       backup.Kind
 	created, updated, same, different, refused int
 	written                                    int // of all kinds
 	left, bad, untold                          []string
@@ -148,7 +148,7 @@ func newReport(cmd *cobra.Command, rules api.Rules) *report {
 const reportLine = "%-16s%10v%10v%10v%10v%10v\n"
 
 // keep reports whether a service has anything that outlives its clients, and counts what has not.
-func (r *report) keep(s *contents.Service) bool {
+func (r *report) keep(s *backup.Service) bool {
 	if s.Ephemeral > 0 {
 		r.ephemeral += s.Ephemeral
 		r.withEphemeral++
@@ -157,7 +157,7 @@ func (r *report) keep(s *contents.Service) bool {
 	return s.Persistent()
 }
 
-func (r *report) begin(kind contents.Kind) {
+func (r *report) begin(kind backup.Kind) {
 	r.kind, r.created, r.updated, r.same, r.different, r.refused = kind, 0, 0, 0, 0, 0
 }
 
@@ -179,9 +179,9 @@ func (r *report) add(d *api.Done) {
 			break
 		}
 		r.left = append(r.left, name+": "+plain(strings.Join(d.Differs, "; ")))
-	case d.Outcome == contents.Created:
+	case d.Outcome == backup.Created:
 		r.created++
-	case d.Outcome == contents.Updated:
+	case d.Outcome == backup.Updated:
 		r.updated++
 	default:
 		r.same++

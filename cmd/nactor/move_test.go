@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"nactor/contents"
+	"nactor/internal/backup"
 )
 
 // keeper is a server that keeps what it is given, and says no to everybody without its token.
@@ -20,11 +20,11 @@ type keeper struct {
 	token string
 
 	mu      sync.Mutex
-	objects []*contents.Object
+	objects []*backup.Object
 	puts    int
 }
 
-func startKeeper(t *testing.T, token string, objects ...*contents.Object) (*keeper, string) {
+func startKeeper(t *testing.T, token string, objects ...*backup.Object) (*keeper, string) {
 	t.Helper()
 	k := &keeper{token: token, objects: objects}
 	s := httptest.NewServer(k)
@@ -47,7 +47,7 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Data any `json:"data"`
 	}
 	if r.Method == http.MethodGet {
-		var list []*contents.Object
+		var list []*backup.Object
 		for _, o := range k.objects {
 			if string(o.Kind()) == r.FormValue("kind") && o.ID() > r.FormValue("after") {
 				list = append(list, o)
@@ -55,13 +55,13 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		answer.Data = list
 	} else {
-		var o contents.Object
+		var o backup.Object
 		b, _ := io.ReadAll(r.Body)
 		if err := json.Unmarshal(b, &o); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		i := slices.IndexFunc(k.objects, func(have *contents.Object) bool { return have.Kind() == o.Kind() && have.ID() == o.ID() })
+		i := slices.IndexFunc(k.objects, func(have *backup.Object) bool { return have.Kind() == o.Kind() && have.ID() == o.ID() })
 		have := []byte(nil)
 		if i >= 0 {
 			have, _ = json.Marshal(k.objects[i])
@@ -71,29 +71,29 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "caused: its name is bad;", http.StatusBadRequest)
 			return
 		case i < 0:
-			answer.Data = contents.Result{Outcome: contents.Created}
+			answer.Data = backup.Result{Outcome: backup.Created}
 			if r.FormValue("dryRun") != "true" {
 				k.objects = append(k.objects, &o)
 				k.puts++
 			}
 		case string(have) != string(b):
-			answer.Data = contents.Result{Differs: []string{"it is another one"}}
+			answer.Data = backup.Result{Differs: []string{"it is another one"}}
 		default:
-			answer.Data = contents.Result{}
+			answer.Data = backup.Result{}
 		}
 	}
 	json.NewEncoder(w).Encode(answer)
 }
 
-func aConfig(dataID, content string) *contents.Object {
-	return &contents.Object{Config: &contents.Config{Group: "G", DataID: dataID, Content: content}}
+func aConfig(dataID, content string) *backup.Object {
+	return &backup.Object{Config: &backup.Config{Group: "G", DataID: dataID, Content: content}}
 }
 
 func TestImport(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("NACTOR_TOKEN", "new")
 	t.Setenv("NACTOR_FROM_TOKEN", "old")
-	_, old := startKeeper(t, "old", aConfig("a", "1"), aConfig("b", "1"), &contents.Object{Service: &contents.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
+	_, old := startKeeper(t, "old", aConfig("a", "1"), aConfig("b", "1"), &backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
 	k, here := startKeeper(t, "new")
 	for _, tt := range []struct {
 		args string
@@ -162,8 +162,8 @@ func TestMoveSaysWhatToDo(t *testing.T) {
 
 func TestBackupAndRestore(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	full, old := startKeeper(t, "", aConfig("a", "1"), aConfig("b", strings.Repeat("x", 100_000)), &contents.Object{Switch: &contents.Switch{Entry: "check", Value: "false"}},
-		&contents.Object{Service: &contents.Service{Namespace: "public", Group: "G", Name: "ephemeral", Ephemeral: 3}})
+	full, old := startKeeper(t, "", aConfig("a", "1"), aConfig("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
+		&backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "ephemeral", Ephemeral: 3}})
 	k, here := startKeeper(t, "")
 	file := filepath.Join(t.TempDir(), "backup.gz")
 	if err := os.WriteFile(file, []byte("an older one"), 0o644); err != nil {

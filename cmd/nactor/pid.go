@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 func pidCommand() *cobra.Command {
@@ -38,7 +38,7 @@ func pidCommand() *cobra.Command {
 }
 
 func dataDir(home string) (string, error) {
-	home, err := config.FindHome(home)
+	home, err := settings.FindHome(home)
 	if err != nil {
 		return "", &coded{exitUsage, err}
 	}

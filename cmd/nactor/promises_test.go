@@ -16,9 +16,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"nactor/bench"
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/logging"
 	"nactor/docs/api"
+	"nactor/internal/logging"
+	"nactor/internal/settings"
 )
 
 var update = flag.Bool("update", false, "add what is new to testdata/promises.txt: for a release")
@@ -37,7 +37,7 @@ func TestPromises(t *testing.T) {
 	offer := func(words ...string) { offered[strings.Join(words, " ")] = true }
 	offerCommands(rootCommand(), "nactor", offer)
 	offerCommands(bench.Command(), "nactor-bench", offer)
-	for _, k := range config.Keys() {
+	for _, k := range settings.Keys() {
 		offer("setting", k.Name)
 	}
 	offerRoutes(t, offer)
@@ -101,7 +101,7 @@ func offerRoutes(t *testing.T, offer func(...string)) {
 
 func offerMetrics(t *testing.T, offer func(...string)) {
 	label := regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
-	for line := range bytes.Lines(metrics(t, config.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
+	for line := range bytes.Lines(metrics(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
 		name, rest, found := strings.Cut(string(line), "{")
 		if strings.HasPrefix(name, "#") {
 			continue
@@ -121,10 +121,10 @@ func offerMetrics(t *testing.T, offer func(...string)) {
 }
 
 // metrics asks a server with these settings, the second time also for what it tells of requests.
-func metrics(t *testing.T, o config.Options) []byte {
+func metrics(t *testing.T, o settings.Options) []byte {
 	t.Helper()
 	o.Home = t.TempDir()
-	cfg, err := config.Load(o)
+	cfg, err := settings.Load(o)
 	if err != nil {
 		t.Fatal(err)
 	}

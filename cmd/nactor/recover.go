@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/actors/upgrade"
-	"nactor/cmd/nactor/config"
-	"nactor/naming/switchover"
-	"nactor/persistence/document"
+	"nactor/internal/document"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 	"nactor/persistence/quorum"
 	"nactor/persistence/recovery"
 	"nactor/persistence/voters"
@@ -210,5 +210,5 @@ func httpAddress(raft string) string {
 	if err != nil || bad != nil {
 		return raft
 	}
-	return net.JoinHostPort(host, strconv.Itoa(config.PortOfRaftPort(p)))
+	return net.JoinHostPort(host, strconv.Itoa(settings.PortOfRaftPort(p)))
 }

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/test/proctest"
 )
 
 // scriptHome is a home like the one that make dist packs: the scripts and a program.

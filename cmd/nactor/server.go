@@ -13,14 +13,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/logging"
+	"nactor/internal/logging"
+	"nactor/internal/settings"
 	"nactor/persistence/quorum"
 	"nactor/persistence/recovery"
 )
 
 func serverCommand() *cobra.Command {
-	var o config.Options
+	var o settings.Options
 	var replace bool
 	c := &cobra.Command{
 		Use:   "server",
@@ -43,7 +43,7 @@ func serverCommand() *cobra.Command {
 	return c
 }
 
-func serverFlags(f *pflag.FlagSet, o *config.Options, replace *bool) {
+func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
 	f.StringVarP(&o.Mode, "mode", "m", "", "standalone or cluster (default cluster, as in Nacos; with -p embedded standalone, if nothing speaks of a cluster)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "embedded: keep configurations, users and namespaces in the home; external: in the database that is configured")
 	f.StringVarP(&o.Members, "members", "c", "", "nodes of the cluster, `ip:port,ip:port`; replaces conf/cluster.conf")
@@ -55,13 +55,13 @@ func serverFlags(f *pflag.FlagSet, o *config.Options, replace *bool) {
 }
 
 // clustered reports whether a flag of clusters is given, maybe with nothing in it: a list that was forgotten.
-func clustered(f *pflag.FlagSet, o config.Options) bool {
+func clustered(f *pflag.FlagSet, o settings.Options) bool {
 	return f.Changed("members") || f.Changed("join") || f.Changed("mode") && o.Mode == ""
 }
 
 // runServer is the life of a server process: settings, home, logs, node.
-func runServer(ctx context.Context, o config.Options, replace bool, stdout, stderr io.Writer) error {
-	cfg, err := config.Load(o)
+func runServer(ctx context.Context, o settings.Options, replace bool, stdout, stderr io.Writer) error {
+	cfg, err := settings.Load(o)
 	if err == nil {
 		err = incomplete(cfg)
 	}
@@ -79,7 +79,7 @@ func runServer(ctx context.Context, o config.Options, replace bool, stdout, stde
 		fmt.Fprintf(stdout, "An interrupted recovery was completed; the old files are in %s\n", kept)
 	}
 	if replace {
-		if cfg.Mode != config.Cluster {
+		if cfg.Mode != settings.Cluster {
 			return &coded{exitUsage, errors.New("--replace-node is for a node of a cluster: a server on its own has nobody to get its data from")}
 		}
 		aside, err := quorum.ReplaceNode(cfg.DataDir())
@@ -138,15 +138,15 @@ func runServer(ctx context.Context, o config.Options, replace bool, stdout, stde
 }
 
 // incomplete refuses settings that lack something.
-func incomplete(cfg *config.Config) error {
+func incomplete(cfg *settings.Config) error {
 	switch {
-	case cfg.Storage == config.External && len(cfg.Database.Servers) == 0:
+	case cfg.Storage == settings.External && len(cfg.Database.Servers) == 0:
 		instead := "start with -p embedded"
 		if cfg.Database.Platform != "" {
 			instead = "remove spring.datasource.platform and " + instead
 		}
 		return errors.New("configurations, users and namespaces are to be in a database, and none is named: set db.url, db.user and db.password in conf/application.properties, or " + instead + " to keep them on the nodes")
-	case cfg.Mode == config.Cluster && len(cfg.Peers)+len(cfg.Join) == 0:
+	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0:
 		why := ""
 		if cfg.ClusterSign != "" {
 			why = " (" + cfg.ClusterSign + ")"

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/javahome"
 	"nactor/cmd/nactor/node"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
 )
 
 // portPause is how often it is tried whether a Java node has given its ports back: clients notice
@@ -22,7 +22,7 @@ const portPause = 5 * time.Millisecond
 
 // succeedJava waits until a Java node that runs in the same home has given its ports back: whoever
 // starts a server there has it take that node's place. It returns at once where there is none.
-func succeedJava(ctx context.Context, cfg *config.Config, say func(text string)) error {
+func succeedJava(ctx context.Context, cfg *settings.Config, say func(text string)) error {
 	java, err := javahome.Find(cfg.Home)
 	if err != nil || java == nil {
 		return err
@@ -31,7 +31,7 @@ func succeedJava(ctx context.Context, cfg *config.Config, say func(text string))
 		return err // while that node still serves
 	}
 	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.RemotePort()}
-	if cfg.Mode == config.Cluster {
+	if cfg.Mode == settings.Cluster {
 		ports = append(ports, cfg.RaftPort())
 	}
 	said := false

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/config"
-	api "nactor/http/client"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/settings"
 )
 
 // usualServer is asked when nothing says which server is meant.
@@ -37,7 +37,7 @@ func (t *target) address() string {
 		}
 		return servers[0]
 	}
-	if dir, err := config.FindHome(""); err == nil {
+	if dir, err := settings.FindHome(""); err == nil {
 		if addr, err := addressOf(dataOf(dir)); err == nil {
 			return addr
 		}
@@ -59,7 +59,7 @@ func (t *target) get(ctx context.Context, path string, query url.Values) ([]byte
 	if t.server == "" {
 		body, err := newClient(t.address()).get(ctx, path, query)
 		if errors.As(err, &none) {
-			home, _ := config.FindHome("")
+			home, _ := settings.FindHome("")
 			return nil, fmt.Errorf("%w; name a server with --server host:port (the home here is %s)", err, home)
 		}
 		return body, err

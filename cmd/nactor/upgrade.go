@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	api "nactor/http/client"
-	"nactor/naming/switchover"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming/switchover"
 )
 
 func upgradeCommand() *cobra.Command {

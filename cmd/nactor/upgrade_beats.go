@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"nactor/distro"
-	"nactor/distro/handover"
-	"nactor/naming"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/naming"
 )
 
 // A Java node that cannot keep up hears of some instances late. Those that stay silent are dead.

@@ -10,17 +10,17 @@ import (
 	"slices"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/contents"
-	"nactor/distro/handover"
-	api "nactor/http/client"
+	"nactor/internal/backup"
+	"nactor/internal/migrate/distro/handover"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/settings"
 )
 
 // What follows are the steps of [replacement] that copy what Java nodes keep in themselves.
 
 // takeKept waits until the cluster of ours has what the last Java node keeps in itself.
 func (r *replacement) takeKept(ctx context.Context) (string, error) {
-	if r.cfg.Storage != config.Embedded {
+	if r.cfg.Storage != settings.Embedded {
 		return "they are in the common database", nil
 	}
 	if len(r.nodes().Nodes) > 1 {
@@ -60,7 +60,7 @@ func (r *replacement) sameConfigurations(ctx context.Context, java, ours *api.Cl
 	err := poll(ctx, 500*time.Millisecond, func() error {
 		var behind string
 		if r.copied, failed = java.Revision(ctx); failed == nil {
-			behind, failed = contents.Difference(ours.Contents(ctx, contents.Configurations), java.Contents(ctx, contents.Configurations))
+			behind, failed = backup.Difference(ours.Contents(ctx, backup.Configurations), java.Contents(ctx, backup.Configurations))
 		}
 		if behind == "" {
 			return nil
@@ -71,6 +71,6 @@ func (r *replacement) sameConfigurations(ctx context.Context, java, ours *api.Cl
 }
 
 func (r *replacement) importUsers(ctx context.Context, java *api.Client, to string) error {
-	m := mover{all: contents.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: r.operator}
-	return m.bring(ctx, []contents.Kind{contents.Users, contents.Permissions}, java.Contents, &report{out: io.Discard, rules: m.rules})
+	m := mover{all: backup.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: r.operator}
+	return m.bring(ctx, []backup.Kind{backup.Users, backup.Permissions}, java.Contents, &report{out: io.Discard, rules: m.rules})
 }

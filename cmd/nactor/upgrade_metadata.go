@@ -11,11 +11,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"nactor/cmd/nactor/javahome"
-	"nactor/distro/handover"
-	api "nactor/http/client"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // takeMetadata gives the clusters of services the metadata that only the disk of the last Java node tells, and returns how

@@ -21,15 +21,15 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/auth"
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/javahome"
 	"nactor/cmd/nactor/node"
-	"nactor/distro"
-	"nactor/distro/handover"
-	api "nactor/http/client"
-	"nactor/naming/switchover"
+	"nactor/internal/auth"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 )
 
 // place is a home and an address at which a Java node and one of ours take turns.
@@ -44,7 +44,7 @@ type place struct {
 	token, operator func() string
 	asked           map[askedAs]*client
 
-	cfg     *config.Config
+	cfg     *settings.Config
 	self    string            // ip:port, as the cluster knows the node
 	running *javahome.Process // the Java node; nil: it has stopped
 	members []handover.Member
@@ -54,7 +54,7 @@ type place struct {
 func (p *place) prepare() (err error) {
 	// Whoever reads the output may go, as head does. The command must not end halfway.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	if p.home, err = config.FindHome(p.home); err != nil {
+	if p.home, err = settings.FindHome(p.home); err != nil {
 		return &coded{exitUsage, err}
 	}
 	if p.running, err = javahome.Find(p.home); err != nil {
@@ -67,14 +67,14 @@ func (p *place) prepare() (err error) {
 	if known && owner != os.Geteuid() {
 		return &coded{exitUsage, fmt.Errorf("the files of this home belong to user %s: run this as the same user, as the next node has to write to them", userName(owner))}
 	}
-	p.cfg, err = config.Load(p.options())
+	p.cfg, err = settings.Load(p.options())
 	if err == nil {
 		err = cmp.Or(incomplete(p.cfg), node.CheckKey(p.cfg))
 	}
 	if err != nil {
 		return &coded{exitUsage, fmt.Errorf("the settings of this home do not suffice for Nactor: %w", err)}
 	}
-	p.self = config.Peer{Host: p.cfg.IP, Port: p.cfg.Port}.String()
+	p.self = settings.Peer{Host: p.cfg.IP, Port: p.cfg.Port}.String()
 	return p.signIn()
 }
 
@@ -101,7 +101,7 @@ func (p *place) signIn() error {
 	}
 	token := tokenFor(p.self)
 	if _, err := key.Verify(token, time.Now()); err != nil {
-		token = key.Sign(auth.Claims{User: config.FirstAdmin, Expires: time.Now().Add(a.TokenTTL)})
+		token = key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(a.TokenTTL)})
 	}
 	p.client.Token, p.token = token, func() string { return token }
 	p.operator = p.token
@@ -166,11 +166,11 @@ func (p *place) command() javahome.Command {
 }
 
 // options are those of the new server: what Java was told on its command line.
-func (p *place) options() config.Options {
-	o := config.Options{Home: p.home, Mode: string(config.Cluster), Storage: p.storage, Members: javahome.Members(p.home), Environ: p.environ()}
+func (p *place) options() settings.Options {
+	o := settings.Options{Home: p.home, Mode: string(settings.Cluster), Storage: p.storage, Members: javahome.Members(p.home), Environ: p.environ()}
 	c := p.command()
 	if c.Embedded() {
-		o.Storage = string(config.Embedded)
+		o.Storage = string(settings.Embedded)
 	}
 	if f := c.Functions(); f != "" {
 		o.Set = append(o.Set, "nacos.functionMode="+f)
@@ -252,7 +252,7 @@ func invalidToken(err error) bool {
 
 // takesShippedKey reports whether everybody can make tokens that a Java node takes.
 func (p *place) takesShippedKey(ctx context.Context, java string) bool {
-	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: config.FirstAdmin, Expires: time.Now().Add(time.Minute)})
+	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(time.Minute)})
 	c := newClientWith(java, api.Options{Timeout: askTime, Token: func() string { return token }})
 	defer c.Close()
 	_, err := c.Get(ctx, "/v1/auth/users", url.Values{"search": {"accurate"}, "pageNo": {"1"}, "pageSize": {"1"}})

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/auth"
-	"nactor/cmd/nactor/config"
-	"nactor/distro"
+	"nactor/internal/auth"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/settings"
 )
 
 // Java nodes that take other tokens run with a key that somebody has replaced since, or with the one that Nacos has built in.
@@ -32,7 +32,7 @@ func TestForeignKey(t *testing.T) {
 			}
 		}))
 		defer s.Close()
-		p := &place{client: &distro.Client{}, cfg: &config.Config{Access: config.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
+		p := &place{client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
 		if err := p.signIn(); err != nil {
 			t.Fatal(err)
 		}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/distro"
-	"nactor/distro/handover"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 )
 
 func upgradePreflightCommand() *cobra.Command {

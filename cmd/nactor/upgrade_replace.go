@@ -15,10 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/javahome"
 	"nactor/cmd/nactor/node"
-	"nactor/distro/handover"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
 )
 
 func upgradeReplaceCommand() *cobra.Command {
@@ -308,7 +308,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	args := []string{filepath.Join(r.home, "target", "nactor"), "server", "--home", r.home, "-m", string(config.Cluster)}
+	args := []string{filepath.Join(r.home, "target", "nactor"), "server", "--home", r.home, "-m", string(settings.Cluster)}
 	o := r.options()
 	if o.Storage != "" {
 		args = append(args, "-p", o.Storage)

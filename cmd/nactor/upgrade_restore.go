@@ -12,12 +12,12 @@ import (
 	"slices"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/javahome"
-	"nactor/contents"
-	"nactor/distro"
-	"nactor/distro/handover"
-	"nactor/naming"
+	"nactor/internal/backup"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/naming"
+	"nactor/internal/settings"
 )
 
 // What follows are the steps of [giveBack] that give the Java node what the others have.
@@ -25,7 +25,7 @@ import (
 // restoreKept gives the first Java node what it keeps in itself. The next ones get it from there. Users come
 // first: until then, everybody knows the password of an administrator.
 func (r *giveBack) restoreKept(ctx context.Context) (string, error) {
-	if r.cfg.Storage != config.Embedded {
+	if r.cfg.Storage != settings.Embedded {
 		return "they are in the common database", nil
 	}
 	if len(r.others) > 0 {
@@ -54,7 +54,7 @@ func (r *giveBack) restoreKept(ctx context.Context) (string, error) {
 // restoreConfigs makes the configurations of the first Java node those of ours. It is an error until there is
 // nothing to do.
 func (r *giveBack) restoreConfigs(ctx context.Context) error {
-	if r.cfg.Storage != config.Embedded {
+	if r.cfg.Storage != settings.Embedded {
 		return nil
 	}
 	n, err := r.otherNodes().RestoreConfigurations(ctx, r.askOurs(r.ours[0]).Client, r.self)
@@ -170,11 +170,11 @@ func (r *giveBack) serve(ctx context.Context) error {
 
 // keepConfigs has the Java node find the texts of the configurations that it has got from the others.
 func (r *giveBack) keepConfigs(ctx context.Context) error {
-	if r.cfg.Storage != config.Embedded {
+	if r.cfg.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
-	for o, err := range r.ask(r.others[0]).Contents(ctx, contents.Configurations) {
-		if _, untold := errors.AsType[*contents.Untold](err); untold {
+	for o, err := range r.ask(r.others[0]).Contents(ctx, backup.Configurations) {
+		if _, untold := errors.AsType[*backup.Untold](err); untold {
 			continue
 		}
 		if err != nil {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/javahome"
-	"nactor/distro/handover"
-	api "nactor/http/client"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	api "nactor/internal/nacosclient"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
 )

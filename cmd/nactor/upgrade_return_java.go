@@ -15,10 +15,10 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/javahome"
-	"nactor/distro"
-	"nactor/distro/handover"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
 )
 
 // What follows looks after the process of the Java node that [giveBack] has started.
@@ -34,7 +34,7 @@ func (r *giveBack) startJava(ctx context.Context) (string, error) {
 	} else {
 		c, err := javahome.Recall(r.home)
 		if errors.Is(err, fs.ErrNotExist) {
-			c, err = javahome.Usual(r.home, r.cfg.Storage == config.Embedded), nil
+			c, err = javahome.Usual(r.home, r.cfg.Storage == settings.Embedded), nil
 		}
 		if err != nil {
 			return "", err
@@ -52,7 +52,7 @@ func (r *giveBack) startJava(ctx context.Context) (string, error) {
 		if err := javahome.Returning(r.home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
-		r.open = len(r.others) == 0 && r.cfg.Storage == config.Embedded
+		r.open = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
 		if len(r.others) > 0 {
 			// It would answer clients before it has everything, and delete instances that it has not heard of since it
 			// began to start.

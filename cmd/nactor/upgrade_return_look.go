@@ -14,11 +14,11 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cmd/nactor/javahome"
-	"nactor/contents"
-	"nactor/distro"
-	"nactor/distro/handover"
-	"nactor/naming/switchover"
+	"nactor/internal/backup"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/naming/switchover"
 	"nactor/persistence/quorum"
 )
 
@@ -113,7 +113,7 @@ func (r *giveBack) lookAtJava(ctx context.Context) error {
 // lookAtOurs prepares to be the first Java node.
 func (r *giveBack) lookAtOurs(ctx context.Context) error {
 	ours := r.askOurs(r.ours[0])
-	for _, err := range ours.Contents(ctx, contents.Users) {
+	for _, err := range ours.Contents(ctx, backup.Users) {
 		if err != nil { // better now than when nobody serves here
 			return ours.explain(err)
 		}

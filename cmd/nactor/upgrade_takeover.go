@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/distro"
-	"nactor/distro/handover"
-	api "nactor/http/client"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	api "nactor/internal/nacosclient"
 )
 
 // What follows are the steps of [replacement] at which the Java node stops and ours takes its place.

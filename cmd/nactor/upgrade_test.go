@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
+	"nactor/test/proctest"
 )
 
 // upgrading is a server that tells where an upgrade stands.

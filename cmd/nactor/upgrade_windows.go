@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // errNotHere says why Java nodes are replaced on other systems only: their processes are looked into and stopped.
@@ -25,4 +25,4 @@ func notHere(use, short string) *cobra.Command {
 }
 
 // succeedJava waits for no Java node: none can be found here.
-func succeedJava(context.Context, *config.Config, func(string)) error { return nil }
+func succeedJava(context.Context, *settings.Config, func(string)) error { return nil }

@@ -15,9 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/auth"
-	"nactor/auth/access"
 	"nactor/cmd/nactor/node"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 )
 
 func userCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // The Makefile overrides both through the linker. The defaults serve a plain go build.
@@ -52,7 +52,7 @@ func versionCommand() *cobra.Command {
 				return nil
 			}
 			body, err := json.Marshal(map[string]string{
-				"nactorVersion": version, "nacosVersion": config.NacosVersion, "commit": commit,
+				"nactorVersion": version, "nacosVersion": settings.NacosVersion, "commit": commit,
 				"goVersion": runtime.Version(), "os": runtime.GOOS, "arch": runtime.GOARCH,
 			})
 			if err != nil {
@@ -67,5 +67,5 @@ func versionCommand() *cobra.Command {
 
 func versionLine() string {
 	return fmt.Sprintf("nactor %s (speaks as Nacos %s), commit %s, %s %s/%s",
-		version, config.NacosVersion, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+		version, settings.NacosVersion, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

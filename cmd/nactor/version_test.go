@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 func TestVersion(t *testing.T) {
@@ -27,7 +27,7 @@ func TestVersion(t *testing.T) {
 	code, stdout, _ := runHere("version", "--json")
 	var got map[string]string
 	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != 0 ||
-		got["nactorVersion"] != want || got["nacosVersion"] != config.NacosVersion || got["commit"] != commit {
+		got["nactorVersion"] != want || got["nacosVersion"] != settings.NacosVersion || got["commit"] != commit {
 		t.Errorf("version --json: exit %d, %v: %s", code, err, stdout)
 	}
 }

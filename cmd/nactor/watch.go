@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/term"
 
-	"nactor/naming/switchover"
+	"nactor/internal/naming/switchover"
 )
 
 // watchUpgrade shows where the upgrade stands every second, until it is interrupted. The server

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/storetest"
 )
 

@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 )

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
 )

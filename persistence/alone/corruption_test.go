@@ -12,12 +12,12 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/storetest"
+	"nactor/test/randtest"
 )
 
 // sample makes a store with enough records for a tree of several levels, and returns its

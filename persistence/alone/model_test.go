@@ -7,9 +7,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/storetest"
+	"nactor/test/randtest"
 )
 
 // Random batches leave what a map would hold, also after a restart.

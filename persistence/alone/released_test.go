@@ -4,11 +4,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"nactor/cmd/nactor/proctest"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
-// Homes of released versions open. cmd/nactor/proctest/released/README.md says what they have.
+// Homes of released versions open. test/proctest/released/README.md says what they have.
 func TestReleasedHomes(t *testing.T) {
 	for fixture, want := range map[string]int{"old-standalone": 34, "old-standalone-killed": 34, "new-standalone": 34, "04ea347-standalone": 11} {
 		t.Run(fixture, func(t *testing.T) {

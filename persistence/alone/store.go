@@ -12,11 +12,11 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/configs"
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/document"
+	"nactor/internal/files"
+	"nactor/internal/naming"
 	"nactor/persistence"
-	"nactor/persistence/document"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"

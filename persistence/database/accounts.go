@@ -4,7 +4,7 @@ import (
 	"context"
 	"database/sql"
 
-	"nactor/auth"
+	"nactor/internal/auth"
 )
 
 // accounts implements [auth.Store].

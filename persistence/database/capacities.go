@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"time"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // Capacity implements [configs.Store].

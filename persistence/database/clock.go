@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // datedByClock reports whether texts have the time of the database's clock, as since Nacos 2.4. Every Nacos before could

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"time"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // Bounds of what is read at once.

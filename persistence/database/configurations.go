@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // configurations implements [configs.Store]. What is read all the time comes from the copy.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/alone"
 )

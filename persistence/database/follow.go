@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // How often the database is asked for what others have changed.

@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"nactor/auth"
-	"nactor/cmd/nactor/proctest"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/test/proctest"
 )
 
 // testFollow checks that a node shows what another one has changed.

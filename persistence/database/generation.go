@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 )
 
 // generation is how the version of Nacos that a database belongs to keeps configurations in it.

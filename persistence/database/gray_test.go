@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/configs"
+	"nactor/internal/configs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/test/proctest"
 )
 
 // testGray checks a database of Nacos 2.5.1 or 3.x: releases are in a table of their own, everything public is there

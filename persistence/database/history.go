@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // History implements [configs.Store].

@@ -13,10 +13,10 @@ import (
 	"slices"
 	"time"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/files"
+	"nactor/internal/naming"
 )
 
 // lists are the small tables. A node has them in memory, and a copy in a file.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 )

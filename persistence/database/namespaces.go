@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // namespaces implements [naming.Namespaces].

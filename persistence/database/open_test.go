@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 )

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"nactor/auth"
-	"nactor/cmd/nactor/proctest"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/test/proctest"
 )
 
 // testOutage ends the server while configurations are published: what was acknowledged is there

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // releases has what tells one state of the beta and tag releases of a configuration from another. They are few, and

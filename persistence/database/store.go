@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/auth"
-	"nactor/configs"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/wake"
 	"nactor/persistence/alone"
-	"nactor/wake"
 )
 
 // Platform is a kind of database, as spring.datasource.platform names it.

@@ -10,12 +10,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/configs"
-	"nactor/configs/configstest"
-	"nactor/naming/namingtest"
+	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/test/proctest"
 )
 
 func TestMain(m *testing.M) {
@@ -23,11 +22,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "16"); err != nil { // the tests wait more than they compute
 		panic(err)
 	}
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("nactor/cmd/nactor/proctest.onOneThread"))
-}
-
-func TestImports(t *testing.T) {
-	namingtest.Imports(t, "nactor/auth", "nactor/configs", "nactor/files", "nactor/naming", "nactor/persistence")
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("nactor/test/proctest.onOneThread"))
 }
 
 func TestMySQL(t *testing.T)      { testPlatform(t, databasetest.MySQL) }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // rowKey returns which configuration a row is about. Java nodes write the public namespace as "", but "public"

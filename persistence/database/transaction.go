@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // master is the server that is used, and what is known of its tables.

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 	"go.etcd.io/bbolt"
 
-	"nactor/files"
+	"nactor/internal/files"
 )
 
 // create makes an empty database, under another name first: half a database is never found

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"nactor/files"
+	"nactor/internal/files"
 )
 
 const (

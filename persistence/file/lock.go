@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"nactor/files"
+	"nactor/internal/files"
 )
 
 // LockDir takes a directory for this process until the file is closed: two servers that

@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/cmd/nactor/proctest/randtest"
+	"nactor/test/randtest"
 )
 
 const pageSize = 4096

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // MinFree is how many bytes have to stay free on a disk, where nothing else is set.

@@ -18,9 +18,9 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"nactor/configs"
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/files"
+	"nactor/internal/naming"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/records"

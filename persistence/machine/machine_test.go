@@ -14,12 +14,12 @@ import (
 	"go.etcd.io/bbolt"
 	"pgregory.net/rapid"
 
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
+	"nactor/test/randtest"
 )
 
 // newMachine makes a state machine of its own, without fsync.

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 func (c *testCluster) follower() *testNode {

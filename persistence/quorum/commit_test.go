@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/naming"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
-	"nactor/wake"
+	"nactor/test/proctest"
 )
 
 func TestBeforeThereIsACluster(t *testing.T) {

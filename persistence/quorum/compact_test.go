@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/cmd/nactor/proctest"
 	"nactor/persistence/file"
+	"nactor/test/proctest"
 )
 
 // A few large entries are far below raft's thresholds, which count entries.

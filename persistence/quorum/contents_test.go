@@ -7,12 +7,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/auth"
-	"nactor/cmd/nactor/proctest"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 // What one node of a cluster publishes the others show and tell of, whoever leads.

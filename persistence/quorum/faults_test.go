@@ -15,9 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/cmd/nactor/proctest/randtest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/alone"
 	"nactor/persistence/file"
@@ -25,6 +23,8 @@ import (
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
+	"nactor/test/randtest"
 )
 
 // raftSample makes a cluster of one node, closed, with a log of several pages.

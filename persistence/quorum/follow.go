@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"nactor/internal/wake"
 	"nactor/persistence/records"
-	"nactor/wake"
 
 	"github.com/hashicorp/raft"
 )

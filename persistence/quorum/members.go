@@ -13,10 +13,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/naming"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
-	"nactor/wake"
 )
 
 // Server is a member of the cluster: its id, for good, and the address "host:port" where

@@ -15,13 +15,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/cmd/nactor/proctest"
 	"nactor/persistence"
 	"nactor/persistence/machine"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
-// Homes of released members open. cmd/nactor/proctest/released/README.md says what they have.
+// Homes of released members open. test/proctest/released/README.md says what they have.
 func TestReleasedMembers(t *testing.T) {
 	for fixture, want := range map[string]int{"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34, "04ea347-cluster": 11} {
 		t.Run(fixture, func(t *testing.T) {

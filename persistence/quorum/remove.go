@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Remove takes a node out of the cluster. It may be called on any member and returns when

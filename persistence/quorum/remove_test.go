@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/test/proctest"
 )
 
 func TestLeaderIsRemovedByItsSuccessor(t *testing.T) {

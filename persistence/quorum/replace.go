@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"nactor/files"
+	"nactor/internal/files"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"

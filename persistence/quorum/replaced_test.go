@@ -6,9 +6,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 // An empty node at the address of a dead member does not vote and does not answer in that

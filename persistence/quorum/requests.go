@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/entries"
 	"nactor/persistence/transport"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func TestAnswers(t *testing.T) {

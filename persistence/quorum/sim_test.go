@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/storetest"
 )
 

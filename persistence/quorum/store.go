@@ -16,18 +16,18 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
-	"nactor/configs"
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/document"
+	"nactor/internal/files"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
 	"nactor/persistence"
-	"nactor/persistence/document"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"
 	"nactor/persistence/records"
 	"nactor/persistence/transport"
-	"nactor/wake"
 )
 
 // Options configure a [Store].

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 // testCluster is a cluster of nodes in this process.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/cmd/nactor/proctest"
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/raftlog"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 // tear undoes the last write to the log of a stopped node by zeroing its meta page.

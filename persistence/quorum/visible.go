@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"nactor/wake"
+	"nactor/internal/wake"
 )
 
 // visible is the last log entry whose changes have reached OnApply. The database is ahead of it

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"

@@ -8,7 +8,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/files"
+	"nactor/internal/files"
 	"nactor/persistence/file"
 )
 

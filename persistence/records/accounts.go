@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"nactor/auth"
-	"nactor/persistence/document"
+	"nactor/internal/auth"
+	"nactor/internal/document"
+	"nactor/internal/wake"
 	"nactor/persistence/file"
-	"nactor/wake"
 )
 
 // Accounts keeps users, roles and permissions in one document: they are few, and each change

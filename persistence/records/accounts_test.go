@@ -3,8 +3,8 @@ package records
 import (
 	"testing"
 
-	"nactor/auth"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/naming"
 )
 
 func openAccounts(t *testing.T, d Documents) *Accounts {

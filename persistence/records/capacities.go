@@ -7,8 +7,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

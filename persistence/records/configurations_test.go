@@ -6,8 +6,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/configs"
-	"nactor/configs/configstest"
+	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
 	"nactor/persistence/file"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
 )

@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 	"nactor/persistence/file"
 )
 

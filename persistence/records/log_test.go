@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"nactor/configs"
+	"nactor/internal/configs"
 	"nactor/persistence/file"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 	"go.etcd.io/bbolt"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

@@ -3,7 +3,7 @@ package records
 import (
 	"encoding/json"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

@@ -11,12 +11,12 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/cmd/nactor/proctest"
 	"nactor/persistence/file"
+	"nactor/test/proctest"
 )
 
 // Of each record that a released version has stored this release reads all that is in it: written
-// again it is the same. cmd/nactor/proctest/released/README.md says what there is.
+// again it is the same. test/proctest/released/README.md says what there is.
 func TestReleasedRecords(t *testing.T) {
 	// The bucket of settings also holds configs, documents and accounts.
 	counts := func(services, instances, overlays, settings int) map[string]int {

@@ -7,7 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

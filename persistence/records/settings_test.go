@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 func settings(t *testing.T, l *testLog, onChange ...func(*naming.Switches)) *Settings {

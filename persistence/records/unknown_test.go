@@ -7,10 +7,10 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/auth"
-	"nactor/auth/authtest"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/authtest"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
 )

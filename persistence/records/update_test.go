@@ -5,9 +5,9 @@ import (
 	"errors"
 	"testing"
 
-	"nactor/auth"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // writer is a node that writes to a log.

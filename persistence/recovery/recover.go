@@ -11,9 +11,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/files"
+	"nactor/internal/document"
+	"nactor/internal/files"
 	"nactor/persistence/alone"
-	"nactor/persistence/document"
 	"nactor/persistence/file"
 	"nactor/persistence/raftlog"
 )

@@ -12,9 +12,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/naming"
+	"nactor/internal/document"
+	"nactor/internal/naming"
 	"nactor/persistence/alone"
-	"nactor/persistence/document"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"nactor/persistence/document"
+	"nactor/internal/document"
 )
 
 // What root leaves when it is interrupted at the prompt, the server's user can clean up.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"nactor/files"
+	"nactor/internal/files"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"

@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 	"nactor/persistence/file"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/naming"
+	"nactor/internal/naming"
 )
 
 // Removed is a node that an operator has removed for good.

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"nactor/auth"
-	"nactor/http/client"
+	"nactor/internal/auth"
+	"nactor/internal/nacosclient"
 )
 
 // askTime is how long a node may say nothing.
@@ -51,7 +51,7 @@ type setup struct {
 }
 
 // Cluster looks at a running server and at all nodes of its cluster. The server may also be a load balancer in front of them.
-func Cluster(ctx context.Context, server string, o client.Options) []Finding {
+func Cluster(ctx context.Context, server string, o nacosclient.Options) []Finding {
 	o.Timeout = askTime
 	first := look(ctx, server, o)
 	if first.silent != nil {
@@ -88,8 +88,8 @@ type shownNode struct {
 	}
 }
 
-func nodes(ctx context.Context, server string, o client.Options) ([]shownNode, error) {
-	c := client.New(server, o)
+func nodes(ctx context.Context, server string, o nacosclient.Options) ([]shownNode, error) {
+	c := nacosclient.New(server, o)
 	defer c.Close()
 	var answer struct{ Data []shownNode }
 	body, err := c.Get(ctx, "/v1/core/cluster/nodes", nil)
@@ -100,12 +100,12 @@ func nodes(ctx context.Context, server string, o client.Options) ([]shownNode, e
 }
 
 // look asks a node everything that is asked of each.
-func look(ctx context.Context, server string, o client.Options) member {
-	c := client.New(server, o)
+func look(ctx context.Context, server string, o nacosclient.Options) member {
+	c := nacosclient.New(server, o)
 	defer c.Close()
 	m := member{address: c.Name()}
 	_, err := c.Get(ctx, "/v1/console/health/readiness", nil)
-	if refusal, ok := errors.AsType[*client.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*nacosclient.Refusal](err); ok {
 		m.notReady = refusal.Reason
 	} else if err != nil {
 		m.silent = err
@@ -121,7 +121,7 @@ func look(ctx context.Context, server string, o client.Options) member {
 	asked := time.Now()
 	list, err := nodes(ctx, server, o)
 	here := asked.Add(time.Since(asked) / 2)
-	refusal, ok := errors.AsType[*client.Refusal](err)
+	refusal, ok := errors.AsType[*nacosclient.Refusal](err)
 	m.refused = ok && refusal.Status == http.StatusForbidden
 	m.sees = map[string]string{}
 	for _, n := range list {
@@ -173,7 +173,7 @@ func read(text string) (metrics map[string]float64, release string) {
 
 // tryShipped signs in with what everybody knows of Nacos.
 func (m *member) tryShipped(ctx context.Context, server string) {
-	stranger := client.New(server, client.Options{Timeout: askTime})
+	stranger := nacosclient.New(server, nacosclient.Options{Timeout: askTime})
 	defer stranger.Close()
 	_, err := stranger.Form(ctx, http.MethodPost, "/v1/auth/users/login", url.Values{"username": {"nacos"}, "password": {"nacos"}})
 	m.shippedUser = err == nil
@@ -181,7 +181,7 @@ func (m *member) tryShipped(ctx context.Context, server string) {
 		return
 	}
 	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
-	forger := client.New(server, client.Options{Timeout: askTime, Token: func() string { return token }})
+	forger := nacosclient.New(server, nacosclient.Options{Timeout: askTime, Token: func() string { return token }})
 	defer forger.Close()
 	_, err = forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
 	m.shippedKey = err == nil

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"strings"
 
-	"nactor/cmd/nactor/config"
 	"nactor/cmd/nactor/node"
-	"nactor/files"
+	"nactor/internal/files"
+	"nactor/internal/settings"
 )
 
 // Home looks at the settings and the disk of a home. cfg and err are what reading the settings has led to.
-func Home(cfg *config.Config, err error) (out []Finding) {
+func Home(cfg *settings.Config, err error) (out []Finding) {
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
 			out = append(out, say("settings", Wrong, strings.TrimSpace(line), "the server does not start with it: mend it"))
@@ -36,7 +36,7 @@ func Home(cfg *config.Config, err error) (out []Finding) {
 // logFiles is how many files of logs grow.
 const logFiles = 5
 
-func disk(cfg *config.Config) []Finding {
+func disk(cfg *settings.Config) []Finding {
 	free, err := files.Free(cfg.Home)
 	logs := int64(cfg.Logging.MaxSizeMB) << 20 * int64(cfg.Logging.MaxFiles+1) * logFiles
 	found := fmt.Sprintf("%d MB are free for %s", free>>20, cfg.Home)
@@ -53,7 +53,7 @@ func disk(cfg *config.Config) []Finding {
 
 // Between tries whether a node with these settings could work with others, which are named by their HTTP addresses, and with its
 // database.
-func Between(ctx context.Context, cfg *config.Config, others []string) (out []Finding) {
+func Between(ctx context.Context, cfg *settings.Config, others []string) (out []Finding) {
 	if err := node.Check(ctx, cfg, nil); err != nil {
 		return []Finding{say("settings", Wrong, err.Error(), "")}
 	}

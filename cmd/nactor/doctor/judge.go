@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/distro/handover"
-	"nactor/naming/switchover"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/naming/switchover"
 )
 
 // Finding is the result of one check, as that of an upgrade.
@@ -36,7 +36,7 @@ const fewFiles = 10_000
 
 // judge says what the members of a cluster look like. The one that was asked first may be a load balancer.
 func judge(all []member) (out []Finding) {
-	for _, check := range []func([]member) []Finding{members, views, ports, clocks, releases, settings, limits, signIn} {
+	for _, check := range []func([]member) []Finding{members, views, ports, clocks, releases, checkSettings, limits, signIn} {
 		out = append(out, check(all)...)
 	}
 	return out
@@ -139,7 +139,7 @@ func releases(all []member) []Finding {
 		})
 }
 
-func settings(all []member) []Finding {
+func checkSettings(all []member) []Finding {
 	const same = "make conf/application.properties the same on all nodes, and restart them one by one"
 	return slices.Concat(
 		differ(all, "settings", Wrong, same, func(m member) string { return "nacos.core.auth.enabled=" + m.SignIn }),

@@ -12,12 +12,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/auth"
-	"nactor/auth/access"
-	"nactor/cmd/nactor/config"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/document"
+	"nactor/internal/naming"
+	"nactor/internal/settings"
 	"nactor/persistence"
-	"nactor/persistence/document"
 )
 
 // openAccess decides who may do what.
@@ -187,7 +187,7 @@ func (n *Node) newAdmin() (auth.Change, error) {
 	if n.cfg.Access.AdminPassword == "" || n.access.Accounts().HasAdmin() {
 		return nil, nil
 	}
-	u, err := n.access.NewUser(config.FirstAdmin, n.cfg.Access.AdminPassword, true)
+	u, err := n.access.NewUser(settings.FirstAdmin, n.cfg.Access.AdminPassword, true)
 	if err != nil {
 		return nil, err
 	}

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"nactor/cluster"
-	"nactor/contents"
+	"nactor/internal/backup"
 )
 
 // age says how old this node's data may be.
-func (n *Node) age() (a contents.Age) {
+func (n *Node) age() (a backup.Age) {
 	if n.raft == nil {
 		return a
 	}

@@ -3,11 +3,11 @@ package node
 import (
 	"context"
 
-	"nactor/bridge"
 	"nactor/cluster/protocol"
-	"nactor/contents/server"
 	"nactor/http"
-	"nactor/naming"
+	"nactor/internal/backup/server"
+	"nactor/internal/migrate/bridge"
+	"nactor/internal/naming"
 )
 
 var _ http.Bridge = (*Node)(nil)

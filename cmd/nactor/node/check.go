@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 	"nactor/persistence/database"
 )
 
@@ -17,12 +17,12 @@ const checkTime = 3 * time.Second
 
 // Check returns why a node could not serve with these settings beside others of its cluster, which are named by their
 // HTTP addresses. Whoever is to take the place of a node that serves finds it out beforehand.
-func Check(ctx context.Context, cfg *config.Config, others []string) error {
+func Check(ctx context.Context, cfg *settings.Config, others []string) error {
 	key, err := clusterKey(cfg)
 	if err != nil {
 		return err
 	}
-	if cfg.Storage == config.External {
+	if cfg.Storage == settings.External {
 		if err := database.Check(ctx, databaseOptions(cfg)); err != nil {
 			return fmt.Errorf("the database cannot be used with the settings of this home: %w", err)
 		}
@@ -36,7 +36,7 @@ func Check(ctx context.Context, cfg *config.Config, others []string) error {
 }
 
 // checkPorts connects to all ports that a node uses at another one. A peer with another key does not get past raft's.
-func checkPorts(ctx context.Context, cfg *config.Config, key guard.Key, address string) error {
+func checkPorts(ctx context.Context, cfg *settings.Config, key guard.Key, address string) error {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return err

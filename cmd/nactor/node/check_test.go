@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // peer stands for another node of ours: it listens at the ports that a node uses at others, at all but one of these.
@@ -48,8 +48,8 @@ func peer(t *testing.T, key, closed string) (address string) {
 // Whoever replaces a node learns before it stops that the new one could not join the others.
 func TestCheck(t *testing.T) {
 	const key = "0123456789-the-same-key"
-	cfg := &config.Config{Mode: config.Cluster, Storage: config.Embedded, IP: "127.0.0.1", Port: 8848, ClusterKey: key,
-		Peers: []config.Peer{{Host: "127.0.0.1", Port: 8848}}}
+	cfg := &settings.Config{Mode: settings.Cluster, Storage: settings.Embedded, IP: "127.0.0.1", Port: 8848, ClusterKey: key,
+		Peers: []settings.Peer{{Host: "127.0.0.1", Port: 8848}}}
 	if err := Check(t.Context(), cfg, []string{peer(t, key, "")}); err != nil {
 		t.Error(err)
 	}
@@ -61,8 +61,8 @@ func TestCheck(t *testing.T) {
 			t.Errorf("the port of %s is closed: %v", closed, err)
 		}
 	}
-	cfg.Storage = config.External
-	cfg.Database = config.Database{Platform: config.MySQL, Servers: []string{"nacos:secret@tcp(127.0.0.1:1)/nacos"}}
+	cfg.Storage = settings.External
+	cfg.Database = settings.Database{Platform: settings.MySQL, Servers: []string{"nacos:secret@tcp(127.0.0.1:1)/nacos"}}
 	if err := Check(t.Context(), cfg, nil); err == nil || !strings.Contains(err.Error(), "the database cannot be used") || strings.Contains(err.Error(), "secret") {
 		t.Errorf("no database: %v", err)
 	}

@@ -10,10 +10,10 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/grpc"
-	"nactor/naming/switchover"
-	"nactor/tlsport"
+	"nactor/internal/grpc"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
+	"nactor/internal/tlsport"
 )
 
 // listenForClients takes the port of 2.x clients. A node of 1.X has none.
@@ -26,7 +26,7 @@ func (n *Node) listenForClients() (err error) {
 }
 
 // listen takes a port of clients. The error names the setting that is at fault.
-func (n *Node) listen(what string, port int, t config.TLS) (net.Listener, error) {
+func (n *Node) listen(what string, port int, t settings.TLS) (net.Listener, error) {
 	var encrypted *tls.Config
 	if t.Enabled {
 		var err error

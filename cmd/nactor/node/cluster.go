@@ -18,7 +18,7 @@ import (
 	"nactor/actors/replication"
 	"nactor/cluster"
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // ports between nodes, as this node advertises them.
@@ -35,13 +35,13 @@ func (n *Node) self() cluster.Member {
 
 // CheckKey is an error when the nodes of a cluster could not trust each other. A server that waits for its
 // ports finds out beforehand.
-func CheckKey(cfg *config.Config) error {
+func CheckKey(cfg *settings.Config) error {
 	_, err := clusterKey(cfg)
 	return err
 }
 
 // clusterKey returns the key by which the nodes trust each other.
-func clusterKey(cfg *config.Config) (key guard.Key, err error) {
+func clusterKey(cfg *settings.Config) (key guard.Key, err error) {
 	if !configured(cfg) {
 		return key, nil
 	}
@@ -337,4 +337,4 @@ const readyPause = 100 * time.Millisecond
 const handOverTime = 10 * time.Second
 
 // configured reports whether the node is one of several.
-func configured(c *config.Config) bool { return c.Mode == config.Cluster }
+func configured(c *settings.Config) bool { return c.Mode == settings.Cluster }

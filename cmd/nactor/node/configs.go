@@ -7,10 +7,10 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/query"
-	"nactor/cmd/nactor/config"
-	"nactor/configs"
-	"nactor/configs/service"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
+	"nactor/internal/settings"
 )
 
 // openConfigs reads the configurations, and follows what other nodes publish until the node stops.
@@ -19,7 +19,7 @@ func (n *Node) openConfigs() (err error) {
 	if n.raft != nil {
 		cfg.Cleans = n.raft.IsLeader
 	}
-	if n.raft != nil && n.cfg.Storage == config.Embedded { // a database has what Java nodes have
+	if n.raft != nil && n.cfg.Storage == settings.Embedded { // a database has what Java nodes have
 		cfg.Store = awaiting{cfg.Store, n}
 	}
 	if n.configs, err = service.New(cfg); err != nil {

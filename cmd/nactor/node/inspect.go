@@ -15,11 +15,11 @@ import (
 	"nactor/actors/service"
 	"nactor/cluster"
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
-	"nactor/grpc"
 	"nactor/http"
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/grpc"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 )
 
 var (
@@ -110,7 +110,7 @@ func (n *Node) Members() []http.Member {
 }
 
 func (n *Node) listed(addr string) bool {
-	return slices.ContainsFunc(n.cfg.Peers, func(p config.Peer) bool { return p.String() == addr })
+	return slices.ContainsFunc(n.cfg.Peers, func(p settings.Peer) bool { return p.String() == addr })
 }
 
 // Store implements http.Members.

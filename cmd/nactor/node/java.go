@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"nactor/actors/upgrade"
-	"nactor/cmd/nactor/config"
-	"nactor/contents/server"
-	"nactor/distro"
-	"nactor/distro/observer"
 	"nactor/http"
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/backup/server"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 	"nactor/persistence/quorum"
 )
 
@@ -38,7 +38,7 @@ func (n *Node) openJavaNodes() error {
 	j.resolve()
 	client := &nethttp.Client{Transport: &nethttp.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	o, err := observer.New(observer.Config{
-		Logger: n.logs.Naming, Self: config.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String(), Listed: j.listed, Others: j.others,
+		Logger: n.logs.Naming, Self: settings.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String(), Listed: j.listed, Others: j.others,
 		Client: &distro.Client{HTTP: client, IdentityKey: n.cfg.Access.Identity.Header, IdentityValue: n.cfg.Access.Identity.Value}, HTTP: client,
 		Store: n.raft, HasStore: n.raft.HasState, Decides: n.raft.IsLeader, New: j.unused, Served: j.served,
 		MayFollow: j.mayFollow, Follow: func(observer.Lead) { j.judge() }, Registry: n.services.Router, Reader: n.views,
@@ -181,7 +181,7 @@ func (j *javaNodes) Substitute() bool {
 
 // KeepConfigurations implements http.JavaNodes.
 func (j *javaNodes) KeepConfigurations() bool {
-	return j.Lead() && j.node.cfg.Storage == config.Embedded
+	return j.Lead() && j.node.cfg.Storage == settings.Embedded
 }
 
 // awaited returns the address of a Java node that has gone by itself and may come back, "" if there is none.
@@ -201,7 +201,7 @@ func (j *javaNodes) awaited() string {
 // KeepAccounts implements http.JavaNodes. Where nobody has to sign in, users are of use only to operators,
 // and each make has its own.
 func (j *javaNodes) KeepAccounts() bool {
-	return (j.Lead() || j.Substitute()) && j.node.cfg.Storage == config.Embedded && j.node.cfg.Access.Required
+	return (j.Lead() || j.Substitute()) && j.node.cfg.Storage == settings.Embedded && j.node.cfg.Access.Required
 }
 
 // judge has this node judge the health of instances, or leave it to the Java nodes.
@@ -223,7 +223,7 @@ func (j *javaNodes) mayFollow(ctx context.Context) error {
 		}
 		return naming.Unavailable("the cluster runs as 2.0; it goes back to 1.X by itself some seconds after a Java node of 1.X has started at a listed address; try again then")
 	}
-	if j.node.cfg.Storage != config.Embedded {
+	if j.node.cfg.Storage != settings.Embedded {
 		return nil
 	}
 	if j.node.cfg.Access.Required {

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/cmd/nactor/config"
-	"nactor/grpc"
-	"nactor/textfile"
+	"nactor/internal/grpc"
+	"nactor/internal/settings"
+	"nactor/internal/textfile"
 )
 
 // limitRule is Nacos's file of limits for clients of 2.x, data/loader/limitRule, over the
@@ -32,7 +32,7 @@ type limitRule struct {
 // ruleEvery is how often the file is looked at.
 const ruleEvery = 3 * time.Second
 
-func newLimitRule(cfg *config.Config, log *slog.Logger) *limitRule {
+func newLimitRule(cfg *settings.Config, log *slog.Logger) *limitRule {
 	r := &limitRule{
 		path: filepath.Join(cfg.DataDir(), "loader", "limitRule"), log: log,
 		base: grpc.Limits{Total: cfg.GRPCMaxClients, PerAddress: cfg.GRPCMaxPerIP},

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/cmd/nactor/config"
+	"nactor/internal/settings"
 )
 
 // Nacos's file of limits lies over the properties, and is followed; one that cannot be read
 // changes nothing.
 func TestLimitRule(t *testing.T) {
-	cfg := &config.Config{Home: t.TempDir(), GRPCMaxClients: 100, GRPCMaxPerIP: 7}
+	cfg := &settings.Config{Home: t.TempDir(), GRPCMaxClients: 100, GRPCMaxPerIP: 7}
 	var log strings.Builder
 	r := newLimitRule(cfg, slog.New(slog.NewTextHandler(&log, nil)))
 	const none = `{"monitorIpList":[],"countLimit":100,"countLimitPerClientIpDefault":7,"countLimitPerClientIp":{},"countLimitPerClientApp":{}}`

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"nactor/actors/connections"
-	"nactor/files"
-	"nactor/grpc"
 	"nactor/http"
-	"nactor/naming"
+	"nactor/internal/files"
+	"nactor/internal/grpc"
+	"nactor/internal/naming"
 )
 
 // loader is the node as http.Loader, for operators.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"nactor/budget"
+	"nactor/internal/budget"
 )
 
 // memoryForRequests returns the budget of large requests: half of what this process may use. The other half is for the

@@ -16,35 +16,35 @@ import (
 	"nactor/actors"
 	"nactor/actors/clock"
 	"nactor/actors/connections"
-	"nactor/actors/probe"
+	"nactor/actors/push"
+	"nactor/actors/replica"
 	"nactor/actors/upgrade"
-	"nactor/auth/access"
-	"nactor/bridge"
-	"nactor/budget"
 	"nactor/cluster"
 	"nactor/cluster/guard"
-	"nactor/cmd/nactor/config"
-	"nactor/cmd/nactor/logging"
-	"nactor/configs/notify"
-	"nactor/configs/service"
 	"nactor/docs/api"
-	"nactor/grpc"
 	"nactor/http"
-	"nactor/naming"
-	"nactor/naming/wire"
+	"nactor/internal/auth/access"
+	"nactor/internal/budget"
+	"nactor/internal/configs/notify"
+	"nactor/internal/configs/service"
+	"nactor/internal/document"
+	"nactor/internal/grpc"
+	"nactor/internal/healthcheck"
+	"nactor/internal/logging"
+	"nactor/internal/migrate/bridge"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+	"nactor/internal/settings"
+	"nactor/internal/wake"
 	"nactor/persistence/database"
-	"nactor/persistence/document"
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
 	"nactor/persistence/voters"
-	"nactor/push"
-	"nactor/replica"
-	"nactor/wake"
 )
 
 // Options are what a node is made from.
 type Options struct {
-	Config *config.Config
+	Config *settings.Config
 	Logs   *logging.Logs
 	// Serving is called once, when HTTP is answered, if only to say what the node waits for. An
 	// error ends the start. nil: nobody wants to know.
@@ -55,7 +55,7 @@ type Options struct {
 
 // Node is a running node.
 type Node struct {
-	cfg             *config.Config
+	cfg             *settings.Config
 	logs            *logging.Logs
 	release         prometheus.Labels // of this program
 	listener        net.Listener
@@ -76,7 +76,7 @@ type Node struct {
 	clientsListener net.Listener
 	clientFront     atomic.Pointer[grpc.Server] // nil: a node of 1.X
 	clientRequests  *prometheus.SummaryVec
-	prober          *probe.Prober
+	prober          *healthcheck.Prober
 	front           *http.Server
 	access          *access.Control
 	memory          *budget.Budget // for large requests
@@ -162,7 +162,7 @@ func Start(ctx context.Context, o Options) (_ *Node, err error) {
 		}
 	})
 	rules := n.rules(n.settings.Switches())
-	n.prober = probe.New(probe.Config{
+	n.prober = healthcheck.New(healthcheck.Config{
 		Logger: n.logs.Naming, Switches: n.checkSwitches, ThisHost: n.cfg.CheckThisHost,
 		Report: func(ctx context.Context, key naming.Key, cmd naming.SetHealth) error {
 			_, err := n.services.Router.Do(ctx, key, cmd)
@@ -264,7 +264,7 @@ func (n *Node) serve(serving func(addr string) error) error {
 	n.measure(metrics)
 	front := http.Config{
 		Logger: n.logs.Main, Registry: n.services.Router, Reader: n.views, Structures: n.services.Asker, Subscriptions: n.views, Audience: n.services.Asker, Settings: n.platform.Settings(n.upgradeSettings()),
-		Configs: n.configs, Listeners: n.configListeners(), Members: n, Upgrade: n, Bridge: n, Access: n.access, By1X: n.by1X, Owner: n.owner, SetLogLevel: n.logs.SetLevel, Inspector: n, Loader: loader{n}, Pushes: n.pushes, Checks: n.checks, Metrics: metrics, OpenAPI: api.OpenAPI, Version: n.cfg.AsVersion, Functions: n.cfg.Functions, Standalone: n.cfg.Mode == config.Standalone,
+		Configs: n.configs, Listeners: n.configListeners(), Members: n, Upgrade: n, Bridge: n, Access: n.access, By1X: n.by1X, Owner: n.owner, SetLogLevel: n.logs.SetLevel, Inspector: n, Loader: loader{n}, Pushes: n.pushes, Checks: n.checks, Metrics: metrics, OpenAPI: api.OpenAPI, Version: n.cfg.AsVersion, Functions: n.cfg.Functions, Standalone: n.cfg.Mode == settings.Standalone,
 		Database: n.store.Writable, Age: n.age, Memory: n.memory, TrustedCIDRs: n.cfg.PushTrusted, Limits: http.Limits{Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP}, Identity: http.Identity(n.cfg.Access.Identity),
 	}
 	front.SyncStore, front.SyncConfigs = n.syncStore, n.syncPlatform

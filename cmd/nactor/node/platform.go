@@ -11,11 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/auth"
-	"nactor/cmd/nactor/config"
-	"nactor/configs"
-	"nactor/configs/notify"
-	"nactor/naming"
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/notify"
+	"nactor/internal/naming"
+	"nactor/internal/settings"
 	"nactor/persistence/database"
 	"nactor/persistence/records"
 )
@@ -53,7 +53,7 @@ func (n *Node) syncPlatform(ctx context.Context) error {
 // openPlatform opens the database that is configured, or finds the place for platform data in the node's own
 // store.
 func (n *Node) openPlatform(ctx context.Context) error {
-	if n.cfg.Storage != config.External {
+	if n.cfg.Storage != settings.External {
 		accounts, err := records.OpenAccounts(n.store)
 		n.platform = embedded{n.store.Configurations(), accounts}
 		return err
@@ -74,7 +74,7 @@ func (n *Node) openPlatform(ctx context.Context) error {
 	return nil
 }
 
-func databaseOptions(cfg *config.Config) database.Options {
+func databaseOptions(cfg *settings.Config) database.Options {
 	d := cfg.Database
 	return database.Options{Platform: database.Platform(d.Platform), Servers: d.Servers, MaxOpen: d.MaxOpen, MaxIdle: d.MaxIdle, ConnectTimeout: d.ConnectTimeout, IdleTime: d.IdleTime, LifeTime: d.LifeTime}
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"nactor/actors"
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/files"
+	"nactor/internal/naming"
 )
 
 // A standalone server writes its ephemeral instances down for its next start: all of them to InstancesFile when it stops,

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"nactor/files"
-	"nactor/naming"
+	"nactor/internal/document"
+	"nactor/internal/files"
+	"nactor/internal/naming"
 	"nactor/persistence"
-	"nactor/persistence/document"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
 )

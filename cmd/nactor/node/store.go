@@ -12,8 +12,8 @@ import (
 
 	"nactor/cluster"
 	"nactor/cluster/guard"
-	"nactor/configs"
-	"nactor/naming"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
 	"nactor/persistence"
 	"nactor/persistence/alone"
 	"nactor/persistence/quorum"

@@ -11,8 +11,8 @@ import (
 	"nactor/actors/upgrade"
 	"nactor/cluster"
 	"nactor/http"
-	"nactor/naming"
-	"nactor/naming/switchover"
+	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 	"nactor/persistence/records"
 )
 

@@ -1,5 +1,5 @@
 // The pages, in the order of the menu. To add one, write a module such as namespaces.js, put it here, its Chinese texts
-// into zh.js, and a line into the list in cmd/nactor/consoletest/pages_test.go.
+// into zh.js, and a line into the list in test/console/pages_test.go.
 //
 // A module exports title(query) and view(data, query), and what else it needs of these:
 //   load(query, signal)  what view shows; asked for again after a pause, as long as somebody looks

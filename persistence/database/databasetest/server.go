@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cmd/nactor/proctest"
+	"nactor/test/proctest"
 )
 
 // The platforms, as spring.datasource.platform names them.

@@ -1,0 +1,126 @@
+package push
+
+import (
+	"net/netip"
+	"sync"
+	"time"
+
+	"nactor/actors/replica"
+	"nactor/internal/naming"
+)
+
+// coalescer turns a burst of notices about one service into two: the first goes out at once,
+// the others as one when a fixed delay is over (Nacos's push delay, 500 ms, which Nacos also
+// keeps the first one for). A new subscriber, who has just been answered, is told after the
+// delay. At most one notice a service and one a new subscriber waits at any time.
+type coalescer struct {
+	delay time.Duration
+	out   func([]replica.Notice)
+
+	mu      sync.Mutex
+	queue   []*pending // the delay is fixed: first in, first due
+	waiting map[waiter]*pending
+	timer   *time.Timer
+	closed  bool
+}
+
+// pending is a notice that is told when it is due, if it is wanted until then.
+type pending struct {
+	replica.Notice
+	due    time.Time
+	wanted bool
+}
+
+type waiter struct {
+	key      naming.Key
+	addr     netip.AddrPort // of a new subscriber; zero for all
+	clusters string         // that it has subscribed to
+}
+
+func waiterFor(n replica.Notice) waiter {
+	w := waiter{key: n.Key}
+	if n.New != nil {
+		w.addr, w.clusters = n.New.Addr, n.New.Clusters
+	}
+	return w
+}
+
+// newCoalescer returns a coalescer that calls out with the notices that are due, one call
+// at a time. out must return at once.
+func newCoalescer(delay time.Duration, out func([]replica.Notice)) *coalescer {
+	return &coalescer{delay: delay, out: out, waiting: map[waiter]*pending{}}
+}
+
+// Add takes a notice, unless the same one is waiting already. It returns at once.
+func (c *coalescer) Add(n replica.Notice) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return
+	}
+	if p := c.waiting[waiterFor(n)]; p != nil {
+		p.wanted = true
+		return
+	}
+	c.wait(n, n.New != nil, time.Now())
+	if n.New == nil {
+		c.out([]replica.Notice{n})
+	}
+}
+
+// wait begins the delay of a notice.
+func (c *coalescer) wait(n replica.Notice, wanted bool, now time.Time) {
+	p := &pending{n, now.Add(c.delay), wanted}
+	c.waiting[waiterFor(n)] = p
+	c.queue = append(c.queue, p)
+	if len(c.queue) == 1 {
+		c.arm(c.delay)
+	}
+}
+
+// Close drops what waits; out is not called any more once it has returned.
+func (c *coalescer) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closed, c.queue = true, nil
+	if c.timer != nil {
+		c.timer.Stop()
+	}
+}
+
+func (c *coalescer) arm(d time.Duration) {
+	if c.timer == nil {
+		c.timer = time.AfterFunc(d, c.fire)
+		return
+	}
+	c.timer.Reset(d)
+}
+
+func (c *coalescer) fire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return
+	}
+	now := time.Now()
+	var due []replica.Notice
+	for len(c.queue) > 0 && !c.queue[0].due.After(now) {
+		p := c.queue[0]
+		c.queue[0] = nil
+		c.queue = c.queue[1:]
+		delete(c.waiting, waiterFor(p.Notice))
+		if !p.wanted {
+			continue // the service is quiet again
+		}
+		due = append(due, p.Notice)
+		if p.New == nil {
+			c.wait(p.Notice, false, now)
+		}
+	}
+	if len(c.queue) > 0 {
+		c.arm(c.queue[0].due.Sub(now))
+	}
+	if len(due) > 0 {
+		c.out(due)
+	}
+}

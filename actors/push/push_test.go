@@ -1,0 +1,318 @@
+package push_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"nactor/actors/push"
+	"nactor/actors/replica"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
+
+// pushRig is a push actor over a replica that the test changes itself.
+type pushRig struct {
+	views    *replica.Views
+	push     *push.Push
+	switches atomic.Pointer[naming.Switches]
+	padding  string // makes packets large
+}
+
+const pushDelay = 20 * time.Millisecond
+
+// startPush starts one that never repeats a packet.
+func startPush(t *testing.T) *pushRig {
+	t.Helper()
+	return startPushWith(t, time.Hour)
+}
+
+func startPushWith(t *testing.T, ackTimeout time.Duration) *pushRig {
+	t.Helper()
+	quiet := slog.New(slog.DiscardHandler)
+	system := actor.NewActorSystemWithConfig(actor.Configure(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet })))
+	t.Cleanup(system.Shutdown)
+	r := &pushRig{}
+	r.switches.Store(naming.DefaultSwitches())
+	r.views = replica.New(func() naming.Instant { return 1 }, func(n replica.Notice) { r.push.Notify(n) })
+	var err error
+	r.push, err = push.Start(system, push.Config{
+		Logger: quiet, Views: r.views, Subscribers: r.views, Switches: r.switches.Load,
+		Delay: pushDelay, AckTimeout: ackTimeout, Bind: "127.0.0.1",
+		Packet: func(dst []byte, v *naming.View, clusters string, _ int64, _ time.Time, ref int64) []byte {
+			return fmt.Appendf(dst, `{"type":"dom","data":"%d %s%s","lastRefTime":%d}`, v.Revision, clusters, r.padding, ref)
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := r.push.Stop(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	return r
+}
+
+// change has an operator say something about the service, which has no instance, and returns the
+// number of the new state.
+func (r *pushRig) change() uint64 {
+	r.views.Apply([]naming.Record{{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{}}})
+	return r.views.View(key).Revision
+}
+
+func eventually(t *testing.T, ok func() bool) {
+	t.Helper()
+	proctest.Eventually(t, time.Minute, "the counters", ok)
+}
+
+type pushed struct {
+	Type string
+	Data string
+	Ref  int64 `json:"lastRefTime"`
+	from netip.AddrPort
+	gzip bool
+}
+
+// client is a UDP subscriber.
+type client struct {
+	*net.UDPConn
+	t *testing.T
+}
+
+func newClient(t *testing.T) *client {
+	t.Helper()
+	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	return &client{conn, t}
+}
+
+func (c *client) subscriber(clusters string) naming.Subscriber {
+	return naming.Subscriber{Addr: c.LocalAddr().(*net.UDPAddr).AddrPort(), Clusters: clusters}
+}
+
+// ackUntil acknowledges what comes until something holds: a packet that a newer one has replaced does not count as acknowledged.
+func (c *client) ackUntil(holds func() bool) {
+	c.t.Helper()
+	eventually(c.t, func() bool {
+		if p, ok := c.receive(pushDelay); ok {
+			c.ack(p, stringAck)
+		}
+		return holds()
+	})
+}
+
+func (c *client) receive(within time.Duration) (pushed, bool) {
+	c.t.Helper()
+	buf := make([]byte, 65536)
+	c.SetReadDeadline(time.Now().Add(within))
+	n, from, err := c.ReadFromUDPAddrPort(buf)
+	if err != nil {
+		return pushed{}, false
+	}
+	p := pushed{from: from}
+	b := buf[:n]
+	if b[0] == 0x1f {
+		p.gzip = true
+		z, err := gzip.NewReader(bytes.NewReader(b))
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if b, err = io.ReadAll(z); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	if err := json.Unmarshal(b, &p); err != nil {
+		c.t.Fatalf("packet %q: %v", b, err)
+	}
+	return p, true
+}
+
+func (c *client) ack(p pushed, format string) {
+	c.t.Helper()
+	if _, err := c.WriteToUDPAddrPort(fmt.Appendf(nil, format, p.Ref), p.from); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+const (
+	stringAck = `{"type":"push-ack","lastRefTime":"%d","data":""}`
+	numberAck = `{"type": "push-ack", "lastRefTime": %d, "data": ""}`
+)
+
+func TestPushAndAck(t *testing.T) {
+	for _, format := range []string{stringAck, numberAck} {
+		r, c := startPush(t), newClient(t)
+		r.change()
+		r.views.Subscribe(key, c.subscriber("a,b"))
+		p, ok := c.receive(time.Minute)
+		if !ok || p.Type != "dom" || p.Data != "1 a,b" || p.Ref <= 0 || p.Ref >= 1<<53 || p.gzip {
+			t.Fatalf("first push: %+v %v", p, ok)
+		}
+		c.ack(p, format)
+		eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+		s := r.push.Stats()
+		if s.Sent != 1 || s.Failed != 0 || s.MaxCost <= 0 {
+			t.Errorf("stats %+v", s)
+		}
+	}
+}
+
+func TestPushIsRepeatedOnce(t *testing.T) {
+	r, c := startPushWith(t, 100*time.Millisecond), newClient(t)
+	r.change()
+	r.views.Subscribe(key, c.subscriber(""))
+	first, ok := c.receive(time.Minute)
+	second, again := c.receive(time.Minute)
+	if !ok || !again || first.Ref != second.Ref {
+		t.Fatalf("first %+v, repeated %+v", first, second)
+	}
+	eventually(t, func() bool { return r.push.Stats().Failed == 1 })
+	if p, ok := c.receive(300 * time.Millisecond); ok {
+		t.Errorf("sent a third time: %+v", p)
+	}
+}
+
+// The first change of a burst is pushed at once, and the newest state when the delay is over.
+func TestBurstIsFewPushesAndTheNewestState(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	r.change()
+	r.views.Subscribe(key, c.subscriber(""))
+	p, _ := c.receive(time.Minute)
+	c.ack(p, stringAck)
+	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+	begin := time.Now()
+	last := uint64(0)
+	for range 100 {
+		last = r.change()
+	}
+	delays := time.Since(begin) / pushDelay
+	for want := fmt.Sprintf("%d ", last); p.Data != want; {
+		var ok bool
+		if p, ok = c.receive(time.Minute); !ok {
+			t.Fatalf("after a burst: %+v, want state %q", p, want)
+		}
+		c.ack(p, stringAck)
+	}
+	s := r.push.Stats()
+	if most := int64(3 + delays); s.Sent > most {
+		t.Errorf("%d packets, want %d at most", s.Sent, most)
+	}
+	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+}
+
+func TestManySubscribersAreAllPushed(t *testing.T) {
+	r := startPush(t)
+	r.change()
+	clients := make([]*client, 50)
+	for i := range clients {
+		clients[i] = newClient(t)
+		r.views.Subscribe(key, clients[i].subscriber(""))
+	}
+	for i, c := range clients {
+		p, ok := c.receive(time.Minute)
+		if !ok {
+			t.Fatalf("client %d was not pushed", i)
+		}
+		c.ack(p, stringAck)
+	}
+	eventually(t, func() bool { return r.push.Stats().Acked == int64(len(clients)) })
+}
+
+// The Java client of 1.x subscribes again for each set of clusters that its application asks for.
+func TestOneClientMaySubscribeSeveralTimes(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	r.views.Subscribe(key, c.subscriber(""))
+	r.views.Subscribe(key, c.subscriber("c2"))
+	got := map[string]bool{}
+	for range 2 { // the one push that a new subscriber gets anyway cannot stand in for both
+		state := fmt.Sprintf("%d ", r.change())
+		for !got[state] || !got[state+"c2"] {
+			p, ok := c.receive(time.Minute)
+			if !ok {
+				t.Fatalf("pushed is %v, want state %q for all clusters and for c2", got, state)
+			}
+			c.ack(p, stringAck)
+			got[p.Data] = true
+		}
+	}
+	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+}
+
+func TestLargePushIsCompressedAndTooLargeIsNotSent(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	r.padding = strings.Repeat("x", 2000)
+	r.change()
+	r.views.Subscribe(key, c.subscriber(""))
+	if p, ok := c.receive(time.Minute); !ok || !p.gzip {
+		t.Fatalf("%v, gzip %v", ok, p.gzip)
+	} else {
+		c.ack(p, stringAck)
+	}
+	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+	random := make([]byte, 0, 200_000)
+	for i := range 40_000 {
+		random = fmt.Appendf(random, "%x", i*2654435761)
+	}
+	r.padding = string(random)
+	r.change()
+	eventually(t, func() bool { return r.push.Stats().Oversized == 1 })
+}
+
+func TestUnknownServiceIsNotPushedAsEmpty(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	r.views.Subscribe(key, c.subscriber(""))
+	if p, ok := c.receive(200 * time.Millisecond); ok {
+		t.Fatalf("pushed %+v", p)
+	}
+	r.change() // known now, and empty
+	if _, ok := c.receive(time.Minute); !ok {
+		t.Error("a service that is known to be empty was not pushed")
+	}
+}
+
+func TestPushSwitchedOff(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	off := *naming.DefaultSwitches()
+	off.PushEnabled = false
+	r.switches.Store(&off)
+	r.change()
+	r.views.Subscribe(key, c.subscriber(""))
+	if p, ok := c.receive(200 * time.Millisecond); ok {
+		t.Errorf("pushed %+v", p)
+	}
+}
+
+func TestGarbageAcks(t *testing.T) {
+	r, c := startPush(t), newClient(t)
+	r.change()
+	r.views.Subscribe(key, c.subscriber(""))
+	p, ok := c.receive(time.Minute)
+	if !ok {
+		t.Fatal("no push")
+	}
+	for _, b := range []string{"", "x", "{}", `{"type":"push-ack"}`, `{"type":"push-ack","lastRefTime":{}}`, `{"type":"push-ack","lastRefTime":"x"}`, `[]`, strings.Repeat("[", 1900)} {
+		if _, err := c.WriteToUDPAddrPort([]byte(b), p.from); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.ack(p, stringAck)
+	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+}

@@ -1,0 +1,441 @@
+package replica
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+	"nactor/test/randtest"
+)
+
+// stored are persistent instances that all stores have: of them, only the health is merged.
+var stored = []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.2", "b")}
+
+// registrations generates what nodes may say of the instances of a service: few addresses and
+// versions, so that they meet. As in a cluster, no two verdicts on a version have the same date.
+func registrations(t *rapid.T) []naming.Registration {
+	versions := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) naming.Version {
+		return naming.Version{Time: 10 * rapid.Uint64Range(1, 5).Draw(t, "time"), Node: rapid.Uint32Range(1, 3).Draw(t, "node")}
+	}), 1, 12, rapid.ID[naming.Version]).Draw(t, "versions")
+	var all []naming.Registration
+	judge := func(r naming.Registration, worst naming.Health) {
+		for _, later := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 5), 0, 3, rapid.ID[uint64]).Draw(t, "dates") {
+			r := r
+			r.Judged += later
+			if r.Health = naming.Health(rapid.Uint8Range(0, uint8(worst)).Draw(t, "health")); r.Health == naming.Expired {
+				r.Instance, r.Ended = nil, begin
+			}
+			all = append(all, r)
+		}
+	}
+	for _, v := range versions {
+		in := namingtest.Instances(namingtest.Addrs()).Draw(t, "instance")
+		in.Ephemeral, in.Version, in.Judged = true, v, v.Time
+		r := in.Registration()
+		if rapid.IntRange(0, 3).Draw(t, "deregistered") == 0 {
+			r.Instance, r.Health, r.Ended = nil, naming.Expired, begin
+		} else {
+			judge(r, naming.Expired)
+		}
+		all = append(all, r)
+	}
+	for _, r := range stored {
+		judge(r.Instance.Registration(), naming.Unhealthy)
+	}
+	return all
+}
+
+// same reports whether two registrations are about one instance.
+func same(s naming.Structure, a, b naming.Registration) bool {
+	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s.SameInstance(a.Addr, b.Addr))
+}
+
+// greatest returns of each instance the registration that counts.
+func greatest(s naming.Structure, all []naming.Registration) (out []naming.Registration) {
+	for _, r := range all {
+		i := slices.IndexFunc(out, func(o naming.Registration) bool { return same(s, r, o) })
+		if i < 0 {
+			out = append(out, r)
+		} else if cmp.Or(r.Version.Compare(out[i].Version), cmp.Compare(r.Judged, out[i].Judged)) > 0 {
+			out[i] = r
+		}
+	}
+	return out
+}
+
+// shows checks that readers are shown these registrations, and persistent instances.
+func (r *rig) shows(t rapid.TB, all []naming.Registration) {
+	t.Helper()
+	var want []*naming.Instance
+	for _, r := range all {
+		if r.Ephemeral && r.Health != naming.Expired {
+			in := *r.Instance
+			in.Healthy, in.Judged = r.Health == naming.Healthy, r.Judged
+			want = append(want, &in)
+		}
+	}
+	for _, s := range stored {
+		in := *s.Instance
+		if i := slices.IndexFunc(all, func(r naming.Registration) bool { return !r.Ephemeral && r.Addr == s.Addr }); i >= 0 {
+			in.Healthy, in.Judged = all[i].Health == naming.Healthy, all[i].Judged
+		}
+		want = append(want, &in)
+	}
+	slices.SortFunc(want, (*naming.Instance).Compare)
+	if got := r.View(key).Instances; !slices.EqualFunc(got, want, func(a, b *naming.Instance) bool {
+		return a.Same(b) && a.Version == b.Version && a.Judged == b.Judged
+	}) {
+		t.Fatalf("shown are %v\nwant %v", got, want)
+	}
+}
+
+// Whatever nodes say, merged in any order, in any batches and however often, leaves each store
+// with the same: of each instance the greatest version, and the last verdict on it.
+func TestStoresConverge(t *testing.T) {
+	randtest.Check(t, func(t *rapid.T) {
+		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
+		all := registrations(t)
+		want := greatest(structure, all)
+		var first *rig
+		for range rapid.IntRange(2, 4).Draw(t, "stores") {
+			r := newRig(structure)
+			r.Apply(stored)
+			order := rapid.Permutation(append(all, rapid.SliceOfN(rapid.SampledFrom(all), 0, 5).Draw(t, "repeated")...)).Draw(t, "order")
+			for len(order) > 0 {
+				n := rapid.IntRange(1, len(order)).Draw(t, "batch")
+				r.merge(FromOwner, order[:n]...)
+				order = order[n:]
+			}
+			r.consistent(t)
+			r.shows(t, want)
+			if first == nil {
+				first = r
+			}
+			p := key.Partition()
+			if r.Sum(p) != first.Sum(p) || brief(r.Known(p)[key]) != brief(first.Known(p)[key]) {
+				t.Fatalf("the digests differ, or what is known:\n%s\nand\n%s", brief(r.Known(p)[key]), brief(first.Known(p)[key]))
+			}
+
+			// Again: nothing is taken, and who is behind is told so.
+			shown := r.View(key)
+			for _, said := range all {
+				var newer []naming.Registration
+				if i := slices.IndexFunc(want, func(w naming.Registration) bool { return same(structure, w, said) }); want[i].Version.Compare(said.Version) > 0 {
+					newer = want[i : i+1]
+				}
+				if m := r.merge(FromOwner, said); len(m.Taken) > 0 || brief(m.Newer) != brief(newer) {
+					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{said}), brief(m.Taken), brief(m.Newer), brief(newer))
+				}
+			}
+			if r.View(key) != shown {
+				t.Fatal("merged again, the view is another one")
+			}
+		}
+	})
+}
+
+// An owner and another node that have learned different things know the same after one exchange,
+// and the owner has answered with exactly what the other did not know.
+func TestExchange(t *testing.T) {
+	randtest.Check(t, func(t *rapid.T) {
+		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
+		all, p := registrations(t), key.Partition()
+		owner, other := newRig(structure), newRig(structure)
+		for _, r := range []*rig{owner, other} {
+			r.Apply(stored)
+			r.merge(FromOwner, rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "known")...)
+		}
+		at := rapid.SampledFrom([]Source{AtOwner, AtNewOwner}).Draw(t, "at")
+		m := owner.merge(at, other.Known(p)[key]...)
+		if back := other.merge(FromOwner, m.Newer...); len(back.Taken) != len(m.Newer) || len(back.Newer) > 0 {
+			t.Fatalf("of the answer\n%s\nis taken\n%s", brief(m.Newer), brief(back.Taken))
+		}
+		other.merge(FromOwner, owner.Known(p)[key]...)
+		owner.consistent(t)
+		other.consistent(t)
+		if a, b := brief(owner.Known(p)[key]), brief(other.Known(p)[key]); a != b || owner.Sum(p) != other.Sum(p) || owner.listed() != other.listed() {
+			t.Fatalf("the owner knows\n%s\nand the other\n%s", a, b)
+		}
+		if m := owner.merge(at, other.Known(p)[key]...); len(m.Taken)+len(m.Newer) > 0 {
+			t.Fatalf("the next exchange goes on with %q and %q", brief(m.Taken), brief(m.Newer))
+		}
+	})
+}
+
+// What is said of a registration that is known, by whom, and what is held then. Registrations are
+// written "version.judged health"; cluster time stands at 100.
+func TestVerdicts(t *testing.T) {
+	const (
+		nothing = ""
+		taken   = "taken"
+		newer   = "newer" // the sender is behind
+	)
+	for _, tt := range []struct {
+		reason     string
+		from       Source
+		held, said string
+		then       string
+		what       string
+	}{
+		{"whoever tells of a greater version is right", FromReplica, "5.5 healthy", "6.6 expired", "6.6 expired", taken},
+		{"who registers again after a deregistration is listed", FromReplica, "5.5 expired", "6.6 healthy", "6.6 healthy", taken},
+		{"a late registration does not undo a deregistration", FromOwner, "5.5 expired", "4.9 healthy", "5.5 expired", newer},
+		{"a late deregistration does not undo a registration", FromReplica, "5.5 healthy", "4.4 expired", "5.5 healthy", newer},
+
+		{"the verdict of a replica does not count: it may be old", FromReplica, "5.5 healthy", "5.9 expired", "5.5 healthy", nothing},
+		{"even if it is the better one", FromReplica, "5.5 unhealthy", "5.9 healthy", "5.5 unhealthy", nothing},
+
+		{"the owner has missed heartbeats", FromOwner, "5.5 healthy", "5.9 unhealthy", "5.9 unhealthy", taken},
+		{"the owner gives it up, with the same version", FromOwner, "5.5 healthy", "5.9 expired", "5.9 expired", taken},
+		{"the owner has learned that it lives", FromOwner, "5.9 expired", "5.11 healthy", "5.11 healthy", taken},
+		{"the owner's verdicts overtake each other on their way", FromOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
+
+		{"a new owner may not have got the heartbeats yet", FromNewOwner, "5.5 healthy", "5.9 unhealthy", "5.5 healthy", nothing},
+		{"a new owner that got one knows", FromNewOwner, "5.7 unhealthy", "5.9 healthy", "5.9 healthy", taken},
+		{"unless it was before the last verdict", FromNewOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
+
+		{"here is the owner: its verdict counts, and is dated anew", AtOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
+		{"also when the other's is the better one", AtOwner, "5.5 unhealthy", "5.9 healthy", "5.101 unhealthy", taken},
+		{"the other has not heard the owner's last verdict", AtOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", newer},
+
+		{"while the owner is new, who has seen it alive is right", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", taken},
+		{"while the owner is new, silence elsewhere proves nothing", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
+		{"and an old verdict on it is answered", AtNewOwner, "5.9 healthy", "5.7 unhealthy", "5.9 healthy", newer},
+	} {
+		parse := func(s string) naming.Registration {
+			in := ephemeral("1.1.1.1", "a", 0)
+			var health string
+			if _, err := fmt.Sscanf(s, "%d.%d %s", &in.Version.Time, &in.Judged, &health); err != nil {
+				t.Fatal(err)
+			}
+			r := in.Registration()
+			if r.Health = naming.Health(slices.Index([]string{"healthy", "unhealthy", "expired"}, health)); r.Health == naming.Expired {
+				r.Instance, r.Ended = nil, begin
+			}
+			return r
+		}
+		r := newRig(naming.V2)
+		r.time = 100
+		held, want := parse(tt.held), []naming.Registration{parse(tt.then)}
+		if m := r.merge(FromReplica, held); brief(m.Taken) != brief([]naming.Registration{held}) {
+			t.Errorf("%s: what is not known is not taken: %q", tt.reason, brief(m.Taken))
+		}
+		m := r.merge(tt.from, parse(tt.said))
+		if got, _ := r.Held(key, held.Addr); brief([]naming.Registration{got}) != brief(want) {
+			t.Errorf("%s: %s\nwant %s", tt.reason, brief([]naming.Registration{got}), brief(want))
+		}
+		if (len(m.Taken) == 1) != (tt.what == taken) || (len(m.Newer) == 1) != (tt.what == newer) {
+			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Taken), brief(m.Newer), tt.what)
+		}
+		r.consistent(t)
+	}
+}
+
+// The other side of a partition had a later registration, which expired for lack of heartbeats.
+func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		ago    time.Duration // of the last heartbeat here
+		judged uint64        // of version 20
+		want   string
+	}{
+		{"heartbeats came here", time.Second, 30, "1.1.1.1:80/a e 21.0 1001 healthy"},
+		{"they stopped here too", naming.DefaultDeleteTimeout, 30, "1.1.1.1:80/a e 20.0 30 expired"},
+		{"it was deregistered", time.Second, 20, "1.1.1.1:80/a e 20.0 20 expired"},
+	} {
+		r, in := newRig(naming.V2), ephemeral("1.1.1.1", "a", 5)
+		in.Clock = &naming.BeatClock{}
+		in.Clock.Hear(begin.Add(-tt.ago))
+		r.merge(FromOwner, in.Registration())
+		ended := r.tombstone("1.1.1.1", "a", 20)
+		ended.Judged = tt.judged
+		m := r.merge(FromOwner, ended)
+		got, _ := r.Held(key, in.Addr())
+		if brief([]naming.Registration{got}) != tt.want || (len(m.Newer) == 1) != (got.Health == naming.Healthy) {
+			t.Errorf("%s: holds %s, responds %q", tt.name, brief([]naming.Registration{got}), brief(m.Newer))
+		}
+		r.consistent(t)
+	}
+}
+
+// The owner's verdict on a persistent instance counts; the store alone tells that there is one.
+func TestHealthOfPersistentInstances(t *testing.T) {
+	r := newRig(naming.V2)
+	sick := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, Judged: 5}
+	if m := r.merge(FromOwner, sick); len(m.Taken) > 0 || r.View(key) != nil {
+		t.Errorf("not stored: taken %q", brief(m.Taken))
+	}
+	r.Apply(stored)
+	if known := r.Known(key.Partition()); len(known) > 0 {
+		t.Errorf("nodes are told what is in their stores: %v", known)
+	}
+	if m := r.merge(FromOwner, sick); len(m.Taken) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
+		t.Errorf("taken %q, listed %s", brief(m.Taken), r.listed())
+	}
+	r.consistent(t)
+}
+
+// As long as somebody may still list it, a node knows that an instance has ended.
+func TestTombstonesAreForgotten(t *testing.T) {
+	r := newRig(naming.V2)
+	old, tomb := ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "a", 6)
+	r.merge(FromReplica, tomb)
+	r.clock = r.clock.Add(remember)
+	r.Forget(0)
+	if m := r.merge(FromReplica, old); len(m.Newer) != 1 {
+		t.Errorf("after %v the tombstone is not known", remember)
+	}
+	r.clock = r.clock.Add(1)
+	if m := r.merge(FromReplica, tomb); len(m.Taken)+len(m.Newer) > 0 {
+		t.Error("a tombstone is merged that others forget")
+	}
+	r.Forget(0)
+	if n := len(r.shard(key).entries); n != 0 {
+		t.Errorf("%d entries are left of nothing", n)
+	}
+	if m := r.merge(FromReplica, tomb); len(m.Taken) > 0 {
+		t.Error("nodes hand an old tombstone back to each other")
+	}
+	if m := r.merge(FromReplica, old); len(m.Taken) != 1 {
+		t.Error("the tombstone is still known")
+	}
+}
+
+// A service cannot fill the memory with instances that come and go: the oldest are forgotten.
+func TestTombstonesAreBounded(t *testing.T) {
+	r := newRig(naming.V2)
+	var all []naming.Registration
+	for i := range maxEnded + 2 {
+		tomb := r.tombstone("1.1.1.1", "a", 6)
+		tomb.Port = (i*7919)%(maxEnded+2) + 1 // in another order than that of the ports
+		tomb.Ended = r.clock.Add(time.Duration(i))
+		all = append(all, tomb)
+	}
+	r.merge(FromReplica, all...)
+	known := r.Known(key.Partition())[key]
+	if len(known) != maxEnded {
+		t.Errorf("%d are known, want %d", len(known), maxEnded)
+	}
+	for i, tomb := range all {
+		if _, ok := r.Held(key, tomb.Addr); ok != (i >= 2) {
+			t.Errorf("number %d is known: %v", i, ok)
+		}
+	}
+}
+
+// A large service that is shut down does not come back from a node that has not heard of it.
+func TestLargeServiceIsShutDown(t *testing.T) {
+	r := newRig(naming.V2)
+	var before, after []naming.Registration
+	for i := range 10_000 {
+		ip := fmt.Sprintf("10.%d.%d.1", i/250, i%250)
+		before, after = append(before, ephemeral(ip, "a", 5).Registration()), append(after, r.tombstone(ip, "a", 6))
+	}
+	r.merge(FromOwner, before...)
+	r.merge(FromOwner, after...)
+	if back := len(r.merge(FromReplica, before...).Taken); back > 0 {
+		t.Errorf("%d instances are back", back)
+	}
+}
+
+// A service that has lost its last instance is shown as an empty one, until its owner ends it.
+func TestEmptyServices(t *testing.T) {
+	const empty = time.Minute
+	gone := naming.Registration{Version: naming.Version{Time: 9}, Health: naming.Expired}
+	for _, tt := range []struct {
+		name  string
+		after func(r *rig)
+		shown bool
+	}{
+		{"at first", func(r *rig) {}, true},
+		{"the owner has ended it", func(r *rig) {
+			if m := r.merge(FromOwner, gone); len(m.Taken) != 1 || m.Taken[0] != (naming.Registration{Health: naming.Expired}) {
+				t.Errorf("the other nodes are to be told %+v", m.Taken)
+			}
+			if m := r.merge(FromOwner, gone); len(m.Taken) > 0 {
+				t.Error("it ends twice")
+			}
+		}, false},
+		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + remember); r.Forget(empty) }, true},
+		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + remember + 1); r.Forget(empty) }, false},
+		{"what was learned does not count", func(r *rig) { r.Clear() }, false},
+	} {
+		r := newRig(naming.V2)
+		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration())
+		r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6))
+		if tt.after(r); (r.View(key) != nil) != tt.shown {
+			t.Errorf("%s: shown is %v", tt.name, r.View(key))
+		}
+		r.consistent(t)
+	}
+}
+
+func TestClear(t *testing.T) {
+	r := newRig(naming.V2)
+	r.Apply(stored)
+	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.3", "a", 6), naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, Judged: 5})
+	r.merge(FromOwner, ephemeral("1.1.1.4", "a", 5).Registration())
+	r.Clear()
+	if got := r.listed(); got != "1.1.1.1b!? 1.1.1.2b!" {
+		t.Errorf("listed are %s", got)
+	}
+	r.consistent(t)
+	if m := r.merge(FromReplica, ephemeral("1.1.1.3", "a", 5).Registration()); len(m.Taken) != 1 {
+		t.Error("a tombstone is still known")
+	}
+}
+
+// Subscribers are told, and lists are written anew, only when readers can tell the difference.
+func TestOnlyNewsIsTold(t *testing.T) {
+	heavy := ephemeral("1.1.1.1", "a", 9)
+	heavy.Weight = 2
+	moved := ephemeral("1.1.1.1", "b", 9)
+	for _, tt := range []struct {
+		name string
+		said naming.Registration
+		news bool
+	}{
+		{"registered again", ephemeral("1.1.1.1", "a", 9).Registration(), false},
+		{"found healthy again", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 9, Instance: ephemeral("1.1.1.1", "a", 5)}, false},
+		{"an old registration", ephemeral("1.1.1.1", "b", 4).Registration(), false},
+		{"an unknown instance has ended", newRig(naming.V2).tombstone("1.1.1.2", "a", 9), false},
+		{"registered with another weight", heavy.Registration(), true},
+		{"registered in another cluster", moved.Registration(), true},
+		{"unhealthy", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 9, Instance: ephemeral("1.1.1.1", "a", 5), Health: naming.Unhealthy}, true},
+		{"deregistered", newRig(naming.V2).tombstone("1.1.1.1", "a", 9), true},
+		{"another instance", ephemeral("1.1.1.2", "a", 5).Registration(), true},
+	} {
+		r := newRig(naming.V2)
+		r.Subscribe(key, subscriber(1))
+		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration())
+		if r.told() != 2 { // the subscriber, the instance
+			t.Fatal("not told of a new service")
+		}
+		r.View(key).KeepRendering(3, []byte("list"))
+		r.merge(FromOwner, tt.said)
+		if told, kept := r.told(), r.View(key).Rendering(3) != nil; (told == 1) != tt.news || kept == tt.news {
+			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, told, kept)
+		}
+	}
+}
+
+// The grain of a service reads the clock that heartbeats set, also when another node tells of the instance meanwhile.
+func TestInstanceKeepsItsClock(t *testing.T) {
+	s := New(func() naming.Instant { return 1 }, nil)
+	key := naming.Key{Namespace: "n", Group: "g", Name: "s"}
+	tell := func(at uint64) *naming.Instance {
+		in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: "DEFAULT", Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at, Clock: &naming.BeatClock{}}
+		s.Merge(key, []naming.Registration{in.Registration()}, FromOwner, func() uint64 { return at })
+		return s.View(key).Instances[0]
+	}
+	first := tell(1)
+	if second := tell(2); second.Version.Time != 2 || second.Clock != first.Clock {
+		t.Errorf("its clock is another one: %+v, before %+v", second, first)
+	}
+}

@@ -1,0 +1,142 @@
+package replica
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"nactor/internal/naming"
+)
+
+var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
+
+// begin is when a test begins.
+const begin = naming.Instant(time.Hour)
+
+// rig is a store with a clock that the test moves, and what subscribers were to be told.
+type rig struct {
+	*Views
+	clock   naming.Instant
+	time    uint64 // last cluster time that was drawn
+	notices []Notice
+}
+
+func newRig(structure naming.Structure) *rig {
+	r := &rig{clock: begin, time: 1000}
+	r.Views = New(func() naming.Instant { return r.clock }, func(n Notice) { r.notices = append(r.notices, n) })
+	r.Reshape(structure)
+	return r
+}
+
+func (r *rig) date() uint64 { r.time++; return r.time }
+
+// merge merges what is said of the one service.
+func (r *rig) merge(from Source, all ...naming.Registration) Merged {
+	return r.Merge(key, all, from, r.date)
+}
+
+// told returns how many notices there were since it was called last.
+func (r *rig) told() int {
+	defer func() { r.notices = nil }()
+	return len(r.notices)
+}
+
+func subscriber(port uint16) naming.Subscriber {
+	return naming.Subscriber{Addr: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), port)}
+}
+
+// ephemeral returns a healthy instance that was registered at a time.
+func ephemeral(ip, cluster string, at uint64) *naming.Instance {
+	return &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at}
+}
+
+// tombstone returns what is said of an instance that was deregistered at a time.
+func (r *rig) tombstone(ip, cluster string, at uint64) naming.Registration {
+	return naming.Registration{Addr: naming.Addr{IP: ip, Port: 80, Cluster: cluster}, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at, Health: naming.Expired, Ended: r.clock}
+}
+
+// persistent returns the record of a persistent instance.
+func persistent(ip, cluster string) naming.Record {
+	in := &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: true}
+	return naming.Record{Kind: naming.RecordInstance, Key: key, Addr: in.Addr(), Instance: in}
+}
+
+func deleted(r naming.Record) naming.Record { r.Delete, r.Instance = true, nil; return r }
+
+// brief prints registrations without their instances, sorted.
+func brief(all []naming.Registration) string {
+	var out []string
+	for _, r := range all {
+		kind := "p"
+		if r.Ephemeral {
+			kind = "e"
+		}
+		out = append(out, fmt.Sprintf("%s:%d/%s %s %d.%d %d %s", r.IP, r.Port, r.Cluster, kind, r.Version.Time, r.Version.Node, r.Judged, [...]string{"healthy", "unhealthy", "expired"}[r.Health]))
+	}
+	slices.Sort(out)
+	return strings.Join(out, "\n")
+}
+
+// listed prints the instances of the service: where, and how readers are shown them.
+func (r *rig) listed() string {
+	var out []string
+	if v := r.View(key); v != nil {
+		for _, in := range v.Instances {
+			s := in.IP + in.Cluster
+			if !in.Ephemeral {
+				s += "!"
+			}
+			if !in.Healthy {
+				s += "?"
+			}
+			if in.Weight != 1 {
+				s += fmt.Sprintf("*%v", in.Weight)
+			}
+			out = append(out, s)
+		}
+	}
+	return strings.Join(out, " ")
+}
+
+// consistent checks what the store keeps beside its views.
+func (r *rig) consistent(t rapid.TB) {
+	t.Helper()
+	var counts naming.Counts
+	for p := range naming.Partitions {
+		want := uint64(0)
+		for _, v := range r.Partition(p) {
+			counts.Services++
+			counts.Instances += len(v.Instances)
+			for _, in := range v.Instances {
+				want += sum(in)
+			}
+			if !slices.IsSortedFunc(v.Instances, (*naming.Instance).Compare) {
+				t.Fatalf("not sorted: %s", r.listed())
+			}
+			for _, a := range v.Surplus {
+				if find(v.Instances, v.Structure, naming.Registration{Addr: a}) != nil {
+					t.Fatalf("%v is listed, and to be deleted", a)
+				}
+			}
+			if !slices.Contains(slices.Collect(r.Services(v.Key.Namespace)), v.Key) {
+				t.Fatalf("%v has no name", v.Key)
+			}
+		}
+		for key, e := range r.shards[p].entries {
+			if expires := len(e.ended)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
+				t.Fatalf("%v has something that expires: %v, but the opposite is noted", key, expires)
+			}
+		}
+		if got := r.Sum(p); got != want {
+			t.Fatalf("the sum of partition %d is %x, that of its instances %x", p, got, want)
+		}
+	}
+	counts.Subscribers = r.Counts().Subscribers
+	if got := r.Counts(); got != counts {
+		t.Fatalf("counted are %+v, there are %+v", got, counts)
+	}
+}

@@ -1,0 +1,235 @@
+package replica
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+)
+
+func service(k naming.Key) naming.Record {
+	return naming.Record{Kind: naming.RecordService, Key: k, Service: &naming.ServiceMeta{}}
+}
+
+func TestNames(t *testing.T) {
+	s := New(func() naming.Instant { return 0 }, nil)
+	for _, n := range []string{"b", "c", "a"} {
+		s.Apply([]naming.Record{service(naming.Key{Namespace: "n1", Group: "g", Name: n}), service(naming.Key{Namespace: "n2", Group: n, Name: "x"})})
+	}
+	names := func(ns string) (out string) {
+		for k := range s.Services(ns) {
+			out += k.Group + k.Name + " "
+		}
+		return
+	}
+	if got := names("n1") + names("n2") + names("n3") + names(""); got != "ga gb gc ax bx cx ga gb gc ax bx cx " {
+		t.Errorf("%q", got)
+	}
+	s.Apply([]naming.Record{{Kind: naming.RecordService, Key: naming.Key{Namespace: "n1", Group: "g", Name: "b"}, Delete: true}})
+	if got := names("n1"); got != "ga gc " {
+		t.Errorf("%q", got)
+	}
+	if got := fmt.Sprint(s.Namespaces()); got != "[n1 n2]" {
+		t.Error(got)
+	}
+}
+
+// Pages of the index are those of a sorted list, whatever came and went.
+func TestPagesOfNames(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var n names
+	all := map[naming.Key]bool{} // and whether they have instances
+	for range 3 * batch {
+		k := naming.Key{Namespace: "n", Group: string(rune('a' + random.IntN(3))), Name: fmt.Sprint(random.IntN(2 * batch))}
+		if random.IntN(4) > 0 {
+			all[k] = random.IntN(3) > 0
+			n.add(k, !all[k])
+		} else {
+			delete(all, k)
+			n.remove(k)
+		}
+	}
+	sorted := slices.SortedFunc(maps.Keys(all), naming.Key.Compare)
+	list := n.of("n")
+	for range 2 { // it can be read again
+		if got := slices.Collect(list); len(got) <= batch || !slices.Equal(got, sorted) {
+			t.Fatalf("%d names, want %d", len(got), len(sorted))
+		}
+	}
+	for range 200 {
+		group, no, size := []string{"", "a", "b", "c", "d"}[random.IntN(5)], random.IntN(12)-1, random.IntN(batch/4)-1
+		occupied := random.IntN(2) == 0
+		got, total := n.page("n", group, occupied, no, size)
+		if want, count := namingtest.PageOf(listed{sorted, all}, "n", group, occupied, no, size); total != count || !slices.Equal(got, want) {
+			t.Fatalf("page %d of %d in %q, occupied %v: %v of %d, want %v of %d", no, size, group, occupied, got, total, want, count)
+		}
+	}
+}
+
+// listed are services as a list, and whether they have instances.
+type listed struct {
+	keys     []naming.Key
+	occupied map[naming.Key]bool
+}
+
+func (l listed) Services(string) iter.Seq[naming.Key] { return slices.Values(l.keys) }
+func (l listed) View(k naming.Key) *naming.View {
+	var instances []*naming.Instance
+	if l.occupied[k] {
+		instances = append(instances, nil)
+	}
+	return &naming.View{Instances: instances}
+}
+
+func BenchmarkNames(b *testing.B) {
+	for _, size := range []int{10_000, 1_000_000} {
+		var n names
+		for i := range size {
+			n.add(naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprintf("service-%d", i)}, false)
+		}
+		b.Run(fmt.Sprintf("page of %d", size), func(b *testing.B) {
+			for b.Loop() {
+				n.page("public", "DEFAULT_GROUP", true, 500, 10)
+			}
+		})
+		b.Run(fmt.Sprintf("look at %d", size), func(b *testing.B) {
+			for b.Loop() {
+				naming.PageOf(n.of("public"), 1, 10)
+			}
+		})
+		b.Run(fmt.Sprintf("add to %d", size), func(b *testing.B) {
+			key := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "service-5000-new"}
+			for b.Loop() {
+				n.add(key, false)
+				n.remove(key)
+			}
+		})
+	}
+}
+
+func TestSubscribersAreNoticedAndLapse(t *testing.T) {
+	r := newRig(naming.V2)
+	r.Apply([]naming.Record{service(key)})
+	if len(r.notices) != 0 {
+		t.Fatal("a notice that nobody asked for")
+	}
+	r.Subscribe(key, subscriber(1))
+	r.consistent(t)
+	r.Subscribe(key, subscriber(1)) // refresh
+	r.Subscribe(key, subscriber(2))
+	r.Apply([]naming.Record{service(key)})
+	if n := r.notices; len(n) != 3 || n[0].New.Addr.Port() != 1 || n[1].New.Addr.Port() != 2 || n[2].New != nil {
+		t.Fatalf("%+v", n)
+	}
+	other := subscriber(1)
+	other.Clusters = "c"
+	r.Subscribe(key, other)
+	if len(r.notices) != 4 || len(r.Subscribers(key)) != 3 { // a client may subscribe for several
+		t.Errorf("other clusters: %d notices, %v", len(r.notices), r.Subscribers(key))
+	}
+	r.clock = r.clock.Add(20 * time.Second)
+	r.Subscribe(key, subscriber(2))
+	r.clock = r.clock.Add(11 * time.Second)
+	r.ExpireSubscribers(31 * time.Second)
+	if n := r.Counts().Subscribers; n != 3 {
+		t.Errorf("%d subscribers within the time", n)
+	}
+	r.ExpireSubscribers(30 * time.Second)
+	if subs := r.Subscribers(key); len(subs) != 1 || subs[0].Addr.Port() != 2 || r.Counts().Subscribers != 1 {
+		t.Errorf("after 31 s: %v, %+v", subs, r.Counts())
+	}
+	r.Apply([]naming.Record{{Kind: naming.RecordService, Key: key, Delete: true}})
+	r.clock = r.clock.Add(30 * time.Second)
+	r.ExpireSubscribers(29 * time.Second)
+	sh := r.shard(key)
+	if n := len(sh.entries) + len(sh.expiring); n != 0 {
+		t.Errorf("%d entries are left of nothing", n)
+	}
+}
+
+// What has changed is told once, and is not lost when services come and go while nobody asks.
+func TestTakeChanged(t *testing.T) {
+	r := newRig(naming.V2)
+	var same []naming.Key // of one partition
+	for i := 0; len(same) < 3; i++ {
+		if k := (naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint(i)}); k.Partition() == 0 {
+			same = append(same, k)
+		}
+	}
+	register := func(k naming.Key, at uint64) {
+		r.Merge(k, []naming.Registration{ephemeral("1", "a", at).Registration()}, FromOwner, nil)
+	}
+	told := func(when string, want ...naming.Key) {
+		t.Helper()
+		got := r.TakeChanged(0, false)
+		if len(got) != len(want) || slices.ContainsFunc(want, func(k naming.Key) bool { return len(got[k]) != 1 }) {
+			t.Errorf("%s: told of %v, want %v", when, got, want)
+		}
+	}
+	register(same[0], 1)
+	register(same[1], 1)
+	told("at first", same[0], same[1])
+	told("without a change")
+	for at := range uint64(2) {
+		register(same[1], 2+at)
+		told("after a change", same[1])
+	}
+	register(same[0], 2)
+	for range 100 {
+		r.Apply([]naming.Record{service(same[2])})
+		r.Apply([]naming.Record{{Kind: naming.RecordService, Key: same[2], Delete: true}})
+	}
+	if n := len(r.shards[0].changed); n > 4 {
+		t.Errorf("%d changes are noted of 3 services", n)
+	}
+	told("after many services have come and gone", same[0], same[1])
+}
+
+func TestConcurrentUse(t *testing.T) {
+	s := New(func() naming.Instant { return 0 }, nil)
+	var wg sync.WaitGroup
+	for g := range 4 {
+		wg.Go(func() {
+			for i := range uint64(500) {
+				k := naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint(i % 50)}
+				date := func() uint64 { return i }
+				s.Merge(k, []naming.Registration{ephemeral(fmt.Sprint(g), "a", 2*i+1).Registration()}, FromOwner, date)
+				s.Subscribe(k, subscriber(uint16(g+1)))
+				s.View(k)
+				for range s.Services("n") {
+				}
+				s.TakeChanged(k.Partition(), i%7 == 0)
+				s.Known(k.Partition())
+				if i < 250 {
+					s.Merge(k, []naming.Registration{(&rig{}).tombstone(fmt.Sprint(g), "a", 2*i+2)}, FromOwner, date)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	(&rig{Views: s}).consistent(t)
+	if c := s.Counts(); c != (naming.Counts{Services: 50, Instances: 200, Subscribers: 200}) {
+		t.Errorf("%+v", c)
+	}
+}
+
+// Names and groups are parts of those that are subscribed; the services need not exist.
+func TestSubscribersLike(t *testing.T) {
+	s := New(func() naming.Instant { return 1 }, nil)
+	key := func(ns, group, name string) naming.Key { return naming.Key{Namespace: ns, Group: group, Name: name} }
+	for _, k := range []naming.Key{key("n", "shop", "orders"), key("n", "shop", "other"), key("n", "g", "orders"), key("m", "shop", "orders")} {
+		s.Subscribe(k, naming.Subscriber{App: "udp"})
+	}
+	s.Follow(key("n", "shop", "orders"), naming.Subscriber{Connection: "c"})
+	got := s.SubscribersLike(key("n", "sho", "der"))
+	if len(got) != 2 || got[0].Key != key("n", "shop", "orders") || got[1].Key != got[0].Key || got[0].Subscriber == got[1].Subscriber {
+		t.Errorf("%+v", got)
+	}
+}

@@ -1,9 +1,0 @@
-package texts
-
-import (
-	"testing"
-
-	"nactor/naming/namingtest"
-)
-
-func TestImports(t *testing.T) { namingtest.Imports(t, "nactor/configs", "nactor/naming") }

@@ -1,3 +1,0 @@
-// Package consoletest uses the web console in a real Chromium, against real servers. Its tests are
-// skipped where there is no Chromium, but for CI, which has to have one.
-package consoletest

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Makes an archive for each system, such as linux/amd64 (default: all), and a file with their checksums. The same
+# sources make the same bytes. make dist sets VERSION, SOURCE_DATE_EPOCH and LDFLAGS.
+#
+# An archive can be unpacked over the directory of a Nacos: it has no file in which somebody keeps settings.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+[ $# -gt 0 ] || set -- linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+out=$PWD/target/dist
+stage=$(mktemp -d)
+trap 'rm -rf "$stage"' EXIT
+mkdir -p "$out"
+go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench >"$stage/NOTICES"
+
+for system in "$@"; do
+    os=${system%/*} tree=$stage/${system//\//-} name=nactor-$VERSION-${system//\//-}
+    mkdir -p "$tree"/nacos/{bin,conf,target}
+    program=nactor scripts='*.sh'
+    [ "$os" != windows ] || program=nactor.exe scripts='*.cmd'
+    GOOS=$os GOARCH=${system#*/} go build -ldflags "$LDFLAGS" -o "$tree/nacos/target/$program" ./cmd/nactor
+    # The load generator, which works on Linux only.
+    [ "$os" != linux ] || GOOS=$os GOARCH=${system#*/} go build -ldflags "$LDFLAGS" -o "$tree/nacos/target/" ./cmd/nactor-bench
+    # shellcheck disable=SC2086 # a pattern
+    cp bin/$scripts "$tree/nacos/bin/"
+    cp conf/application.properties "$tree/nacos/conf/application.properties.example"
+    cp conf/cluster.conf.example "$tree/nacos/conf/"
+    cp LICENSE "$stage/NOTICES" "$tree/nacos/target/"
+    deploy/packaging/docs.sh "$tree/nacos"
+    chmod -R u=rwX,go=rX "$tree" # whatever the umask
+    find "$tree" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+    if [ "$os" = windows ]; then
+        rm -f "$out/$name.zip" # zip would add to it
+        (cd "$tree" && find nacos | LC_ALL=C sort | TZ=UTC zip -q -X -@ "$out/$name.zip")
+    else
+        tar -C "$tree" --sort=name --owner=0 --group=0 --numeric-owner --format=ustar -cf - nacos | gzip -n9 >"$out/$name.tar.gz"
+    fi
+    rm -r "$tree"
+done
+# Also the archives of earlier runs for other systems, but no other version and no rpm.
+cd "$out"
+shopt -s nullglob
+sha256sum -- nactor-"$VERSION"-[a-z]*.{tar.gz,zip} | tee SHA256SUMS

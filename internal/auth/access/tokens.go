@@ -1,0 +1,42 @@
+package access
+
+import (
+	"sync"
+	"time"
+
+	"nactor/internal/auth"
+)
+
+// tokens remembers what valid tokens say: each heartbeat brings one.
+type tokens struct {
+	mu    sync.RWMutex
+	known map[string]auth.Claims
+}
+
+const maxTokens = 50_000 // that are remembered
+
+func (t *tokens) verify(token []byte, now time.Time, secret func() (auth.Secret, error)) (auth.Claims, error) {
+	t.mu.RLock()
+	claims, ok := t.known[string(token)]
+	t.mu.RUnlock()
+	if ok {
+		if !now.Before(claims.Expires) {
+			return auth.Claims{}, auth.ErrTokenExpired
+		}
+		return claims, nil
+	}
+	key, err := secret()
+	if err != nil {
+		return auth.Claims{}, err
+	}
+	if claims, err = key.Verify(string(token), now); err != nil {
+		return auth.Claims{}, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.known == nil || len(t.known) >= maxTokens {
+		t.known = map[string]auth.Claims{}
+	}
+	t.known[string(token)] = claims
+	return claims, nil
+}

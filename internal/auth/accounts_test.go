@@ -1,0 +1,147 @@
+package auth
+
+import (
+	"strings"
+	"testing"
+
+	"nactor/internal/naming"
+)
+
+// world has an administrator, a reader of public, a writer of ns1 and somebody without a role.
+func world(t *testing.T, more ...Change) *Accounts {
+	t.Helper()
+	a := NewAccounts(Tables{})
+	for _, c := range append([]Change{
+		FirstAdmin{User{Name: "nacos"}}, CreateUser{User: User{Name: "reader"}}, CreateUser{User: User{Name: "writer"}}, CreateUser{User: User{Name: "plain"}},
+		AddRole{Role{"R", "reader"}}, AddRole{Role{"W", "writer"}},
+		AddPermission{Permission{"R", ":*:*", "r"}}, AddPermission{Permission{"W", "ns1:*:*", "rw"}}, AddPermission{Permission{"W", "ns2:GRP:naming/svc*", "w"}},
+	}, more...) {
+		next, err := a.Apply(c)
+		if err != nil {
+			t.Fatalf("%+v: %v", c, err)
+		}
+		a = next
+	}
+	return a
+}
+
+func TestAllows(t *testing.T) {
+	a := world(t)
+	for _, tt := range []struct {
+		user              string
+		do                Action
+		ns, group, name   string
+		want              bool
+		permission, about string
+		kind              Kind
+	}{
+		{user: "nacos", do: Write, ns: "any", group: "G", name: "s", want: true},
+		{user: "reader", do: Read, ns: "public", group: "G", name: "s", want: true},
+		{user: "reader", do: Write, ns: "public", group: "G", name: "s"},
+		{user: "reader", do: Read, ns: "ns1", group: "G", name: "s"},
+		{user: "writer", do: Write, ns: "ns1", group: "G", name: "s", want: true},
+		{user: "writer", do: Write, ns: "ns2", group: "GRP", name: "svc9", want: true},
+		{user: "writer", do: Read, ns: "ns2", group: "GRP", name: "svc9", about: "w does not include r"},
+		{user: "writer", do: Write, ns: "ns2", group: "GRP", name: "other"},
+		{user: "writer", do: Write, ns: "ns2", group: "OTHER", name: "svc"},
+		{user: "plain", do: Read, ns: "public", group: "G", name: "s"},
+		{user: "nobody", do: Read, ns: "public", group: "G", name: "s"},
+		{user: "plain", permission: "public:*:*", do: Read, ns: "public", group: "G", name: "s", want: true, about: "public is the empty namespace"},
+		{user: "plain", permission: "*", do: Read, ns: "x", group: "G", name: "s", want: true},
+		{user: "plain", permission: "*:*:*", do: Read, ns: "x", group: "G", name: "s", want: true},
+		{user: "plain", permission: "dev:*", do: Read, ns: "dev", group: "G", name: "s", want: true},
+		{user: "plain", permission: "dev:*", do: Read, ns: "de", group: "G", name: "s"},
+		{user: "plain", permission: "dev:a.c:*", do: Read, ns: "dev", group: "abc", name: "s", about: "a dot is a dot"},
+		{user: "plain", permission: "x(:*:*", do: Read, ns: "dev", group: "G", name: "s", about: "a bracket breaks nothing"},
+		{user: "plain", permission: "dev:G:naming/*", do: Read, ns: "dev", group: "G:naming/x", name: "s", about: "a group with a colon is another group"},
+		{user: "plain", permission: "dev:G:config/*", do: Read, ns: "dev", group: "G", name: "s"},
+		{user: "plain", permission: "dev:G:config/*", do: Read, ns: "dev", group: "G", name: "s", kind: Config, want: true},
+		{user: "plain", permission: "dev:G:naming/*", do: Read, ns: "dev", group: "G", name: "s", kind: Config},
+	} {
+		a := a
+		if tt.permission != "" {
+			a = world(t, AddRole{Role{"P", tt.user}}, AddPermission{Permission{"P", tt.permission, "r"}})
+		}
+		if got := a.Allows(tt.user, tt.do, Resource{tt.ns, tt.group, tt.name, tt.kind}); got != tt.want {
+			t.Errorf("%s %q %c %s:%s:%s: %t %s", tt.user, tt.permission, tt.do, tt.ns, tt.group, tt.name, got, tt.about)
+		}
+	}
+	if !a.Sees("reader", "public") || a.Sees("reader", "ns1") || !a.Sees("writer", "ns2") || a.Sees("plain", "public") || !a.Sees("nacos", "x") {
+		t.Error("who sees which namespace")
+	}
+}
+
+func TestChanges(t *testing.T) {
+	user := func(name string) User { return User{Name: name, Hash: "h"} }
+	for _, tt := range []struct {
+		c    Change
+		want string // an error
+	}{
+		{CreateUser{User: user("reader")}, "user 'reader' already exist!"},
+		{CreateUser{User: user("")}, "username must have 1 to 50 characters"},
+		{CreateUser{User: user(strings.Repeat("ä", 51))}, "username must have 1 to 50 characters"},
+		{CreateUser{User: user("a\nb")}, "username has characters that are no text"},
+		{CreateUser{User: user("second"), Admin: true}, ""},
+		{FirstAdmin{user("other")}, "there is an administrator already, who can make more users"},
+		{SetPassword{user("ghost")}, "user ghost not exist!"},
+		{SetPassword{user("plain")}, ""},
+		{RemoveUser{"nacos"}, "cannot delete admin: nacos"},
+		{RemoveUser{"ghost"}, ""},
+		{AddRole{Role{"R", "ghost"}}, "user 'ghost' not found!"},
+		{AddRole{Role{AdminRole, "plain"}}, "role 'ROLE_ADMIN' is not permitted to create!"},
+		{AddRole{Role{"", "plain"}}, "role must have 1 to 50 characters"},
+		{RemoveRole{Role{AdminRole, "nacos"}}, "this is the last administrator: make another one first"},
+		{RemoveRole{Role{AdminRole, ""}}, "this is the last administrator: make another one first"},
+		{RemoveRole{Role{"R", ""}}, ""},
+		{AddPermission{Permission{"none", "*", "r"}}, "role none not found!"},
+		{AddPermission{Permission{"R", "*", "123456789"}}, "action must be r, w or rw"},
+		{AddPermission{Permission{"R", "", "r"}}, "resource must have 1 to 255 characters"},
+		{RemovePermission{Permission{"R", "none", "r"}}, ""},
+	} {
+		_, err := world(t).Apply(tt.c)
+		if got := ""; err != nil {
+			if got = err.Error(); got != tt.want || naming.KindOf(err) != naming.KindInvalid {
+				t.Errorf("%+v: %v", tt.c, err)
+			}
+		} else if tt.want != "" {
+			t.Errorf("%+v is taken", tt.c)
+		}
+	}
+}
+
+func TestChangesLast(t *testing.T) {
+	a := world(t)
+	if b := world(t, AddRole{Role{"R", "reader"}}, AddPermission{Permission{"R", ":*:*", "r"}}); len(b.Tables().Roles) != len(a.Tables().Roles) || len(b.Tables().Permissions) != len(a.Tables().Permissions) {
+		t.Error("what is there is not there twice")
+	}
+	public := Resource{Namespace: "public", Group: "G", Name: "s"}
+	if world(t, RemoveUser{"reader"}, CreateUser{User: User{Name: "reader"}}).Allows("reader", Read, public) {
+		t.Error("a new user has the roles of an earlier one")
+	}
+	if world(t, RemoveRole{Role{"R", "reader"}}).Allows("reader", Read, public) {
+		t.Error("a role that was taken away still counts")
+	}
+	if b := world(t, CreateUser{User{Name: "second"}, true}, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
+		t.Error("one of two administrators can go")
+	}
+	left := NewAccounts(Tables{Roles: []Role{{AdminRole, "ghost"}, {"R", "late"}}, Permissions: []Permission{{"R", "*", "r"}}})
+	if left.HasAdmin() || left.Admin("ghost") {
+		t.Error("a role without its user is an administrator")
+	}
+	if late, err := left.Apply(CreateUser{User: User{Name: "late"}}); err != nil || late.Allows("late", Read, public) {
+		t.Error("rows that were left behind count for a new user")
+	}
+}
+
+func TestCheckPassword(t *testing.T) {
+	for _, tt := range []struct {
+		user, password string
+		admin, ok      bool
+	}{
+		{"a", "", false, false}, {"nacos", "nacos", false, false}, {"a", "b", false, true}, {"nacos", "1234567", true, false}, {"nacos", "12345678", true, true},
+	} {
+		if err := CheckPassword(tt.user, tt.password, tt.admin); (err == nil) != tt.ok {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}

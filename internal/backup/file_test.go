@@ -1,0 +1,109 @@
+package backup
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"nactor/internal/auth"
+)
+
+func aBackup(t *testing.T) (objects []*Object, file []byte) {
+	t.Helper()
+	objects = []*Object{
+		{Namespace: &Namespace{"dev", "Development", ""}},
+		{User: &User{"ann", "$2a$10$x", []string{"devs"}}},
+		{Permission: &auth.Permission{Role: "devs", Resource: "dev:*:*", Action: "r"}},
+		{Switch: &Switch{"clientBeatInterval", "6000"}},
+		{Config: &Config{Group: "G", DataID: "a", Content: "<ü>\n\x00" + strings.Repeat("x", 100_000)}},
+		{Service: &Service{Namespace: "public", Group: "G", Name: "s", Instances: []Instance{{IP: "10.0.0.1", Port: 80}}}},
+		{History: &History{Group: "G", DataID: "a", Entries: []*HistoryEntry{{ID: 1, Op: "I", Modified: 2, Content: "x"}}}},
+	}
+	var b bytes.Buffer
+	w, err := NewWriter(&b, "here:8848", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, o := range objects {
+		if err := w.Add(o); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.Lack("something")
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return objects, b.Bytes()
+}
+
+func readAll(file []byte) (out []*Object, err error) {
+	for o, err := range Read(bytes.NewReader(file)) {
+		if err != nil {
+			return out, err
+		}
+		out = append(out, o)
+	}
+	return out, nil
+}
+
+func TestFile(t *testing.T) {
+	want, file := aBackup(t)
+	got, err := readAll(file)
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+func TestDamagedFile(t *testing.T) {
+	want, file := aBackup(t)
+	for n := 0; n < len(file); n += 7 {
+		if _, err := readAll(file[:n]); err == nil || n > 10 && !strings.Contains(err.Error(), "cut off") {
+			t.Errorf("a file that is cut off after %d of %d bytes: %v", n, len(file), err)
+		}
+	}
+	zip, err := gzip.NewReader(bytes.NewReader(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := io.ReadAll(zip)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(b)
+	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, file := range map[string]string{
+		"unpacked": text, "from Windows": "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") + "\r\n", "written by PowerShell": utf16,
+	} {
+		if got, err := readAll([]byte(file)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("a backup that is %s: %d objects, %v", name, len(got), err)
+		}
+	}
+	lines := strings.SplitAfter(text, "\n")
+	for name, tt := range map[string]struct{ text, err string }{
+		"changed":         {strings.Replace(text, "6000", "7000", 1), "checksum"},
+		"without a line":  {strings.Replace(text, lines[2], "", 1), "checksum"},
+		"without its end": {strings.Join(lines[:len(lines)-2], ""), "not whole, 7 objects"},
+		"longer":          {text + lines[1], "after its end"},
+		"later":           {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
+		"of something":    {"{\"novelty\":1}\n", "no backup"},
+		"with a novelty":  {lines[0] + "{\"novelty\":1}\n", "newer release"},
+		"not JSON":        {lines[0] + "x\n", "line 2 is damaged"},
+	} {
+		var b bytes.Buffer
+		w := gzip.NewWriter(&b)
+		io.WriteString(w, tt.text)
+		w.Close()
+		if _, err := readAll(b.Bytes()); err == nil || !strings.Contains(err.Error(), tt.err) {
+			t.Errorf("a backup that is %s: %v", name, err)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package server
+
+import (
+	"reflect"
+	"strconv"
+	"strings"
+	"testing"
+
+	"nactor/internal/backup"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
+	"nactor/persistence/alone"
+)
+
+func withConfigs(t *testing.T) *Server {
+	t.Helper()
+	store, err := alone.Open(alone.Options{Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { store.Close() })
+	s, err := service.New(service.Config{Store: store.Configurations()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Server{Configs: s}
+}
+
+func listAll(t *testing.T, s *Server) (all []*backup.Object) {
+	t.Helper()
+	for _, kind := range []backup.Kind{backup.Configurations, backup.Histories} {
+		for o, err := range s.Contents(kind) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
+// A history that takes several pages, and that of a deleted config, are restored as they were, once.
+func TestHistoryIsRestored(t *testing.T) {
+	from, to := withConfigs(t), withConfigs(t)
+	large, deleted := configs.Name{Key: configs.NewKey("", "G", "a")}, configs.Name{Key: configs.NewKey("", "G", "a.b")}
+	for i := range 7 {
+		p := &configs.Publish{Name: large, Content: strconv.Itoa(i) + strings.Repeat("x", 1<<20), By: configs.Author{User: "ann"}}
+		if i == 0 {
+			p.Name, p.Content = deleted, "gone"
+		}
+		if err := from.Configs.Publish(t.Context(), p); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := from.Configs.Remove(t.Context(), deleted, configs.Author{}); err != nil {
+		t.Fatal(err)
+	}
+	want := listAll(t, from)
+	if len(want) != 1+6+1 {
+		t.Fatalf("%d objects", len(want))
+	}
+	for _, outcome := range []backup.Outcome{backup.Created, ""} {
+		for _, o := range want {
+			if result, err := to.Put(t.Context(), o, Rules{WithHistory: true}); err != nil || result.Outcome != outcome {
+				t.Fatalf("%s: %+v, %v", o.ID(), result, err)
+			}
+		}
+	}
+	if !reflect.DeepEqual(listAll(t, to), want) {
+		t.Error("the restored history differs")
+	}
+	if p, err := to.Configs.Previous("G", "a", to.Configs.Entry(large.Key).Main.ID); err != nil || p == nil || p.Content[0] != '5' {
+		t.Errorf("the previous content is not found: %v", err)
+	}
+}
+
+func TestBadHistoryIsRejected(t *testing.T) {
+	s := withConfigs(t)
+	for _, e := range []*backup.HistoryEntry{nil, {ID: 1, Op: "X", Modified: 1}, {Op: "I", Modified: 1}, {ID: 1, Op: "I", Modified: 1 << 60}} {
+		o := &backup.Object{History: &backup.History{Group: "G", DataID: "a", Entries: []*backup.HistoryEntry{e}}}
+		if _, err := s.Put(t.Context(), o, Rules{}); naming.KindOf(err) != naming.KindInvalid {
+			t.Errorf("%s %+v: %v", o.ID(), e, err)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package server
+
+import (
+	"slices"
+	"testing"
+
+	"nactor/internal/auth"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/auth/authtest"
+	"nactor/internal/backup"
+	"nactor/internal/configs"
+	"nactor/internal/naming"
+)
+
+// A user is taken over with its password as a hash and its roles. One that is here already stays,
+// unless the caller says otherwise, and whoever calls always does.
+func TestPutUser(t *testing.T) {
+	hash := func(password string) string { return authtest.User(t, "", password).Hash }
+	control, _ := accesstest.Control(t, nil)
+	here, _ := control.Accounts().User(accesstest.Reader)
+	for _, c := range []struct {
+		name    string
+		user    backup.User
+		rules   Rules
+		kind    naming.Kind // 0: no error
+		outcome backup.Outcome
+		differs bool
+		roles   []string // afterwards; R is the one that the reader has
+	}{
+		{"no hash", backup.User{Name: "new", Hash: "secret"}, Rules{}, naming.KindInvalid, "", false, nil},
+		{"dry run", backup.User{Name: "new", Hash: hash("p")}, Rules{DryRun: true}, 0, backup.Created, false, nil},
+		{"new", backup.User{Name: "new", Hash: hash("p"), Roles: []string{"W"}}, Rules{}, 0, backup.Created, false, []string{"W"}},
+		{"the same, with a role more", backup.User{Name: accesstest.Reader, Hash: here.Hash, Roles: []string{"R", "W"}}, Rules{}, 0, backup.Updated, false, []string{"R", "W"}},
+		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{}, 0, "", true, []string{"R", "W"}},
+		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
+		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, Rules{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
+		{"an administrator with the password of Nacos", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, Rules{}, naming.KindRejected, "", false, nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := &Server{Access: control}
+			result, err := s.Put(t.Context(), &backup.Object{User: &c.user}, c.rules)
+			if naming.KindOf(err) != c.kind || (err != nil) != (c.kind != 0) {
+				t.Fatalf("%v, want kind %v", err, c.kind)
+			}
+			if result.Outcome != c.outcome || len(result.Differs) > 0 != c.differs {
+				t.Errorf("%+v", result)
+			}
+			var roles []string
+			for _, r := range control.Accounts().Tables().Roles {
+				if r.User == c.user.Name {
+					roles = append(roles, r.Name)
+				}
+			}
+			if !slices.Equal(roles, c.roles) {
+				t.Errorf("has roles %v, want %v", roles, c.roles)
+			}
+		})
+	}
+	if u, _ := control.Accounts().User(accesstest.Reader); u.Hash == here.Hash {
+		t.Error("the password was not overwritten")
+	}
+}

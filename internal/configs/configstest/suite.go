@@ -1,0 +1,237 @@
+// Package configstest has what tests of configurations share: a store in memory, and a suite that
+// every store has to pass.
+package configstest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/internal/configs"
+)
+
+// publish publishes a text at a time, by the rules.
+func publish(t *testing.T, s configs.Store, p configs.Publish, at int64) {
+	t.Helper()
+	if err := change(t.Context(), s, p.Name, func(now *configs.Config) (configs.Changes, error) { return p.Apply(now, at) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func change(ctx context.Context, s configs.Store, n configs.Name, f func(*configs.Config) (configs.Changes, error)) error {
+	return s.Change(ctx, []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return f(now[0]) })
+}
+
+// second is the least difference of two times that a store has to keep, in ms.
+const second = 1000
+
+// followed notes what a store tells of.
+type followed struct {
+	mu   sync.Mutex
+	keys []configs.Key
+}
+
+func (f *followed) note(keys []configs.Key) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.keys = append(f.keys, keys...)
+}
+
+func (f *followed) take() []configs.Key {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	keys := f.keys
+	f.keys = nil
+	return keys
+}
+
+// TestStore checks that an empty store keeps its contract. open opens it, again after it was closed
+// by the function that open returned.
+func TestStore(t *testing.T, open func() (configs.Store, func())) {
+	s, closeStore := open()
+	key := configs.Key{Namespace: "dev", Group: "G", DataID: "app.yaml"}
+	main := configs.Name{Key: key}
+	beta, blue := configs.Name{Key: key, Variant: configs.Beta}, configs.Name{Key: key, Variant: configs.TagRelease("blue")}
+	told := &followed{}
+	s.OnChange(told.note)
+	if e, err := s.Entry(key); e != nil || err != nil {
+		t.Fatalf("an empty store has %+v, %v", e, err)
+	}
+	if c, err := s.Get(main); c != nil || err != nil {
+		t.Fatalf("an empty store has %+v, %v", c, err)
+	}
+
+	// All of a text is kept, whatever is in it.
+	text := "line\r\nanother\n\n{\"a\": \"ü\"}\x01\t🚀\n"
+	tags, word := []string{"a", "b"}, "word"
+	now := time.Now().Truncate(time.Second).UnixMilli()
+	publish(t, s, configs.Publish{Name: main, Content: text, EncryptedDataKey: "key=", Tags: &tags, Type: &word, AppName: &word, Desc: &word, Use: &word, Effect: &word, Schema: &word,
+		By: configs.Author{User: "u", IP: "10.0.0.1"}}, now)
+	if keys := told.take(); !reflect.DeepEqual(keys, []configs.Key{key}) {
+		t.Errorf("told of %v", keys)
+	}
+	got, err := s.Get(main)
+	if err != nil || got == nil {
+		t.Fatal(got, err)
+	}
+	want := &configs.Config{
+		Name:    main,
+		Summary: configs.Summary{ID: got.ID, MD5: configs.MD5(text), Type: word, AppName: word, Tags: tags, Modified: now}, Content: text, Created: now,
+		User: "u", IP: "10.0.0.1", Desc: word, Use: word, Effect: word, Schema: word, EncryptedDataKey: "key=",
+	}
+	if got.ID == 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+
+	// The variants of a key stand side by side.
+	publish(t, s, configs.Publish{Name: beta, Content: "beta", IPs: []string{"1.1.1.1"}}, now+second)
+	publish(t, s, configs.Publish{Name: blue, Content: "blue", EncryptedDataKey: "of blue"}, now+2*second)
+	if c, err := s.Get(blue); err != nil || c.EncryptedDataKey != "of blue" {
+		t.Errorf("the release of a tag: %+v, %v", c, err)
+	}
+	publish(t, s, configs.Publish{Name: main, Content: "second"}, now+3*second)
+	e, err := s.Entry(key)
+	if err != nil || e == nil || e.Main == nil || e.Beta == nil || e.Tags["blue"] == nil || e.Main.ID != got.ID || e.Main.MD5 != configs.MD5("second") || e.Beta.IPs[0] != "1.1.1.1" {
+		t.Fatalf("%+v, %v", e, err)
+	}
+	// A key that begins as another one does is another one.
+	for _, other := range []configs.Key{{Group: "G", DataID: "app.yaml"}, {Namespace: "dev", Group: "G", DataID: "app.yaml2"}, {Namespace: "dev", Group: "G2", DataID: "app.yaml"}, {Namespace: "dev2", Group: "G", DataID: "app.yaml"}} {
+		publish(t, s, configs.Publish{Name: configs.Name{Key: other}, Content: other.String()}, now)
+	}
+
+	history(t, s, key, got.ID, now)
+	conflicts(t, s, configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}})
+
+	// Several are changed together or not at all.
+	two := []configs.Name{{Key: configs.Key{Group: "G", DataID: "one"}}, {Key: configs.Key{Group: "G", DataID: "two"}}}
+	refusal := errors.New("no")
+	if err := s.Change(t.Context(), two, func([]*configs.Config) (configs.Changes, error) { return configs.Changes{}, refusal }); !errors.Is(err, refusal) {
+		t.Errorf("a refusal becomes %v", err)
+	}
+
+	// What an operator allows is for one scope.
+	group, limit := configs.Scope{Group: "G"}, configs.Capacity{Quota: 5, MaxSize: 7}
+	for _, edit := range []func(*configs.Capacity){
+		func(c *configs.Capacity) { c.Quota = limit.Quota },
+		func(c *configs.Capacity) { c.MaxSize = limit.MaxSize }, // the quota stays
+		func(*configs.Capacity) {},
+	} {
+		if err := s.UpdateCapacity(t.Context(), group, edit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for assumed, want := range map[configs.Capacity]error{limit: nil, {}: configs.ErrLimitsChanged} {
+		if err := change(t.Context(), s, main, func(*configs.Config) (configs.Changes, error) {
+			return configs.Changes{Limits: map[configs.Scope]configs.Capacity{group: assumed}}, nil
+		}); !errors.Is(err, want) {
+			t.Errorf("a change that was admitted by %+v: %v, want %v", assumed, err, want)
+		}
+	}
+
+	// What is published survives the store.
+	before, err := s.Load()
+	if err != nil || len(before) != 6 {
+		t.Fatalf("%d keys, %v", len(before), err)
+	}
+	closeStore()
+	s, closeStore = open()
+	defer closeStore()
+	if after, err := s.Load(); err != nil || !reflect.DeepEqual(after, before) {
+		t.Errorf("after a restart %+v, %v\nwant %+v", after, err, before)
+	}
+
+	nobody := configs.Scope{Namespace: "G"}
+	if got, err := s.Capacity(group, nobody); err != nil || !maps.Equal(got, map[configs.Scope]configs.Capacity{group: limit, nobody: {}}) {
+		t.Errorf("a group and a namespace may hold %+v, %v", got, err)
+	}
+	if got, err := s.Scopes(); !slices.Equal(got, []configs.Scope{group}) || err != nil {
+		t.Errorf("limits are said to be set for %+v, %v", got, err)
+	}
+
+	// A configuration goes with its releases, and leaves its history.
+	if err := change(t.Context(), s, blue, func(now *configs.Config) (configs.Changes, error) {
+		return configs.Remove(blue, now, 0, configs.Author{}), nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if e, _ := s.Entry(key); e == nil || e.Main == nil || e.Beta == nil || len(e.Tags) > 0 {
+		t.Errorf("without the release of a tag: %+v", e)
+	}
+	if err := change(t.Context(), s, main, func(now *configs.Config) (configs.Changes, error) {
+		return configs.Remove(main, now, 0, configs.Author{}), nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if e, _ := s.Entry(key); e != nil {
+		t.Errorf("removed, and yet %+v", e)
+	}
+	if list, total, err := s.History(key, 0, 1); err != nil || total != 3 || len(list) != 1 || list[0].Op != configs.Deleted {
+		t.Errorf("the history of what was removed: %+v, %d, %v", list, total, err)
+	}
+	if keys, err := s.HistoryKeys(); err != nil || !slices.Contains(keys, key) || len(slices.Compact(slices.SortedFunc(slices.Values(keys), configs.Key.Compare))) != len(keys) {
+		t.Errorf("configs with a history: %+v, %v", keys, err)
+	}
+	if err := s.Forget(t.Context(), now+time.Hour.Milliseconds()); err != nil {
+		t.Fatal(err)
+	}
+	if _, total, err := s.History(key, 0, 1); err != nil || total != 0 {
+		t.Errorf("%d entries are left, %v", total, err)
+	}
+}
+
+// history checks the history of a configuration that was published and updated.
+func history(t *testing.T, s configs.Store, key configs.Key, id, at int64) {
+	t.Helper()
+	list, total, err := s.History(key, 0, 10)
+	if err != nil || total != 2 || len(list) != 2 || list[0].Op != configs.Updated || list[1].Op != configs.Inserted || list[0].ID <= list[1].ID ||
+		list[0].Modified != at+3*second || list[0].ConfigID != id || list[0].Content != "" {
+		t.Fatalf("%+v, %d, %v", list, total, err)
+	}
+	if page, total, err := s.History(key, 1, 10); err != nil || total != 2 || len(page) != 1 || page[0].ID != list[1].ID {
+		t.Errorf("the second page: %+v, %d, %v", page, total, err)
+	}
+	p, err := s.Past(key.Group, key.DataID, list[0].ID)
+	if err != nil || p == nil || !strings.HasPrefix(p.Content, "line\r\n") || p.Key != key || p.MD5 != configs.MD5(p.Content) || p.EncryptedDataKey != "key=" {
+		t.Errorf("an entry: %+v, %v", p, err)
+	}
+	if other, err := s.Past("other", key.DataID, list[0].ID); other != nil || err != nil {
+		t.Errorf("by another name: %+v, %v", other, err)
+	}
+	if q, err := s.Previous(key.Group, key.DataID, id); err != nil || !reflect.DeepEqual(q, p) {
+		t.Errorf("the one before: %+v, %v", q, err)
+	}
+}
+
+// conflicts checks that of changes that are made at the same time none is lost.
+func conflicts(t *testing.T, s configs.Store, n configs.Name) {
+	t.Helper()
+	const writers, rounds = 4, 10
+	var group sync.WaitGroup
+	for range writers {
+		group.Go(func() {
+			for range rounds {
+				if err := change(t.Context(), s, n, func(now *configs.Config) (configs.Changes, error) {
+					text := "x"
+					if now != nil {
+						text += now.Content
+					}
+					p := configs.Publish{Name: n, Content: text}
+					return p.Apply(now, 1)
+				}); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	group.Wait()
+	if c, err := s.Get(n); err != nil || c == nil || len(c.Content) != writers*rounds {
+		t.Errorf("after %d changes: %v, %v", writers*rounds, fmt.Sprint(c), err)
+	}
+}

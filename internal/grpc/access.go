@@ -1,0 +1,72 @@
+package grpc
+
+import (
+	"context"
+	"strings"
+
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/naming"
+)
+
+// admit finds out who sends a request, and decides on the very things that it is about. Each
+// request brings its own credentials, as in Nacos: nothing is remembered of the connection.
+func (c *client) admit(ctx context.Context, do auth.Action, in *grpcpb.Payload, r *request) error {
+	control := c.server.cfg.Access
+	if !control.Required() {
+		return nil
+	}
+	h := in.GetMetadata().GetHeaders()
+	cred := access.Credentials{From: c.transport.remote.Addr()}
+	if token, ok := strings.CutPrefix(h["Authorization"], "Bearer "); ok {
+		cred.Token = []byte(strings.TrimSpace(token))
+	} else if cred.Token = []byte(strings.TrimSpace(h["accessToken"])); len(cred.Token) == 0 {
+		cred.User, cred.Password = h["username"], h["password"]
+	}
+	caller, err := control.Who(ctx, cred)
+	if err == nil && !caller.Admin() {
+		var objects []auth.Resource
+		objects, err = r.objects(in.GetMetadata().GetType())
+		for _, o := range objects {
+			if err == nil && !caller.Allows(do, o) {
+				err = auth.ErrNotAllowed
+			}
+		}
+	}
+	if err != nil {
+		control.Refused(caller.Name, cred.From, in.GetMetadata().GetType(), err)
+		return err
+	}
+	r.user = caller.Name
+	return nil
+}
+
+// objects returns what a request is about: a service, the group and * for a list, or
+// configurations.
+func (r *request) objects(kind string) ([]auth.Resource, error) {
+	switch kind {
+	case typeList:
+		ns, group := r.group()
+		return []auth.Resource{{Namespace: ns, Group: group, Name: "*"}}, nil
+	case typeConfigListen:
+		var all []auth.Resource
+		for _, l := range r.Listens {
+			all = append(all, l.resource())
+		}
+		return all, nil
+	case typeConfigQuery, typeConfigPublish, typeConfigRemove:
+		return []auth.Resource{r.configName.resource()}, nil
+	}
+	key, err := r.key()
+	return []auth.Resource{resource(key)}, err
+}
+
+func resource(k naming.Key) auth.Resource {
+	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
+}
+
+// reads reports whether a user may still read a service that it subscribed to.
+func (s *Server) reads(user string, key naming.Key) bool {
+	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, resource(key))
+}

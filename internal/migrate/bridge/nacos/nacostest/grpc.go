@@ -1,0 +1,160 @@
+package nacostest
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"strconv"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"nactor/internal/grpc/grpcpb"
+)
+
+// client is a client over gRPC.
+type client struct {
+	subscribed map[Service]bool
+	pushes     chan *grpcpb.Payload
+}
+
+func payload(kind string, value any) *grpcpb.Payload {
+	body, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: body}}
+}
+
+func info(s Service, hosts []Instance) map[string]any {
+	return map[string]any{"name": s.Name, "groupName": s.Group, "hosts": append([]Instance{}, hosts...), "lastRefTime": time.Now().UnixMilli(), "valid": true}
+}
+
+// push sends a list; one too many is lost, as the test would notice.
+func (c *client) push(s Service, hosts []Instance) {
+	select {
+	case c.pushes <- payload("NotifySubscriberRequest", map[string]any{"requestId": strconv.FormatInt(time.Now().UnixNano(), 10), "serviceInfo": info(s, hosts)}):
+	default:
+	}
+}
+
+func (n *Nacos) newGRPC() *grpc.Server {
+	s := grpc.NewServer(n.security...)
+	s.RegisterService(&grpc.ServiceDesc{ServiceName: "Request", HandlerType: (*any)(nil), Methods: []grpc.MethodDesc{{
+		MethodName: "request",
+		Handler: func(_ any, ctx context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+			m := &grpcpb.Payload{}
+			if err := read(m); err != nil {
+				return nil, err
+			}
+			p, _ := peer.FromContext(ctx)
+			return n.answer(p.Addr.String(), m), nil
+		},
+	}}}, n)
+	s.RegisterService(&grpc.ServiceDesc{ServiceName: "BiRequestStream", HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{{
+		StreamName: "requestBiStream", ServerStreams: true, ClientStreams: true, Handler: n.stream,
+	}}}, n)
+	return s
+}
+
+// stream is a client's connection. It begins with a setup.
+func (n *Nacos) stream(_ any, stream grpc.ServerStream) error {
+	if err := stream.RecvMsg(&grpcpb.Payload{}); err != nil {
+		return err
+	}
+	p, _ := peer.FromContext(stream.Context())
+	id, c := p.Addr.String(), &client{subscribed: map[Service]bool{}, pushes: make(chan *grpcpb.Payload, 1000)}
+	n.mu.Lock()
+	n.clients[id] = c
+	n.mu.Unlock()
+	defer func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		delete(n.clients, id)
+		for s := range n.publishes[id] {
+			n.change(s)
+		}
+		delete(n.publishes, id)
+	}()
+	go func() { // answers are of no interest
+		for stream.RecvMsg(&grpcpb.Payload{}) == nil {
+		}
+	}()
+	for {
+		select {
+		case m := <-c.pushes:
+			if err := stream.SendMsg(m); err != nil {
+				return err
+			}
+		case <-stream.Context().Done():
+			return io.EOF
+		}
+	}
+}
+
+func fails(code int, message string) *grpcpb.Payload {
+	return payload("ErrorResponse", map[string]any{"resultCode": 500, "errorCode": code, "message": message})
+}
+
+func (n *Nacos) answer(id string, m *grpcpb.Payload) *grpcpb.Payload {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.requests++
+	kind := m.GetMetadata().GetType()
+	if kind == "ServerCheckRequest" {
+		return payload("ServerCheckResponse", map[string]any{"resultCode": 200, "connectionId": id})
+	}
+	c := n.clients[id]
+	if c == nil {
+		return fails(301, "Connection is unregistered.")
+	}
+	var r struct {
+		Namespace, GroupName, ServiceName, Type string
+		Instance                                Instance
+		Instances                               []Instance
+		Subscribe                               bool
+	}
+	if err := json.Unmarshal(m.GetBody().GetValue(), &r); err != nil {
+		return fails(500, err.Error())
+	}
+	s, ok := Service{r.Namespace, r.GroupName, r.ServiceName}, map[string]any{"resultCode": 200}
+	switch kind + " " + r.Type {
+	case "HealthCheckRequest ":
+	case "SubscribeServiceRequest ":
+		c.subscribed[s] = r.Subscribe
+		ok["serviceInfo"] = info(s, n.listed[s])
+	case "InstanceRequest registerInstance":
+		n.put(id, s, []Instance{r.Instance})
+	case "InstanceRequest deregisterInstance":
+		n.put(id, s, nil)
+	case "BatchInstanceRequest batchRegisterInstance", "BatchInstanceRequest none":
+		switch {
+		case n.Version < "2.1.1":
+			return fails(302, "RequestHandler Not Found")
+		case r.Type == "none":
+			return fails(400, "Unsupported request type none")
+		}
+		n.put(id, s, r.Instances)
+	default:
+		return fails(302, "RequestHandler Not Found")
+	}
+	return payload("Response", ok)
+}
+
+// AskToReconnect tells all clients to connect again, as an operator has it do to spread them over the servers of a cluster.
+func (n *Nacos) AskToReconnect() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, c := range n.clients {
+		c.pushes <- payload("ConnectResetRequest", map[string]string{"requestId": "1"})
+	}
+}
+
+// Requests returns how many requests have come over gRPC.
+func (n *Nacos) Requests() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.requests
+}

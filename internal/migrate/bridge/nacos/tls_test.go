@@ -1,0 +1,34 @@
+package nacos_test
+
+import (
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/bridge/nacos/nacostest"
+	"nactor/internal/tlsport/tlsporttest"
+)
+
+// The gRPC port of the other side may want TLS while the other one does not.
+func TestTLS(t *testing.T) {
+	dir := t.TempDir()
+	authority := tlsporttest.NewAuthority(t, dir)
+	t.Setenv("SSL_CERT_FILE", authority.File)
+	certificate, err := credentials.NewServerTLSFromFile(authority.IssueFiles(t, dir, "nacos"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	there := nacostest.Start(t, "2.5.1", grpc.Creds(certificate))
+	for _, tls := range []bool{true, false} {
+		s, err := nacos.New(nacos.Options{URL: there.Addr, TLS: tls})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Begin(t.Context()); (err == nil) != tls {
+			t.Errorf("with TLS: %v; %v", tls, err)
+		}
+		s.Close()
+	}
+}

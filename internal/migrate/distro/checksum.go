@@ -1,0 +1,58 @@
+package distro
+
+import (
+	"crypto/md5"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+
+	"nactor/internal/naming/wire"
+)
+
+// emptySum is the checksum of an empty list.
+var emptySum = Checksum(nil)
+
+// Checksum returns the sum by which Java nodes compare the list of a service. The last heartbeat
+// is not part of it.
+func Checksum(list []Instance) string {
+	type entry struct {
+		order []uint16
+		in    *Instance
+	}
+	sorted := make([]entry, len(list))
+	for i := range list {
+		in := &list[i]
+		s := in.Address() + ":unknown:" + in.Cluster + "_" + double(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
+			"_" + strconv.FormatBool(in.Marked) + "_" + in.Cluster
+		sorted[i] = entry{utf16.Encode([]rune(s)), in} // Java compares units of UTF-16
+	}
+	slices.SortStableFunc(sorted, func(a, b entry) int { return slices.Compare(a.order, b.order) })
+
+	var b strings.Builder
+	for _, e := range sorted {
+		in := e.in
+		b.WriteString(in.Address() + "_" + double(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
+			"_" + strconv.FormatBool(in.Enabled) + "_" + in.Cluster + "_")
+		for _, k := range slices.Sorted(maps.Keys(in.Metadata)) {
+			b.WriteString(k + ":" + in.Metadata[k] + ",")
+		}
+		b.WriteByte(',')
+	}
+	sum := md5.Sum([]byte(b.String()))
+	return hex.EncodeToString(sum[:])
+}
+
+// Address returns ip:port, the name of the instance among Java nodes.
+func (in *Instance) Address() string { return address(in.IP, in.Port) }
+
+func address(ip string, port int) string {
+	if port == 0 {
+		return ip
+	}
+	return ip + ":" + strconv.Itoa(port)
+}
+
+func double(f float64) string { return string(wire.AppendDouble(nil, f)) }

@@ -1,0 +1,24 @@
+package distro_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+)
+
+// A Java node that stands still must not hold up whoever asks it.
+func TestSilentNode(t *testing.T) {
+	end := make(chan struct{})
+	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-end }))
+	defer s.Close()
+	defer close(end)
+	c := &distro.Client{Timeout: 10 * time.Millisecond}
+	if _, err := c.Node(s.Listener.Addr().String()).Datums(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("it ends with %v", err)
+	}
+}

@@ -1,0 +1,291 @@
+package distrotest
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
+)
+
+// Datums returns the ephemeral instances that the node has.
+func (n *Node) Datums() distro.Datums {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	d := distro.Datums{}
+	for k, list := range n.services {
+		d[k] = slices.Clone(list)
+	}
+	return d
+}
+
+// load asks the other members for their data when the node starts; the first answer counts. It waits until there are others.
+//
+// Lists that the node has by then stay. A real node takes the answer even if it is older, but nobody writes to that one
+// in its first milliseconds, as tests do.
+func (n *Node) load() {
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-time.After(n.timing.Load):
+		}
+		for _, a := range n.others() {
+			d, err := n.client.Node(a).Datums(n.ctx)
+			if err != nil {
+				continue
+			}
+			n.mu.Lock()
+			for k, list := range d {
+				if _, has := n.services[k]; !has {
+					n.put(k, list)
+				}
+			}
+			n.loaded = true
+			n.mu.Unlock()
+			return
+		}
+	}
+}
+
+// put replaces the list of a service. Of instances that were there the health stays.
+func (n *Node) put(k naming.Key, list []distro.Instance) {
+	list = slices.Clone(list)
+	for i := range list {
+		if list[i].LastBeat == 0 {
+			list[i].LastBeat = time.Now().UnixMilli()
+		}
+		if old := find(n.services[k], &list[i]); old != nil && !list[i].Marked {
+			list[i].Healthy = old.Healthy
+		}
+	}
+	n.services[k] = list
+}
+
+// Age has the node believe that its instances have sent no heartbeat for a time.
+func (n *Node) Age(by time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for k, list := range n.services {
+		list = slices.Clone(list)
+		for i := range list {
+			list[i].LastBeat -= by.Milliseconds()
+		}
+		n.services[k] = list
+	}
+}
+
+func find(list []distro.Instance, in *distro.Instance) *distro.Instance {
+	for i := range list {
+		if list[i].IP == in.IP && list[i].Port == in.Port && list[i].Cluster == in.Cluster {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+func (n *Node) takeDatums(w http.ResponseWriter, r *http.Request) {
+	d, err := distro.ParseDatums(bodyOf(r))
+	if err != nil || len(d) == 0 {
+		http.Error(w, "receive empty entity!", http.StatusBadRequest)
+		return
+	}
+	n.mu.Lock()
+	for k, list := range d {
+		n.put(k, list)
+	}
+	n.mu.Unlock()
+	w.Write([]byte("ok"))
+}
+
+func (n *Node) showDatum(w http.ResponseWriter, r *http.Request) {
+	keys, err := distro.ParseKeys(bodyOf(r))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	all := n.Datums()
+	maps.DeleteFunc(all, func(k naming.Key, _ []distro.Instance) bool { return !slices.Contains(keys, k) })
+	answer(w, all)
+}
+
+// push sends the lists that have changed to all members.
+func (n *Node) push() {
+	n.mu.Lock()
+	d := distro.Datums{}
+	for k := range n.dirty {
+		d[k] = slices.Clone(n.services[k])
+	}
+	clear(n.dirty)
+	n.mu.Unlock()
+	for _, a := range n.others() {
+		if len(d) > 0 {
+			n.client.Node(a).Send(n.ctx, d) // who misses it learns it from the checksums
+		}
+	}
+}
+
+// verify sends the checksums and the health of all services that the node is responsible for.
+func (n *Node) verify() {
+	ring := n.ring()
+	sums := map[string]string{}
+	for k, list := range n.Datums() {
+		if n.responsible(ring, k) {
+			sums["com.alibaba.nacos.naming.iplist.ephemeral."+k.Namespace+"##"+k.Grouped()] = distro.Checksum(list)
+		}
+	}
+	statuses := map[string]map[string]string{} // by namespace
+	for _, k := range n.known() {
+		if n.responsible(ring, k) && len(n.all(k)) > 0 {
+			if statuses[k.Namespace] == nil {
+				statuses[k.Namespace] = map[string]string{}
+			}
+			statuses[k.Namespace][k.Grouped()] = n.sum(k)
+		}
+	}
+	for _, a := range n.others() {
+		if len(sums) > 0 {
+			n.send("PUT", a, "/ns/distro/checksum?source="+n.Address, sums)
+		}
+		for namespace, services := range statuses {
+			text, _ := json.Marshal(map[string]any{"namespaceId": namespace, "serviceName2Checksum": services})
+			n.send("POST", a, "/ns/service/status", map[string]string{"clientIP": n.Address, "statuses": string(text)})
+		}
+	}
+}
+
+// send sends a value to another node and does not care whether it arrives.
+func (n *Node) send(method, to, path string, value any) {
+	b, _ := json.Marshal(value)
+	req, err := http.NewRequestWithContext(n.ctx, method, "http://"+to+"/nacos/v1"+path, bytes.NewReader(b))
+	if err != nil {
+		return
+	}
+	req.Header.Set("User-Agent", "Nacos-Server:"+distro.Version)
+	req.Header.Set("Content-Type", "application/json;charset=UTF-8")
+	req.Header.Set("Content-Encoding", "gzip") // it says so, and does not do it
+	if res, err := n.client.HTTP.Do(req); err == nil {
+		res.Body.Close()
+	}
+}
+
+// sum changes with everything that a node says of a service.
+func (n *Node) sum(k naming.Key) string {
+	all := n.all(k)
+	b, _ := json.Marshal(n.Raft.meta(k))
+	return distro.Checksum(all) + strconv.Itoa(len(b))
+}
+
+func (n *Node) takeChecksums(w http.ResponseWriter, r *http.Request) {
+	source := r.URL.Query().Get("source")
+	sums, err := distro.ParseChecksums(bodyOf(r))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Write([]byte("ok"))
+	ring := n.ring()
+	var differ []naming.Key
+	n.mu.Lock()
+	for k, sum := range sums {
+		if n.responsible(ring, k) {
+			n.mu.Unlock()
+			return // the nodes do not agree who is responsible
+		}
+		if list, ok := n.services[k]; !ok || distro.Checksum(list) != sum {
+			differ = append(differ, k)
+		}
+	}
+	for k := range n.services {
+		if _, named := sums[k]; !named && ring.Owner(k) == source {
+			delete(n.services, k)
+		}
+	}
+	n.mu.Unlock()
+	if len(differ) == 0 {
+		return
+	}
+	d, err := n.client.Node(source).Datum(n.ctx, differ...)
+	if err != nil {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for k, list := range d {
+		n.put(k, list)
+	}
+}
+
+func (n *Node) takeStatus(w http.ResponseWriter, r *http.Request) {
+	source, sums, err := distro.ParseStatus(bodyOf(r))
+	if err != nil || !slices.Contains(n.others(), source) {
+		http.Error(w, "ip: "+source+" is not in serverlist", http.StatusBadRequest)
+		return
+	}
+	w.Write([]byte("ok"))
+	for k, sum := range sums {
+		if n.sum(k) == sum {
+			continue
+		}
+		health, err := n.client.Node(source).Statuses(n.ctx, k)
+		if err != nil {
+			continue
+		}
+		n.mu.Lock()
+		for i := range n.services[k] {
+			in := &n.services[k][i]
+			in.Healthy = health[in.Address()] // who is not named is not healthy
+		}
+		n.mu.Unlock()
+	}
+}
+
+func (n *Node) showStatuses(w http.ResponseWriter, r *http.Request) {
+	namespace, grouped, _ := strings.Cut(r.URL.Query().Get("key"), "##")
+	k := keyOf(namespace, "", grouped)
+	ips := []string{}
+	for _, in := range n.all(k) {
+		ips = append(ips, in.Address()+"_"+strconv.FormatBool(in.Healthy))
+	}
+	answer(w, map[string]any{"ips": ips})
+}
+
+// responsible reports whether the node is the owner of a service. One that is not in its own ring
+// takes itself for the owner of everything.
+func (n *Node) responsible(ring distro.Ring, k naming.Key) bool {
+	return !slices.Contains(ring, n.Address) || ring.Owner(k) == n.Address
+}
+
+// expire judges the instances of the services that the node is responsible for by the heartbeats
+// that it knows of.
+func (n *Node) expire() {
+	if n.switches()["healthCheckEnabled"] == false {
+		return
+	}
+	ring, now := n.ring(), time.Now().UnixMilli()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for k, list := range n.services {
+		if !n.responsible(ring, k) {
+			continue
+		}
+		left := slices.DeleteFunc(slices.Clone(list), func(in distro.Instance) bool {
+			return !in.Marked && now-in.LastBeat > n.timing.Delete.Milliseconds()
+		})
+		for i := range left {
+			if !left[i].Marked && now-left[i].LastBeat > n.timing.Unhealthy.Milliseconds() {
+				left[i].Healthy = false
+			}
+		}
+		if len(left) != len(list) {
+			n.dirty[k] = struct{}{}
+		}
+		n.services[k] = left
+	}
+}

@@ -1,0 +1,89 @@
+package distrotest
+
+import (
+	"io"
+	"net/http"
+	"syscall"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+func send(t *testing.T, agent, method, address, target string) int {
+	t.Helper()
+	req, err := http.NewRequest(method, "http://"+address+"/nacos/v1/ns"+target, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("User-Agent", agent)
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	io.Copy(io.Discard, res.Body)
+	return res.StatusCode
+}
+
+func wait(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	proctest.Eventually(t, time.Minute, what, ok)
+}
+
+// How a member answers reports decides whether it is responsible for services.
+func TestMemberStates(t *testing.T) {
+	refusal := &distro.StatusError{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
+	broken := &distro.StatusError{Status: http.StatusInternalServerError}
+	for _, c := range []struct {
+		name, before string
+		errs         []error
+		want         string
+	}{
+		{"it answers", distro.StateDown, []error{nil}, distro.StateUp},
+		{"an error makes it responsible", distro.StateDown, []error{broken}, distro.StateSuspicious},
+		{"the fourth error in a row", distro.StateUp, []error{broken, broken, broken, broken}, distro.StateDown},
+		{"errors with an answer between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
+		{"an old version stays what it was", distro.StateUp, []error{&distro.StatusError{Status: http.StatusNotFound}}, distro.StateUp},
+		{"nobody is there", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
+		{"an observer", distro.StateUp, []error{refusal}, distro.StateDown},
+	} {
+		m := distro.Member{State: c.before}
+		for _, err := range c.errs {
+			fail(&m, err)
+		}
+		if m.State != c.want {
+			t.Errorf("%s: it is %s, want %s", c.name, m.State, c.want)
+		}
+	}
+}
+
+func TestForwarded(t *testing.T) {
+	nodes := Cluster(t, 2, Options{})
+	wait(t, "both share the services", func() bool { return len(nodes[0].ring()) == 2 && len(nodes[1].ring()) == 2 })
+	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "demo"}
+	other, owner := nodes[0], nodes[1]
+	if nodes[0].responsible(nodes[0].ring(), k) {
+		other, owner = owner, other
+	}
+	const register = "/instance?serviceName=demo&ip=1.1.1.1&port=80"
+	if code := send(t, "Nacos-Server:1.4.2", "POST", other.Address, register); code != http.StatusBadRequest {
+		t.Errorf("what another server sends to the wrong node is answered with %d", code)
+	}
+	if code := send(t, "client", "POST", other.Address, register); code != http.StatusOK || len(owner.Datums()[k]) != 1 {
+		t.Errorf("what a client sends to the wrong node is answered with %d; the right one has %v", code, owner.Datums())
+	}
+}
+
+func TestWithoutMajority(t *testing.T) {
+	nodes := Cluster(t, 2, Options{})
+	wait(t, "persistent services work", func() bool { return nodes[0].Judged() && nodes[0].status() == distro.StateUp })
+	nodes[1].Stop()
+	wait(t, "the other node is responsible for all", func() bool { return len(nodes[0].ring()) == 1 })
+	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")
+	if code != http.StatusOK || len(nodes[0].Raft.keys(0)) != 0 {
+		t.Errorf("a persistent write is answered with %d and stored in %v", code, nodes[0].Raft.keys(0))
+	}
+}

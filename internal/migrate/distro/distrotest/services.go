@@ -1,0 +1,300 @@
+package distrotest
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
+)
+
+func keyOf(namespace, group, name string) naming.Key {
+	k, err := naming.NewKey(namespace, group, name)
+	if err != nil {
+		return naming.Key{}
+	}
+	return k
+}
+
+func keyIn(r *http.Request) naming.Key {
+	return keyOf(r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName"))
+}
+
+// known returns all services that the node has, sorted.
+func (n *Node) known() []naming.Key {
+	keys := n.persistentKeys()
+	for k := range n.Datums() {
+		keys = append(keys, k)
+	}
+	slices.SortFunc(keys, naming.Key.Compare)
+	return slices.Compact(keys)
+}
+
+// persistentKeys returns the services of the raft group. A node that does not trust all members to be
+// of 1.4 does not listen to it.
+func (n *Node) persistentKeys() []naming.Key {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.judged {
+		return nil
+	}
+	return n.Raft.keys(n.missed)
+}
+
+// all returns the ephemeral and the persistent instances of a service.
+func (n *Node) all(k naming.Key) []distro.Instance {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	list := slices.Clone(n.services[k])
+	if n.judged {
+		list = append(list, n.Raft.instances(k, n.missed)...)
+	}
+	return list
+}
+
+// routed sends a write to the node that is responsible for the service, or does it here.
+func (n *Node) routed(here http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		body := bodyOf(r)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		k := keyIn(r)
+		ring := n.ring()
+		if n.responsible(ring, k) {
+			here(w, r)
+			return
+		}
+		if fromServer(r) {
+			http.Error(w, "receive invalid redirect request from peer "+r.RemoteAddr, http.StatusBadRequest)
+			return
+		}
+		target := url.URL{Scheme: "http", Host: ring.Owner(k), Path: r.URL.Path, RawQuery: r.Form.Encode()}
+		req, err := http.NewRequestWithContext(r.Context(), r.Method, target.String(), nil)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		req.Header.Set("User-Agent", "Nacos-Server:"+distro.Version)
+		req.Header.Set("Request-Source", n.Address)
+		if n.signIn != nil {
+			req.Header.Set(n.signIn.IdentityKey, n.signIn.IdentityValue)
+		}
+		res, err := n.client.HTTP.Do(req)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		defer res.Body.Close()
+		w.Header().Set("Content-Type", res.Header.Get("Content-Type"))
+		w.WriteHeader(res.StatusCode)
+		io.Copy(w, res.Body)
+	}
+}
+
+func instanceIn(r *http.Request, k naming.Key) distro.Instance {
+	in := distro.Instance{
+		IP: r.FormValue("ip"), Weight: 1, Healthy: r.FormValue("healthy") != "false", Enabled: r.FormValue("enabled") != "false",
+		Ephemeral: r.FormValue("ephemeral") != "false", Cluster: r.FormValue("clusterName"), Service: k.Grouped(),
+		Metadata: map[string]string{}, LastBeat: time.Now().UnixMilli(), App: "DEFAULT",
+	}
+	in.Port, _ = strconv.Atoi(r.FormValue("port"))
+	if in.Cluster == "" {
+		in.Cluster = naming.DefaultCluster
+	}
+	if f, err := strconv.ParseFloat(r.FormValue("weight"), 64); err == nil {
+		in.Weight = f
+	}
+	if md, err := naming.ParseMetadata(r.FormValue("metadata")); err == nil {
+		in.Metadata = md.Map()
+	}
+	in.ID = strings.Join([]string{in.IP, strconv.Itoa(in.Port), in.Cluster, in.Service}, "#")
+	return in
+}
+
+func with(list []distro.Instance, in distro.Instance) []distro.Instance {
+	return append(without(list, in), in)
+}
+
+func without(list []distro.Instance, in distro.Instance) []distro.Instance {
+	return slices.DeleteFunc(slices.Clone(list), func(old distro.Instance) bool {
+		return old.IP == in.IP && old.Port == in.Port && old.Cluster == in.Cluster
+	})
+}
+
+func (n *Node) writeInstance(w http.ResponseWriter, r *http.Request) {
+	k := keyIn(r)
+	in := instanceIn(r, k)
+	change := with
+	if r.Method == http.MethodDelete {
+		change = without
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !in.Ephemeral {
+		if !n.judged {
+			http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
+			return
+		}
+		n.Raft.write(k, func(s *Service) { s.Instances = change(s.Instances, in) })
+		w.Write([]byte("ok"))
+		return
+	}
+	n.services[k] = change(n.services[k], in)
+	n.dirty[k] = struct{}{}
+	w.Write([]byte("ok"))
+}
+
+func (n *Node) beat(w http.ResponseWriter, r *http.Request) {
+	k := keyIn(r)
+	in := instanceIn(r, k)
+	var full struct {
+		IP, Cluster string
+		Port        int
+		Metadata    map[string]string
+	}
+	whole := json.Unmarshal([]byte(r.FormValue("beat")), &full) == nil
+	if whole {
+		in.IP, in.Port, in.Metadata = full.IP, full.Port, full.Metadata
+		if full.Cluster != "" {
+			in.Cluster = full.Cluster
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	code := 10200
+	switch old := find(n.services[k], &in); {
+	case old != nil:
+		old.LastBeat, old.Healthy = time.Now().UnixMilli(), true
+	case whole:
+		n.services[k] = with(n.services[k], in)
+		n.dirty[k] = struct{}{}
+	default:
+		code = 20404
+	}
+	answer(w, map[string]any{"clientBeatInterval": 5000, "code": code, "lightBeatEnabled": true})
+}
+
+func (n *Node) list(w http.ResponseWriter, r *http.Request) {
+	k := keyIn(r)
+	hosts := []distro.Instance{}
+	for _, in := range n.all(k) {
+		if in.Enabled && (in.Healthy || r.FormValue("healthyOnly") != "true") {
+			hosts = append(hosts, in)
+		}
+	}
+	answer(w, map[string]any{"name": k.Grouped(), "dom": k.Name, "clusters": "", "cacheMillis": 3000, "hosts": hosts, "lastRefTime": time.Now().UnixMilli()})
+}
+
+func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
+	k := keyIn(r)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.Raft.write(k, func(s *Service) {
+		s.Removed = r.Method == http.MethodDelete
+		s.created = 0 // whoever has missed it hears of it now
+		s.ProtectThreshold, _ = strconv.ParseFloat(r.FormValue("protectThreshold"), 64)
+		if md, err := naming.ParseMetadata(r.FormValue("metadata")); err == nil {
+			s.Metadata = md.Map()
+		}
+	})
+	w.Write([]byte("ok"))
+}
+
+// writeCluster sets the metadata of a cluster. All nodes write it down, and only this one tells it.
+func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
+	k, name := keyIn(r), r.FormValue("clusterName")
+	md, err := naming.ParseMetadata(r.FormValue("metadata"))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.Raft.write(k, func(s *Service) {
+		clusters := map[string]map[string]string{name: md.Map()}
+		for other, metadata := range s.Clusters {
+			if other != name {
+				clusters[other] = metadata
+			}
+		}
+		s.Clusters = clusters
+	})
+	n.clusterMetadata[k.String()+"/"+name] = md.Map()
+	w.Write([]byte("ok"))
+}
+
+func (n *Node) names(w http.ResponseWriter, _ *http.Request) {
+	services := map[string][]string{}
+	for _, k := range n.known() {
+		services[k.Namespace] = append(services[k.Namespace], k.Name)
+	}
+	answer(w, map[string]any{"services": services, "count": len(services)})
+}
+
+func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
+	list := []any{}
+	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
+	for _, k := range n.known() {
+		if k.Namespace == namespace {
+			list = append(list, map[string]any{"name": k.Name, "groupName": k.Group, "ipCount": len(n.all(k)), "clusterCount": len(n.clusters(k))})
+		}
+	}
+	from, to := page(r, len(list))
+	answer(w, map[string]any{"serviceList": list[from:to], "count": len(list)})
+}
+
+func page(r *http.Request, total int) (from, to int) {
+	no, _ := strconv.Atoi(r.FormValue("pageNo"))
+	size, _ := strconv.Atoi(r.FormValue("pageSize"))
+	from = min(max(no-1, 0)*size, total)
+	return from, min(from+size, total)
+}
+
+func (n *Node) clusters(k naming.Key) []string {
+	var names []string
+	for _, in := range n.all(k) {
+		if !slices.Contains(names, in.Cluster) {
+			names = append(names, in.Cluster)
+		}
+	}
+	return names
+}
+
+func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
+	k := keyIn(r)
+	if !slices.Contains(n.known(), k) {
+		http.Error(w, "caused: service "+k.Grouped()+" is not found!;", http.StatusInternalServerError)
+		return
+	}
+	meta := n.Raft.meta(k)
+	clusters := []any{}
+	for _, name := range n.clusters(k) {
+		n.mu.Lock()
+		metadata := n.clusterMetadata[k.String()+"/"+name]
+		n.mu.Unlock()
+		if metadata == nil {
+			metadata = map[string]string{}
+		}
+		clusters = append(clusters, map[string]any{"name": name, "healthChecker": map[string]any{"type": "TCP"},
+			"defaultPort": 80, "defaultCheckPort": 80, "useIPPort4Check": true, "serviceName": k.Grouped(), "metadata": metadata})
+	}
+	answer(w, map[string]any{"clusters": clusters, "service": map[string]any{"name": k.Name, "groupName": k.Group,
+		"protectThreshold": meta.ProtectThreshold, "metadata": meta.Metadata, "selector": map[string]string{"type": "none"}}})
+}
+
+func (n *Node) catalogInstances(w http.ResponseWriter, r *http.Request) {
+	list := []distro.Instance{}
+	for _, in := range n.all(keyIn(r)) {
+		if in.Cluster == r.FormValue("clusterName") {
+			list = append(list, in)
+		}
+	}
+	from, to := page(r, len(list))
+	answer(w, map[string]any{"list": list[from:to], "count": len(list)})
+}

@@ -1,0 +1,225 @@
+package distro_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+func key(name string) naming.Key {
+	return naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
+}
+
+// do sends a client's request to a node.
+func do(t *testing.T, method, address, path string, params ...string) string {
+	t.Helper()
+	query := url.Values{}
+	for i := 0; i < len(params); i += 2 {
+		query.Set(params[i], params[i+1])
+	}
+	req, err := http.NewRequest(method, "http://"+address+"/nacos/v1/ns"+path+"?"+query.Encode(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	b, err := io.ReadAll(res.Body)
+	if err != nil || res.StatusCode != http.StatusOK {
+		t.Fatalf("%s %s at %s: %d %s %v", method, path, address, res.StatusCode, b, err)
+	}
+	return string(b)
+}
+
+func eventually(t *testing.T, what string, ok func() bool) {
+	t.Helper()
+	proctest.Eventually(t, time.Minute, what, ok)
+}
+
+// observe starts a node of ours at an address among Java nodes: a follower and the routes that it
+// needs.
+func observe(t *testing.T, address string, java ...string) *distro.Follower {
+	t.Helper()
+	f := &distro.Follower{Mirror: &distro.Mirror{}, Client: &distro.Client{}, Logger: slog.New(slog.DiscardHandler), Nodes: func() []string { return java }}
+	mux := http.NewServeMux()
+	take := func(pattern string, f func(r *http.Request, body []byte) error) {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			body, err := io.ReadAll(r.Body)
+			if err == nil {
+				err = f(r, body)
+			}
+			if err != nil {
+				t.Errorf("%s: %v", pattern, err)
+			}
+			io.WriteString(w, "ok")
+		})
+	}
+	take("PUT /nacos/v1/ns/distro/datum", func(_ *http.Request, body []byte) error { return f.TakeDatums(body) })
+	take("PUT /nacos/v1/ns/distro/checksum", func(r *http.Request, body []byte) error {
+		return f.TakeChecksums(r.URL.Query().Get("source"), body)
+	})
+	take("POST /nacos/v1/ns/service/status", func(_ *http.Request, body []byte) error { return f.TakeStatus(body) })
+	mux.HandleFunc("POST /nacos/v1/core/cluster/report", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(distro.Refusal.Header, distro.Refusal.Value)
+		w.WriteHeader(distro.Refusal.Status)
+		io.WriteString(w, distro.Refusal.Body)
+	})
+	ln, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: mux}
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	go server.Serve(ln)
+	go func() { f.Run(ctx); close(done) }()
+	t.Cleanup(func() {
+		cancel()
+		<-done
+		server.Close()
+	})
+	return f
+}
+
+// shows reports whether the mirror has exactly these instances of a service: ip:port, with a ! when
+// it is unhealthy.
+func shows(m *distro.Mirror, k naming.Key, want ...string) bool {
+	var got []string
+	if v := m.View(k); v != nil {
+		for _, in := range v.Instances {
+			s := fmt.Sprintf("%s:%d", in.IP, in.Port)
+			if !in.Healthy {
+				s += "!"
+			}
+			got = append(got, s)
+		}
+	}
+	return slices.Equal(got, want)
+}
+
+func TestFollower(t *testing.T) {
+	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.Patient})
+	a, b, c := java[0].Address, java[1].Address, java[2].Address
+	eventually(t, "all nodes take persistent instances", func() bool {
+		for _, n := range java {
+			if !n.Judged() {
+				return false
+			}
+		}
+		return true
+	})
+	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80", "metadata", `{"stadt":"Zürich"}`)
+	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false")
+	do(t, "POST", c, "/service", "serviceName", "empty", "protectThreshold", "0.5")
+
+	eventually(t, "all nodes have the instance", func() bool {
+		return len(java[0].Datums()) == 1 && len(java[1].Datums()) == 1
+	})
+
+	java[2].Stop()
+	f := observe(t, c, a, b)
+	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
+	if !shows(f.Mirror, key("eph"), "1.1.1.1:80") || !shows(f.Mirror, key("per"), "2.2.2.2:80") {
+		t.Errorf("the mirror has %v", f.Mirror.Services())
+	}
+	if v := f.Mirror.View(key("eph")); v != nil {
+		if city, _ := v.Instances[0].Metadata.Get("stadt"); city != "Zürich" {
+			t.Errorf("metadata came as %q", city)
+		}
+	}
+	if v := f.Mirror.View(key("empty")); v == nil || v.Meta == nil || v.Meta.ProtectThreshold != 0.5 {
+		t.Errorf("the service that an operator has created came as %+v", v)
+	}
+	f.Mirror.TakeChanges()
+
+	eventually(t, "no Java node takes ours for responsible", func() bool {
+		return !slices.Contains(distro.RingOf(java[0].Members()), c) && !slices.Contains(distro.RingOf(java[1].Members()), c)
+	})
+	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.2", "port", "80")
+	eventually(t, "a registration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
+	<-f.Mirror.Changed()
+	if got := f.Mirror.TakeChanges(); !slices.Equal(got, []naming.Key{key("eph")}) {
+		t.Errorf("changed is %v", got)
+	}
+	do(t, "DELETE", b, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
+	eventually(t, "a deregistration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.2:80") })
+	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.3", "port", "80", "ephemeral", "false", "healthy", "false")
+	eventually(t, "a persistent instance arrives", func() bool { return shows(f.Mirror, key("per"), "2.2.2.2:80", "2.2.2.3:80!") })
+	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false", "weight", "5")
+	eventually(t, "its new weight arrives", func() bool { v := f.Mirror.View(key("per")); return v != nil && v.Instances[0].Weight == 5 })
+}
+
+// A Java node may be late to send a list. Then the sum that it sends of all services tells that it has changed.
+func TestLateList(t *testing.T) {
+	late := distrotest.Patient
+	late.Push, late.Verify = time.Hour, time.Hour
+	java := distrotest.Cluster(t, 2, distrotest.Options{Timing: late})
+	a, b := java[0].Address, java[1].Address
+	java[1].Stop()
+	f := observe(t, b, a)
+	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
+	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
+	if err := f.TakeStatus(fmt.Appendf(nil, `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@eph\":\"1\"}}"}`, a)); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the registration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.1:80") })
+}
+
+// Who becomes responsible for a service knows no heartbeats. It deletes the instances, unless they
+// were sent to it as alive.
+func TestHandOver(t *testing.T) {
+	for _, protected := range []bool{false, true} {
+		t.Run(fmt.Sprintf("protected=%t", protected), func(t *testing.T) {
+			timing := distrotest.Fast
+			timing.Unhealthy, timing.Delete = 15*time.Second, 30*time.Second
+			java := distrotest.Cluster(t, 2, distrotest.Options{Timing: timing})
+			a, b := java[0].Address, java[1].Address
+			ring := distro.NewRing(a, b)
+			eventually(t, "both nodes share the services", func() bool {
+				return len(distro.RingOf(java[0].Members())) == 2 && len(distro.RingOf(java[1].Members())) == 2
+			})
+			var k naming.Key
+			for i := 0; ring.Owner(k) != b; i++ {
+				k = key(fmt.Sprint("s", i))
+			}
+			do(t, "POST", b, "/instance", "serviceName", k.Name, "ip", "1.1.1.1", "port", "80")
+			eventually(t, "the other node has the instance", func() bool { return len(java[0].Datums()[k]) == 1 })
+			// An hour later the client still sends heartbeats, of which the other node does not know.
+			java[0].Age(time.Hour)
+			if protected {
+				client := &distro.Client{}
+				d, err := client.Node(b).Datums(t.Context())
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := client.Node(a).Send(t.Context(), d); err != nil {
+					t.Fatal(err)
+				}
+			}
+			java[1].Stop()
+			eventually(t, "the other node is responsible", func() bool { return len(distro.RingOf(java[0].Members())) == 1 })
+			if !protected {
+				eventually(t, "the instance is deleted", func() bool { return len(java[0].Datums()[k]) == 0 })
+				return
+			}
+			time.Sleep(4 * timing.Expire) // nothing is to happen in this time
+			if len(java[0].Datums()[k]) == 0 {
+				t.Error("the instance was deleted")
+			}
+		})
+	}
+}

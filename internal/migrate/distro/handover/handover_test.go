@@ -1,0 +1,440 @@
+package handover_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/internal/auth/access"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+	"nactor/test/replaytest"
+)
+
+// cluster returns three simulated Java nodes with services that beat at nobody in particular.
+func cluster(t *testing.T) ([]*distrotest.Node, *handover.Cluster) {
+	return clusterOf(t, distrotest.Fast)
+}
+
+func clusterOf(t *testing.T, timing distrotest.Timing) ([]*distrotest.Node, *handover.Cluster) {
+	nodes := distrotest.Cluster(t, 3, distrotest.Options{Timing: timing})
+	c := &handover.Cluster{Client: &distro.Client{}}
+	for _, n := range nodes {
+		c.Nodes = append(c.Nodes, n.Address)
+	}
+	proctest.Eventually(t, time.Minute, "the nodes know each other", func() bool {
+		for _, n := range nodes {
+			if !n.Judged() || slices.ContainsFunc(n.Members(), func(m distro.Member) bool { return m.State != distro.StateUp }) {
+				return false
+			}
+		}
+		return true
+	})
+	return nodes, c
+}
+
+func register(t *testing.T, address, service, more string) {
+	t.Helper()
+	err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/instance?ip=10.0.0.1&port=80&serviceName="+service+more, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Services are written down again that not all nodes have with all their persistent instances, and no others.
+func TestRepair(t *testing.T) {
+	t.Parallel()
+	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
+	var nodes []*distrotest.Node
+	for _, a := range c.Nodes {
+		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // none knows what the other saves
+	}
+	proctest.Eventually(t, time.Minute, "the nodes take persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
+	create := func(address, service string) {
+		t.Helper()
+		if err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/service?serviceName="+service, "")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, n := range nodes {
+		create(n.Address, "same")
+		create(n.Address, "empty-at-one")
+	}
+	create(nodes[1].Address, "gone-at-one")
+	register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
+	register(t, nodes[0].Address, "beating", "")
+	if n, err := c.Repair(t.Context()); n != 2 || err != nil {
+		t.Errorf("%d services were written down again, want 2: %v", n, err)
+	}
+}
+
+// Whoever is about to be responsible for a service has heard of its heartbeats.
+func TestShield(t *testing.T) {
+	t.Parallel()
+	nodes, c := clusterOf(t, distrotest.Patient)
+	const services = 12
+	for i := range services {
+		register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
+	}
+	proctest.Eventually(t, time.Minute, "all nodes have all services", func() bool {
+		return !slices.ContainsFunc(nodes, func(n *distrotest.Node) bool { return len(n.Datums()) < services })
+	})
+	now := distro.NewRing(c.Nodes...)
+	next := now.Without(nodes[2].Address)
+	begun := time.Now().UnixMilli()
+	n, err := c.Shield(context.Background(), now, next)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := 0
+	for i := range services {
+		k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprint("s", i)}
+		owner := next.Owner(k)
+		if now.Owner(k) == owner {
+			continue
+		}
+		want++
+		at := slices.IndexFunc(nodes, func(n *distrotest.Node) bool { return n.Address == owner })
+		if list := nodes[at].Datums()[k]; len(list) != 1 || list[0].LastBeat < begun {
+			t.Errorf("%s, the next owner of %v, has %+v", owner, k, list)
+		}
+	}
+	if n != want {
+		t.Errorf("%d services were shielded, want %d", n, want)
+	}
+}
+
+// What a node has not told anybody does not go with it.
+func TestTell(t *testing.T) {
+	t.Parallel()
+	silent := distrotest.Patient
+	silent.Push, silent.Verify = time.Hour, time.Hour
+	nodes, c := clusterOf(t, silent)
+	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
+	owner := distro.NewRing(c.Nodes...).Owner(k)
+	register(t, owner, "s", "")
+	var others []string
+	for _, a := range c.Nodes {
+		if a != owner {
+			others = append(others, a)
+		}
+	}
+	failed := errors.New("it cannot be stopped")
+	if d, err := c.Stop(t.Context(), owner, func() error { return failed }); len(d) > 0 || !errors.Is(err, failed) {
+		t.Errorf("a node that goes on has the last lists %v, %v", d, err)
+	}
+	stopped := false
+	last, err := c.Stop(t.Context(), owner, func() error { stopped = true; return nil })
+	if err != nil || !stopped {
+		t.Fatal(stopped, err)
+	}
+	if err := c.Tell(t.Context(), last, c.Known(t.Context(), others)); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes {
+		if len(n.Datums()[k]) != 1 {
+			t.Errorf("%s does not know the instance", n.Address)
+		}
+	}
+	late := serviceOf(c, owner, "late")
+	register(t, owner, late.Name, "")
+	for _, want := range []int{1, 0} {
+		missing, err := c.Missing(t.Context(), owner, others[0])
+		if err != nil || len(missing) != want {
+			t.Errorf("a node lacks instances in %d services, want %d: %v", len(missing), want, err)
+		}
+		if err := c.Client.Node(others[0]).Send(t.Context(), missing); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// serviceOf returns a service that a node is responsible for.
+func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
+	ring := distro.NewRing(c.Nodes...)
+	for i := 0; ; i++ {
+		if k := (naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprint(prefix, i)}); ring.Owner(k) == owner {
+			return k
+		}
+	}
+}
+
+// A node that comes back has what clients change while it is told what there is.
+func TestJoin(t *testing.T) {
+	t.Parallel()
+	alone := distrotest.Fast // nobody tells anybody anything but what this test sends
+	alone.Report, alone.Push, alone.Verify, alone.Expire = time.Hour, time.Hour, time.Hour, time.Hour
+	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 3)}
+	var nodes []*distrotest.Node
+	raft := distrotest.NewRaft()
+	for _, a := range c.Nodes {
+		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: alone, Raft: raft, WarmUp: true}))
+	}
+	for _, n := range nodes {
+		proctest.Eventually(t, time.Minute, "it has asked the others for their data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
+	}
+	for i := range 2 {
+		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	k, registered := serviceOf(c, nodes[2].Address, "s"), 0
+	var registering sync.Mutex
+	more := func() {
+		registering.Lock()
+		defer registering.Unlock()
+		if registered == 7 { // what comes when all is told goes the usual way
+			return
+		}
+		register(t, nodes[0].Address, k.Name, fmt.Sprint("&clusterName=c", registered))
+		registered++
+	}
+	more()
+	others := serviceOf(c, nodes[0].Address, "others")
+	register(t, nodes[0].Address, others.Name, "")
+	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
+		res, err := http.DefaultTransport.RoundTrip(r)
+		if strings.HasSuffix(r.URL.Path, "/datums") {
+			more() // each time when all lists were read
+		}
+		return res, err
+	})}
+	if err := c.Join(t.Context(), nodes[2].Address); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes {
+		if list := n.Datums()[k]; len(list) != registered {
+			t.Errorf("of %d instances %s has %d: %+v", registered, n.Address, len(list), list)
+		}
+	}
+	if len(nodes[2].Datums()[others]) != 1 {
+		t.Error("the node does not know a service of another one")
+	}
+}
+
+// A node that leaves takes no majority with it.
+func TestLeaveRaft(t *testing.T) {
+	t.Parallel()
+	nodes, c := cluster(t)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	for i, want := range []int{2, 1, 1} { // the last one stays
+		if err := c.LeaveRaft(ctx, nodes[i].Address); err != nil {
+			t.Fatal(err)
+		}
+		if peers := nodes[0].Raft.Peers(); len(peers) != want {
+			t.Errorf("%d nodes have left, and the members are %v", i+1, peers)
+		}
+		c.Nodes = c.Nodes[min(1, len(c.Nodes)-1):]
+	}
+}
+
+// A paused node refuses what it is told to, and takes all instances for alive.
+func TestPause(t *testing.T) {
+	t.Parallel()
+	nodes, c := cluster(t)
+	list := func(i int) int {
+		t.Helper()
+		a, err := proctest.Send(nodes[i].Address, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=s", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a.Code
+	}
+	node := c.Client.Node(nodes[0].Address)
+	if err := node.Pause(t.Context(), distro.RefuseQueries); err != nil {
+		t.Fatal(err)
+	}
+	spared, judged := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
+	register(t, nodes[0].Address, spared.Name, "")
+	register(t, nodes[0].Address, judged.Name, "")
+	proctest.Eventually(t, time.Minute, "another node deletes what does not beat", func() bool { return len(nodes[1].Datums()[judged]) == 0 })
+	if d := nodes[0].Datums()[spared]; len(d) != 1 || !d[0].Healthy {
+		t.Errorf("the paused node has %+v", d)
+	}
+	for _, path := range []string{"/distro/checksum?source=any", "/service/status"} {
+		if a, err := proctest.Send(nodes[0].Address, "", http.MethodPut, "/nacos/v1/ns"+path, ""); err != nil || a.Code != http.StatusNotFound {
+			t.Errorf("the paused node compares its lists: %s is answered with %v, %v", path, a, err)
+		}
+	}
+	if a, b := list(0), list(1); a != 503 || b != 200 {
+		t.Errorf("the paused node answers %d, another one %d", a, b)
+	}
+	if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
+		t.Errorf("afterwards it answers %d, %v", list(0), err)
+	}
+	proctest.Eventually(t, time.Minute, "the node deletes what does not beat", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
+}
+
+// A node that was paused gives its switches to the others, again until they have them. One that still is does not.
+func TestResume(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		resumes bool
+		shared  int
+	}{"paused": {false, 0}, "resumed": {true, 2}} {
+		t.Run(name, func(t *testing.T) {
+			c, shared := &handover.Cluster{Client: &distro.Client{}}, 0
+			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Method == http.MethodGet {
+					w.Write(c.Client.PausedSwitches())
+					return
+				}
+				if r.FormValue("debug") == "false" {
+					shared++
+				}
+				if !tt.resumes || shared == 1 {
+					http.Error(w, "there is no leader", http.StatusInternalServerError)
+				}
+			}))
+			defer s.Close()
+			c.Nodes = []string{strings.TrimPrefix(s.URL, "http://")}
+			if err := c.Resume(t.Context()); (err == nil) != tt.resumes || shared != tt.shared {
+				t.Errorf("%v; its switches were given to the others %d times, want %d", err, shared, tt.shared)
+			}
+		})
+	}
+}
+
+type roundTrip func(*http.Request) (*http.Response, error)
+
+func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func TestSilent(t *testing.T) {
+	t.Parallel()
+	lists := func(beats ...int64) distro.Datums {
+		var list []distro.Instance
+		for i, at := range beats {
+			list = append(list, distro.Instance{IP: fmt.Sprint("10.0.0.", i), Healthy: i != 0, LastBeat: at})
+		}
+		return distro.Datums{naming.Key{Name: "s"}: list}
+	}
+	if n := handover.Silent(lists(1, 1, 1, 1), lists(1, 1, 2, 1, 1)); n != 2 {
+		t.Errorf("%d instances are silent, want 2: one is not healthy, one has sent a heartbeat, and one is new", n)
+	}
+}
+
+// Preflight says what stands in the way.
+func TestPreflight(t *testing.T) {
+	t.Parallel()
+	nodes, c := cluster(t)
+	register(t, nodes[0].Address, "saved", "&ephemeral=false")
+	levels := func() map[string]handover.Level {
+		t.Helper()
+		members, err := handover.Survey(context.Background(), c.Client, nodes[0].Address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		out := map[string]handover.Level{}
+		for _, f := range handover.Preflight(context.Background(), c.Client, members) {
+			t.Logf("%+v", f)
+			out[f.Check] = f.Level
+		}
+		return out
+	}
+	for check, level := range levels() {
+		if level == handover.Stop {
+			t.Errorf("%s stops the replacement of a healthy cluster", check)
+		}
+	}
+	nodes[2].Stop()
+	if levels()["members"] != handover.Stop {
+		t.Error("a node that does not answer stops nobody")
+	}
+}
+
+// A Nacos that cannot be replaced node by node is told apart, and preflight says what comes along to a new cluster.
+func TestPreflightOfLaterNacos(t *testing.T) {
+	t.Parallel()
+	const contents = "3 services with 8 instances, and 8 configurations"
+	for _, version := range []string{"2.5.1", "3.0.3"} {
+		c := &distro.Client{}
+		members, err := handover.Survey(t.Context(), c, replaytest.Serve(t, "../../../nacosclient/testdata/nacos-"+version+".json"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := map[string]handover.Finding{}
+		for _, f := range handover.Preflight(t.Context(), c, members) {
+			found[f.Check] = f
+		}
+		if f := found["version"]; f.Level != handover.Stop || !strings.Contains(f.Found, version) || !strings.Contains(f.ToDo, "nactor bridge start") {
+			t.Errorf("%s: the version is judged as %+v", version, f)
+		}
+		if f := found["contents"]; f.Level != handover.OK || f.Found != contents {
+			t.Errorf("%s: the contents are %+v, want %s", version, f, contents)
+		}
+	}
+}
+
+// A Java node that comes back has our users, and no administrator whose password everybody knows.
+func TestRestoreAccounts(t *testing.T) {
+	t.Parallel()
+	const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
+	const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
+	for _, c := range []struct {
+		users string
+		want  []string // the users that the Java node has
+		own   bool     // nacos is its own
+	}{
+		{admin + "," + others, []string{"nacos", "orders", "root"}, false},
+		{others, []string{"orders", "root", "nacos"}, true},
+		{"", []string{"nacos"}, true},
+	} {
+		ours := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			list := ""
+			if q := r.URL.Query(); q.Get("after") == "" {
+				list = map[string]string{"users": c.users, "permissions": `{"permission":{"role":"reader","resource":":*:*","action":"r"}}`}[q.Get("kind")]
+			}
+			fmt.Fprintf(w, `{"code":200,"data":[%s]}`, list)
+		}))
+		defer ours.Close()
+		from := nacosclient.New(ours.URL, nacosclient.Options{})
+		defer from.Close()
+		java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
+		password := ""
+		proctest.Eventually(t, time.Minute, "the Java node takes the users", func() (err error) {
+			password, err = (&handover.Cluster{Client: &distro.Client{}}).RestoreAccounts(t.Context(), from, java.Address)
+			return err
+		})
+		var got []string
+		hash := ""
+		for _, s := range java.Statements() {
+			if _, values, ok := strings.Cut(s, "into users (enabled, username, password) values (true, "); ok {
+				texts := strings.Split(values, "'")
+				got, hash = append(got, texts[1]), texts[3]
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("of the users %s the Java node has %v, want %v", c.users, got, c.want)
+		}
+		if c.own != (password != "") || c.own && !access.HasPassword(hash, password) {
+			t.Errorf("of the users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
+		}
+	}
+}
+
+// A Java node that comes back gets the persistent services.
+func TestRestore(t *testing.T) {
+	t.Parallel()
+	nodes, c := cluster(t)
+	register(t, nodes[0].Address, "saved", "&ephemeral=false")
+	back := distrotest.Cluster(t, 1, distrotest.Options{})[0]
+	proctest.Eventually(t, time.Minute, "the Java node takes persistent services", back.Judged)
+	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
+		t.Fatalf("%d services were written: %v", n, err)
+	}
+	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 0 || err != nil {
+		t.Errorf("%d services were written again: %v", n, err)
+	}
+}

@@ -1,0 +1,50 @@
+package handover_test
+
+import (
+	"context"
+	"testing"
+
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/migrate/distro/handover"
+)
+
+// Where clients have to sign in, preflight needs to be let in too, and finds out when everybody could make
+// tokens.
+func TestPreflightSignsIn(t *testing.T) {
+	for _, shipped := range []bool{false, true} {
+		control, token := accesstest.Control(t, func(c *access.Config) {
+			if shipped {
+				c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.ShippedSecret), nil }
+			}
+		})
+		java := distrotest.Cluster(t, 1, distrotest.Options{SignIn: &distrotest.SignIn{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
+		levels := func(c *distro.Client) map[string]handover.Level {
+			members, err := handover.Survey(context.Background(), c, java.Address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			out := map[string]handover.Level{}
+			for _, f := range handover.Preflight(context.Background(), c, members) {
+				out[f.Check] = f.Level
+			}
+			return out
+		}
+		want := handover.OK
+		if shipped {
+			want = handover.Note
+		}
+		if l := levels(&distro.Client{}); l["services"] != handover.Stop || l["sign-in"] != want {
+			t.Errorf("shipped key %t, a stranger: %v", shipped, l)
+		}
+		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != handover.OK {
+			t.Errorf("shipped key %t, with the identity: %v", shipped, l)
+		}
+		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !shipped && l["services"] != handover.OK {
+			t.Errorf("with a token: %v", l)
+		}
+	}
+}

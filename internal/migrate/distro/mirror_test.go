@@ -1,0 +1,92 @@
+package distro
+
+import (
+	"testing"
+
+	"nactor/internal/naming"
+)
+
+func lists(name string, ips ...string) Datums {
+	d := Datums{keyOf(name): []Instance{}}
+	for _, ip := range ips {
+		d[keyOf(name)] = append(d[keyOf(name)], Instance{IP: ip, Port: 80, Healthy: true, Ephemeral: true, Cluster: "DEFAULT"})
+	}
+	return d
+}
+
+func persistent(name string, ips ...string) naming.Saved {
+	s := naming.Saved{Key: keyOf(name)}
+	for _, ip := range ips {
+		s.Instances = append(s.Instances, &naming.Instance{IP: ip, Port: 80, Healthy: true, Cluster: "DEFAULT"})
+	}
+	return s
+}
+
+func count(m *Mirror, name string) int {
+	v := m.View(keyOf(name))
+	if v == nil {
+		return 0
+	}
+	return len(v.Instances)
+}
+
+// Answers take a while. What came in the meantime is newer.
+func TestLateAnswers(t *testing.T) {
+	m := &Mirror{}
+	check := func(when string, eph, per int) {
+		t.Helper()
+		if e, p := count(m, "eph"), count(m, "per"); e != eph || p != per {
+			t.Errorf("%s: %d ephemeral and %d persistent instances, want %d and %d", when, e, p, eph, per)
+		}
+	}
+	early := m.mark()
+	if err := m.Put(lists("eph", "1.1.1.1", "1.1.1.2")); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.persistent(m.mark(), persistent("per", "2.2.2.1")); err != nil {
+		t.Fatal(err)
+	}
+	m.load(early, nil)
+	m.sweep(early, nil)
+	check("asked before", 2, 1)
+	if err := m.Incomplete(); err != nil {
+		t.Errorf("everything was loaded, but %v", err)
+	}
+	m.answer(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))
+	check("asked before for one list", 2, 1)
+	m.judge(early, keyOf("per"), map[string]bool{"2.2.2.1:80": false})
+	if !m.View(keyOf("per")).Instances[0].Healthy {
+		t.Error("an old verdict counts")
+	}
+	m.load(m.mark(), nil)
+	m.sweep(m.mark(), nil)
+	check("asked after", 0, 0)
+	if len(m.services) != 0 || m.instances != 0 {
+		t.Errorf("%d services and %d instances are left", len(m.services), m.instances)
+	}
+}
+
+// A service without instances was created by an operator, or its clients have gone.
+func TestEmptyServices(t *testing.T) {
+	m := &Mirror{}
+	m.Put(lists("gone", "1.1.1.1"))
+	m.Put(lists("gone"))
+	all := map[naming.Key]naming.Saved{}
+	for _, name := range []string{"gone", "created"} {
+		all[keyOf(name)] = naming.Saved{Key: keyOf(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}
+	}
+	m.sweep(m.mark(), all)
+	if m.View(keyOf("gone")) != nil {
+		t.Error("a service that its clients have left counts as created")
+	}
+	if m.View(keyOf("created")) == nil {
+		t.Error("a created service is missing")
+	}
+}
+
+func TestMirrorIsBounded(t *testing.T) {
+	m := &Mirror{instances: MaxInstances}
+	if err := m.Put(lists("one more", "1.1.1.1")); err == nil || m.View(keyOf("one more")) != nil {
+		t.Errorf("one more instance: %v", err)
+	}
+}

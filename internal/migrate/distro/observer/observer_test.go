@@ -1,0 +1,407 @@
+package observer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+	"nactor/test/proctest"
+)
+
+// documents is the store of a cluster, in memory. value is the decision.
+type documents struct {
+	mu       sync.Mutex
+	value    []byte
+	version  uint64
+	freezes  uint64 // version of the other document
+	watchers []func(string, []byte, uint64)
+}
+
+func (d *documents) Document(name string) ([]byte, uint64, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if name == freezeDocument {
+		return nil, d.freezes, nil
+	}
+	return d.value, d.version, nil
+}
+
+func (d *documents) OnDocument(f func(string, []byte, uint64)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.watchers = append(d.watchers, f)
+}
+
+func (d *documents) PutDocument(_ context.Context, name string, version uint64, value []byte) (uint64, error) {
+	d.mu.Lock()
+	switch {
+	case name == freezeDocument:
+		d.freezes++
+	case d.version != version:
+		d.mu.Unlock()
+		return 0, errors.New("another version")
+	default:
+		d.value, d.version = value, version+1
+	}
+	watchers := slices.Clone(d.watchers)
+	d.mu.Unlock()
+	for _, f := range watchers {
+		f(name, value, version+1)
+	}
+	return version + 1, nil
+}
+
+// beside starts an observer beside Java nodes. Its node owns everything, and decides.
+func beside(t *testing.T, members []string, self string, change func(*Config)) (*Observer, *namingtest.Oracle) {
+	t.Helper()
+	registry := namingtest.NewOracle(namingtest.V1)
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	cfg := Config{
+		Logger: slog.New(slog.DiscardHandler), Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, Store: &documents{},
+		Listed: func() []string { return members },
+		Others: func() []string {
+			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
+		},
+		HasStore: func() bool { return true }, Decides: func() bool { return true }, New: func() bool { return true }, Served: func() bool { return true },
+		MayFollow: func(context.Context) error { return nil },
+		Follow:    func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
+	}
+	if change != nil {
+		change(&cfg)
+	}
+	o, err := New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, end := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() { o.Run(ctx); close(ended) }()
+	t.Cleanup(func() { end(); <-ended })
+	return o, registry
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	proctest.Eventually(t, time.Minute, what, holds)
+}
+
+func register(t *testing.T, node, service, ip string) {
+	t.Helper()
+	r, err := http.Post(fmt.Sprintf("http://%s/nacos/v1/ns/instance?serviceName=%s&ip=%s&port=80", node, service, ip), "", nil)
+	if err != nil || r.StatusCode != 200 {
+		t.Fatal(r, err)
+	}
+	r.Body.Close()
+}
+
+func key(service string) naming.Key {
+	return naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: service}
+}
+
+// lists reports whether a registry lists exactly these addresses.
+func lists(r naming.Reader, service string, ips ...string) bool {
+	var have []string
+	if v := r.View(key(service)); v != nil {
+		for _, in := range v.Instances {
+			have = append(have, in.IP)
+		}
+	}
+	return slices.Equal(have, ips)
+}
+
+func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	register(t, members[0], "s", "1.1.1.1")
+	o, registry := beside(t, members, members[1], nil)
+	eventually(t, "the Java node leads, and everything is here", func() bool { return o.Lead().Java && o.Waits() == "" && lists(registry, "s", "1.1.1.1") })
+
+	// What the registry has and Java has not is no truth while Java leads.
+	in := &naming.Instance{IP: "9.9.9.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
+	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+	if err := o.Reconcile(t.Context()); err != nil || !lists(registry, "s", "1.1.1.1") {
+		t.Errorf("%v, and %+v is listed", err, registry.View(key("s")))
+	}
+	register(t, members[0], "s", "2.2.2.2")
+	o.Written(key("s"), false)
+	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
+
+	// A persistent service that the Java nodes have lost stays, one that somebody removes does not.
+	persistent := *in
+	persistent.Ephemeral = false
+	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: &persistent}); err != nil {
+		t.Fatal(err)
+	}
+	if err := o.Reconcile(t.Context()); err != nil || !lists(registry, "p", "9.9.9.9") {
+		t.Errorf("%v, and %+v is listed", err, registry.View(key("p")))
+	}
+	o.Written(key("p"), false)
+	register(t, members[0], "s", "3.3.3.3") // what comes later is copied later
+	o.Written(key("s"), false)
+	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
+	if !lists(registry, "p", "9.9.9.9") {
+		t.Error("a persistent instance has gone because somebody has deregistered another one")
+	}
+	o.Written(key("p"), true)
+	eventually(t, "what is removed is removed here", func() bool { return registry.View(key("p")) == nil })
+
+	java.Stop()
+	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
+	if !lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") {
+		t.Errorf("after the take-over %+v is listed", registry.View(key("s")))
+	}
+}
+
+// flaky fails the next request for a service's instances once it is armed.
+type flaky struct{ armed atomic.Bool }
+
+func (f *flaky) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/distro/datum") && f.armed.Swap(false) {
+		return nil, context.DeadlineExceeded
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	var java flaky
+	o, registry := beside(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	in := &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
+	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+	java.armed.Store(true)
+	o.Written(key("p"), true)
+	eventually(t, "the service is removed", func() bool { return !java.armed.Load() && registry.View(key("p")) == nil })
+}
+
+// An operator has this cluster lead, before the last Java node stops: what that one was told last is here.
+func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not tell this node of changes
+	o, registry := beside(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	register(t, members[0], "s", "1.1.1.1")
+	if err := o.SetLead(t.Context(), false); err != nil || o.Lead().Java {
+		t.Fatal(err)
+	}
+	if !lists(registry, "s", "1.1.1.1") {
+		t.Errorf("%+v is listed", registry.View(key("s")))
+	}
+	rounds := func() int { return int(o.looks.Load()) }
+	for begin := rounds(); rounds() < begin+3; time.Sleep(time.Millisecond) {
+		if o.Lead().Java {
+			t.Fatal("the operator is overruled")
+		}
+	}
+}
+
+// The last Java node crashes and is started again. Its clients go on to use it, so it leads again.
+func TestTheLastJavaNodeComesBack(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	o, registry := beside(t, members, members[1], nil)
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	java.Stop()
+	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
+	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
+	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
+	if len(java.Datums()[key("s")]) != 1 {
+		t.Error("it does not know what was registered meanwhile")
+	}
+}
+
+// The same, while the nodes of this cluster are restarted: they find it there, and have not seen it come.
+func TestTheLastJavaNodeIsBack(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, _ := beside(t, members, members[1], func(c *Config) {
+		c.Store, c.New = &documents{value: decided, version: 1}, func() bool { return false }
+	})
+	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
+}
+
+// Nobody has a complete copy: then nobody leads, whatever has happened to the Java nodes.
+func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	o, _ := beside(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
+	eventually(t, "the Java node leads", func() bool { return o.Lead().Java })
+	java.Stop()
+	rounds := func() int { return int(o.looks.Load()) }
+	for begin := rounds(); rounds() < begin+5; time.Sleep(time.Millisecond) {
+		if !o.Lead().Java {
+			t.Fatal("a cluster without the data leads")
+		}
+	}
+}
+
+// A Java node takes this one for responsible and sends it what its client writes: all others hear of it.
+func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 3)
+	for _, a := range members[:2] {
+		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.Patient})
+	}
+	o, registry := beside(t, members, members[2], nil)
+	eventually(t, "this node is ready", func() bool { return o.Lead().Java && o.Waits() == "" })
+	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
+	const others = 50 // one after the other, while the Java nodes are told
+	for port := 80; port <= 80+others; port++ {
+		next := *in
+		next.Port = port
+		if _, err := o.Do(t.Context(), key("s"), naming.Register{Instance: &next}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()})
+	if err != nil || !r.Known {
+		t.Errorf("a heartbeat: %+v, %v", r, err)
+	}
+	eventually(t, "the registry follows", func() bool { v := registry.View(key("s")); return v != nil && len(v.Instances) == 1+others })
+	for _, a := range members[:2] {
+		eventually(t, "the Java nodes are told", func() bool {
+			d, err := o.Client.Node(a).Datums(t.Context())
+			return err == nil && len(d[key("s")]) == 1+others
+		})
+	}
+	in.Ephemeral = false
+	if _, err := o.Do(t.Context(), key("s"), naming.Register{Instance: in}); naming.KindOf(err) != naming.KindUnavailable {
+		t.Errorf("a persistent instance: %v", err)
+	}
+	if _, err := o.Do(t.Context(), key("s"), naming.RemoveService{}); err != nil {
+		t.Error(err)
+	}
+	eventually(t, "the registry follows", func() bool { v := registry.View(key("s")); return v == nil || len(v.Instances) == 0 })
+}
+
+// Before it is decided who leads, the registry is empty. Nobody is told that he is unknown.
+func TestSaysNothingBeforeItKnows(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	o, _ := beside(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
+	in := naming.Instance{IP: "1.1.1.1", Port: 80}
+	if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
+		t.Errorf("a heartbeat: %+v, %v", r, err)
+	}
+	if r, err := o.Do(t.Context(), key("s"), naming.Register{Instance: &in}); naming.KindOf(err) != naming.KindUnavailable {
+		t.Errorf("a registration: %+v, %v", r, err)
+	}
+}
+
+// A Java node comes back. It leads again as soon as it has the persistent instances, and not before.
+func TestJavaLeadsAgain(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 2)
+	o, registry := beside(t, members, members[1], func(c *Config) {
+		c.Store = &documents{value: []byte(`{"java":false}`), version: 2}
+		c.Decides = func() bool { return false } // or it may give the lead before the operator does
+	})
+	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
+	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindInvalid {
+		t.Errorf("without a Java node: %v", err)
+	}
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	eventually(t, "this node has copied what the Java node has", func() bool {
+		c := o.copies.Load()
+		return c != nil && c.Mirror.Incomplete() == nil
+	})
+	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindUnavailable || o.Lead().Java || o.Frozen() {
+		t.Errorf("without the persistent instance: %v", err)
+	}
+	eventually(t, "the Java node takes persistent instances", func() bool {
+		r, err := http.Post("http://"+members[0]+"/nacos/v1/ns/instance?serviceName=p&ip=1.1.1.1&port=80&ephemeral=false", "", nil)
+		if err != nil {
+			return false
+		}
+		defer r.Body.Close()
+		return r.StatusCode == http.StatusOK
+	})
+	for _, ip := range []string{"1.1.1.1", "1.1.1.2"} {
+		in := *in
+		in.Ephemeral, in.IP = true, ip
+		if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: &in}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// A client leaves while the decision is written down.
+	frozen := false
+	o.Store.OnDocument(func(name string, _ []byte, _ uint64) {
+		frozen = frozen || o.Frozen()
+		if name != leadDocument {
+			return
+		}
+		gone := naming.Deregister{Addr: naming.Addr{IP: "1.1.1.2", Port: 80, Cluster: naming.DefaultCluster}, Ephemeral: true}
+		if _, err := registry.Do(t.Context(), key("s"), gone); err != nil {
+			t.Error(err)
+		}
+	})
+	if err := o.SetLead(t.Context(), true); err != nil || !o.Lead().Java {
+		t.Errorf("with everything: %v", err)
+	}
+	if !frozen || o.Frozen() {
+		t.Errorf("configurations could change before the decision: %v; cannot change after it: %v", !frozen, o.Frozen())
+	}
+	if d, err := o.Client.Node(members[0]).Datums(t.Context()); err != nil || len(d[key("s")]) != 1 {
+		t.Errorf("the Java node has %v, %v", d[key("s")], err)
+	}
+	eventually(t, "this node follows", func() bool {
+		return o.Waits() == "" && o.Reconcile(t.Context()) == nil && lists(registry, "p", "1.1.1.1")
+	})
+}
+
+// A node says what it has from the Java nodes itself, not what another node of ours has copied.
+func TestDatums(t *testing.T) {
+	t.Parallel()
+	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.Patient})[0]
+	register(t, java.Address, "s", "10.0.0.1")
+	o, registry := beside(t, []string{java.Address}, "", nil)
+	eventually(t, "the instance is here", func() bool { return lists(registry, "s", "10.0.0.1") })
+	more := naming.Register{Instance: &naming.Instance{IP: "10.0.0.2", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}}
+	if _, err := registry.Do(t.Context(), key("s"), more); err != nil {
+		t.Fatal(err)
+	}
+	text, err := o.Datums()
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := distro.ParseDatums(text)
+	if err != nil || len(d[key("s")]) != 1 {
+		t.Errorf("it says that it has %+v, %v", d, err)
+	}
+}

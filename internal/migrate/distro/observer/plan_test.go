@@ -1,0 +1,79 @@
+package observer
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/service"
+	"nactor/test/randtest"
+)
+
+// Whatever both hold, the commands make ours what Java has, and then there is nothing left to do.
+func TestPlanReachesWhatJavaHolds(t *testing.T) {
+	randtest.Check(t, func(t *rapid.T) {
+		key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
+		rules := naming.DefaultRules()
+		rules.HealthCheck = false
+		env := naming.Env{Now: 1, Rules: &rules}
+		draw := func(label string) *naming.View {
+			s := service.New(naming.V1, key)
+			if rapid.Bool().Draw(t, label+" created") {
+				s.Step(env, naming.CreateService{Meta: drawMeta(t, label)})
+			}
+			for range rapid.IntRange(0, 5).Draw(t, label+" instances") {
+				in := drawInstance(t, label)
+				s.Step(env, naming.Register{Instance: in})
+			}
+			return s.View()
+		}
+		java, ours := draw("java"), draw("ours")
+		s := service.New(naming.V1, key)
+		s.Follow(env.Now, ours)
+		for _, cmd := range Plan(java, ours) {
+			if e := s.Step(env, cmd); e.Err != nil {
+				t.Fatalf("%T: %v", cmd, e.Err)
+			}
+		}
+		now := s.View()
+		if again := Plan(java, now); len(again) > 0 {
+			t.Fatalf("still to do: %#v", again)
+		}
+		var want []*naming.Instance
+		switch {
+		case java != nil:
+			want = java.Instances
+		case ours != nil: // Java has lost it
+			want = slices.DeleteFunc(slices.Clone(ours.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
+		}
+		var have []*naming.Instance
+		if now != nil {
+			have = now.Instances
+		}
+		if !slices.EqualFunc(want, have, (*naming.Instance).Same) {
+			t.Fatalf("Java has %v, ours %v", want, have)
+		}
+	})
+}
+
+func drawMeta(t *rapid.T, label string) naming.ServiceMeta {
+	m := naming.ServiceMeta{ProtectThreshold: rapid.SampledFrom([]float64{0, 0.5}).Draw(t, label+" threshold")}
+	for _, name := range []string{"a", "b"} {
+		if rapid.Bool().Draw(t, label+" cluster "+name) {
+			m.Clusters = append(m.Clusters, naming.ClusterMeta{Name: name, CheckPort: 80, UseInstancePort: rapid.Bool().Draw(t, "port"),
+				Checker: naming.HealthChecker{Type: rapid.SampledFrom([]string{"TCP", "NONE"}).Draw(t, "checker")}})
+		}
+	}
+	return m
+}
+
+func drawInstance(t *rapid.T, label string) *naming.Instance {
+	return &naming.Instance{
+		IP: rapid.SampledFrom([]string{"1.1.1.1", "2.2.2.2", "3.3.3.3"}).Draw(t, label+" ip"), Port: 80,
+		Cluster: rapid.SampledFrom([]string{"a", "b"}).Draw(t, label+" cluster"), Weight: rapid.SampledFrom([]float64{1, 2}).Draw(t, "weight"),
+		Enabled: rapid.Bool().Draw(t, "enabled"), Healthy: rapid.Bool().Draw(t, "healthy"), Ephemeral: rapid.Bool().Draw(t, "ephemeral"),
+		Metadata: naming.MetadataOf(map[string]string{"k": rapid.SampledFrom([]string{"1", "2"}).Draw(t, "metadata")}),
+	}
+}

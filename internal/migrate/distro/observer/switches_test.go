@@ -1,0 +1,40 @@
+package observer
+
+import (
+	"log/slog"
+	"testing"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/naming/namingtest"
+)
+
+func TestCopySwitches(t *testing.T) {
+	java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
+	java.SetSwitch("healthCheckEnabled", false)
+	ours := namingtest.NewOracle(namingtest.V1).Settings()
+	if err := ours.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
+		t.Fatal(err)
+	}
+	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, Decides: func() bool { return true }}}
+	o.seats.Store(&[]Seat{{Address: java.Address, Kind: Java}})
+	o.lead.Note(Lead{}, 1)
+	check := func(who string, health, push bool) {
+		t.Helper()
+		if err := o.CopySwitches(t.Context(), ours); err != nil {
+			t.Fatal(err)
+		}
+		if s := ours.Switches(); s.HealthCheckEnabled != health || s.PushEnabled != push {
+			t.Errorf("%s: health checks are %t and pushes %t, want %t and %t", who, s.HealthCheckEnabled, s.PushEnabled, health, push)
+		}
+	}
+	check("this cluster leads", true, false)
+	o.lead.Note(Lead{Java: true}, 2)
+	check("the Java nodes lead", false, true)
+	java.SetSwitch("healthCheckEnabled", true)
+	check("they check again", true, true)
+	if err := o.Client.Node(java.Address).Pause(t.Context(), distro.RefuseNothing); err != nil {
+		t.Fatal(err)
+	}
+	check("a Java node is paused", true, true)
+}

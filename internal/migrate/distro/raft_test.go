@@ -1,0 +1,48 @@
+package distro_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+)
+
+func TestRaft(t *testing.T) {
+	java := distrotest.Cluster(t, 2, distrotest.Options{})
+	node := (&distro.Client{}).Node(java[1].Address)
+	first, second := distro.MemberAt(java[0].Address).RaftAddress(), distro.MemberAt(java[1].Address).RaftAddress()
+
+	members, err := node.Nodes(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := members[1].Extend.Raft.Groups[distro.PersistentGroup].Leader; got != first {
+		t.Fatalf("the leader is %s, want %s", got, first)
+	}
+	if err := distro.TransferRaftLeader(t.Context(), first, distro.PersistentGroup, second); err != nil {
+		t.Fatal(err)
+	}
+	remove := func() error { return distro.RemoveRaftPeer(t.Context(), second, distro.PersistentGroup, first) }
+	if err := remove(); err == nil || !strings.Contains(err.Error(), "another configuration change") {
+		t.Errorf("a busy group answers %v", err)
+	}
+	eventually(t, "the group is not busy any more", func() bool { return remove() == nil })
+	peers := func() []string {
+		peers, err := distro.RaftPeers(t.Context(), second, distro.PersistentGroup)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return peers
+	}
+	if got := peers(); !slices.Equal(got, []string{second}) {
+		t.Errorf("the group has the members %v", got)
+	}
+	if err := distro.AddRaftPeer(t.Context(), second, distro.PersistentGroup, first); err != nil {
+		t.Fatal(err)
+	}
+	if got := peers(); !slices.Equal(got, []string{second, first}) {
+		t.Errorf("the group has the members %v", got)
+	}
+}

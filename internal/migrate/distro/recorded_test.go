@@ -1,0 +1,135 @@
+package distro
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/naming"
+)
+
+// recorded is one request between nodes of Nacos 1.4.2, and its answer.
+type recorded struct{ Name, Body, Answer, RequestHex, AnswerHex string }
+
+func recording(t testing.TB) map[string]recorded {
+	b, err := os.ReadFile("testdata/nacos-1.4.2.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]recorded{}
+	for line := range bytes.Lines(b) {
+		var r recorded
+		if err := json.Unmarshal(line, &r); err != nil {
+			t.Fatal(err)
+		}
+		all[r.Name] = r
+	}
+	return all
+}
+
+func keyOf(name string) naming.Key {
+	return naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: name}
+}
+
+func TestRecordedLists(t *testing.T) {
+	r := recording(t)
+	d, err := ParseDatums([]byte(r["lists"].Body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := d[keyOf("svc-05")][0].Naming()
+	zone, _ := in.Metadata.Get("zone")
+	if len(d[keyOf("svc-05")]) != 3 || in.IP != "10.1.5.0" || in.Port != 8080 || !in.Healthy || !in.Enabled || !in.Ephemeral || in.Weight != 1 || zone != "a" {
+		t.Errorf("read %+v", d)
+	}
+	if d, err = ParseDatums([]byte(r["lists that became empty"].Body)); err != nil || len(d) != 3 || len(d[keyOf("svc-00")]) != 0 {
+		t.Errorf("read %v, %v", d, err)
+	}
+	keys, err := ParseKeys([]byte(r["one list"].Body))
+	if err != nil || !slices.Equal(keys, []naming.Key{keyOf("svc-29")}) {
+		t.Errorf("read %v, %v", keys, err)
+	}
+}
+
+// What we write, Java's nodes would have written the same way.
+func TestWriteLists(t *testing.T) {
+	answer := recording(t)["one list"].Answer
+	d, err := ParseDatums([]byte(answer))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ours, err := json.Marshal(d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// These follow from the others, and are not read.
+	for _, derived := range []string{`,"instanceHeartBeatInterval":5000`, `,"instanceHeartBeatTimeOut":15000`, `,"ipDeleteTimeout":30000`} {
+		answer = strings.ReplaceAll(answer, derived, "")
+	}
+	answer = strings.ReplaceAll(answer, `"weight":1.0`, `"weight":1`)
+	if string(ours) != answer {
+		t.Errorf("we write\n%s\nwant\n%s", ours, answer)
+	}
+}
+
+func TestRecordedChecksums(t *testing.T) {
+	r := recording(t)
+	sums, err := ParseChecksums([]byte(r["checksums"].Body))
+	if err != nil || len(sums) != 9 {
+		t.Fatalf("read %v, %v", sums, err)
+	}
+	// What was registered at that moment.
+	for n, hosts := range map[int][]int{1: {2}, 16: {0, 1}, 22: {0}, 25: {1, 0}, 28: {0, 1}, 31: {0}, 34: {0}, 43: {1}, 46: {1}} {
+		var list []Instance
+		for _, host := range hosts {
+			list = append(list, Instance{IP: fmt.Sprintf("10.1.%d.%d", n, host), Port: 8080, Weight: 1, Healthy: true, Enabled: true,
+				Cluster: "DEFAULT", Metadata: map[string]string{"zone": "a"}})
+		}
+		k := keyOf(fmt.Sprintf("svc-%02d", n))
+		if got := Checksum(list); got != sums[k] {
+			t.Errorf("%s: the sum is %s, Java's is %s", k, got, sums[k])
+		}
+	}
+}
+
+func TestRecordedStatus(t *testing.T) {
+	from, sums, err := ParseStatus([]byte(recording(t)["status"].Body))
+	if err != nil || from != "127.0.0.1:28858" || sums[keyOf("svc-28")] != "46c94b17e3d4cc150f08ba42323037cd" {
+		t.Errorf("read %v from %q, %v", sums, from, err)
+	}
+}
+
+func TestRecordedReport(t *testing.T) {
+	m, err := ParseReport([]byte(recording(t)["report"].Body))
+	if err != nil || m.Address != "127.0.0.1:28858" || m.State != StateUp || m.Extend.Version != "1.4.2" || m.RaftAddress() != "127.0.0.1:27858" ||
+		m.Extend.Raft.Groups[PersistentGroup].Leader != "127.0.0.1:27848" {
+		t.Errorf("read %+v, %v", m, err)
+	}
+}
+
+func TestRecordedRaft(t *testing.T) {
+	r := recording(t)
+	frame := func(s string) []byte {
+		b, err := hex.DecodeString(s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return b[5:] // behind gRPC's own five bytes
+	}
+	peers := r["raft: peers"]
+	if got := message([]string{PersistentGroup, "127.0.0.1:27848"}); !bytes.Equal(got, frame(peers.RequestHex)) {
+		t.Errorf("we ask with %x, Java with %x", got, frame(peers.RequestHex))
+	}
+	answer, err := parseAnswer(frame(peers.AnswerHex))
+	if err != nil || len(answer) != 1 || string(answer[0].bytes) != "127.0.0.1:27848" {
+		t.Errorf("read %v, %v", answer, err)
+	}
+	if _, err := parseAnswer(frame(r["raft: busy"].AnswerHex)); err == nil || !strings.Contains(err.Error(), "Doing another configuration change.") {
+		t.Errorf("a refusal was read as %v", err)
+	}
+}

@@ -1,0 +1,35 @@
+package javahome
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"nactor/internal/backup"
+)
+
+func TestKeepConfig(t *testing.T) {
+	home := t.TempDir()
+	for name, c := range map[string]backup.Config{
+		"config-data/g/d":          {Group: "g", DataID: "d"},
+		"tenant-config-data/n/g/d": {Namespace: "n", Group: "g", DataID: "d"},
+		"beta-data/g/d":            {Group: "g", DataID: "d", Release: "beta"},
+		"tag-beta-data/n/g/d/x":    {Namespace: "n", Group: "g", DataID: "d", Release: "tag/x"},
+	} {
+		if err := os.MkdirAll(filepath.Join(home, "data"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{name, "another text"} { // the first one stays
+			c.Content = text
+			if err := KeepConfig(home, &c); err != nil {
+				t.Error(err)
+			}
+		}
+		if text, err := os.ReadFile(filepath.Join(home, "data", name)); err != nil || string(text) != name {
+			t.Errorf("%s has %q, %v", name, text, err)
+		}
+	}
+	if KeepConfig(home, &backup.Config{Group: "../..", DataID: "d"}) == nil {
+		t.Error("a file is written outside the home")
+	}
+}

@@ -1,0 +1,321 @@
+package nacosclient
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"nactor/internal/backup"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+)
+
+// Service is what a server has written down of a service.
+type Service struct {
+	Key       naming.Key
+	Meta      naming.ServiceMeta // with the clusters that differ from Nacos's defaults
+	Instances []*naming.Instance // the persistent ones, sorted by cluster, address and port
+	Ephemeral int                // how many ephemeral instances it has besides
+}
+
+// Content returns the service as an object of a backup.
+func (s *Service) Content() *backup.Service {
+	out := backup.ServiceOf(s.Key, s.Meta, s.Instances)
+	out.Ephemeral = s.Ephemeral
+	return out
+}
+
+// Persistent reports whether the service outlives its clients: it has persistent instances, or
+// settings of its own, or no instance at all, which is how a service begins that an operator
+// creates.
+func (s *Service) Persistent() bool { return s.Content().Persistent() }
+
+// Services returns the complete definition of every service, sorted by key. It ends with the
+// first error. A service that is removed meanwhile is left out.
+//
+// It takes a request for each thousand services, one for each service, and one for each cluster
+// that has instances; sixteen are on their way at a time. Who knows how many ephemeral instances
+// services have saves the last of these for services that have no others. Nacos 2.0 does not tell
+// the settings of clusters without instances.
+func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) iter.Seq2[*Service, error] {
+	return func(yield func(*Service, error) bool) {
+		list, _, err := c.listServices(ctx)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for i, l := range list {
+			list[i].ephemeral = ephemeral[l.key]
+		}
+		definitions(ctx, list, c.service)(yield)
+	}
+}
+
+// definitions yields the definitions of listed services.
+func definitions(ctx context.Context, list []listed, read func(context.Context, listed) (*Service, error)) iter.Seq2[*Service, error] {
+	return func(yield func(*Service, error) bool) {
+		for s, err := range inOrder(ctx, reading, slices.Values(list), read) {
+			if err == nil && s == nil {
+				continue // removed meanwhile
+			}
+			if !yield(s, err) {
+				return
+			}
+		}
+	}
+}
+
+// Counts returns how many instances each service has, of all namespaces. It takes a request for each
+// thousand services.
+func (c *Client) Counts(ctx context.Context) (map[naming.Key]int, error) {
+	list, _, err := c.listServices(ctx)
+	counts := make(map[naming.Key]int, len(list))
+	for _, l := range list {
+		counts[l.key] = l.instances
+	}
+	return counts, err
+}
+
+// Service returns the complete definition of one service, or nil when there is none.
+func (c *Client) Service(ctx context.Context, key naming.Key) (*Service, error) {
+	return c.service(ctx, listed{key: key, instances: unknown})
+}
+
+// listed is a service as lists have it.
+type listed struct {
+	key       naming.Key
+	instances int
+	ephemeral int // how many of them are known to be
+}
+
+// unknown stands for a number of instances that nobody has told.
+const unknown = -1
+
+// listServices returns the services of all namespaces, sorted, and how many the server says that there are.
+func (c *Client) listServices(ctx context.Context) (out []listed, told int, err error) {
+	names, err := c.serviceNames(ctx)
+	if err != nil {
+		return nil, 0, fmt.Errorf("list the namespaces that have services: %w", err)
+	}
+	for _, namespace := range slices.Sorted(maps.Keys(names)) {
+		list, err := c.listNamespace(ctx, namespace)
+		if err != nil {
+			return nil, 0, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
+		}
+		out, told = append(out, list...), told+len(names[namespace])
+	}
+	return out, told, nil
+}
+
+// serviceNames returns the names of all services by namespace; some versions leave out the group.
+func (c *Client) serviceNames(ctx context.Context) (map[string][]string, error) {
+	const path = "/v1/ns/service/names"
+	var answer map[string]json.RawMessage
+	if err := c.ask(ctx, path, nil, &answer); err != nil {
+		return nil, err
+	}
+	for _, key := range []string{"services", "META-INF/services"} { // the second one from Nacos 2.2.1 on
+		if list, ok := answer[key]; ok {
+			var names map[string][]string
+			return names, c.understand(path, list, &names)
+		}
+	}
+	return nil, fmt.Errorf("the server at %s answers %s without a list of services: this nactor does not know its version", c.name, path)
+}
+
+// Keys returns the names of all services. From Nacos 2 on it takes one request.
+func (c *Client) Keys(ctx context.Context) ([]naming.Key, error) {
+	names, err := c.serviceNames(ctx)
+	var out []naming.Key
+	for namespace, grouped := range names {
+		for _, name := range grouped {
+			key, whole := naming.ParseIdentity(namespace + "@@" + name)
+			if !whole { // Nacos 1 leaves out the group
+				list, err := c.listNamespace(ctx, namespace)
+				if err != nil {
+					return nil, err
+				}
+				out = append(out, keysOf(list)...)
+				break
+			}
+			out = append(out, key)
+		}
+	}
+	return out, err
+}
+
+func keysOf(list []listed) []naming.Key {
+	out := make([]naming.Key, len(list))
+	for i, l := range list {
+		out[i] = l.key
+	}
+	return out
+}
+
+const pageSize = 1000
+
+// listNamespace returns the services of a namespace, sorted. A list that changes while its pages
+// are read may leave some out: it is then read again.
+func (c *Client) listNamespace(ctx context.Context, namespace string) ([]listed, error) {
+	found := map[naming.Key]int{}
+	for {
+		before, count := len(found), 0
+		for no := 1; ; no++ {
+			var page struct {
+				Count       int
+				ServiceList []struct {
+					Name, GroupName string
+					IPCount         int
+				}
+			}
+			query := url.Values{"namespaceId": {namespace}, "pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
+			if err := c.ask(ctx, "/v1/ns/catalog/services", query, &page); err != nil {
+				return nil, err
+			}
+			count = max(count, page.Count)
+			for _, s := range page.ServiceList {
+				found[naming.Key{Namespace: namespace, Group: s.GroupName, Name: s.Name}] = s.IPCount
+			}
+			if len(page.ServiceList) == 0 || no*pageSize >= page.Count {
+				break
+			}
+		}
+		if len(found) >= count || len(found) == before {
+			break
+		}
+	}
+	out := make([]listed, 0, len(found))
+	for key, instances := range found {
+		out = append(out, listed{key: key, instances: instances})
+	}
+	slices.SortFunc(out, func(a, b listed) int { return a.key.Compare(b.key) })
+	return out, nil
+}
+
+// service returns the definition of one service; nil: it is gone.
+func (c *Client) service(ctx context.Context, l listed) (*Service, error) {
+	var detail struct {
+		Service struct {
+			ProtectThreshold float64
+			Selector         json.RawMessage
+			Metadata         map[string]string
+		}
+		Clusters []struct {
+			Name             string
+			HealthChecker    json.RawMessage
+			DefaultCheckPort int
+			DefCkport        int // the port in 1.x, which always says 80 above
+			UseIPPort4Check  bool
+			Metadata         map[string]string
+		}
+	}
+	query := url.Values{"namespaceId": {l.key.Namespace}, "serviceName": {l.key.Grouped()}}
+	if err := c.ask(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
+		if gone(err) {
+			return nil, nil
+		}
+		return nil, fmt.Errorf("read service %s: %w", l.key, err)
+	}
+	read := l.instances != l.ephemeral // else all of them are known
+	s := &Service{Key: l.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.Service.ProtectThreshold, Metadata: naming.MetadataOf(detail.Service.Metadata)}}
+	var err error
+	if s.Meta.Selector, err = wire.ParseSelector(orNone(detail.Service.Selector)); err != nil {
+		return nil, fmt.Errorf("read the selector of service %s: %w", l.key, err)
+	}
+	for _, d := range detail.Clusters {
+		cluster := naming.ClusterMeta{Name: d.Name, CheckPort: cmp.Or(d.DefCkport, d.DefaultCheckPort), UseInstancePort: d.UseIPPort4Check, Metadata: naming.MetadataOf(d.Metadata)}
+		if cluster.Checker, err = wire.ParseChecker(string(d.HealthChecker)); err != nil {
+			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", d.Name, l.key, err)
+		}
+		s.addCluster(cluster)
+		if read {
+			if err := c.instances(ctx, s, d.Name); err != nil {
+				return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", d.Name, l.key, err)
+			}
+		}
+	}
+	if !read {
+		s.Ephemeral = l.ephemeral
+	}
+	s.sort()
+	return s, nil
+}
+
+// PutCluster sets what is said about a cluster of a service.
+func (c *Client) PutCluster(ctx context.Context, key naming.Key, m naming.ClusterMeta) error {
+	_, err := c.Send(ctx, "PUT", "/v1/ns/cluster", url.Values{
+		"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {m.Name},
+		"checkPort": {strconv.Itoa(m.CheckPort)}, "useInstancePort4Check": {strconv.FormatBool(m.UseInstancePort)},
+		"healthChecker": {string(wire.AppendChecker(nil, m.Checker))}, "metadata": {string(wire.AppendMetadata(nil, m.Metadata))},
+	})
+	return err
+}
+
+// addCluster adds a cluster that differs from Nacos's defaults.
+func (s *Service) addCluster(c naming.ClusterMeta) {
+	if !backup.IsDefault(c) {
+		s.Meta.Clusters = append(s.Meta.Clusters, c)
+	}
+}
+
+// toldInstance is an instance as lists have it.
+type toldInstance struct {
+	IP                          string
+	Port                        int
+	Weight                      float64
+	Enabled, Healthy, Ephemeral bool
+	Metadata                    map[string]string
+}
+
+func (s *Service) addInstance(cluster string, in toldInstance) {
+	if in.Ephemeral {
+		s.Ephemeral++
+		return
+	}
+	s.Instances = append(s.Instances, &naming.Instance{IP: in.IP, Port: in.Port, Cluster: cluster, Weight: in.Weight,
+		Enabled: in.Enabled, Healthy: in.Healthy, Metadata: naming.MetadataOf(in.Metadata)})
+}
+
+func (s *Service) sort() {
+	slices.SortFunc(s.Meta.Clusters, func(a, b naming.ClusterMeta) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(s.Instances, func(a, b *naming.Instance) int {
+		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port))
+	})
+}
+
+func orNone(selector json.RawMessage) string {
+	if string(selector) == "null" {
+		return ""
+	}
+	return string(selector)
+}
+
+// instances adds the instances of a cluster to a service.
+func (c *Client) instances(ctx context.Context, s *Service, cluster string) error {
+	for no, seen := 1, 0; ; no++ {
+		var page struct {
+			Count int
+			List  []toldInstance
+		}
+		query := url.Values{"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "clusterName": {cluster},
+			"pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
+		if err := c.ask(ctx, "/v1/ns/catalog/instances", query, &page); err != nil {
+			if gone(err) {
+				return nil
+			}
+			return err
+		}
+		for _, in := range page.List {
+			s.addInstance(cluster, in)
+		}
+		if seen += len(page.List); len(page.List) == 0 || seen >= page.Count {
+			return nil
+		}
+	}
+}

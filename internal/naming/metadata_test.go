@@ -1,0 +1,113 @@
+package naming
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"nactor/test/randtest"
+)
+
+// Metadata does what a map does.
+func TestMetadataAgainstMaps(t *testing.T) {
+	rng := randtest.New(t)
+	random := func() map[string]string {
+		m := map[string]string{}
+		for range rng.IntN(6) {
+			m[string(rune('a'+rng.IntN(6)))] = string(rune('0' + rng.IntN(3)))
+		}
+		return m
+	}
+	for range 2000 {
+		a, b := random(), random()
+		x, y := MetadataOf(a), MetadataOf(b)
+		if !maps.Equal(x.Map(), a) {
+			t.Fatalf("%v became %v", a, x)
+		}
+		for i := range x {
+			if i > 0 && x[i-1].Key >= x[i].Key {
+				t.Fatalf("not sorted: %v", x)
+			}
+			if v, ok := x.Get(x[i].Key); !ok || v != x[i].Value {
+				t.Fatalf("Get(%q) of %v: %q, %v", x[i].Key, x, v, ok)
+			}
+		}
+		if x.Equal(y) != maps.Equal(a, b) {
+			t.Fatalf("%v equals %v: %v", x, y, x.Equal(y))
+		}
+		merged, without := maps.Clone(a), maps.Clone(a)
+		maps.Copy(merged, b)
+		maps.DeleteFunc(without, func(k, _ string) bool { _, ok := b[k]; return ok })
+		if got := x.Merge(y); !got.Equal(MetadataOf(merged)) {
+			t.Fatalf("%v with %v over it: %v", x, y, got)
+		}
+		if got := x.Without(y); !got.Equal(MetadataOf(without)) {
+			t.Fatalf("%v without %v: %v", x, y, got)
+		}
+		if !maps.Equal(x.Map(), a) || !maps.Equal(y.Map(), b) {
+			t.Fatal("an operand was changed")
+		}
+	}
+}
+
+func TestBeatSettings(t *testing.T) {
+	for _, tt := range []struct {
+		value string
+		want  time.Duration
+	}{
+		{"3000", 3 * time.Second},
+		{"4500", 4500 * time.Millisecond},
+		{"abc", DefaultBeatTimeout}, // Nacos reads 0 and removes the instance
+		{"", DefaultBeatTimeout},
+		{"3000.5", DefaultBeatTimeout},
+		{" 3000", DefaultBeatTimeout},
+		{"99999999999999999999", DefaultBeatTimeout},
+		{"0", 3 * time.Second},
+		{"-1", 3 * time.Second},
+		{"-9223372036854775808", 3 * time.Second},
+		{"2999", 3 * time.Second},
+		{"86400000", 24 * time.Hour},
+		{"86400001", 24 * time.Hour},
+		{"9223372036854775807", 24 * time.Hour},
+	} {
+		md := MetadataOf(map[string]string{MetaBeatTimeout: tt.value, MetaDeleteTimeout: tt.value, MetaBeatInterval: tt.value})
+		if got := BeatTimeout(md); got != tt.want {
+			t.Errorf("beat time-out %q: %v, want %v", tt.value, got, tt.want)
+		}
+		want := tt.want
+		if want == DefaultBeatTimeout {
+			want = DefaultDeleteTimeout
+		}
+		if got := DeleteTimeout(md); got != want {
+			t.Errorf("delete time-out %q: %v, want %v", tt.value, got, want)
+		}
+		if want == DefaultDeleteTimeout {
+			want = 0
+		}
+		if got := BeatInterval(md); got != want && max(got, 3*time.Second) != want {
+			t.Errorf("interval %q: %v, want %v", tt.value, got, want)
+		}
+	}
+	// Nacos's own test of these settings: whoever beats as it is told to stays listed.
+	short := MetadataOf(map[string]string{MetaBeatInterval: "3", MetaBeatTimeout: "6", MetaDeleteTimeout: "9"})
+	if told := BeatInterval(short); told != time.Second || BeatTimeout(short) < 3*told || DeleteTimeout(short) < 3*told {
+		t.Errorf("interval %v, time-outs %v and %v", told, BeatTimeout(short), DeleteTimeout(short))
+	}
+	if BeatTimeout(nil) != 15*time.Second || DeleteTimeout(nil) != 30*time.Second || BeatInterval(nil) != 0 {
+		t.Error("defaults")
+	}
+}
+
+func TestCover(t *testing.T) {
+	base := &Instance{IP: "1.1.1.1", Weight: 1, Enabled: true, Healthy: true, Metadata: MetadataOf(map[string]string{"a": "1", "b": "1"})}
+	if got := (*Overlay)(nil).Cover(base); got != base || got.Base() != base {
+		t.Errorf("without an overlay: %+v", got)
+	}
+	got := (&Overlay{Weight: 2, Metadata: MetadataOf(map[string]string{"b": "2"})}).Cover(base)
+	if got.Weight != 2 || got.Enabled || !got.Healthy || !got.Metadata.Equal(MetadataOf(map[string]string{"a": "1", "b": "2"})) || got.Base() != base {
+		t.Errorf("covered: %+v", got)
+	}
+	if base.Weight != 1 || !base.Enabled {
+		t.Errorf("the base was changed: %+v", base)
+	}
+}

@@ -1,0 +1,137 @@
+package wire
+
+import (
+	"bytes"
+	"math"
+	"strconv"
+	"unicode/utf8"
+
+	"nactor/internal/naming"
+)
+
+// AppendString appends s as a JSON string.
+func AppendString(dst []byte, s string) []byte {
+	dst = append(dst, '"')
+	dst = appendEscaped(dst, s)
+	return append(dst, '"')
+}
+
+// plain tells which bytes stand for themselves in a JSON string; those from 0x80 on are
+// looked at as runes.
+var plain = func() (t [256]bool) {
+	for c := 0x20; c < utf8.RuneSelf; c++ {
+		t[c] = c != '"' && c != '\\'
+	}
+	return t
+}()
+
+// appendEscaped appends s as it stands between the quotes of a JSON string.
+func appendEscaped(dst []byte, s string) []byte {
+	start := 0
+	for i := 0; i < len(s); {
+		c := s[i]
+		if plain[c] {
+			i++
+			continue
+		}
+		if c >= utf8.RuneSelf {
+			r, n := utf8.DecodeRuneInString(s[i:])
+			if r == utf8.RuneError && n == 1 {
+				dst = append(dst, s[start:i]...)
+				dst = append(dst, "\uFFFD"...)
+				start = i + 1
+			}
+			i += n
+			continue
+		}
+		dst = append(dst, s[start:i]...)
+		switch c {
+		case '"', '\\':
+			dst = append(dst, '\\', c)
+		case '\n':
+			dst = append(dst, '\\', 'n')
+		case '\r':
+			dst = append(dst, '\\', 'r')
+		case '\t':
+			dst = append(dst, '\\', 't')
+		default:
+			const hex = "0123456789ABCDEF"
+			dst = append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
+		}
+		i++
+		start = i
+	}
+	return append(dst, s[start:]...)
+}
+
+// AppendDouble appends f as Java's Double.toString: 1.0, 0.001, 1.0E7. JSON has no NaN and
+// no infinity; they become 0.0.
+func AppendDouble(dst []byte, f float64) []byte { return appendFloat(dst, f, 64) }
+
+// AppendFloat appends f as Java prints a float.
+func AppendFloat(dst []byte, f float64) []byte { return appendFloat(dst, f, 32) }
+
+func appendFloat(dst []byte, f float64, bits int) []byte {
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		f = 0
+	}
+	begin := len(dst)
+	if abs := math.Abs(f); abs == 0 || abs >= 1e-3 && abs < 1e7 {
+		dst = strconv.AppendFloat(dst, f, 'f', -1, bits)
+		if bytes.IndexByte(dst[begin:], '.') < 0 {
+			dst = append(dst, '.', '0')
+		}
+		return dst
+	}
+	var buf [32]byte
+	mantissa, exponent, _ := bytes.Cut(strconv.AppendFloat(buf[:0], f, 'e', -1, bits), []byte{'e'})
+	dst = append(dst, mantissa...)
+	if bytes.IndexByte(mantissa, '.') < 0 {
+		dst = append(dst, '.', '0')
+	}
+	dst = append(dst, 'E')
+	if exponent[0] == '-' {
+		dst = append(dst, '-')
+	}
+	return append(dst, bytes.TrimLeft(exponent[1:], "0")...)
+}
+
+// AppendMetadata appends m as a JSON object of strings.
+func AppendMetadata(dst []byte, m naming.Metadata) []byte {
+	dst = append(dst, '{')
+	for i := range m {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = AppendString(dst, m[i].Key)
+		dst = append(dst, ':')
+		dst = AppendString(dst, m[i].Value)
+	}
+	return append(dst, '}')
+}
+
+// AppendStrings appends list as a JSON array of strings.
+func AppendStrings(dst []byte, list []string) []byte {
+	dst = append(dst, '[')
+	for i, s := range list {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = AppendString(dst, s)
+	}
+	return append(dst, ']')
+}
+
+// The members of objects, with the comma before them.
+
+func appendStringField(dst []byte, prefix, s string) []byte {
+	return AppendString(append(dst, prefix...), s)
+}
+
+func appendIntField(dst []byte, prefix string, n int64) []byte {
+	return strconv.AppendInt(append(dst, prefix...), n, 10)
+}
+
+func appendBoolField(dst []byte, prefix string, b bool) []byte {
+	return strconv.AppendBool(append(dst, prefix...), b)
+}

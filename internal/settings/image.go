@@ -1,0 +1,120 @@
+package settings
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// imageVariable is one that Nacos's container images read, under another name than its property has. Somebody who
+// sets it must not be left with a server that is open to everybody, or with one that is alone.
+type imageVariable struct {
+	name, key string
+	values    map[string]string // that count, and what they stand for; nil: all, as they are
+}
+
+// The first variable that is set counts.
+var imageVariables = []imageVariable{
+	{"MODE", keyStandalone, map[string]string{"standalone": "true", "cluster": "false"}}, // other programs have others
+	{"NACOS_APPLICATION_PORT", keyPort, nil},
+	{"NACOS_SERVER_PORT", keyPort, nil},
+	{"PREFER_HOST_MODE", keyPreferHostname, map[string]string{"hostname": "true", "ip": "false"}},
+	{"PREFERRED_NETWORKS", keyPreferred, nil},
+	{"IGNORED_INTERFACES", keyIgnored, nil},
+	{"USE_ONLY_SITE_INTERFACES", keySiteLocal, nil},
+	{"MEMBER_LIST", keyMembers, nil},
+	{"FUNCTION_MODE", keyFunctions, map[string]string{"naming": "naming", "config": "config", "all": "all", "microservice": "all"}},
+	{"MYSQL_DATABASE_NUM", keyDBNum, nil},
+	{"MYSQL_SERVICE_USER", keyDBUser, nil},
+	{"MYSQL_SERVICE_PASSWORD", keyDBPassword, nil},
+	{"DB_POOL_CONNECTION_TIMEOUT", keyDBPoolTimeout, nil},
+	{"NACOS_AUTH_ENABLE", keyAuth, nil},
+	{"NACOS_AUTH_SYSTEM_TYPE", keyAuthType, nil},
+	{"NACOS_AUTH_TOKEN", keyTokenSecret, nil},
+	{"NACOS_AUTH_TOKEN_EXPIRE_SECONDS", keyTokenTTL, nil},
+	{"NACOS_AUTH_IDENTITY_KEY", keyIdentityHeader, nil},
+	{"NACOS_AUTH_IDENTITY_VALUE", keyIdentityValue, nil},
+}
+
+// unheeded are the variables of these images that mean nothing here.
+var unheeded = []string{
+	"JVM_XMS", "JVM_XMX", "JVM_XMN", "JVM_MS", "JVM_MMS", "JAVA_OPT", "JAVA_OPT_EXT", "NACOS_DEBUG", "NACOS_EXT_PLUGIN_DIRS", "CUSTOM_SEARCH_NAMES",
+	"TOMCAT_ACCESSLOG_ENABLED", "NACOS_SECURITY_IGNORE_URLS", "NACOS_AUTH_CACHE_ENABLE", "NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE",
+	"NACOS_AUTH_ADMIN_ENABLE", "NACOS_AUTH_CONSOLE_ENABLE", "NACOS_AUTH_ALLOW_ANONYMOUS_AI_ENABLED", "NACOS_CONSOLE_PORT",
+	"NACOS_CONSOLE_CONTEXTPATH", "NACOS_CONSOLE_CONTEXT_PATH", "NACOS_CONSOLE_UI_ENABLED", "NACOS_CORE_PARAM_CHECK_ENABLED",
+	"NACOS_DEPLOYMENT_TYPE", "NACOS_AI_REGISTRY_ENABLED", "NACOS_AI_REGISTRY_PORT", "NACOS_AI_PIPELINE_SKILL_SCANNER_ENABLED",
+	"MYSQL_MASTER_SERVICE_HOST", "MYSQL_SLAVE_SERVICE_HOST",
+}
+
+// image finds the variable of Nacos's images that sets a property.
+func (env environment) image(key string) (value, name string, ok bool) {
+	for _, v := range imageVariables {
+		value := env[v.name]
+		if v.key != key || value == "" || serviceLink(v.name, value) {
+			continue
+		}
+		if v.values != nil {
+			value = v.values[value]
+		}
+		if value != "" {
+			return value, v.name, true
+		}
+	}
+	return "", "", false
+}
+
+// imageWarnings names the variables of Nacos's images that cannot be heeded.
+func (env environment) imageWarnings() (out []string) {
+	var names []string
+	for _, name := range unheeded {
+		if env[name] != "" {
+			names = append(names, name)
+		}
+	}
+	if _, _, ok := env.image(keyFunctions); !ok && env["FUNCTION_MODE"] != "" {
+		names = append(names, "FUNCTION_MODE="+env["FUNCTION_MODE"])
+	}
+	if len(names) > 0 {
+		out = append(out, fmt.Sprintf("these environment variables of Nacos's images have no meaning here: %s", strings.Join(names, ", ")))
+	}
+	return out
+}
+
+// imageMembers returns the list of nodes that Nacos's images write to cluster.conf, and where it comes from; "": they write
+// none.
+func (env environment) imageMembers(port int) (list, name string) {
+	const servers = "NACOS_SERVERS"
+	if list := env[servers]; list != "" {
+		return strings.Join(strings.Fields(list), ","), "environment variable " + servers
+	}
+	host, _ := os.Hostname()
+	return env.statefulSet(host, port), "NACOS_REPLICAS and SERVICE_NAME"
+}
+
+var pod = regexp.MustCompile(`^(.+)-\d+$`)
+
+// statefulSet returns the pods that Nacos's files for Kubernetes look for; host is the name of this one.
+func (env environment) statefulSet(host string, port int) string {
+	replicas, err := strconv.Atoi(env["NACOS_REPLICAS"])
+	set := pod.FindStringSubmatch(host)
+	if err != nil || set == nil || env["SERVICE_NAME"] == "" || env["POD_NAMESPACE"] == "" || replicas > 99 {
+		return ""
+	}
+	domain := env["DOMAIN_NAME"]
+	if domain == "" {
+		domain = "cluster.local"
+	}
+	var names []string
+	for i := range replicas {
+		names = append(names, fmt.Sprintf("%s-%d.%s.%s.svc.%s:%d", set[1], i, env["SERVICE_NAME"], env["POD_NAMESPACE"], domain, port))
+	}
+	return strings.Join(names, ",")
+}
+
+// clusterVariable reports whether a variable of these images speaks of other nodes.
+func clusterVariable(name string) bool {
+	return slices.Contains([]string{"NACOS_SERVERS", "MEMBER_LIST", "NACOS_REPLICAS"}, name)
+}

@@ -1,0 +1,30 @@
+package settings
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// The variables of Nacos's container images mean what they mean there.
+func TestImageVariables(t *testing.T) {
+	c := mustLoad(t, Options{Home: t.TempDir(), Environ: []string{
+		"MODE=cluster", "EMBEDDED_STORAGE=embedded", "NACOS_APPLICATION_PORT=9000", "NACOS_SERVERS=10.0.0.1:9000 10.0.0.2  10.0.0.3:9000",
+		"NACOS_SERVER_IP=10.0.0.2", "FUNCTION_MODE=naming", "NACOS_AUTH_IDENTITY_KEY=k", "NACOS_AUTH_IDENTITY_VALUE=v", "JVM_XMS=1g", "NACOS_DEBUG=n",
+	}})
+	if c.Mode != Cluster || c.Storage != Embedded || c.Port != 9000 || fmt.Sprint(c.Peers) != "[10.0.0.1:9000 10.0.0.2:9000 10.0.0.3:9000]" ||
+		c.IP != "10.0.0.2" || c.Functions != "naming" || c.Access.Identity != (Identity{"k", "v"}) {
+		t.Errorf("%+v", c)
+	}
+	if want := []string{"these environment variables of Nacos's images have no meaning here: JVM_XMS, NACOS_DEBUG"}; !slices.Equal(c.Warnings, want) {
+		t.Errorf("%q", c.Warnings)
+	}
+	// Kubernetes sets such a variable for a service called nacos-server.
+	if c := mustLoad(t, Options{Home: t.TempDir(), Environ: []string{"MODE=standalone", "NACOS_SERVER_PORT=tcp://10.0.0.1:1"}}); c.Mode != Standalone || c.Port != 8848 {
+		t.Errorf("%+v", c)
+	}
+	env := newEnvironment([]string{"NACOS_REPLICAS=2", "SERVICE_NAME=nacos-headless", "POD_NAMESPACE=default"})
+	if got := env.statefulSet("nacos-1", 8848); got != "nacos-0.nacos-headless.default.svc.cluster.local:8848,nacos-1.nacos-headless.default.svc.cluster.local:8848" {
+		t.Errorf("the pods are %s", got)
+	}
+}

@@ -1,0 +1,54 @@
+package settings
+
+import (
+	"path/filepath"
+	"strings"
+
+	"nactor/internal/tlsport"
+)
+
+// TLS says how a port of clients is encrypted.
+type TLS struct {
+	Enabled bool
+	Plain   bool // plain connections are taken too
+	Local   bool // those from this machine are, in any case: of probes and scripts
+	tlsport.Files
+}
+
+// httpTLS reads the settings of Spring, as Nacos has them.
+func (r *reader) httpTLS() TLS {
+	t := TLS{Enabled: r.bool(keySSL, false), Plain: r.bool(keySSLPlain, false), Local: true, Files: tlsport.Files{
+		Cert: r.file(keySSLCert), Key: r.file(keySSLKey), KeyStore: r.file(keySSLStore), KeyStorePassword: r.string(keySSLStorePassword, ""),
+	}}
+	if t.Enabled && t.KeyStore == "" && (t.Cert == "" || t.Key == "") {
+		r.problem(keySSL, "needs certificates: set "+keySSLCert+" and "+keySSLKey+", or "+keySSLStore)
+	}
+	return t
+}
+
+// grpcTLS reads the settings of Nacos 2.2 and later.
+func (r *reader) grpcTLS() TLS {
+	t := TLS{Enabled: r.bool(keyTLS, false), Plain: r.bool(keyTLSPlain, true), Files: tlsport.Files{
+		Cert: r.file(keyTLSCert), Key: r.file(keyTLSKey), NextProtos: []string{"h2"},
+	}}
+	if r.bool(keyTLSMutual, false) {
+		t.ClientCA, t.AnyClient = r.file(keyTLSClientCA), r.bool(keyTLSTrustAll, false)
+		if t.Enabled && t.ClientCA == "" && !t.AnyClient {
+			r.problem(keyTLSMutual, "needs to know whom to trust: set "+keyTLSClientCA)
+		}
+	}
+	if t.Enabled && (t.Cert == "" || t.Key == "") {
+		r.problem(keyTLS, "needs certificates: set "+keyTLSCert+" and "+keyTLSKey)
+	}
+	return t
+}
+
+// file reads the name of a file, which Spring may want to begin with file:. A relative one is below the
+// home: the server may be started from any directory.
+func (r *reader) file(key string) string {
+	name := strings.TrimPrefix(r.string(key, ""), "file:")
+	if name == "" || filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(r.home, name)
+}

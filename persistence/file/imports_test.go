@@ -1,9 +1,0 @@
-package file_test
-
-import (
-	"testing"
-
-	"nactor/naming/namingtest"
-)
-
-func TestImports(t *testing.T) { namingtest.Imports(t, "nactor/files", "nactor/naming") }

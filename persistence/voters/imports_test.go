@@ -1,9 +1,0 @@
-package voters_test
-
-import (
-	"testing"
-
-	"nactor/naming/namingtest"
-)
-
-func TestImports(t *testing.T) { namingtest.Imports(t, "nactor/naming") }

@@ -1,0 +1,206 @@
+package api
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+// recorded is a request to a real Nacos server, and its answer. testdata/recorded/README says how
+// they were made.
+type recorded struct {
+	Scenario string
+	Step     int
+	Request  string // method and target
+	Headers  map[string]string
+	Body     string
+	Status   int
+	Type     string
+	Answer   string
+}
+
+func (r recorded) String() string { return fmt.Sprintf("%s %d", r.Scenario, r.Step) }
+
+// difference is one on purpose, with the steps where it shows: "beats 10 11, lists 3".
+type difference struct {
+	what, why    string
+	both         string // answers of both versions
+	old, current string // of 1.4.2 alone, of 2.0.3 alone
+}
+
+var differences = []difference{
+	{what: "count of a list of services", why: "the total; 2.0.3 has the size of the page, other versions the total", current: "lists 7 10 12"},
+	{what: "negative size of a page", why: "an empty page is no failure", both: "lists 11"},
+	{what: "catalog beyond its end", why: "empty; Nacos shows all, or one", both: "lists 45 46 47 49"},
+	{what: "services of other recordings", why: "the recorded server had some before", old: "accept 14", current: "accept 17, lists 31 55"},
+	{what: "names in a namespace that is not there", why: "none; 1.4.2 fails inside", old: "lists 30"},
+	{what: "a selector without a type or an expression", why: "what is missing is none; Nacos fails inside", both: "services 21 23", old: "lists 23"},
+	{what: "a service that was created although its selector is bad", why: "follows from services 21", both: "services 27"},
+	{what: "words about JSON that cannot be read", why: "ours do not repeat what was sent", both: "beats 13 23, services 24 25 41", old: "lists 24"},
+	{what: "no serviceName", why: "400 with the reason, as in later versions; 1.4.2 fails inside", old: "register_bad 1, encoding 44 45 46 47, beats 10 11, update 28"},
+	{what: "blank serviceName", why: "there is no service without a name", both: "services 11 47"},
+	{what: "a third part in a grouped name", why: "left out everywhere; Nacos keeps it in ids and texts", both: "register_bad 37", old: "services 30"},
+	{what: "an instance at port 0", why: "listed, as it was acknowledged; 1.4.2 loses it", old: "register_bad 33"},
+	{what: "ephemeral of a host", why: "that of the instance; 2.0.3 shows that of the service", current: "register_bad 33, services 51"},
+	{what: "characters in a URL that must be escaped", why: "they have one meaning; Tomcat refuses them", both: "encoding 22 24 25 26 27 28 29 30"},
+	{what: "names that are not UTF-8", why: "refused: they end up in logs and keys", both: "encoding 23"},
+	{what: "paths that are not normal", why: "unknown paths; Spring's firewall has other words", both: "encoding 32 34 35 36 37"},
+	{what: "type of texts", why: "text, whatever Accept says, and HTML only for our own words; Spring labels any text as what is asked for", both: "accept 4 9 10 11 12", current: "accept 15 16"},
+	{what: "an Accept that nothing fits", why: "answered all the same", both: "accept 7 8"},
+	{what: "OPTIONS and TRACE in the naming API", why: "unknown methods, answered like all others", both: "accept 25 27"},
+	{what: "operations of the upgrade on 1.4.2", why: "served: operators compare nodes of both versions", old: "accept 15 16 17"},
+	{what: "a heartbeat without an ip", why: "refused; Nacos registers an instance without one, and 1.4.2 takes nothing new into its service afterwards", both: "beats 14 28", old: "beats 20 29"},
+	{what: "beat=null", why: "a light heartbeat; 2.0.3 fails inside", current: "beats 24"},
+	{what: "lastBeat of a host", why: "readers are not told of heartbeats", old: "update 12 20"},
+	{what: "one ip:port both ephemeral and persistent", why: "listed once, or consumers would give it twice its share; which of the two is shown or edited differs", old: "update 11 14 16"},
+	{what: "ids by snowflake", why: "ip#port#cluster#service, as in 2.0", old: "timeouts 5"},
+	{what: "PUT /health", why: "works; that of 2.0.3 does nothing", current: "protect 7 8 9 10 12 13 14"},
+	{what: "cluster for clusterName in GET /instance", why: "taken, as by PATCH: the SDK for Python sends it", both: "python_sdk 3"},
+	{what: "pages of Tomcat and of the console", why: "there is another console", both: "unknown_paths 1 3 19"},
+	{what: "configurations and users", why: "not there yet", both: "unknown_paths 13 14"},
+	{what: "Spring's actuator", why: "health and prometheus alone, health as plain JSON", both: "unknown_paths 15 16"},
+	{what: "traffic between servers of Nacos", why: "refused with the reason", both: "unknown_paths 23 24 25 26"},
+	{what: "the API v2", why: "that of later versions is there", both: "unknown_paths 18"},
+	{what: "the API of before 1.0, and the CMDB", why: "not there", both: "unknown_paths 30", old: "unknown_paths 27 28"},
+}
+
+// knownDifferences returns what differs on purpose, by step.
+func knownDifferences(version string) map[string]*difference {
+	known := map[string]*difference{}
+	for i := range differences {
+		d := &differences[i]
+		steps := d.both + "," + d.current
+		if version == "1.4.2" {
+			steps = d.both + "," + d.old
+		}
+		for part := range strings.SplitSeq(steps, ",") {
+			if f := strings.Fields(part); len(f) > 0 {
+				for _, step := range f[1:] {
+					known[f[0]+" "+step] = d
+				}
+			}
+		}
+	}
+	return known
+}
+
+// TestRecordedAnswers asks a server what real ones were asked, in the same order.
+func TestRecordedAnswers(t *testing.T) {
+	for _, version := range []string{"2.0.3", "1.4.2"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			s := proctest.Start(t, t.TempDir(), "--as-version", version)
+			known := knownDifferences(version)
+			for _, r := range readRecorded(t, version) {
+				got := ask(t, s.Addr, r)
+				bad, d := deviates(r, got), known[r.String()]
+				delete(known, r.String())
+				switch {
+				case bad != "" && d == nil:
+					t.Errorf("%v: %s %s: %s\ngot  %v\nwant %d %s", r, r.Request, r.Body, bad, got, r.Status, r.Answer)
+				case bad == "" && d != nil:
+					t.Errorf("%v: %s is answered as by Nacos: take it off the list of differences (%s)", r, r.Request, d.what)
+				}
+			}
+			for step, d := range known {
+				t.Errorf("%s was not recorded (%s)", step, d.what)
+			}
+		})
+	}
+}
+
+func readRecorded(t *testing.T, version string) (list []recorded) {
+	t.Helper()
+	f, err := os.Open("testdata/recorded/nacos-" + version + ".jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	lines.Buffer(nil, 1<<20)
+	for lines.Scan() {
+		var r recorded
+		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, r)
+	}
+	if err := lines.Err(); err != nil || len(list) == 0 {
+		t.Fatal(len(list), err)
+	}
+	return list
+}
+
+func ask(t *testing.T, addr string, r recorded) answer {
+	t.Helper()
+	method, target, _ := strings.Cut(r.Request, " ")
+	req, err := http.NewRequest(method, "http://"+addr+target, strings.NewReader(r.Body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range r.Headers {
+		req.Header.Set(name, value)
+	}
+	resp, err := http.DefaultTransport.RoundTrip(req) // which follows no redirects
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, err := io.ReadAll(resp.Body)
+	if err := errors.Join(err, resp.Body.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return answer{Code: resp.StatusCode, Kind: resp.Header.Get("Content-Type"), Body: string(body)}
+}
+
+// created is when Spring's error page was made.
+var created = regexp.MustCompile(`<div id='created'>[^<]*</div>`)
+
+// deviates tells how an answer is not the one that was recorded; "" when it is. The order of members
+// and lists does not count: Nacos's comes from hash maps.
+func deviates(r recorded, got answer) string {
+	r.Answer, got.Body = created.ReplaceAllString(r.Answer, ""), created.ReplaceAllString(got.Body, "")
+	want, isJSON := decode(r.Answer)
+	have, too := decode(got.Body)
+	switch {
+	case got.Code != r.Status:
+		return "another status"
+	case got.Kind != r.Type:
+		return "type " + got.Kind + ", want " + r.Type
+	case isJSON && too:
+		return unlike(settled(want), settled(have))
+	case got.Body != r.Answer:
+		return "another text"
+	}
+	return ""
+}
+
+// settled returns an answer without what differs from server to server, its lists in one order.
+func settled(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, x := range v {
+			if passing[name] || name == "checksum" {
+				v[name] = nil
+			} else {
+				v[name] = settled(x)
+			}
+		}
+	case []any:
+		for i := range v {
+			v[i] = settled(v[i])
+		}
+		slices.SortFunc(v, func(a, b any) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	}
+	return v
+}

@@ -1,0 +1,242 @@
+package clienttest
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/test/proctest"
+)
+
+// Host is an instance as a client shows it.
+type Host struct {
+	IP       string            `json:"ip"`
+	Port     int               `json:"port"`
+	Cluster  string            `json:"cluster"`
+	Weight   float64           `json:"weight"`
+	Healthy  bool              `json:"healthy"`
+	Enabled  bool              `json:"enabled"`
+	Metadata map[string]string `json:"metadata"`
+}
+
+// request is a line to a runner.
+type request struct {
+	ID     int    `json:"id"`
+	Op     string `json:"op"`
+	Client string `json:"client"`
+	Args   Args   `json:"args"`
+}
+
+// Group is the group of all that names no other.
+const Group = "DEFAULT_GROUP"
+
+// Args are an operation and its arguments.
+type Args struct {
+	Op        string            `json:"-"`
+	Servers   string            `json:"servers,omitempty"`
+	Namespace string            `json:"namespace,omitempty"`
+	Dir       string            `json:"dir,omitempty"`
+	User      string            `json:"user,omitempty"`
+	Password  string            `json:"password,omitempty"`
+	CA        string            `json:"ca,omitempty"`   // PEM file: connect by TLS
+	Cert      string            `json:"cert,omitempty"` // of the client, and its key, PEM
+	Key       string            `json:"key,omitempty"`
+	Service   string            `json:"service"`
+	Group     string            `json:"group"`
+	IP        string            `json:"ip,omitempty"`
+	Port      int               `json:"port,omitempty"`
+	Cluster   string            `json:"cluster"`
+	Weight    float64           `json:"weight"`
+	Metadata  map[string]string `json:"metadata,omitempty"`
+	Ephemeral bool              `json:"ephemeral"`
+	Enabled   bool              `json:"enabled"`
+	Healthy   bool              `json:"healthy"` // select: only these
+	Clusters  []string          `json:"clusters,omitempty"`
+	IPs       []string          `json:"ips,omitempty"`  // of a batch
+	Text      string            `json:"text,omitempty"` // of a configuration, whose data id is in Service
+}
+
+// Result is what a runner says of an operation that succeeded.
+type Result struct {
+	SDK      string   `json:"sdk"`
+	Hosts    []Host   `json:"hosts"`
+	Services []string `json:"services"`
+	Serves   bool     `json:"serves"`
+	Methods  []string `json:"methods"`
+	Text     string   `json:"text"`
+}
+
+// Push is a change that the SDK told its listener.
+type Push struct {
+	Service string    `json:"service"`
+	Hosts   []Host    `json:"hosts"`
+	Text    string    `json:"text"` // of a configuration
+	At      time.Time `json:"-"`
+}
+
+// line is what a runner writes: a reply, or an event.
+type line struct {
+	ID    int     `json:"id"`
+	OK    *Result `json:"ok"`
+	Error string  `json:"error"`
+	Event string  `json:"event"`
+	At    int64   `json:"at"` // ms since 1970
+	Push
+}
+
+// Client is a running client, alone in a process of its own.
+type Client struct {
+	SDK    SDK
+	Pushes chan Push // what listeners are told; too much is thrown away
+
+	t   testing.TB
+	cmd *exec.Cmd
+	in  io.WriteCloser
+	err *os.File
+
+	mu      sync.Mutex
+	next    int
+	waiting map[int]chan line
+	gone    chan struct{}
+}
+
+// clientName is what the runner calls its only client.
+const clientName = "c"
+
+// Start runs a client against servers until the test ends.
+func (s SDK) Start(t testing.TB, at []string, namespace string) *Client {
+	t.Helper()
+	c := s.Run(t)
+	c.Must(Args{Op: "create", Servers: strings.Join(at, ","), Namespace: namespace, Dir: t.TempDir()})
+	return c
+}
+
+// Run starts a runner, which is still to create its client.
+func (s SDK) Run(t testing.TB) *Client {
+	t.Helper()
+	command, err := s.Prepare()
+	proctest.Require(t, err)
+	c := &Client{t: t, SDK: s, Pushes: make(chan Push, 1000), waiting: map[int]chan line{}, gone: make(chan struct{})}
+	c.cmd = exec.Command(command[0], command[1:]...)
+	if c.in, err = c.cmd.StdinPipe(); err != nil {
+		t.Fatal(err)
+	}
+	out, err := c.cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.err, err = os.Create(filepath.Join(t.TempDir(), "stderr")); err != nil {
+		t.Fatal(err)
+	}
+	c.cmd.Stderr = c.err
+	if err := c.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go c.read(out)
+	t.Cleanup(func() {
+		c.Kill()
+		if t.Failed() {
+			text, _ := os.ReadFile(c.err.Name())
+			t.Logf("stderr of %s:\n%.4000s", s.Name, text)
+		}
+		c.err.Close()
+	})
+	return c
+}
+
+// Other returns a client that can publish another instance in the same service.
+func (c *Client) Other(at []string, namespace string) *Client {
+	c.t.Helper()
+	if c.SDK.Connected {
+		return c.SDK.Start(c.t, at, namespace)
+	}
+	return c
+}
+
+func (c *Client) read(out io.Reader) {
+	lines := bufio.NewScanner(out)
+	lines.Buffer(nil, 4<<20)
+	for lines.Scan() {
+		var l line
+		if json.Unmarshal(lines.Bytes(), &l) != nil || l.ID == 0 && l.Event == "" {
+			continue // an SDK that prints
+		}
+		if l.Event != "" {
+			l.Push.At = time.UnixMilli(l.At)
+			select {
+			case c.Pushes <- l.Push:
+			default: // nobody reads: replies must come through all the same
+			}
+			continue
+		}
+		c.mu.Lock()
+		if w := c.waiting[l.ID]; w != nil {
+			w <- l
+			delete(c.waiting, l.ID)
+		}
+		c.mu.Unlock()
+	}
+	c.cmd.Wait()
+	close(c.gone)
+}
+
+// Kill ends the client at once: its beats stop, nothing is deregistered.
+func (c *Client) Kill() {
+	c.cmd.Process.Kill()
+	<-c.gone
+}
+
+// Do carries out an operation; errors are the client's.
+func (c *Client) Do(a Args) (Result, error) {
+	if a.Group == "" {
+		a.Group = Group
+	}
+	reply := make(chan line, 1)
+	c.mu.Lock()
+	c.next++
+	r := request{ID: c.next, Op: a.Op, Client: clientName, Args: a}
+	c.waiting[r.ID] = reply
+	c.mu.Unlock()
+	text, err := json.Marshal(r)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if _, err := c.in.Write(append(text, '\n')); err != nil {
+		return Result{}, err
+	}
+	select {
+	case l := <-reply:
+		switch {
+		case l.Error != "":
+			return Result{}, errors.New(l.Error)
+		case l.OK == nil:
+			return Result{}, fmt.Errorf("neither ok nor error in the answer to %s", text)
+		case l.OK.SDK != c.SDK.Version:
+			return Result{}, fmt.Errorf("%s runs version %s", c.SDK.Name, l.OK.SDK)
+		}
+		return *l.OK, nil
+	case <-c.gone:
+		return Result{}, errors.New("the client has ended")
+	case <-time.After(60 * time.Second):
+		return Result{}, fmt.Errorf("no answer to %s", text)
+	}
+}
+
+// Must is Do for operations that have to succeed.
+func (c *Client) Must(a Args) Result {
+	c.t.Helper()
+	r, err := c.Do(a)
+	if err != nil {
+		c.t.Fatalf("%s of %s: %v", a.Op, a.Service, err)
+	}
+	return r
+}

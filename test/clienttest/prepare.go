@@ -1,0 +1,205 @@
+package clienttest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+// SDK is one official client in one version.
+type SDK struct {
+	Name              string // language-version
+	Language, Version string
+	// Connected marks a client of 2.x: it speaks gRPC, sends no heartbeats, and publishes one
+	// instance in a service.
+	Connected bool
+	// Prepare builds the runner and returns the command that starts it. An error means that this
+	// machine cannot run it.
+	Prepare func() ([]string, error)
+
+	long bool
+}
+
+// official is a client of 1.x. What it prepares is kept for the whole run.
+func official(language, version string, prepare func(builder) ([]string, error)) SDK {
+	return SDK{Name: language + "-" + version, Language: language, Version: version, Prepare: sync.OnceValues(func() ([]string, error) {
+		b, err := newBuilder(version)
+		if err != nil {
+			return nil, err
+		}
+		return prepare(b)
+	})}
+}
+
+// connected makes it one of 2.x.
+func connected(s SDK) SDK {
+	s.Connected = true
+	return s
+}
+
+// long leaves a client to make ci-full: it takes long to build, or another version of it speaks
+// the same protocol.
+func long(s SDK) SDK {
+	s.long = true
+	return s
+}
+
+var all = []SDK{
+	official("go", "1.1.6", builder.goClient),
+	official("node", "2.6.3", builder.node),
+	long(official("java", "1.4.2", builder.java)),
+	official("java", "1.4.8", builder.java),
+	connected(official("go", "2.3.2", builder.goClient2)),
+	connected(official("python", "3.2.0", builder.python)),
+	long(connected(official("rust", "0.8.3", builder.rust))),
+	long(connected(official("java", "2.0.4", builder.java))),
+	long(connected(official("java", "2.5.1", builder.java))),
+	connected(official("java", "3.1.1", builder.java)),
+}
+
+// SDKs returns the clients to test: all, or under -short one for each language and protocol.
+func SDKs() []SDK {
+	return slices.DeleteFunc(slices.Clone(all), func(s SDK) bool { return s.long && testing.Short() })
+}
+
+// Named returns the client with a name, such as java-1.4.2.
+func Named(name string) SDK {
+	return all[slices.IndexFunc(all, func(s SDK) bool { return s.Name == name })]
+}
+
+// builder builds the runner of a client.
+type builder struct {
+	version string
+	source  string // this directory
+	out     string // what is in it goes with the test process
+}
+
+func newBuilder(version string) (builder, error) {
+	out, err := proctest.BuildDir()
+	if err != nil {
+		return builder{}, err
+	}
+	source, err := exec.Command("go", "list", "-f", "{{.Dir}}", "nactor/test/clienttest").Output()
+	if err != nil {
+		return builder{}, fmt.Errorf("find the runners: %w", err)
+	}
+	return builder{version, strings.TrimSpace(string(source)), out}, nil
+}
+
+func run(dir, name string, args ...string) error {
+	cmd := exec.Command(name, args...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %v: %w\n%s", name, args, err, out)
+	}
+	return nil
+}
+
+// from returns a file or directory of the sources.
+func (b builder) from(name ...string) string {
+	return filepath.Join(append([]string{b.source}, name...)...)
+}
+
+// go.mod says which version.
+func (b builder) goClient() ([]string, error)  { return b.compile("gosdk") }
+func (b builder) goClient2() ([]string, error) { return b.compile("gosdk2") }
+
+func (b builder) compile(name string) ([]string, error) {
+	bin := filepath.Join(b.out, name)
+	return []string{bin}, run(b.from(name), "go", "build", "-o", bin, ".")
+}
+
+// package-lock.json says which version, of nacos-naming too: nacos only asks for a range.
+func (b builder) node() ([]string, error) {
+	runner := []string{"node", b.from("node", "runner.js")}
+	lock, err := os.ReadFile(b.from("node", "package-lock.json"))
+	if err != nil {
+		return nil, err
+	}
+	// The lock file beside the modules tells what they were installed from.
+	stamp := b.from("node", "node_modules", ".installed-from")
+	if have, err := os.ReadFile(stamp); err == nil && string(have) == string(lock) {
+		return runner, nil
+	}
+	if err := run(b.from("node"), "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"); err != nil {
+		return nil, err
+	}
+	return runner, os.WriteFile(stamp, lock, 0o644)
+}
+
+// cacheDir is a directory that outlives the run and the checkout, named after what is in it.
+func cacheDir(name string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(cache, "nactor-conformance", name)
+	return dir, os.MkdirAll(dir, 0o755)
+}
+
+// python/requirements.txt says which version.
+func (b builder) python() ([]string, error) {
+	dir, err := cacheDir("python-" + b.version)
+	if err != nil {
+		return nil, err
+	}
+	runner := []string{filepath.Join(dir, "bin", "python"), b.from("python", "runner.py")}
+	// The list of what was installed is written when all is.
+	installed := filepath.Join(dir, "installed.txt")
+	want, err := os.ReadFile(b.from("python", "requirements.txt"))
+	if err != nil {
+		return nil, err
+	}
+	if have, err := os.ReadFile(installed); err == nil && string(have) == string(want) {
+		return runner, nil
+	}
+	for _, args := range [][]string{
+		{"python3", "-m", "venv", "--clear", dir},
+		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt", "-c", "constraints.txt"},
+	} {
+		if err := run(b.from("python"), args[0], args[1:]...); err != nil {
+			return nil, err
+		}
+	}
+	return runner, os.WriteFile(installed, want, 0o644)
+}
+
+// maven serializes builds: concurrent downloads corrupt Maven's local repository.
+var maven sync.Mutex
+
+func (b builder) java() ([]string, error) {
+	// A directory for each version, and nothing of an earlier build: jars of two versions in
+	// one class path are neither.
+	dir := filepath.Join(b.out, "java-"+b.version)
+	if err := os.CopyFS(dir, os.DirFS(b.from("java"))); err != nil {
+		return nil, err
+	}
+	maven.Lock()
+	defer maven.Unlock()
+	if err := run(dir, "mvn", "-q", "-B", "-Dnacos.client.version="+b.version, "package", "dependency:copy-dependencies"); err != nil {
+		return nil, err
+	}
+	classes := filepath.Join(dir, "target", "runner.jar") + ":" + filepath.Join(dir, "target", "dependency", "*")
+	home := filepath.Join(dir, "home")
+	return []string{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=" + home, "-DJM.LOG.PATH=" + home, "-DJM.SNAPSHOT.PATH=" + home,
+		"-Dcom.alibaba.nacos.naming.cache.dir=" + home, "-cp", classes, "Runner"}, nil
+}
+
+// rust/Cargo.lock says which version. The first build takes minutes.
+func (b builder) rust() ([]string, error) {
+	dir, err := cacheDir("rust-" + b.version)
+	if err != nil {
+		return nil, err
+	}
+	if err := run(b.from("rust"), "cargo", "build", "--quiet", "--locked", "--target-dir", dir); err != nil {
+		return nil, err
+	}
+	return []string{filepath.Join(dir, "debug", "runner")}, nil
+}

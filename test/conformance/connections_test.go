@@ -1,0 +1,142 @@
+package conformance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/test/clienttest"
+	"nactor/test/proctest"
+)
+
+// ask reads the JSON that a node answers; nil: anything will do.
+func ask(t *testing.T, addr, path string, into any) {
+	t.Helper()
+	a, err := proctest.Send(addr, "", http.MethodGet, "/nacos"+path, "")
+	if err == nil && into != nil {
+		err = errors.Join(proctest.OK(a, nil), json.Unmarshal([]byte(a.Body), into))
+	}
+	if err != nil {
+		t.Fatalf("%s of %s: %v", path, addr, err)
+	}
+}
+
+// hears waits until a client is pushed a service with an instance.
+func hears(t *testing.T, c *client, ip string) {
+	t.Helper()
+	for deadline := time.After(proctest.Timeout); ; {
+		select {
+		case p := <-c.Pushes:
+			for _, h := range p.Hosts {
+				if h.IP == ip {
+					return
+				}
+			}
+		case <-deadline:
+			t.Fatalf("%s is not pushed %s", c.SDK.Name, ip)
+		}
+	}
+}
+
+// Clients on different nodes of a cluster: what one registers is pushed to the other, whichever
+// kind they are of. Operators see who is connected where, and send them elsewhere, which their
+// subscriptions survive.
+func TestClusterConnections(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
+	w := watchCluster(t, "connections", "--set", "nactor.upgrade.check-interval=500")
+	w.goes("upgraded = true")
+	w.at.stopPolling(t)
+	var publishers, subscribers []*client // on the first node, on one of the others
+	connected := 0
+	for _, s := range clienttest.SDKs() {
+		if !failsOver(s) {
+			continue
+		}
+		publishers, subscribers = append(publishers, s.Start(t, w.at[:1], "")), append(subscribers, s.Start(t, w.at[1:], ""))
+		if s.Connected {
+			connected++
+		}
+	}
+	for _, p := range publishers {
+		service := "spread-" + p.SDK.Name
+		p.Must(register(service, "10.4.0.1"))
+		for _, c := range subscribers {
+			c.Must(args{Op: "subscribe", Service: service})
+			hears(t, c, "10.4.0.1")
+		}
+		second := p.SDK.Start(t, w.at[2:], "")
+		second.Must(register(service, "10.4.0.2"))
+		for _, c := range subscribers {
+			hears(t, c, "10.4.0.2")
+		}
+		second.Kill()
+	}
+
+	var load struct {
+		Detail []struct {
+			Address string
+			Metric  map[string]string
+		}
+		MemberCount, MetricsCount, Total int
+		Completed                        bool
+	}
+	proctest.Eventually(t, proctest.Timeout, "the killed clients are gone", func() bool {
+		ask(t, w.at[2], "/v2/core/loader/cluster", &load)
+		return load.Total == 2*connected
+	})
+	if !load.Completed || load.MemberCount != 3 || load.Detail[0].Address != w.at[0] || load.Detail[0].Metric["sdkConCount"] == "0" {
+		t.Errorf("loads, of %d clients: %+v", 2*connected, load)
+	}
+	var actors struct{ Data struct{ Count int } }
+	ask(t, w.at[0], "/v1/core/ops/actors?kind=client&pageSize=5", &actors)
+	if actors.Data.Count != 2*connected {
+		t.Errorf("%d actors of clients, %d clients", actors.Data.Count, 2*connected)
+	}
+	type current map[string]struct {
+		Connected bool
+		MetaInfo  struct{ Version, ClientIP, AppName, ConnectionID string }
+		Labels    map[string]string
+	}
+	var at1, at2 current
+	ask(t, w.at[1], "/v2/core/loader/current", &at1)
+	ask(t, w.at[2], "/v2/core/loader/current", &at2)
+	if len(at1)+len(at2) != connected {
+		t.Errorf("%d clients, want %d", len(at1)+len(at2), connected)
+	}
+	both := maps.Clone(at1)
+	maps.Copy(both, at2)
+	for id, c := range both {
+		if !c.Connected || c.MetaInfo.ConnectionID != id || !strings.HasPrefix(c.MetaInfo.Version, "Nacos-") || c.Labels["source"] != "sdk" || c.Labels["module"] != "naming" || c.MetaInfo.AppName == "" {
+			t.Errorf("%s: %+v", id, c)
+		}
+	}
+	// All leave the second node when they are told to; some come back by themselves.
+	before := at1
+	ask(t, w.at[1], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[2], nil)
+	proctest.Eventually(t, proctest.Timeout, "the clients of the second node have left it", func() error {
+		at1 = nil
+		ask(t, w.at[1], "/v2/core/loader/current", &at1)
+		for id := range before {
+			if c, ok := at1[id]; ok {
+				return fmt.Errorf("%s is still there", c.MetaInfo.Version)
+			}
+		}
+		return nil
+	})
+	proctest.Eventually(t, proctest.Timeout, "all are connected again", func() bool {
+		at1, at2 = nil, nil
+		ask(t, w.at[1], "/v2/core/loader/current", &at1)
+		ask(t, w.at[2], "/v2/core/loader/current", &at2)
+		return len(at1)+len(at2) == connected
+	})
+	publishers[0].Must(register("spread-"+publishers[0].SDK.Name, "10.4.0.3"))
+	for _, c := range subscribers {
+		hears(t, c, "10.4.0.3") // Python subscribes again by a timer of 30 s
+	}
+}

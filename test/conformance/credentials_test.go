@@ -1,0 +1,161 @@
+package conformance
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/internal/tlsport/tlsporttest"
+	"nactor/test/proctest"
+)
+
+// Users of a server that demands a login.
+const (
+	adminPassword = "correct horse"
+	userPassword  = "battery"
+)
+
+// tokenLife is how long a token is valid there. Java's client looks every 5 s whether 90 % are over.
+const tokenLife = time.Minute
+
+// guarded starts a server where clients have to sign in, with a reader and a writer of public.
+func guarded(t *testing.T, set ...string) *proctest.Server {
+	t.Helper()
+	secret, err := exec.Command(proctest.Binary(t), "secret").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{}
+	for _, s := range append([]string{"nacos.core.auth.enabled=true", "nacos.core.auth.default.token.secret.key=" + strings.TrimSpace(string(secret)),
+		fmt.Sprintf("nacos.core.auth.default.token.expire.seconds=%d", int(tokenLife.Seconds())), "nactor.auth.admin-password=" + adminPassword}, set...) {
+		args = append(args, "--set", s)
+	}
+	s := proctest.Start(t, t.TempDir(), args...)
+	admin := func(path string, v url.Values) bool {
+		_, err := signedIn(s.Addr, http.MethodPost, path, v)
+		return err == nil
+	}
+	proctest.Eventually(t, proctest.Timeout, "the administrator", func() bool {
+		return admin("/v1/auth/users", url.Values{"username": {"reader"}, "password": {userPassword}})
+	})
+	if !admin("/v1/auth/users", url.Values{"username": {"writer"}, "password": {userPassword}}) {
+		t.Fatal("no writer")
+	}
+	for user, action := range map[string]string{"reader": "r", "writer": "rw"} {
+		if !admin("/v1/auth/roles", url.Values{"role": {user}, "username": {user}}) || !admin("/v1/auth/permissions", url.Values{"role": {user}, "resource": {":*:*"}, "action": {action}}) {
+			t.Fatal("no rights for", user)
+		}
+	}
+	return s
+}
+
+// signedIn asks a server as its administrator.
+func signedIn(addr, method, path string, v url.Values) (string, error) {
+	resp, err := http.PostForm("http://"+addr+"/nacos/v1/auth/users/login", url.Values{"username": {"nacos"}, "password": {adminPassword}})
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	var session struct{ AccessToken string }
+	if err := json.NewDecoder(resp.Body).Decode(&session); err != nil {
+		return "", err
+	}
+	req, err := http.NewRequest(method, "http://"+addr+"/nacos"+path+"?"+v.Encode(), nil)
+	if err != nil {
+		return "", err
+	}
+	req.Header.Set("Authorization", "Bearer "+session.AccessToken)
+	answer, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if err == nil && answer.StatusCode != 200 {
+		err = fmt.Errorf("%d %s", answer.StatusCode, body)
+	}
+	return string(body), err
+}
+
+// healthy reports whether a service has one healthy instance.
+func healthy(addr, service string) bool {
+	body, err := signedIn(addr, http.MethodGet, "/v1/ns/instance/list", url.Values{"serviceName": {service}, "healthyOnly": {"true"}})
+	return err == nil && strings.Count(body, `"healthy":true`) == 1
+}
+
+// Clients with a name and a password do what their roles allow, beyond the life of a token.
+func TestCredentials(t *testing.T) {
+	t.Parallel()
+	s := guarded(t)
+	t.Run("sdk", func(t *testing.T) {
+		takesPassword := func(s sdk) bool { return s.Language != "rust" }
+		eachOf(t, takesPassword, func(t *testing.T, sdk sdk) {
+			as := func(user, password string) *client {
+				c := sdk.Run(t)
+				// Some clients say here already that the password is wrong.
+				if _, err := c.Do(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: user, Password: password}); err != nil && password == userPassword {
+					t.Fatal(err)
+				}
+				return c
+			}
+			service := "mine-" + sdk.Name
+			writer := as("writer", userPassword)
+			writer.Must(register(service, "10.2.1.1"))
+			begin := time.Now()
+			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, service) })
+
+			reader := as("reader", userPassword)
+			if h := reader.Must(args{Op: "list", Service: service}).Hosts; len(h) != 1 {
+				t.Errorf("a reader sees %+v", h)
+			}
+			if _, err := reader.Do(register("reader-"+sdk.Name, "10.2.1.2")); err == nil && healthy(s.Addr, "reader-"+sdk.Name) {
+				t.Error("a reader registers")
+			}
+			wrong := as("writer", "wrong")
+			if _, err := wrong.Do(register("wrong-"+sdk.Name, "10.2.1.3")); err == nil && healthy(s.Addr, "wrong-"+sdk.Name) {
+				t.Error("a wrong password registers")
+			}
+			reader.Kill()
+			wrong.Kill()
+			if testing.Short() {
+				return
+			}
+			// Heartbeats, and calls, go on with a new token.
+			time.Sleep(time.Until(begin.Add(tokenLife + 20*time.Second)))
+			if !healthy(s.Addr, service) {
+				t.Error("the instance has gone with the first token")
+			}
+			writer.Must(register("late-"+sdk.Name, "10.2.1.4"))
+			proctest.Eventually(t, proctest.Timeout, "registered with a new token", func() bool { return healthy(s.Addr, "late-"+sdk.Name) })
+		})
+	})
+}
+
+// Clients of 2.x connect by TLS, with the settings that they have for Nacos.
+func TestTLS(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	ca := tlsporttest.NewAuthority(t, dir)
+	cert, key := ca.IssueFiles(t, dir, "server")
+	const prefix = "nacos.remote.server.rpc.tls."
+	s := guarded(t, prefix+"enableTls=true", prefix+"certChainFile=file:"+cert, prefix+"certPrivateKey="+key, prefix+"compatibility=false")
+	t.Run("sdk", func(t *testing.T) {
+		hasTLS := func(s sdk) bool {
+			return slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, s.Name)
+		}
+		eachOf(t, hasTLS, func(t *testing.T, sdk sdk) {
+			c := sdk.Run(t)
+			// Python's demands a certificate of its own, whether the server does or not.
+			c.Must(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: "writer", Password: userPassword, CA: ca.File, Cert: cert, Key: key})
+			c.Must(register("tls-"+sdk.Name, "10.2.2.1"))
+			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, "tls-"+sdk.Name) })
+		})
+	})
+}

@@ -1,0 +1,156 @@
+package console
+
+import (
+	"net/http"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+// An operator publishes a configuration and clients get it; then another text, after a look at the
+// difference; then the first one again, from the history. A server that has no configurations shows
+// none in the menu.
+func TestConfigurations(t *testing.T) {
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	p := b.open(s.Addr, "#/services")
+	p.sees("No service is registered here yet")
+	if !hasConfigs(t, s.Addr) {
+		if p.eval("document.querySelector('nav').innerText.includes('Configurations')") == true {
+			t.Error("the menu has configurations, which this server has not")
+		}
+		return
+	}
+	clientsRead := func(text string) {
+		t.Helper()
+		proctest.Eventually(t, proctest.Timeout, "clients read "+text, func() bool {
+			a, err := proctest.Send(s.Addr, "", "GET", "/nacos/v1/cs/configs?dataId=orders.yaml&group=SHOP", "")
+			return err == nil && a.Body == text
+		})
+	}
+	p.click("Configurations")
+	p.click("Create a configuration")
+	p.fill("Data id", "orders.yaml")
+	p.fill("Group", "SHOP")
+	p.click("Go on")
+	p.write("pool: 20\nttl: 30")
+	p.click("Publish…")
+	p.sees("+ pool: 20")
+	p.click("Publish")
+	clientsRead("pool: 20\nttl: 30")
+	p.sees("created")
+	p.write("pool: 40\nttl: 30")
+	p.click("Publish…")
+	p.sees("- pool: 20")
+	p.click("Publish")
+	clientsRead("pool: 40\nttl: 30")
+	p.click("Show what was before")
+	p.sees("+ pool: 20")
+	p.click("Publish")
+	clientsRead("pool: 20\nttl: 30")
+
+	p.write("pool: 60")
+	p.click("Publish…")
+	p.fill("Only for these addresses (a beta)", "10.0.0.5")
+	p.click("Publish")
+	p.sees("Instead for")
+	clientsRead("pool: 20\nttl: 30")
+	p.click("Give it to all…")
+	p.click("Publish")
+	clientsRead("pool: 60")
+	p.until("the beta has ended", "!document.body.innerText.includes('Instead for')")
+
+	// A text that is no YAML is published only by who insists, here for clients with a tag.
+	p.write("pool: 60\nttl: 1: 2")
+	p.sees("Line 2 is no YAML")
+	p.click("Publish…")
+	p.fill("Only for clients with this tag", "green")
+	p.click("Publish all the same")
+	p.sees("clients with the tag green")
+	clientsRead("pool: 60")
+	p.click("Edit details")
+	p.fill("Tags", "shop,red")
+	p.click("Save")
+	p.sees("shop, red")
+	clientsRead("pool: 60")
+
+	// What is exported can be imported; what is there already stays.
+	p.click("Configurations")
+	p.eval(`URL.createObjectURL = file => { window.archive = file; return '#/configs' }`)
+	p.click("Export")
+	p.until("there is an archive", "window.archive")
+	p.click("Import…")
+	p.eval(`(() => {
+		const files = new DataTransfer()
+		files.items.add(new File([window.archive], 'a.zip'))
+		document.querySelector('dialog [type=file]').files = files.files
+	})()`)
+	p.click("Import")
+	p.sees("0 imported")
+	p.sees("Not imported: orders.yaml")
+}
+
+// Several configurations are copied into another namespace, after a look at what is there, and deleted.
+func TestManyConfigurations(t *testing.T) {
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	must(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
+	for _, config := range []string{"a.yaml&config_tags=red&content=a:+1", "b.yaml&config_tags=red&content=b:+1", "c.yaml&content=c:+1", "b.yaml&content=b:+0&tenant=prod"} {
+		must(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&type=yaml&dataId=%s", config)
+	}
+	p := b.open(s.Addr, "#/configs")
+	p.sees("c.yaml")
+	p.fill("Tag", "red")
+	p.until("only those with the tag are listed", "!document.body.innerText.includes('c.yaml')")
+	p.eval("document.querySelector('th input').click()")
+	p.sees("2 chosen")
+	p.click("Clone…")
+	p.click("Go on")
+	p.sees("Already there with another text: 1.")
+	p.eval("document.querySelector('dialog summary').click()")
+	p.sees("- b: 0")
+	p.eval(`document.querySelector('dialog [name=policy]').value = 'OVERWRITE'`)
+	p.click("Clone")
+	p.sees("2 cloned")
+	p.click("Close")
+	if text := must(t, s.Addr, "GET", "/v1/cs/configs?group=SHOP&dataId=b.yaml&tenant=prod"); text != "b: 1" {
+		t.Errorf("the copy is %q", text)
+	}
+	p.eval("document.querySelector('th input').click()")
+	p.click("Delete…")
+	p.sees("SHOP / a.yaml")
+	p.click("Delete")
+	p.sees("No configuration matches.")
+	p.fill("Tag", "")
+	p.sees("1 in all")
+}
+
+// hasConfigs reports whether a server has configurations.
+func hasConfigs(t *testing.T, addr string) bool {
+	t.Helper()
+	a, err := proctest.Send(addr, "", "GET", "/nacos/v1/cs/configs?search=accurate&dataId=&group=&pageNo=1&pageSize=1", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a.Code != http.StatusNotFound
+}
+
+// The difference of two texts has all lines of both, and takes out no more than it must.
+func TestDifference(t *testing.T) {
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	p := b.open(s.Addr, "#/sign-in")
+	p.sees("Password")
+	if wrong := p.eval(`import('./console/difference.js').then(({ compare }) => {
+		const text = () => Array.from({ length: Math.random() * 8 }, () => 'abc'[Math.floor(Math.random() * 3)])
+		for (let i = 0; i < 2000; i++) {
+			const before = text(), after = text(), lines = compare(before, after)
+			const without = sign => lines.filter(l => l.sign !== sign).map(l => l.text).join()
+			if (without('+') !== before.join() || without('-') !== after.join()) return before + ' to ' + after + ': ' + JSON.stringify(lines)
+		}
+		const small = compare(['a', 'b', 'c', 'd'], ['a', 'c', 'x', 'd']).map(l => l.sign + l.text).join()
+		return small === ' a,-b, c,+x, d' ? '' : small
+	})`); wrong != "" {
+		t.Errorf("the difference is wrong: %v", wrong)
+	}
+}

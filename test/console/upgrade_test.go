@@ -1,0 +1,65 @@
+package console
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+// An operator follows three nodes from 1.X to 2.0, back, and up again, and closes double write. The
+// page goes on by itself when its own node is replaced.
+func TestUpgrade(t *testing.T) {
+	proctest.Long(t)
+	b := startBrowser(t)
+	specs := proctest.Cluster(t, 3)
+	for i := range specs {
+		specs[i].Args = append(specs[i].Args, "--set", "nactor.upgrade.check-interval=500")
+	}
+	old := func(s proctest.Spec) []string { return append(slices.Clone(s.Args), "--as-version", "1.4.2") }
+	first := slices.Clone(specs)
+	for i := range first {
+		first[i].Args = old(specs[i])
+	}
+	nodes := proctest.StartAll(t, first)
+	replace := func(i int, args []string) {
+		t.Helper()
+		nodes[i].Stop(proctest.Timeout)
+		nodes[i] = nodes[i].RestartAs(args...)
+	}
+	p := b.open(specs[0].Addr, "#/upgrade")
+	p.sees("0 of 3 nodes")
+	p.sees("Next: replace ")
+	for i := range nodes {
+		replace(i, specs[i].Args)
+	}
+	p.sees("3 of 3 nodes")
+	p.sees("Next: watch how it runs")
+
+	// One structure alone is changed: the page names the service and what differs.
+	must(t, specs[1].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=10.0.0.5&port=8080&ephemeral=false")
+	must(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=10.0.0.6&port=8080&ephemeral=false")
+	p.sees("Services whose structures differ")
+	p.sees("instance 10.0.0.6:8080:DEFAULT (persistent) is missing in v2")
+	p.until("the double write has put it right", "!document.body.innerText.includes('10.0.0.6')")
+
+	replace(1, old(specs[1]))
+	p.sees("Next: replace " + specs[1].Addr)
+	p.sees("runs 1.4.2: run nactor upgrade replace there")
+	replace(1, specs[1].Args)
+
+	p.click("Close double write…")
+	p.sees("There is no way back to 1.X")
+	p.press("Escape")
+	p.until("the dialog is closed", "!document.querySelector('dialog')")
+	p.sees("Next: watch how it runs") // nothing has happened
+	p.click("Close double write…")
+	p.click("Close for good")
+	p.sees("The logic of 2.0 is in force, for good.")
+	for _, n := range nodes {
+		proctest.Eventually(t, proctest.Timeout, "double write is closed on each node", func() bool {
+			return strings.Contains(must(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)
+		})
+	}
+}

@@ -1,0 +1,62 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+
+	"nactor/test/loadtest"
+)
+
+// api adds the requests of an operator to those of the load.
+type api struct{ *loadtest.Endpoint }
+
+// transport is for the standard library's client.
+func transport(dial func(string) (net.Conn, error)) *http.Transport {
+	return &http.Transport{DialContext: func(_ context.Context, _, addr string) (net.Conn, error) { return dial(addr) }}
+}
+
+type member struct {
+	Address, State string
+	ExtendInfo     struct {
+		Version        string
+		ReadyToUpgrade *bool // nil: not there
+	}
+}
+
+// members returns whom the node sees.
+func (e api) members() ([]member, error) {
+	var v struct{ Data []member }
+	err := e.Get("/v1/core/cluster/nodes", &v)
+	return v.Data, err
+}
+
+type actor struct {
+	Identity, Node, PID string
+	V2Instances         int
+}
+
+// actor returns what the grain of a service says of itself.
+func (e api) actor(service int) (actor, error) {
+	var v struct{ Data actor }
+	err := e.Get("/v1/core/ops/actors/detail?identity="+url.QueryEscape(e.Variety.Key(service).String()), &v)
+	return v.Data, err
+}
+
+// actors returns the active grains of all nodes.
+func (e api) actors(limit int) ([]actor, error) {
+	var out []actor
+	for page := 1; len(out) < limit; page++ {
+		var v struct{ Data struct{ Actors []actor } }
+		if err := e.Get(fmt.Sprintf("/v1/core/ops/actors?pageNo=%d&pageSize=500", page), &v); err != nil {
+			return nil, err
+		}
+		if len(v.Data.Actors) == 0 {
+			break
+		}
+		out = append(out, v.Data.Actors...)
+	}
+	return out, nil
+}

@@ -1,0 +1,156 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// run is one scenario: a cluster under load.
+type run struct {
+	*cluster
+	t     testing.TB
+	fault string
+	load  *loadtest.Load
+	// unfailing: a client that asks one node after the other always gets an answer.
+	unfailing bool
+}
+
+// usual is some hundred requests a second.
+var usual = loadtest.Plan{
+	Services: 80, Instances: 280, Saved: 10, SavedIn: 30,
+	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, SavedLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
+}
+
+// begin starts a cluster of n nodes with a load and returns when all is well.
+func begin(t testing.TB, fault string, g ground, n int, p loadtest.Plan) *run {
+	t.Helper()
+	c := newCluster(t, g, n)
+	c.start()
+	return c.loaded(t, fault, p)
+}
+
+// loaded puts a load on a cluster that runs and returns when all is well.
+func (c *cluster) loaded(t testing.TB, fault string, p loadtest.Plan) *run {
+	t.Helper()
+	c.await()
+	c.mix(p.Variety)
+	r := &run{cluster: c, t: t, fault: fault}
+	r.load = loadtest.Start(t, c.history, p, endpoints(c.alive()))
+	r.load.Steady()
+	return r
+}
+
+// traffic lets the load work for some time.
+func (r *run) traffic(d time.Duration) { r.load.Sleep(d) }
+
+// expect notes a figure of this fault.
+func (r *run) expect(ok bool, what, measured, limit string) {
+	r.t.Helper()
+	results.expect(r.t, ok, r.fault, what, measured, limit)
+}
+
+// within checks that no lap exceeds a limit; see [table.within].
+func (r *run) within(what string, limit time.Duration, laps ...lap) {
+	r.t.Helper()
+	results.within(r.t, r.fault, what, 1, limit, laps...)
+}
+
+func (r *run) measure(what string, times ...time.Duration) { results.measure(r.fault, what, times...) }
+
+// end checks that the cluster is well again, that its nodes agree, and what it has shown
+// since the beginning.
+func (r *run) end() {
+	r.t.Helper()
+	r.await()
+	r.load.Settle()
+	r.agree()
+	r.measure("one activation a service", r.grains())
+	r.lastWrites()
+	r.load.ReadBack()
+	r.check()
+}
+
+// check stops the load and reports what its clients saw.
+func (r *run) check() {
+	r.t.Helper()
+	r.load.Halt()
+	v := r.load.Check()
+	allowed := []loadtest.Kind{loadtest.Forgotten}
+	if !r.unfailing {
+		allowed = append(allowed, loadtest.Unanswered)
+	}
+	err := v.Err(allowed...)
+	if err != nil {
+		r.t.Error(err)
+	}
+	r.expect(err == nil, "violations", v.String(), "")
+}
+
+// agree waits until all nodes show the same of each service.
+func (r *run) agree() {
+	r.t.Helper()
+	took := time.Duration(0)
+	for s := range r.load.AllServices() {
+		took += proctest.Eventually(r.t, proctest.Timeout, fmt.Sprintf("all nodes show the same of %s", loadtest.ServiceName(s)), func() error {
+			var first []loadtest.Shown
+			for i, n := range r.alive() {
+				list, err := n.api.List(s)
+				if err != nil {
+					return fmt.Errorf("%v: %w", n, err)
+				}
+				slices.SortFunc(list, func(a, b loadtest.Shown) int { return a.ID - b.ID })
+				if i == 0 {
+					first = list
+				} else if !slices.Equal(first, list) {
+					return fmt.Errorf("%v shows %v, %v shows %v", r.alive()[0], first, n, list)
+				}
+			}
+			return nil
+		})
+	}
+	r.t.Logf("all nodes agree after %v", took)
+}
+
+// grains waits until no service has two activations.
+func (r *run) grains() time.Duration {
+	r.t.Helper()
+	begin := time.Now()
+	for _, n := range r.alive() {
+		proctest.Eventually(r.t, proctest.Timeout, "one activation a service", func() error {
+			all, err := n.api.actors(10 * r.load.AllServices())
+			if err != nil {
+				return err
+			}
+			at := map[string]string{}
+			for _, a := range all {
+				if other, twice := at[a.Identity]; twice {
+					return fmt.Errorf("%s is active on %s and on %s", a.Identity, other, a.Node)
+				}
+				at[a.Identity] = a.Node
+			}
+			if len(at) == 0 {
+				return fmt.Errorf("no activation at all")
+			}
+			return nil
+		})
+	}
+	return time.Since(begin)
+}
+
+// lastWrites checks that each node takes writes of both kinds, which all nodes then list.
+func (r *run) lastWrites() {
+	r.t.Helper()
+	for _, persistent := range []bool{false, true} {
+		for _, n := range r.alive() {
+			in := r.history.NewInstance(map[bool]int{false: 0, true: r.load.Services}[persistent], persistent)
+			if out := r.load.Attempt(in, loadtest.Register, n.api.Endpoint); out != loadtest.Acked {
+				r.t.Errorf("%v does not take the last write (persistent: %v)", n, persistent)
+			}
+		}
+	}
+}

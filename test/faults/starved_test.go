@@ -1,0 +1,128 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"nactor/bench"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// All nodes get 3 % of the time while clients come and die without deregistering. Members flap and
+// requests pile up. With CPU again, the cluster has to clean up by itself.
+func TestStarved(t *testing.T) {
+	const fault = "CPU starvation"
+	long(t)
+	c := newCluster(t, loopback{}, 3)
+	c.start()
+	c.await()
+	before := c.usage()
+
+	ctx, end := context.WithTimeout(t.Context(), time.Minute)
+	defer end()
+	var clients churn
+	var wg sync.WaitGroup
+	for _, n := range c.nodes {
+		wg.Go(func() { n.starve(ctx) })
+		for range 100 {
+			wg.Go(func() { clients.run(ctx, n) })
+		}
+	}
+	wg.Wait()
+	t.Logf("%d clients registered, %d did not", clients.registered.Load(), clients.failed.Load())
+	if clients.registered.Load() < 100 || clients.failed.Load() == 0 {
+		t.Fatal("the run is void: it needs instances to remove, and nodes that do not keep up")
+	}
+
+	begin := time.Now()
+	for _, n := range c.nodes {
+		n.ready()
+	}
+	c.await()
+	ready := time.Since(begin)
+	results.within(t, fault, "CPU is back → all ready", 1, 15*time.Second, last(ready))
+	for i, n := range c.nodes {
+		// Instances expire after 30 s, and their services a minute later.
+		proctest.Eventually(t, 4*time.Minute, fmt.Sprint(n, " has nothing left of dead clients"), func() error {
+			u, err := bench.ReadUsage(t.Context(), n.addr)
+			if err != nil || u.Services > 0 || u.Connections > 0 {
+				return fmt.Errorf("%+v, %v", u, err)
+			}
+			return nil
+		})
+		proctest.Eventually(t, 2*time.Minute, fmt.Sprint(n, " has released its memory"), func() error {
+			u, err := bench.SettledUsage(t.Context(), n.addr)
+			if err != nil || u.Heap > before[i].Heap+16<<20 || u.Goroutines > 2*before[i].Goroutines {
+				return fmt.Errorf("%+v, before %+v, %v", u, before[i], err)
+			}
+			t.Logf("%v after %v: %+v, before %+v", n, loadtest.Short(time.Since(begin)), u, before[i])
+			return nil
+		})
+	}
+	for _, n := range c.nodes {
+		if err := n.api.Register(c.history.NewInstance(0, true)); err != nil {
+			t.Errorf("%v takes no persistent instance: %v", n, err)
+		}
+	}
+}
+
+func (c *cluster) usage() (all []bench.Usage) {
+	for _, n := range c.nodes {
+		u, err := bench.SettledUsage(c.t.Context(), n.addr)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		all = append(all, u)
+	}
+	return all
+}
+
+// starve lets a node run for 3 % of the time, until ctx ends. The periods vary, as they do under a
+// CPU limit on a busy host.
+func (n *node) starve(ctx context.Context) {
+	for ctx.Err() == nil {
+		period := loadtest.Between([2]loadtest.Seconds{0.1, 1.5})
+		n.server.Pause()
+		time.Sleep(period * 97 / 100)
+		n.server.Resume()
+		time.Sleep(period * 3 / 100)
+	}
+}
+
+// churn is clients that register an instance in a service of their own and die.
+type churn struct{ started, registered, failed atomic.Int64 }
+
+func (c *churn) run(ctx context.Context, n *node) {
+	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+		var err error
+		if id := int(c.started.Add(1)); id%2 == 0 {
+			err = n.api.Register(n.c.history.NewInstance(id, false))
+		} else {
+			err = connectAndDie(ctx, n, id)
+		}
+		if err == nil {
+			c.registered.Add(1)
+		} else if ctx.Err() == nil {
+			c.failed.Add(1)
+		}
+	}
+}
+
+func connectAndDie(ctx context.Context, n *node, id int) error {
+	ctx, cancel := context.WithTimeout(ctx, loadtest.WriteTime)
+	defer cancel()
+	host, _, _ := net.SplitHostPort(n.addr)
+	client, err := bench.Connect(ctx, net.JoinHostPort(host, strconv.Itoa(httpPort+1000)), nil)
+	if err != nil {
+		return err
+	}
+	defer client.Abort()
+	return client.Register(ctx, loadtest.ServiceName(id), loadtest.Address(id, false), 80, "n", "1")
+}

@@ -1,0 +1,47 @@
+package faults
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/valyala/fastjson"
+
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// describedServices is how many services have metadata of their own.
+const describedServices = 20
+
+func threshold(service int) float64 { return float64(service%5) / 4 }
+
+// describe gives services a threshold and metadata.
+func (u *upgrade) describe() {
+	u.t.Helper()
+	for s := range describedServices {
+		meta := url.QueryEscape(fmt.Sprintf(`{"owner":"team-%d"}`, s))
+		path := fmt.Sprintf("/v1/ns/service?%s&protectThreshold=%v&metadata=%s", u.variety.Params(s), threshold(s), meta)
+		if err := u.nodes[s%len(u.nodes)].api.Do(http.MethodPut, path, nil, loadtest.WriteTime, nil); err != nil {
+			u.t.Fatal(err)
+		}
+	}
+}
+
+// described checks that they still have them, on all nodes.
+func (u *upgrade) described() {
+	u.t.Helper()
+	for s := range describedServices {
+		for _, n := range u.alive() {
+			proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the metadata of %s", n, loadtest.ServiceName(s)), func() error {
+				return n.api.Do(http.MethodGet, "/v1/ns/service?"+n.api.Variety.Params(s), nil, loadtest.ReadTime, func(body []byte) error {
+					v, err := fastjson.ParseBytes(body)
+					if err == nil && (v.GetFloat64("protectThreshold") != threshold(s) || string(v.GetStringBytes("metadata", "owner")) != fmt.Sprintf("team-%d", s)) {
+						err = fmt.Errorf("%s", body)
+					}
+					return err
+				})
+			})
+		}
+	}
+}

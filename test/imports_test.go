@@ -1,0 +1,132 @@
+// Package test checks the layout of the repository. The suites and their harnesses are below it.
+package test
+
+import (
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// layers says which packages of this module a package may import. An entry covers a directory and
+// everything below it, and the longest entry that covers a package applies. A name that ends in
+// "/." is one package. Every package may import internal/wake.
+var layers = map[string]string{
+	"cmd":   "actors bench cluster cmd docs http internal persistence",
+	"bench": "internal persistence/file",
+	"docs":  "",
+	"http":  "http internal/auth internal/backup internal/budget internal/configs internal/naming internal/socket",
+
+	"actors/.":           "actors internal/naming",
+	"actors/actorpb":     "internal/naming",
+	"actors/clock":       "internal/naming",
+	"actors/replica":     "internal/naming",
+	"actors/push":        "actors/replica internal/naming",
+	"actors/service":     "actors/clock actors/replica internal/naming",
+	"actors/replication": "actors/actorpb actors/clock actors/replica internal/naming",
+	"actors/partitions":  "actors/replication internal/naming",
+	"actors/forward":     "actors/actorpb actors/clock actors/replica actors/service internal/naming",
+	"actors/query":       "actors/actorpb actors/replica actors/service internal/naming",
+	"actors/connections": "actors/actorpb actors/clock actors/query actors/replica actors/service internal/naming",
+	"actors/upgrade":     "actors/. actors/actorpb actors/clock actors/query actors/service internal/document internal/naming",
+
+	"cluster/.":     "cluster/protocol internal/files internal/naming",
+	"cluster/guard": "internal/socket",
+	"cluster":       "",
+
+	"persistence":           "persistence internal/auth internal/configs internal/document internal/files internal/naming",
+	"persistence/.":         "persistence/file internal/naming",
+	"persistence/file":      "internal/files internal/naming",
+	"persistence/voters":    "internal/naming",
+	"persistence/records":   "persistence/file internal/auth internal/configs internal/document internal/naming",
+	"persistence/entries":   "persistence/file persistence/records",
+	"persistence/raftlog":   "persistence/entries persistence/file internal/files",
+	"persistence/transport": "persistence/entries persistence/file",
+	"persistence/machine":   "persistence/entries persistence/file persistence/records internal/configs internal/files internal/naming",
+
+	"internal":             "",
+	"internal/naming":      "internal/naming",
+	"internal/auth":        "internal/auth internal/naming",
+	"internal/configs":     "internal/configs internal/naming internal/textfile",
+	"internal/healthcheck": "internal/naming",
+	"internal/tlsport":     "internal/textfile",
+	"internal/settings":    "internal/auth internal/logging internal/textfile internal/tlsport",
+	"internal/backup":      "internal/auth internal/backup internal/configs internal/naming internal/textfile",
+	"internal/grpc":        "internal/auth internal/budget internal/configs internal/grpc internal/naming",
+	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/naming",
+	"internal/migrate":     "internal",
+
+	"internal/migrate/bridge/services": "internal/naming",
+	"internal/migrate/bridge/texts":    "internal/configs",
+}
+
+// TestImports checks every import rule. Tests and test helpers may import anything.
+func TestImports(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "nactor/...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	checked := 0
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Fields(line)
+		pkg := strings.TrimPrefix(fields[0], "nactor/")
+		if isTestHelper(pkg) {
+			continue
+		}
+		checked++
+		allowed, known := layerOf(pkg)
+		if !known {
+			t.Errorf("%s is outside the layout: move it, or add it to layers", pkg)
+		}
+		for _, imp := range fields[1:] {
+			if rule := violated(pkg, imp, allowed); rule != "" {
+				t.Errorf("%s imports %s: %s", pkg, imp, rule)
+			}
+		}
+	}
+	if checked < len(layers) {
+		t.Errorf("only %d packages were checked", checked)
+	}
+}
+
+// violated returns the rule that an import breaks, or "".
+func violated(pkg, imp string, allowed []string) string {
+	own, ours := strings.CutPrefix(imp, "nactor/")
+	root, _, _ := strings.Cut(imp, "/")
+	switch {
+	case ours && isTestHelper(own):
+		return "test helpers are for tests"
+	case ours && covers("internal", pkg) && !covers("internal", own):
+		return "internal imports none of the top-level packages"
+	case ours && own != "internal/wake" && !slices.ContainsFunc(allowed, func(dir string) bool { return covers(dir, own) }):
+		return "not allowed by layers"
+	case strings.Contains(imp, "protoactor") && !covers("actors", pkg) && !covers("cluster", pkg) && !covers("cmd", pkg):
+		return "only actors, cluster and cmd know Proto.Actor"
+	case covers("internal/naming", pkg) && (strings.Contains(root, ".") || slices.Contains(impure, imp)):
+		return "naming is pure: standard library only, no I/O, no randomness"
+	}
+	return ""
+}
+
+var impure = []string{"io", "log", "log/slog", "math/rand", "math/rand/v2", "net", "net/http", "os"}
+
+func layerOf(pkg string) (allowed []string, known bool) {
+	if rule, ok := layers[pkg+"/."]; ok {
+		return strings.Fields(rule), true
+	}
+	for dir := pkg; dir != "."; dir = path.Dir(dir) {
+		if rule, ok := layers[dir]; ok {
+			return strings.Fields(rule), true
+		}
+	}
+	return nil, false
+}
+
+func covers(dir, pkg string) bool {
+	return dir == pkg+"/." || strings.HasPrefix(pkg+"/", dir+"/")
+}
+
+func isTestHelper(pkg string) bool {
+	return covers("test", pkg) || strings.HasSuffix(pkg, "test")
+}

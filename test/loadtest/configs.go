@@ -1,0 +1,107 @@
+package loadtest
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"nactor/test/clienttest"
+)
+
+// firstConfig is the service number of the first config; see [Instance].
+const firstConfig = 1 << 30
+
+func isConfig(service int) bool { return service >= firstConfig }
+
+const (
+	publishEvery = 2 * time.Second
+	// configRetries is for how long an application retries a write of a config.
+	configRetries = 15 * time.Second
+	// configFormat is the content of a config: its instance and its edit.
+	configFormat = "%d-%d"
+)
+
+func (l *Load) startConfigs() {
+	for i := range l.Configs + l.ChangingConfigs {
+		in := l.history.NewInstance(firstConfig+i, true)
+		l.listed = append(l.listed, in.Service)
+		l.spawn(func(begun func()) {
+			l.configure(in, Register)
+			begun()
+			if i >= l.Configs {
+				l.changeConfig(in)
+			}
+		})
+	}
+}
+
+// changeConfig edits, removes and publishes a config until the load stops. The pauses are long
+// enough for each state to be demanded of all nodes.
+func (l *Load) changeConfig(in *Instance) {
+	for {
+		for _, op := range []Operation{edit, edit, edit, Deregister, Register} {
+			wait := publishEvery
+			if op != edit {
+				wait += javaListedAfter + MaxStall
+			}
+			if !l.Sleep(wait) {
+				return
+			}
+			if op == edit {
+				in.change()
+			}
+			l.configure(in, op)
+		}
+	}
+}
+
+// configure writes a config until that is acknowledged or the load stops.
+func (l *Load) configure(in *Instance, op Operation) {
+	for begun := time.Now(); ; {
+		var err error
+		switch {
+		case len(l.sdks) == 0:
+			err = l.anyNode(in, op)
+		case op == Deregister:
+			err = l.sdkSend(l.sdks[0], in, op, Acked, clienttest.Config("removeConfig", ServiceName(in.Service), ""))
+		default:
+			err = l.sdkSend(l.sdks[0], in, op, Acked, clienttest.Config("publishConfig", ServiceName(in.Service), configContent(in)))
+		}
+		if time.Since(begun) > configRetries {
+			l.unanswered(in, op, err)
+		}
+		if err == nil || !l.Sleep(200*time.Millisecond) {
+			return
+		}
+	}
+}
+
+func configContent(in *Instance) string { return fmt.Sprintf(configFormat, in.ID, in.edits) }
+
+func configURL(service int) string {
+	return "/v1/cs/configs?group=" + clienttest.Group + "&dataId=" + ServiceName(service)
+}
+
+func (e *Endpoint) writeConfig(in *Instance, op Operation) error {
+	if op == Deregister {
+		return e.Do(http.MethodDelete, configURL(in.Service), nil, WriteTime, nil)
+	}
+	return e.Do(http.MethodPost, configURL(in.Service), []byte("content="+configContent(in)), WriteTime, nil)
+}
+
+// getConfig reads a config as a list of at most one instance.
+func (e *Endpoint) getConfig(service int) (out []Shown, err error) {
+	err = e.Do(http.MethodGet, configURL(service), nil, ReadTime, func(body []byte) error {
+		s := Shown{healthy: true}
+		if _, err := fmt.Sscanf(string(body), configFormat, &s.ID, &s.edit); err != nil {
+			s.ID = -1
+		}
+		out = append(out, s)
+		return nil
+	})
+	if status, ok := errors.AsType[statusError](err); ok && status.code == http.StatusNotFound {
+		return nil, nil
+	}
+	return out, err
+}

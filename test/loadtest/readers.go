@@ -1,0 +1,132 @@
+package loadtest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"nactor/test/proctest"
+)
+
+// readers is how many read from a node at once.
+const readers = 2
+
+// watch lists all services at one node, again and again.
+func (l *Load) watch(n *Endpoint) {
+	done := new(atomic.Int64)
+	l.rounds.Store(n.id, done)
+	for i := range readers {
+		l.wg.Go(func() {
+			tick := time.NewTicker(time.Second * readers / time.Duration(l.Lists))
+			defer tick.Stop()
+			for s := i; ; s += readers {
+				select {
+				case <-tick.C:
+				case <-l.stop:
+					return
+				}
+				r := read{node: n.id, service: l.listed[s%len(l.listed)], call: l.history.Now()}
+				var err error
+				r.shown, err = n.List(r.service)
+				if err != nil {
+					r.err = err.Error()
+				}
+				r.ret = l.history.Now()
+				l.history.saw(r)
+				done.Add(1)
+				if err != nil && !Pause(50*time.Millisecond, l.stop) {
+					return
+				}
+			}
+		})
+	}
+}
+
+// Steady waits until all instances are registered and send heartbeats, and each reader has seen
+// all services. Then the official clients subscribe.
+func (l *Load) Steady() {
+	registered := make(chan struct{})
+	go func() { l.first.Wait(); close(registered) }()
+	proctest.Eventually(l.t, 5*proctest.Timeout, "all instances are registered", func() bool { return closed(registered) })
+	proctest.Eventually(l.t, proctest.Timeout, "enough writes are acknowledged", func() bool { return l.history.acknowledged() >= 2*l.Instances })
+	l.readAll()
+	for _, c := range l.sdks {
+		l.subscribe(c)
+	}
+}
+
+// ReadBack waits until the readers have read what was written so far.
+func (l *Load) ReadBack() {
+	l.Sleep(l.history.spread() + MaxStall)
+	l.readAll()
+}
+
+// readAll waits until the readers of each node in use have listed all services once more.
+func (l *Load) readAll() {
+	begun := map[int]int64{}
+	l.each(func(id int, lists int64) { begun[id] = lists })
+	proctest.Eventually(l.t, time.Minute, "all services listed by all nodes", func() error {
+		var err error
+		l.each(func(id int, lists int64) {
+			if lists-begun[id] < int64(len(l.listed)) {
+				err = errors.New("not yet")
+			}
+		})
+		return err
+	})
+}
+
+func (l *Load) each(f func(id int, lists int64)) {
+	for _, n := range *l.targets.Load() {
+		lists, _ := l.rounds.Load(n.id)
+		f(n.id, lists.(*atomic.Int64).Load())
+	}
+}
+
+// Living returns the instances that are registered and looked after.
+func (l *Load) Living() (all []*Instance) {
+	for in := range l.living.Range {
+		all = append(all, in.(*Instance))
+	}
+	return all
+}
+
+// Missing returns the living instances that a node does not list, or lists as unhealthy although
+// they have to be healthy.
+func (l *Load) Missing(n *Endpoint) (missing []*Instance, err error) {
+	want := map[int][]*Instance{}
+	for _, in := range l.Living() {
+		if !in.Disabled && !l.history.Doubtful(in) {
+			want[in.Service] = append(want[in.Service], in)
+		}
+	}
+	for service, instances := range want {
+		list, err := n.List(service)
+		if err != nil {
+			return nil, fmt.Errorf("list %s at node %d: %w", ServiceName(service), n.id, err)
+		}
+		for _, in := range instances {
+			listed := slices.ContainsFunc(list, func(s Shown) bool { return s.ID == in.ID && (s.healthy || in.Persistent && !in.managed) })
+			if _, still := l.living.Load(in); still && !listed {
+				missing = append(missing, in)
+			}
+		}
+	}
+	return missing, nil
+}
+
+// Complete returns an error unless nothing is [Load.Missing] at any of the nodes.
+func (l *Load) Complete(nodes ...*Endpoint) error {
+	for _, n := range nodes {
+		missing, err := l.Missing(n)
+		if err != nil {
+			return err
+		}
+		if len(missing) > 0 {
+			return fmt.Errorf("node %d lacks %d healthy instances, such as %s", n.id, len(missing), missing[0].story())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package replace
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/test/javatest"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// load is the shared load on a cluster with Java nodes.
+type load struct {
+	*loadtest.Load
+	t         testing.TB
+	history   *loadtest.History
+	nodes     []*javatest.Node
+	endpoints []*loadtest.Endpoint
+}
+
+// startLoad starts a load and returns when all nodes list all of it.
+func startLoad(t testing.TB, nodes []*javatest.Node, p loadtest.Plan) *load {
+	t.Helper()
+	l := &load{t: t, history: loadtest.NewHistory(), nodes: nodes}
+	l.history.Java = true
+	for i, n := range nodes {
+		l.endpoints = append(l.endpoints, loadtest.NewEndpoint(i, n.Addr, nil))
+	}
+	l.Load = loadtest.Start(t, l.history, p, l.endpoints)
+	l.Steady()
+	proctest.Eventually(t, 5*proctest.Timeout, "all nodes list everything", l.repair)
+	return l
+}
+
+func addresses(nodes []*javatest.Node) (all []string) {
+	for _, n := range nodes {
+		all = append(all, n.Addr)
+	}
+	return all
+}
+
+// repair returns nil if all nodes list everything, and restores what they have lost otherwise.
+// Slow Java nodes lose services, and acknowledge writes without storing them during an election.
+func (l *load) repair() error {
+	incomplete := l.Complete(l.endpoints...)
+	if incomplete == nil {
+		return nil
+	}
+	ctx := l.t.Context()
+	java := handover.Cluster{Client: &distro.Client{}, Nodes: addresses(l.nodes)}
+	_, err := java.Repair(ctx)
+	errs := []error{incomplete, err}
+	for i, a := range java.Nodes {
+		services, err := java.Missing(ctx, java.Nodes[(i+1)%len(java.Nodes)], a)
+		if err == nil {
+			err = java.Client.Node(a).Send(ctx, services)
+		}
+		errs = append(errs, err)
+		instances, err := l.Missing(l.endpoints[i])
+		errs = append(errs, err)
+		for _, in := range instances {
+			if in.Persistent {
+				errs = append(errs, l.Save(in, l.endpoints[i]))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// change lets a node fail reads until the next report.
+func (l *load) change(n *javatest.Node) { l.history.Leaves(slices.Index(l.nodes, n), false) }
+
+// report logs and returns what clients have noticed since the last report.
+func (l *load) report(what string) *loadtest.Verdict {
+	l.t.Helper()
+	for i := range l.nodes {
+		l.history.Returns(i)
+	}
+	v := l.Check()
+	l.t.Logf("%s: violations: %v", what, v)
+	return v
+}
+
+// noNotice fails the test if clients have noticed anything but the allowed kinds.
+func (l *load) noNotice(what string, allowed ...loadtest.Kind) *loadtest.Verdict {
+	l.t.Helper()
+	v := l.report(what)
+	if err := v.Err(allowed...); err != nil {
+		l.t.Errorf("%s: clients noticed:\n%v", what, err)
+	}
+	return v
+}

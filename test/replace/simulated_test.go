@@ -1,0 +1,134 @@
+package replace
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/migrate/javahome"
+	"nactor/test/javatest"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// TestSimulated replaces simulated Java nodes and gives their places back. It needs no release of Nacos.
+func TestSimulated(t *testing.T) {
+	c := startSimulated(t)
+	nodes, step := c.nodes, c.step
+	saved := loadtest.ServiceName(small.Services)
+	c.report("before")
+	if err := proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPut, "/nacos/v1/ns/cluster?serviceName="+saved+"&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7", "")); err != nil {
+		t.Fatal(err)
+	}
+	step(nodes[0], "replace")
+	c.comeAndGo(nodes[0])
+	c.noNotice("replaced")
+	step(nodes[0], "return")
+	// Known gap: during a return on a busy machine, a simulated Java node may list an instance as
+	// unhealthy until its next heartbeat. The tests with real Java nodes allow nothing.
+	c.noNotice("returned", loadtest.Unhealthy)
+
+	// Whoever reads the output may go.
+	reader, output, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	reader.Close()
+	c.change(nodes[0])
+	cmd := command(t, nodes[0], "replace")
+	cmd.Stdout = output
+	if err := cmd.Run(); err != nil {
+		t.Errorf("without anybody who reads its output, replace fails: %v", err)
+	}
+	output.Close()
+
+	// That this node has another key than the first is noticed while Java still serves.
+	settings := filepath.Join(nodes[1].Home, "conf/application.properties")
+	right, err := os.ReadFile(settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(settings, append(right, "\nnactor.cluster.key=which-the-other-has-not\n"...), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if upgrade(t, nodes[1], "replace") == nil {
+		t.Error("a Java node was replaced by one that cannot join the others")
+	}
+	if java, err := javahome.Find(nodes[1].Home); err != nil || java == nil {
+		t.Errorf("the Java node was stopped (%v)", err)
+	}
+	if err := os.WriteFile(settings, right, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	step(nodes[1], "return")
+
+	for _, n := range nodes[1:] {
+		step(n, "replace")
+	}
+	step(nodes[0], "status", "--wait", "v2")
+	if a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/catalog/service?serviceName=DEFAULT_GROUP@@"+saved, ""); err != nil || !strings.Contains(a.Body, `"room":"7"`) {
+		t.Errorf("a cluster has lost the metadata that only one Java node told: %v, %v", a, err)
+	}
+
+	c.comeAndGo(nodes[1])
+	c.noNotice("all replaced")
+	if !testing.Short() {
+		c.expires()
+	}
+
+	// Whatever happens on the way back, there is a way on.
+	for _, n := range nodes {
+		c.change(n)
+	}
+	c.strike(nodes[2], 5, killed, nil)
+	if upgrade(t, nodes[1], "return") == nil {
+		t.Error("a node was given back while another one had not everything")
+	}
+	c.goOn(nodes[2])
+	c.strike(nodes[1], 5, killed, nil)
+	c.strike(nodes[1], 5, otherKilled, nodes[2])
+	c.goOn(nodes[1], nodes[2])
+	c.strike(nodes[0], 4, javaKilled, nil)
+	c.goOn(nodes[0])
+	c.together()
+	c.ReadBack()
+	c.noNotice("accidents during the rollback", loadtest.Unhealthy) // heartbeats fail meanwhile
+}
+
+// comeAndGo registers an instance in each service through a node and deregisters it. The readers
+// see both states.
+func (c *cluster) comeAndGo(n *javatest.Node) {
+	c.t.Helper()
+	var all []*loadtest.Instance
+	for service := range small.Services { // each node owns some
+		all = append(all, c.history.NewInstance(service, false))
+	}
+	for _, op := range []loadtest.Operation{loadtest.Register, loadtest.Deregister} {
+		for _, in := range all {
+			c.write(in, op, n)
+		}
+		c.ReadBack()
+	}
+}
+
+func (c *cluster) write(in *loadtest.Instance, op loadtest.Operation, n *javatest.Node) {
+	c.t.Helper()
+	proctest.Eventually(c.t, proctest.Timeout, "a write is acknowledged", func() bool {
+		return c.Attempt(in, op, c.endpoints[slices.Index(c.nodes, n)]) == loadtest.Acked
+	})
+}
+
+// expires checks that an instance without heartbeats is removed: the pause of expiry ends with the
+// replacement.
+func (c *cluster) expires() {
+	c.t.Helper()
+	in := c.history.NewInstance(0, false)
+	c.write(in, loadtest.Register, c.nodes[0])
+	proctest.Eventually(c.t, 2*proctest.Timeout, "an instance without heartbeats expires", func() bool {
+		list, err := c.endpoints[0].List(in.Service)
+		return err == nil && !slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID })
+	})
+}

@@ -1,0 +1,234 @@
+package system
+
+import (
+	"crypto/md5"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/persistence/database/databasetest"
+	"nactor/test/proctest"
+)
+
+const configs, namespaces = "/nacos/v1/cs/configs", "/nacos/v1/console/namespaces"
+
+func config(id, content string) url.Values {
+	return url.Values{"dataId": {id}, "group": {"G"}, "content": {content}}
+}
+
+// read returns a text, "" for none.
+func (c *client) read(id string) string {
+	c.t.Helper()
+	code, body, err := c.do(http.MethodGet, configs, config(id, ""))
+	if err != nil || code != 200 && code != 404 {
+		c.t.Errorf("%s cannot be read: %d %s %v", id, code, body, err)
+	}
+	if code == 404 {
+		return ""
+	}
+	return body
+}
+
+// awaitChange starts a long poll as 1.x clients do, and delivers its response or error.
+func (c *client) awaitChange(id, md5 string) <-chan string {
+	out := make(chan string, 1)
+	go func() {
+		probe := url.Values{"Listening-Configs": {id + "\x02G\x02" + md5 + "\x01"}}
+		req, err := http.NewRequest(http.MethodPost, "http://"+c.addr+configs+"/listener", strings.NewReader(probe.Encode()))
+		if err != nil {
+			panic(err)
+		}
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		req.Header.Set("Long-Pulling-Timeout", "30000")
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			out <- err.Error()
+			return
+		}
+		defer resp.Body.Close()
+		body, _ := io.ReadAll(resp.Body) // what is missing fails the comparison
+		out <- string(body)
+	}()
+	return out
+}
+
+// A server on its own takes a database of each kind, and says so as Nacos does.
+func TestDatabaseOfOne(t *testing.T) {
+	t.Parallel()
+	for _, platform := range []string{databasetest.MySQL, databasetest.PostgreSQL} {
+		t.Run(platform, func(t *testing.T) {
+			d := databasetest.Start(t, platform).Create(t, "nacos")
+			s := proctest.Start(t, t.TempDir(), d.Settings()...)
+			c := newClient(t, s.Addr)
+			c.must(http.MethodPost, configs, config("a", "one"))
+			c.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
+			if !strings.Contains(s.Log("nacos.log"), "Nacos started successfully in stand alone mode. use external storage") {
+				t.Error(s.Log("nacos.log"))
+			}
+			if strings.Contains(s.Output()+s.Log("nacos.log"), d.Password) {
+				t.Error("the password of the database is in a log")
+			}
+			checkHistoryMoves(t, s)
+			s.Stop(proctest.Timeout)
+
+			// All of it is in the database.
+			c = newClient(t, proctest.Start(t, t.TempDir(), d.Settings()...).Addr)
+			if got, list := c.read("a"), c.must(http.MethodGet, namespaces, nil); got != "one" || !strings.Contains(list, "Development") {
+				t.Errorf("another server reads %q and %s", got, list)
+			}
+		})
+	}
+}
+
+// A node notifies the others of what it publishes, and they notify their listeners.
+// While the database is away they all go on, but for changes; also one that starts.
+func TestDatabaseOfACluster(t *testing.T) {
+	t.Parallel()
+	server := databasetest.Start(t, databasetest.MySQL)
+	d := server.Create(t, "nacos")
+	c := startTrio(t, d.Settings()...)
+	here, there := c.clients[0], c.clients[2]
+
+	// Nodes also poll the history. With the name hidden there, only a notification can help.
+	d.Exec(t, "CREATE TRIGGER hide BEFORE INSERT ON his_config_info FOR EACH ROW SET NEW.data_id = 'hidden'")
+	here.must(http.MethodPost, configs, config("heard", "0"))
+	c.everywhere("the text", func(c *client) bool { return c.read("heard") == "0" })
+	notified := there.awaitChange("heard", fmt.Sprintf("%x", md5.Sum([]byte("0"))))
+	proctest.Eventually(t, proctest.Timeout, "the client waits", func() bool {
+		return strings.Contains(there.must(http.MethodGet, configs+"/listener", config("heard", "")), "127.0.0.1")
+	})
+	here.must(http.MethodPost, configs, config("heard", "1"))
+	if got := <-notified; !strings.HasPrefix(got, "heard") {
+		t.Errorf("the long poll ended with %q", got)
+	}
+	d.Exec(t, "DROP TRIGGER hide")
+	here.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
+	c.everywhere("the namespace", func(c *client) bool { return strings.Contains(c.must(http.MethodGet, namespaces, nil), "Development") })
+
+	away := 30 * time.Second
+	if testing.Short() {
+		away = 5 * time.Second
+	}
+	w := startWriters(t, here, there)
+	w.await(10)
+	server.Kill()
+	proctest.Eventually(t, proctest.Timeout, "the health tells", func() bool {
+		return strings.Contains(here.must(http.MethodGet, "/nacos/actuator/health", nil), `"db":{"status":"DOWN"}`)
+	})
+	code, body, err := here.do(http.MethodPost, configs, config("refused", "x"))
+	if err != nil || code != http.StatusServiceUnavailable || !strings.Contains(body, "database") {
+		t.Errorf("a change without database: %d %s %v", code, body, err)
+	}
+	if text := here.must(http.MethodGet, "/nacos/actuator/prometheus", nil); !strings.Contains(text, "\nnactor_database_up 0\n") {
+		t.Error("the metric says that the database is there")
+	}
+	c.nodes[1].Stop(proctest.Timeout)
+	c.nodes[1] = c.nodes[1].Restart()
+	if got := c.clients[1].read("heard"); got != "1" {
+		t.Errorf("a node that has started without database reads %q", got)
+	}
+	time.Sleep(away) // what holds for a moment has to hold for this long
+	server.Restart()
+	w.await(10)
+	for id, last := range w.end() {
+		c.everywhere("what was acknowledged of "+id, func(c *client) bool {
+			n, err := strconv.Atoi(c.read(id))
+			return err == nil && n >= last
+		})
+	}
+}
+
+// A Java node of the same cluster and database is told what has changed: it does not look by itself.
+func TestDatabaseBesideJava(t *testing.T) {
+	t.Parallel()
+	a := amongJava(t, 2)
+	a.stopJava(1)
+	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").Settings()...)
+	c := newClient(t, a.start(1).Addr)
+	const main, release = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
+	told := func(what string, times int) {
+		t.Helper()
+		proctest.Eventually(t, proctest.Timeout, "the Java node is told of "+what, func() bool {
+			return strings.Count(strings.Join(a.java[0].Reread(), " ")+" ", what+" ") == times
+		})
+	}
+	c.must(http.MethodPost, configs, config("a", "one"))
+	told(main, 1)
+	blue := config("a", "two")
+	blue.Set("tag", "blue")
+	c.must(http.MethodPost, configs, blue)
+	told(release, 1)
+	c.must(http.MethodDelete, configs, config("a", "")) // its releases go too
+	told(main, 2)
+	told(release, 2)
+}
+
+// writers publish one text after the other through some nodes, each its own, and use the naming service, which
+// must not fail.
+type writers struct {
+	testing.TB
+	stop chan struct{}
+	once sync.Once
+	wg   sync.WaitGroup
+
+	mu    sync.Mutex
+	acked map[string]int // the last text that was acknowledged
+	total int
+}
+
+func startWriters(t testing.TB, nodes ...*client) *writers {
+	w := &writers{TB: t, stop: make(chan struct{}), acked: map[string]int{}}
+	t.Cleanup(func() { w.end() })
+	for i, c := range nodes {
+		w.wg.Go(func() { w.run(c, fmt.Sprintf("load-%d", i)) })
+	}
+	return w
+}
+
+func (w *writers) run(c *client, id string) {
+	for n := 1; ; n++ {
+		select {
+		case <-w.stop:
+			return
+		case <-time.After(20 * time.Millisecond):
+		}
+		if code, body, err := c.do(http.MethodPost, "/nacos/v1/ns/instance", instance(id, n%5)); err != nil || code != 200 {
+			w.Errorf("a registration fails: %d %s %v", code, body, err)
+		}
+		code, body, err := c.do(http.MethodPost, configs, config(id, strconv.Itoa(n)))
+		if err != nil || code != 200 && code != 503 {
+			w.Errorf("publish: %d %s %v", code, body, err)
+		}
+		if code == 200 {
+			w.mu.Lock()
+			w.acked[id] = n
+			w.total++
+			w.mu.Unlock()
+		}
+	}
+}
+
+// await waits until more texts are acknowledged.
+func (w *writers) await(more int) {
+	w.Helper()
+	count := func() int {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.total
+	}
+	until := count() + more
+	proctest.Eventually(w, proctest.Timeout, "texts are acknowledged", func() bool { return count() >= until })
+}
+
+// end returns the last text of each writer that was acknowledged.
+func (w *writers) end() map[string]int {
+	w.once.Do(func() { close(w.stop) })
+	w.wg.Wait()
+	return w.acked
+}

@@ -1,0 +1,325 @@
+package system
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/internal/backup"
+	"nactor/test/proctest"
+	"nactor/test/replaytest"
+)
+
+// fill gives a server, Java's or ours, one of everything that moves. The token is that of an
+// administrator, where one is needed.
+func fill(c *client, token string) {
+	send := func(method, path string, v url.Values) {
+		c.t.Helper()
+		if token != "" {
+			v.Set("accessToken", token)
+		}
+		c.must(method, "/nacos/v1/"+path, v)
+	}
+	form := func(list ...string) url.Values {
+		v := url.Values{}
+		for i := 0; i < len(list); i += 2 {
+			v.Set(list[i], list[i+1])
+		}
+		return v
+	}
+	send(http.MethodPost, "console/namespaces", form("customNamespaceId", "dev", "namespaceName", "Development", "namespaceDesc", "of the team"))
+	send(http.MethodPost, "auth/users", form("username", "ann", "password", "correct horse"))
+	send(http.MethodPost, "auth/roles", form("username", "ann", "role", "devs"))
+	send(http.MethodPost, "auth/permissions", form("role", "devs", "resource", "dev:*:*", "action", "rw"))
+	send(http.MethodPut, "ns/operator/switches", form("entry", "clientBeatInterval", "value", "6000"))
+	send(http.MethodPost, "cs/configs", form("dataId", "app.properties", "group", "G", "type", "properties", "content", "a=ü\n\tb", "desc", "the app", "config_tags", "t1,t2", "appName", "shop"))
+	send(http.MethodPost, "cs/configs", form("dataId", "app.json", "group", "G", "tenant", "dev", "type", "json", "content", "[1]"))
+	send(http.MethodPost, "cs/configs", form("dataId", "app.json", "group", "G", "tenant", "dev", "type", "json", "content", "[2]", "tag", "blue"))
+	send(http.MethodPost, "ns/service", form("serviceName", "shop@@orders", "protectThreshold", "0.5", "metadata", `{"owner":"ann"}`))
+	for i := range 3 {
+		send(http.MethodPost, "ns/instance", instance("shop@@orders", i, "ephemeral", "false", "clusterName", "c1", "weight", "0.5", "metadata", "rack=1"))
+	}
+	send(http.MethodPut, "ns/cluster", form("serviceName", "shop@@orders", "clusterName", "c1", "checkPort", "9090", "useInstancePort4Check", "false", "healthChecker", `{"type":"NONE"}`))
+	send(http.MethodPost, "ns/instance", instance("walkin", 1))
+}
+
+// kept returns what a server keeps of some kinds, one object on each line, without the hashes of
+// passwords and without whether instances are healthy: they change.
+func kept(t *testing.T, addr string, kinds ...backup.Kind) string {
+	t.Helper()
+	var out strings.Builder
+	for _, kind := range kinds {
+		a, err := proctest.Send(addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind="+string(kind), "")
+		if err := proctest.OK(a, err); err != nil {
+			t.Fatal(err)
+		}
+		var answer struct{ Data []*backup.Object }
+		if err := json.Unmarshal([]byte(a.Body), &answer); err != nil {
+			t.Fatal(err)
+		}
+		for _, o := range answer.Data {
+			switch {
+			case o.User != nil:
+				o.User.Hash = ""
+			case o.Service != nil && !o.Service.Persistent():
+				continue
+			case o.Service != nil:
+				for i := range o.Service.Instances {
+					o.Service.Instances[i].Healthy = false
+				}
+			}
+			line, err := json.Marshal(o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			out.Write(append(line, '\n'))
+		}
+	}
+	return out.String()
+}
+
+// ran runs the program in a configuration of its own and checks the exit code.
+func ran(t *testing.T, code int, input string, args ...string) string {
+	t.Helper()
+	cmd := exec.Command(proctest.Binary(t), args...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("nactor %v: %v, want exit code %d\n%s", args, err, code, out)
+	}
+	return string(out)
+}
+
+// A backup is taken while everything changes, the server is lost, and a new one gets all of it.
+func TestBackupWipeRestore(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	lost := proctest.Start(t, t.TempDir())
+	c := newClient(t, lost.Addr)
+	fill(c, "")
+	file := filepath.Join(t.TempDir(), "backup.gz")
+
+	stop, writers := make(chan struct{}), sync.WaitGroup{}
+	for w := range 4 {
+		writers.Go(func() {
+			for i := 0; ; i++ {
+				select {
+				case <-stop:
+					return
+				default:
+				}
+				n := strconv.Itoa(i)
+				if code, body, err := c.do(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {fmt.Sprint("busy", w)}, "group": {"G"}, "content": {n}, "desc": {n}}); err != nil || code != 200 {
+					t.Errorf("publish: %d %s %v", code, body, err)
+					return
+				}
+			}
+		})
+	}
+	for range 10 {
+		ran(t, 0, "", "backup", file, "--server", lost.Addr)
+		checkBackup(t, file)
+	}
+	close(stop)
+	writers.Wait()
+
+	ran(t, 0, "", "backup", file, "--server", lost.Addr)
+	want := kept(t, lost.Addr, backup.BackupKinds...)
+	lost.Kill()
+	found := proctest.Start(t, t.TempDir())
+	if out := ran(t, 0, "", "restore", file, "--server", found.Addr); !strings.Contains(out, "Done") {
+		t.Error(out)
+	}
+	if got := kept(t, found.Addr, backup.BackupKinds...); got != want {
+		t.Errorf("restored\n%s\nwant\n%s", got, want)
+	}
+	if out := ran(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing was to be done") {
+		t.Error(out)
+	}
+	if audit := found.Log("audit.log"); !strings.Contains(audit, "users ann") || strings.Contains(audit, "$2a$") || strings.Contains(audit, "a=ü") {
+		t.Errorf("the audit log has to tell what was written, without hashes of passwords and texts:\n%.2000s", audit)
+	}
+	// Her password is the one that she had.
+	newClient(t, found.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
+}
+
+// checkBackup sees that each configuration is as it was at one moment.
+func checkBackup(t *testing.T, file string) {
+	t.Helper()
+	f, err := os.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	for o, err := range backup.Read(f) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := o.Config; c != nil && strings.HasPrefix(c.DataID, "busy") && c.Content != c.Desc {
+			t.Errorf("%s has text %s and description %s", c.DataID, c.Content, c.Desc)
+		}
+	}
+}
+
+// An import is killed, and then the server that it writes to: the next one continues.
+func TestImportIsContinued(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	const all = 2000
+	old, here := proctest.Start(t, t.TempDir()), proctest.Start(t, t.TempDir())
+	var b bytes.Buffer
+	w, err := backup.NewWriter(&b, "a test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range all {
+		if err := w.Add(&backup.Object{Config: &backup.Config{Group: "G", DataID: fmt.Sprint("c", i), Content: strings.Repeat("x", 1000)}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "many.gz")
+	if err := os.WriteFile(file, b.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ran(t, 0, "", "restore", file, "--server", old.Addr)
+
+	count := func() int {
+		var page struct{ TotalCount int }
+		a, err := proctest.Send(here.Addr, "", http.MethodGet, "/nacos/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=1", "")
+		if err != nil || json.Unmarshal([]byte(a.Body), &page) != nil {
+			return 0
+		}
+		return page.TotalCount
+	}
+	args := []string{"import", "--from", old.Addr, "--server", here.Addr}
+	begin := func(more int) *exec.Cmd {
+		was := count()
+		cmd := exec.Command(proctest.Binary(t), args...)
+		cmd.Stdout, cmd.Stderr = &bytes.Buffer{}, &bytes.Buffer{}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		proctest.Eventually(t, proctest.Timeout, "some configurations", func() bool { return count() >= min(was+more, all) })
+		return cmd
+	}
+	first := begin(50)
+	if err := first.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = first.Wait() // killed
+	t.Logf("killed after %d of %d", count(), all)
+
+	second := begin(200) // more than the first may have left in flight
+	t.Logf("the server is killed after %d of %d", count(), all)
+	here.Kill()
+	here = here.Restart()
+	if err := second.Wait(); err != nil {
+		t.Errorf("an import does not outlast a restart: %v\n%v%v", err, second.Stdout, second.Stderr)
+	}
+	if n := count(); n != all {
+		t.Errorf("%d of %d configurations are there", n, all)
+	}
+	if out := ran(t, 0, "", args...); !strings.Contains(out, "Nothing was to be done") {
+		t.Error(out)
+	}
+}
+
+// Real servers of Nacos that demand a sign-in are read, and everything is here afterwards.
+func TestImportFromNacos(t *testing.T) {
+	for _, release := range []string{"NACOS_1X_HOME", "NACOS_20_HOME"} {
+		t.Run(release, func(t *testing.T) {
+			t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+			old := startNacos(t, release)
+			here := proctest.Start(t, t.TempDir())
+			if out := ran(t, 1, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "nactor login --server "+old) {
+				t.Error(out)
+			}
+			ran(t, 0, "nacos\n", "login", "--server", old)
+			nacos := newClient(t, old)
+			fill(nacos, nacos.signIn("nacos", "nacos"))
+			same := proctest.Start(t, t.TempDir())
+			fill(newClient(t, same.Addr), "")
+
+			// The administrator that every Nacos begins with is refused for its password.
+			out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr)
+			if !strings.Contains(out, "its password is its name") || !strings.Contains(out, "1 ephemeral instances") {
+				t.Error(out)
+			}
+			if got, want := kept(t, here.Addr, backup.Kinds...), kept(t, same.Addr, backup.Kinds...); got != want {
+				t.Errorf("imported\n%s\nwant\n%s", got, want)
+			}
+			newClient(t, here.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
+			if out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing was to be done") {
+				t.Error(out)
+			}
+		})
+	}
+}
+
+// All that real servers have told arrives at a new one, whatever their version.
+func TestImportOfWhatWasRecorded(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	for _, version := range []string{"2.5.1", "3.0.3"} {
+		old := replaytest.Serve(t, "../../internal/nacosclient/testdata/nacos-"+version+".json")
+		here := proctest.Start(t, t.TempDir())
+		args := []string{"import", "--from", old, "--server", here.Addr}
+		if out := ran(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that does not come along
+			t.Errorf("%s: %s", version, out)
+		}
+		if out := ran(t, 6, "", args...); !strings.Contains(out, "Nothing was to be done") {
+			t.Errorf("%s, once more: %s", version, out)
+		}
+	}
+}
+
+// startNacos starts a Java node that stands alone and demands a sign-in, from the release that a
+// variable names, and returns its address.
+func startNacos(t *testing.T, release string) string {
+	t.Helper()
+	from := os.Getenv(release)
+	if from == "" {
+		t.Skipf("needs a real Nacos: set %s to an unpacked release", release)
+	}
+	home, port := t.TempDir(), strconv.Itoa(proctest.FreePort(t))
+	if err := os.CopyFS(filepath.Join(home, "conf"), os.DirFS(filepath.Join(from, "conf"))); err != nil {
+		t.Fatal(err)
+	}
+	out, err := os.Create(filepath.Join(home, "out"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	cmd := exec.Command("java", "-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dnacos.standalone=true", "-Dnacos.home="+home, "-Dnacos.member.list=",
+		"--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.util=ALL-UNNAMED", "-jar", filepath.Join(from, "target/nacos-server.jar"),
+		"--spring.config.additional-location=file:"+home+"/conf/", "--logging.config="+home+"/conf/nacos-logback.xml", "--server.port="+port,
+		"--nacos.core.auth.enabled=true", "--nacos.core.auth.enable.userAgentAuthWhite=false", "--nacos.core.auth.server.identity.key=k", "--nacos.core.auth.server.identity.value=v",
+		"--db.pool.config.connectionTimeout=600000")
+	cmd.Dir, cmd.Stdout, cmd.Stderr = home, out, out
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		cmd.Process.Kill()
+		_ = cmd.Wait() // killed
+		if t.Failed() {
+			text, _ := os.ReadFile(out.Name())
+			t.Logf("end of the output of Nacos:\n%s", text[max(0, len(text)-3000):])
+		}
+	})
+	addr := "127.0.0.1:" + port
+	proctest.Eventually(t, 15*time.Minute, "Nacos serves", func() error {
+		return proctest.OK(proctest.Send(addr, "", http.MethodGet, "/nacos/v1/console/health/readiness", ""))
+	})
+	return addr
+}

@@ -1,0 +1,136 @@
+package system
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"nactor/internal/backup"
+	"nactor/test/proctest"
+)
+
+// One set of data goes from a standalone server to a cluster, through the loss of its quorum, to a
+// cluster of one, and back to a standalone server.
+func TestRecover(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	specs, file := proctest.Cluster(t, 3), filepath.Join(t.TempDir(), "backup.gz")
+	home := specs[0].Home
+	first := proctest.Start(t, home)
+	fill(newClient(t, first.Addr), "")
+	want := kept(t, first.Addr, backup.BackupKinds...)
+	hasAll := func(servers ...*proctest.Server) {
+		t.Helper()
+		for _, s := range servers {
+			if got := kept(t, s.Addr, backup.BackupKinds...); got != want {
+				t.Fatalf("%s has\n%s\nwant\n%s", s.Addr, got, want)
+			}
+		}
+	}
+	says := func(out, text string) {
+		t.Helper()
+		if !strings.Contains(out, text) {
+			t.Errorf("%q is missing in:\n%s", text, out)
+		}
+	}
+	says(ran(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
+	first.Stop(proctest.Timeout)
+	says(ran(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
+	says(ran(t, 2, "yes\n", "recover", "--home", home), "--yes")
+	ran(t, 0, "", "recover", "--home", home, "--yes")
+	old := proctest.StartAll(t, specs)
+	hasAll(old...)
+
+	for _, s := range old {
+		s.Kill()
+	}
+	survivor := specs[0].Launch(t)
+	proctest.Eventually(t, proctest.Timeout, "the survivor responds", func() error {
+		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
+	})
+	says(ran(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
+	survivor.Kill()
+	says(ran(t, 0, "", "backup", file, "--home", home), "last change is from")
+	ran(t, 0, "", "recover", "--home", home, "--yes")
+
+	// The old majority is back first, and has a leader when it meets the new cluster.
+	returned := proctest.StartAll(t, specs[1:])
+	newClient(t, returned[0].Addr).must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"split"}, "group": {"G"}, "content": {"brain"}})
+	survivor = proctest.StartAll(t, specs[:1])[0]
+	for _, s := range returned {
+		if code := s.Wait(proctest.Timeout); code != 4 {
+			t.Errorf("an old member exited with code %d", code)
+		}
+	}
+	hasAll(survivor)
+	survivor.Kill()
+	if code := specs[1].Launch(t).Wait(proctest.Timeout); code != 4 {
+		t.Errorf("an old member that was started again exited with code %d", code)
+	}
+
+	specs[1].Args, specs[2].Home = append(specs[1].Args, "--replace-node"), t.TempDir()
+	nodes := proctest.StartAll(t, specs)
+	hasAll(nodes...)
+
+	nodes[2].Stop(proctest.Timeout)
+	proctest.Eventually(t, proctest.Timeout, "the third member is removed", func() error {
+		return proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", nodes[2].Addr)))
+	})
+	ran(t, 0, "", "members", "remove", nodes[1].Addr, "--yes", "--server", nodes[1].Addr)
+	nodes[1].Wait(proctest.Timeout)
+	nodes[0].Kill()
+	last := proctest.StartAll(t, specs[:1])[0]
+	hasAll(last)
+	last.Kill()
+
+	ran(t, 0, "", "recover", "--home", home, "--standalone", "--yes")
+	hasAll(proctest.Start(t, home))
+	restored := proctest.Start(t, t.TempDir())
+	ran(t, 0, "", "restore", file, "--server", restored.Addr)
+	hasAll(restored)
+}
+
+func TestRecoveredHomesStayApart(t *testing.T) {
+	t.Parallel()
+	specs := proctest.Cluster(t, 3)
+	for i, spec := range specs[:2] {
+		s := proctest.Start(t, spec.Home)
+		newClient(t, s.Addr).must(http.MethodPost, configs, config("whose", fmt.Sprint("home-", i)))
+		s.Kill()
+		ran(t, 0, "", "recover", "--home", spec.Home, "--yes")
+	}
+	first := proctest.StartAll(t, specs[:1])[0]
+	second := specs[1].Launch(t)
+	proctest.Eventually(t, proctest.Timeout, "the second home is unready and says why", func() bool {
+		err := proctest.OK(proctest.Send(second.Addr, "", http.MethodGet, configs+"?dataId=whose&group=G", ""))
+		return err != nil && strings.Contains(err.Error(), "holds the data of another cluster")
+	})
+	for _, s := range []*proctest.Server{first, proctest.StartAll(t, specs[2:])[0]} {
+		if got := kept(t, s.Addr, backup.BackupKinds...); !strings.Contains(got, "home-0") {
+			t.Errorf("%s has %s", s.Addr, got)
+		}
+	}
+}
+
+// checkHistoryMoves restores a history from an embedded store into a server with a database, and back.
+func checkHistoryMoves(t *testing.T, database *proctest.Server) {
+	t.Helper()
+	from, file := proctest.Start(t, t.TempDir()), filepath.Join(t.TempDir(), "backup.gz")
+	for _, content := range []string{"h1", "h2", "h3"} {
+		newClient(t, from.Addr).must(http.MethodPost, configs, config("history", content))
+	}
+	for _, to := range []*proctest.Server{database, proctest.Start(t, t.TempDir())} {
+		ran(t, 0, "", "backup", file, "--server", from.Addr, "--only", "configurations,history")
+		for range 2 {
+			ran(t, 0, "", "restore", file, "--server", to.Addr)
+		}
+		_, history, _ := strings.Cut(kept(t, to.Addr, backup.Histories), `"dataId":"history"`)
+		if got := regexp.MustCompile(`"h\d"`).FindAllString(history, -1); strings.Join(got, "") != `"h1""h1""h2"` {
+			t.Errorf("the restored history is %s", history)
+		}
+		from = to
+	}
+}

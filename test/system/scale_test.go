@@ -1,0 +1,126 @@
+package system
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/valyala/fasthttp"
+
+	"nactor/bench"
+	"nactor/test/proctest"
+)
+
+// load registers a fleet and returns what it took.
+func load(t *testing.T, addr string, l bench.Load) bench.Outcome {
+	t.Helper()
+	l.Addr, l.Connections = addr, 32
+	o, err := l.Run(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.Errors > 0 {
+		t.Fatalf("%d of %d requests failed, the first with: %v", o.Errors, o.Requests, o.FirstError)
+	}
+	return o
+}
+
+// processorTime returns what a server has used, in seconds. Unlike the time on the clock it does not depend on what else the
+// machine does.
+func (c *client) processorTime() float64 {
+	c.t.Helper()
+	const name = "\nprocess_cpu_seconds_total "
+	_, after, _ := strings.Cut(c.must(http.MethodGet, "/nacos/actuator/prometheus", nil), name)
+	var used float64
+	if _, err := fmt.Sscan(after, &used); err != nil {
+		c.t.Fatalf("the metrics lack%s: %v", name, err)
+	}
+	return used
+}
+
+// Each registration makes a new service; the last ones are as much work as the first.
+func TestNewServicesDoNotSlowDown(t *testing.T) {
+	proctest.Long(t)
+	server := proctest.Start(t, t.TempDir())
+	c := newClient(t, server.Addr)
+	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new"}
+	tenth := all.Size() / 10
+	used := []float64{c.processorTime()}
+	for part := range 10 {
+		load(t, server.Addr, bench.Load{Count: tenth, Request: func(i int) []byte { return all.Register(part*tenth + i) }})
+		used = append(used, c.processorTime())
+	}
+	t.Logf("seconds of processor time after each tenth of %d new services: %.2f", all.Size(), used)
+	if first, last := used[2]-used[0], used[10]-used[8]; last > 2*first {
+		t.Errorf("two tenths take %.2f s of processor time in the beginning, and %.2f s in the end", first, last)
+	}
+}
+
+// Instances whose heartbeats stop together all turn unhealthy and expire, while registrations
+// of others go on.
+func TestMassExpiry(t *testing.T) {
+	proctest.Long(t)
+	server := proctest.Start(t, t.TempDir())
+	fleet := bench.Fleet{Services: 10_000, Instances: 10, Prefix: "silent"}
+	// Time-outs that leave time to register all before the first turns unhealthy.
+	overrides := url.QueryEscape(`{"preserved.heart.beat.timeout":"20000","preserved.ip.delete.timeout":"30000"}`)
+	request := func(i int) []byte {
+		return []byte(strings.Replace(string(fleet.Register(i)), "metadata=%7B%7D", "metadata="+overrides, 1))
+	}
+	// The body has grown: its length with it.
+	fix := func(i int) []byte {
+		head, body, _ := strings.Cut(string(request(i)), "\r\n\r\n")
+		at := strings.LastIndex(head, "Content-Length:")
+		return []byte(head[:at] + "Content-Length: " + itoa(len(body)) + "\r\n\r\n" + body)
+	}
+	others := bench.Fleet{Services: 1_000_000, Instances: 1, Prefix: "others"}
+	n := 0
+	register := func() { // load fails the test if one is not acknowledged
+		load(t, server.Addr, bench.Load{Count: 100, Request: func(i int) []byte { return others.Register(n + i) }})
+		n += 100
+	}
+	begin := time.Now()
+	load(t, server.Addr, bench.Load{Count: fleet.Size(), Request: fix})
+	registered := time.Now()
+	t.Logf("registered %d instances in %v", fleet.Size(), registered.Sub(begin))
+	c := newClient(t, server.Addr)
+	instances := func() int {
+		var m struct{ InstanceCount int }
+		body := c.must(http.MethodGet, "/nacos/v1/ns/operator/metrics", url.Values{"onlyStatus": {"false"}})
+		if err := json.Unmarshal([]byte(body), &m); err != nil {
+			t.Fatal(err)
+		}
+		return m.InstanceCount
+	}
+	// What the others register stays for 30 s: count the silent ones by sample.
+	sample := func() (healthy, all int) {
+		for s := 0; s < fleet.Services; s += fleet.Services / 20 {
+			for _, h := range c.list(fleet.Name(s)) {
+				all++
+				if h.Healthy {
+					healthy++
+				}
+			}
+		}
+		return
+	}
+	proctest.Eventually(t, proctest.Timeout, "all unhealthy", func() bool {
+		register()
+		healthy, all := sample()
+		return all == 0 || healthy == 0
+	})
+	t.Logf("all unhealthy %v after the last registration; %d instances", time.Since(registered), instances())
+	proctest.Eventually(t, proctest.Timeout, "all gone", func() bool {
+		register()
+		_, all := sample()
+		return all == 0
+	})
+	t.Logf("all gone %v after the last registration; %d instances", time.Since(registered), instances())
+}
+
+func itoa(n int) string { return string(fasthttp.AppendUint(nil, n)) }

@@ -1,0 +1,91 @@
+package system
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"nactor/internal/tlsport/tlsporttest"
+	"nactor/test/proctest"
+)
+
+// The port of HTTP takes TLS, plain HTTP from this machine, and from elsewhere only while that is
+// wanted. A new certificate needs no restart.
+func TestTLS(t *testing.T) {
+	t.Parallel()
+	outside := notLoopback(t)
+	dir := t.TempDir()
+	ca := tlsporttest.NewAuthority(t, dir)
+	cert, key := ca.IssueFiles(t, dir, "first")
+	args := []string{"--set", "server.ssl.enabled=true", "--set", "server.ssl.certificate=file:" + cert, "--set", "server.ssl.certificate-private-key=" + key}
+	s := proctest.Start(t, t.TempDir(), append(args, "--set", "server.address=")...)
+	_, port, _ := net.SplitHostPort(s.Addr)
+	get := func(url string) (int, string, error) {
+		name := ""
+		client := http.Client{Timeout: proctest.Timeout, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
+			RootCAs: ca.Pool(), ServerName: "localhost", VerifyConnection: func(c tls.ConnectionState) error {
+				name = c.PeerCertificates[0].Subject.CommonName
+				return nil
+			},
+		}}}
+		req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, url+"/nacos/v1/console/health/readiness", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp, err := client.Do(req)
+		if err != nil {
+			return 0, name, err
+		}
+		resp.Body.Close()
+		return resp.StatusCode, name, nil
+	}
+	far := net.JoinHostPort(outside, port)
+	for url, want := range map[string]int{"https://" + s.Addr: 200, "https://" + far: 200, "http://" + s.Addr: 200, "http://" + far: 400} {
+		if code, _, err := get(url); code != want {
+			t.Errorf("%s: %d %v", url, code, err)
+		}
+	}
+	ca.IssueFiles(t, dir, "second")
+	proctest.Eventually(t, proctest.Timeout, "the new certificate", func() bool {
+		_, name, _ := get("https://" + s.Addr)
+		return name == "second"
+	})
+	if code := s.Stop(proctest.Timeout); code != 0 {
+		t.Error("exit code", code)
+	}
+	s.RestartAs(append(args, "--set", "server.address=", "--set", "nactor.ssl.plain=true")...)
+	if code, _, err := get("http://" + far); code != 200 {
+		t.Errorf("plain HTTP while clients move: %d %v", code, err)
+	}
+	// Scripts ask a server that listens on one address only there, and need no certificate.
+	bound := proctest.Spec{Mode: "standalone", Addr: net.JoinHostPort(outside, strconv.Itoa(proctest.FreePort(t))), Home: t.TempDir(), Args: args}.Launch(t)
+	if err := bound.Ready(proctest.Timeout); err != nil {
+		t.Error(err)
+	}
+	if out, err := nactor(t, "actors", "--server", bound.Addr); err != nil {
+		t.Errorf("%v %s", err, out)
+	}
+	if out, err := nactor(t, "server", "-m", "standalone", "--home", t.TempDir(), "--set", "server.ssl.enabled=true", "--set", "server.ssl.certificate=none", "--set", "server.ssl.certificate-private-key=none"); err == nil || !strings.Contains(out, "no such file") {
+		t.Errorf("%v %s", err, out)
+	}
+}
+
+// notLoopback returns another address of this machine.
+func notLoopback(t *testing.T) string {
+	t.Helper()
+	addrs, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range addrs {
+		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
+			return n.IP.String()
+		}
+	}
+	t.Skip("this machine has no address but loopback")
+	return ""
+}

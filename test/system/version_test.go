@@ -1,0 +1,16 @@
+package system
+
+import (
+	"strings"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+func TestMembersShowTheirVersion(t *testing.T) {
+	version := strings.Fields(ran(t, 0, "", "version"))[1]
+	nodes := proctest.StartCluster(t, 2)
+	if out := ran(t, 0, "", "members", "--server", nodes[0].Addr); strings.Count(out, " "+version+"\n") != len(nodes) {
+		t.Errorf("want version %s for each node:\n%s", version, out)
+	}
+}
