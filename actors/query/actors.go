@@ -70,9 +70,10 @@ func (a *Asker) Inspect(ctx context.Context, identity string) (service.Info, err
 		return service.Info{}, &naming.Error{Kind: naming.Kind(m.Kind), Message: m.Error}
 	}
 	return service.Info{
-		Identity: identity, Node: owner, PID: m.Pid, Revision: m.Revision, V2: int(m.Instances), V1: int(m.InstancesV1),
+		Activation: service.Activation{Identity: identity, Node: owner, Active: true, PID: m.Pid, Mailbox: m.Mailbox, Handled: m.Handled, Idle: -1},
+		Revision:   m.Revision, V2: int(m.Instances), V1: int(m.InstancesV1),
 		Serves: naming.Structure(m.Serves), Pending: m.Pending,
-		Mailbox: m.Mailbox, Committing: m.Committing, LastBeat: time.Duration(m.LastBeat), Handled: m.Handled,
+		Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
 	}, nil
 }
 

@@ -10,19 +10,29 @@ import (
 	"nactor/internal/naming"
 )
 
-// Info is what an active service says of itself.
+// Activation is a row in the list of actors.
+type Activation struct {
+	Identity string
+	Node     string        // id of the node that hosts it
+	Active   bool          // false: passivated
+	PID      string        // empty while passivated
+	Mailbox  int64         // messages that wait or are being processed
+	Handled  uint64        // messages since the service came to this node, without inspections
+	Restarts uint64        // by its supervisor, in the same time
+	Idle     time.Duration // since it last handled a message; negative: it has handled none
+}
+
+// Info is the detail view of a service.
 type Info struct {
-	Identity   string
-	Node       string // id of the node that it lives on
-	PID        string
-	Revision   uint64 // of the view that readers of that node are shown
+	Activation
+	Revision   uint64 // of the view that readers on its node see
 	Serves     naming.Structure
-	V1, V2     int           // instances in each structure
-	Pending    bool          // an operator has repaired the one that does not serve
-	Mailbox    int64         // messages under way
+	V1, V2     int           // instances in each data model
+	V1State    *naming.View  // nil: the data model does not have the service, or is not kept
+	V2State    *naming.View  // likewise
+	Pending    bool          // an operator has repaired the data model that does not serve
 	Committing bool          // waits for the store
-	LastBeat   time.Duration // or registration, ago; negative: none since it was activated
-	Handled    uint64        // messages since it was activated
+	LastBeat   time.Duration // since the last heartbeat or registration; negative: none on this node
 }
 
 // inspect asks a service to describe itself.
@@ -33,14 +43,15 @@ func (m *inspect) fail(*grain, error) { m.reply <- nil }
 
 func (g *grain) describe() *Info {
 	info := &Info{
-		Identity: g.key.String(), PID: g.processID(), Serves: g.state.Structure(),
-		Mailbox: g.pending.Load(), Committing: g.commit != nil, LastBeat: -1, Handled: g.handled,
+		Activation: Activation{Identity: g.key.String(), Active: true, PID: g.processID(), Mailbox: g.pending.Load(), Handled: g.handled, Idle: -1},
+		Serves:     g.state.Structure(), Committing: g.commit != nil, LastBeat: -1,
 	}
 	if v := g.host.cfg.Views.View(g.key); v != nil {
 		info.Revision = v.Revision
 	}
 	both := g.host.doubleWrite.Load()
-	info.V1, info.V2 = countOf(g.state.ViewIn(naming.V1, both)).instances(), countOf(g.state.ViewIn(naming.V2, both)).instances()
+	info.V1State, info.V2State = g.state.ViewIn(naming.V1, both), g.state.ViewIn(naming.V2, both)
+	info.V1, info.V2 = countOf(info.V1State).instances(), countOf(info.V2State).instances()
 	info.Pending = g.state.Repairs() > 0
 	g.listen()
 	last := naming.Instant(0)
@@ -79,16 +90,13 @@ func (h *handle) processID() string {
 	return Kind + ":" + h.key.String() + "$" + strconv.FormatUint(h.number, 10)
 }
 
-// Activation is an active grain, awake or asleep.
-type Activation struct{ Identity, PID, Node string }
-
 // Active returns how many active services of this node contain part in their identity,
 // and the first limit of them, sorted.
 func (h *Host) Active(part string, limit int) (int, []Activation) {
 	var out []Activation
 	for _, g := range h.handles.all() {
 		if id := g.key.String(); strings.Contains(id, part) {
-			out = append(out, Activation{Identity: id, PID: g.processID()})
+			out = append(out, Activation{Identity: id, Active: true, PID: g.processID(), Idle: -1})
 		}
 	}
 	slices.SortFunc(out, func(a, b Activation) int { return strings.Compare(a.Identity, b.Identity) })
