@@ -36,15 +36,19 @@ func runSteps(ctx context.Context, w io.Writer, steps []step) error {
 func poll(ctx context.Context, every time.Duration, holds func() error) error {
 	t := time.NewTicker(every)
 	defer t.Stop()
+	var reason error
 	for {
 		err := holds()
 		if err == nil {
 			return nil
 		}
+		if reason == nil || ctx.Err() == nil { // else err says only that the time is up
+			reason = err
+		}
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return err
+			return reason
 		}
 	}
 }

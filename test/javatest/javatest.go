@@ -36,14 +36,13 @@ const (
 	Nacos2 = "NACOS_20_HOME"
 )
 
-// StartTime is how long a node may take until it serves.
-const StartTime = 15 * time.Minute
-
 // Node is a Java node in a home of its own. It runs or it does not.
 type Node struct {
 	Addr string // host:port of its HTTP front, which is its name in the cluster
 	Home string
 	Env  []string // for commands that start Java in the home
+	// Timeout detects a hang in the start of the node, or in a command that replaces or starts it.
+	Timeout time.Duration
 
 	t    testing.TB
 	cmd  *exec.Cmd
@@ -74,7 +73,7 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 // newNode makes the home of a node from the release in a directory.
 func newNode(t testing.TB, release, addr string, members []string) *Node {
 	t.Helper()
-	node := &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), Env: environment(), t: t}
+	node := &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), Env: environment(), Timeout: 15 * time.Minute, t: t}
 	if err := install(release, node.Home, addr, strings.Join(members, "\n")+"\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +100,7 @@ func start(t testing.TB, nodes []*Node) []*Node {
 	for _, node := range nodes {
 		node.WaitReady()
 	}
-	proctest.Eventually(t, StartTime, "all Java nodes see each other and have leaders", func() error { return together(nodes) })
+	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return together(nodes) })
 	return nodes
 }
 
@@ -234,7 +233,7 @@ func (n *Node) tail() string {
 // WaitReady waits until the node serves clients.
 func (n *Node) WaitReady() {
 	n.t.Helper()
-	proctest.Eventually(n.t, StartTime, "the Java node on "+n.Addr+" serves", func() error {
+	proctest.Eventually(n.t, n.Timeout, "the Java node on "+n.Addr+" serves", func() error {
 		if n.done != nil {
 			select {
 			case <-n.done:

@@ -81,6 +81,7 @@ func Simulate(t testing.TB, n int) []*Node {
 	var nodes []*Node
 	for _, addr := range addrs {
 		node := newNode(t, dir, addr, addrs)
+		node.Timeout = 3 * proctest.Timeout
 		node.Env = append(node.Env, simulated+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
@@ -112,7 +113,9 @@ func (s *simulator) serve(process net.Conn) {
 	in := bufio.NewReader(process)
 	home, warmUp := "", false
 	if _, err := fmt.Fscanln(in, &home, &warmUp); err != nil {
-		s.t.Error(err)
+		if !errors.Is(err, io.EOF) { // else the process was killed as it started
+			s.t.Error(err)
+		}
 		return
 	}
 	settings, err := properties.LoadFile(filepath.Join(home, "conf/application.properties"), properties.ISO_8859_1)
@@ -137,7 +140,8 @@ func (s *simulator) serve(process net.Conn) {
 		s.t.Error(err)
 		return
 	}
-	list, read := members(home), changed(home)
+	read := changed(home) // first, so that no change is missed
+	list := members(home)
 	raft := s.begin(empty, list)
 	defer s.end()
 

@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -81,25 +79,16 @@ const returnSteps = 7
 // strike begins to give a node back and lets an accident happen when a step begins.
 func (c *cluster) strike(back *javatest.Node, step int, what accident, other *javatest.Node) {
 	c.t.Helper()
-	cmd := command(c.t, back, "return")
-	out := &watched{until: fmt.Sprintf("[%d/%d]", step, returnSteps), seen: make(chan struct{})}
-	cmd.Stdout, cmd.Stderr = out, out
-	if err := cmd.Start(); err != nil {
-		c.t.Fatal(err)
+	cmd := launch(c.t, back, nil, "return")
+	if !cmd.prints(fmt.Sprintf("[%d/%d]", step, returnSteps)) {
+		c.t.Fatalf("the command ended before step %d: %v", step, cmd.wait())
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	select {
-	case <-out.seen:
-		c.happen(cmd, back, what, other)
-	case err := <-ended:
-		c.t.Fatalf("the command ended before step %d: %v\n%s", step, err, out.text.String())
-	}
-	err := <-ended
-	c.t.Logf("in step %d %s: %v\n%s", step, what, err, out.text.String())
+	c.t.Logf("in step %d %s", step, what)
+	c.happen(cmd, back, what, other)
+	_ = cmd.wait() // it may fail or not
 }
 
-func (c *cluster) happen(cmd *exec.Cmd, back *javatest.Node, what accident, other *javatest.Node) {
+func (c *cluster) happen(cmd *command, back *javatest.Node, what accident, other *javatest.Node) {
 	switch what {
 	case interrupted:
 		_ = cmd.Process.Signal(os.Interrupt) // it may just have ended
@@ -113,22 +102,6 @@ func (c *cluster) happen(cmd *exec.Cmd, back *javatest.Node, what accident, othe
 			return java != nil && syscall.Kill(java.PID, syscall.SIGKILL) == nil
 		})
 	}
-}
-
-// watched is the output of a command. It tells when something was written.
-type watched struct {
-	text  strings.Builder
-	until string
-	seen  chan struct{}
-}
-
-func (w *watched) Write(b []byte) (int, error) {
-	before := strings.Contains(w.text.String(), w.until)
-	n, err := w.text.Write(b)
-	if !before && strings.Contains(w.text.String(), w.until) {
-		close(w.seen)
-	}
-	return n, err
 }
 
 // goOn does what an operator does after an accident: the same again, at each node whose return has not come to its end.

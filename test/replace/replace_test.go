@@ -1,7 +1,6 @@
 package replace
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -29,26 +28,6 @@ var (
 	each       = flag.Int("each", 3, "instances of each")
 	persistent = flag.Int("persistent", 10, "persistent services, with two instances each")
 )
-
-// upgrade runs nactor upgrade for a node, as an operator does.
-func upgrade(t testing.TB, n *javatest.Node, args ...string) error {
-	t.Helper()
-	begun := time.Now()
-	out, err := command(t, n, args...).CombinedOutput()
-	t.Logf("nactor upgrade %v for %s, from %s: %v\n%s", args, n.Addr, begun.Format("15:04:05.0"), err, out)
-	return err
-}
-
-func command(t testing.TB, n *javatest.Node, args ...string) *exec.Cmd {
-	t.Helper()
-	target := []string{"--home", n.Home}
-	if args[0] == "status" {
-		target = []string{"--server", n.Addr}
-	}
-	cmd := exec.Command(proctest.Binary(t), slices.Concat([]string{"upgrade"}, args, target)...)
-	cmd.Env = n.Env
-	return cmd
-}
 
 // begin starts three Java nodes of 1.4, or one of each of some releases, with a load on them.
 func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
@@ -210,12 +189,9 @@ func TestAccidents(t *testing.T) {
 	nodes, l := begin(t)
 
 	// The command is interrupted while Java still runs; the operator goes back, and begins again.
-	cmd := command(t, nodes[2], "replace")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	cmd := launch(t, nodes[2], nil, "replace")
 	proctest.Eventually(t, time.Minute, "the new server waits", func() bool { return nodes[2].Successor() != 0 })
-	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.Wait())); err != nil {
+	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
 		t.Fatal(err)
 	}
 	if err := upgrade(t, nodes[2], "return"); err != nil {
@@ -270,13 +246,8 @@ func TestInterruptedReturn(t *testing.T) {
 	l.unnoticed(t, replace, back, "replaced")
 
 	l.change(back)
-	var out bytes.Buffer
-	cmd := command(t, back, "return")
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	proctest.Eventually(t, javatest.StartTime, "Java listens", func() bool {
+	cmd := launch(t, back, nil, "return")
+	proctest.Eventually(t, back.Timeout, "Java listens", func() bool {
 		if java, _ := javahome.Find(back.Home); java == nil {
 			return false
 		}
@@ -286,10 +257,9 @@ func TestInterruptedReturn(t *testing.T) {
 		}
 		return err == nil
 	})
-	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.Wait())); err != nil {
+	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("interrupted:\n%s", out.String())
 	for _, n := range nodes[:2] {
 		if s, err := (&distro.Client{}).Node(n.Addr).Switches(t.Context()); err != nil || distro.Paused(s) {
 			t.Errorf("%s is still paused, %v", n.Addr, err)

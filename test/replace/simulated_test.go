@@ -38,9 +38,7 @@ func TestSimulated(t *testing.T) {
 	}
 	reader.Close()
 	c.change(nodes[0])
-	cmd := command(t, nodes[0], "replace")
-	cmd.Stdout = output
-	if err := cmd.Run(); err != nil {
+	if err := launch(t, nodes[0], output, "replace").wait(); err != nil {
 		t.Errorf("without anybody who reads its output, replace fails: %v", err)
 	}
 	output.Close()

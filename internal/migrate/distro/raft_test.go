@@ -39,6 +39,10 @@ func TestRaft(t *testing.T) {
 	if got := peers(); !slices.Equal(got, []string{second}) {
 		t.Errorf("the group has the members %v", got)
 	}
+	absent := distro.MemberAt(distrotest.Addresses(t, 1)[0]).RaftAddress()
+	if distro.AddRaftPeer(t.Context(), second, distro.PersistentGroup, absent) == nil {
+		t.Error("adding a peer that does not run succeeded: its caller would not retry")
+	}
 	if err := distro.AddRaftPeer(t.Context(), second, distro.PersistentGroup, first); err != nil {
 		t.Fatal(err)
 	}

@@ -298,8 +298,10 @@ func (g *Raft) command(request, peer string) string {
 		for p := range g.alive {
 			if at(p) {
 				g.peers = append(g.peers, p)
+				return ""
 			}
 		}
+		return "Peer " + peer + " failed to catch up" // JRaft adds only a peer that it can reach
 	case request == "RemovePeer" && i >= 0:
 		g.peers = slices.Delete(g.peers, i, i+1)
 	case request == "TransferLeader" && i < 0:
