@@ -21,35 +21,35 @@ import (
 )
 
 // openAccess decides who may do what.
-func (n *Node) openAccess() {
-	secret := &sharedSecret{documents: n.store}
+func (p *platform) openAccess() {
+	secret := &sharedSecret{documents: p.storage.store}
 	cfg := access.Config{
-		Required: n.cfg.Access.Required, Trusted: n.cfg.Access.Trusted, Store: n.platform.Accounts(), Secret: secret.get, Cluster: n.key.TokenKey(),
-		TTL: n.cfg.Access.TokenTTL, Audit: n.logs.Audit,
+		Required: p.cfg.Access.Required, Trusted: p.cfg.Access.Trusted, Store: p.data.Accounts(), Secret: secret.get, Cluster: p.key.TokenKey(),
+		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit,
 	}
-	if n.cfg.Access.Secret != nil {
-		cfg.Secret = func() (auth.Secret, error) { return n.cfg.Access.Secret, nil }
+	if p.cfg.Access.Secret != nil {
+		cfg.Secret = func() (auth.Secret, error) { return p.cfg.Access.Secret, nil }
 	}
-	if n.cfg.Access.JavaSecret != nil {
-		cfg.Java = n.javaSecret
+	if p.cfg.Access.JavaSecret != nil {
+		cfg.Java = p.javaSecret
 	}
-	if configured(n.cfg) {
+	if configured(p.cfg) {
 		cfg.Settle = settleTime
 	}
-	n.access = access.New(cfg)
+	p.access = access.New(cfg)
 }
 
 // javaSecret returns the key of the Java nodes while their tokens are good. As long as there is a way back to
 // them, this cluster signs with it too: clients keep a token for hours, and all nodes must take it.
-func (n *Node) javaSecret() (key auth.Secret, sign bool) {
-	if n.java == nil || len(n.java.Java()) == 0 && !n.java.Observer.Lead().Decided() {
+func (p *platform) javaSecret() (key auth.Secret, sign bool) {
+	if p.migration.java == nil || len(p.migration.java.Java()) == 0 && !p.migration.java.Observer.Lead().Decided() {
 		return nil, false // there are none, and there never were
 	}
-	state := n.upgrade.Stored()
-	if state.Closed() && time.Since(state.DecidedAt) > n.cfg.Access.TokenTTL {
+	state := p.migration.upgrade.Stored()
+	if state.Closed() && time.Since(state.DecidedAt) > p.cfg.Access.TokenTTL {
 		return nil, false
 	}
-	return n.cfg.Access.JavaSecret, !state.Closed()
+	return p.cfg.Access.JavaSecret, !state.Closed()
 }
 
 // settleTime is how long a change that a majority of nodes has may need to reach this one.
@@ -100,79 +100,79 @@ const (
 // appointAdmin makes the administrator that somebody has asked for in the home or the settings, before the
 // node says that it is ready: who has set a password signs in with it at once. What cannot be done yet is
 // left to awaitAdmin.
-func (n *Node) appointAdmin(ctx context.Context) {
-	if change, err := n.newAdmin(); err == nil && change != nil && n.appoint(ctx, change) {
-		n.forgetNewAdmin()
+func (p *platform) appointAdmin(ctx context.Context) {
+	if change, err := p.newAdmin(); err == nil && change != nil && p.appoint(ctx, change) {
+		p.forgetNewAdmin()
 	}
 }
 
 // appoint reports whether the matter is settled: it is not while users cannot be changed.
-func (n *Node) appoint(ctx context.Context, change auth.Change) bool {
+func (p *platform) appoint(ctx context.Context, change auth.Change) bool {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
-	err := n.access.Change(ctx, change)
+	err := p.access.Change(ctx, change)
 	switch {
 	case naming.KindOf(err) == naming.KindUnavailable:
 		return false
 	case err != nil: // another node was first
-		n.logs.Main.Info("the administrator whom the settings or the home ask for is not made", "reason", err)
+		p.logs.Main.Info("the administrator whom the settings or the home ask for is not made", "reason", err)
 	default:
-		n.logs.Main.Info("made the administrator whom the settings or the home ask for")
+		p.logs.Main.Info("made the administrator whom the settings or the home ask for")
 	}
 	return true
 }
 
 // awaitAdmin goes on until there is an administrator, or the node ends. While nobody has asked for one it
 // offers a code to make one.
-func (n *Node) awaitAdmin() {
+func (p *platform) awaitAdmin() {
 	t := time.NewTicker(readyPause)
 	defer t.Stop()
 	next := func() bool {
 		select {
 		case <-t.C:
 			return true
-		case <-n.quit:
+		case <-p.stopping.Done():
 			return false
 		}
 	}
-	for n.Status().State != "UP" {
+	for p.readiness.Status().State != "UP" {
 		if !next() {
 			return
 		}
 	}
 	t.Reset(time.Second)
-	change, err := n.newAdmin()
+	change, err := p.newAdmin()
 	if err != nil {
-		n.logs.Main.Error("cannot make an administrator", "err", err)
+		p.logs.Main.Error("cannot make an administrator", "err", err)
 	}
-	for offered := false; change != nil || n.cfg.Access.Required && !n.access.Accounts().HasAdmin(); {
+	for offered := false; change != nil || p.cfg.Access.Required && !p.access.Accounts().HasAdmin(); {
 		if change != nil {
-			if n.appoint(context.Background(), change) {
+			if p.appoint(context.Background(), change) {
 				break
 			}
 		} else if !offered {
 			offered = true
-			n.offerCode()
+			p.offerCode()
 		}
 		if !next() {
 			return
 		}
 	}
-	n.forgetNewAdmin()
+	p.forgetNewAdmin()
 }
 
 // forgetNewAdmin removes the files that have served to make an administrator.
-func (n *Node) forgetNewAdmin() {
+func (p *platform) forgetNewAdmin() {
 	for _, name := range []string{NewAdminFile, FirstCodeFile} {
-		if err := os.Remove(filepath.Join(n.cfg.DataDir(), name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			n.logs.Main.Warn("cannot remove a file that is of no use any more", "err", err)
+		if err := os.Remove(filepath.Join(p.cfg.DataDir(), name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			p.logs.Main.Warn("cannot remove a file that is of no use any more", "err", err)
 		}
 	}
 }
 
 // newAdmin returns what makes the administrator that is asked for; nil: none is.
-func (n *Node) newAdmin() (auth.Change, error) {
-	path := filepath.Join(n.cfg.DataDir(), NewAdminFile)
+func (p *platform) newAdmin() (auth.Change, error) {
+	path := filepath.Join(p.cfg.DataDir(), NewAdminFile)
 	text, err := os.ReadFile(path)
 	if err == nil {
 		u := auth.User{}
@@ -184,21 +184,21 @@ func (n *Node) newAdmin() (auth.Change, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if n.cfg.Access.AdminPassword == "" || n.access.Accounts().HasAdmin() {
+	if p.cfg.Access.AdminPassword == "" || p.access.Accounts().HasAdmin() {
 		return nil, nil
 	}
-	u, err := n.access.NewUser(settings.FirstAdmin, n.cfg.Access.AdminPassword, true)
+	u, err := p.access.NewUser(settings.FirstAdmin, p.cfg.Access.AdminPassword, true)
 	if err != nil {
 		return nil, err
 	}
 	return auth.FirstAdmin{User: u}, nil
 }
 
-func (n *Node) offerCode() {
-	code := n.access.OfferCode()
-	path := filepath.Join(n.cfg.DataDir(), FirstCodeFile)
+func (p *platform) offerCode() {
+	code := p.access.OfferCode()
+	path := filepath.Join(p.cfg.DataDir(), FirstCodeFile)
 	if err := os.WriteFile(path, []byte(code+"\n"), 0o600); err != nil {
-		n.logs.Main.Warn("cannot write the code for the first administrator", "err", err)
+		p.logs.Main.Warn("cannot write the code for the first administrator", "err", err)
 	}
-	n.logs.Main.Warn("there is no administrator yet: run nactor user create nacos --admin in this home, or send this code to POST /nacos/v1/auth/users/admin", "code", code, "home", n.cfg.Home)
+	p.logs.Main.Warn("there is no administrator yet: run nactor user create nacos --admin in this home, or send this code to POST /nacos/v1/auth/users/admin", "code", code, "home", p.cfg.Home)
 }

@@ -10,19 +10,19 @@ import (
 	"nactor/internal/naming"
 )
 
-var _ http.Bridge = (*Node)(nil)
+var _ http.Bridge = (*migration)(nil)
 
 // openBridge makes this node's part of a bridge to another registry.
-func (n *Node) openBridge() {
-	n.bridge = bridge.New(bridge.Config{
-		Logger: n.logs.Main, Clock: n.clock, Registry: n.services.Router, Views: n.views, Documents: n.store, Contents: &server.Server{Settings: n.platform.Settings(n.settings), Configs: n.configs}, Process: n.services.Table.Process, Turn: n.bridgeTurn, Alone: !configured(n.cfg),
+func (mg *migration) openBridge() {
+	mg.bridge = bridge.New(bridge.Config{
+		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, Process: mg.registry.services.Table.Process, Turn: mg.bridgeTurn, Alone: !configured(mg.cfg),
 	})
-	n.views.Watch(n.bridge.Changed)
+	mg.registry.views.Watch(mg.bridge.Changed)
 }
 
 // bridgeNodes returns the ids of the nodes that a bridge runs on, the leader first: two that serve and know bridges.
-func (n *Node) bridgeNodes() (ids []string) {
-	members := n.membership().Members()
+func (mg *migration) bridgeNodes() (ids []string) {
+	members := mg.membership.gossip().Members()
 	for _, id := range members.Ring().Owners() {
 		if m := members.Find(id); m != nil && m.Speaks.Has(protocol.Bridges) && len(ids) < 2 {
 			ids = append(ids, id)
@@ -32,15 +32,15 @@ func (n *Node) bridgeNodes() (ids []string) {
 }
 
 // bridgeTurn returns what is this node's to do.
-func (n *Node) bridgeTurn() bridge.Turn {
-	if n.Status().State != "UP" || n.java.Lead() {
+func (mg *migration) bridgeTurn() bridge.Turn {
+	if mg.readiness.Status().State != "UP" || mg.java.Lead() {
 		return bridge.Rests
 	}
-	if !configured(n.cfg) {
+	if !configured(mg.cfg) {
 		return bridge.Leads
 	}
-	for i, id := range n.bridgeNodes() {
-		if id == n.store.NodeID() {
+	for i, id := range mg.bridgeNodes() {
+		if id == mg.storage.id() {
 			return []bridge.Turn{bridge.Leads, bridge.Helps}[i]
 		}
 	}
@@ -48,36 +48,36 @@ func (n *Node) bridgeTurn() bridge.Turn {
 }
 
 // BridgeID implements http.Bridge.
-func (n *Node) BridgeID() string {
-	is, _ := n.bridge.Settings() // it is asked for again
+func (mg *migration) BridgeID() string {
+	is, _ := mg.bridge.Settings() // it is asked for again
 	return is.ID
 }
 
 // BridgeStatus implements http.Bridge.
-func (n *Node) BridgeStatus() (any, error) {
+func (mg *migration) BridgeStatus() (any, error) {
 	leader := ""
-	if configured(n.cfg) {
-		if ids := n.bridgeNodes(); len(ids) > 0 && ids[0] != n.store.NodeID() {
-			if m := n.membership().Members().Find(ids[0]); m != nil {
+	if configured(mg.cfg) {
+		if ids := mg.bridgeNodes(); len(ids) > 0 && ids[0] != mg.storage.id() {
+			if m := mg.membership.gossip().Members().Find(ids[0]); m != nil {
 				leader = m.Addr()
 			}
 		}
 	}
-	return n.bridge.Status(leader)
+	return mg.bridge.Status(leader)
 }
 
 // SetBridge implements http.Bridge.
-func (n *Node) SetBridge(ctx context.Context, settings []byte) error {
-	if n.java.Lead() {
+func (mg *migration) SetBridge(ctx context.Context, settings []byte) error {
+	if mg.java.Lead() {
 		return naming.Invalid("Java nodes lead this cluster: replace them first")
 	}
-	return n.bridge.Set(ctx, settings)
+	return mg.bridge.Set(ctx, settings)
 }
 
 // PreviewBridge implements http.Bridge.
-func (n *Node) PreviewBridge(ctx context.Context, settings []byte) (any, error) {
-	return n.bridge.Preview(ctx, settings)
+func (mg *migration) PreviewBridge(ctx context.Context, settings []byte) (any, error) {
+	return mg.bridge.Preview(ctx, settings)
 }
 
 // StopBridge implements http.Bridge.
-func (n *Node) StopBridge(ctx context.Context) error { return n.bridge.Stop(ctx) }
+func (mg *migration) StopBridge(ctx context.Context) error { return mg.bridge.Stop(ctx) }

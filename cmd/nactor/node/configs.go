@@ -14,20 +14,18 @@ import (
 )
 
 // openConfigs reads the configurations, and follows what other nodes publish until the node stops.
-func (n *Node) openConfigs() (err error) {
-	cfg := service.Config{Store: n.platform.Configurations(), Logger: n.logs.Main, KeepHistory: n.cfg.KeepHistory, Unlimited: !n.cfg.LimitConfigs}
-	if n.raft != nil {
-		cfg.Cleans = n.raft.IsLeader
+func (p *platform) openConfigs() (err error) {
+	cfg := service.Config{Store: p.data.Configurations(), Logger: p.logs.Main, KeepHistory: p.cfg.KeepHistory, Unlimited: !p.cfg.LimitConfigs}
+	if p.storage.raft != nil {
+		cfg.Cleans = p.storage.raft.IsLeader
 	}
-	if n.raft != nil && n.cfg.Storage == settings.Embedded { // a database has what Java nodes have
-		cfg.Store = awaiting{cfg.Store, n}
+	if p.storage.raft != nil && p.cfg.Storage == settings.Embedded { // a database has what Java nodes have
+		cfg.Store = awaiting{cfg.Store, p}
 	}
-	if n.configs, err = service.New(cfg); err != nil {
+	if p.configs, err = service.New(cfg); err != nil {
 		return err
 	}
-	running, stop := context.WithCancel(context.Background())
-	n.wg.Go(func() { n.configs.Run(running) })
-	n.wg.Go(func() { <-n.quit; stop() })
+	p.tasks.Go(func() { p.configs.Run(p.stopping) })
 	return nil
 }
 
@@ -35,17 +33,17 @@ func (n *Node) openConfigs() (err error) {
 // configurations that it had. Nor does it while the Java nodes are about to lead.
 type awaiting struct {
 	configs.Store
-	node *Node
+	p *platform
 }
 
 // Change implements configs.Store.
 func (s awaiting) Change(ctx context.Context, names []configs.Name, change func([]*configs.Config) (configs.Changes, error)) error {
-	if address := s.node.java.awaited(); address != "" {
+	if address := s.p.migration.java.awaited(); address != "" {
 		return naming.Unavailable("the Java node %s has gone and may come back with the configurations that it had, so none is changed now: "+
 			"start it, or run nactor upgrade replace on its machine, or say as an administrator that it does not come back: curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'",
-			address, s.node.cfg.Port)
+			address, s.p.cfg.Port)
 	}
-	if s.node.java != nil && s.node.java.Frozen() {
+	if s.p.migration.java != nil && s.p.migration.java.Frozen() {
 		return naming.Unavailable("the Java nodes are about to lead and would not know this change: try again in a second")
 	}
 	return s.Store.Change(ctx, names, change)
@@ -58,8 +56,8 @@ type configListeners struct {
 }
 
 // configListeners answers the questions of other nodes from now on.
-func (n *Node) configListeners() configListeners {
-	l := configListeners{n.configs, n.services.Asker}
+func (p *platform) configListeners() configListeners {
+	l := configListeners{p.configs, p.registry.services.Asker}
 	l.asker.AnswerConfigs(func(like *actorpb.ConfigListener) (out []*actorpb.ConfigListener) {
 		if like.GetIp() != "" {
 			for k, md5 := range l.own.ListenedBy(like.Ip) {

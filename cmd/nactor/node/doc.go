@@ -1,3 +1,3 @@
-// Package node is the fuse box: the only package that imports every room. It wires a node
-// and boots it, for the server command and for tests alike.
+// Package node assembles a server from its parts, for the server command and for tests. node.go has
+// the order in which they start and stop; each part has a file of its name.
 package node

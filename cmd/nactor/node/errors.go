@@ -17,6 +17,3 @@ type DiskError struct{ err error }
 
 func (e *DiskError) Error() string { return e.err.Error() }
 func (e *DiskError) Unwrap() error { return e.err }
-
-// diskFailed ends the node with a [DiskError].
-func (n *Node) diskFailed(err error) { n.end(&DiskError{err}) }

@@ -66,81 +66,81 @@ func (l *lag) look(now time.Time, lacks time.Duration, leaderless, full bool) bo
 
 // watchStore tells everybody what is wrong with this node's store, and has it step back while another node can do better,
 // until the node stops.
-func (n *Node) watchStore() {
+func (rd *readiness) watchStore() {
 	t := time.NewTicker(lookEvery)
 	defer t.Stop()
 	var store shortage
 	var log lag
 	var contact isolation
 	for {
-		if store.look(time.Now(), n.store.Writable()) {
+		if store.look(time.Now(), rd.storage.store.Writable()) {
 			if store.reason == nil {
-				n.logs.Main.Info("this node takes persistent changes again")
+				rd.logs.Main.Info("this node takes persistent changes again")
 			} else {
-				n.logs.Main.Error("this node takes no persistent changes", "reason", store.reason)
+				rd.logs.Main.Error("this node takes no persistent changes", "reason", store.reason)
 			}
 		}
 		full := store.reason
-		if m := n.membership(); m != nil {
+		if m := rd.membership.gossip(); m != nil {
 			// An isolated node has missed changes, such as a deleted user: contact alone is not enough.
-			leaderless := n.raft.Leaderless() > 0 || contact.isolated && full == nil && !n.current()
+			leaderless := rd.storage.raft.Leaderless() > 0 || contact.isolated && full == nil && !rd.current()
 			var better []*cluster.Member
-			if leaderless && !n.java.Lead() {
-				better = n.withLeader()
+			if leaderless && !rd.migration.java.Lead() {
+				better = rd.membership.withLeader()
 			}
-			n.isolated.Store(contact.look(time.Now(), better, m.Responds))
-			behind := log.look(time.Now(), n.raft.Behind(), leaderless, full != nil)
+			rd.isolated.Store(contact.look(time.Now(), better, m.Responds))
+			behind := log.look(time.Now(), rd.storage.raft.Behind(), leaderless, full != nil)
 			if leaderless != m.Self().Leaderless {
-				n.logContact(leaderless)
+				rd.logContact(leaderless)
 			}
 			tell := func(self *cluster.Member) { self.Full, self.Behind, self.Leaderless = full != nil, behind, leaderless }
-			if behind || contact.isolated || m.Members().Apart(n.store.NodeID()) != "" || full != nil && time.Since(store.since) > toldTime {
-				n.stepBack(tell)
+			if behind || contact.isolated || m.Members().Apart(rd.storage.id()) != "" || full != nil && time.Since(store.since) > toldTime {
+				rd.stepBack(tell)
 			}
 			m.Announce(tell)
 		}
 		select {
 		case <-t.C:
-		case <-n.missed:
-		case <-n.quit:
+		case <-rd.storage.missed:
+		case <-rd.stopping.Done():
 			return
 		}
 	}
 }
 
-func (n *Node) logContact(leaderless bool) {
+func (rd *readiness) logContact(leaderless bool) {
 	if leaderless {
-		n.logs.Main.Warn("this node has no contact with the raft leader and rejects persistent changes")
+		rd.logs.Main.Warn("this node has no contact with the raft leader and rejects persistent changes")
 	} else {
-		n.logs.Main.Info("this node has contact with the raft leader again")
+		rd.logs.Main.Info("this node has contact with the raft leader again")
 	}
 }
 
 // outranked says what is wrong with this node while another one can do better, "" while none can.
-func (n *Node) outranked(self *cluster.Member) string {
-	ms := n.membership().Members()
-	if n.java.Lead() || !n.isolated.Load() && ms.Apart(self.ID) == "" && ms.Fitter(self) == nil { // Java nodes take all changes where they lead
+func (rd *readiness) outranked(self *cluster.Member) string {
+	ms := rd.membership.gossip().Members()
+	if rd.migration.java.Lead() || !rd.isolated.Load() && ms.Apart(self.ID) == "" && ms.Fitter(self) == nil { // Java nodes take all changes where they lead
 		return ""
 	}
-	return n.problem(ms, self)
+	return rd.membership.problem(ms, self)
 }
 
 // stepBack leaves what this node owns, and all queries, to others while one of them can do better. Heartbeats and
 // registrations go on: they are for the owners, and some clients know only this node.
-func (n *Node) stepBack(tell func(*cluster.Member)) {
-	m := n.membership()
+func (rd *readiness) stepBack(tell func(*cluster.Member)) {
+	m := rd.membership.gossip()
 	self := m.Self()
 	tell(self)
-	why := n.outranked(self)
-	if why == "" || n.Status().State != "UP" || !n.stepsBack.CompareAndSwap(false, true) {
+	why := rd.outranked(self)
+	if why == "" || rd.Status().State != "UP" || !rd.stepsBack.CompareAndSwap(false, true) {
 		return
 	}
-	n.setStatus("WRITE_ONLY", why)
-	n.logs.Main.Warn("this node is not ready: another one can do better", "reason", why)
-	n.wg.Go(func() {
-		defer n.stepsBack.Store(false)
-		n.front.SendAway()
-		if f := n.clientFront.Load(); f != nil {
+	rd.setStatus("WRITE_ONLY", why)
+	rd.logs.Main.Warn("this node is not ready: another one can do better", "reason", why)
+	rd.tasks.Go(func() {
+		defer rd.stepsBack.Store(false)
+		rd.listeners.front.SendAway()
+		if f := rd.listeners.clientFront.Load(); f != nil {
 			f.Shrink(0, "")
 		}
 		m.Announce(func(self *cluster.Member) {
@@ -154,19 +154,19 @@ func (n *Node) stepBack(tell func(*cluster.Member)) {
 		for why != "" {
 			select {
 			case <-t.C:
-			case <-n.quit:
+			case <-rd.stopping.Done():
 				return
 			}
-			if why = n.outranked(m.Self()); why != "" {
-				n.setStatus("WRITE_ONLY", why)
+			if why = rd.outranked(m.Self()); why != "" {
+				rd.setStatus("WRITE_ONLY", why)
 			}
 		}
-		err := n.services.AwaitSync(n.running, func() ([]string, bool) { return n.owners(), true }) // it may have stood still meanwhile
+		err := rd.registry.services.AwaitSync(rd.tasks.ctx, func() ([]string, bool) { return rd.membership.owners(), true }) // it may have stood still meanwhile
 		if err == nil {
-			err = n.serveShare(n.running)
+			err = rd.serveShare(rd.tasks.ctx)
 		}
 		if err == nil {
-			n.logs.Main.Info("this node is ready again")
+			rd.logs.Main.Info("this node is ready again")
 		}
 	})
 }

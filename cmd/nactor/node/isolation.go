@@ -34,12 +34,12 @@ func (i *isolation) look(now time.Time, better []*cluster.Member, responds func(
 }
 
 // withLeader returns the other nodes that serve and have a leader.
-func (n *Node) withLeader() []*cluster.Member {
-	return n.membership().Members().WithLeader(n.store.NodeID(), n.voterIDs())
+func (mb *membership) withLeader() []*cluster.Member {
+	return mb.gossip().Members().WithLeader(mb.storage.id(), mb.storage.voterIDs())
 }
 
 // current reports whether this node has applied all that was committed before the call, by passing
 // an empty write through the log. It takes as long as a write.
-func (n *Node) current() bool {
-	return records.Barrier(n.running, n.raft) == nil
+func (rd *readiness) current() bool {
+	return records.Barrier(rd.tasks.ctx, rd.storage.raft) == nil
 }

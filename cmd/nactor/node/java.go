@@ -19,13 +19,12 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
-	"nactor/persistence/quorum"
 )
 
 // javaNodes are the Java nodes among the listed ones, and this node's part among them.
 type javaNodes struct {
 	*observer.Observer
-	node  *Node
+	mg    *migration
 	since atomic.Int64                            // naming.Instant; from then on this cluster receives all heartbeats
 	hosts atomic.Pointer[map[string][]netip.Addr] // machines of the listed nodes, by their names
 }
@@ -33,31 +32,31 @@ type javaNodes struct {
 var _ http.JavaNodes = (*javaNodes)(nil)
 
 // openJavaNodes reads from the store who leads.
-func (n *Node) openJavaNodes() error {
-	j := &javaNodes{node: n}
+func (mg *migration) openJavaNodes() error {
+	j := &javaNodes{mg: mg}
 	j.resolve()
 	client := &nethttp.Client{Transport: &nethttp.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	o, err := observer.New(observer.Config{
-		Logger: n.logs.Naming, Self: settings.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String(), Listed: j.listed, Others: j.others,
-		Client: &distro.Client{HTTP: client, IdentityKey: n.cfg.Access.Identity.Header, IdentityValue: n.cfg.Access.Identity.Value}, HTTP: client,
-		Store: n.raft, HasStore: n.raft.HasState, Decides: n.raft.IsLeader, New: j.unused, Served: j.served,
-		MayFollow: j.mayFollow, Follow: func(observer.Lead) { j.judge() }, Registry: n.services.Router, Reader: n.views,
-		Owns: func(key naming.Key) bool { return n.services.Owner(key) == n.store.NodeID() },
+		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Listed: j.listed, Others: j.others,
+		Client: &distro.Client{HTTP: client, IdentityKey: mg.cfg.Access.Identity.Header, IdentityValue: mg.cfg.Access.Identity.Value}, HTTP: client,
+		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, Decides: mg.storage.raft.IsLeader, New: j.unused, Served: j.served,
+		MayFollow: j.mayFollow, Follow: func(observer.Lead) { j.judge() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
+		Owns: func(key naming.Key) bool { return mg.registry.services.Owner(key) == mg.storage.id() },
 	})
-	j.Observer, n.java = o, j
+	j.Observer, mg.java = o, j
 	return err
 }
 
 // runJavaNodes looks after them until ctx ends.
-func (n *Node) runJavaNodes(ctx context.Context) {
-	n.wg.Go(func() { n.java.Run(ctx) })
-	n.wg.Go(func() { n.every(resolveEvery, n.java.resolve) })
-	n.wg.Go(func() { n.every(accountsEvery, func() { n.java.copyAccounts(ctx) }) })
-	n.wg.Go(func() { n.every(configsEvery, func() { n.java.copyConfigurations(ctx) }) })
-	n.wg.Go(func() {
-		n.every(switchesEvery, func() {
-			if err := n.java.CopySwitches(ctx, n.settings); err != nil && ctx.Err() == nil {
-				n.logs.Naming.Warn("the switches are not yet those of the Java nodes; it is tried again", "err", err)
+func (mg *migration) runJavaNodes(ctx context.Context) {
+	mg.tasks.Go(func() { mg.java.Run(ctx) })
+	mg.tasks.Go(func() { mg.every(resolveEvery, mg.java.resolve) })
+	mg.tasks.Go(func() { mg.every(accountsEvery, func() { mg.java.copyAccounts(ctx) }) })
+	mg.tasks.Go(func() { mg.every(configsEvery, func() { mg.java.copyConfigurations(ctx) }) })
+	mg.tasks.Go(func() {
+		mg.every(switchesEvery, func() {
+			if err := mg.java.CopySwitches(ctx, mg.storage.settings); err != nil && ctx.Err() == nil {
+				mg.logs.Naming.Warn("the switches are not yet those of the Java nodes; it is tried again", "err", err)
 			}
 		})
 	})
@@ -74,8 +73,8 @@ func (j *javaNodes) copyAccounts(ctx context.Context) {
 	}
 	wait, cancel := context.WithTimeout(ctx, accountsEvery)
 	defer cancel()
-	if err := j.CopyAccounts(wait, j.node.platform.Accounts()); err != nil && ctx.Err() == nil {
-		j.node.logs.Main.Warn("the users are not yet those of the Java nodes; it is tried again", "err", err)
+	if err := j.CopyAccounts(wait, j.mg.platform.data.Accounts()); err != nil && ctx.Err() == nil {
+		j.mg.logs.Main.Warn("the users are not yet those of the Java nodes; it is tried again", "err", err)
 	}
 }
 
@@ -93,7 +92,7 @@ func (j *javaNodes) copyConfigurations(ctx context.Context) {
 	wait, cancel := context.WithTimeout(ctx, configsTime)
 	defer cancel()
 	if err := j.CopyConfigurations(wait, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
-		j.node.logs.Main.Warn("the configurations are not yet those of the Java nodes; it is tried again", "err", err)
+		j.mg.logs.Main.Warn("the configurations are not yet those of the Java nodes; it is tried again", "err", err)
 	}
 }
 
@@ -108,10 +107,10 @@ func (j *javaNodes) resolve() {
 	if old := j.hosts.Load(); old != nil {
 		maps.Copy(all, *old) // they stay when a lookup fails
 	}
-	for _, p := range j.node.cfg.Peers {
+	for _, p := range j.mg.cfg.Peers {
 		ips, err := net.LookupIP(p.Host)
 		if err != nil {
-			j.node.logs.Main.Debug("a listed node was not looked up; its last address counts", "node", p, "err", err)
+			j.mg.logs.Main.Debug("a listed node was not looked up; its last address counts", "node", p, "err", err)
 			continue
 		}
 		all[p.Host] = nil
@@ -127,7 +126,7 @@ func (j *javaNodes) resolve() {
 // Listed implements http.JavaNodes. All addresses of loopback are one machine. Once double write is
 // closed no Java node can be a member any more, so whoever calls is none.
 func (j *javaNodes) Listed(a netip.Addr) bool {
-	if j.node.upgrade.Stored().Closed() {
+	if j.mg.upgrade.Stored().Closed() {
 		return false
 	}
 	for _, addresses := range *j.hosts.Load() {
@@ -140,7 +139,7 @@ func (j *javaNodes) Listed(a netip.Addr) bool {
 
 func (j *javaNodes) listed() []string {
 	var out []string
-	for _, p := range j.node.cfg.Peers {
+	for _, p := range j.mg.cfg.Peers {
 		out = append(out, p.String())
 	}
 	return out
@@ -148,7 +147,7 @@ func (j *javaNodes) listed() []string {
 
 // others returns the other listed addresses at which no node of ours is.
 func (j *javaNodes) others() []string {
-	ms := j.node.membership().Members()
+	ms := j.mg.membership.gossip().Members()
 	return slices.DeleteFunc(j.listed(), func(a string) bool {
 		m := ms.At(a)
 		return a == j.Self || m != nil && m.Up()
@@ -157,14 +156,14 @@ func (j *javaNodes) others() []string {
 
 // unused reports whether nothing was ever done with this cluster.
 func (j *javaNodes) unused() bool {
-	_, decided, err := j.node.raft.Document(upgrade.Document)
-	return err == nil && decided == 0 && j.node.views.Counts().Services == 0 && len(j.node.membership().Members().Ring().Owners()) == 0
+	_, decided, err := j.mg.storage.raft.Document(upgrade.Document)
+	return err == nil && decided == 0 && j.mg.registry.views.Counts().Services == 0 && len(j.mg.membership.gossip().Members().Ring().Owners()) == 0
 }
 
 // served reports whether a node of ours has everything and serves it.
 func (j *javaNodes) served() bool {
-	owners := j.node.membership().Members().Ring().Owners()
-	return j.node.Status().State == "UP" || slices.ContainsFunc(owners, func(id string) bool { return id != j.node.store.NodeID() })
+	owners := j.mg.membership.gossip().Members().Ring().Owners()
+	return j.mg.readiness.Status().State == "UP" || slices.ContainsFunc(owners, func(id string) bool { return id != j.mg.storage.id() })
 }
 
 // Lead implements http.JavaNodes.
@@ -181,7 +180,7 @@ func (j *javaNodes) Substitute() bool {
 
 // KeepConfigurations implements http.JavaNodes.
 func (j *javaNodes) KeepConfigurations() bool {
-	return j.Lead() && j.node.cfg.Storage == settings.Embedded
+	return j.Lead() && j.mg.cfg.Storage == settings.Embedded
 }
 
 // awaited returns the address of a Java node that has gone by itself and may come back, "" if there is none.
@@ -189,7 +188,7 @@ func (j *javaNodes) awaited() string {
 	if j == nil {
 		return ""
 	}
-	ms := j.node.membership().Members()
+	ms := j.mg.membership.gossip().Members()
 	for _, address := range j.Observer.Lead().Awaited {
 		if ms.At(address) == nil && slices.Contains(j.listed(), address) {
 			return address
@@ -201,33 +200,29 @@ func (j *javaNodes) awaited() string {
 // KeepAccounts implements http.JavaNodes. Where nobody has to sign in, users are of use only to operators,
 // and each make has its own.
 func (j *javaNodes) KeepAccounts() bool {
-	return (j.Lead() || j.Substitute()) && j.node.cfg.Storage == settings.Embedded && j.node.cfg.Access.Required
+	return (j.Lead() || j.Substitute()) && j.mg.cfg.Storage == settings.Embedded && j.mg.cfg.Access.Required
 }
 
 // judge has this node judge the health of instances, or leave it to the Java nodes.
 func (j *javaNodes) judge() {
-	n := j.node
-	j.since.Store(int64(n.clock.Now()))
-	if s := n.live.Load(); s != nil {
-		s.Host.SetRules(n.rules(n.settings.Switches()))
-		n.prober.Retune()
-	}
+	j.since.Store(int64(j.mg.registry.clock.Now()))
+	j.mg.registry.applySwitches(j.mg.storage.settings.Switches())
 }
 
 // mayFollow returns why the Java nodes must not lead now: this cluster runs as 2.0, or they lack users or configurations
 // that it has.
 func (j *javaNodes) mayFollow(ctx context.Context) error {
-	if state := j.node.upgrade.Stored(); state.Mode != switchover.V1 {
+	if state := j.mg.upgrade.Stored(); state.Mode != switchover.V1 {
 		if state.Closed() {
 			return naming.Invalid("double write has been closed: this cluster cannot go back to 1.X")
 		}
 		return naming.Unavailable("the cluster runs as 2.0; it goes back to 1.X by itself some seconds after a Java node of 1.X has started at a listed address; try again then")
 	}
-	if j.node.cfg.Storage != settings.Embedded {
+	if j.mg.cfg.Storage != settings.Embedded {
 		return nil
 	}
-	if j.node.cfg.Access.Required {
-		if err := j.KnowAccounts(ctx, j.node.access.Accounts()); err != nil {
+	if j.mg.cfg.Access.Required {
+		if err := j.KnowAccounts(ctx, j.mg.platform.access.Accounts()); err != nil {
 			return err
 		}
 	}
@@ -239,35 +234,23 @@ func (j *javaNodes) mayFollow(ctx context.Context) error {
 
 // contents are the namespaces and configurations of this cluster.
 func (j *javaNodes) contents() *server.Server {
-	return &server.Server{Settings: j.node.settings, Configs: j.node.configs}
+	return &server.Server{Settings: j.mg.storage.settings, Configs: j.mg.platform.configs}
 }
 
 // Store implements http.JavaNodes.
 func (j *javaNodes) Store() string { return string(j.StoreState()) }
 
-// makeStore makes the store's cluster, if that is for this node to do.
-func (n *Node) makeStore(ctx context.Context) {
-	if !n.java.First(ctx) {
-		n.bootstrap()
-		return
-	}
-	self := n.membership().Self()
-	if err := n.raft.Bootstrap([]quorum.Server{{ID: self.ID, Addr: self.RaftAddr()}}); err != nil {
-		n.logs.Main.Warn("cannot make the store's cluster", "err", err)
-	}
-}
-
 // reconciled waits until the services of this node are what the Java nodes hold, where those lead.
-func (n *Node) reconciled(ctx context.Context) error {
+func (mg *migration) reconciled(ctx context.Context) error {
 	for {
-		err := n.java.Reconcile(ctx)
-		if err == nil && n.java.KeepAccounts() && !n.access.Accounts().HasAdmin() {
-			err = n.java.CopyAccounts(ctx, n.platform.Accounts())
+		err := mg.java.Reconcile(ctx)
+		if err == nil && mg.java.KeepAccounts() && !mg.platform.access.Accounts().HasAdmin() {
+			err = mg.java.CopyAccounts(ctx, mg.platform.data.Accounts())
 		}
 		if err == nil || ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		n.setStatus("STARTING", "taking over what the Java nodes hold: "+err.Error())
+		mg.readiness.setStatus("STARTING", "taking over what the Java nodes hold: "+err.Error())
 		select {
 		case <-time.After(readyPause):
 		case <-ctx.Done():

@@ -11,7 +11,7 @@ import (
 )
 
 // loader is the node as http.Loader, for operators.
-type loader struct{ n *Node }
+type loader struct{ listeners *listeners }
 
 var (
 	_ http.Loader       = loader{}
@@ -20,14 +20,14 @@ var (
 
 // Clients implements http.Loader.
 func (l loader) Clients() []http.Client {
-	f := l.n.clientFront.Load()
+	f := l.listeners.clientFront.Load()
 	if f == nil {
 		return nil
 	}
 	var out []http.Client
 	for _, c := range f.Clients() {
 		out = append(out, http.Client{
-			ID: c.ID, Addr: c.Addr, Port: l.n.cfg.GRPCPort(), Version: c.Version, App: c.App, Tenant: c.Tenant,
+			ID: c.ID, Addr: c.Addr, Port: l.listeners.cfg.GRPCPort(), Version: c.Version, App: c.App, Tenant: c.Tenant,
 			Labels: c.Labels, Since: c.Since, LastActive: c.LastActive,
 		})
 	}
@@ -37,9 +37,9 @@ func (l loader) Clients() []http.Client {
 // Loads implements http.Loader.
 func (l loader) Loads(ctx context.Context) []http.ClientLoad {
 	var out []http.ClientLoad
-	for _, x := range l.n.clients.Loads(ctx) {
+	for _, x := range l.listeners.registry.clients.Loads(ctx) {
 		if x.Serves {
-			out = append(out, http.ClientLoad{Address: l.n.addrOf(x.Node), All: x.All, SDK: x.SDK, Limits: x.Limits, Load: x.Load, Release: x.Release, DiskFree: x.DiskFree})
+			out = append(out, http.ClientLoad{Address: l.listeners.membership.addrOf(x.Node), All: x.All, SDK: x.SDK, Limits: x.Limits, Load: x.Load, Release: x.Release, DiskFree: x.DiskFree})
 		}
 	}
 	return out
@@ -47,30 +47,30 @@ func (l loader) Loads(ctx context.Context) []http.ClientLoad {
 
 // Reset implements http.Loader.
 func (l loader) Reset(id, redirect string) {
-	if f := l.n.clientFront.Load(); f != nil {
+	if f := l.listeners.clientFront.Load(); f != nil {
 		f.Reset(id, grpc.Redirect(redirect))
 	}
 }
 
 // Shrink implements http.Loader.
 func (l loader) Shrink(ctx context.Context, address string, keep int, redirect string) error {
-	id := l.n.store.NodeID()
-	if address != l.n.Self().Address() {
-		if id = l.n.idOf(address); id == "" {
+	id := l.listeners.storage.id()
+	if address != l.listeners.membership.Self().Address() {
+		if id = l.listeners.membership.idOf(address); id == "" {
 			return naming.NotFound("%s is no node of this cluster", address)
 		}
 	}
-	return l.n.clients.Shrink(ctx, id, keep, redirect)
+	return l.listeners.registry.clients.Shrink(ctx, id, keep, redirect)
 }
 
 // front is the node as connections.Front, for the other nodes.
-type front struct{ n *Node }
+type front struct{ listeners *listeners }
 
 // Load implements connections.Front.
 func (f front) Load() connections.Load {
-	out := connections.Load{Load: http.HostLoad(), Limits: f.n.limitRule.now().String(), Release: f.n.release["version"]}
-	out.DiskFree, _ = files.Free(f.n.cfg.DataDir()) // else it is not known
-	if s := f.n.clientFront.Load(); s != nil {
+	out := connections.Load{Load: http.HostLoad(), Limits: f.listeners.limitRule.now().String(), Release: f.listeners.release["version"]}
+	out.DiskFree, _ = files.Free(f.listeners.cfg.DataDir()) // else it is not known
+	if s := f.listeners.clientFront.Load(); s != nil {
 		out.All, out.SDK = s.Count()
 	}
 	return out
@@ -78,7 +78,7 @@ func (f front) Load() connections.Load {
 
 // Shrink implements connections.Front.
 func (f front) Shrink(keep int, redirect string) {
-	if s := f.n.clientFront.Load(); s != nil {
+	if s := f.listeners.clientFront.Load(); s != nil {
 		s.Shrink(keep, grpc.Redirect(redirect))
 	}
 }

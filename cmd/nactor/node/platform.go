@@ -12,16 +12,54 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/configs"
 	"nactor/internal/configs/notify"
+	"nactor/internal/configs/service"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
 	"nactor/persistence/database"
 	"nactor/persistence/records"
 )
 
-// platform keeps what is not about services: configurations, accounts and namespaces.
-type platform interface {
+// platform is configs, accounts and namespaces, in the node's store or in an external database.
+type platform struct {
+	*env
+	storage    *storage
+	membership *membership
+	registry   *registry
+	migration  *migration
+	readiness  *readiness
+	tasks      *tasks
+
+	data     platformData
+	database *database.Store  // nil: the data is in the node's store
+	tellJava *notify.Notifier // of changes in the database; nil: there is none
+	access   *access.Control
+	configs  *service.Service
+}
+
+func (p *platform) start(ctx context.Context) error {
+	if err := p.openData(ctx); err != nil {
+		return err
+	}
+	p.openAccess()
+	if p.database != nil {
+		p.tasks.Go(p.warnOfShippedPassword)
+	}
+	return p.openConfigs()
+}
+
+func (p *platform) stop(context.Context) error {
+	p.tasks.stop()
+	if p.database == nil {
+		return nil
+	}
+	return p.database.Close()
+}
+
+// platformData keeps what is not about services: configurations, accounts and namespaces.
+type platformData interface {
 	Configurations() configs.Store
 	Accounts() auth.Store
 	// Settings returns the switches of own, and the namespaces of the platform.
@@ -30,47 +68,33 @@ type platform interface {
 	reload() error
 }
 
-// syncStore returns when this node shows every write to services, switches and documents that was
-// acknowledged before the call.
-func (n *Node) syncStore(ctx context.Context) error {
-	if n.raft == nil {
-		return nil
-	}
-	if err := records.Barrier(ctx, n.raft); err != nil {
+// sync does the same for what the platform keeps.
+func (p *platform) sync(ctx context.Context) error {
+	if err := p.configs.Sync(ctx); err != nil {
 		return err
 	}
-	return n.settings.Reload(ctx)
+	return errors.Join(p.data.reload(), p.storage.settings.Reload(ctx))
 }
 
-// syncPlatform does the same for what the platform keeps.
-func (n *Node) syncPlatform(ctx context.Context) error {
-	if err := n.configs.Sync(ctx); err != nil {
-		return err
-	}
-	return errors.Join(n.platform.reload(), n.settings.Reload(ctx))
-}
-
-// openPlatform opens the database that is configured, or finds the place for platform data in the node's own
+// openData opens the database that is configured, or finds the place for platform data in the node's own
 // store.
-func (n *Node) openPlatform(ctx context.Context) error {
-	if n.cfg.Storage != settings.External {
-		accounts, err := records.OpenAccounts(n.store)
-		n.platform = embedded{n.store.Configurations(), accounts}
+func (p *platform) openData(ctx context.Context) error {
+	if p.cfg.Storage != settings.External {
+		accounts, err := records.OpenAccounts(p.storage.store)
+		p.data = embedded{p.storage.store.Configurations(), accounts}
 		return err
 	}
-	o := databaseOptions(n.cfg)
-	o.CopyDir, o.Logger, o.Fatal = filepath.Join(n.cfg.DataDir(), "database"), n.logs.Main, n.diskFailed
+	o := databaseOptions(p.cfg)
+	o.CopyDir, o.Logger, o.Fatal = filepath.Join(p.cfg.DataDir(), "database"), p.logs.Main, p.diskFailed
 	db, err := database.Open(ctx, o)
 	if err != nil {
 		return err
 	}
-	n.database = db
-	n.platform = external{n}
-	n.tellJava = notify.New(notify.Config{Nodes: n.javaMembers, Header: n.asServer(), Logger: n.logs.Main})
-	running, stop := context.WithCancel(context.Background())
-	n.wg.Go(func() { db.Run(running) })
-	n.wg.Go(func() { n.tellJava.Run(running) })
-	n.wg.Go(func() { <-n.quit; stop() })
+	p.database = db
+	p.data = external{p}
+	p.tellJava = notify.New(notify.Config{Nodes: p.javaMembers, Header: p.asServer(), Logger: p.logs.Main})
+	p.tasks.Go(func() { db.Run(p.stopping) })
+	p.tasks.Go(func() { p.tellJava.Run(p.stopping) })
 	return nil
 }
 
@@ -80,11 +104,11 @@ func databaseOptions(cfg *settings.Config) database.Options {
 }
 
 // warnOfShippedPassword looks for the administrator that the tables of a Nacos come with.
-func (n *Node) warnOfShippedPassword() {
+func (p *platform) warnOfShippedPassword() {
 	const shipped = "nacos"
-	u, found := n.access.Accounts().User(shipped)
+	u, found := p.access.Accounts().User(shipped)
 	if found && bcrypt.CompareHashAndPassword([]byte(u.Hash), []byte(shipped)) == nil {
-		n.logs.Main.Warn("the administrator nacos in the database has the password that Nacos is shipped with, which everybody knows: change it")
+		p.logs.Main.Warn("the administrator nacos in the database has the password that Nacos is shipped with, which everybody knows: change it")
 	}
 }
 
@@ -101,21 +125,21 @@ func (e embedded) reload() error                                { return e.accou
 
 // external is a database that other nodes use too. They are told at once what this one has written. What they
 // miss, they find by themselves a little later.
-type external struct{ n *Node }
+type external struct{ p *platform }
 
 func (e external) Configurations() configs.Store {
-	return sharedConfigs{e.n.database.Configurations(), e.n}
+	return sharedConfigs{e.p.database.Configurations(), e.p}
 }
-func (e external) Accounts() auth.Store { return sharedAccounts{e.n.database.Accounts(), e.n} }
+func (e external) Accounts() auth.Store { return sharedAccounts{e.p.database.Accounts(), e.p} }
 func (e external) Settings(own naming.Settings) naming.Settings {
-	return sharedSettings{own, e.n.database.Namespaces(), e.n}
+	return sharedSettings{own, e.p.database.Namespaces(), e.p}
 }
 
 func (external) reload() error { return nil }
 
 type sharedConfigs struct {
 	configs.Store
-	n *Node
+	p *platform
 }
 
 // Change implements [configs.Store].
@@ -149,54 +173,54 @@ func (s sharedConfigs) Change(ctx context.Context, names []configs.Name, change 
 	for _, name := range done.Remove {
 		changed = append(append(changed, name), releases[name]...)
 	}
-	s.n.tellOfConfigs(changed)
+	s.p.tellOfConfigs(changed)
 	return err
 }
 
 type sharedAccounts struct {
 	auth.Store
-	n *Node
+	p *platform
 }
 
 // Change implements [auth.Store].
 func (s sharedAccounts) Change(ctx context.Context, c auth.Change) error {
-	return s.n.told(s.Store.Change(ctx, c))
+	return s.p.told(s.Store.Change(ctx, c))
 }
 
 // sharedSettings are the namespaces of the database and the switches of this cluster.
 type sharedSettings struct {
 	naming.Settings
 	all naming.Namespaces
-	n   *Node
+	p   *platform
 }
 
 func (s sharedSettings) Namespaces() []naming.Namespace { return s.all.Namespaces() }
 
 func (s sharedSettings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bool, error) {
 	created, err := s.all.CreateNamespace(ctx, ns)
-	return created, s.n.told(err)
+	return created, s.p.told(err)
 }
 
 func (s sharedSettings) UpdateNamespace(ctx context.Context, ns naming.Namespace) error {
-	return s.n.told(s.all.UpdateNamespace(ctx, ns))
+	return s.p.told(s.all.UpdateNamespace(ctx, ns))
 }
 
 func (s sharedSettings) RemoveNamespace(ctx context.Context, id string) error {
-	return s.n.told(s.all.RemoveNamespace(ctx, id))
+	return s.p.told(s.all.RemoveNamespace(ctx, id))
 }
 
 // javaMembers returns the Java nodes of this cluster, also one that does not answer at the moment.
-func (n *Node) javaMembers() []string {
-	if s := n.live.Load(); s == nil || n.java == nil { // with the services there is who finds them
+func (p *platform) javaMembers() []string {
+	if s := p.registry.live.Load(); s == nil || p.migration.java == nil { // with the services there is who finds them
 		return nil
 	}
-	return slices.DeleteFunc(n.java.listed(), func(address string) bool { return n.java.at(address) == nil })
+	return slices.DeleteFunc(p.migration.java.listed(), func(address string) bool { return p.migration.java.at(address) == nil })
 }
 
 // asServer returns the headers by which Nacos's servers know each other.
-func (n *Node) asServer() http.Header {
-	h := http.Header{"User-Agent": {"Nacos-Server:v" + n.cfg.AsVersion}, "Ophandleip": {n.cfg.IP}}
-	if id := n.cfg.Access.Identity; id.Value != "" {
+func (p *platform) asServer() http.Header {
+	h := http.Header{"User-Agent": {"Nacos-Server:v" + p.cfg.AsVersion}, "Ophandleip": {p.cfg.IP}}
+	if id := p.cfg.Access.Identity; id.Value != "" {
 		h.Set(id.Header, id.Value)
 	}
 	return h
@@ -209,8 +233,8 @@ const databaseInbox = "database"
 const maxTold = 1000
 
 // tellOfConfigs tells all who use the database which configurations this node has changed.
-func (n *Node) tellOfConfigs(names []configs.Name) {
-	n.tellJava.Changed(names...)
+func (p *platform) tellOfConfigs(names []configs.Name) {
+	p.tellJava.Changed(names...)
 	var keys []*actorpb.Key
 	seen := map[configs.Key]bool{}
 	for _, name := range names {
@@ -220,39 +244,39 @@ func (n *Node) tellOfConfigs(names []configs.Name) {
 		}
 	}
 	for some := range slices.Chunk(keys, maxTold) {
-		n.tellNodes(&actorpb.DatabaseChanged{Configurations: some})
+		p.tellNodes(&actorpb.DatabaseChanged{Configurations: some})
 	}
 }
 
 // told tells the other nodes to look at accounts and namespaces, unless a change has failed.
-func (n *Node) told(err error) error {
+func (p *platform) told(err error) error {
 	if err == nil {
-		n.tellNodes(&actorpb.DatabaseChanged{})
+		p.tellNodes(&actorpb.DatabaseChanged{})
 	}
 	return err
 }
 
-func (n *Node) tellNodes(message proto.Message) {
-	ms := n.membership()
+func (p *platform) tellNodes(message proto.Message) {
+	ms := p.membership.gossip()
 	if ms == nil {
 		return
 	}
 	for _, m := range ms.Members().All() {
-		if m.ID != n.store.NodeID() && m.Up() {
-			n.cluster.Send(m.ID, databaseInbox, message)
+		if m.ID != p.storage.id() && m.Up() {
+			p.membership.cluster.Send(m.ID, databaseInbox, message)
 		}
 	}
 }
 
 // databaseChanged takes what another node tells.
-func (n *Node) databaseChanged(_ string, message proto.Message) {
+func (p *platform) databaseChanged(_ string, message proto.Message) {
 	m, ok := message.(*actorpb.DatabaseChanged)
-	if !ok || n.database == nil {
+	if !ok || p.database == nil {
 		return
 	}
 	keys := make([]configs.Key, len(m.Configurations))
 	for i, k := range m.Configurations {
 		keys[i] = configs.Key{Namespace: k.GetNamespace(), Group: k.GetGroup(), DataID: k.GetName()}
 	}
-	n.database.Reread(keys...)
+	p.database.Reread(keys...)
 }

@@ -18,30 +18,30 @@ import (
 )
 
 // readRemoved reads which nodes were removed, and follows it from now on.
-func (n *Node) readRemoved() error {
-	return document.Follow(n.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
+func (s *storage) readRemoved() error {
+	return document.Follow(s.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
 		next, err := voters.DecodeRemoved(value, version)
-		if err == nil && n.removed.Note(next, version) {
-			n.storeWake.Send()
+		if err == nil && s.removed.Note(next, version) {
+			s.peers.wake.Send()
 		}
 		return err
-	}, func(err error) { n.logs.Main.Error("a change in the store is not understood", "err", err) })
+	}, func(err error) { s.logs.Main.Error("a change in the store is not understood", "err", err) })
 }
 
 // removedNodes returns the nodes that were removed permanently.
-func (n *Node) removedNodes() *voters.RemovedNodes {
-	now, _ := n.removed.Newest()
+func (s *storage) removedNodes() *voters.RemovedNodes {
+	now, _ := s.removed.Newest()
 	return now
 }
 
-func (n *Node) isRemoved(id string) bool { return n.removedNodes().Find(id) != nil }
+func (s *storage) isRemoved(id string) bool { return s.removedNodes().Find(id) != nil }
 
 // nextRemoved returns the removed node that this one names in gossip after last, "" for none. There is
 // room for one id, so those that are running take turns.
-func (n *Node) nextRemoved(last string) string {
+func (rp *raftPeers) nextRemoved(last string) string {
 	var ids []string
-	for _, m := range n.membership().Members().All() {
-		if m.Present() && n.isRemoved(m.ID) && !n.known().LastTwo(m.ID) {
+	for _, m := range rp.membership.gossip().Members().All() {
+		if m.Present() && rp.storage.isRemoved(m.ID) && !rp.known().LastTwo(m.ID) {
 			ids = append(ids, m.ID)
 		}
 	}
@@ -53,18 +53,18 @@ func (n *Node) nextRemoved(last string) string {
 
 // expelled tells that this node was removed permanently. Its own store need not know: it hears
 // it from those that are members.
-func (n *Node) expelled() error {
-	if n.parting.Load() > 0 {
+func (rp *raftPeers) expelled() error {
+	if rp.parting.Load() > 0 {
 		return nil
 	}
-	self, by := n.store.NodeID(), ""
-	for _, m := range n.membership().Members().All() {
+	self, by := rp.storage.id(), ""
+	for _, m := range rp.membership.gossip().Members().All() {
 		if m.Present() && m.Removed == self {
 			by = m.Addr()
 		}
 	}
-	switch r := n.removedNodes().Find(self); {
-	case r != nil && !n.known().LastTwo(self): // the other one needs it to commit the removal
+	switch r := rp.storage.removedNodes().Find(self); {
+	case r != nil && !rp.known().LastTwo(self): // the other one needs it to commit the removal
 		by = "an operator did so at " + r.At.Format(time.RFC3339)
 	case by != "":
 		by = "reported by " + by
@@ -82,14 +82,14 @@ func errExpelled(by string) error {
 // of a recovered cluster could serve again whenever the new cluster is out of reach.
 const expelledFile = "removed"
 
-func (n *Node) rememberExpelled() error {
-	return files.Write(filepath.Join(n.cfg.DataDir(), expelledFile), []byte(n.store.NodeID()), 0o600)
+func (s *storage) rememberExpelled() error {
+	return files.Write(filepath.Join(s.cfg.DataDir(), expelledFile), []byte(s.id()), 0o600)
 }
 
 // expelledBefore returns an error if this node was told at an earlier start that it is removed.
-func (n *Node) expelledBefore() error {
-	path := filepath.Join(n.cfg.DataDir(), expelledFile)
-	if id, err := os.ReadFile(path); err != nil || string(id) != n.store.NodeID() {
+func (s *storage) expelledBefore() error {
+	path := filepath.Join(s.cfg.DataDir(), expelledFile)
+	if id, err := os.ReadFile(path); err != nil || string(id) != s.id() {
 		return nil
 	}
 	return errExpelled("recorded in " + path)
@@ -97,39 +97,39 @@ func (n *Node) expelledBefore() error {
 
 // RemoveMembers implements http.Members. What is decided is in the store, and carried out by
 // its leader.
-func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
-	if n.raft == nil {
+func (rp *raftPeers) RemoveMembers(ctx context.Context, names []string) error {
+	if rp.storage.raft == nil {
 		return naming.Invalid("a server on its own has no other members to remove")
 	}
-	known := n.known()
+	known := rp.known()
 	// Only now, while it lives, can the last two part: the other one alone is no majority.
-	goes := len(known.Voters) == 2 || n.java.Lead()
+	goes := len(known.Voters) == 2 || rp.migration.java.Lead()
 	if goes {
-		n.parting.Add(1)
-		defer n.parting.Add(-1)
+		rp.parting.Add(1)
+		defer rp.parting.Add(-1)
 	}
-	spare := func(id string) error { return n.raft.Spare(ctx, id) }
+	spare := func(id string) error { return rp.storage.raft.Spare(ctx, id) }
 	var dead []voters.Removed
 	for _, name := range names {
-		found, err := known.Removable(name, n.store.NodeID(), goes, spare, n.removedNodes(), time.Now())
+		found, err := known.Removable(name, rp.storage.id(), goes, spare, rp.storage.removedNodes(), time.Now())
 		if err != nil {
 			return err
 		}
 		dead = append(dead, found...)
 	}
 	stays := func(v voters.Voter) bool {
-		return !n.isRemoved(v.ID) && !slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
+		return !rp.storage.isRemoved(v.ID) && !slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
 	}
 	if len(known.Voters) == 2 && !slices.ContainsFunc(known.Voters, stays) {
 		return naming.Invalid("nothing was removed: one of the last two members has to stay")
 	}
 	for len(dead) > 0 {
-		now := n.removedNodes()
+		now := rp.storage.removedNodes()
 		value, err := now.With(dead)
 		if err != nil {
 			return fmt.Errorf("remember which nodes were removed: %w", err)
 		}
-		_, err = n.raft.PutDocument(ctx, voters.RemovedDocument, now.Version, value)
+		_, err = rp.storage.raft.PutDocument(ctx, voters.RemovedDocument, now.Version, value)
 		if err == nil {
 			break
 		}
@@ -144,16 +144,16 @@ func (n *Node) RemoveMembers(ctx context.Context, names []string) error {
 		}
 	}
 	for _, d := range dead {
-		n.logs.Main.Warn("an operator has removed a node permanently", "node", d.Address, "id", d.ID)
+		rp.logs.Main.Warn("an operator has removed a node permanently", "node", d.Address, "id", d.ID)
 	}
-	return n.awaitRemoval(ctx, dead)
+	return rp.awaitRemoval(ctx, dead)
 }
 
 // awaitRemoval waits until the store goes on without them.
-func (n *Node) awaitRemoval(ctx context.Context, dead []voters.Removed) error {
+func (rp *raftPeers) awaitRemoval(ctx context.Context, dead []voters.Removed) error {
 	t := time.NewTicker(readyPause / 5)
 	defer t.Stop()
-	for slices.ContainsFunc(n.raft.Peers(), func(v quorum.Server) bool {
+	for slices.ContainsFunc(rp.storage.raft.Peers(), func(v quorum.Server) bool {
 		return slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
 	}) {
 		select {

@@ -16,41 +16,41 @@ import (
 	"nactor/persistence/records"
 )
 
-var _ http.Upgrade = (*Node)(nil)
+var _ http.Upgrade = (*migration)(nil)
 
 // beginning is what services go by before the store has told what the cluster has decided.
-func (n *Node) beginning() naming.Layout {
+func (mg *migration) beginning() naming.Layout {
 	switch {
-	case switchover.Old(n.cfg.AsVersion):
+	case switchover.Old(mg.cfg.AsVersion):
 		return naming.Layout{Serves: naming.V1}
-	case !configured(n.cfg):
+	case !configured(mg.cfg):
 		return naming.Layout{}
 	}
 	return naming.Layout{Serves: naming.V1, DoubleWrite: true}
 }
 
 // configureUpgrade tells the upgrade, whose actors are started already, about this node.
-func (n *Node) configureUpgrade() {
+func (mg *migration) configureUpgrade() {
 	rules := switchover.DefaultRules()
-	rules.Check = n.cfg.UpgradeCheck
-	n.upgrade.Configure(upgrade.Config{
-		Logger: n.logs.Naming, Clock: n.clock, Self: n.store.NodeID(), Process: n.membership().Self().Process, Version: n.cfg.AsVersion,
-		Rules: rules, Without1X: !n.cfg.UpgradeFrom1X, Store: n.raft, Services: n.services.Host, Peers: n.cluster, Place: n.cluster,
-		Topology: n.upgradeTopology, Lacks: n.lacks, Reached: faultPoint,
+	rules.Check = mg.cfg.UpgradeCheck
+	mg.upgrade.Configure(upgrade.Config{
+		Logger: mg.logs.Naming, Clock: mg.registry.clock, Self: mg.storage.id(), Process: mg.membership.gossip().Self().Process, Version: mg.cfg.AsVersion,
+		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.membership.cluster, Place: mg.membership.cluster,
+		Topology: mg.upgradeTopology, Lacks: mg.lacks, Reached: faultPoint,
 		Announce: func(ready *bool, closed bool) {
-			n.membership().Announce(func(self *cluster.Member) { self.Ready, self.Closed = ready, closed })
+			mg.membership.gossip().Announce(func(self *cluster.Member) { self.Ready, self.Closed = ready, closed })
 		},
 	})
 }
 
 // upgradeTopology returns who takes part in the upgrade: who is here, and who is expected
 // back, which are the members of the store.
-func (n *Node) upgradeTopology() *upgrade.Topology {
-	ms := n.membership().Members()
+func (mg *migration) upgradeTopology() *upgrade.Topology {
+	ms := mg.membership.gossip().Members()
 	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity))}
-	voters := n.raft.Peers()
+	voters := mg.storage.raft.Peers()
 	for _, m := range ms.All() {
-		if n.isRemoved(m.ID) {
+		if mg.storage.isRemoved(m.ID) {
 			continue
 		}
 		expected := m.Up()
@@ -64,11 +64,11 @@ func (n *Node) upgradeTopology() *upgrade.Topology {
 			ID: m.ID, Address: m.Addr(), Process: m.Process, Version: m.Version, Status: string(m.Status), Up: m.Up(),
 		}})
 	}
-	t.Members = append(t.Members, n.java.upgradeMembers()...)
+	t.Members = append(t.Members, mg.java.upgradeMembers()...)
 	for _, v := range voters {
-		if ms.Find(v.ID) == nil && !n.isRemoved(v.ID) {
+		if ms.Find(v.ID) == nil && !mg.storage.isRemoved(v.ID) {
 			t.Members = append(t.Members, upgrade.Member{Member: switchover.Member{
-				ID: v.ID, Address: n.httpAddr(v.Addr), Status: "not seen since this node started",
+				ID: v.ID, Address: mg.httpAddr(v.Addr), Status: "not seen since this node started",
 			}})
 		}
 	}
@@ -76,15 +76,15 @@ func (n *Node) upgradeTopology() *upgrade.Topology {
 }
 
 // lacks tells what this node itself waits for before it is ready for 2.0.
-func (n *Node) lacks() []string {
+func (mg *migration) lacks() []string {
 	var out []string
-	if n.java.Lead() {
+	if mg.java.Lead() {
 		out = append(out, "Java nodes lead this cluster")
 	}
-	if waits := n.storeReady(); waits != "" {
+	if waits := mg.storage.storeReady(); waits != "" {
 		out = append(out, waits)
 	}
-	if !n.services.Settled() {
+	if !mg.registry.services.Settled() {
 		out = append(out, "it is taking over services, or handing them over")
 	}
 	return out
@@ -92,20 +92,20 @@ func (n *Node) lacks() []string {
 
 // goAlong takes up what the cluster has decided. A 1.X node waits until the cluster has gone
 // back to 1.X for it.
-func (n *Node) goAlong(ctx context.Context) error {
-	if err := n.upgrade.Begin(ctx); err != nil {
+func (mg *migration) goAlong(ctx context.Context) error {
+	if err := mg.upgrade.Begin(ctx); err != nil {
 		return fmt.Errorf("take up what the cluster has decided: %w", err)
 	}
-	if !switchover.Old(n.cfg.AsVersion) {
+	if !switchover.Old(mg.cfg.AsVersion) {
 		return nil
 	}
 	t := time.NewTicker(readyPause)
 	defer t.Stop()
-	for n.upgrade.Stored().Mode != switchover.V1 {
-		if err := n.tooLate(); err != nil {
+	for mg.upgrade.Stored().Mode != switchover.V1 {
+		if err := mg.tooLate(); err != nil {
 			return err
 		}
-		n.setStatus("STARTING", "the cluster runs as 2.0: waiting for it to go back to 1.X for this node")
+		mg.readiness.setStatus("STARTING", "the cluster runs as 2.0: waiting for it to go back to 1.X for this node")
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -117,19 +117,19 @@ func (n *Node) goAlong(ctx context.Context) error {
 
 // awaitSwitch keeps a new cluster without 1.X from serving before its first decision. Until then it
 // runs by the rules of 1.X, where an operator's change to an ephemeral instance is not stored.
-func (n *Node) awaitSwitch(ctx context.Context) error {
+func (mg *migration) awaitSwitch(ctx context.Context) error {
 	t := time.NewTicker(readyPause / 5)
 	defer t.Stop()
 	var explained time.Time
-	for !n.cfg.UpgradeFrom1X && n.upgrade.State().Epoch == 0 && !n.has1X() {
+	for !mg.cfg.UpgradeFrom1X && mg.upgrade.State().Epoch == 0 && !mg.has1X() {
 		if time.Since(explained) > time.Second {
 			explained = time.Now()
-			n.setStatus("STARTING", n.switchWaitsFor(ctx))
+			mg.readiness.setStatus("STARTING", mg.switchWaitsFor(ctx))
 		}
 		select {
 		case <-t.C:
-		case <-n.ended:
-			return n.Err()
+		case <-mg.ended:
+			return mg.Err()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -138,11 +138,11 @@ func (n *Node) awaitSwitch(ctx context.Context) error {
 }
 
 // switchWaitsFor says why the cluster has not switched to 2.0 yet.
-func (n *Node) switchWaitsFor(ctx context.Context) string {
+func (mg *migration) switchWaitsFor(ctx context.Context) string {
 	const waits = "nacos.core.support.upgrade.from.1x is false: waiting for the cluster to switch to 2.0"
 	ctx, cancel := context.WithTimeout(ctx, readyPause)
 	defer cancel()
-	e, err := n.upgrade.Explain(ctx)
+	e, err := mg.upgrade.Explain(ctx)
 	if err != nil || len(e.WaitsFor) == 0 {
 		return waits
 	}
@@ -150,18 +150,18 @@ func (n *Node) switchWaitsFor(ctx context.Context) string {
 }
 
 // has1X reports whether the cluster has a member of 1.X, and so has to serve by its rules.
-func (n *Node) has1X() bool {
-	return n.java.Lead() || slices.ContainsFunc(n.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Old(m.Version) })
+func (mg *migration) has1X() bool {
+	return mg.java.Lead() || slices.ContainsFunc(mg.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Old(m.Version) })
 }
 
 // tooLate tells why a 1.X node cannot join any more.
-func (n *Node) tooLate() error {
-	if !switchover.Old(n.cfg.AsVersion) {
+func (mg *migration) tooLate() error {
+	if !switchover.Old(mg.cfg.AsVersion) {
 		return nil
 	}
-	closed := n.upgrade.Stored().Closed()
+	closed := mg.upgrade.Stored().Closed()
 	by := ""
-	for _, m := range n.membership().Members().All() {
+	for _, m := range mg.membership.gossip().Members().All() {
 		if m.Up() && m.Closed {
 			closed, by = true, " (says "+m.Addr()+")"
 		}
@@ -170,17 +170,17 @@ func (n *Node) tooLate() error {
 		return nil
 	}
 	return fmt.Errorf("this node presents itself as %s, but the cluster has closed double write%s: it cannot go back to 1.X any more. "+
-		"Start this node without --as-version and %s", n.cfg.AsVersion, by, "nactor.as-version")
+		"Start this node without --as-version and %s", mg.cfg.AsVersion, by, "nactor.as-version")
 }
 
 // by1X reports whether the logic of 1.X is in force here.
-func (n *Node) by1X() bool { return n.mode() == switchover.V1 }
+func (mg *migration) by1X() bool { return mg.mode() == switchover.V1 }
 
-func (n *Node) mode() switchover.Mode {
+func (mg *migration) mode() switchover.Mode {
 	switch {
-	case configured(n.cfg):
-		return n.upgrade.State().Mode
-	case switchover.Old(n.cfg.AsVersion):
+	case configured(mg.cfg):
+		return mg.upgrade.State().Mode
+	case switchover.Old(mg.cfg.AsVersion):
 		return switchover.V1
 	}
 	return switchover.V2
@@ -190,7 +190,7 @@ func (n *Node) mode() switchover.Mode {
 // cluster decide when it is set.
 type doubleWrite struct {
 	*records.Settings
-	n     *Node
+	mg    *migration
 	shown atomic.Pointer[shownSwitches]
 }
 
@@ -204,7 +204,7 @@ const (
 
 // Switches implements naming.Settings.
 func (d *doubleWrite) Switches() *naming.Switches {
-	stored, on := d.Settings.Switches(), d.n.upgrade.State().DoubleWrite
+	stored, on := d.Settings.Switches(), d.mg.upgrade.State().DoubleWrite
 	if stored.DoubleWriteEnabled == on {
 		return stored
 	}
@@ -223,10 +223,10 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 		return d.Settings.SetSwitch(ctx, entry, value, debug)
 	}
 	if !debug { // the response depends on whether double write is closed
-		if err := records.Barrier(ctx, d.n.raft); err != nil {
+		if err := records.Barrier(ctx, d.mg.storage.raft); err != nil {
 			return err
 		}
-		if err := d.n.upgrade.CatchUp(ctx); err != nil {
+		if err := d.mg.upgrade.CatchUp(ctx); err != nil {
 			return naming.Unavailable("this node has not applied the latest decision of the cluster: %w; try again", err)
 		}
 	}
@@ -234,7 +234,7 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 	if err == nil && entry == entryDoubleWrite {
 		err = mistyped(value)
 	}
-	state := d.n.upgrade.State()
+	state := d.mg.upgrade.State()
 	closes := err == nil && !wanted.DoubleWriteEnabled && !state.Closed()
 	switch {
 	case err != nil:
@@ -244,7 +244,7 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 	case entry == entryBatch:
 		// First what may be refused: then nothing has changed. The rest can be tried again.
 		if closes {
-			if err := d.n.upgrade.Close(ctx); err != nil {
+			if err := d.mg.upgrade.Close(ctx); err != nil {
 				return err
 			}
 		}
@@ -254,7 +254,7 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 	case wanted.DoubleWriteEnabled:
 		return nil
 	}
-	return d.n.upgrade.Close(ctx)
+	return d.mg.upgrade.Close(ctx)
 }
 
 // yes and no are the words that Nacos's BooleanUtils knows for either.
@@ -273,39 +273,39 @@ func mistyped(value string) error {
 }
 
 // ExplainUpgrade implements http.Upgrade.
-func (n *Node) ExplainUpgrade(ctx context.Context) (switchover.Explanation, error) {
-	if configured(n.cfg) {
-		e, err := n.upgrade.Explain(ctx)
-		e.Lead = n.java.explain()
+func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation, error) {
+	if configured(mg.cfg) {
+		e, err := mg.upgrade.Explain(ctx)
+		e.Lead = mg.java.explain()
 		return e, err
 	}
-	self, mode := n.Self(), n.mode()
+	self, mode := mg.membership.Self(), mg.mode()
 	return switchover.Explanation{
 		State: switchover.State{Mode: mode, Cause: "a server on its own has nothing to upgrade"}, Phase: switchover.Closed, WaitsFor: []string{},
 		Members: []switchover.MemberExplanation{{
-			ID: n.store.NodeID(), Address: self.Address(), Version: self.Version, Status: "alive", Mode: mode.String(),
-			Reasons: []string{}, Differing: []switchover.Differing{}, Services: int(n.services.Stats().Active),
+			ID: mg.storage.id(), Address: self.Address(), Version: self.Version, Status: "alive", Mode: mode.String(),
+			Reasons: []string{}, Differing: []switchover.Differing{}, Services: int(mg.registry.services.Stats().Active),
 		}},
 	}, nil
 }
 
 // UpgradeMetrics implements http.Upgrade.
-func (n *Node) UpgradeMetrics() http.UpgradeMetrics {
-	state := switchover.State{Mode: n.mode()}
-	all20 := !switchover.Old(n.cfg.AsVersion)
-	if configured(n.cfg) {
-		state = n.upgrade.State()
-		for _, m := range n.upgradeTopology().Members {
+func (mg *migration) UpgradeMetrics() http.UpgradeMetrics {
+	state := switchover.State{Mode: mg.mode()}
+	all20 := !switchover.Old(mg.cfg.AsVersion)
+	if configured(mg.cfg) {
+		state = mg.upgrade.State()
+		for _, m := range mg.upgradeTopology().Members {
 			all20 = all20 && !switchover.Old(m.Version)
 		}
 	}
-	c := n.services.Census()
-	repaired, _ := n.services.Host.Differing()
+	c := mg.registry.services.Census()
+	repaired, _ := mg.registry.services.Host.Differing()
 	return http.UpgradeMetrics{
 		Upgraded: state.Mode == switchover.V2, All20X: all20, DoubleWrite: state.DoubleWrite, DelayTasks: repaired,
 		Services1: c.One.Services, Instances1: c.One.Ephemeral + c.One.Persistent,
 		Services2: c.Two.Services, Instances2: c.Two.Ephemeral + c.Two.Persistent,
-		Subscribers2: n.views.Counts().Subscribers,
+		Subscribers2: mg.registry.views.Counts().Subscribers,
 		OwnServices1: c.Own1.Services, OwnInstances1: c.Own1.Ephemeral + c.Own1.Persistent,
 		Ephemeral2: c.Ephemeral2, Persistent2: c.Persistent2, EphemeralInst2: c.Two.Ephemeral, PersistentInst2: c.Two.Persistent,
 		Only1: c.Only1, Only2: c.Only2,
@@ -313,15 +313,9 @@ func (n *Node) UpgradeMetrics() http.UpgradeMetrics {
 }
 
 // upgradeSettings returns the settings that the front is to show.
-func (n *Node) upgradeSettings() naming.Settings {
-	if !configured(n.cfg) {
-		return n.settings
+func (mg *migration) upgradeSettings() naming.Settings {
+	if !configured(mg.cfg) {
+		return mg.storage.settings
 	}
-	return &doubleWrite{Settings: n.settings, n: n}
-}
-
-// refuses reports whether a node may not become a member of the store: one of 1.X, after
-// double write has been closed, or one that was removed for good.
-func (n *Node) refuses(m *cluster.Member) bool {
-	return n.upgrade.Stored().Closed() && switchover.Old(m.Version) || n.isRemoved(m.ID)
+	return &doubleWrite{Settings: mg.storage.settings, mg: mg}
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,39 @@ import (
 	"nactor/internal/files"
 	"nactor/internal/naming"
 )
+
+// snapshot keeps the ephemeral instances of a standalone node across a restart.
+type snapshot struct {
+	*env
+	storage  *storage
+	registry *registry
+
+	remembered chan struct{} // closed when keepInstances has ended; nil: it never ran
+}
+
+func (sn *snapshot) start(ctx context.Context) error {
+	if configured(sn.cfg) {
+		return nil
+	}
+	if err := sn.registry.load(ctx); err != nil {
+		return err
+	}
+	sn.recall()
+	sn.remembered = make(chan struct{})
+	go sn.keepInstances()
+	return nil
+}
+
+func (sn *snapshot) stop(context.Context) error {
+	if sn.remembered == nil {
+		return nil
+	}
+	<-sn.remembered
+	if sn.Err() != nil {
+		return nil
+	}
+	return sn.remember()
+}
 
 // A standalone server writes its ephemeral instances down for its next start: all of them to InstancesFile when it stops,
 // and changes to ChangesFile as long as it runs, since it may be killed. Release 8325df055b83 reads the first one, and
@@ -99,18 +133,18 @@ func (i *instances) close() {
 	}
 }
 
-func (n *Node) instancesFile(name string) *instances {
-	return &instances{path: filepath.Join(n.cfg.DataDir(), name), services: n.services}
+func (sn *snapshot) instancesFile(name string) *instances {
+	return &instances{path: filepath.Join(sn.cfg.DataDir(), name), services: sn.registry.services}
 }
 
 // keepInstances writes down the ephemeral instances as they change, until the node stops: it may be killed.
-func (n *Node) keepInstances() {
-	defer close(n.remembered)
-	file, failed := n.instancesFile(ChangesFile), false
+func (sn *snapshot) keepInstances() {
+	defer close(sn.remembered)
+	file, failed := sn.instancesFile(ChangesFile), false
 	defer file.close()
 	for {
 		begun := time.Now()
-		err := n.store.Writable() // a full disk is not for this
+		err := sn.storage.store.Writable() // a full disk is not for this
 		if err == nil {
 			err = file.update()
 		}
@@ -118,43 +152,42 @@ func (n *Node) keepInstances() {
 			file.close()
 			_ = os.Remove(file.path) // what it has will not be true for long
 			if !failed {
-				n.logs.Naming.Warn("ephemeral instances are not written down: clients have to register again if this server is killed", "err", err)
+				sn.logs.Naming.Warn("ephemeral instances are not written down: clients have to register again if this server is killed", "err", err)
 			}
 		}
 		failed = err != nil
 		select {
 		case <-time.After(min(max(rememberEvery, rememberPause*time.Since(begun)), rememberLeast)):
-		case <-n.quit:
+		case <-sn.stopping.Done():
 			return
 		}
 	}
 }
 
 // remember writes down the ephemeral instances when the server stops.
-func (n *Node) remember() error {
-	<-n.remembered
-	file := n.instancesFile(InstancesFile)
+func (sn *snapshot) remember() error {
+	file := sn.instancesFile(InstancesFile)
 	defer file.close()
 	if err := file.renew(); err != nil {
 		return fmt.Errorf("write down the ephemeral instances: %w", err)
 	}
-	_ = os.Remove(filepath.Join(n.cfg.DataDir(), ChangesFile)) // it says the same
+	_ = os.Remove(filepath.Join(sn.cfg.DataDir(), ChangesFile)) // it says the same
 	return nil
 }
 
 // recall lists the ephemeral instances again that were there when the server ended, unless they would
 // have expired since. A server starts without them, too.
-func (n *Node) recall() {
-	unfinished, _ := filepath.Glob(filepath.Join(n.cfg.DataDir(), "."+InstancesFile+"*")) // the pattern is sound
+func (sn *snapshot) recall() {
+	unfinished, _ := filepath.Glob(filepath.Join(sn.cfg.DataDir(), "."+InstancesFile+"*")) // the pattern is sound
 	for _, path := range unfinished {
 		_ = os.Remove(path) // it only takes space
 	}
-	n.recallFrom(filepath.Join(n.cfg.DataDir(), InstancesFile))
-	n.recallFrom(filepath.Join(n.cfg.DataDir(), ChangesFile))
+	sn.recallFrom(filepath.Join(sn.cfg.DataDir(), InstancesFile))
+	sn.recallFrom(filepath.Join(sn.cfg.DataDir(), ChangesFile))
 }
 
-func (n *Node) recallFrom(path string) {
-	before := n.views.Counts().Instances
+func (sn *snapshot) recallFrom(path string) {
+	before := sn.registry.views.Counts().Instances
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
@@ -163,16 +196,16 @@ func (n *Node) recallFrom(path string) {
 		defer f.Close()
 		var info fs.FileInfo
 		if info, err = f.Stat(); err == nil && time.Since(info.ModTime()) < naming.DefaultDeleteTimeout {
-			_, err = n.services.Recall(f)
+			_, err = sn.registry.services.Recall(f)
 		}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		err = nil // the server was killed as it wrote, and what it wrote last is lost
 	}
 	if err = errors.Join(err, os.Remove(path)); err != nil {
-		n.logs.Naming.Warn("not all ephemeral instances of before the restart are listed", "err", err)
+		sn.logs.Naming.Warn("not all ephemeral instances of before the restart are listed", "err", err)
 	}
-	if listed := n.views.Counts().Instances - before; listed > 0 {
-		n.logs.Naming.Info("ephemeral instances of before the restart are listed again, until their heartbeats fail to come", "instances", listed)
+	if listed := sn.registry.views.Counts().Instances - before; listed > 0 {
+		sn.logs.Naming.Info("ephemeral instances of before the restart are listed again, until their heartbeats fail to come", "instances", listed)
 	}
 }

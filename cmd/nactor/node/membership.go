@@ -1,0 +1,212 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"nactor/actors/actorpb"
+	"nactor/actors/partitions"
+	"nactor/actors/replication"
+	"nactor/cluster"
+	"nactor/cluster/guard"
+	"nactor/internal/settings"
+)
+
+// membership is the actor system and, in a cluster, gossip and the transport between nodes.
+type membership struct {
+	*env
+	storage   *storage
+	peers     *raftPeers
+	platform  *platform
+	registry  *registry
+	migration *migration
+	listeners *listeners
+
+	cluster *cluster.Cluster
+	remote  *guard.Remote // nil: standalone
+}
+
+func (mb *membership) start(context.Context) error {
+	if configured(mb.cfg) {
+		return mb.join()
+	}
+	if err := mb.cluster.StartStandalone(cluster.Config{Logger: mb.logs.Main}); err != nil {
+		return err
+	}
+	mb.registry.services.Host.Place(mb.cluster.System())
+	return nil
+}
+
+func (mb *membership) stop(ctx context.Context) error { return mb.cluster.Stop(ctx) }
+
+// ports between nodes, as this node advertises them.
+func (mb *membership) self() cluster.Member {
+	return cluster.Member{
+		ID: mb.storage.id(), Host: mb.cfg.IP, HTTPPort: mb.listeners.listener.Addr().(*net.TCPAddr).Port,
+		RemotePort: mb.cfg.RemotePort(), RaftPort: mb.cfg.RaftPort(), SerfPort: mb.cfg.SerfPort(), Version: mb.cfg.AsVersion,
+		Release: mb.release["version"],
+		Full:    mb.storage.store.Writable() != nil,
+		Cluster: mb.storage.clusterID(),
+		Settled: mb.storage.raft.Begun(), // from the first word on: else a new node could make a cluster of its own with those that restart
+	}
+}
+
+// CheckKey is an error when the nodes of a cluster could not trust each other. A server that waits for its
+// ports finds out beforehand.
+func CheckKey(cfg *settings.Config) error {
+	_, err := clusterKey(cfg)
+	return err
+}
+
+// clusterKey returns the key by which the nodes trust each other.
+func clusterKey(cfg *settings.Config) (key guard.Key, err error) {
+	if !configured(cfg) {
+		return key, nil
+	}
+	if cfg.ClusterKey != "" {
+		if key, err = guard.ParseKey(cfg.ClusterKey); err != nil {
+			return key, &SettingsError{err}
+		}
+	}
+	hosts := []string{cfg.IP}
+	for _, p := range slices.Concat(cfg.Peers, cfg.Join) {
+		hosts = append(hosts, p.Host)
+	}
+	if err := guard.CheckKey(key, hosts); err != nil {
+		return key, &SettingsError{err}
+	}
+	return key, nil
+}
+
+// join starts the actors and the membership. The node is not ready afterwards.
+func (mb *membership) join() error {
+	self := mb.self()
+	var err error
+	mb.remote, err = guard.NewRemote(mb.key, guard.Policy{
+		Self: self.RemoteAddr(), Types: actorpb.Wire(), MaxBytes: 64 << 20,
+		Target: func(id string) bool { return strings.HasPrefix(id, cluster.InboxPrefix) },
+		Filter: guard.Filter{Logger: mb.logs.Main},
+	})
+	if err != nil {
+		return err
+	}
+	gossipKey := mb.cfg.GossipKey
+	if gossipKey == nil && !mb.key.IsZero() {
+		gossipKey = mb.key.GossipKey()
+	}
+	inboxes := mb.registry.services.Inboxes()
+	maps.Copy(inboxes, mb.migration.upgrade.Inboxes())
+	inboxes[databaseInbox] = mb.platform.databaseChanged
+	err = mb.cluster.Start(cluster.Config{
+		Logger: mb.logs.Main, Kinds: mb.migration.upgrade.Kinds(), Remote: mb.remote.Options(), Inboxes: inboxes,
+		Gossip: cluster.Gossip{
+			Self: self, Logger: mb.logs.Main, Bind: mb.cfg.BindAddress, Seeds: mb.seeds(), Key: gossipKey,
+			Snapshot: filepath.Join(mb.cfg.DataDir(), "members.snapshot"), Changed: mb.membersChanged, Removed: mb.storage.isRemoved,
+		},
+	})
+	if err != nil {
+		return err
+	}
+	if err := reach(self.RemoteAddr()); err != nil {
+		return err
+	}
+	mb.registry.services.Host.Place(mb.cluster.System())
+	mb.cluster.OnLost(mb.registry.services.Router.Lost)
+	return nil
+}
+
+// reach checks that this node's own address leads to it, as the others will be told.
+func reach(addr string) error {
+	conn, err := net.DialTimeout("tcp", addr, reachTime)
+	if err != nil {
+		return fmt.Errorf("other nodes would not reach this one at %s: %w; set nacos.inetutils.ip-address to an address of this machine that they can use", addr, err)
+	}
+	return conn.Close()
+}
+
+const reachTime = 3 * time.Second
+
+// gossip returns who is here; nil while this node has not joined, or is alone.
+func (mb *membership) gossip() *cluster.Membership { return mb.cluster.Membership() }
+
+// seeds returns the gossip ports of the nodes to join.
+func (mb *membership) seeds() []string {
+	var out []string
+	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
+		out = append(out, net.JoinHostPort(p.Host, strconv.Itoa(p.Port+mb.cfg.SerfPort()-mb.cfg.Port)))
+	}
+	return out
+}
+
+// membersChanged acts on a new state of the membership.
+func (mb *membership) membersChanged(ms *cluster.Members) {
+	if ms.Rival() != nil {
+		return // becomeReady waits whether it is an earlier life; a copy must not speak in this node's name
+	}
+	id := mb.storage.id()
+	ring := ms.Ring()
+	t := partitions.Topology{Owner: ring.Owner}
+	for _, m := range ms.All() {
+		if m.ID == id {
+			t.Process = m.Process
+		}
+		if m.ID != id && (m.Up() || m.Status == cluster.Suspect) {
+			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Doubted: !m.Up()})
+		}
+	}
+	mb.registry.services.Follow(t)
+	mb.migration.upgrade.Changed()
+	mb.migration.bridge.OwnersChanged()
+	mb.peers.wake.Send()
+}
+
+// owners returns the ids of the other nodes that own services.
+func (mb *membership) owners() []string {
+	var ids []string
+	for _, m := range mb.gossip().Members().All() {
+		if m.ID != mb.storage.id() && m.Up() && m.State == cluster.Ready {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// missing returns the listed nodes that are not here, of either make.
+func (mb *membership) missing() []string {
+	var out []string
+	ms := mb.gossip().Members()
+	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
+		if m := ms.At(p.String()); (m == nil || !m.Up()) && mb.migration.java.at(p.String()) == nil {
+			out = append(out, p.String())
+		}
+	}
+	return out
+}
+
+// alone reports whether no other node is here.
+func (mb *membership) alone() bool {
+	for _, m := range mb.gossip().Members().All() {
+		if m.ID != mb.storage.id() && m.Up() {
+			return false
+		}
+	}
+	return true
+}
+
+// heirs reports whether there are nodes that may take over what this one owns: others that are
+// not about to stop too.
+func (mb *membership) heirs() bool {
+	for _, m := range mb.gossip().Members().All() {
+		if m.ID != mb.storage.id() && m.State != cluster.Leaving && (m.Up() || m.Status == cluster.Suspect) {
+			return true
+		}
+	}
+	return false
+}
