@@ -57,6 +57,7 @@ var layers = map[string]string{
 	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/naming",
 	"internal/migrate":     "internal",
 
+	"internal/configs/notify":          "internal/configs/. internal/nacosclient",
 	"internal/migrate/bridge/services": "internal/naming",
 	"internal/migrate/bridge/texts":    "internal/configs",
 }

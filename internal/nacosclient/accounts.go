@@ -34,7 +34,7 @@ func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, perm
 	if err := errors.Join(err, form.Close()); err != nil {
 		return err
 	}
-	answer, err := c.do(ctx, http.MethodPost, statementsPath, nil, form.FormDataContentType(), body.Bytes())
+	answer, err := c.Do(ctx, http.MethodPost, statementsPath, nil, form.FormDataContentType(), body.Bytes())
 	if err != nil {
 		return err
 	}

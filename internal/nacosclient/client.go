@@ -4,6 +4,7 @@ package nacosclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -33,6 +34,11 @@ type Options struct {
 	Patience time.Duration
 	// Stale lets a node that is not ready return the contents that it has, which may lack changes.
 	Stale bool
+	// HTTP sends the requests, so that short-lived clients can share connections. The default is a
+	// connection pool of the client's own, without a proxy.
+	HTTP *http.Client
+	// MaxResponse limits the size of a response body in bytes; 0: 64 MiB.
+	MaxResponse int
 }
 
 // Client asks one server. Its methods may be called at the same time.
@@ -40,7 +46,6 @@ type Client struct {
 	base    string
 	name    string
 	options Options
-	http    *http.Client
 	reached atomic.Bool // it has answered
 	ahead   atomic.Int64
 }
@@ -55,9 +60,6 @@ const (
 	writing = 64
 )
 
-// maxAnswer bounds what is read of one answer.
-const maxAnswer = 64 << 20
-
 // New returns a client of the server at "host:port" or at a URL. It connects when it is asked.
 func New(server string, o Options) *Client {
 	server = strings.TrimSuffix(server, "/")
@@ -66,16 +68,12 @@ func New(server string, o Options) *Client {
 	}
 	server = strings.TrimSuffix(server, contextPath)
 	_, name, _ := strings.Cut(server, "://")
-	if o.Timeout == 0 {
-		o.Timeout = 30 * time.Second
+	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
+	o.MaxResponse = cmp.Or(o.MaxResponse, 64<<20)
+	if o.HTTP == nil {
+		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writing, IdleConnTimeout: 30 * time.Second}}
 	}
-	return &Client{
-		base:    server + contextPath,
-		name:    name,
-		options: o,
-		// No proxy: this very server is meant.
-		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writing, IdleConnTimeout: 30 * time.Second}},
-	}
+	return &Client{base: server + contextPath, name: name, options: o}
 }
 
 // With returns a client that sends a header more. It shares the connections.
@@ -83,7 +81,7 @@ func (c *Client) With(name, value string) *Client {
 	o := c.options
 	o.Header = http.Header{name: {value}}
 	maps.Copy(o.Header, c.options.Header)
-	return &Client{base: c.base, name: c.name, options: o, http: c.http}
+	return &Client{base: c.base, name: c.name, options: o}
 }
 
 // Name returns the host and port of the server, for people.
@@ -111,11 +109,11 @@ func (c *Client) compareClocks(ahead time.Duration) {
 const slowAnswer = time.Second
 
 // Close ends the connections that are kept for the next request.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() { c.options.HTTP.CloseIdleConnections() }
 
 // Get returns the body of a successful answer.
 func (c *Client) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
-	return c.do(ctx, http.MethodGet, path, query, "", nil)
+	return c.Do(ctx, http.MethodGet, path, query, "", nil)
 }
 
 // Post sends a value as JSON and returns the body of a successful answer.
@@ -124,29 +122,31 @@ func (c *Client) Post(ctx context.Context, path string, value any) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	return c.do(ctx, http.MethodPost, path, nil, "application/json", body)
+	return c.Do(ctx, http.MethodPost, path, nil, "application/json", body)
 }
 
 // PutJSON sends a JSON text in place of what is there, and returns the body of a successful answer.
 func (c *Client) PutJSON(ctx context.Context, path string, text []byte) ([]byte, error) {
-	return c.do(ctx, http.MethodPut, path, nil, "application/json", text)
+	return c.Do(ctx, http.MethodPut, path, nil, "application/json", text)
 }
 
 // Form sends values as a form and returns the body of a successful answer.
 func (c *Client) Form(ctx context.Context, method, path string, values url.Values) ([]byte, error) {
-	return c.do(ctx, method, path, nil, "application/x-www-form-urlencoded", []byte(values.Encode()))
+	return c.Do(ctx, method, path, nil, "application/x-www-form-urlencoded", []byte(values.Encode()))
 }
 
 // Send sends values in the address and returns the body of a successful answer. Nacos from 1.4.4 on does not
 // read those of services and instances in the body of a POST.
 func (c *Client) Send(ctx context.Context, method, path string, values url.Values) ([]byte, error) {
-	return c.do(ctx, method, path, values, "", nil)
+	return c.Do(ctx, method, path, values, "", nil)
 }
 
 // retryInterval is how long to wait before a request is repeated.
 const retryInterval = 250 * time.Millisecond
 
-func (c *Client) do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
+// Do sends a request to a path below /nacos and returns the body of a 200 response. Any other status
+// is a [Refusal], and a transport error is a [NoAnswer].
+func (c *Client) Do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
 	give := time.Now().Add(c.options.Patience)
 	for {
 		answer, err := c.once(ctx, method, path, query, contentType, body)
@@ -195,7 +195,7 @@ func (c *Client) once(ctx context.Context, method, path string, query url.Values
 			req.Header.Set("Authorization", "Bearer "+token)
 		}
 	}
-	resp, err := c.http.Do(req)
+	resp, err := c.options.HTTP.Do(req)
 	if err != nil {
 		return nil, c.noAnswer(late(ctx, err))
 	}
@@ -204,18 +204,18 @@ func (c *Client) once(ctx context.Context, method, path string, query url.Values
 		c.compareClocks(time.Until(date))
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(progress{resp.Body, func() { silence.Reset(c.options.Timeout) }}, maxAnswer+1))
+	answer, err := io.ReadAll(io.LimitReader(progress{resp.Body, func() { silence.Reset(c.options.Timeout) }}, int64(c.options.MaxResponse)+1))
 	if err != nil {
 		return nil, c.noAnswer(late(ctx, err))
 	}
-	if len(answer) > maxAnswer {
-		return nil, fmt.Errorf("the server at %s: %w", c.name, errTooLarge)
+	if len(answer) > c.options.MaxResponse {
+		return nil, fmt.Errorf("the server at %s: %w (more than %d bytes)", c.name, errTooLarge, c.options.MaxResponse)
 	}
 	if c.options.Denied != nil && (resp.StatusCode == http.StatusForbidden || resp.StatusCode == http.StatusUnauthorized) {
 		c.options.Denied()
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(answer)}
+		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(answer), Header: resp.Header}
 	}
 	return answer, nil
 }
@@ -244,7 +244,7 @@ func late(ctx context.Context, err error) error {
 	return err
 }
 
-var errTooLarge = fmt.Errorf("an answer has more than %d bytes", maxAnswer)
+var errTooLarge = errors.New("the response is too large")
 
 // ask reads a JSON answer into v.
 func (c *Client) ask(ctx context.Context, path string, query url.Values, v any) error {
@@ -289,6 +289,7 @@ type Refusal struct {
 	Server, Path string
 	Status       int
 	Reason       string
+	Header       http.Header
 }
 
 func (e *Refusal) Error() string {

@@ -12,7 +12,7 @@ func TestAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const behind, step = time.Minute, 70 * time.Millisecond
 		c := New("late:8848", Options{})
-		c.http.Transport = lateClock(behind)
+		c.options.HTTP.Transport = lateClock(behind)
 		time.Sleep(time.Second / 2)
 		for begin := time.Now(); time.Since(begin) < 5*time.Second; time.Sleep(step) {
 			if _, err := c.Get(t.Context(), "/", nil); err != nil {

@@ -125,7 +125,7 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], rule
 		if err != nil {
 			return nil, err
 		}
-		answer, err := c.do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
+		answer, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
 		if isUnknown(err) {
 			return nil, fmt.Errorf("the server at %s is no Nactor, or an older one: %w", c.name, err)
 		}

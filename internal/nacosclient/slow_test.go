@@ -35,11 +35,11 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 func TestSlowAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New("slow:8848", Options{})
-		c.http.Transport = slowLine{}
+		c.options.HTTP.Transport = slowLine{}
 		if answer, err := c.Get(t.Context(), "/", nil); err != nil || string(answer) != "xxxxxxx" {
 			t.Errorf("a slow answer: %q, %v", answer, err)
 		}
-		c.http.Transport = slowLine{stalls: true}
+		c.options.HTTP.Transport = slowLine{stalls: true}
 		if _, err := c.Get(t.Context(), "/", nil); err == nil || !strings.Contains(err.Error(), "it said nothing for too long") {
 			t.Errorf("one that stands still: %v", err)
 		}

@@ -2,8 +2,6 @@ package notify
 
 import (
 	"context"
-	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/internal/nacosclient"
 	"nactor/internal/wake"
 )
 
@@ -197,26 +196,13 @@ func (n *Notifier) tell(ctx context.Context, address string, name configs.Name) 
 	if tag := name.Variant.Tag(); tag != "" {
 		q.Set("tag", tag)
 	}
-	u := url.URL{Scheme: "http", Host: address, Path: "/nacos/v1/cs/communication/dataChange", RawQuery: q.Encode()}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
-	if err != nil {
-		return err
-	}
-	if n.cfg.Header != nil {
-		req.Header = n.cfg.Header.Clone()
-	}
-	req.Header.Set("lastModified", strconv.FormatInt(time.Now().UnixMilli(), 10))
+	header := http.Header{}
+	maps.Copy(header, n.cfg.Header)
+	header.Set("lastModified", strconv.FormatInt(time.Now().UnixMilli(), 10))
 	if name.Variant == configs.Beta {
-		req.Header.Set("isBeta", "true")
+		header.Set("isBeta", "true")
 	}
-	resp, err := n.client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 200))
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("status %d: %s", resp.StatusCode, text)
-	}
+	java := nacosclient.New(address, nacosclient.Options{Header: header, HTTP: &n.client})
+	_, err := java.Get(ctx, "/v1/cs/communication/dataChange", q)
 	return err
 }

@@ -1,13 +1,11 @@
 package distro
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -27,7 +25,6 @@ const maxAnswer = 512 << 20
 // Client has what all calls to the Java nodes of a cluster share. The zero value is that of a
 // cluster with Nacos's defaults.
 type Client struct {
-	ContextPath   string // "": /nacos
 	IdentityKey   string // nacos.core.auth.server.identity.key; "": none
 	IdentityValue string
 	Token         string        // of an administrator, for where clients have to sign in; "": none
@@ -51,8 +48,6 @@ func (c *Client) header() http.Header {
 	return h
 }
 
-func (c *Client) contextPath() string { return cmp.Or(c.ContextPath, "/nacos") }
-
 func (c *Client) timeout() time.Duration { return cmp.Or(c.Timeout, 30*time.Second) }
 
 // Catalog returns a client that reads the services of the node at address.
@@ -66,15 +61,6 @@ type Node struct {
 	client  *Client
 }
 
-// StatusError is an answer of a Java node with a status other than 200.
-type StatusError struct {
-	Status int
-	Text   string
-	Header http.Header
-}
-
-func (e *StatusError) Error() string { return fmt.Sprintf("status %d: %.200s", e.Status, e.Text) }
-
 // DescriptionPath is where every node of Nactor describes its HTTP API, to everybody and also while it starts. Java nodes have
 // nothing there. Nodes of all releases are told apart from Java nodes by it, so it stays.
 const DescriptionPath = "/v1/openapi.yaml"
@@ -82,7 +68,7 @@ const DescriptionPath = "/v1/openapi.yaml"
 // IsNactor reports whether the node is none of Java but one of ours, of whatever release.
 func (n *Node) IsNactor(ctx context.Context) (bool, error) {
 	_, err := n.call(ctx, http.MethodGet, DescriptionPath, nil, nil)
-	if refusal, ok := errors.AsType[*StatusError](err); ok && refusal.Status != http.StatusServiceUnavailable {
+	if refusal, ok := errors.AsType[*nacosclient.Refusal](err); ok && refusal.Status != http.StatusServiceUnavailable {
 		return false, nil
 	}
 	return err == nil, err
@@ -244,7 +230,7 @@ func (n *Node) core(ctx context.Context, method, path string, body, answer any) 
 		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
 	}
 	if wrapped.Code != 200 && wrapped.Code != 0 {
-		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, &StatusError{Status: wrapped.Code, Text: wrapped.Message})
+		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.Refusal{Server: n.Address, Path: path, Status: wrapped.Code, Reason: wrapped.Message})
 	}
 	if answer == nil {
 		return nil
@@ -255,53 +241,26 @@ func (n *Node) core(ctx context.Context, method, path string, body, answer any) 
 	return nil
 }
 
-func (n *Node) call(ctx context.Context, method, path string, query url.Values, body any) (_ []byte, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
+// call sends a request over the shared connections, with value as its JSON body unless it is nil.
+func (n *Node) call(ctx context.Context, method, path string, query url.Values, value any) (_ []byte, err error) {
+	var contentType string
+	var body []byte
+	if value != nil {
+		contentType = "application/json;charset=UTF-8"
+		if body, err = json.Marshal(value); err != nil {
+			return nil, fmt.Errorf("%s %s: %w", method, path, err)
 		}
-	}()
-	ctx, cancel := context.WithTimeout(ctx, n.client.timeout())
-	defer cancel()
-	var content io.Reader
-	if body != nil {
-		b, err := json.Marshal(body)
-		if err != nil {
-			return nil, err
-		}
-		content = bytes.NewReader(b)
 	}
 	c := n.client
-	u := url.URL{Scheme: "http", Host: n.Address, Path: c.contextPath() + path, RawQuery: query.Encode()}
-	req, err := http.NewRequestWithContext(ctx, method, u.String(), content)
+	// The timeout covers the whole call, even while a response trickles in.
+	ctx, cancel := context.WithTimeout(ctx, c.timeout())
+	defer cancel()
+	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, direct), MaxResponse: maxAnswer}
+	response, err := nacosclient.New(n.Address, o).Do(ctx, method, path, query, contentType, body)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
-	if body != nil {
-		req.Header.Set("Content-Type", "application/json;charset=UTF-8")
-	}
-	for name, values := range c.header() {
-		req.Header[name] = values
-	}
-	sender := c.HTTP
-	if sender == nil {
-		sender = direct
-	}
-	res, err := sender.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("read the answer: %w", err)
-	case len(b) > maxAnswer:
-		return nil, fmt.Errorf("the answer is larger than %d bytes", maxAnswer)
-	case res.StatusCode != http.StatusOK:
-		return nil, &StatusError{res.StatusCode, string(b), res.Header}
-	}
-	return b, nil
+	return response, nil
 }
 
 // direct uses no proxy: these very nodes are meant.

@@ -1,7 +1,6 @@
 package distro_test
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
 )
 
 // A Java node that stands still must not hold up whoever asks it.
@@ -18,7 +18,8 @@ func TestSilentNode(t *testing.T) {
 	defer s.Close()
 	defer close(end)
 	c := &distro.Client{Timeout: 10 * time.Millisecond}
-	if _, err := c.Node(s.Listener.Addr().String()).Datums(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+	_, err := c.Node(s.Listener.Addr().String()).Datums(t.Context())
+	if _, ok := errors.AsType[*nacosclient.NoAnswer](err); !ok {
 		t.Errorf("it ends with %v", err)
 	}
 }

@@ -12,7 +12,10 @@ import (
 	"nactor/internal/naming"
 )
 
-const switchesPath = "/v1/ns/operator/switches"
+const (
+	contextPath  = "/nacos"
+	switchesPath = "/v1/ns/operator/switches"
+)
 
 // Switches returns the switches of the node. Those that it does not know have their defaults.
 func (n *Node) Switches(ctx context.Context) (*naming.Switches, error) {
@@ -93,8 +96,8 @@ type pausing struct {
 	Limited map[string]int `json:"limitedUrlMap"`
 }
 
-func (p *pausing) pause(c *Client, refused string) {
-	p.resume(c)
+func (p *pausing) pause(refused string) {
+	p.resume()
 	if p.Limited == nil {
 		p.Limited = map[string]int{}
 	}
@@ -104,21 +107,21 @@ func (p *pausing) pause(c *Client, refused string) {
 	}
 	p.Check = false
 	for _, path := range comparisons {
-		p.Limited[c.contextPath()+path] = http.StatusNotFound
+		p.Limited[contextPath+path] = http.StatusNotFound
 	}
 	if refused != RefuseNothing {
-		p.Limited[c.contextPath()+refused] = http.StatusServiceUnavailable
+		p.Limited[contextPath+refused] = http.StatusServiceUnavailable
 	}
 }
 
-func (p *pausing) resume(c *Client) {
+func (p *pausing) resume() {
 	if p.Limited[paused] == 0 {
 		return
 	}
 	p.Check = p.Limited[paused] == judged
 	delete(p.Limited, paused)
 	for _, path := range append([]string{RefuseQueries, RefuseInstances}, comparisons...) {
-		delete(p.Limited, c.contextPath()+path)
+		delete(p.Limited, contextPath+path)
 	}
 }
 
@@ -127,13 +130,13 @@ func (p *pausing) resume(c *Client) {
 // its own: it forgets them when it is started again. An operator who sets a switch of the cluster meanwhile gives it
 // all switches of a paused node.
 func (n *Node) Pause(ctx context.Context, refused string) error {
-	_, err := n.change(ctx, func(p *pausing) { p.pause(n.client, refused) })
+	_, err := n.change(ctx, func(p *pausing) { p.pause(refused) })
 	return err
 }
 
 // Resume has a paused node serve as before, and reports whether it was paused.
 func (n *Node) Resume(ctx context.Context) (bool, error) {
-	return n.change(ctx, func(p *pausing) { p.resume(n.client) })
+	return n.change(ctx, func(p *pausing) { p.resume() })
 }
 
 func (n *Node) change(ctx context.Context, do func(*pausing)) (changed bool, err error) {
@@ -168,7 +171,7 @@ func (n *Node) change(ctx context.Context, do func(*pausing)) (changed bool, err
 // PausedSwitches returns switches with which a node that starts is paused from the beginning, and refuses [RefuseInstances].
 func (c *Client) PausedSwitches() []byte {
 	p := pausing{Check: true}
-	p.pause(c, RefuseInstances)
+	p.pause(RefuseInstances)
 	text, _ := json.Marshal(p) // it has nothing that cannot be written
 	return text
 }

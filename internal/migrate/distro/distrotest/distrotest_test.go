@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/test/proctest"
 )
@@ -35,8 +36,8 @@ func wait(t *testing.T, what string, ok func() bool) {
 
 // How a member answers reports decides whether it is responsible for services.
 func TestMemberStates(t *testing.T) {
-	refusal := &distro.StatusError{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
-	broken := &distro.StatusError{Status: http.StatusInternalServerError}
+	refusal := &nacosclient.Refusal{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
+	broken := &nacosclient.Refusal{Status: http.StatusInternalServerError}
 	for _, c := range []struct {
 		name, before string
 		errs         []error
@@ -46,7 +47,7 @@ func TestMemberStates(t *testing.T) {
 		{"an error makes it responsible", distro.StateDown, []error{broken}, distro.StateSuspicious},
 		{"the fourth error in a row", distro.StateUp, []error{broken, broken, broken, broken}, distro.StateDown},
 		{"errors with an answer between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
-		{"an old version stays what it was", distro.StateUp, []error{&distro.StatusError{Status: http.StatusNotFound}}, distro.StateUp},
+		{"an old version stays what it was", distro.StateUp, []error{&nacosclient.Refusal{Status: http.StatusNotFound}}, distro.StateUp},
 		{"nobody is there", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
 		{"an observer", distro.StateUp, []error{refusal}, distro.StateDown},
 	} {

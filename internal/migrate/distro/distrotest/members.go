@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
 )
 
 // takeReport notes that a member is up, whoever says so.
@@ -54,7 +55,7 @@ func (n *Node) report() func() {
 
 // fail draws Java's conclusion from how a member has answered.
 func fail(m *distro.Member, err error) {
-	status, answered := errors.AsType[*distro.StatusError](err)
+	status, answered := errors.AsType[*nacosclient.Refusal](err)
 	switch {
 	case err == nil:
 		m.State, m.Failed = distro.StateUp, 0

@@ -32,7 +32,7 @@ func Survey(ctx context.Context, c *distro.Client, address string) ([]Member, er
 	ask, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	listed, err := c.Node(address).Nodes(ask)
-	if _, refused := errors.AsType[*distro.StatusError](err); refused {
+	if _, refused := errors.AsType[*nacosclient.Refusal](err); refused {
 		if m := look(ctx, c, address); m.later() {
 			return []Member{m}, nil // Nacos 3 has no such list any more
 		}

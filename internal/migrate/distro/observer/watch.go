@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
 )
 
 // Kind is what is at a listed address.
@@ -87,7 +88,7 @@ func (o *Observer) lookAt(ctx context.Context, address string) Seat {
 		return s
 	}
 	members, err := o.Client.Node(address).Nodes(ctx)
-	var refusal *distro.StatusError
+	var refusal *nacosclient.Refusal
 	switch {
 	case err == nil, errors.As(err, &refusal) && refusal.Status == http.StatusForbidden:
 		s.Kind, s.Members = Java, members
@@ -106,17 +107,12 @@ func (o *Observer) lookAt(ctx context.Context, address string) Seat {
 
 // storeAt returns what a node of ours says of its store, "" when it does not know the question.
 func (o *Observer) storeAt(ctx context.Context, address string) (StoreState, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/nacos"+StorePath, nil)
-	if err != nil {
+	body, err := nacosclient.New(address, nacosclient.Options{HTTP: o.HTTP}).Get(ctx, StorePath, nil)
+	if _, unreachable := errors.AsType[*nacosclient.NoAnswer](err); unreachable {
 		return "", err
 	}
-	res, err := o.HTTP.Do(req)
-	if err != nil {
-		return "", err
-	}
-	defer res.Body.Close()
 	var answer struct{ Data struct{ Store StoreState } }
-	if res.StatusCode != http.StatusOK || json.NewDecoder(res.Body).Decode(&answer) != nil {
+	if err != nil || json.Unmarshal(body, &answer) != nil {
 		return "", nil
 	}
 	return answer.Data.Store, nil
