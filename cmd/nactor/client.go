@@ -55,7 +55,7 @@ func (c *client) form(ctx context.Context, method, path string, values url.Value
 // explain tells who is refused what to do.
 func (c *client) explain(err error) error {
 	var refusal *api.Refusal
-	if errors.As(err, &refusal) && refusal.Server == c.Name() && refusal.Status == http.StatusForbidden && refusal.Path != signInPath {
+	if errors.As(err, &refusal) && refusal.Server == c.Name() && refusal.Status == http.StatusForbidden {
 		return fmt.Errorf("the server at %s refuses this (%.500s): sign in as an administrator with nactor login --server %s", c.Name(), refusal.Reason, c.server)
 	}
 	return err

@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,8 +21,6 @@ import (
 	api "nactor/internal/nacosclient"
 	"nactor/internal/textfile"
 )
-
-const signInPath = "/v1/auth/users/login"
 
 func loginCommand() *cobra.Command {
 	var server target
@@ -51,17 +47,9 @@ func loginCommand() *cobra.Command {
 }
 
 func signIn(ctx context.Context, c *client, user, password string, out io.Writer) error {
-	body, err := c.form(ctx, http.MethodPost, signInPath, url.Values{"username": {user}, "password": {password}})
+	session, err := c.Login(ctx, user, password)
 	if err != nil {
 		return err
-	}
-	var session struct {
-		AccessToken string
-		TokenTTL    int
-		GlobalAdmin bool
-	}
-	if err := json.Unmarshal(body, &session); err != nil || session.AccessToken == "" {
-		return fmt.Errorf("the server at %s sent no token: is it a Nacos server?", c.Name())
 	}
 	if err := keepToken(session.AccessToken, c.Name()); err != nil {
 		return err

@@ -175,14 +175,13 @@ func read(text string) (metrics map[string]float64, release string) {
 func (m *member) tryShipped(ctx context.Context, server string) {
 	stranger := nacosclient.New(server, nacosclient.Options{Timeout: askTime})
 	defer stranger.Close()
-	_, err := stranger.Form(ctx, http.MethodPost, "/v1/auth/users/login", url.Values{"username": {"nacos"}, "password": {"nacos"}})
-	m.shippedUser = err == nil
+	m.shippedUser = stranger.HasDefaultPassword(ctx)
 	if m.SignIn != "true" {
 		return
 	}
 	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
 	forger := nacosclient.New(server, nacosclient.Options{Timeout: askTime, Token: func() string { return token }})
 	defer forger.Close()
-	_, err = forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
+	_, err := forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
 	m.shippedKey = err == nil
 }

@@ -2,7 +2,6 @@ package nacos
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -90,16 +89,9 @@ func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
 	}
 	stranger := api.New(s.options.URL, s.asking) // Nacos takes whoever shows a good token, whatever the password
 	defer stranger.Close()
-	body, err := stranger.Form(ctx, http.MethodPost, "/v1/auth/users/login", url.Values{"username": {s.options.User}, "password": {s.options.Password}})
+	session, err := stranger.Login(ctx, s.options.User, s.options.Password)
 	if err != nil {
 		return 0, fmt.Errorf("sign in as %s: %w", s.options.User, err)
-	}
-	var session struct {
-		AccessToken string
-		TokenTTL    int
-	}
-	if err := json.Unmarshal(body, &session); err != nil || session.AccessToken == "" {
-		return 0, fmt.Errorf("sign in as %s: the answer has no token", s.options.User)
 	}
 	s.token.Store(&session.AccessToken)
 	return max(time.Duration(session.TokenTTL)*time.Second/2, 10*time.Second), nil

@@ -281,7 +281,7 @@ func (p *preflight) checkConfigurations() {
 	}
 	stranger := nacosclient.New(p.java[0], nacosclient.Options{Timeout: askTime}) // whoever shows a token is signed in by any password
 	defer stranger.Close()
-	if _, err := stranger.Form(p.ctx, "POST", "/v1/auth/users/login", url.Values{"username": {"nacos"}, "password": {"nacos"}}); err == nil {
+	if stranger.HasDefaultPassword(p.ctx) {
 		p.add("administrator", Note, "the user nacos has the password that Nacos was shipped with", "change it: Nactor takes over all users as they are")
 	}
 	const found = "clients have to sign in"
