@@ -54,7 +54,7 @@ var layers = map[string]string{
 	"internal/settings":    "internal/auth internal/logging internal/textfile internal/tlsport",
 	"internal/backup":      "internal/auth internal/backup internal/configs internal/naming internal/textfile",
 	"internal/grpc":        "internal/auth internal/budget internal/configs internal/grpc internal/naming",
-	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/naming",
+	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
 	"internal/migrate":     "internal",
 
 	"internal/configs/notify":          "internal/configs/. internal/nacosclient",

@@ -1,5 +1,6 @@
-// Package nacosclient asks a running server over HTTP: Nactor, or Nacos from 1.4 to 3. It reads all that
-// a server keeps, and sees to it that another Nactor has it.
+// Package nacosclient is the client of Nactor and of Nacos 1.4 to 3: HTTP requests (client.go), gRPC
+// connections (grpc.go) and login (login.go). The other files use them to read all data of a server
+// and to write it to another.
 package nacosclient
 
 import (
@@ -190,10 +191,8 @@ func (c *Client) once(ctx context.Context, method, path string, query url.Values
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
 	}
-	if c.options.Token != nil {
-		if token := c.options.Token(); token != "" {
-			req.Header.Set("Authorization", "Bearer "+token)
-		}
+	if token := c.token(); token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := c.options.HTTP.Do(req)
 	if err != nil {
@@ -211,13 +210,26 @@ func (c *Client) once(ctx context.Context, method, path string, query url.Values
 	if len(answer) > c.options.MaxResponse {
 		return nil, fmt.Errorf("the server at %s: %w (more than %d bytes)", c.name, errTooLarge, c.options.MaxResponse)
 	}
-	if c.options.Denied != nil && (resp.StatusCode == http.StatusForbidden || resp.StatusCode == http.StatusUnauthorized) {
-		c.options.Denied()
+	if resp.StatusCode == http.StatusForbidden || resp.StatusCode == http.StatusUnauthorized {
+		c.denied()
 	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(answer), Header: resp.Header}
 	}
 	return answer, nil
+}
+
+func (c *Client) token() string {
+	if c.options.Token == nil {
+		return ""
+	}
+	return c.options.Token()
+}
+
+func (c *Client) denied() {
+	if c.options.Denied != nil {
+		c.options.Denied()
+	}
 }
 
 // progress tells of each part that passes.

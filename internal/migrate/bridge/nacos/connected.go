@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
@@ -39,7 +40,7 @@ func (p *connected) lane(i int) *lane[[]*naming.Instance] {
 		if len(p.lanes) == 0 {
 			changed = p.changed
 		}
-		l := newLane(func(ctx context.Context) (*conn, error) { return p.server.dial(ctx, nil) }, p.say, changed)
+		l := newLane(func(ctx context.Context) (*api.Conn, error) { return p.server.dial(ctx, nil) }, p.say, changed)
 		p.lanes = append(p.lanes, l)
 		p.wg.Go(func() { l.run(p.ctx) })
 	}
@@ -106,7 +107,7 @@ next:
 }
 
 // say registers the instances of a service over a connection.
-func (p *connected) say(c *conn, key naming.Key, all []*naming.Instance) error {
+func (p *connected) say(c *api.Conn, key naming.Key, all []*naming.Instance) error {
 	err := p.register(c, key, all)
 	if err == nil && time.Now().Before(p.parked) {
 		err = p.server.unpark(p.ctx, key, all)
@@ -114,24 +115,24 @@ func (p *connected) say(c *conn, key naming.Key, all []*naming.Instance) error {
 	return err
 }
 
-func (p *connected) register(c *conn, key naming.Key, all []*naming.Instance) error {
+func (p *connected) register(c *api.Conn, key naming.Key, all []*naming.Instance) error {
 	list := make([]instance, len(all))
 	for i, in := range all {
 		list[i] = p.server.instanceOf(key, in)
 	}
 	switch {
 	case len(all) == 0:
-		return c.ask("InstanceRequest", struct {
+		return c.Request("InstanceRequest", struct {
 			about
 			Instance instance `json:"instance"`
 		}{aboutService(key, "deregisterInstance"), instance{Ephemeral: true}}, nil)
 	case p.server.batches:
-		return c.ask("BatchInstanceRequest", struct {
+		return c.Request("BatchInstanceRequest", struct {
 			about
 			Instances []instance `json:"instances"`
 		}{aboutService(key, "batchRegisterInstance"), list}, nil)
 	}
-	return c.ask("InstanceRequest", struct {
+	return c.Request("InstanceRequest", struct {
 		about
 		Instance instance `json:"instance"`
 	}{aboutService(key, "registerInstance"), list[0]}, nil)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/wake"
 )
@@ -19,8 +20,8 @@ const (
 // lane is a connection over which something is said about services: what a client publishes there, or that it wants to be told of them.
 // It is said again after each loss of the connection, until it is forgotten.
 type lane[Fact any] struct {
-	dial func(context.Context) (*conn, error)
-	say  func(*conn, naming.Key, Fact) error
+	dial func(context.Context) (*api.Conn, error)
+	say  func(*api.Conn, naming.Key, Fact) error
 	// changed is called when there is a connection, with nil, and when there is none, with the reason.
 	changed func(error)
 
@@ -38,7 +39,7 @@ type fact[Fact any] struct {
 	err     error
 }
 
-func newLane[Fact any](dial func(context.Context) (*conn, error), say func(*conn, naming.Key, Fact) error, changed func(error)) *lane[Fact] {
+func newLane[Fact any](dial func(context.Context) (*api.Conn, error), say func(*api.Conn, naming.Key, Fact) error, changed func(error)) *lane[Fact] {
 	return &lane[Fact]{dial: dial, say: say, changed: changed, facts: map[naming.Key]*fact[Fact]{}, todo: map[naming.Key]bool{}, wake: wake.New()}
 }
 
@@ -136,14 +137,13 @@ func (l *lane[Fact]) run(ctx context.Context) {
 		l.mu.Unlock()
 		l.changed(nil)
 		l.talk(c)
-		why := context.Cause(c.ended)
-		c.close(why)
-		l.changed(why)
+		c.Close()
+		l.changed(c.Err())
 	}
 }
 
 // talk says what is to be said until the connection ends.
-func (l *lane[Fact]) talk(c *conn) {
+func (l *lane[Fact]) talk(c *api.Conn) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	free := make(chan struct{}, talking)
@@ -154,7 +154,7 @@ func (l *lane[Fact]) talk(c *conn) {
 		case <-l.wake:
 		case <-retry.C:
 			l.retry()
-		case <-c.ended.Done():
+		case <-c.Done():
 			return
 		}
 		for {
@@ -165,8 +165,8 @@ func (l *lane[Fact]) talk(c *conn) {
 			free <- struct{}{}
 			wg.Go(func() {
 				err := l.say(c, key, x)
-				if isRefused(err, codeUnregistered) { // for ever, over this connection
-					c.end(err)
+				if api.HasCode(err, api.CodeUnregistered) { // for ever, over this connection
+					c.Abort(err)
 				}
 				l.said(key, f, changes, err)
 				<-free

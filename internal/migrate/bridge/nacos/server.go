@@ -43,7 +43,10 @@ type Server struct {
 	dates    bool // it tells when a persistent instance was last registered
 }
 
-const grpcOffset = 1000
+const (
+	grpcOffset = 1000
+	answerTime = 5 * time.Second // timeout of a request
+)
 
 // New returns a server that nothing is known of yet.
 func New(o Options) (*Server, error) {
@@ -75,11 +78,13 @@ func (s *Server) currentToken() string {
 	return ""
 }
 
-func (s *Server) header() map[string]string {
-	if t := s.currentToken(); t != "" {
-		return map[string]string{"accessToken": t}
+// dial opens a gRPC connection. pushed may be nil.
+func (s *Server) dial(ctx context.Context, pushed func(kind string, body []byte)) (*api.Conn, error) {
+	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", Pushed: pushed})
+	if err != nil {
+		return nil, fmt.Errorf("connect to the gRPC port of the other server, %s: %w", s.grpcAddress, err)
 	}
-	return nil
+	return c, nil
 }
 
 // SignIn signs in, if somebody has to, and returns when that is to be done again.
@@ -118,9 +123,9 @@ func (s *Server) Begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer c.close(context.Canceled)
+	defer c.Close()
 	// A request that nobody carries out tells whether this kind is known.
-	s.batches = !isRefused(c.ask("BatchInstanceRequest", map[string]any{"namespace": "public", "groupName": "g", "serviceName": "s", "type": "none"}, nil), codeNoHandler)
+	s.batches = !api.HasCode(c.Request("BatchInstanceRequest", map[string]any{"namespace": "public", "groupName": "g", "serviceName": "s", "type": "none"}, nil), api.CodeNoHandler)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
@@ -57,7 +58,7 @@ func (w *subscriber) open(namespace string) *lane[bool] {
 			w.listed(namespace, push.ServiceInfo, true)
 		}
 	}
-	l := newLane(func(ctx context.Context) (*conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
+	l := newLane(func(ctx context.Context) (*api.Conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
 		if err == nil {
 			w.mu.Lock()
 			maps.DeleteFunc(w.newest, func(key naming.Key, _ int64) bool { return key.Namespace == namespace })
@@ -100,9 +101,9 @@ func (w *subscriber) listed(namespace string, info serviceInfo, pushed bool) {
 	w.told.Listed(key, all)
 }
 
-func (w *subscriber) subscribe(c *conn, key naming.Key, follow bool) error {
+func (w *subscriber) subscribe(c *api.Conn, key naming.Key, follow bool) error {
 	var answer struct{ ServiceInfo serviceInfo }
-	err := c.ask("SubscribeServiceRequest", struct {
+	err := c.Request("SubscribeServiceRequest", struct {
 		about
 		Subscribe bool   `json:"subscribe"`
 		Clusters  string `json:"clusters"`

@@ -1,4 +1,4 @@
-package nacos
+package nacosclient
 
 import (
 	"context"
@@ -18,46 +18,53 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"nactor/internal/grpc/grpcpb"
-	"nactor/internal/wake"
 )
 
 const (
-	answerTime = 5 * time.Second // for an answer
 	setupTime  = 5 * time.Second // until a new connection is known to the server
 	setupPause = 20 * time.Millisecond
 	// aliveEvery is how often a connection is tried out: a server that stands still does not close it.
 	aliveEvery = 3 * time.Second
-
-	maxMessage = 64 << 20
 )
 
-// Errors of a server that does not know a connection, a request, or a token.
+// Error codes of gRPC responses.
 const (
-	codeUnregistered = 301
-	codeNoHandler    = 302
+	CodeUnregistered = 301 // the server does not know the connection
+	CodeNoHandler    = 302 // the server does not know the request type
 	codeDenied       = 403
 )
 
-// refused is an answer that is an error.
-type refused struct {
+// responseError is a gRPC response that reports a failure.
+type responseError struct {
 	code    int
 	message string
 }
 
-func (e *refused) Error() string { return fmt.Sprintf("it answers %d: %.300s", e.code, e.message) }
+func (e *responseError) Error() string {
+	return fmt.Sprintf("it answers %d: %.300s", e.code, e.message)
+}
 
-func isRefused(err error, code int) bool {
-	r, ok := errors.AsType[*refused](err)
+// HasCode reports whether err is a gRPC response with the given error code.
+func HasCode(err error, code int) bool {
+	r, ok := errors.AsType[*responseError](err)
 	return ok && r.code == code
 }
 
-// conn is one client of 2.x, as the server sees it.
-type conn struct {
+// DialOptions configure a [Conn].
+type DialOptions struct {
+	Address       string // host:port of the gRPC port
+	TLS           bool
+	ClientVersion string // the server lists the connection under it
+	// Pushed, if set, receives the server's pushes one at a time. It must return soon.
+	Pushed func(kind string, body []byte)
+}
+
+// Conn is a gRPC connection of a 2.x naming client. It does not reconnect.
+type Conn struct {
+	client *Client
 	cc     *grpc.ClientConn
 	stream grpc.ClientStream
-	header func() map[string]string
 	pushed func(kind string, body []byte)
-	denied wake.Signal
 
 	sending sync.Mutex // held while something is sent over the stream
 	wg      sync.WaitGroup
@@ -65,30 +72,31 @@ type conn struct {
 	end     context.CancelCauseFunc
 }
 
-// dial connects to the gRPC port of a server, and returns when it takes registrations. pushed is called with what the server
-// sends by itself, one message after the other; it must return soon.
-func (s *Server) dial(ctx context.Context, pushed func(kind string, body []byte)) (*conn, error) {
+// Dial opens a connection that lasts until ctx ends, and returns once the server accepts requests
+// over it. The client's Token, Denied, Timeout and MaxResponse options apply.
+func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 	security := insecure.NewCredentials()
-	if s.options.TLS {
+	if o.TLS {
 		security = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
 	}
-	cc, err := grpc.NewClient("passthrough:///"+s.grpcAddress, grpc.WithTransportCredentials(security), grpc.WithNoProxy(),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessage), grpc.MaxCallSendMsgSize(maxMessage)))
+	limit := c.options.MaxResponse
+	cc, err := grpc.NewClient("passthrough:///"+o.Address, grpc.WithTransportCredentials(security), grpc.WithNoProxy(),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(limit), grpc.MaxCallSendMsgSize(limit)))
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{cc: cc, header: s.header, pushed: pushed, denied: s.Denied}
-	c.ended, c.end = context.WithCancelCause(ctx)
-	if err := c.begin(); err != nil {
-		c.close(err)
-		return nil, fmt.Errorf("connect to the gRPC port of the other server, %s: %w", s.grpcAddress, err)
+	conn := &Conn{client: c, cc: cc, pushed: o.Pushed}
+	conn.ended, conn.end = context.WithCancelCause(ctx)
+	if err := conn.begin(o.ClientVersion); err != nil {
+		conn.Close()
+		return nil, err
 	}
-	return c, nil
+	return conn, nil
 }
 
-func (c *conn) begin() error {
+func (c *Conn) begin(clientVersion string) error {
 	// A request first: the stream belongs to the connection that this one makes.
-	if err := c.ask("ServerCheckRequest", struct{}{}, nil); err != nil {
+	if err := c.Request("ServerCheckRequest", struct{}{}, nil); err != nil {
 		return err
 	}
 	var err error
@@ -97,18 +105,18 @@ func (c *conn) begin() error {
 		return err
 	}
 	if err := c.send("ConnectionSetupRequest", map[string]any{
-		"clientVersion": "Nactor-Bridge:v1", "tenant": "", "labels": map[string]string{"source": "sdk", "module": "naming"}, "abilityTable": struct{}{},
+		"clientVersion": clientVersion, "tenant": "", "labels": map[string]string{"source": "sdk", "module": "naming"}, "abilityTable": struct{}{},
 	}); err != nil {
 		return err
 	}
 	c.wg.Go(c.receive)
 	// Not every version says when it knows the connection.
 	for late := time.Now().Add(setupTime); ; {
-		err := c.ask("HealthCheckRequest", struct{}{}, nil)
+		err := c.Request("HealthCheckRequest", struct{}{}, nil)
 		if err == nil {
 			break
 		}
-		if _, starting := errors.AsType[*refused](err); !starting || time.Now().After(late) {
+		if _, starting := errors.AsType[*responseError](err); !starting || time.Now().After(late) {
 			return err
 		}
 		select {
@@ -121,23 +129,32 @@ func (c *conn) begin() error {
 	return nil
 }
 
-// close ends the connection and waits for its goroutines.
-func (c *conn) close(why error) {
-	c.end(why)
+// Done is closed when the connection has ended. It must still be closed.
+func (c *Conn) Done() <-chan struct{} { return c.ended.Done() }
+
+// Err returns why the connection has ended, or nil.
+func (c *Conn) Err() error { return context.Cause(c.ended) }
+
+// Abort ends the connection with an error, without waiting.
+func (c *Conn) Abort(why error) { c.end(why) }
+
+// Close ends the connection and waits for its goroutines.
+func (c *Conn) Close() {
+	c.end(context.Canceled)
 	c.cc.Close()
 	c.wg.Wait()
 }
 
 // stayAlive ends the connection when the server does not answer any more.
-func (c *conn) stayAlive() {
+func (c *Conn) stayAlive() {
 	t := time.NewTicker(aliveEvery)
 	defer t.Stop()
 	for {
 		select {
 		case <-t.C:
-			err := c.ask("HealthCheckRequest", struct{}{}, nil)
+			err := c.Request("HealthCheckRequest", struct{}{}, nil)
 			if status.Code(err) == codes.DeadlineExceeded { // it may stand still for a moment, and what is registered would go with the connection
-				err = c.ask("HealthCheckRequest", struct{}{}, nil)
+				err = c.Request("HealthCheckRequest", struct{}{}, nil)
 			}
 			if err != nil {
 				c.end(err)
@@ -149,9 +166,9 @@ func (c *conn) stayAlive() {
 	}
 }
 
-// receive answers what the server sends. It may ask to connect again, elsewhere, to have as many clients as others. The bridge stays: what it has
-// registered would be missing for a moment.
-func (c *conn) receive() {
+// receive answers what the server sends. A request to reconnect elsewhere, for load balancing, is
+// acknowledged but ignored: registered instances would be missing for a moment.
+func (c *Conn) receive() {
 	for {
 		m := &grpcpb.Payload{}
 		if err := c.stream.RecvMsg(m); err != nil {
@@ -174,13 +191,17 @@ func (c *conn) receive() {
 	}
 }
 
-func (c *conn) frame(kind string, value any) (*grpcpb.Payload, error) {
+func (c *Conn) frame(kind string, value any) (*grpcpb.Payload, error) {
 	body, err := json.Marshal(value)
-	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind, Headers: c.header()}, Body: &anypb.Any{Value: body}}, err
+	metadata := &grpcpb.Metadata{Type: kind}
+	if token := c.client.token(); token != "" {
+		metadata.Headers = map[string]string{"accessToken": token}
+	}
+	return &grpcpb.Payload{Metadata: metadata, Body: &anypb.Any{Value: body}}, err
 }
 
 // send sends a message over the stream.
-func (c *conn) send(kind string, value any) error {
+func (c *Conn) send(kind string, value any) error {
 	m, err := c.frame(kind, value)
 	if err != nil {
 		return err
@@ -190,13 +211,13 @@ func (c *conn) send(kind string, value any) error {
 	return c.stream.SendMsg(m)
 }
 
-// ask sends a request and reads the answer into answer, unless that is nil.
-func (c *conn) ask(kind string, request, answer any) error {
+// Request sends a request and reads the answer into answer, unless that is nil.
+func (c *Conn) Request(kind string, request, answer any) error {
 	m, err := c.frame(kind, request)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.ended, answerTime)
+	ctx, cancel := context.WithTimeout(c.ended, c.client.options.Timeout)
 	defer cancel()
 	reply := &grpcpb.Payload{}
 	if err := c.cc.Invoke(ctx, "/Request/request", m, reply); err != nil {
@@ -211,10 +232,10 @@ func (c *conn) ask(kind string, request, answer any) error {
 		return fmt.Errorf("read a %s: %w", reply.GetMetadata().GetType(), err)
 	}
 	if result.ErrorCode == codeDenied {
-		c.denied.Send()
+		c.client.denied()
 	}
 	if result.ResultCode != 200 {
-		return &refused{result.ErrorCode, result.Message}
+		return &responseError{result.ErrorCode, result.Message}
 	}
 	if answer == nil {
 		return nil
