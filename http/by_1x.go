@@ -35,7 +35,7 @@ func (r *request) unknown(key naming.Key, in142 error) error {
 func (r *request) java() bool {
 	agent := r.agent()
 	_, v, _ := bytes.Cut(agent, []byte(":v"))
-	return bytes.HasPrefix(agent, []byte("Nacos-Java-Client")) && !parseVersion(string(v)).less(version{1, 0, 0})
+	return bytes.HasPrefix(agent, []byte("Nacos-Java-Client")) && naming.ParseNacosVersion(string(v)).Major >= 1
 }
 
 // list142 answers a list as Nacos 1.4.2. A check for whether there is anybody gets an empty

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -102,29 +101,5 @@ func pushable(agent []byte, sw *naming.Switches) bool {
 		return false
 	}
 	_, version, _ := bytes.Cut(agent, []byte(":v"))
-	return !parseVersion(string(version)).less(parseVersion(least))
-}
-
-// version is major, minor, patch.
-type version [3]int
-
-func (v version) less(o version) bool { return slices.Compare(v[:], o[:]) < 0 }
-
-// parseVersion reads as many leading numbers as there are; "" is 0.0.0.
-func parseVersion(s string) (v version) {
-	for i := range v {
-		part := s
-		if n := strings.IndexAny(s, ".-_/;:"); n >= 0 {
-			part, s = s[:n], s[n+1:]
-		} else {
-			s = ""
-		}
-		for _, c := range []byte(part) {
-			if c < '0' || c > '9' || v[i] > 1e6 {
-				break
-			}
-			v[i] = v[i]*10 + int(c-'0')
-		}
-	}
-	return v
+	return !naming.ParseNacosVersion(string(version)).Less(naming.ParseNacosVersion(least))
 }

@@ -8,6 +8,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // From 2.5 on Nacos lists the releases of configurations for tags nowhere, but its history tells of them.
@@ -25,12 +26,8 @@ type release struct{ ID, PublishType, GrayName string }
 
 // keepsHistoryOfTags reports whether a Nacos before 3.0 has these entries.
 func (c *Client) keepsHistoryOfTags(ctx context.Context) bool {
-	major, minor := 0, 0
 	state, err := c.State(ctx)
-	if err == nil {
-		_, err = fmt.Sscanf(state.Version, "%d.%d", &major, &minor)
-	}
-	return err == nil && (major > 2 || major == 2 && minor >= 5)
+	return err == nil && naming.ParseNacosVersion(state.Version).AtLeast(2, 5)
 }
 
 // releasesFor returns entries of a history that tells of releases for tags.

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
+
+	"nactor/internal/naming"
 )
 
 // Mode is the logic that a cluster goes by.
@@ -107,19 +108,7 @@ func Decode(b []byte) (State, error) {
 
 // Old reports whether a Nacos version is below 2.0. One that is not known is not: Nacos
 // downgrades by it, and so whenever it has not heard of a member yet.
-func Old(version string) bool {
-	n, ok := major(version)
-	return ok && n < 2
-}
+func Old(version string) bool { return naming.ParseNacosVersion(version).Before(2, 0) }
 
 // known reports whether a version tells 1.X from 2.X.
-func known(version string) bool {
-	_, ok := major(version)
-	return ok
-}
-
-func major(version string) (int, bool) {
-	s, _, _ := strings.Cut(version, ".")
-	n, err := strconv.Atoi(s)
-	return n, err == nil
-}
+func known(version string) bool { return naming.ParseNacosVersion(version).Known }

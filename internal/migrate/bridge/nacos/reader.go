@@ -125,7 +125,7 @@ func (s *Server) Instances(ctx context.Context, namespace string) (map[naming.Ke
 	var list []service
 	var page struct{ Data struct{ PageItems []service } }
 	path, into := "/v1/ns/catalog/services", any(&list)
-	if !before(s.Version(), 3, 0) {
+	if !naming.ParseNacosVersion(s.Version()).Before(3, 0) {
 		path, into = "/v3/admin/ns/service/list", &page
 	}
 	body, err := s.Get(ctx, path, url.Values{"withInstances": {"true"}, "pageNo": {"1"}, "pageSize": {mostServices}, "namespaceId": {namespace}})

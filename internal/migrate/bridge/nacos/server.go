@@ -13,6 +13,7 @@ import (
 	"time"
 
 	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/wake"
 )
 
@@ -112,11 +113,12 @@ func (s *Server) Begin(ctx context.Context) error {
 		return err
 	}
 	s.version.Store(&state.Version)
-	if s.Live = s.Client; !before(state.Version, 3, 0) {
+	version := naming.ParseNacosVersion(state.Version) // an unknown one counts as new
+	if s.Live = s.Client; !version.Before(3, 0) {
 		s.Live = s.Live3()
 	}
-	s.gives, s.dates = !before(state.Version, 2, 3), !before(state.Version, 2, 2)
-	if s.OverHTTP = before(state.Version, 2, 0); s.OverHTTP {
+	s.gives, s.dates = !version.Before(2, 3), !version.Before(2, 2)
+	if s.OverHTTP = version.Before(2, 0); s.OverHTTP {
 		return nil
 	}
 	c, err := s.dial(ctx, nil)
@@ -135,13 +137,4 @@ func (s *Server) Version() string {
 		return *v
 	}
 	return ""
-}
-
-// before reports whether a version of Nacos is older than major.minor. One that cannot be read is new.
-func before(version string, major, minor int) bool {
-	var a, b int
-	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n != 2 {
-		return false
-	}
-	return a < major || a == major && b < minor
 }

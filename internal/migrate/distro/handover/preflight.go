@@ -14,6 +14,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 )
 
 // Level says what a finding means for whoever wants to replace the nodes of a cluster.
@@ -122,10 +123,10 @@ func (p *preflight) checkVersions() bool {
 			continue
 		}
 		versions[m.Version] = true
-		switch {
-		case strings.HasPrefix(m.Version, "1.4."):
-		case strings.HasPrefix(m.Version, "2.0.") && !p.upgraded(m.Address):
-		case strings.HasPrefix(m.Version, "1."):
+		switch v := naming.ParseNacosVersion(m.Version); {
+		case v.Major == 1 && v.Minor == 4:
+		case v.Major == 2 && v.Minor == 0 && !p.upgraded(m.Address):
+		case v.Major == 1:
 			p.add("version", Stop, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
 			return false
 		default:
@@ -266,7 +267,7 @@ func (p *preflight) checkConfigurations() {
 		p.add("configurations", Note, count+" and the users, which the Java nodes keep in themselves",
 			"the Java nodes answer for them until the last one is replaced; Nactor copies them all the time")
 		for _, m := range p.members {
-			if strings.HasPrefix(m.Version, "1.4.") && m.Version >= "1.4.6" {
+			if v := naming.ParseNacosVersion(m.Version); v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
 				p.add("way back", Note, "Nacos "+m.Version+" does not start while it keeps no configurations in itself, as when it comes back",
 					"to go back, put the nacos-server.jar of Nacos 1.4.5 into target/ first")
 				break

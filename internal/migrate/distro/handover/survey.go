@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 )
 
 // Member is a listed node, and who was found there.
@@ -87,7 +87,7 @@ func read(ctx context.Context, c *nacosclient.Client, path string, v any) error 
 
 // later reports whether a Java node is of 3.0 or later.
 func (m Member) later() bool {
-	return m.Version != "" && !m.Ours && !strings.HasPrefix(m.Version, "1.") && !strings.HasPrefix(m.Version, "2.")
+	return m.Version != "" && !m.Ours && !naming.ParseNacosVersion(m.Version).Before(3, 0)
 }
 
 // Java returns the Java nodes that answer.
