@@ -1,17 +1,13 @@
 package auth
 
 import (
-	"bytes"
-	"crypto/hmac"
-	"crypto/sha256"
-	"crypto/sha512"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"strings"
 	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 )
 
 // Refusal is why a request is refused, in Nacos's words: its console and its clients know them.
@@ -85,77 +81,46 @@ type Claims struct {
 	Expires time.Time
 }
 
-// The first part of every token: {"alg":"HS256"}.
-const tokenHeader = "eyJhbGciOiJIUzI1NiJ9"
-
-var encoding = base64.RawURLEncoding
-
 // Sign returns a token, a JWT that every node with the same key accepts, Java's too.
 func (s Secret) Sign(c Claims) string {
-	user, err := json.Marshal(c.User)
+	t := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.RegisteredClaims{Subject: c.User, ExpiresAt: jwt.NewNumericDate(c.Expires)})
+	delete(t.Header, "typ") // Java Nacos issues tokens without it
+	token, err := t.SignedString([]byte(s))
 	if err != nil {
-		panic(err) // a string has a JSON form
+		panic(err) // HMAC accepts any key, and these claims always marshal
 	}
-	body := tokenHeader + "." + encoding.EncodeToString(fmt.Appendf(nil, `{"sub":%s,"exp":%d}`, user, c.Expires.Unix()))
-	return body + "." + encoding.EncodeToString(s.sum(sha256.New, body))
+	return token
 }
 
-func (s Secret) sum(algorithm func() hash.Hash, body string) []byte {
-	m := hmac.New(algorithm, s)
-	m.Write([]byte(body))
-	return m.Sum(nil)
-}
+// maxToken bounds the JSON that an unauthenticated caller can make the server decode: the parser
+// reads the claims before it checks the signature. Real tokens have 100 to 500 bytes.
+const maxToken = 4 << 10
+
+// parser checks format and signature only. Verify checks the claims, at the caller's time.
+var parser = jwt.NewParser(jwt.WithValidMethods([]string{"HS256", "HS384", "HS512"}), jwt.WithoutClaimsValidation())
 
 // Verify returns what a token says. Errors: [ErrTokenInvalid], also for one that would never
 // expire, and [ErrTokenExpired].
 func (s Secret) Verify(token string, now time.Time) (Claims, error) {
-	end := strings.LastIndexByte(token, '.')
-	if end < 0 {
+	if len(token) > maxToken {
 		return Claims{}, ErrTokenInvalid
 	}
-	head, payload, ok := strings.Cut(token[:end], ".")
-	algorithm := s.algorithm(head)
-	if !ok || algorithm == nil {
+	var c jwt.RegisteredClaims
+	_, err := parser.ParseWithClaims(token, &c, s.keyFor)
+	switch {
+	case err != nil, c.Subject == "", c.ExpiresAt == nil, c.ExpiresAt.Unix() > 1e12:
 		return Claims{}, ErrTokenInvalid
-	}
-	signature, err := encoding.DecodeString(token[end+1:])
-	if err != nil || !hmac.Equal(signature, s.sum(algorithm, token[:end])) {
-		return Claims{}, ErrTokenInvalid
-	}
-	var claims struct {
-		Sub string   `json:"sub"`
-		Exp *float64 `json:"exp"`
-	}
-	text, err := encoding.DecodeString(payload)
-	if err != nil || json.Unmarshal(text, &claims) != nil || claims.Sub == "" || claims.Exp == nil || *claims.Exp > 1e12 {
-		return Claims{}, ErrTokenInvalid
-	}
-	c := Claims{User: claims.Sub, Expires: time.Unix(int64(*claims.Exp), 0)}
-	if !now.Before(c.Expires) {
+	case !now.Before(c.ExpiresAt.Time):
 		return Claims{}, ErrTokenExpired
 	}
-	return c, nil
+	return Claims{User: c.Subject, Expires: c.ExpiresAt.Time}, nil
 }
 
-// algorithm returns the one that a token's first part names, if the key is long enough for it.
-// Newer versions of Nacos choose it by the length of the key.
-func (s Secret) algorithm(head string) func() hash.Hash {
-	if head == tokenHeader {
-		return sha256.New
+// keyFor returns the key if it is long enough for the token's algorithm. Newer versions of Nacos
+// choose the algorithm by the length of the key.
+func (s Secret) keyFor(t *jwt.Token) (any, error) {
+	if m, ok := t.Method.(*jwt.SigningMethodHMAC); !ok || m != jwt.SigningMethodHS256 && len(s) < m.Hash.Size() {
+		return nil, ErrTokenInvalid
 	}
-	text, err := encoding.DecodeString(head)
-	var header struct{ Alg string }
-	if err != nil || json.Unmarshal(bytes.TrimSpace(text), &header) != nil {
-		return nil
-	}
-	for _, a := range []struct {
-		name string
-		hash func() hash.Hash
-		size int
-	}{{"HS256", sha256.New, sha256.Size}, {"HS384", sha512.New384, sha512.Size384}, {"HS512", sha512.New, sha512.Size}} {
-		if header.Alg == a.name && len(s) >= a.size {
-			return a.hash
-		}
-	}
-	return nil
+	return []byte(s), nil
 }

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
@@ -13,6 +14,12 @@ import (
 
 // A key of Nacos's form: 68 characters and one that Java's decoder passes over.
 const key69 = "Kx7Qm2ZtR9vLp4WcJ8nBf3HsYd6GaUe1TiOrVwXqNyMkDzPbSjCgFhEuAlK5o0I7q2XRa"
+
+// Tokens that jjwt 0.11.2, the library of Java Nacos, issued with key69.
+const (
+	javaHS256 = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJuYWNvcyIsImV4cCI6MTgwMDAwMDAwMX0._oMsp1HD99kKE3ifhi5qaDSH5RUMklM_DMM68h0U8lI"
+	javaHS384 = "eyJhbGciOiJIUzM4NCJ9.eyJzdWIiOiJuYWNvcyIsImV4cCI6MTgwMDAwMDAwMX0.hyNx0ZH2Z3uTXvwy7ljJJFyGHii6Zo9t33gRoS2XQ0oVYkefoL0rQDIz_YZ2uG7D"
+)
 
 func secret(t testing.TB) Secret {
 	t.Helper()
@@ -48,14 +55,17 @@ func TestParseSecret(t *testing.T) {
 
 func TestTokens(t *testing.T) {
 	s, now := secret(t), time.Unix(1_800_000_000, 0)
+	encoding := base64.RawURLEncoding
 	make := func(algorithm func() hash.Hash, head, payload string) string {
 		body := encoding.EncodeToString([]byte(head)) + "." + encoding.EncodeToString([]byte(payload))
-		return body + "." + encoding.EncodeToString(s.sum(algorithm, body))
+		mac := hmac.New(algorithm, s)
+		mac.Write([]byte(body))
+		return body + "." + encoding.EncodeToString(mac.Sum(nil))
 	}
 	const claims = `{"sub":"nacos","exp":1800000001}`
 	good := s.Sign(Claims{"nacos", now.Add(time.Second)})
-	if want := make(sha256.New, `{"alg":"HS256"}`, claims); good != want {
-		t.Errorf("%s\nis not what a Java node issues:\n%s", good, want)
+	if good != javaHS256 {
+		t.Errorf("%s\nis not what a Java node issues:\n%s", good, javaHS256)
 	}
 	other := append(Secret{}, s...)
 	other[0]++
@@ -64,7 +74,7 @@ func TestTokens(t *testing.T) {
 		want        error
 	}{
 		{"good", good, nil},
-		{"HS384", make(sha512.New384, `{"alg":"HS384"}`, claims), nil},
+		{"HS384", javaHS384, nil},
 		{"HS512 needs a longer key", make(sha512.New, `{"alg":"HS512"}`, claims), ErrTokenInvalid},
 		{"with a type", make(sha256.New, `{"typ":"JWT","alg":"HS256"}`, claims), nil},
 		{"another algorithm than it says", make(sha512.New384, `{"alg":"HS256"}`, claims), ErrTokenInvalid},
@@ -73,6 +83,13 @@ func TestTokens(t *testing.T) {
 		{"expired", s.Sign(Claims{"nacos", now}), ErrTokenExpired},
 		{"for ever", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
 		{"nobody's", make(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
+		{"none, but signed", make(sha256.New, `{"alg":"none"}`, claims), ErrTokenInvalid},
+		{"RS256", make(sha256.New, `{"alg":"RS256"}`, claims), ErrTokenInvalid},
+		{"no algorithm", make(sha256.New, `{}`, claims), ErrTokenInvalid},
+		{"null claims", make(sha256.New, `{"alg":"HS256"}`, `null`), ErrTokenInvalid},
+		{"expiry in milliseconds", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos","exp":1800000001000}`), ErrTokenInvalid},
+		{"expired, with another key", other.Sign(Claims{"nacos", now}), ErrTokenInvalid},
+		{"too long", s.Sign(Claims{strings.Repeat("n", maxToken), now.Add(time.Hour)}), ErrTokenInvalid},
 		{"cut short", good[:len(good)-1], ErrTokenInvalid},
 		{"garbage", "abc", ErrTokenInvalid}, {"dots", "..", ErrTokenInvalid}, {"nothing", "", ErrTokenInvalid},
 	} {
