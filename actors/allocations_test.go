@@ -20,7 +20,7 @@ func TestAllocations(t *testing.T) {
 		most float64
 		make func(i int) (naming.Key, naming.Command)
 	}{
-		{"a new service", 8, func(i int) (naming.Key, naming.Command) {
+		{"a new service, with its activation", 23, func(i int) (naming.Key, naming.Command) {
 			return named(i), naming.Register{Instance: instance(0, true)}
 		}},
 		{"a new instance", 5, func(i int) (naming.Key, naming.Command) {

@@ -193,7 +193,7 @@ func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error
 // services it takes seconds; one that gets a command meanwhile is activated by it.
 func (s *Services) Resume(ctx context.Context) {
 	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
-		s.Host.Activate(p)
+		s.Host.Adopt(p)
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 type Config struct {
 	Logger *slog.Logger
 	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context, nor run the actor on the sender's goroutine
+	Hosts  []Host            // kinds that keep their own directory of grains
 
 	// The rest is not needed standalone.
 
@@ -38,6 +39,14 @@ type Config struct {
 	// its own, one message at a time. They must not block. The sender is named by its id; it
 	// need not be known to this node's membership yet.
 	Inboxes map[string]func(from string, message proto.Message)
+}
+
+// Host activates the grains of one kind and keeps their directory. The IdentityLookup delegates to
+// it. Package actors/service implements it.
+type Host interface {
+	Kind() *pacluster.Kind
+	// Lookup returns the PID of a grain, and activates it if necessary; nil: another node owns it.
+	Lookup(identity string) *actor.PID
 }
 
 // Cluster is this node's membership and its part in the placement of grains.
@@ -144,12 +153,16 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return log }),
 	))
 	strategy := actor.NewOneForOneStrategy(restarts, restartWindow, func(any) actor.Directive { return actor.RestartDirective })
-	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, owned: owned, pids: map[activation]*actor.PID{}}
+	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, hosts: map[string]Host{}, owned: owned, pids: map[activation]*actor.PID{}}
 	p := &provider{up: make(chan struct{})}
 	var opts []pacluster.ConfigOption
 	for _, k := range cfg.Kinds {
 		opts = append(opts, pacluster.WithKinds(k))
 		c.lookup.kinds[k.Kind] = k.Props
+	}
+	for _, h := range cfg.Hosts {
+		opts = append(opts, pacluster.WithKinds(h.Kind()))
+		c.lookup.hosts[h.Kind().Kind] = h
 	}
 	c.pa = pacluster.New(system, pacluster.Configure("nactor", p, c.lookup, rc, opts...))
 	// StartMember ends with a sleep of a second, long after everything is up: the provider
@@ -179,11 +192,9 @@ func (c *Cluster) System() *actor.ActorSystem { return c.pa.ActorSystem }
 // Membership tells who is here; nil standalone, and before this node has joined the others.
 func (c *Cluster) Membership() *Membership { return c.membership.Load() }
 
-// Activate returns the grain of an identity that this node owns, and brings it to life if
-// it is not. Nil: it is another node's.
-func (c *Cluster) Activate(kind, identity string) *actor.PID {
-	return c.lookup.activate(activation{kind, identity})
-}
+// Activate returns the PID of a grain that this node owns, and activates the grain if necessary.
+// Nil: another node owns it.
+func (c *Cluster) Activate(kind, identity string) *actor.PID { return c.pa.Get(identity, kind) }
 
 // Retire tells that the activation pid of an identity is about to stop: the next Activate
 // makes another. To be called before the actor stops.

@@ -7,12 +7,12 @@ import (
 	pacluster "github.com/asynkron/protoactor-go/cluster"
 )
 
-// lookup is the IdentityLookup: it activates the identities that this node owns and knows
-// the active ones. What another node owns it does not find: requests for it go to that
-// node as messages, so that state can move before requests do.
+// lookup is the IdentityLookup. It activates and finds the grains that this node owns. Commands
+// for another node's grains are forwarded to that node, which looks them up itself.
 type lookup struct {
 	spawn *actor.RootContext
 	kinds map[string]*actor.Props
+	hosts map[string]Host            // by kind
 	owned func(identity string) bool // by this node
 
 	mu   sync.Mutex
@@ -22,8 +22,11 @@ type lookup struct {
 // activation names a grain.
 type activation struct{ kind, identity string }
 
-// Get implements the IdentityLookup of the framework; see activate.
+// Get implements pacluster.IdentityLookup.
 func (l *lookup) Get(ci *pacluster.ClusterIdentity) *actor.PID {
+	if h := l.hosts[ci.Kind]; h != nil {
+		return h.Lookup(ci.Identity)
+	}
 	return l.activate(activation{ci.Kind, ci.Identity})
 }
 

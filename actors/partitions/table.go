@@ -19,10 +19,10 @@ type Topology struct {
 
 // Services are those that live on this node. Package service implements it.
 type Services interface {
-	// Activate takes over the services of a partition that need somebody to look after them.
-	Activate(partition int)
-	// Passivate has the services of a partition leave; done is called once all have.
-	Passivate(partition int, done func())
+	// Adopt takes over the services of a partition.
+	Adopt(partition int)
+	// Release has the services of a partition leave; done is called once all have.
+	Release(partition int, done func())
 }
 
 // Table is the distribution as this node acts on it.
@@ -116,7 +116,7 @@ func (t *Table) move(moves []func()) {
 
 func (t *Table) take(p int) {
 	if t.now.Load().mine[p] {
-		t.services.Activate(p)
+		t.services.Adopt(p)
 	}
 }
 
@@ -125,7 +125,7 @@ func (t *Table) leave(p int) {
 		t.left(-1) // it is back already
 		return
 	}
-	t.services.Passivate(p, func() { t.left(-1) })
+	t.services.Release(p, func() { t.left(-1) })
 }
 
 func (t *Table) left(n int) {

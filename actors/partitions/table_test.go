@@ -17,14 +17,14 @@ type services struct {
 	wait   chan struct{} // nil: they are quick
 }
 
-func (s *services) Activate(p int) {
+func (s *services) Adopt(p int) {
 	if s.wait != nil {
 		<-s.wait
 	}
 	s.active[p] = true
 }
 
-func (s *services) Passivate(p int, done func()) {
+func (s *services) Release(p int, done func()) {
 	delete(s.active, p)
 	s.done = append(s.done, done)
 }

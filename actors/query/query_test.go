@@ -118,8 +118,8 @@ func TestStructures(t *testing.T) {
 		}
 		time.Sleep(states.RepairTime)
 		has(naming.V2, 1)
-		if count, _ := n.Host.Differing(); count != 0 || n.Stats().Active != 1 {
-			t.Errorf("after the repair: %d differ, %d active", count, n.Stats().Active)
+		if count, _ := n.Host.Differing(); count != 0 || n.Stats().Grains != 1 {
+			t.Errorf("after the repair: %d differ, %d active", count, n.Stats().Grains)
 		}
 
 		do(3, naming.InStructure{Structure: naming.V1, Command: naming.Register{Instance: instance(3)}})

@@ -8,54 +8,79 @@ type Heard struct {
 	At naming.Instant
 }
 
-// pastGrain carries out what changes nothing but when an instance was last heard of: a heartbeat, and on a node
-// that stands alone a registration that repeats what is listed.
-func (h *Host) pastGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
+// withoutGrain executes the commands that need no activation: the heartbeat of a healthy instance,
+// a query, and on a standalone node a registration that repeats what is listed.
+func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
 		return h.hear(key, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
 	case naming.Register:
-		if h.cfg.Alone && c.Instance != nil { // in a cluster its version is news to the other nodes
+		if h.cfg.Alone && c.Instance != nil { // in a cluster its version must be replicated
 			_, ok := h.hear(key, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
 			return naming.Result{}, ok
+		}
+	case naming.Show:
+		if h.cfg.Owns(key.Partition()) && !h.repairs.has(key) {
+			return naming.Result{Shown: h.derive(h.cfg.Views.View(key), c.Structure)}, true
 		}
 	}
 	return naming.Result{}, false
 }
 
-// hear notes that an instance that is listed as healthy was heard of: on the clock that it has in the replica, which
-// the grain reads when it judges silence. False: the grain has to take the heartbeat, also when the last one is so long
-// ago that the grain may be judging the instance at this moment. as is what the instance has to be; nil: anything.
-//
-// [Host.Activate] and [Host.Changed] see to it that there is a grain.
-func (h *Host) hear(key naming.Key, beat Heard, as *naming.Instance) (naming.Result, bool) {
-	in := h.cfg.Views.View(key).Beating(beat.Addr)
-	if in == nil || in.Clock == nil || as != nil && !in.Same(as) || beat.At.Since(in.Clock.Last()) >= naming.BeatTimeout(in.Metadata)/2 {
+// hear records a heartbeat of a healthy instance on its clock in the replica, which the grain reads
+// when it checks timeouts. If same is not nil, the instance must equal it. False: the heartbeat
+// needs the grain.
+func (h *Host) hear(key naming.Key, beat Heard, same *naming.Instance) (naming.Result, bool) {
+	in := h.beating(key, beat.Addr, same)
+	if in == nil {
 		return naming.Result{}, false
+	}
+	if beat.At.Since(in.Clock.Last()) >= naming.BeatTimeout(in.Metadata)/2 {
+		// An active grain may be marking the instance unhealthy right now. The lock keeps a
+		// passivated one from starting to.
+		e := h.directory.find(key)
+		if e == nil {
+			return naming.Result{}, false
+		}
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if in = h.beating(key, beat.Addr, same); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
+			return naming.Result{}, false
+		}
 	}
 	in.Clock.Hear(beat.At)
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 
-// listen takes over the heartbeats that were taken past the grain.
-func (g *grain) listen() { g.state.Listen(g.host.cfg.Views.View(g.key)) }
+// beating returns the healthy instance that a heartbeat is for, or nil.
+func (h *Host) beating(key naming.Key, addr naming.Addr, same *naming.Instance) *naming.Instance {
+	in := h.cfg.Views.View(key).Beating(addr)
+	if in == nil || in.Clock == nil || same != nil && !in.Same(same) {
+		return nil
+	}
+	return in
+}
 
-// beats credits heartbeats that other nodes have answered.
+// mergeBeats takes over the heartbeats that were recorded without the grain.
+func (g *ServiceGrain) mergeBeats() { g.state.Listen(g.host.cfg.Views.View(g.key)) }
+
+// beats are heartbeats that other nodes have responded to.
 type beats struct{ late []Heard }
 
-func (b *beats) run(g *grain) {
+func (b *beats) run(g *ServiceGrain) {
 	if g.moved {
 		g.host.cfg.Forward(g.key, b.late)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
+	g.count(now)
 	for _, beat := range b.late {
 		g.step(nil, naming.Beat{Addr: beat.Addr, Ago: max(0, now.Since(beat.At))})
 	}
 }
-func (*beats) fail(*grain, error) {}
+func (*beats) fail(*ServiceGrain, error) {}
 
-// Beats credits heartbeats that other nodes have answered.
+// Beats records heartbeats that other nodes have responded to.
 func (h *Host) Beats(key naming.Key, late []Heard) {
 	if h.cfg.Views.View(key) == nil {
 		return
@@ -66,7 +91,10 @@ func (h *Host) Beats(key naming.Key, late []Heard) {
 			rest = append(rest, beat)
 		}
 	}
-	if len(rest) > 0 {
-		h.post(key, &beats{rest})
+	if len(rest) == 0 {
+		return
+	}
+	if e, err := h.hold(key); err == nil {
+		h.send(e, &beats{rest})
 	}
 }

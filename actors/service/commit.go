@@ -38,13 +38,13 @@ type committed struct {
 	err error
 }
 
-func (m *committed) run(g *grain) { g.committed(m) }
+func (m *committed) run(g *ServiceGrain) { g.committed(m) }
 
 // fail answers who still waits, when the grain has failed before it could.
-func (c *commit) fail(g *grain, _ error) { g.disappoint(g.waiters(c)) }
+func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.waiters(c)) }
 
 // waiters returns who waits for a commit, once.
-func (g *grain) waiters(of *commit) []*call {
+func (g *ServiceGrain) waiters(of *commit) []*call {
 	calls := of.calls
 	of.calls = nil
 	g.writing -= len(calls)
@@ -72,21 +72,21 @@ func Durable(cmd naming.Command) bool {
 
 // stores reports whether the store decides a command. It has no part in a write to the data model
 // that does not serve.
-func (g *grain) stores(cmd naming.Command) bool {
-	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.host.serves(g.handle) {
+func (g *ServiceGrain) stores(cmd naming.Command) bool {
+	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.host.serves(g.entry) {
 		return false
 	}
 	return Durable(cmd)
 }
 
 // admit reports whether a call is to be executed. If not, it has set the response.
-func (g *grain) admit(c *call) bool {
+func (g *ServiceGrain) admit(c *call) bool {
 	if g.host.cfg.Alone || c.expires.IsZero() {
 		return true
 	}
 	if g.stores(c.cmd) {
 		if !g.writes() {
-			g.follow()
+			g.reload()
 		}
 		if c.version != (naming.Version{}) && !g.checkReceipt(c) {
 			return false
@@ -102,7 +102,7 @@ func (g *grain) admit(c *call) bool {
 
 // checkReceipt reports whether a forwarded command was never executed, on any node. If it may have
 // been, the response is set.
-func (g *grain) checkReceipt(c *call) bool {
+func (g *ServiceGrain) checkReceipt(c *call) bool {
 	receipt, found := g.revision.Receipt(c.version)
 	switch {
 	case found && !receipt.OK:
@@ -119,7 +119,7 @@ func (g *grain) checkReceipt(c *call) bool {
 }
 
 // uncertain reports whether a command without records has to wait for the store all the same.
-func (g *grain) uncertain(cmd naming.Command, e naming.Effects) bool {
+func (g *ServiceGrain) uncertain(cmd naming.Command, e naming.Effects) bool {
 	if g.host.cfg.Alone && g.batch.empty() {
 		return false // the state is what is stored
 	}
@@ -161,7 +161,7 @@ func withOwnInstance(cmd naming.Command) naming.Command {
 }
 
 // collect adds the records of a step to the batch. c is nil when nobody waits for them.
-func (g *grain) collect(records []naming.Record, c *call) {
+func (g *ServiceGrain) collect(records []naming.Record, c *call) {
 	switch {
 	case len(records) == 0 && c == nil:
 		return
@@ -188,7 +188,7 @@ func (g *grain) collect(records []naming.Record, c *call) {
 
 // deferChanges moves the changes from first on into the batch, unless they are about ephemeral
 // instances: the health of a persistent one, and the removal of the service.
-func (g *grain) deferChanges(first int) {
+func (g *ServiceGrain) deferChanges(first int) {
 	kept := g.changes[:first]
 	for _, r := range g.changes[first:] {
 		if r.Ephemeral {
@@ -202,14 +202,14 @@ func (g *grain) deferChanges(first int) {
 
 // write submits the batch. The state has its records already; when the store has them, the
 // replica of every node shows them.
-func (g *grain) write() {
+func (g *ServiceGrain) write() {
 	b := g.batch
 	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
 	g.writing += len(b.writers)
 	if !g.host.cfg.Alone {
 		r := b.condition(g.key, g.host.draw())
 		b.records = append(b.records, r)
-		if !g.followed {
+		if !g.reloaded {
 			g.revision = r.Revision
 		}
 	}
@@ -217,8 +217,8 @@ func (g *grain) write() {
 		g.store(b.records)
 		return
 	}
-	host, self, m := g.host, g.handle, &copied{g.commit, b.records}
-	g.host.cfg.Replicas.AwaitAll(func() { go host.ask(self, m) })
+	host, self, m := g.host, g.entry, &copied{g.commit, b.records}
+	g.host.cfg.Replicas.AwaitAll(func() { go host.post(self, m) })
 }
 
 // condition returns the revision record, which makes the batch conditional.
@@ -256,10 +256,10 @@ func target(cmd naming.Command) (naming.Addr, bool) {
 }
 
 // store hands the records of the commit under way to the store.
-func (g *grain) store(records []naming.Record) {
-	host, self, c := g.host, g.handle, g.commit
+func (g *ServiceGrain) store(records []naming.Record) {
+	host, self, c := g.host, g.entry, g.commit
 	// On a goroutine of its own: the store must not do the grain's work.
-	g.host.cfg.Store.Commit(records, func(err error) { go host.ask(self, &committed{c, err}) })
+	g.host.cfg.Store.Commit(records, func(err error) { go host.post(self, &committed{c, err}) })
 }
 
 // Records and registrations reach other nodes by different ways. Where a registration takes the place of an
@@ -275,11 +275,11 @@ type copied struct {
 	records []naming.Record
 }
 
-func (m *copied) run(g *grain) { g.copied(m) }
+func (m *copied) run(g *ServiceGrain) { g.copied(m) }
 
 // copied writes what has waited, unless the grain was restarted or is leaving: then the records might undo later
 // ones, and their commands are for the next grain to carry out.
-func (g *grain) copied(m *copied) {
+func (g *ServiceGrain) copied(m *copied) {
 	if g.commit != m.commit || g.leaving != nil {
 		g.committed(&committed{m.commit, ErrMoved})
 		return
@@ -290,7 +290,7 @@ func (g *grain) copied(m *copied) {
 // committed responds to the calls of a commit, or queues them again if it was stale. After a
 // failure the state is reloaded from the replica, which has what the store has, also if a write
 // that timed out is applied later.
-func (g *grain) committed(m *committed) {
+func (g *ServiceGrain) committed(m *committed) {
 	if m.err == nil && len(m.deferred) > 0 && !g.moved {
 		g.changes = append(g.changes, m.deferred...)
 		g.publish()
@@ -312,13 +312,13 @@ func (g *grain) committed(m *committed) {
 	}
 	if g.commit != m.commit { // of the grain before a restart
 		if !g.moved {
-			g.follow()
+			g.reload()
 		}
 		return
 	}
 	g.commit = nil
-	if m.err != nil || g.followed {
-		g.follow()
+	if m.err != nil || g.reloaded {
+		g.reload()
 	}
 	g.watch(g.host.cfg.Views.View(g.key))
 	if g.leaving != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -14,9 +13,6 @@ import (
 	"nactor/actors/replica"
 	"nactor/internal/naming"
 )
-
-// Kind names services in the list of actors; the identity of one is [naming.Key.String].
-const Kind = "service"
 
 // Committer makes records durable. Package persistence implements it.
 type Committer interface {
@@ -73,37 +69,41 @@ type Config struct {
 	Alone bool
 }
 
-// Host has the services that live on this node.
+// Host has the services that this node owns. It routes commands to their grains.
 type Host struct {
 	cfg         Config
-	calls       *sync.Pool  // of *call
-	idle        chan *grain // actors that no service needs at the moment
+	directory   directory
+	props       *actor.Props // of the kind
+	system      *actor.ActorSystem
+	supervised  *actor.RootContext // spawns under the guardian
+	calls       *sync.Pool         // of *call
 	rules       atomic.Pointer[naming.Rules]
-	doubleWrite atomic.Bool  // the state of a service that does not serve may be looked at
+	doubleWrite atomic.Bool  // the data model that does not serve is kept too
 	away        atomic.Int64 // see [naming.Env]
 	draw        func() naming.Version
-	handles     handles
-	system      *actor.ActorSystem
 	repairs     repairs
+	activations atomic.Int64
 	restarts    atomic.Uint64
 }
 
-// NewHost returns a host that waits to be configured, and to be placed.
+// NewHost returns a host. Call [Host.Configure] and [Host.Place] once before it is used.
 func NewHost() *Host {
-	return &Host{calls: newCalls(), idle: make(chan *grain, maxIdle)}
+	return &Host{calls: newCalls(), props: actor.PropsFromProducer(nil, actor.WithMailbox(newMailbox))}
 }
 
-// Configure tells what the services need of their node. To be called once, before any other method below.
+// Configure gives the host what services need of their node.
 func (h *Host) Configure(cfg Config) {
 	h.cfg, h.draw = cfg, cfg.Time.Next
 	h.rules.Store(cfg.Rules)
-	for i := range h.handles.shards {
-		h.handles.shards[i].alarms = newAlarms(cfg.Clock.Now, func(g *handle) { h.ask(g, ring{}) })
+	for i := range h.directory.shards {
+		h.directory.shards[i].reminders = newReminders(cfg.Clock.Now, h.remind)
 	}
 }
 
-// Place tells where the grains run; they end with that system. To be called once, before any other method below.
-func (h *Host) Place(system *actor.ActorSystem) { h.system = system }
+// Place sets the actor system in which the grains run. They end with it.
+func (h *Host) Place(system *actor.ActorSystem) {
+	h.system, h.supervised = system, system.Root.Copy().WithGuardian(supervisor{h})
+}
 
 // SetRules changes the rules for all services from their next step on.
 func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
@@ -119,42 +119,69 @@ func (h *Host) Rules() *naming.Rules { return h.rules.Load() }
 // because its version is too old to look up a receipt. The sender retries.
 var ErrMoved = errors.New("the service is moving to another node")
 
-// Do has a command carried out by the service's grain on this node. The version is that which the
-// node has drawn that took the command.
+// env returns the environment for a step of the state machine.
+func (h *Host) env(now naming.Instant) naming.Env {
+	return naming.Env{
+		Now: now, Rules: h.rules.Load(), Draw: h.draw, Present: h.cfg.Present,
+		Away: naming.Instant(h.away.Load()), DoubleWrite: h.doubleWrite.Load(),
+	}
+}
+
+// watch has the persistent instances of a view health-checked; nil ends the checks of the service.
+func (h *Host) watch(key naming.Key, v *naming.View) {
+	switch {
+	case h.cfg.Health == nil:
+	case v == nil:
+		h.cfg.Health.Forget(key)
+	default:
+		h.cfg.Health.Watch(v)
+	}
+}
+
+// Do executes a command on a service that this node owns. The version is the one that the
+// receiving node gave the command.
 func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
-	if result, ok := h.pastGrain(key, cmd); ok {
+	if result, ok := h.withoutGrain(key, cmd); ok || h.noop(key, cmd) {
 		return result, nil
 	}
-	g, err := h.hold(key, cmd)
-	if g == nil {
+	e, err := h.hold(key)
+	if err != nil {
 		return naming.Result{}, err
 	}
 	c := h.newCall(cmd, version)
-	if !h.send(g, c) {
+	if !h.send(e, c) {
 		return naming.Result{}, ErrMoved
 	}
 	return c.wait(ctx, key)
 }
 
-// Request is a command that another node has taken.
+// Request is a command that another node has forwarded.
 type Request struct {
 	From    string // the node
 	Key     naming.Key
 	Command naming.Command
 	Version naming.Version
-	// Reply gets the answer, and what is known now of the instances that the command was about: the
-	// other node merges it, and so is the second to have it. It must not block.
+	// Reply gets the result and the registrations that the command changed. The other node merges
+	// them, and so is their second replica. It must not block.
 	Reply func(naming.Result, []naming.Registration, error)
 }
 
-// DoAll has commands of other nodes carried out. All are announced before the first is sent, so
-// that those to one service can be published together.
+// DoAll executes forwarded commands. All are announced before the first is sent, so that those to
+// one service are published together.
 func (h *Host) DoAll(requests []Request) {
-	to := make([]*handle, len(requests))
+	to := make([]*entry, len(requests))
 	for i, r := range requests {
+		var result naming.Result
 		var err error
-		if to[i], err = h.hold(r.Key, r.Command); to[i] == nil {
-			r.Reply(naming.Result{}, nil, err)
+		done := false
+		if _, query := r.Command.(naming.Show); query { // the others must stay in order
+			result, done = h.withoutGrain(r.Key, r.Command)
+		}
+		if !done && !h.noop(r.Key, r.Command) {
+			to[i], err = h.hold(r.Key)
+		}
+		if to[i] == nil {
+			r.Reply(result, nil, err)
 		}
 	}
 	for i, r := range requests {
@@ -169,69 +196,20 @@ func (h *Host) DoAll(requests []Request) {
 	}
 }
 
-// hold returns the handle of a service, with one more message announced; nil when there is
-// nothing to do, or an error says why not.
-func (h *Host) hold(key naming.Key, cmd naming.Command) (*handle, error) {
-	g := h.handles.find(key)
-	if g == nil && h.pointless(cmd) && h.cfg.Views.View(key) == nil {
-		return nil, nil
-	}
-	for {
-		if g == nil {
-			g = h.handles.add(key)
-		}
-		ok, busy := g.acquire()
-		if busy {
-			return nil, naming.Unavailable("service %s is overloaded: %d requests are waiting; try again later", key.Grouped(), maxPending)
-		}
-		if ok {
-			return g, nil
-		}
-		// It is retiring this very moment.
-		runtime.Gosched()
-		g = nil
-	}
-}
-
-// pointless reports whether a command does nothing to a service that nobody knows.
-func (h *Host) pointless(cmd naming.Command) bool {
+// noop reports whether a command is about an unknown service, and would leave it unknown.
+func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
+	harmless := false
 	switch c := cmd.(type) {
 	case naming.Beat:
-		return c.Instance == nil
-	case naming.Deregister:
-		return h.cfg.Alone // in a cluster this node may not know of the service yet
+		harmless = c.Instance == nil
+	case naming.Deregister, naming.EditMetadata:
+		harmless = h.cfg.Alone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
-		return h.cfg.Alone && h.cfg.Views.Structure() != naming.V1 // 1.x refuses it
-	case naming.EditMetadata:
-		return h.cfg.Alone
+		harmless = h.cfg.Alone && h.cfg.Views.Structure() != naming.V1 // 1.x rejects it
 	case naming.Tick, naming.Show:
-		return true
+		harmless = true
 	}
-	return false
-}
-
-// task is a message to a grain that is no command.
-type task interface {
-	run(*grain)
-	// fail is called in the place of run's own answer when the grain failed at it.
-	fail(*grain, error)
-}
-
-// post gives the grain of a service a task, and activates it if it is not. False: it is overloaded
-// or cannot live here.
-func (h *Host) post(key naming.Key, t task) bool {
-	g, err := h.hold(key, nil)
-	return err == nil && h.send(g, t)
-}
-
-// ask gives a task to a grain that is active. False: it is not, or is about to stop.
-func (h *Host) ask(g *handle, t task) bool {
-	// Also to one that has too many calls: this is not one to be refused.
-	if g.pending.Add(1) <= 0 {
-		g.pending.Add(-1)
-		return false
-	}
-	return h.send(g, t)
+	return harmless && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil
 }
 
 // countdown returns a function that calls then when it has been called n times; at once for 0.
@@ -247,13 +225,14 @@ func countdown(n int, then func()) (one func()) {
 	return one
 }
 
-// Stats are counters since the start, for metrics.
+// Stats are the figures for metrics.
 type Stats struct {
-	Active   int64  // grains
-	Restarts uint64 // grains that failed and were restarted
+	Grains      int64  // active or passivated
+	Activations int64  // active grains
+	Restarts    uint64 // since the start
 }
 
-// Stats returns the present counters.
+// Stats returns the current figures.
 func (h *Host) Stats() Stats {
-	return Stats{Active: h.handles.count.Load(), Restarts: h.restarts.Load()}
+	return Stats{Grains: h.directory.count.Load(), Activations: h.activations.Load(), Restarts: h.restarts.Load()}
 }

@@ -3,9 +3,10 @@ package service
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
 
 	"nactor/internal/naming"
 )
@@ -35,45 +36,78 @@ type Info struct {
 	LastBeat   time.Duration // since the last heartbeat or registration; negative: none on this node
 }
 
-// inspect asks a service to describe itself.
-type inspect struct{ reply chan *Info } // capacity 1; nil: it failed
+// row describes a service for the list. e.mu is held.
+func (e *entry) row(now naming.Instant) Activation {
+	a := Activation{
+		Identity: e.key.String(), Mailbox: max(0, e.pending.Load()),
+		Handled: e.handled.Load(), Restarts: uint64(e.restarts.Load()), Idle: -1,
+	}
+	if a.Handled > 0 {
+		a.Idle = max(0, now.Since(naming.Instant(e.lastActive.Load())))
+	}
+	if e.active != nil {
+		a.Active, a.PID = true, e.active.pid.Id
+	}
+	return a
+}
 
-func (m *inspect) run(g *grain)       { m.reply <- g.describe() }
-func (m *inspect) fail(*grain, error) { m.reply <- nil }
-
-func (g *grain) describe() *Info {
+// describe returns the detail view of a service with its two states. e.mu is held.
+func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
+	now := h.cfg.Clock.Now()
 	info := &Info{
-		Activation: Activation{Identity: g.key.String(), Active: true, PID: g.processID(), Mailbox: g.pending.Load(), Handled: g.handled, Idle: -1},
-		Serves:     g.state.Structure(), Committing: g.commit != nil, LastBeat: -1,
+		Activation: e.row(now), Serves: h.serves(e), LastBeat: -1,
+		V1: countOf(v1).instances(), V2: countOf(v2).instances(), V1State: v1, V2State: v2,
 	}
-	if v := g.host.cfg.Views.View(g.key); v != nil {
-		info.Revision = v.Revision
+	v := h.cfg.Views.View(e.key)
+	if v == nil {
+		return info
 	}
-	both := g.host.doubleWrite.Load()
-	info.V1State, info.V2State = g.state.ViewIn(naming.V1, both), g.state.ViewIn(naming.V2, both)
-	info.V1, info.V2 = countOf(info.V1State).instances(), countOf(info.V2State).instances()
-	info.Pending = g.state.Repairs() > 0
-	g.listen()
+	info.Revision = v.Revision
 	last := naming.Instant(0)
-	for _, in := range g.state.Instances() {
+	for _, in := range v.Instances {
 		if in.Ephemeral && in.Client == nil {
 			last = max(last, in.Clock.Heard())
 		}
 	}
 	if last != 0 {
-		info.LastBeat = g.host.cfg.Clock.Now().Since(last)
+		info.LastBeat = now.Since(last)
 	}
 	return info
 }
 
-// Inspect asks an active service about itself; it does not activate one. Kind
-// [naming.KindNotFound] when it is not active here, [naming.KindUnavailable] when it did not
-// answer in time.
+// inspect asks an active grain to describe itself. It does not count as activity.
+type inspect struct{ reply chan *Info } // capacity 1; nil: the grain failed
+
+func (m *inspect) run(g *ServiceGrain) {
+	g.mergeBeats()
+	m.reply <- g.describe()
+}
+func (m *inspect) fail(*ServiceGrain, error) { m.reply <- nil }
+
+func (g *ServiceGrain) describe() *Info {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	info := g.host.describe(g.entry, g.V1(), g.V2())
+	info.Pending, info.Committing = g.state.Repairs() > 0, g.commit != nil
+	return info
+}
+
+// Inspect describes a service without activating it. The error is of kind [naming.KindNotFound]
+// when this node does not host it, and [naming.KindUnavailable] when its grain does not respond.
 func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
-	m := &inspect{reply: make(chan *Info, 1)}
-	if g := h.handles.find(key); g == nil || !h.ask(g, m) {
+	var info *Info
+	var pid *actor.PID
+	if e := h.directory.find(key); e != nil {
+		info, pid = h.inspectEntry(e)
+	}
+	switch {
+	case info != nil:
+		return info, nil
+	case pid == nil:
 		return nil, naming.NotFound("service %s is not active on this node", key)
 	}
+	m := &inspect{reply: make(chan *Info, 1)}
+	h.system.Root.Send(pid, m)
 	select {
 	case info := <-m.reply:
 		if info == nil {
@@ -85,18 +119,31 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	}
 }
 
-// processID names a grain for operators, whichever actor it has at the moment.
-func (h *handle) processID() string {
-	return Kind + ":" + h.key.String() + "$" + strconv.FormatUint(h.number, 10)
+// inspectEntry describes a passivated service, or announces a message to an active one.
+func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.active == nil {
+		v := h.cfg.Views.View(e.key)
+		return h.describe(e, h.derive(v, naming.V1), h.derive(v, naming.V2)), nil
+	}
+	if _, ok := e.announce(); !ok {
+		return nil, nil
+	}
+	return nil, e.active.pid
 }
 
-// Active returns how many active services of this node contain part in their identity,
-// and the first limit of them, sorted.
+// Active returns how many services of this node contain part in their identity, active or
+// passivated, and the first limit of them in order.
 func (h *Host) Active(part string, limit int) (int, []Activation) {
 	var out []Activation
-	for _, g := range h.handles.all() {
-		if id := g.key.String(); strings.Contains(id, part) {
-			out = append(out, Activation{Identity: id, Active: true, PID: g.processID(), Idle: -1})
+	now := h.cfg.Clock.Now()
+	for _, e := range h.directory.all() {
+		e.mu.Lock()
+		a := e.row(now)
+		e.mu.Unlock()
+		if strings.Contains(a.Identity, part) {
+			out = append(out, a)
 		}
 	}
 	slices.SortFunc(out, func(a, b Activation) int { return strings.Compare(a.Identity, b.Identity) })

@@ -23,14 +23,22 @@ func (h *Host) Relayout(to naming.Layout) {
 	h.doubleWrite.Store(to.DoubleWrite)
 	behind := h.cfg.Views.Reshape(to.Serving())
 	for _, key := range slices.AppendSeq(behind, maps.Keys(h.repairs.all())) {
-		if g := h.handles.find(key); g != nil {
-			h.ask(g, catchUp{}) // one that retires has nothing left to do
+		if e := h.directory.find(key); e != nil {
+			h.post(e, changed{})
 		}
 	}
 }
 
 // serves returns the structure by which readers are shown a service.
-func (h *Host) serves(g *handle) naming.Structure { return h.cfg.Views.Serves(g.part) }
+func (h *Host) serves(e *entry) naming.Structure { return h.cfg.Views.Serves(int(e.partition)) }
+
+// derive returns a view in a data model; nil: that model is not kept.
+func (h *Host) derive(v *naming.View, x naming.Structure) *naming.View {
+	if !h.Layout().Keeps(x) {
+		return nil
+	}
+	return v.As(x)
+}
 
 // Repair is what an operator has done to the state of a service that does not serve.
 type Repair struct {
@@ -58,6 +66,12 @@ func (r *repairs) set(key naming.Key, to Repair) {
 	r.by[key] = to
 }
 
+func (r *repairs) has(key naming.Key) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.by[key].Writes > 0
+}
+
 // all returns a copy: grains wait for the lock.
 func (r *repairs) all() map[naming.Key]Repair {
 	r.mu.Lock()
@@ -65,8 +79,8 @@ func (r *repairs) all() map[naming.Key]Repair {
 	return maps.Clone(r.by)
 }
 
-// noteRepairs tells the node when an operator has repaired the service, and when that has ended.
-func (g *grain) noteRepairs() {
+// reportRepairs tells the node when an operator has repaired the service, and when that has ended.
+func (g *ServiceGrain) reportRepairs() {
 	n := g.state.Repairs()
 	if n == g.repairs {
 		return

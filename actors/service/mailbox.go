@@ -6,11 +6,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// mailbox is a mailbox that runs its actor on the goroutine that posts, unless the actor
-// is at work already: then the message waits and the worker takes it. A heartbeat so costs
-// no goroutine switch, and an idle actor no queue. Since Receive never blocks, a poster is
-// held up by other posters' messages only, and by no more than maxRun of them. They may be
-// for the next service that the actor works for.
+// mailbox runs its actor on the sender's goroutine, unless the actor is busy: then the message is
+// queued for the goroutine that runs it. So a command costs no goroutine switch, and an idle actor
+// no queue. Receive never blocks, so a sender is delayed by at most maxRun other messages.
 type mailbox struct {
 	invoker actor.MessageInvoker
 
@@ -21,7 +19,7 @@ type mailbox struct {
 	user      []any
 }
 
-// maxRun is how many messages a poster works off before another goroutine takes over.
+// maxRun is how many messages a sender processes before another goroutine takes over.
 const maxRun = 64
 
 func newMailbox() actor.Mailbox { return &mailbox{} }
@@ -79,7 +77,7 @@ func (m *mailbox) PostSystemMessage(message any) {
 	m.run(0)
 }
 
-// run works off what waits, system messages first; done messages were worked off before.
+// run processes the queues, system messages first. done counts those that it has processed.
 func (m *mailbox) run(done int) {
 	for ; ; done++ {
 		message, system, ok := m.next()

@@ -6,55 +6,81 @@ import (
 	"nactor/internal/naming"
 )
 
-// follow makes the state what readers are shown. What was not published yet is published first;
-// what was not written down yet is lost from the state until it is.
-func (g *grain) follow() {
-	if len(g.changes) > 0 {
-		g.publish()
+// Changed reports that another node, or the store, has changed a service that this node owns.
+// A passivated grain stays passivated unless the change leaves it work to do.
+func (h *Host) Changed(key naming.Key) {
+	if e, err := h.hold(key); err == nil {
+		h.notify(e, changed{})
 	}
-	g.followed = g.writes()
-	g.revision = g.host.cfg.Views.Stored(g.key) // before the view, which may only be newer
-	view := g.host.cfg.Views.View(g.key)
-	g.ended = g.host.cfg.Clock.Now() // it may have: another node has changed something
-	g.state.Follow(g.ended, g.host.serves(g.handle), view)
-	if view != nil && !g.followed {
-		for _, addr := range view.Surplus {
-			g.collect([]naming.Record{{Kind: naming.RecordInstance, Key: view.Key, Addr: addr, Delete: true}}, nil)
-		}
-	}
-	g.watch(view)
 }
 
-// catchUp tells a grain that readers are shown something that it has not made.
-type catchUp struct{}
+// changed tells a grain that the replica has something that the grain did not write.
+type changed struct{}
 
-func (catchUp) run(g *grain) {
+func (changed) run(g *ServiceGrain) {
 	if g.moved || g.leaving != nil {
 		g.wanted = true
 		return
 	}
-	g.follow()
+	g.count(g.host.cfg.Clock.Now())
+	g.reload()
 }
-func (catchUp) fail(*grain, error) {}
+func (changed) fail(*ServiceGrain, error) {}
 
-// Changed tells that another node, or the store, has changed a service that belongs to this one. Its
-// grain is activated if it is not: somebody has to look after the instances.
-func (h *Host) Changed(key naming.Key) { h.post(key, catchUp{}) }
-
-// Activate takes over the services of a partition that need somebody to look after them: those
-// that have instances, those that will go because they are empty.
-func (h *Host) Activate(partition int) {
+// Adopt takes over the services of a partition that have instances or will expire. Their timeouts
+// start now. It sets reminders and activates no grain.
+func (h *Host) Adopt(partition int) {
 	for _, v := range h.cfg.Views.Partition(partition) {
 		if len(v.Instances) > 0 || v.Meta == nil || len(v.Overlays) > 0 {
-			h.post(v.Key, catchUp{})
+			h.Changed(v.Key)
 		}
 	}
 }
 
-// passivate has a grain leave this node. done is called once it has published all, or has failed; perhaps twice.
-type passivate struct{ done func() }
+// Release hands the services of a partition over to their next owner, and calls done once all
+// have left. Passivated ones leave without an activation.
+func (h *Host) Release(partition int, done func()) {
+	entries := h.directory.partition(partition)
+	one := countdown(len(entries), done)
+	for _, e := range entries {
+		if h.releasePassivated(e) || !h.post(e, &leave{sync.OnceFunc(one)}) {
+			one()
+		}
+	}
+}
 
-func (m *passivate) run(g *grain) {
+func (h *Host) releasePassivated(e *entry) bool {
+	e.mu.Lock()
+	ok := e.active == nil && e.close()
+	e.mu.Unlock()
+	if !ok {
+		return false
+	}
+	h.remove(e)
+	if v := h.cfg.Views.View(e.key); v != nil {
+		h.forwardBeats(e.key, v.Instances)
+	}
+	return true
+}
+
+// forwardBeats tells the next owner when each instance last sent a heartbeat.
+func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
+	var heard []Heard
+	for _, in := range instances {
+		if in.Ephemeral && in.Clock.Heard() != 0 {
+			heard = append(heard, Heard{in.Addr(), in.Clock.Heard()})
+		}
+	}
+	if len(heard) > 0 {
+		h.cfg.Forward(key, heard)
+	}
+}
+
+// leave asks a grain to leave this node. done is called once it has published everything or has
+// failed, possibly twice.
+type leave struct{ done func() }
+
+func (m *leave) run(g *ServiceGrain) {
 	if g.moved || g.leaving != nil {
 		m.done()
 		return
@@ -64,25 +90,13 @@ func (m *passivate) run(g *grain) {
 	}
 }
 
-func (m *passivate) fail(g *grain, _ error) {
+func (m *leave) fail(g *ServiceGrain, _ error) {
 	g.moved = true
 	m.done()
 }
 
-// Passivate has the services of a partition leave this node. done is called once all have.
-func (h *Host) Passivate(partition int, done func()) {
-	active := h.handles.partition(partition)
-	one := countdown(len(active), done)
-	for _, g := range active {
-		if !h.ask(g, &passivate{sync.OnceFunc(one)}) {
-			one()
-		}
-	}
-}
-
-// depart ends this grain's part in the service. What was carried out is published; what was not
-// written down is for the next owner to do.
-func (g *grain) depart() {
+// depart publishes what was executed, and leaves what was not committed to the next owner.
+func (g *ServiceGrain) depart() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}
@@ -92,17 +106,8 @@ func (g *grain) depart() {
 		g.reply(c)
 	}
 	g.batch, g.queue = batch{}, nil
-	g.disarm()
-	g.listen()
-	var heard []Heard
-	for _, in := range g.state.Instances() {
-		if in.Ephemeral && in.Clock.Heard() != 0 {
-			heard = append(heard, Heard{in.Addr(), in.Clock.Heard()})
-		}
-	}
-	if len(heard) > 0 {
-		g.host.cfg.Forward(g.key, heard)
-	}
+	g.mergeBeats()
+	g.host.forwardBeats(g.key, g.state.Instances())
 	g.leaving.done()
 	g.leaving = nil
 }

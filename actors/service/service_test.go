@@ -2,8 +2,6 @@ package service_test
 
 import (
 	"errors"
-	"slices"
-	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -292,203 +290,12 @@ func TestFailedCommitIsUndone(t *testing.T) {
 	})
 }
 
-// A panic costs its own request, and those that were to be published with it. Nobody waits for a
-// time-out, and the service goes on from what readers are shown.
-func TestPanicStaysInItsGrain(t *testing.T) {
-	bomb := naming.Register{} // without an instance
-	other := naming.Key{Namespace: "n", Group: "g", Name: "other"}
-	for name, failure := range map[string]func(*rig) error{
-		"at a command": func(r *rig) error { return <-r.ask(bomb) },
-		"in the middle of a batch": func(r *rig) error {
-			var failed, answers = error(nil), 0
-			reply := func(_ naming.Result, _ []naming.Registration, err error) {
-				failed, answers = errors.Join(failed, err), answers+1
-			}
-			r.DoAll([]service.Request{
-				{Key: key, Command: naming.Register{Instance: instance(8, true)}, Reply: reply},
-				{Key: key, Command: bomb, Reply: reply},
-				{Key: key, Command: naming.Register{Instance: instance(9, true)}, Reply: reply},
-			})
-			synctest.Wait()
-			if answers != 3 {
-				r.t.Errorf("%d of 3 are answered", answers)
-			}
-			return failed
-		},
-		"while it publishes": func(r *rig) error {
-			r.fail("replicas", 1)
-			return <-r.ask(naming.Register{Instance: instance(9, true)})
-		},
-		"while it has the instances checked": func(r *rig) error {
-			r.do(naming.Register{Instance: instance(9, false)})
-			synctest.Wait() // the grain answers first, and then has the new instance checked
-			r.fail("health", 1)
-			return <-r.ask(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
-		},
-		"in a switch": func(r *rig) error {
-			r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
-			r.fail("clock", 1)
-			return <-r.ask(naming.Register{Instance: instance(9, true)})
-		},
-		"when it begins": func(r *rig) error {
-			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
-			r.views.Load(naming.Saved{Key: third, Instances: []*naming.Instance{instance(1, false)}})
-			r.fail("health", 11)
-			for range 11 {
-				r.Changed(third)
-			}
-			if _, err := r.Do(r.t.Context(), third, naming.Register{Instance: instance(2, true)}, naming.Version{}); err != nil {
-				r.t.Errorf("the service does not come back: %v", err)
-			}
-			return errors.New("nobody asked")
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := start(t, false)
-				r.do(naming.Register{Instance: instance(1, true)})
-				if _, err := r.Do(t.Context(), other, naming.Register{Instance: instance(1, true)}, naming.Version{}); err != nil {
-					t.Fatal(err)
-				}
-				before, begun := r.views.View(other), time.Now()
-				if err := failure(r); err == nil {
-					t.Error("nobody is told")
-				}
-				if n := r.Stats().Restarts; n == 0 {
-					t.Error("nothing has failed")
-				}
-				r.do(naming.Register{Instance: instance(2, true)})
-				if v := r.views.View(key); v.Find(instance(1, true).Addr()) == nil || v.Find(instance(2, true).Addr()) == nil {
-					t.Errorf("listed is %v", v.Instances)
-				}
-				if !slices.Equal(r.views.View(other).Instances, before.Instances) {
-					t.Error("another service was touched")
-				}
-				if d := time.Since(begun); d > 0 {
-					t.Errorf("somebody waited for %v", d)
-				}
-			})
-		})
-	}
-}
-
-// However often a service fails, it keeps its instances, and judges their silence also when nobody asks it again.
-func TestServiceFailsAgainAndAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, true)
-		r.do(naming.Register{Instance: instance(1, true)})
-		for range 15 {
-			if err := <-r.ask(naming.Register{}); err == nil {
-				t.Fatal("the bomb is accepted")
-			}
-		}
-		if res := r.do(naming.Beat{Addr: instance(1, true).Addr()}); !res.Known {
-			t.Error("the instance is forgotten")
-		}
-		time.Sleep(naming.DefaultDeleteTimeout + 2*time.Second)
-		if r.listed() != 0 {
-			t.Error("it is listed for ever")
-		}
-	})
-}
-
-// Services share actors: many wake at once, some of them wait for the disk, and each gets what is meant for it.
-func TestServicesShareActors(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, true)
-		r.slow = true
-		const services, each = 600, 4
-		named := func(s int) naming.Key { return naming.Key{Namespace: "n", Group: "g", Name: strconv.Itoa(s)} }
-		var wg sync.WaitGroup
-		for i := range services * each {
-			wg.Go(func() {
-				if _, err := r.Do(t.Context(), named(i/each), naming.Register{Instance: instance(i, i%8 > 0)}, naming.Version{}); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		synctest.Wait()
-		r.release(&r.writes)
-		wg.Wait()
-		synctest.Wait()
-		for i := range services * each {
-			if v := r.views.View(named(i / each)); len(v.Instances) != each || v.Find(instance(i, true).Addr()) == nil {
-				t.Fatalf("service %d lists %v", i/each, v.Instances)
-			}
-		}
-		if n := r.actors(); n >= services/2 {
-			t.Errorf("%d actors are left of %d services that sleep", n, services)
-		}
-	})
-}
-
 func TestServiceOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.foreign = true
-		if err := <-r.ask(naming.Register{Instance: instance(1, true)}); !errors.Is(err, service.ErrMoved) || r.listed() != -1 || r.Stats().Active != 0 {
-			t.Errorf("%v, %d instances are listed, %d grains are active", err, r.listed(), r.Stats().Active)
-		}
-	})
-}
-
-// What was on its way to the disk as a service failed is known to the next grain.
-func TestCommitOutlivesARestart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, true)
-		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
-		synctest.Wait()
-		if err := <-r.ask(naming.Register{}); err == nil {
-			t.Fatal("the bomb is accepted")
-		}
-		r.release(&r.writes)
-		if err := <-persistent; err != nil || r.listed() != 1 {
-			t.Errorf("%v, %d instances are listed", err, r.listed())
-		}
-		r.do(naming.Deregister{Addr: instance(1, false).Addr()})
-		if r.records != 2 || r.listed() != 0 {
-			t.Errorf("it cannot be deregistered: %d records, %d instances are listed", r.records, r.listed())
-		}
-	})
-}
-
-// Who waits for the store is answered also when the grain fails again as it is told of the outcome.
-func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, true)
-		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
-		synctest.Wait()
-		if err := <-r.ask(naming.Register{}); err == nil {
-			t.Fatal("the bomb is accepted")
-		}
-		r.fail("health", 1)
-		r.release(&r.writes)
-		synctest.Wait()
-		if failed := r.Stats().Restarts; failed != 2 || len(persistent) == 0 {
-			t.Errorf("after %d failures the caller has %d answers", failed, len(persistent))
-		}
-		if info, err := r.Inspect(t.Context(), key); err != nil || info.Mailbox != 0 {
-			t.Errorf("%+v, %v", info, err)
-		}
-	})
-}
-
-func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, false)
-		r.slow = true
-		r.ask(naming.Register{Instance: instance(1, false)})
-		synctest.Wait()
-		left := 0
-		r.Passivate(key.Partition(), func() { left++ })
-		r.fail("health", 1)
-		r.release(&r.writes)
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
-		if stats := r.Stats(); left != 1 || stats.Restarts != 1 || stats.Active != 0 {
-			t.Errorf("it has left %d times: %+v", left, stats)
+		if err := <-r.ask(naming.Register{Instance: instance(1, true)}); !errors.Is(err, service.ErrMoved) || r.listed() != -1 || r.Stats().Grains != 0 {
+			t.Errorf("%v, %d instances are listed, %d grains are active", err, r.listed(), r.Stats().Grains)
 		}
 	})
 }
@@ -498,13 +305,13 @@ func TestEmptyServiceRetires(t *testing.T) {
 		r := start(t, true)
 		for range 3 {
 			r.do(naming.Register{Instance: instance(1, true)})
-			if n := r.Stats().Active; n != 1 {
+			if n := r.Stats().Grains; n != 1 {
 				t.Fatalf("%d grains are active", n)
 			}
 			r.do(naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true})
 			time.Sleep(naming.DefaultRules().EmptyService + time.Second)
-			if r.Stats().Active != 0 || r.listed() != -1 {
-				t.Errorf("%d grains are active, %d instances are listed", r.Stats().Active, r.listed())
+			if r.Stats().Grains != 0 || r.listed() != -1 {
+				t.Errorf("%d grains are active, %d instances are listed", r.Stats().Grains, r.listed())
 			}
 		}
 	})
@@ -527,7 +334,7 @@ func TestCallsDuringRetirementAreAnswered(t *testing.T) {
 		}
 		wg.Wait()
 		time.Sleep(time.Second)
-		if n := r.Stats().Active; n != 0 {
+		if n := r.Stats().Grains; n != 0 {
 			t.Errorf("%d grains are active", n)
 		}
 	})
@@ -535,7 +342,7 @@ func TestCallsDuringRetirementAreAnswered(t *testing.T) {
 
 // A service that leaves has published all, gives its callers back, and tells when its instances were
 // last heard of.
-func TestPassivate(t *testing.T) {
+func TestRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -545,7 +352,7 @@ func TestPassivate(t *testing.T) {
 		persistent := r.ask(naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
 		left := make(chan struct{})
-		r.Passivate(key.Partition(), func() { close(left) })
+		r.Release(key.Partition(), func() { close(left) })
 		second := r.ask(naming.Register{Instance: instance(3, false)})
 		synctest.Wait()
 		select {
@@ -564,7 +371,7 @@ func TestPassivate(t *testing.T) {
 		if at, ok := r.forwarded[instance(1, true).Addr()]; !ok || at != heard {
 			t.Errorf("its next owner learns that it was heard at %v, not %v", at, heard)
 		}
-		if n := r.Stats().Active; n != 0 {
+		if n := r.Stats().Grains; n != 0 {
 			t.Errorf("%d grains are active", n)
 		}
 	})
@@ -578,8 +385,8 @@ func TestBackBeforeItHasLeft(t *testing.T) {
 		r.slow = true
 		persistent := r.ask(naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
-		r.Passivate(key.Partition(), func() {})
-		r.Activate(key.Partition())
+		r.Release(key.Partition(), func() {})
+		r.Adopt(key.Partition())
 		r.release(&r.writes)
 		if err := <-persistent; err != nil {
 			t.Error(err)
@@ -591,27 +398,11 @@ func TestBackBeforeItHasLeft(t *testing.T) {
 	})
 }
 
-func TestInspect(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, true)
-		r.do(naming.Register{Instance: instance(1, true)})
-		time.Sleep(5 * time.Second)
-		r.do(naming.Beat{Addr: instance(1, true).Addr()}) // past the grain
-		info, err := r.Inspect(t.Context(), key)
-		if err != nil || info.V2 != 1 || info.Handled != 1 || info.LastBeat != 0 || info.Mailbox != 0 {
-			t.Errorf("%+v, %v", info, err)
-		}
-		if _, err := r.Inspect(t.Context(), naming.Key{Name: "none"}); naming.KindOf(err) != naming.KindNotFound {
-			t.Errorf("an unknown service: %v", err)
-		}
-	})
-}
-
 // The removal of an overlay waits for the other nodes. A grain that leaves or fails meanwhile does not write it: it
 // might undo what the next one has written.
 func TestRemovalOfAnOverlayIsLeftToTheNextGrain(t *testing.T) {
 	for name, meanwhile := range map[string]func(*rig){
-		"it leaves": func(r *rig) { r.Passivate(key.Partition(), func() {}) },
+		"it leaves": func(r *rig) { r.Release(key.Partition(), func() {}) },
 		"it fails":  func(r *rig) { r.fail("health", 1); r.Changed(key) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -672,26 +463,6 @@ func TestDeregisteredBesideAConnection(t *testing.T) {
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: "c"})
 		if r.listed() != 0 {
 			t.Error("it outlives its connection")
-		}
-	})
-}
-
-// A repair ends with the grain that knows of it. Else the node would never be ready for 2.0.
-func TestRepairEndsWithItsGrain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := start(t, false)
-		r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
-		r.do(naming.Register{Instance: instance(1, true)})
-		r.do(naming.InStructure{Structure: naming.V2, Command: naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true}})
-		if n, _ := r.Differing(); n != 1 {
-			t.Fatalf("%d services differ after a repair", n)
-		}
-		if err := <-r.ask(naming.Register{}); err == nil { // without an instance
-			t.Fatal("nothing has failed")
-		}
-		r.do(naming.Register{Instance: instance(1, true)})
-		if n, what := r.Differing(); n != 0 {
-			t.Errorf("it lasts for ever: %v", what)
 		}
 	})
 }

@@ -364,7 +364,7 @@ func (n *testNode) Stats() service.Stats {
 	if n.r.fresh {
 		return service.Stats{}
 	}
-	return service.Stats{Active: 1}
+	return service.Stats{Grains: 1}
 }
 
 // layout returns the last layout that the services were told.

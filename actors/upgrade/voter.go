@@ -94,7 +94,7 @@ func (v *voter) upgraded() {
 // report checks this node and tells the coordinator.
 func (v *voter) report(state switchover.State, round uint64) {
 	r := switchover.Report{
-		Node: v.Self, Process: v.Process, Applied: state, Round: round, Services: int(v.Services.Stats().Active), Without1X: v.Without1X,
+		Node: v.Self, Process: v.Process, Applied: state, Round: round, Services: int(v.Services.Stats().Grains), Without1X: v.Without1X,
 	}
 	r.Pending, r.Differing = v.Services.Differing()
 	if switchover.Old(v.Version) {

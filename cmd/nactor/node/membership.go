@@ -37,7 +37,7 @@ func (mb *membership) start(context.Context) error {
 	if configured(mb.cfg) {
 		return mb.join()
 	}
-	if err := mb.cluster.StartStandalone(cluster.Config{Logger: mb.logs.Main}); err != nil {
+	if err := mb.cluster.StartStandalone(cluster.Config{Logger: mb.logs.Main, Hosts: []cluster.Host{mb.registry.services.Host}}); err != nil {
 		return err
 	}
 	mb.registry.services.Host.Place(mb.cluster.System())
@@ -105,7 +105,8 @@ func (mb *membership) join() error {
 	maps.Copy(inboxes, mb.migration.upgrade.Inboxes())
 	inboxes[databaseInbox] = mb.platform.databaseChanged
 	err = mb.cluster.Start(cluster.Config{
-		Logger: mb.logs.Main, Kinds: mb.migration.upgrade.Kinds(), Remote: mb.remote.Options(), Inboxes: inboxes,
+		Logger: mb.logs.Main, Kinds: mb.migration.upgrade.Kinds(), Hosts: []cluster.Host{mb.registry.services.Host},
+		Remote: mb.remote.Options(), Inboxes: inboxes,
 		Gossip: cluster.Gossip{
 			Self: self, Logger: mb.logs.Main, Bind: mb.cfg.BindAddress, Seeds: mb.seeds(), Key: gossipKey,
 			Snapshot: filepath.Join(mb.cfg.DataDir(), "members.snapshot"), Changed: mb.membersChanged, Removed: mb.storage.isRemoved,

@@ -62,7 +62,8 @@ func (l *listeners) measure(r *prometheus.Registry) {
 		gauge("nactor_request_memory_bytes", "Memory that large requests have reserved.", func() float64 { return float64(l.memory.Used()) })
 		counter("nactor_request_memory_refused_total", "Large requests that were refused because they did not fit into memory.", func() float64 { return float64(l.memory.Refused()) })
 	}
-	gauge("nactor_grains", "Active service grains.", func() float64 { return float64(l.registry.services.Stats().Active) })
+	gauge("nactor_grains", "Service grains on this node, active or passivated.", func() float64 { return float64(l.registry.services.Stats().Grains) })
+	gauge("nactor_grains_active", "Service grains that are active.", func() float64 { return float64(l.registry.services.Stats().Activations) })
 	counter("nactor_grain_restarts_total", "Grains that failed and were restarted.", func() float64 { return float64(l.registry.services.Stats().Restarts) })
 	if l.platform.database != nil {
 		r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{

@@ -284,7 +284,7 @@ func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation
 		State: switchover.State{Mode: mode, Cause: "a server on its own has nothing to upgrade"}, Phase: switchover.Closed, WaitsFor: []string{},
 		Members: []switchover.MemberExplanation{{
 			ID: mg.storage.id(), Address: self.Address(), Version: self.Version, Status: "alive", Mode: mode.String(),
-			Reasons: []string{}, Differing: []switchover.Differing{}, Services: int(mg.registry.services.Stats().Active),
+			Reasons: []string{}, Differing: []switchover.Differing{}, Services: int(mg.registry.services.Stats().Grains),
 		}},
 	}, nil
 }

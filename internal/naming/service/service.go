@@ -17,9 +17,6 @@ type Service struct {
 	until    naming.Instant // for how long it is kept, unless the service changes before
 }
 
-// Begin returns a service that does not exist yet.
-func Begin(serves naming.Structure, key naming.Key) Service { return Service{State: *New(serves, key)} }
-
 // RepairTime is how long an operator's write to the state that does not serve lasts, unless a change of the
 // service ends it.
 const RepairTime = 20 * time.Second

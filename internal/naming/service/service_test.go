@@ -10,7 +10,7 @@ import (
 
 // paired returns a service with double write on.
 func paired(serves naming.Structure) *Service {
-	s := Begin(serves, key)
+	s := Service{State: *New(serves, key)}
 	return &s
 }
 

@@ -83,6 +83,9 @@ func (s *State) Follow(now naming.Instant, view *naming.View) {
 		return
 	}
 	s.structure, s.born, s.meta, s.touched = view.Structure, true, view.Meta, now
+	if old.born && len(old.instances)+len(view.Instances) == 0 {
+		s.touched = old.touched // an empty service keeps its age
+	}
 	s.instances = append(old.instances[:0:0], view.Instances...)
 	held := old.instances
 	for i, in := range s.instances {
@@ -119,7 +122,8 @@ func clocked(in, before *naming.Instance, now naming.Instant) *naming.Instance {
 		own.Clock = &naming.BeatClock{}
 		in = &own
 	}
-	if before == nil || before.Version != in.Version || before.Judged != in.Judged {
+	// The version before is the later one if a standalone node did not publish a renewal.
+	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.Judged != in.Judged {
 		if !in.Healthy && in.Client == nil { // nobody has heard of it for long; one that lives sends several heartbeats in half of the time-out
 			now = now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 		}

@@ -26,25 +26,47 @@ func (t *step) tick() {
 	t.ticks = false
 	t.expire()
 	for addr, o := range t.overlays {
-		if !o.gone {
-			continue
+		if t.overlayExpired(o) {
+			t.drop(addr)
+			t.tell(naming.InstanceMetadataChanged, nil)
 		}
-		if until := max(o.since, t.env.Away).Add(t.env.Rules.Remember); until > t.env.Now {
-			t.wake(until)
-			continue
+	}
+	if !t.Changed && t.serviceExpired() {
+		t.vanish()
+	}
+}
+
+// tickWouldChange is a dry run of tick. If it returns false, it has set the next deadline.
+func (t *step) tickWouldChange() bool {
+	for _, in := range t.instances {
+		if in.Ephemeral && t.judge(in) != fine {
+			return true
 		}
-		t.drop(addr)
-		t.tell(naming.InstanceMetadataChanged, nil)
 	}
-	// A service ends that has been empty for long enough and that no operator said anything about.
-	if !t.born || t.Changed || t.meta != nil || len(t.instances)+len(t.overlays) > 0 {
-		return
+	for _, o := range t.overlays {
+		if t.overlayExpired(o) {
+			return true
+		}
 	}
-	if until := t.touched.Add(t.env.Rules.EmptyService); until > t.env.Now {
-		t.wake(until)
-		return
+	return t.serviceExpired()
+}
+
+// overlayExpired reports whether an overlay has outlived its instance for long enough.
+func (t *step) overlayExpired(o overlay) bool {
+	return o.gone && t.reached(max(o.since, t.env.Away).Add(t.env.Rules.Remember))
+}
+
+// serviceExpired reports whether a service without metadata has been empty for long enough.
+func (t *step) serviceExpired() bool {
+	return t.born && t.meta == nil && len(t.instances)+len(t.overlays) == 0 && t.reached(t.touched.Add(t.env.Rules.EmptyService))
+}
+
+// reached reports whether a deadline has passed. If not, it schedules a tick for it.
+func (t *step) reached(deadline naming.Instant) bool {
+	if deadline > t.env.Now {
+		t.wake(deadline)
 	}
-	t.vanish()
+	return deadline <= t.env.Now
 }
 
 func (t *step) expire() {

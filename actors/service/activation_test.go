@@ -1,0 +1,235 @@
+package service_test
+
+import (
+	"log/slog"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"nactor/actors/replica"
+	"nactor/actors/service"
+	"nactor/cluster"
+	"nactor/internal/naming"
+)
+
+func named(i int) naming.Key { return naming.Key{Namespace: "n", Group: "g", Name: strconv.Itoa(i)} }
+
+func (r *rig) inspect() *service.Info {
+	r.t.Helper()
+	info, err := r.Inspect(r.t.Context(), key)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return info
+}
+
+// running reports whether the actor system has a process.
+func (r *rig) running(pid string) bool {
+	_, ok := r.system.ProcessRegistry.GetLocal(pid)
+	return ok
+}
+
+// activations returns a function that tells how many actors were spawned since.
+func (r *rig) activations() func() uint64 {
+	spawned := func() uint64 { return atomic.LoadUint64(&r.system.ProcessRegistry.SequenceID) }
+	before := spawned()
+	return func() uint64 { return spawned() - before }
+}
+
+func TestIdleGrainPassivates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.Relayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.do(naming.Register{Instance: instance(1, true)})
+		time.Sleep(service.IdleTime - time.Second)
+		first := r.inspect() // is no activity
+		if !first.Active || !r.running(first.PID) || first.Handled != 1 || first.Mailbox != 0 || first.Idle != service.IdleTime-time.Second {
+			t.Errorf("active: %+v", first)
+		}
+		time.Sleep(2 * time.Second)
+		idle := r.inspect()
+		if idle.Active || idle.PID != "" || r.running(first.PID) || idle.Handled != 1 || idle.V1 != 1 || idle.V2 != 1 || idle.LastBeat != service.IdleTime+time.Second {
+			t.Errorf("passivated: %+v", idle)
+		}
+		if n, list := r.Active("", 9); n != 1 || list[0] != idle.Activation || r.Stats().Activations != 0 {
+			t.Errorf("listed: %+v, %+v", list, r.Stats())
+		}
+		r.do(naming.Register{Instance: instance(2, true)})
+		if again := r.inspect(); !r.running(again.PID) || again.PID == first.PID || again.Handled != 2 || again.V2 != 2 {
+			t.Errorf("reactivated: %+v", again)
+		}
+		if _, err := r.Inspect(t.Context(), named(0)); naming.KindOf(err) != naming.KindNotFound {
+			t.Errorf("an unknown service: %v", err)
+		}
+	})
+}
+
+func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.Relayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		connected := instance(2, true)
+		connected.Client = &naming.Client{ID: "c", Node: "b"}
+		r.do(naming.Register{Instance: instance(1, true)})
+		r.do(naming.Register{Instance: connected})
+		spawned := r.activations()
+		addr := instance(1, true).Addr()
+		for i := range 30 {
+			time.Sleep(naming.DefaultBeatTimeout - time.Second)
+			switch i % 3 {
+			case 0:
+				r.do(naming.Beat{Addr: addr})
+			case 1:
+				r.Beats(key, []service.Heard{{Addr: addr, At: r.clock.Now()}})
+			case 2:
+				r.do(naming.Register{Instance: instance(1, true)})
+			}
+			if i == 15 {
+				r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			}
+			for _, model := range []naming.Structure{naming.V1, naming.V2} {
+				if v := r.do(naming.Show{Structure: model}).Shown; v.Structure != model || len(v.Instances) != 2 || !v.Instances[0].Healthy {
+					t.Fatalf("round %d, %v: %+v", i, model, v)
+				}
+			}
+			r.inspect()
+		}
+		if spawned() != 0 {
+			t.Errorf("%d activations", spawned())
+		}
+	})
+}
+
+func TestReactivationGrantsNoTimeout(t *testing.T) {
+	for _, alone := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			r := start(t, alone)
+			in := instance(1, true)
+			r.do(naming.Register{Instance: in})
+			time.Sleep(8 * time.Second)
+			r.do(naming.Register{Instance: instance(1, true)}) // late, so that the grain takes it
+			time.Sleep(service.IdleTime + time.Second)
+			r.do(naming.Register{Instance: instance(2, false)})
+			time.Sleep(naming.DefaultBeatTimeout - service.IdleTime - 2*time.Second)
+			if !r.views.View(key).Find(in.Addr()).Healthy {
+				t.Error("unhealthy too early")
+			}
+			time.Sleep(2 * time.Second)
+			if r.views.View(key).Find(in.Addr()).Healthy {
+				t.Error("still healthy")
+			}
+			time.Sleep(naming.DefaultDeleteTimeout - naming.DefaultBeatTimeout)
+			if r.listed() != 1 || r.Stats().Activations != 0 {
+				t.Errorf("%d instances, %+v", r.listed(), r.Stats())
+			}
+		})
+	}
+}
+
+// A partition that comes, changes while its owner learns, and leaves costs no activation. Its
+// instances time out all the same.
+func TestMovesActivateNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		replicate := func(i int) {
+			in := instance(i, true)
+			in.Clock, in.Version = &naming.BeatClock{}, r.time.Next()
+			r.views.Merge(key, []naming.Registration{in.Registration()}, replica.FromOwner, r.time.Date)
+		}
+		replicate(1)
+		time.Sleep(time.Hour)
+		spawned := r.activations()
+		r.Adopt(key.Partition())
+		time.Sleep(10 * time.Second)
+		r.do(naming.Beat{Addr: instance(1, true).Addr()})
+		heard := r.clock.Now()
+		left := 0
+		r.Release(key.Partition(), func() { left++ })
+		if left != 1 || r.Stats().Grains != 0 || r.forwarded[instance(1, true).Addr()] != heard {
+			t.Errorf("left %d times, %+v, forwarded %v", left, r.Stats(), r.forwarded)
+		}
+
+		r.learns(true)
+		r.Adopt(key.Partition())
+		time.Sleep(time.Minute)
+		replicate(2)
+		r.Changed(key)
+		if spawned() != 0 || r.listed() != 2 {
+			t.Errorf("%d activations, %d instances", spawned(), r.listed())
+		}
+		r.learns(false)
+		time.Sleep(naming.DefaultBeatTimeout - time.Second)
+		if v := r.views.View(key); len(v.Instances) != 1 || !v.Instances[0].Healthy {
+			t.Errorf("only the later instance has time left: %v", v.Instances)
+		}
+		time.Sleep(naming.DefaultDeleteTimeout + naming.DefaultRules().EmptyService)
+		if r.listed() != -1 || r.Stats().Grains != 0 {
+			t.Errorf("%d instances, %+v", r.listed(), r.Stats())
+		}
+	})
+}
+
+// Beyond the bound every command activates and passivates a grain, so this also races the two.
+func TestIdleGrainsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		base := r.actors()
+		register := func(service, i int) {
+			if _, err := r.Do(t.Context(), named(service), naming.Register{Instance: instance(i, i%8 > 0)}, naming.Version{}); err != nil {
+				t.Error(err)
+			}
+		}
+		for s := range service.MaxIdle {
+			register(s, 1)
+		}
+		const more, each = 20, 100
+		var wg sync.WaitGroup
+		for i := range more * each {
+			wg.Go(func() { register(service.MaxIdle+i/each, i) })
+		}
+		wg.Wait()
+		synctest.Wait()
+		for s := range more {
+			if n := len(r.views.View(named(service.MaxIdle + s)).Instances); n != each {
+				t.Errorf("service %d has %d instances", s, n)
+			}
+		}
+		if s := r.Stats(); s.Activations != service.MaxIdle || s.Grains != service.MaxIdle+more {
+			t.Errorf("%+v", s)
+		}
+		time.Sleep(service.IdleTime + time.Second)
+		if n := r.actors() - base; n != 1 || r.Stats().Activations != 0 {
+			t.Errorf("%d actors, where only the guardian should be left: %+v", n, r.Stats())
+		}
+	})
+}
+
+// The real cluster finds a service by its identity.
+func TestIdentityLookup(t *testing.T) {
+	r := start(t, true)
+	c := cluster.New()
+	if err := c.StartStandalone(cluster.Config{Logger: slog.New(slog.DiscardHandler), Hosts: []cluster.Host{r.Host}}); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Stop(t.Context())
+	r.Place(c.System())
+	r.do(naming.Register{Instance: instance(1, true)})
+	pid := c.Activate(service.Kind, key.String())
+	if info := r.inspect(); pid == nil || pid.Id != info.PID {
+		t.Fatalf("the lookup finds %v, inspection %q", pid, info.PID)
+	}
+	if _, err := c.System().Root.RequestFuture(pid, &actor.Touch{}, time.Minute).Result(); err != nil {
+		t.Error(err)
+	}
+	r.foreign = true
+	for _, identity := range []string{named(1).String(), "no identity"} {
+		if pid := c.Activate(service.Kind, identity); pid != nil {
+			t.Errorf("%q: %v", identity, pid)
+		}
+	}
+}

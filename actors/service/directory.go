@@ -1,0 +1,135 @@
+package service
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/service"
+)
+
+// maxPending bounds the calls that wait for one service. More are rejected, so that a flooded
+// service costs a bounded amount of memory.
+const maxPending = 10_000
+
+// entry is a service in this node's directory, whether its grain is active or passivated.
+type entry struct {
+	key       naming.Key
+	partition int32
+
+	// pending counts messages from before they are sent until they are processed, so that a grain
+	// never stops with one on its way. It is negative once the entry is closed.
+	pending  atomic.Int64
+	reminder atomic.Int64 // when it is due; 0: none. Written by [reminders].
+
+	mu     sync.Mutex
+	owned  bool        // this node was found to own the service
+	active *activation // nil: passivated
+	// checkpoint belongs to the grain while it is active, and is guarded by mu otherwise.
+	checkpoint service.Checkpoint
+
+	// For inspection.
+	restarts   atomic.Uint32
+	handled    atomic.Uint64
+	lastActive atomic.Int64
+}
+
+const closed = -1 << 40
+
+// announce counts a message that is about to be sent. False: the entry is closed.
+func (e *entry) announce() (pending int64, ok bool) {
+	if pending = e.pending.Add(1); pending <= 0 {
+		e.pending.Add(-1)
+	}
+	return pending, pending > 0
+}
+
+// close reports whether no message is pending. None can be announced afterwards.
+func (e *entry) close() bool { return e.pending.CompareAndSwap(0, closed) }
+
+// count records a handled message.
+func (e *entry) count(now naming.Instant) {
+	e.handled.Add(1)
+	e.lastActive.Store(int64(now))
+}
+
+func (e *entry) reminderAt() naming.Instant { return naming.Instant(e.reminder.Load()) }
+
+// directory has an entry for each service that this node hosts.
+type directory struct {
+	shards [64]shard
+	count  atomic.Int64
+}
+
+type shard struct {
+	sync.RWMutex
+	entries   map[naming.Key]*entry
+	reminders *reminders
+}
+
+func (d *directory) shard(partition int) *shard { return &d.shards[partition%len(d.shards)] }
+
+// find returns the entry of a service, or nil.
+func (d *directory) find(key naming.Key) *entry {
+	sh := d.shard(key.Partition())
+	sh.RLock()
+	defer sh.RUnlock()
+	return sh.entries[key]
+}
+
+// add returns the entry of a service, and creates it if there is none.
+func (d *directory) add(key naming.Key) *entry {
+	p := key.Partition()
+	sh := d.shard(p)
+	sh.Lock()
+	defer sh.Unlock()
+	e := sh.entries[key]
+	if e == nil {
+		if sh.entries == nil {
+			sh.entries = map[naming.Key]*entry{}
+		}
+		e = &entry{key: key, partition: int32(p)}
+		sh.entries[key] = e
+		d.count.Add(1)
+	}
+	return e
+}
+
+// drop removes a closed entry.
+func (d *directory) drop(e *entry) {
+	sh := d.shard(int(e.partition))
+	sh.Lock()
+	defer sh.Unlock()
+	if sh.entries[e.key] == e {
+		delete(sh.entries, e.key)
+		d.count.Add(-1)
+	}
+}
+
+// partition returns the entries of one partition.
+func (d *directory) partition(p int) []*entry {
+	sh := d.shard(p)
+	sh.RLock()
+	defer sh.RUnlock()
+	var out []*entry
+	for _, e := range sh.entries {
+		if int(e.partition) == p {
+			out = append(out, e)
+		}
+	}
+	return out
+}
+
+// all returns every entry.
+func (d *directory) all() []*entry {
+	out := make([]*entry, 0, d.count.Load())
+	for i := range d.shards {
+		sh := &d.shards[i]
+		sh.RLock()
+		for _, e := range sh.entries {
+			out = append(out, e)
+		}
+		sh.RUnlock()
+	}
+	return out
+}

@@ -1,0 +1,143 @@
+package service
+
+import (
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// take executes a call. A durable one waits for the commit in flight, whose outcome may decide its
+// own; the others never wait for a disk.
+func (g *ServiceGrain) take(c *call) {
+	g.call = c
+	switch {
+	case g.moved:
+		c.err = ErrMoved
+		g.reply(c)
+	case (g.commit != nil || g.reloaded || g.commands[c.version]) && Durable(c.cmd):
+		g.queue = append(g.queue, c)
+	case g.admit(c):
+		g.step(c, c.attempt())
+	default:
+		g.reply(c)
+	}
+	g.call = nil
+}
+
+// step applies a command to the state. c is nil when no caller waits for it.
+func (g *ServiceGrain) step(c *call, cmd naming.Command) {
+	now := g.host.cfg.Clock.Now()
+	if g.state.Structure() != g.host.serves(g.entry) {
+		g.reload() // the cluster has switched
+	}
+	env := g.host.env(now)
+	env.Events = g.events
+	if c != nil {
+		env.Version = c.version
+		if held, ok := g.outdated(c); ok {
+			c.changes = []naming.Registration{held}
+			// Publish it again: the previous owner may have died before it reached all nodes.
+			g.changes, g.held = append(g.changes, held), append(g.held, c)
+			return
+		}
+	}
+	if beat, ok := cmd.(naming.Beat); ok && c != nil && g.staleBeat(beat, env) {
+		c.result = naming.Result{Known: true, Interval: naming.BeatInterval(beat.Instance.Metadata)}
+		g.reply(c)
+		return
+	}
+	e := g.state.Step(env, cmd)
+	first := len(g.changes)
+	for _, event := range e.Events {
+		if event.Kind == naming.InstanceRenewed && g.host.cfg.Alone {
+			continue // only its version is new, which matters only between nodes
+		}
+		if r, ok := event.Registration(); ok {
+			r.Ended = now
+			if r.Health == naming.Expired || mirrored(r) {
+				g.lastRemoval = now
+			}
+			g.changes = append(g.changes, r)
+		}
+	}
+	clear(e.Events)
+	g.events = e.Events[:0]
+	if c == nil {
+		g.collect(e.Records, nil)
+		return
+	}
+	if r, ok := g.tombstone(cmd, env, now); ok && e.Err == nil && len(g.changes) == first {
+		g.changes = append(g.changes, r)
+	}
+	c.result, c.err = e.Result, e.Err
+	if c.reply != nil {
+		c.changes = append(c.changes, g.changes[first:]...)
+	}
+	switch {
+	case len(e.Records) > 0 || g.uncertain(cmd, e):
+		g.collect(e.Records, c)
+		g.deferChanges(first)
+	case len(g.changes) > first:
+		c.result.Unstored = c.reply != nil
+		g.held = append(g.held, c)
+	default:
+		g.reply(c)
+	}
+}
+
+// outdated reports whether a forwarded call is late or a duplicate: its instance has been
+// deregistered or has expired since. It returns the tombstone.
+func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
+	addr, ok := client(c.cmd)
+	if !ok || c.version == (naming.Version{}) {
+		return naming.Registration{}, false
+	}
+	held, ok := g.host.cfg.Views.Held(g.key, addr)
+	return held, ok && held.Health == naming.Expired && held.Version.Compare(c.version) >= 0
+}
+
+// maxBeatDelay is how long a heartbeat may be in flight. It is short because during a network
+// partition the client may have registered again on the other side, and relies on its heartbeats.
+const maxBeatDelay = 500 * time.Millisecond
+
+// staleBeat reports whether a full heartbeat may have been in flight when its instance was
+// deregistered. Applying it would register the instance again. A client that keeps sending
+// heartbeats is registered by the next one.
+func (g *ServiceGrain) staleBeat(b naming.Beat, env naming.Env) bool {
+	if b.Instance == nil {
+		return false
+	}
+	if env.Now.Since(g.lastRemoval) >= maxBeatDelay {
+		return false
+	}
+	held, ok := g.host.cfg.Views.Held(g.key, b.Addr)
+	if mirrored(held) {
+		return time.Duration(g.host.cfg.Time.Now()-held.Version.Time) < maxBeatDelay
+	}
+	return ok && held.Deregistered() && env.Now.Since(held.Ended) < maxBeatDelay
+}
+
+// mirrored reports whether a registration is a bridge's copy of an instance in another registry.
+func mirrored(r naming.Registration) bool { return r.Instance != nil && r.Instance.Client.StandsIn() }
+
+// client returns which ephemeral instance a command registers or deregisters.
+func client(cmd naming.Command) (naming.Addr, bool) {
+	switch c := cmd.(type) {
+	case naming.Register:
+		return c.Instance.Addr(), c.Instance.Ephemeral
+	case naming.Deregister:
+		return c.Addr, c.Ephemeral
+	}
+	return naming.Addr{}, false
+}
+
+// tombstone records a deregistration that found no instance, so that a registration still in
+// flight loses against it. A closed connection leaves none: it removes only what it registered.
+func (g *ServiceGrain) tombstone(cmd naming.Command, env naming.Env, now naming.Instant) (naming.Registration, bool) {
+	c, ok := cmd.(naming.Deregister)
+	if !ok || !c.Ephemeral || c.Client != "" || g.state.Has(c.Addr) {
+		return naming.Registration{}, false
+	}
+	v := env.Next()
+	return naming.Registration{Addr: c.Addr, Ephemeral: true, Version: v, Judged: v.Time, Health: naming.Expired, Ended: now}, true
+}

@@ -1,0 +1,222 @@
+package service_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/actors/service"
+	"nactor/internal/naming"
+)
+
+// The supervisor restarts a grain under the same PID. It keeps its instances, their timeouts, and
+// the registration that waits behind a connection's, which no replica has.
+func TestSupervisorRestartsAGrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		connected := instance(2, true)
+		connected.Client = &naming.Client{ID: "c", Node: "b"}
+		for _, in := range []*naming.Instance{instance(1, true), connected, instance(2, true)} {
+			r.do(naming.Register{Instance: in})
+		}
+		before := r.inspect()
+		time.Sleep(5 * time.Second)
+		if err := <-r.ask(naming.Register{}); err == nil {
+			t.Fatal("a registration without an instance did not panic")
+		}
+		if after := r.inspect(); after.PID != before.PID || before.Restarts != 0 || after.Restarts != 1 || after.V2 != 2 {
+			t.Errorf("before: %+v\nafter: %+v", before, after)
+		}
+		r.do(naming.Deregister{Addr: connected.Addr(), Ephemeral: true, Client: "c"})
+		if r.listed() != 2 {
+			t.Error("the waiting registration is lost")
+		}
+		time.Sleep(naming.DefaultBeatTimeout - 4*time.Second)
+		if r.views.View(key).Instances[0].Healthy {
+			t.Error("the restart granted a new timeout")
+		}
+	})
+}
+
+// A panic costs its own request, and those that were to be published with it. Nobody waits for a
+// time-out, and the service goes on from what readers are shown.
+func TestPanicStaysInItsGrain(t *testing.T) {
+	bomb := naming.Register{} // without an instance
+	other := naming.Key{Namespace: "n", Group: "g", Name: "other"}
+	for name, failure := range map[string]func(*rig) error{
+		"at a command": func(r *rig) error { return <-r.ask(bomb) },
+		"in the middle of a batch": func(r *rig) error {
+			var failed, answers = error(nil), 0
+			reply := func(_ naming.Result, _ []naming.Registration, err error) {
+				failed, answers = errors.Join(failed, err), answers+1
+			}
+			r.DoAll([]service.Request{
+				{Key: key, Command: naming.Register{Instance: instance(8, true)}, Reply: reply},
+				{Key: key, Command: bomb, Reply: reply},
+				{Key: key, Command: naming.Register{Instance: instance(9, true)}, Reply: reply},
+			})
+			synctest.Wait()
+			if answers != 3 {
+				r.t.Errorf("%d of 3 are answered", answers)
+			}
+			return failed
+		},
+		"while it publishes": func(r *rig) error {
+			r.fail("replicas", 1)
+			return <-r.ask(naming.Register{Instance: instance(9, true)})
+		},
+		"while it has the instances checked": func(r *rig) error {
+			r.do(naming.Register{Instance: instance(9, false)})
+			synctest.Wait() // the grain answers first, and then has the new instance checked
+			r.fail("health", 1)
+			return <-r.ask(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
+		},
+		"in a switch": func(r *rig) error {
+			r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			r.fail("clock", 1)
+			return <-r.ask(naming.Register{Instance: instance(9, true)})
+		},
+		"when it begins": func(r *rig) error {
+			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
+			r.views.Load(naming.Saved{Key: third, Instances: []*naming.Instance{instance(1, false)}})
+			r.fail("health", 11)
+			for range 11 {
+				r.Changed(third)
+			}
+			if _, err := r.Do(r.t.Context(), third, naming.Register{Instance: instance(2, true)}, naming.Version{}); err != nil {
+				r.t.Errorf("the service does not come back: %v", err)
+			}
+			return errors.New("nobody asked")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := start(t, false)
+				r.do(naming.Register{Instance: instance(1, true)})
+				if _, err := r.Do(t.Context(), other, naming.Register{Instance: instance(1, true)}, naming.Version{}); err != nil {
+					t.Fatal(err)
+				}
+				before, begun := r.views.View(other), time.Now()
+				if err := failure(r); err == nil {
+					t.Error("nobody is told")
+				}
+				if n := r.Stats().Restarts; n == 0 {
+					t.Error("nothing has failed")
+				}
+				r.do(naming.Register{Instance: instance(2, true)})
+				if v := r.views.View(key); v.Find(instance(1, true).Addr()) == nil || v.Find(instance(2, true).Addr()) == nil {
+					t.Errorf("listed is %v", v.Instances)
+				}
+				if !slices.Equal(r.views.View(other).Instances, before.Instances) {
+					t.Error("another service was touched")
+				}
+				if d := time.Since(begun); d > 0 {
+					t.Errorf("somebody waited for %v", d)
+				}
+			})
+		})
+	}
+}
+
+// However often a service fails, it keeps its instances, and judges their silence also when nobody asks it again.
+func TestServiceFailsAgainAndAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.do(naming.Register{Instance: instance(1, true)})
+		for range 15 {
+			if err := <-r.ask(naming.Register{}); err == nil {
+				t.Fatal("the bomb is accepted")
+			}
+		}
+		if res := r.do(naming.Beat{Addr: instance(1, true).Addr()}); !res.Known {
+			t.Error("the instance is forgotten")
+		}
+		time.Sleep(naming.DefaultDeleteTimeout + 2*time.Second)
+		if r.listed() != 0 {
+			t.Error("it is listed for ever")
+		}
+	})
+}
+
+// What was on its way to the disk as a service failed is known to the next grain.
+func TestCommitOutlivesARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.slow = true
+		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		if err := <-r.ask(naming.Register{}); err == nil {
+			t.Fatal("the bomb is accepted")
+		}
+		r.release(&r.writes)
+		if err := <-persistent; err != nil || r.listed() != 1 {
+			t.Errorf("%v, %d instances are listed", err, r.listed())
+		}
+		r.do(naming.Deregister{Addr: instance(1, false).Addr()})
+		if r.records != 2 || r.listed() != 0 {
+			t.Errorf("it cannot be deregistered: %d records, %d instances are listed", r.records, r.listed())
+		}
+	})
+}
+
+// Who waits for the store is answered also when the grain fails again as it is told of the outcome.
+func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.slow = true
+		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		if err := <-r.ask(naming.Register{}); err == nil {
+			t.Fatal("the bomb is accepted")
+		}
+		r.fail("health", 1)
+		r.release(&r.writes)
+		synctest.Wait()
+		if failed := r.Stats().Restarts; failed != 2 || len(persistent) == 0 {
+			t.Errorf("after %d failures the caller has %d answers", failed, len(persistent))
+		}
+		if info, err := r.Inspect(t.Context(), key); err != nil || info.Mailbox != 0 {
+			t.Errorf("%+v, %v", info, err)
+		}
+	})
+}
+
+func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.slow = true
+		r.ask(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		left := 0
+		r.Release(key.Partition(), func() { left++ })
+		r.fail("health", 1)
+		r.release(&r.writes)
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		if stats := r.Stats(); left != 1 || stats.Restarts != 1 || stats.Grains != 0 {
+			t.Errorf("it has left %d times: %+v", left, stats)
+		}
+	})
+}
+
+// A repair ends with the grain that knows of it. Else the node would never be ready for 2.0.
+func TestRepairEndsWithItsGrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		r.do(naming.Register{Instance: instance(1, true)})
+		r.do(naming.InStructure{Structure: naming.V2, Command: naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true}})
+		if n, _ := r.Differing(); n != 1 {
+			t.Fatalf("%d services differ after a repair", n)
+		}
+		if err := <-r.ask(naming.Register{}); err == nil { // without an instance
+			t.Fatal("nothing has failed")
+		}
+		r.do(naming.Register{Instance: instance(1, true)})
+		if n, what := r.Differing(); n != 0 {
+			t.Errorf("it lasts for ever: %v", what)
+		}
+	})
+}
