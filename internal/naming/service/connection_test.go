@@ -231,3 +231,20 @@ func TestRegistrationRepeatedAfterItsEnd(t *testing.T) {
 		}
 	}
 }
+
+// A registration that waits for an ephemeral instance does not replace the persistent one beside it.
+func TestPersistentTwinIsDeregistered(t *testing.T) {
+	s := New(naming.V2, key)
+	mirrored := inst("1.1.1.1", true)
+	mirrored.Client = naming.StandIn("here")
+	for _, in := range []*naming.Instance{inst("1.1.1.1", false), inst("1.1.1.1", true), mirrored} {
+		s.Step(at(0), naming.Register{Instance: in})
+	}
+	e := s.Step(at(0), naming.Deregister{Addr: mirrored.Addr()})
+	if len(e.Records) != 1 || !e.Records[0].Delete || s.Len() != 1 {
+		t.Errorf("records %+v, instances %v", e.Records, s.Instances())
+	}
+	if s.Step(at(0), naming.Deregister{Addr: mirrored.Addr(), Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
+		t.Errorf("the mirrored instance does not take over: %v", s.Instances())
+	}
+}

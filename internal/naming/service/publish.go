@@ -183,6 +183,13 @@ func (t *step) deregister(c naming.Deregister) {
 		return
 	}
 	in := t.instances[i]
+	if !in.Ephemeral { // those that wait at its address wait for its ephemeral twin
+		if in.Client.Is(c.Client) && !t.late(in) {
+			t.take(i)
+			t.tell(naming.InstanceDeregistered, in)
+		}
+		return
+	}
 	for rank, next := range t.waiting[in.Addr()] {
 		if next != nil && !t.late(next) && (next.Client == nil) == (c.Client == "") && next.Client.Is(c.Client) {
 			t.setWaiter(in.Addr(), rank, nil)
