@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -8,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,19 +16,18 @@ import (
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming/switchover"
-	"nactor/persistence/quorum"
 )
 
 // settleTime is for how long a node may be busy with what was done before.
 const settleTime = 5 * time.Second
 
 // look finds out who is at the other addresses, and whether there is a way back.
-func (r *giveBack) look(ctx context.Context) (string, error) {
-	ours, _, err := servedBy(r.cfg.DataDir())
+func (r *rollback) look(ctx context.Context) (string, error) {
+	ours, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
-	r.begun = javahome.IsReturning(r.home) || ours == 0 && !quorum.IsMember(r.cfg.DataDir())
+	r.begun = javahome.IsReturning(r.home) || ours == 0 && !r.env.IsMember(r.cfg.DataDir())
 	wait, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	if err := poll(wait, time.Second, func() error { return r.lookOnce(ctx) }); err != nil {
@@ -47,7 +43,7 @@ func (r *giveBack) look(ctx context.Context) (string, error) {
 
 // lookOnce is an error unless this place can be Java's now. One that is no longer Nactor's may go on although others are
 // not well: they may wait for this one.
-func (r *giveBack) lookOnce(ctx context.Context) error {
+func (r *rollback) lookOnce(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
 		return err
 	}
@@ -89,7 +85,7 @@ func (r *giveBack) lookOnce(ctx context.Context) error {
 }
 
 // busy is an error while another command has paused a Java node.
-func (r *giveBack) busy(ctx context.Context, address string) error {
+func (r *rollback) busy(ctx context.Context, address string) error {
 	switches, err := r.client.Node(address).Switches(ctx)
 	if err == nil && distro.Paused(switches) {
 		err = errors.New("another nactor upgrade command is busy with the Java nodes: wait for it. If it was killed, run it again")
@@ -98,7 +94,7 @@ func (r *giveBack) busy(ctx context.Context, address string) error {
 }
 
 // lookAtJava prepares to take part among other Java nodes.
-func (r *giveBack) lookAtJava(ctx context.Context) error {
+func (r *rollback) lookAtJava(ctx context.Context) error {
 	if r.running != nil {
 		r.answers = r.allNodes().Complete(ctx, r.self) == nil // since an earlier run
 		if !r.answers && javahome.Alone(r.home) {
@@ -111,7 +107,7 @@ func (r *giveBack) lookAtJava(ctx context.Context) error {
 }
 
 // lookAtOurs prepares to be the first Java node.
-func (r *giveBack) lookAtOurs(ctx context.Context) error {
+func (r *rollback) lookAtOurs(ctx context.Context) error {
 	ours := r.askOurs(r.ours[0])
 	for _, err := range ours.Contents(ctx, backup.Users) {
 		if err != nil { // better now than when nobody serves here
@@ -142,8 +138,7 @@ func (r *giveBack) lookAtOurs(ctx context.Context) error {
 				address, leadPath, r.ours[0])
 		}
 	}
-	_, err = ours.form(ctx, "PUT", leadPath, url.Values{"by": {"nactor"}})
-	return err
+	return ours.setLead(ctx, "nactor")
 }
 
 // refuses reports whether certainly nobody is at an address.

@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -19,7 +17,7 @@ import (
 	api "nactor/internal/nacosclient"
 )
 
-// What follows are the steps of [replacement] at which the Java node stops and ours takes its place.
+// The steps of [replacement] that stop the Java node and let Nactor take over.
 
 // takeOver stops Java, whose ports the new server takes at once. From here on there is no way back
 // but through nactor upgrade return.
@@ -51,7 +49,7 @@ func (r *replacement) takeOver(ctx context.Context) (text string, err error) {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
-	gap := watchGap(newClientWith(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	gap := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
 	defer func() {
 		text = fmt.Sprintf("clients had no answer here for %.1f s; %d services have another owner", gap().Seconds(), shielded)
 	}()
@@ -68,12 +66,12 @@ func (r *replacement) takeOver(ctx context.Context) (text string, err error) {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	if last { // the others would find it out by themselves, a little later
-		if _, err := r.askOurs(ours[0]).form(ctx, "PUT", leadPath, url.Values{"by": {"nactor"}}); err != nil {
+		if err := r.askOurs(ours[0]).setLead(ctx, "nactor"); err != nil {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
 	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
-		address, err := addressOf(r.cfg.DataDir())
+		address, err := r.env.AddressOf(r.cfg.DataDir())
 		if err == nil {
 			_, err = r.ask(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
@@ -177,7 +175,7 @@ func (r *replacement) stopJava(ctx context.Context) error {
 // restartUnit has systemd stop the Java node and start what is in the home now. It returns when the Java
 // node does not serve any more.
 func (r *replacement) restartUnit(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*stopTime)
+	ctx, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
 	cmd := exec.Command("sh", "-c", r.restart)
 	cmd.Stdout, cmd.Stderr = r.out, r.out

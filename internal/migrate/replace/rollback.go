@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -12,50 +10,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
-	"nactor/persistence/quorum"
-	"nactor/persistence/voters"
 )
 
-func upgradeReturnCommand() *cobra.Command {
-	var r giveBack
-	var identity identityFlag
-	c := &cobra.Command{
-		Use:   "return",
-		Short: "Give the place of a node back to Java",
-		Long: "Starts the Java node of a home again, in place of the Nactor that has replaced it. It gets everything,\n" +
-			"ephemeral and persistent, and the configurations and users if it keeps those in itself. From the first\n" +
-			"Java node on, the Java nodes lead again and clients of 2.x are refused. This works until double write is\n" +
-			"closed. Return one node after the other.\n\n" +
-			"After an interrupted nactor upgrade replace it leaves the home as it was before.\n\n" +
-			"It can be interrupted. Run it again to go on.",
-		Example: "  nactor upgrade return --home /opt/nacos",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var err error
-			if r.client, err = identity.client(); err != nil {
-				return err
-			}
-			r.out = cmd.OutOrStdout()
-			ctx, stop := interruptible(cmd.Context())
-			defer stop()
-			return r.run(ctx)
-		},
-	}
-	f := c.Flags()
-	f.StringVar(&r.home, "home", "", "`directory` of the node (default: the directory above target/nactor)")
-	f.StringVarP(&r.storage, "storage", "p", "", "embedded: the Java node keeps configurations in itself (default: as before it was replaced)")
-	f.StringVar(&r.stopUnit, "stop", "", "`command` that stops Nactor, where systemd looks after it")
-	identity.flag(c)
-	return c
+// Rollback starts the Java node of a home again, in place of the Nactor that replaced it. If stop
+// is not empty, it is the shell command that stops Nactor.
+func Rollback(ctx context.Context, o Options, stop string) error {
+	r := rollback{place: newPlace(o), stopUnit: stop}
+	return r.run(ctx)
 }
 
-// giveBack is one run of nactor upgrade return.
-type giveBack struct {
+// rollback is one run of nactor upgrade return.
+type rollback struct {
 	place
 	stopUnit string   // command that has systemd stop the node of ours
 	others   []string // Java nodes at the other addresses that have everything
@@ -68,16 +36,16 @@ type giveBack struct {
 	pid      int      // the process of the Java node; 0: not started yet
 }
 
-func (r *giveBack) run(ctx context.Context) error {
+func (r *rollback) run(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
 	}
 	if r.running != nil && !javahome.IsReturning(r.home) {
 		return r.undo(ctx)
 	}
-	if pid, _, err := servedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.stopUnit == "" {
+	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.stopUnit == "" {
 		if unit := javahome.Unit(pid); unit != "" {
-			return &coded{exitUsage, fmt.Errorf("systemd looks after Nactor here and would start it again: add --stop 'systemctl stop %s'", unit)}
+			return &UsageError{fmt.Errorf("systemd looks after Nactor here and would start it again: add --stop 'systemctl stop %s'", unit)}
 		}
 	}
 	fmt.Fprintf(r.out, "Giving the place of %s, in %s, back to Java\n", r.self, r.home)
@@ -112,7 +80,7 @@ func (r *giveBack) run(ctx context.Context) error {
 
 // giveUp leaves a cluster behind that serves. The next run starts the Java node again if it does not answer clients
 // yet: other Java nodes would send it what they are asked.
-func (r *giveBack) giveUp(ctx context.Context) {
+func (r *rollback) giveUp(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx)
 	r.forgetDead()
 	if java, _ := javahome.Find(r.home); java == nil {
@@ -135,7 +103,7 @@ func (r *giveBack) giveUp(ctx context.Context) {
 }
 
 // undo goes back from a replacement that has not come to the stop of the Java node.
-func (r *giveBack) undo(ctx context.Context) error {
+func (r *rollback) undo(ctx context.Context) error {
 	r.stopUnit = "" // it would stop the Java node
 	fmt.Fprintf(r.out, "The Java node %s still runs: everything stays with it\n", r.self)
 	return runSteps(ctx, r.out, []step{
@@ -158,15 +126,15 @@ func (r *giveBack) undo(ctx context.Context) error {
 }
 
 // stop ends the node of ours for good: the others no longer count on it, and its data goes aside.
-func (r *giveBack) stop(ctx context.Context) (string, error) {
+func (r *rollback) stop(ctx context.Context) (string, error) {
 	r.begun = true
 	if r.running != nil {
 		return "it has stopped", nil
 	}
-	if len(r.ours) == 1 && quorum.IsMember(r.cfg.DataDir()) {
+	if len(r.ours) == 1 && r.env.IsMember(r.cfg.DataDir()) {
 		// The last other node of ours would have no majority of two, and nobody could join it any more. So this one
 		// is removed while it lives. Whether it hears that or is told to stop, it ends.
-		pid, _, err := servedBy(r.cfg.DataDir())
+		pid, _, err := r.env.ServedBy(r.cfg.DataDir())
 		if err != nil {
 			return "", err
 		}
@@ -188,10 +156,10 @@ func (r *giveBack) stop(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	wait, cancel := context.WithTimeout(ctx, stopTime)
+	wait, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	return text, poll(wait, 50*time.Millisecond, func() error { // the last moment of a process that ends by itself
-		_, err := quorum.ReplaceNode(r.cfg.DataDir())
+		_, err := r.env.ArchiveData(r.cfg.DataDir())
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -200,50 +168,46 @@ func (r *giveBack) stop(ctx context.Context) (string, error) {
 }
 
 // leave has a node remove ours for good. One that has never joined the others is no member.
-func (r *giveBack) leave(ctx context.Context, at string) error {
-	wait, cancel := context.WithTimeout(ctx, 2*stopTime)
+func (r *rollback) leave(ctx context.Context, at string) error {
+	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
+	via := r.askOurs(at)
 	var err error
 	late := poll(wait, time.Second, func() error {
-		_, err = r.askOurs(at).post(wait, leavePath, []string{r.self})
-		refusal, _ := errors.AsType[*api.Refusal](err)
-		switch {
-		case refusal == nil:
-		case strings.Contains(refusal.Reason, voters.NoMember):
-			err = nil
-		case strings.Contains(refusal.Reason, voters.StopFirst):
+		var retry bool
+		if retry, err = r.env.RemoveMember(wait, via.Client, r.self); retry {
 			return err // it has just ended: the others do not know yet
 		}
 		return nil
 	})
-	return cmp.Or(late, err)
+	return via.explain(cmp.Or(late, err))
 }
 
 // stopOurs asks the server of ours to end and waits for it.
-func (r *giveBack) stopOurs(ctx context.Context) (string, error) {
+func (r *rollback) stopOurs(ctx context.Context) (string, error) {
 	if r.stopUnit != "" { // also when none runs: systemd may be about to start it again
 		if err := runCommand(ctx, r.stopUnit); err != nil {
 			return "", err
 		}
 	}
-	pid, _, err := servedBy(r.cfg.DataDir())
+	pid, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil || pid == 0 {
 		return "none runs", err
 	}
 	return fmt.Sprintf("process %d", pid), r.stopServer(ctx, pid)
 }
 
-func (r *giveBack) otherNodes() *handover.Cluster {
+func (r *rollback) otherNodes() *handover.Cluster {
 	return &handover.Cluster{Client: r.client, Nodes: r.others}
 }
 
 // allNodes returns all Java nodes, with the one that comes back.
-func (r *giveBack) allNodes() *handover.Cluster {
+func (r *rollback) allNodes() *handover.Cluster {
 	return &handover.Cluster{Client: r.client, Nodes: append(slices.Clone(r.others), r.self)}
 }
 
 // serving returns the Java nodes that clients use.
-func (r *giveBack) serving() *handover.Cluster {
+func (r *rollback) serving() *handover.Cluster {
 	if r.answers || r.leads {
 		return r.allNodes()
 	}

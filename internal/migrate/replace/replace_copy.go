@@ -1,12 +1,9 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -16,7 +13,7 @@ import (
 	"nactor/internal/settings"
 )
 
-// What follows are the steps of [replacement] that copy what Java nodes keep in themselves.
+// The steps of [replacement] that copy the Java nodes' embedded storage.
 
 // takeKept waits until the cluster of ours has what the last Java node keeps in itself.
 func (r *replacement) takeKept(ctx context.Context) (string, error) {
@@ -27,14 +24,14 @@ func (r *replacement) takeKept(ctx context.Context) (string, error) {
 		return "the other Java nodes answer for them", nil
 	}
 	i := slices.IndexFunc(r.members, func(m handover.Member) bool { return m.Ours })
-	java := newClientWith(r.self, api.Options{Patience: patience, Token: r.token}).Client
+	java := r.newClient(r.self, api.Options{Patience: retryTimeout, Token: r.token}).Client
 	defer java.Close()
 	err := r.sameConfigurations(ctx, java, r.askOurs(r.members[i].Address).Client)
 	if err != nil {
 		r.copied = ""
 	}
 	if err == nil && !r.cfg.Access.Required { // else they are copied all the time
-		err = r.importUsers(ctx, java, r.members[i].Address)
+		err = r.env.CopyUsers(ctx, java, r.members[i].Address, r.operator)
 	}
 	if err != nil && r.skipCopy {
 		return fmt.Sprintf("what was copied before counts (%v)", err), nil
@@ -44,6 +41,9 @@ func (r *replacement) takeKept(ctx context.Context) (string, error) {
 	}
 	return "all are copied", nil
 }
+
+// retryTimeout is how long a copy retries a node that has responded before, as during an election.
+const retryTimeout = 20 * time.Second
 
 // copyTime is how long it may take to copy all configurations.
 const copyTime = 10 * time.Minute
@@ -68,9 +68,4 @@ func (r *replacement) sameConfigurations(ctx context.Context, java, ours *api.Cl
 		return fmt.Errorf("the configuration %s was not copied; logs/nacos.log of the nodes of Nactor may say why", behind)
 	})
 	return cmp.Or(failed, err)
-}
-
-func (r *replacement) importUsers(ctx context.Context, java *api.Client, to string) error {
-	m := mover{all: backup.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: r.operator}
-	return m.bring(ctx, []backup.Kind{backup.Users, backup.Permissions}, java.Contents, &report{out: io.Discard, rules: m.rules})
 }

@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -20,11 +18,11 @@ import (
 	"nactor/internal/settings"
 )
 
-// What follows are the steps of [giveBack] that give the Java node what the others have.
+// The steps of [rollback] that copy the cluster's data to the Java node.
 
 // restoreKept gives the first Java node what it keeps in itself. The next ones get it from there. Users come
 // first: until then, everybody knows the password of an administrator.
-func (r *giveBack) restoreKept(ctx context.Context) (string, error) {
+func (r *rollback) restoreKept(ctx context.Context) (string, error) {
 	if r.cfg.Storage != settings.Embedded {
 		return "they are in the common database", nil
 	}
@@ -53,7 +51,7 @@ func (r *giveBack) restoreKept(ctx context.Context) (string, error) {
 
 // restoreConfigs makes the configurations of the first Java node those of ours. It is an error until there is
 // nothing to do.
-func (r *giveBack) restoreConfigs(ctx context.Context) error {
+func (r *rollback) restoreConfigs(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil
 	}
@@ -65,7 +63,7 @@ func (r *giveBack) restoreConfigs(ctx context.Context) error {
 }
 
 // handOver gives the Java node what the others have.
-func (r *giveBack) handOver(ctx context.Context) (string, error) {
+func (r *rollback) handOver(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	if len(r.others) > 0 {
@@ -76,7 +74,7 @@ func (r *giveBack) handOver(ctx context.Context) (string, error) {
 
 // leadAgain has the first Java node lead. Until it knows the other members it does not serve clients, and
 // so judges nobody by heartbeats that go to others: first it gets what its raft groups hold.
-func (r *giveBack) leadAgain(ctx context.Context) (text string, err error) {
+func (r *rollback) leadAgain(ctx context.Context) (text string, err error) {
 	alone := &handover.Cluster{Client: r.client, Nodes: []string{r.self}}
 	if r.leads {
 		if err := javahome.Together(r.home); err != nil {
@@ -132,8 +130,7 @@ func (r *giveBack) leadAgain(ctx context.Context) (text string, err error) {
 			return err
 		}
 		asked = true
-		_, err := r.askOurs(r.ours[0]).form(ctx, "PUT", leadPath, url.Values{"by": {"java"}})
-		return err
+		return r.askOurs(r.ours[0]).setLead(ctx, "java")
 	}); err != nil {
 		return "", err
 	}
@@ -142,7 +139,7 @@ func (r *giveBack) leadAgain(ctx context.Context) (text string, err error) {
 
 // restore writes persistent services to the Java node. It is an error until there is nothing to write: a
 // Java node may lose what it has just taken.
-func (r *giveBack) restore(ctx context.Context, alone *handover.Cluster, written *int) error {
+func (r *rollback) restore(ctx context.Context, alone *handover.Cluster, written *int) error {
 	n, err := alone.Restore(ctx, r.ours[0], r.self)
 	*written = max(*written, n)
 	if err == nil && n > 0 {
@@ -152,7 +149,7 @@ func (r *giveBack) restore(ctx context.Context, alone *handover.Cluster, written
 }
 
 // serve has the Java node answer clients. It does not judge instances yet.
-func (r *giveBack) serve(ctx context.Context) error {
+func (r *rollback) serve(ctx context.Context) error {
 	return poll(ctx, 100*time.Millisecond, func() error {
 		var err error
 		if len(r.others) > 0 {
@@ -169,7 +166,7 @@ func (r *giveBack) serve(ctx context.Context) error {
 }
 
 // keepConfigs has the Java node find the texts of the configurations that it has got from the others.
-func (r *giveBack) keepConfigs(ctx context.Context) error {
+func (r *rollback) keepConfigs(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
@@ -188,7 +185,7 @@ func (r *giveBack) keepConfigs(ctx context.Context) error {
 }
 
 // joinJava has the Java node take its part among others.
-func (r *giveBack) joinJava(ctx context.Context) (string, error) {
+func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	all := r.allNodes()
 	if r.answers {
 		_, err := all.Repair(ctx)
@@ -223,7 +220,7 @@ func (r *giveBack) joinJava(ctx context.Context) (string, error) {
 }
 
 // compare waits until the node lists as much as another one.
-func (r *giveBack) compare(ctx context.Context) (string, error) {
+func (r *rollback) compare(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	count := 0
@@ -269,12 +266,12 @@ func (r *giveBack) compare(ctx context.Context) (string, error) {
 // bring back what was deregistered.
 const onItsWay = 3 * time.Second
 
-func (r *giveBack) awaitBeats(ctx context.Context) (string, error) {
+func (r *rollback) awaitBeats(ctx context.Context) (string, error) {
 	text, err := awaitBeats(ctx, r.allNodes())
 	return text, cmp.Or(err, resume(ctx, r.serving()))
 }
 
-func (r *giveBack) count(ctx context.Context, address string) (int, error) {
+func (r *rollback) count(ctx context.Context, address string) (int, error) {
 	c := r.client.Catalog(address)
 	defer c.Close()
 	counts, err := c.Counts(ctx)

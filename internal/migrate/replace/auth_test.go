@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"net/http"
@@ -11,12 +9,13 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
+	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
 
 // Java nodes that take other tokens run with a key that somebody has replaced since, or with the one that Nacos has built in.
 func TestForeignKey(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	env := &Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }}
 	own, other := auth.DecodeSecret(strings.Repeat("own-key.", 8)), auth.DecodeSecret(strings.Repeat("another.", 8))
 	for _, tt := range []struct {
 		java auth.Secret
@@ -32,7 +31,7 @@ func TestForeignKey(t *testing.T) {
 			}
 		}))
 		defer s.Close()
-		p := &place{client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
+		p := &place{env: env, client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
 		if err := p.signIn(); err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -10,47 +8,19 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )
 
-func upgradeReplaceCommand() *cobra.Command {
-	var r replacement
-	var identity identityFlag
-	c := &cobra.Command{
-		Use:   "replace",
-		Short: "Take the place of the Java node that runs in a home",
-		Long: "Replaces the Java node of Nacos 1.4 that runs in a home on this machine by Nactor, at the same address.\n" +
-			"Clients cannot reach this node for about a second. All instances stay listed. Run it as the user of the\n" +
-			"Java node, on one machine after the other.\n\n" +
-			"It can be interrupted. Run it again to go on, or nactor upgrade return to go back.",
-		Example: "  nactor upgrade replace --home /opt/nacos",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var err error
-			if r.client, err = identity.client(); err != nil {
-				return err
-			}
-			r.out = cmd.OutOrStdout()
-			ctx, stop := interruptible(cmd.Context())
-			defer stop()
-			return r.run(ctx)
-		},
-	}
-	f := c.Flags()
-	f.StringVar(&r.home, "home", "", "`directory` of the Java node (default: the directory above target/nactor)")
-	f.StringVarP(&r.storage, "storage", "p", "", "embedded: keep persistent data in the home (default: as the Java node was started)")
-	f.StringVar(&r.restart, "restart", "", "`command` that stops the Java node and starts what is in the home then, for a node that systemd looks after")
-	f.BoolVar(&r.skipCopy, "skip-copy", false, "go on although the last Java node does not tell its configurations and users")
-	identity.flag(c)
-	return c
+// Replace replaces the Java node of a home by Nactor. If restart is not empty, it is the shell
+// command that stops Java and starts what is in the home. With skipCopy, Replace goes on although
+// the configs and users of the last Java node cannot be copied.
+func Replace(ctx context.Context, o Options, restart string, skipCopy bool) error {
+	r := replacement{place: newPlace(o), restart: restart, skipCopy: skipCopy}
+	return r.run(ctx)
 }
 
 // replacement is one run of nactor upgrade replace.
@@ -79,10 +49,10 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		return r.goOn(ctx)
 	}
 	if r.running.Unit != "" && r.restart == "" {
-		return &coded{exitUsage, fmt.Errorf("systemd looks after the Java node and would start it again: add --restart 'systemctl restart %s'", r.running.Unit)}
+		return &UsageError{fmt.Errorf("systemd looks after the Java node and would start it again: add --restart 'systemctl restart %s'", r.running.Unit)}
 	}
 	if r.running.Command.Standalone() {
-		return &coded{exitUsage, errors.New("the Java node runs standalone, so nobody would serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")}
+		return &UsageError{errors.New("the Java node runs standalone, so nobody would serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")}
 	}
 	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.running.PID, r.home)
 	err = runSteps(ctx, r.out, []step{
@@ -109,7 +79,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 func (r *replacement) giveUp(ctx context.Context) {
 	java, err := javahome.Find(r.home)
 	gone := r.stopped || err == nil && java == nil // it may have died: then the new server is in its place
-	if pid, _, err := servedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.ended != nil && !gone {
+	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.ended != nil && !gone {
 		if err := r.stopServer(ctx, pid); err != nil {
 			fmt.Fprintln(r.out, err)
 		}
@@ -150,9 +120,9 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	findings := handover.Preflight(ctx, r.client, members)
-	if err := stopped(findings); err != nil {
+	if slices.ContainsFunc(findings, func(f handover.Finding) bool { return f.Level == handover.Stop }) {
 		fmt.Fprintln(r.out)
-		if err := printFindings(r.out, findings); err != nil {
+		if err := r.env.PrintFindings(r.out, findings); err != nil {
 			return "", err
 		}
 		return "", errors.New("do first what stands behind the arrows")
@@ -163,7 +133,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 			ours = append(ours, m.Address)
 		}
 	}
-	if err := cmp.Or(r.checkPorts(), node.Check(ctx, r.cfg, ours)); err != nil {
+	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, ours)); err != nil {
 		return "", fmt.Errorf("the new server could not serve here: %w", err)
 	}
 	java := len(handover.Java(members))
@@ -219,11 +189,7 @@ func (r *replacement) endReturn(ctx context.Context) error {
 			return nil
 		}
 	}
-	if err := syscall.Kill(r.running.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return err
-	}
-	r.running = nil
-	return nil
+	return r.killJava(ctx)
 }
 
 // install puts this program into the home. Java's own files stay.
@@ -290,11 +256,11 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	if r.restart != "" && r.running != nil {
 		return "left to " + r.restart, nil
 	}
-	old, _, err := servedBy(r.cfg.DataDir())
+	old, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
-	if old != 0 && r.running == nil && (r.serves(ctx) == nil || !changedSinceStart(r.cfg)) {
+	if old != 0 && r.running == nil && (r.serves(ctx) == nil || !r.env.SettingsChanged(r.cfg)) {
 		return fmt.Sprintf("process %d runs already", old), nil
 	}
 	if r.restart != "" {
@@ -302,7 +268,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	}
 	if old != 0 {
 		if unit := javahome.Unit(old); unit != "" {
-			return "", &coded{exitUsage, fmt.Errorf("systemd looks after the new server, process %d, which is not ready: add --restart 'systemctl restart %s'", old, unit)}
+			return "", &UsageError{fmt.Errorf("systemd looks after the new server, process %d, which is not ready: add --restart 'systemctl restart %s'", old, unit)}
 		}
 		if err := r.stopServer(ctx, old); err != nil {
 			return "", err
@@ -322,7 +288,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	}
 	r.ended, r.failed = ended, nil
 	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
-		if now, _, err := servedBy(r.cfg.DataDir()); err != nil || now != pid {
+		if now, _, err := r.env.ServedBy(r.cfg.DataDir()); err != nil || now != pid {
 			return errors.Join(err, errors.New("the new server has not begun"))
 		}
 		return nil
@@ -356,7 +322,7 @@ func (r *replacement) serverEnded() error {
 
 // serves is an error until the new server is ready.
 func (r *replacement) serves(ctx context.Context) error {
-	return waitReady(ctx, func() (string, error) { return addressOf(r.cfg.DataDir()) }, 0)
+	return r.env.Ready(ctx, r.cfg.DataDir())
 }
 
 const raftTime = 30 * time.Second
@@ -376,7 +342,10 @@ func (r *replacement) leaveRaft(ctx context.Context) (string, error) {
 	return "", errors.New("this is the only node, so nobody would serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")
 }
 
-const readyTime = 2 * time.Minute
+const (
+	readyTime     = 2 * time.Minute
+	readyInterval = 100 * time.Millisecond
+)
 
 func (r *replacement) await(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, readyTime)

@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"cmp"
@@ -21,13 +19,13 @@ import (
 	"nactor/internal/settings"
 )
 
-// What follows looks after the process of the Java node that [giveBack] has started.
+// The steps of [rollback] that start the Java process and watch it.
 
 // javaStartTime is how long a Java node may take until it listens.
 const javaStartTime = 10 * time.Minute
 
 // startJava starts the Java node and returns when it listens.
-func (r *giveBack) startJava(ctx context.Context) (string, error) {
+func (r *rollback) startJava(ctx context.Context) (string, error) {
 	pid, printed := 0, javahome.Printed(r.home)
 	if r.running != nil {
 		pid = r.running.PID
@@ -119,7 +117,7 @@ func (r *giveBack) startJava(ctx context.Context) (string, error) {
 
 // abandon ends a Java node that has failed to start. It leaves the raft groups first: without it, the others
 // may be no majority. It is an error if it cannot, and goes on.
-func (r *giveBack) abandon(ctx context.Context, pid int) error {
+func (r *rollback) abandon(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, raftTime)
 	defer cancel()
 	r.forgetDead()
@@ -136,7 +134,7 @@ func (r *giveBack) abandon(ctx context.Context, pid int) error {
 }
 
 // forgetDead forgets the other Java nodes that have died since. A slow one takes connections.
-func (r *giveBack) forgetDead() {
+func (r *rollback) forgetDead() {
 	r.others = slices.DeleteFunc(r.others, func(address string) bool {
 		conn, err := net.DialTimeout("tcp", address, 3*time.Second)
 		if err == nil {
@@ -147,24 +145,13 @@ func (r *giveBack) forgetDead() {
 }
 
 // endJava ends a Java node that has to begin anew.
-func (r *giveBack) endJava(ctx context.Context) error {
-	if err := syscall.Kill(r.running.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return err
-	}
-	r.running, r.begun = nil, true
-	wait, cancel := context.WithTimeout(ctx, stopTime)
-	defer cancel()
-	return poll(wait, 50*time.Millisecond, func() error {
-		java, err := javahome.Find(r.home)
-		if java != nil {
-			err = fmt.Errorf("process %d has not ended", java.PID)
-		}
-		return err
-	})
+func (r *rollback) endJava(ctx context.Context) error {
+	r.begun = true
+	return r.killJava(ctx)
 }
 
 // attended carries out a step that ends early when a Java node does: it would wait for that one in vain.
-func (r *giveBack) attended(do func(context.Context) (string, error)) func(context.Context) (string, error) {
+func (r *rollback) attended(do func(context.Context) (string, error)) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		ctx, end := context.WithCancelCause(ctx)
 		pid, others := r.pid, slices.Clone(r.others) // the step may change them
@@ -188,7 +175,7 @@ func (r *giveBack) attended(do func(context.Context) (string, error)) func(conte
 }
 
 // died is an error when the Java node of this place has ended.
-func (r *giveBack) died(pid int) error {
+func (r *rollback) died(pid int) error {
 	if pid != 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
 		return fmt.Errorf("the Java node has ended: see %s/logs/start.out", r.home)
 	}
@@ -196,7 +183,7 @@ func (r *giveBack) died(pid int) error {
 }
 
 // death returns which Java node has died, as soon as one has. It is nil when ctx ends first.
-func (r *giveBack) death(ctx context.Context, pid int, others []string) error {
+func (r *rollback) death(ctx context.Context, pid int, others []string) error {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()
 	refused := map[string]int{} // how often in a row

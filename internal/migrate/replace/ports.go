@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"context"
@@ -11,7 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )
@@ -20,14 +17,15 @@ import (
 // what lies between.
 const portPause = 5 * time.Millisecond
 
-// succeedJava waits until a Java node that runs in the same home has given its ports back: whoever
-// starts a server there has it take that node's place. It returns at once where there is none.
-func succeedJava(ctx context.Context, cfg *settings.Config, say func(text string)) error {
+// AwaitPorts waits until a Java node that runs in the same home has released its ports: a server
+// that is started there takes that node's place. It returns at once if there is no Java node, or
+// if check rejects the settings.
+func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.Config) error, say func(text string)) error {
 	java, err := javahome.Find(cfg.Home)
 	if err != nil || java == nil {
 		return err
 	}
-	if err := node.CheckKey(cfg); err != nil {
+	if err := check(cfg); err != nil {
 		return err // while that node still serves
 	}
 	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.RemotePort()}

@@ -1,6 +1,4 @@
-//go:build !windows
-
-package main
+package replace
 
 import (
 	"context"
@@ -8,8 +6,8 @@ import (
 	"time"
 )
 
-// watchGap measures for how long clients get no answer at a node.
-func watchGap(c *client) (end func() time.Duration) {
+// watchDowntime measures the longest time in which a node does not respond to clients.
+func watchDowntime(c *client) (end func() time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	longest := make(chan time.Duration)
 	go func() {
