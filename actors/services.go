@@ -188,9 +188,9 @@ func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error
 	return ctx.Err()
 }
 
-// Resume activates the services of a server on its own that need somebody to look after them. The time-outs of
-// their instances begin with that, so it is to be called when the server takes heartbeats. With a million
-// services it takes seconds; one that gets a command meanwhile is activated by it.
+// Resume adopts the services of a standalone server. The timeouts of their instances start then, so
+// call it once the server accepts heartbeats. With a million services it takes seconds; one that
+// gets a command meanwhile is activated by it.
 func (s *Services) Resume(ctx context.Context) {
 	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
 		s.Host.Adopt(p)
