@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 // Inspector looks into the actors of the cluster.
@@ -15,39 +15,121 @@ type Inspector interface {
 	// Actors returns a page of the actors that match, sorted by identity, and how many match
 	// in all.
 	Actors(ctx context.Context, q ActorQuery) (page []Actor, total int, err error)
-	// Actor asks one actor about itself. Error kinds: naming.KindInvalid for a malformed
-	// identity, naming.KindNotFound when it is not active, naming.KindUnavailable when it
-	// did not answer before ctx ended.
+	// Actor describes one actor without activating it. Error kinds: naming.KindInvalid for an
+	// identity that is of no kind, naming.KindNotFound when there is no such actor,
+	// naming.KindUnavailable when it did not respond before ctx ended.
 	Actor(ctx context.Context, identity string) (ActorDetail, error)
 }
 
+// The states of an actor.
+const (
+	ActorActive     = "active"
+	ActorPassivated = "passivated"
+)
+
 // ActorQuery selects actors; empty strings match all.
 type ActorQuery struct {
-	Kind, Node string
-	Name       string // part of the identity
-	Page       int    // from 1
-	Size       int    // 0 to 1000
+	Kind, Node, State string
+	Name              string // part of the identity
+	Page              int    // from 1
+	Size              int    // 0 to 1000
 }
 
-// Actor is one line of the list of actors.
+// Actor is a row in the list of actors. What a node of an older release does not report is omitted.
 type Actor struct {
-	Identity string `json:"identity"`
-	Kind     string `json:"kind"`
-	Node     string `json:"node"`
-	PID      string `json:"pid"`
+	Identity   string  `json:"identity"`
+	Kind       string  `json:"kind"`
+	Node       string  `json:"node"`
+	PID        *string `json:"pid,omitempty"` // empty while passivated
+	State      string  `json:"state,omitempty"`
+	Mailbox    *int64  `json:"mailbox,omitempty"`
+	Handled    *uint64 `json:"handled,omitempty"`
+	Restarts   *uint64 `json:"restarts,omitempty"`
+	IdleMillis *int64  `json:"idleMillis,omitempty"` // since the last message; nil: none yet
 }
 
-// ActorDetail is what an actor says about itself.
+// ActorDetail is a row, and at most one of the parts that belong to a kind.
 type ActorDetail struct {
 	Actor
-	Mode               string // structure that serves: v1 or v2
-	Revision           uint64 // of what readers are shown, on the actor's node
-	V1Instances        int
-	V2Instances        int
-	PendingDoubleWrite int
-	Mailbox            int64         // calls under way
-	Handled            uint64        // messages in this life
-	LastBeat           time.Duration // ago; negative: none in this life
+	*ServiceDetail
+	*ClientDetail
+	*CoordinatorDetail
+}
+
+// ServiceDetail is the state of a service grain.
+type ServiceDetail struct {
+	Mode               string `json:"mode"`            // data model that serves: v1 or v2
+	Revision           uint64 `json:"revision,string"` // of the view on the actor's node
+	V1Instances        int    `json:"v1Instances"`
+	V2Instances        int    `json:"v2Instances"`
+	PendingDoubleWrite int    `json:"pendingDoubleWrite"`
+	LastBeatMillisAgo  *int64 `json:"lastBeatMillisAgo"`
+	*ServiceStates            // nil: not reported
+}
+
+// ServiceStates is a service in both data models. nil: that model does not have it.
+type ServiceStates struct {
+	V1 *ServiceState `json:"v1"`
+	V2 *ServiceState `json:"v2"`
+}
+
+// ServiceState is a service in one data model.
+type ServiceState struct {
+	Serves    bool            `json:"serves"`
+	Instances []ActorInstance `json:"instances"`
+}
+
+// ActorInstance is an instance in a [ServiceState].
+type ActorInstance struct {
+	IP        string  `json:"ip"`
+	Port      int     `json:"port"`
+	Cluster   string  `json:"cluster"`
+	Weight    float64 `json:"weight"`
+	Healthy   bool    `json:"healthy"`
+	Enabled   bool    `json:"enabled"`
+	Ephemeral bool    `json:"ephemeral"`
+	Client    string  `json:"client,omitempty"` // identity of the client actor that published it
+}
+
+// ClientDetail is the state of the actor of a 2.x connection.
+type ClientDetail struct {
+	Address       string               `json:"address"`
+	Agent         string               `json:"agent"`
+	App           string               `json:"app"`
+	Publications  []ClientPublication  `json:"publications"`
+	Subscriptions []ClientSubscription `json:"subscriptions"`
+}
+
+// ClientPublication is an instance that a client has registered.
+type ClientPublication struct {
+	Service string `json:"service"` // identity
+	IP      string `json:"ip"`
+	Port    int    `json:"port"`
+	Cluster string `json:"cluster"`
+}
+
+// ClientSubscription is a service that a client has subscribed to.
+type ClientSubscription struct {
+	Service string `json:"service"` // identity
+}
+
+// CoordinatorDetail is the state of the upgrade coordinator.
+type CoordinatorDetail struct {
+	Phase        switchover.Phase  `json:"phase"`
+	WaitsFor     []string          `json:"waitsFor"`
+	LastDecision *switchover.State `json:"lastDecision"` // nil: none yet
+	Votes        []Vote            `json:"votes"`
+}
+
+// Vote is what the coordinator holds of one member.
+type Vote struct {
+	Node    string   `json:"node"`
+	Version string   `json:"version"`
+	Status  string   `json:"status"`
+	Ready   *bool    `json:"ready"`   // nil: it has not voted; a 1.X node never does
+	Epoch   *uint64  `json:"epoch"`   // of the last decision that it has applied
+	Age     *string  `json:"age"`     // of the vote
+	Reasons []string `json:"reasons"` // why it is not ready
 }
 
 // inspectTimeout bounds what an inspection may cost.
@@ -55,13 +137,17 @@ const inspectTimeout = 2 * time.Second
 
 func (r *request) listActors() error {
 	q := ActorQuery{
-		Kind: r.name("kind", ""),
-		Node: r.name("node", ""),
-		Name: r.name("name", ""),
+		Kind:  r.name("kind", ""),
+		Node:  r.name("node", ""),
+		Name:  r.name("name", ""),
+		State: r.name("state", ""),
 	}
 	q.Page, q.Size = r.page(1, 50)
 	if r.err != nil {
 		return r.err
+	}
+	if q.State != "" && q.State != ActorActive && q.State != ActorPassivated {
+		return naming.Invalid("state %.40q is neither %s nor %s", q.State, ActorActive, ActorPassivated)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
@@ -93,25 +179,7 @@ func (r *request) actorDetail() error {
 	if err != nil {
 		return err
 	}
-	var ago *int64
-	if a.LastBeat >= 0 {
-		ms := a.LastBeat.Milliseconds()
-		ago = &ms
-	}
-	return r.result(struct {
-		Actor
-		Mode               string `json:"mode"`
-		Revision           string `json:"revision"`
-		V1Instances        int    `json:"v1Instances"`
-		V2Instances        int    `json:"v2Instances"`
-		PendingDoubleWrite int    `json:"pendingDoubleWrite"`
-		Mailbox            int64  `json:"mailbox"`
-		Handled            uint64 `json:"handled"`
-		LastBeat           *int64 `json:"lastBeatMillisAgo"`
-	}{
-		a.Actor, a.Mode, strconv.FormatUint(a.Revision, 10),
-		a.V1Instances, a.V2Instances, a.PendingDoubleWrite, a.Mailbox, a.Handled, ago,
-	})
+	return r.result(a)
 }
 
 // result answers with v in the envelope of the core API.

@@ -230,7 +230,8 @@ func furnished(t *testing.T, d *document, kind string) *rig {
 		c.Access = openControl(t, append(slices.Clone(d.users), auth.AddRole{Role: auth.Role{Name: "R_READ", User: "reader"}})...)
 	})
 	r.layout = kinds[kind].layout
-	r.actors = []ActorDetail{{Actor: Actor{Identity: "public@@DEFAULT_GROUP@@orders", Kind: "service", Node: "a", PID: "1"}, Mode: "v2", LastBeat: -1}}
+	r.actors = someActors()
+	r.actors[0].Identity = "public@@DEFAULT_GROUP@@orders"
 	for _, target := range []string{
 		"ns/instance?serviceName=orders&ip=10.0.0.5&port=8080&metadata=zone=a", "ns/service?serviceName=empty", "ns/service?serviceName=unchecked",
 		"cs/configs?dataId=app.yaml&group=DEFAULT_GROUP&content=a", "cs/configs?dataId=app.yaml&group=DEFAULT_GROUP&content=b",

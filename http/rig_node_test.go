@@ -119,10 +119,25 @@ func (n node) Status() Status {
 	return n.f.status
 }
 
+// someActors returns a passivated service, and one of an older node.
+func someActors() []ActorDetail {
+	state := &ServiceState{Serves: true, Instances: []ActorInstance{{IP: "10.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Client: "c"}}}
+	return []ActorDetail{{
+		Actor: Actor{
+			Identity: "public@@g@@s", Kind: "service", Node: "10.0.0.1:8848", PID: new(""), State: ActorPassivated,
+			Mailbox: new(int64(0)), Handled: new(uint64(7)), Restarts: new(uint64(1)), IdleMillis: new(int64(9000)),
+		},
+		ServiceDetail: &ServiceDetail{Mode: "v2", Revision: 4, V2Instances: 1, PendingDoubleWrite: 1, ServiceStates: &ServiceStates{V2: state}},
+	}, {
+		Actor:         Actor{Identity: "public@@g@@t", Kind: "service", Node: "10.0.0.2:8848", PID: new("pid2")},
+		ServiceDetail: &ServiceDetail{Mode: "v2", V2Instances: 2, LastBeatMillisAgo: new(int64(1))},
+	}}
+}
+
 func (n node) Actors(_ context.Context, q ActorQuery) ([]Actor, int, error) {
 	var out []Actor
 	for _, a := range n.f.actors {
-		if (q.Kind == "" || q.Kind == a.Kind) && (q.Node == "" || q.Node == a.Node) && strings.Contains(a.Identity, q.Name) {
+		if (q.Kind == "" || q.Kind == a.Kind) && (q.State == "" || q.State == a.State) && (q.Node == "" || q.Node == a.Node) && strings.Contains(a.Identity, q.Name) {
 			out = append(out, a.Actor)
 		}
 	}
@@ -134,7 +149,7 @@ func (n node) Actor(ctx context.Context, identity string) (ActorDetail, error) {
 		if a.Identity != identity {
 			continue
 		}
-		if a.Mode == "hung" {
+		if a.ServiceDetail != nil && a.Mode == "hung" {
 			<-ctx.Done()
 			return ActorDetail{}, naming.Unavailable("service %s did not answer in time", identity)
 		}

@@ -77,10 +77,7 @@ func tell(t *testing.T, story string) string {
 			c.Version = "1.4.2"
 		}
 	})}
-	r.actors = []ActorDetail{
-		{Actor{"public@@g@@s", "service", "10.0.0.1:8848", "pid1"}, "v2", 4, 0, 2, 1, 5, 7, -1},
-		{Actor{"public@@g@@t", "service", "10.0.0.2:8848", "pid2"}, "v2", 0, 0, 2, 1, 5, 7, 1500000},
-	}
+	r.actors = someActors()
 	said := false
 	for _, line := range strings.SplitAfter(story, "\n") {
 		text := strings.TrimSuffix(line, "\n")

@@ -2411,8 +2411,9 @@ func (x *BeatsTaken) GetId() uint64 {
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`    // part of the identity
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"` // of the list, from the first on
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`            // part of the identity
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`         // of the list, from the first on
+	Active        *bool                  `protobuf:"varint,4,opt,name=active,proto3,oneof" json:"active,omitempty"` // only the active or the passivated ones; unset: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2468,11 +2469,19 @@ func (x *ActorsQuery) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ActorsQuery) GetActive() bool {
+	if x != nil && x.Active != nil {
+		return *x.Active
+	}
+	return false
+}
+
 type ActorsAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Actors        []*Activation          `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
+	Filtered      bool                   `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"` // ActorsQuery.active was honored; older nodes ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2528,10 +2537,18 @@ func (x *ActorsAnswer) GetActors() []*Activation {
 	return nil
 }
 
+func (x *ActorsAnswer) GetFiltered() bool {
+	if x != nil {
+		return x.Filtered
+	}
+	return false
+}
+
 type Activation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
 	Pid           string                 `protobuf:"bytes,2,opt,name=pid,proto3" json:"pid,omitempty"`
+	Stats         *ActorStats            `protobuf:"bytes,3,opt,name=stats,proto3" json:"stats,omitempty"` // unset: an older node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2580,6 +2597,89 @@ func (x *Activation) GetPid() string {
 	return ""
 }
 
+func (x *Activation) GetStats() *ActorStats {
+	if x != nil {
+		return x.Stats
+	}
+	return nil
+}
+
+type ActorStats struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Active        bool                   `protobuf:"varint,1,opt,name=active,proto3" json:"active,omitempty"` // false: passivated
+	Mailbox       int64                  `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Handled       uint64                 `protobuf:"varint,3,opt,name=handled,proto3" json:"handled,omitempty"`
+	Restarts      uint64                 `protobuf:"varint,4,opt,name=restarts,proto3" json:"restarts,omitempty"`
+	Idle          int64                  `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"` // ns since the last message; negative: none yet
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorStats) Reset() {
+	*x = ActorStats{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorStats) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorStats) ProtoMessage() {}
+
+func (x *ActorStats) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorStats.ProtoReflect.Descriptor instead.
+func (*ActorStats) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *ActorStats) GetActive() bool {
+	if x != nil {
+		return x.Active
+	}
+	return false
+}
+
+func (x *ActorStats) GetMailbox() int64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *ActorStats) GetHandled() uint64 {
+	if x != nil {
+		return x.Handled
+	}
+	return 0
+}
+
+func (x *ActorStats) GetRestarts() uint64 {
+	if x != nil {
+		return x.Restarts
+	}
+	return 0
+}
+
+func (x *ActorStats) GetIdle() int64 {
+	if x != nil {
+		return x.Idle
+	}
+	return 0
+}
+
 // ConfigListenersQuery asks a node who listens there to a configuration, or, with ip, what the clients at
 // that address listen to. It answers ConfigListenersAnswer.
 type ConfigListenersQuery struct {
@@ -2592,7 +2692,7 @@ type ConfigListenersQuery struct {
 
 func (x *ConfigListenersQuery) Reset() {
 	*x = ConfigListenersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2604,7 +2704,7 @@ func (x *ConfigListenersQuery) String() string {
 func (*ConfigListenersQuery) ProtoMessage() {}
 
 func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2617,7 +2717,7 @@ func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersQuery.ProtoReflect.Descriptor instead.
 func (*ConfigListenersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ConfigListenersQuery) GetId() uint64 {
@@ -2644,7 +2744,7 @@ type ConfigListenersAnswer struct {
 
 func (x *ConfigListenersAnswer) Reset() {
 	*x = ConfigListenersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2756,7 @@ func (x *ConfigListenersAnswer) String() string {
 func (*ConfigListenersAnswer) ProtoMessage() {}
 
 func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2769,7 @@ func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersAnswer.ProtoReflect.Descriptor instead.
 func (*ConfigListenersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ConfigListenersAnswer) GetId() uint64 {
@@ -2699,7 +2799,7 @@ type ConfigListener struct {
 
 func (x *ConfigListener) Reset() {
 	*x = ConfigListener{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2711,7 +2811,7 @@ func (x *ConfigListener) String() string {
 func (*ConfigListener) ProtoMessage() {}
 
 func (x *ConfigListener) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2724,7 +2824,7 @@ func (x *ConfigListener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListener.ProtoReflect.Descriptor instead.
 func (*ConfigListener) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ConfigListener) GetIp() string {
@@ -2773,7 +2873,7 @@ type DatabaseChanged struct {
 
 func (x *DatabaseChanged) Reset() {
 	*x = DatabaseChanged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2885,7 @@ func (x *DatabaseChanged) String() string {
 func (*DatabaseChanged) ProtoMessage() {}
 
 func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2898,7 @@ func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChanged.ProtoReflect.Descriptor instead.
 func (*DatabaseChanged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DatabaseChanged) GetConfigurations() []*Key {
@@ -2818,13 +2918,14 @@ type ClientsQuery struct {
 	Redirect      string                 `protobuf:"bytes,4,opt,name=redirect,proto3" json:"redirect,omitempty"` // ip:port of the server to go to; empty: any
 	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`         // part of the identity of the actors to list
 	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`      // of the list, from the first on
+	Inspect       bool                   `protobuf:"varint,7,opt,name=inspect,proto3" json:"inspect,omitempty"`  // name is a whole identity: describe that client. Older nodes only list it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +2937,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +2950,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -2894,6 +2995,13 @@ func (x *ClientsQuery) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ClientsQuery) GetInspect() bool {
+	if x != nil {
+		return x.Inspect
+	}
+	return false
+}
+
 type ClientsAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2906,13 +3014,14 @@ type ClientsAnswer struct {
 	Actors        []*Activation          `protobuf:"bytes,8,rep,name=actors,proto3" json:"actors,omitempty"`
 	Release       string                 `protobuf:"bytes,9,opt,name=release,proto3" json:"release,omitempty"`                     // of the program; empty: it does not say
 	DiskFree      int64                  `protobuf:"varint,10,opt,name=disk_free,json=diskFree,proto3" json:"disk_free,omitempty"` // bytes that its data may still take; 0: it does not say
+	Client        *ClientState           `protobuf:"bytes,11,opt,name=client,proto3" json:"client,omitempty"`                      // for inspect; unset: not here, or its actor did not respond
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3033,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3046,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -3010,6 +3119,141 @@ func (x *ClientsAnswer) GetDiskFree() int64 {
 	return 0
 }
 
+func (x *ClientsAnswer) GetClient() *ClientState {
+	if x != nil {
+		return x.Client
+	}
+	return nil
+}
+
+type ClientState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addr          string                 `protobuf:"bytes,1,opt,name=addr,proto3" json:"addr,omitempty"` // ip:port
+	Agent         string                 `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
+	App           string                 `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
+	Publications  []*Publication         `protobuf:"bytes,4,rep,name=publications,proto3" json:"publications,omitempty"`
+	Subscriptions []*Key                 `protobuf:"bytes,5,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientState) Reset() {
+	*x = ClientState{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientState) ProtoMessage() {}
+
+func (x *ClientState) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
+func (*ClientState) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *ClientState) GetAddr() string {
+	if x != nil {
+		return x.Addr
+	}
+	return ""
+}
+
+func (x *ClientState) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *ClientState) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *ClientState) GetPublications() []*Publication {
+	if x != nil {
+		return x.Publications
+	}
+	return nil
+}
+
+func (x *ClientState) GetSubscriptions() []*Key {
+	if x != nil {
+		return x.Subscriptions
+	}
+	return nil
+}
+
+type Publication struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Addr          *Addr                  `protobuf:"bytes,2,opt,name=addr,proto3" json:"addr,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Publication) Reset() {
+	*x = Publication{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Publication) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Publication) ProtoMessage() {}
+
+func (x *Publication) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Publication.ProtoReflect.Descriptor instead.
+func (*Publication) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *Publication) GetKey() *Key {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *Publication) GetAddr() *Addr {
+	if x != nil {
+		return x.Addr
+	}
+	return nil
+}
+
 // StructureQuery asks a node in which services one of the structures is not there as the one
 // that serves is. It answers StructureAnswer.
 type StructureQuery struct {
@@ -3022,7 +3266,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3278,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3291,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -3076,7 +3320,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3332,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3345,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -3144,7 +3388,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3400,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3413,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -3196,7 +3440,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3452,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3465,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -3252,7 +3496,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3508,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3521,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -3322,7 +3566,7 @@ func (x *Subscription) GetConnection() string {
 	return ""
 }
 
-// ActorQuery asks an active service about itself. Its node answers ActorAnswer.
+// ActorQuery asks a service about itself, without activating it. Its node answers ActorAnswer.
 type ActorQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3333,7 +3577,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3345,7 +3589,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3358,7 +3602,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -3388,15 +3632,18 @@ type ActorAnswer struct {
 	LastBeat      int64                  `protobuf:"varint,9,opt,name=last_beat,json=lastBeat,proto3" json:"last_beat,omitempty"` // ns ago; negative: none
 	Handled       uint64                 `protobuf:"varint,10,opt,name=handled,proto3" json:"handled,omitempty"`
 	InstancesV1   uint64                 `protobuf:"varint,11,opt,name=instances_v1,json=instancesV1,proto3" json:"instances_v1,omitempty"`
-	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`   // 1 or 2: the structure that readers are shown
-	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"` // an operator has repaired the structure that does not serve
+	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`                 // 1 or 2: the structure that readers are shown
+	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"`               // an operator has repaired the structure that does not serve
+	Stats         *ActorStats            `protobuf:"bytes,14,opt,name=stats,proto3" json:"stats,omitempty"`                    // unset: an older node, which sends no states either
+	V1State       *View                  `protobuf:"bytes,15,opt,name=v1_state,json=v1State,proto3" json:"v1_state,omitempty"` // unset: that data model does not have the service
+	V2State       *View                  `protobuf:"bytes,16,opt,name=v2_state,json=v2State,proto3" json:"v2_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3408,7 +3655,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3421,7 +3668,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -3515,6 +3762,27 @@ func (x *ActorAnswer) GetPending() bool {
 	return false
 }
 
+func (x *ActorAnswer) GetStats() *ActorStats {
+	if x != nil {
+		return x.Stats
+	}
+	return nil
+}
+
+func (x *ActorAnswer) GetV1State() *View {
+	if x != nil {
+		return x.V1State
+	}
+	return nil
+}
+
+func (x *ActorAnswer) GetV2State() *View {
+	if x != nil {
+		return x.V2State
+	}
+	return nil
+}
+
 // UpgradeReport is what a node says of itself to the coordinator of the upgrade: its vote.
 type UpgradeReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3534,7 +3802,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3546,7 +3814,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3559,7 +3827,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -3642,7 +3910,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3922,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3935,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -3696,7 +3964,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3708,7 +3976,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3721,7 +3989,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -3750,7 +4018,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +4030,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +4043,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -3797,13 +4065,14 @@ func (x *UpgradeDecided) GetDecision() []byte {
 type UpgradeExplain struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Actor         bool                   `protobuf:"varint,2,opt,name=actor,proto3" json:"actor,omitempty"` // only describe the coordinator's actor. Older nodes send the explanation instead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3815,7 +4084,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3828,7 +4097,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -3836,6 +4105,13 @@ func (x *UpgradeExplain) GetId() uint64 {
 		return x.Id
 	}
 	return 0
+}
+
+func (x *UpgradeExplain) GetActor() bool {
+	if x != nil {
+		return x.Actor
+	}
+	return false
 }
 
 type UpgradeClose struct {
@@ -3847,7 +4123,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4135,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4148,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -3888,13 +4164,14 @@ type UpgradeAnswer struct {
 	Kind          uint32                 `protobuf:"varint,2,opt,name=kind,proto3" json:"kind,omitempty"` // of the error, when there is one
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	Explanation   []byte                 `protobuf:"bytes,4,opt,name=explanation,proto3" json:"explanation,omitempty"` // JSON
+	Actor         *Activation            `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3906,7 +4183,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4196,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -3946,6 +4223,13 @@ func (x *UpgradeAnswer) GetError() string {
 func (x *UpgradeAnswer) GetExplanation() []byte {
 	if x != nil {
 		return x.Explanation
+	}
+	return nil
+}
+
+func (x *UpgradeAnswer) GetActor() *Activation {
+	if x != nil {
+		return x.Actor
 	}
 	return nil
 }
@@ -4146,19 +4430,30 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"millis_ago\x18\x03 \x03(\rR\tmillisAgo\"\x1c\n" +
 	"\n" +
 	"BeatsTaken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"G\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"o\n" +
 	"\vActorsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"g\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1b\n" +
+	"\x06active\x18\x04 \x01(\bH\x00R\x06active\x88\x01\x01B\t\n" +
+	"\a_active\"\x83\x01\n" +
 	"\fActorsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x121\n" +
-	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actors\":\n" +
+	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actors\x12\x1a\n" +
+	"\bfiltered\x18\x04 \x01(\bR\bfiltered\"k\n" +
 	"\n" +
 	"Activation\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x10\n" +
-	"\x03pid\x18\x02 \x01(\tR\x03pid\"Y\n" +
+	"\x03pid\x18\x02 \x01(\tR\x03pid\x12/\n" +
+	"\x05stats\x18\x03 \x01(\v2\x19.nactor.actors.ActorStatsR\x05stats\"\x88\x01\n" +
+	"\n" +
+	"ActorStats\x12\x16\n" +
+	"\x06active\x18\x01 \x01(\bR\x06active\x12\x18\n" +
+	"\amailbox\x18\x02 \x01(\x03R\amailbox\x12\x18\n" +
+	"\ahandled\x18\x03 \x01(\x04R\ahandled\x12\x1a\n" +
+	"\brestarts\x18\x04 \x01(\x04R\brestarts\x12\x12\n" +
+	"\x04idle\x18\x05 \x01(\x03R\x04idle\"Y\n" +
 	"\x14ConfigListenersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04like\x18\x02 \x01(\v2\x1d.nactor.actors.ConfigListenerR\x04like\"d\n" +
@@ -4172,14 +4467,15 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\adata_id\x18\x04 \x01(\tR\x06dataId\x12\x10\n" +
 	"\x03md5\x18\x05 \x01(\tR\x03md5\"M\n" +
 	"\x0fDatabaseChanged\x12:\n" +
-	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\"\x90\x01\n" +
+	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\"\xaa\x01\n" +
 	"\fClientsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06shrink\x18\x02 \x01(\bR\x06shrink\x12\x12\n" +
 	"\x04keep\x18\x03 \x01(\x03R\x04keep\x12\x1a\n" +
 	"\bredirect\x18\x04 \x01(\tR\bredirect\x12\x12\n" +
 	"\x04name\x18\x05 \x01(\tR\x04name\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"\x87\x02\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x18\n" +
+	"\ainspect\x18\a \x01(\bR\ainspect\"\xbb\x02\n" +
 	"\rClientsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06serves\x18\x02 \x01(\bR\x06serves\x12\x10\n" +
@@ -4191,7 +4487,17 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x06actors\x18\b \x03(\v2\x19.nactor.actors.ActivationR\x06actors\x12\x18\n" +
 	"\arelease\x18\t \x01(\tR\arelease\x12\x1b\n" +
 	"\tdisk_free\x18\n" +
-	" \x01(\x03R\bdiskFree\">\n" +
+	" \x01(\x03R\bdiskFree\x122\n" +
+	"\x06client\x18\v \x01(\v2\x1a.nactor.actors.ClientStateR\x06client\"\xc3\x01\n" +
+	"\vClientState\x12\x12\n" +
+	"\x04addr\x18\x01 \x01(\tR\x04addr\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\x12\x10\n" +
+	"\x03app\x18\x03 \x01(\tR\x03app\x12>\n" +
+	"\fpublications\x18\x04 \x03(\v2\x1a.nactor.actors.PublicationR\fpublications\x128\n" +
+	"\rsubscriptions\x18\x05 \x03(\v2\x12.nactor.actors.KeyR\rsubscriptions\"\\\n" +
+	"\vPublication\x12$\n" +
+	"\x03key\x18\x01 \x01(\v2\x12.nactor.actors.KeyR\x03key\x12'\n" +
+	"\x04addr\x18\x02 \x01(\v2\x13.nactor.actors.AddrR\x04addr\">\n" +
 	"\x0eStructureQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
 	"\tstructure\x18\x02 \x01(\rR\tstructure\"\x8d\x01\n" +
@@ -4218,7 +4524,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"ActorQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
-	"\bidentity\x18\x02 \x01(\tR\bidentity\"\xd9\x02\n" +
+	"\bidentity\x18\x02 \x01(\tR\bidentity\"\xea\x03\n" +
 	"\vActorAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
@@ -4235,7 +4541,10 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	" \x01(\x04R\ahandled\x12!\n" +
 	"\finstances_v1\x18\v \x01(\x04R\vinstancesV1\x12\x16\n" +
 	"\x06serves\x18\f \x01(\rR\x06serves\x12\x18\n" +
-	"\apending\x18\r \x01(\bR\apending\"\xc4\x02\n" +
+	"\apending\x18\r \x01(\bR\apending\x12/\n" +
+	"\x05stats\x18\x0e \x01(\v2\x19.nactor.actors.ActorStatsR\x05stats\x12.\n" +
+	"\bv1_state\x18\x0f \x01(\v2\x13.nactor.actors.ViewR\av1State\x12.\n" +
+	"\bv2_state\x18\x10 \x01(\v2\x13.nactor.actors.ViewR\av2State\"\xc4\x02\n" +
 	"\rUpgradeReport\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\tR\aprocess\x12\x18\n" +
 	"\aapplied\x18\x02 \x01(\fR\aapplied\x12\x14\n" +
@@ -4258,16 +4567,18 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"F\n" +
 	"\x0eUpgradeDecided\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x1a\n" +
-	"\bdecision\x18\x02 \x01(\fR\bdecision\" \n" +
+	"\bdecision\x18\x02 \x01(\fR\bdecision\"6\n" +
 	"\x0eUpgradeExplain\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\x1e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05actor\x18\x02 \x01(\bR\x05actor\"\x1e\n" +
 	"\fUpgradeClose\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"k\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\x9c\x01\n" +
 	"\rUpgradeAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12 \n" +
-	"\vexplanation\x18\x04 \x01(\fR\vexplanationB\x17Z\x15nactor/actors/actorpbb\x06proto3"
+	"\vexplanation\x18\x04 \x01(\fR\vexplanation\x12/\n" +
+	"\x05actor\x18\x05 \x01(\v2\x19.nactor.actors.ActivationR\x05actorB\x17Z\x15nactor/actors/actorpbb\x06proto3"
 
 var (
 	file_actors_actorpb_actorpb_proto_rawDescOnce sync.Once
@@ -4281,7 +4592,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -4318,26 +4629,29 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*ActorsQuery)(nil),           // 32: nactor.actors.ActorsQuery
 	(*ActorsAnswer)(nil),          // 33: nactor.actors.ActorsAnswer
 	(*Activation)(nil),            // 34: nactor.actors.Activation
-	(*ConfigListenersQuery)(nil),  // 35: nactor.actors.ConfigListenersQuery
-	(*ConfigListenersAnswer)(nil), // 36: nactor.actors.ConfigListenersAnswer
-	(*ConfigListener)(nil),        // 37: nactor.actors.ConfigListener
-	(*DatabaseChanged)(nil),       // 38: nactor.actors.DatabaseChanged
-	(*ClientsQuery)(nil),          // 39: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 40: nactor.actors.ClientsAnswer
-	(*StructureQuery)(nil),        // 41: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 42: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 43: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 44: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 45: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 46: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 47: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 48: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 49: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 50: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 51: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 52: nactor.actors.UpgradeExplain
-	(*UpgradeClose)(nil),          // 53: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 54: nactor.actors.UpgradeAnswer
+	(*ActorStats)(nil),            // 35: nactor.actors.ActorStats
+	(*ConfigListenersQuery)(nil),  // 36: nactor.actors.ConfigListenersQuery
+	(*ConfigListenersAnswer)(nil), // 37: nactor.actors.ConfigListenersAnswer
+	(*ConfigListener)(nil),        // 38: nactor.actors.ConfigListener
+	(*DatabaseChanged)(nil),       // 39: nactor.actors.DatabaseChanged
+	(*ClientsQuery)(nil),          // 40: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 41: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 42: nactor.actors.ClientState
+	(*Publication)(nil),           // 43: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 44: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 45: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 46: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 47: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 48: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 49: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 50: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 51: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 52: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 53: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 54: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 55: nactor.actors.UpgradeExplain
+	(*UpgradeClose)(nil),          // 56: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 57: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -4385,21 +4699,31 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	0,  // 42: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
 	1,  // 43: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
 	34, // 44: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
-	37, // 45: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
-	37, // 46: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	0,  // 47: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	34, // 48: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	0,  // 49: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	0,  // 50: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	0,  // 51: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	45, // 52: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 53: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	49, // 54: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	35, // 45: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
+	38, // 46: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
+	38, // 47: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
+	0,  // 48: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	34, // 49: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	42, // 50: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	43, // 51: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 52: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 53: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 54: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 55: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	0,  // 56: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
+	0,  // 57: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	48, // 58: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 59: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	35, // 60: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 61: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 62: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	52, // 63: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	34, // 64: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }
@@ -4423,13 +4747,14 @@ func file_actors_actorpb_actorpb_proto_init() {
 		(*Command_Show)(nil),
 	}
 	file_actors_actorpb_actorpb_proto_msgTypes[24].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -78,6 +78,8 @@ func (c *client) Receive(ctx actor.Context) {
 		c.stale(m)
 	case *hangUp:
 		c.hangUp(m.leave)
+	case *describe:
+		m.reply <- c.publications()
 	case *actor.Restarting:
 		// Who waits hears nothing, and asks again: what is wanted is not known any more.
 		c.pubs = map[naming.Key]*publication{}

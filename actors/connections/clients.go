@@ -53,6 +53,7 @@ type connection struct {
 	info     naming.ConnectionInfo
 	identity *naming.Client
 	pid      *actor.PID
+	meter    query.Meter
 	part     int // of verifyParts
 
 	mu     sync.Mutex
@@ -85,7 +86,7 @@ func New(cfg Config) *Clients {
 // Connect implements [naming.Connections].
 func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	conn := &connection{clients: c, info: info, identity: &naming.Client{ID: info.ID, Node: c.cfg.Process()}, subs: map[naming.Key]bool{}}
-	props := actor.PropsFromProducer(func() actor.Actor {
+	props := conn.meter.Props(func() actor.Actor {
 		return &client{Clients: c, connection: conn, pubs: map[naming.Key]*publication{}}
 	})
 	conn.pid = c.cfg.System.Root.SpawnPrefix(props, ClientKind)

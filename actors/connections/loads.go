@@ -2,15 +2,11 @@ package connections
 
 import (
 	"context"
-	"maps"
-	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
 	"nactor/actors/query"
-	"nactor/actors/service"
 )
 
 // Front is where clients of 2.x are connected to a node. Its methods return at once.
@@ -72,29 +68,15 @@ func (c *Clients) Shrink(ctx context.Context, node string, keep int, redirect st
 	return err
 }
 
-// Active returns the actors of connections whose identity contains part; see [query.Asker.Active].
-func (c *Clients) Active(ctx context.Context, part, node string, limit int) (int, []service.Activation) {
-	total, list := 0, []service.Activation(nil)
-	add := func(node string, a *actorpb.ClientsAnswer) {
-		total += int(a.Total)
-		list = append(list, query.Activations(node, a.Actors)...)
-	}
-	question := func(id uint64) proto.Message {
-		return &actorpb.ClientsQuery{Id: id, Name: part, Limit: uint32(min(limit, maxShown))}
-	}
-	if node == "" || node == c.cfg.Self {
-		add(c.cfg.Self, c.answer(question(0).(*actorpb.ClientsQuery)))
-	}
-	query.All(ctx, c.cfg.Asker, node, question, add)
-	return total, query.First(list, limit)
-}
-
-// maxShown is how many actors there are in one answer.
-const maxShown = 10_000
-
 // answer answers a question for this node's clients.
 func (c *Clients) answer(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
 	out := &actorpb.ClientsAnswer{}
+	switch {
+	case q.Inspect:
+		c.inspect(q.Name, out)
+	case q.Limit > 0:
+		c.list(q, out)
+	}
 	f := c.announced()
 	if f == nil {
 		return out
@@ -105,20 +87,6 @@ func (c *Clients) answer(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
 	l := f.Load()
 	out.Serves, out.All, out.Sdk, out.Limits, out.Load = true, int64(l.All), int64(l.SDK), l.Limits, l.Load
 	out.Release, out.DiskFree = l.Release, l.DiskFree
-	if q.Limit == 0 {
-		return out
-	}
-	c.mu.Lock()
-	open := maps.Clone(c.open)
-	c.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(open)) {
-		if !strings.Contains(id, q.Name) {
-			continue
-		}
-		if out.Total++; len(out.Actors) < int(q.Limit) {
-			out.Actors = append(out.Actors, &actorpb.Activation{Identity: id, Pid: open[id].pid.Id})
-		}
-	}
 	return out
 }
 

@@ -1,9 +1,10 @@
 package query
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -13,91 +14,160 @@ import (
 	"nactor/internal/naming"
 )
 
-// Active returns the active services whose identity contains part, on this node and on
-// those that answer, sorted by identity: how many there are, and the first limit of them.
-// node, when it is not empty, is the id of the only node to ask.
-func (a *Asker) Active(ctx context.Context, part, node string, limit int) (int, []service.Activation) {
-	limit = min(limit, maxShown)
-	total, list := 0, []service.Activation(nil)
-	if node == "" || node == a.cfg.Self {
-		total, list = a.cfg.Services.Active(part, limit)
-		for i := range list {
-			list[i].Node = a.cfg.Self
+// Actor is a row in the list of actors.
+type Actor struct {
+	service.Activation
+	Kind string
+	// Partial is set for the actors of an older node. It reports identity and PID, and in the
+	// detail view of a service also Mailbox and Handled. The other fields mean nothing.
+	Partial bool
+}
+
+// Filter selects actors. The zero value of a field other than Limit matches all.
+type Filter struct {
+	Name   string // part of the identity
+	Node   string // id
+	Active *bool  // no actor of an older node matches: its state is not known
+	Limit  int    // of the list, from the first on
+}
+
+// ToActivation returns the message for a local actor.
+func ToActivation(a service.Activation) *actorpb.Activation {
+	return &actorpb.Activation{Identity: a.Identity, Pid: a.PID, Stats: &actorpb.ActorStats{
+		Active: a.Active, Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, Idle: int64(a.Idle),
+	}}
+}
+
+// FromActivation returns the actor that a node reported.
+func FromActivation(kind, node string, m *actorpb.Activation) Actor {
+	s := m.GetStats()
+	return Actor{Kind: kind, Partial: s == nil, Activation: service.Activation{
+		Identity: m.GetIdentity(), Node: node, PID: m.GetPid(), Active: s.GetActive(),
+		Mailbox: s.GetMailbox(), Handled: s.GetHandled(), Restarts: s.GetRestarts(), Idle: time.Duration(s.GetIdle()),
+	}}
+}
+
+// First returns the first limit actors by identity.
+func First(list []Actor, limit int) []Actor {
+	slices.SortFunc(list, func(a, b Actor) int { return cmp.Or(cmp.Compare(a.Identity, b.Identity), cmp.Compare(a.Node, b.Node)) })
+	return list[:min(limit, len(list))]
+}
+
+// Actors returns how many services match, active or passivated, and the first of them by identity.
+// A node that does not respond is left out; the list of members shows its state.
+func (a *Asker) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
+	limit := min(f.Limit, maxShown)
+	add := func(node string, m *actorpb.ActorsAnswer) {
+		if f.Active != nil && !m.Filtered {
+			return
+		}
+		total += int(m.Total)
+		for _, x := range m.Actors {
+			list = append(list, FromActivation(service.Kind, node, x))
 		}
 	}
-	// A node that does not answer is shown by its absence; its state is in the list of members.
-	All(ctx, a, node, func(id uint64) proto.Message {
-		return &actorpb.ActorsQuery{Id: id, Name: part, Limit: uint32(limit)}
-	}, func(node string, m *actorpb.ActorsAnswer) {
-		total += int(m.Total)
-		list = append(list, Activations(node, m.Actors)...)
-	})
+	question := func(id uint64) *actorpb.ActorsQuery {
+		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Active: f.Active}
+	}
+	if f.Node == "" || f.Node == a.cfg.Self {
+		add(a.cfg.Self, a.actors(question(0)))
+	}
+	All(ctx, a, f.Node, func(id uint64) proto.Message { return question(id) }, add)
 	return total, First(list, limit)
 }
 
-// Activations returns the actors of a node's answer.
-func Activations(node string, all []*actorpb.Activation) []service.Activation {
-	out := make([]service.Activation, 0, len(all))
-	for _, x := range all {
-		out = append(out, service.Activation{Identity: x.Identity, PID: x.Pid, Node: node})
+// actors lists the services of this node.
+func (a *Asker) actors(q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
+	var total int
+	var list []service.Activation
+	if q.Active == nil {
+		total, list = a.cfg.Services.Active(q.Name, int(q.Limit))
+	} else {
+		_, list = a.cfg.Services.Active(q.Name, math.MaxInt)
+		list = slices.DeleteFunc(list, func(x service.Activation) bool { return x.Active != *q.Active })
+		total, list = len(list), list[:min(int(q.Limit), len(list))]
+	}
+	out := &actorpb.ActorsAnswer{Id: q.Id, Total: uint64(total), Filtered: true}
+	for _, x := range list {
+		out.Actors = append(out.Actors, ToActivation(x))
 	}
 	return out
 }
 
-// First returns the first limit actors by identity.
-func First(list []service.Activation, limit int) []service.Activation {
-	slices.SortFunc(list, func(a, b service.Activation) int { return strings.Compare(a.Identity, b.Identity) })
-	return list[:min(limit, len(list))]
+// Service is the detail view of a service.
+type Service struct {
+	service.Info
+	Partial bool // see [Actor]; V1State and V2State are not known either
 }
 
-// Inspect asks an active service about itself, wherever it lives; it does not activate one.
-// Kind [naming.KindNotFound] when it is not active, [naming.KindUnavailable] when it did not
-// answer in time.
-func (a *Asker) Inspect(ctx context.Context, identity string) (service.Info, error) {
-	key, ok := naming.ParseIdentity(identity)
-	if !ok {
-		return service.Info{}, naming.Invalid("identity %q is not of the form namespace@@group@@service", identity)
-	}
-	owner := a.cfg.Owner(key)
-	if owner == a.cfg.Self || owner == "" {
-		return a.inspect(ctx, identity)
-	}
-	m, err := One[*actorpb.ActorAnswer](ctx, a, owner, func(id uint64) proto.Message { return &actorpb.ActorQuery{Id: id, Identity: identity} })
+// maxInstances is how many instances of each data model a detail view has.
+const maxInstances = 1000
+
+// Inspect describes a service, wherever it lives, without activating it. Kind
+// [naming.KindNotFound] when there is none, [naming.KindUnavailable] when it did not respond in time.
+func (a *Asker) Inspect(ctx context.Context, identity string) (Service, error) {
+	key, err := parseIdentity(identity)
 	if err != nil {
-		return service.Info{}, err
+		return Service{}, err
+	}
+	var m *actorpb.ActorAnswer
+	owner := cmp.Or(a.cfg.Owner(key), a.cfg.Self)
+	if owner == a.cfg.Self {
+		m, err = a.inspect(ctx, identity)
+	} else {
+		m, err = One[*actorpb.ActorAnswer](ctx, a, owner, func(id uint64) proto.Message { return &actorpb.ActorQuery{Id: id, Identity: identity} })
+	}
+	if err != nil {
+		return Service{}, err
 	}
 	if m.Error != "" {
-		return service.Info{}, &naming.Error{Kind: naming.Kind(m.Kind), Message: m.Error}
+		return Service{}, &naming.Error{Kind: naming.Kind(m.Kind), Message: m.Error}
 	}
-	return service.Info{
-		Activation: service.Activation{Identity: identity, Node: owner, Active: true, PID: m.Pid, Mailbox: m.Mailbox, Handled: m.Handled, Idle: -1},
-		Revision:   m.Revision, V2: int(m.Instances), V1: int(m.InstancesV1),
-		Serves: naming.Structure(m.Serves), Pending: m.Pending,
-		Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
+	row := FromActivation(service.Kind, owner, &actorpb.Activation{Identity: identity, Pid: m.Pid, Stats: m.Stats})
+	row.Mailbox, row.Handled = m.Mailbox, m.Handled
+	return Service{Partial: row.Partial, Info: service.Info{
+		Activation: row.Activation, Revision: m.Revision, Serves: naming.Structure(m.Serves),
+		V1: int(m.InstancesV1), V2: int(m.Instances), V1State: fromState(m.V1State), V2State: fromState(m.V2State),
+		Pending: m.Pending, Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
+	}}, nil
+}
+
+// inspect describes a service of this node.
+func (a *Asker) inspect(ctx context.Context, identity string) (*actorpb.ActorAnswer, error) {
+	key, err := parseIdentity(identity)
+	if err != nil {
+		return nil, err
+	}
+	i, err := a.cfg.Services.Inspect(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	return &actorpb.ActorAnswer{
+		Pid: i.PID, Mailbox: i.Mailbox, Handled: i.Handled, Stats: ToActivation(i.Activation).Stats,
+		Revision: i.Revision, Serves: uint32(i.Serves), InstancesV1: uint64(i.V1), Instances: uint64(i.V2),
+		V1State: toState(i.V1State), V2State: toState(i.V2State),
+		Pending: i.Pending, Committing: i.Committing, LastBeat: int64(i.LastBeat),
 	}, nil
 }
 
-// inspect asks a service of this node.
-func (a *Asker) inspect(ctx context.Context, identity string) (service.Info, error) {
+func parseIdentity(identity string) (naming.Key, error) {
 	key, ok := naming.ParseIdentity(identity)
 	if !ok {
-		return service.Info{}, naming.Invalid("identity %q is not of the form namespace@@group@@service", identity)
+		return key, naming.Invalid("identity %q is not of the form namespace@@group@@service", identity)
 	}
-	info, err := a.cfg.Services.Inspect(ctx, key)
-	if err != nil {
-		return service.Info{}, err
-	}
-	info.Node = a.cfg.Self
-	return *info, nil
+	return key, nil
 }
 
-func fromInfo(id uint64, i service.Info, err error) *actorpb.ActorAnswer {
-	if err != nil {
-		return &actorpb.ActorAnswer{Id: id, Kind: uint32(naming.KindOf(err)), Error: err.Error()}
+func toState(v *naming.View) *actorpb.View {
+	if v == nil {
+		return nil
 	}
-	return &actorpb.ActorAnswer{
-		Id: id, Pid: i.PID, Revision: i.Revision, Instances: uint64(i.V2), InstancesV1: uint64(i.V1),
-		Serves: uint32(i.Serves), Pending: i.Pending,
-		Mailbox: i.Mailbox, Committing: i.Committing, LastBeat: int64(i.LastBeat), Handled: i.Handled,
+	return actorpb.FromView(&naming.View{Key: v.Key, Instances: v.Instances[:min(maxInstances, len(v.Instances))]})
+}
+
+func fromState(m *actorpb.View) *naming.View {
+	if m == nil {
+		return nil
 	}
+	return m.Naming()
 }

@@ -129,15 +129,14 @@ func (a *Asker) Receive(from string, message proto.Message) {
 func (a *Asker) answer(ctx context.Context, question proto.Message, clients func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) proto.Message {
 	switch m := question.(type) {
 	case *actorpb.ActorsQuery:
-		total, list := a.cfg.Services.Active(m.Name, int(m.Limit))
-		out := &actorpb.ActorsAnswer{Id: m.Id, Total: uint64(total)}
-		for _, x := range list {
-			out.Actors = append(out.Actors, &actorpb.Activation{Identity: x.Identity, Pid: x.PID})
-		}
-		return out
+		return a.actors(m)
 	case *actorpb.ActorQuery:
-		info, err := a.inspect(ctx, m.Identity)
-		return fromInfo(m.Id, info, err)
+		out, err := a.inspect(ctx, m.Identity)
+		if err != nil {
+			out = &actorpb.ActorAnswer{Kind: uint32(naming.KindOf(err)), Error: err.Error()}
+		}
+		out.Id = m.Id
+		return out
 	case *actorpb.ClientsQuery:
 		out := &actorpb.ClientsAnswer{}
 		if clients != nil {

@@ -1,3 +1,3 @@
-// Package query answers what no node knows alone: which actors are active, who is subscribed, which
+// Package query answers what no node knows alone: which actors there are, who is subscribed, which
 // services one of the structures has. It asks the other nodes, and answers them.
 package query

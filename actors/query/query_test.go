@@ -202,15 +202,24 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		if _, err := n.Do(t.Context(), service(1), naming.Register{Instance: instance(1)}); err != nil {
 			t.Fatal(err)
 		}
-		total, list := n.Asker.Active(t.Context(), "s", "", 10)
+		total, list := n.Asker.Actors(t.Context(), query.Filter{Name: "s", Limit: 10})
 		if total != 6 || len(list) != 2 || list[0].Node != "b" || list[1].Node != "a" || list[1].Identity != service(1).String() {
 			t.Errorf("%d: %+v", total, list)
 		}
-		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 {
+		// Node b responds as an older one does: it has no stats, and ignores the filter.
+		if !list[0].Partial || list[1].Partial || !list[1].Active {
+			t.Errorf("states: %+v", list)
+		}
+		for active, want := range map[bool]int{true: 1, false: 0} {
+			if total, list := n.Asker.Actors(t.Context(), query.Filter{Active: &active, Limit: 10}); total != want || len(list) != want {
+				t.Errorf("active %v: %d: %+v", active, total, list)
+			}
+		}
+		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 || len(info.V2State.Instances) != 1 {
 			t.Errorf("here: %+v, %v", info, err)
 		}
 		n.Follow(actorstest.OwnedBy("b", "b"))
-		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 || info.LastBeat != time.Second {
+		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 || !info.Partial || info.LastBeat != time.Second {
 			t.Errorf("there: %+v, %v", info, err)
 		}
 		if _, err := n.Asker.Inspect(t.Context(), "nonsense"); naming.KindOf(err) != naming.KindInvalid {

@@ -8,184 +8,209 @@ import (
 	pacluster "github.com/asynkron/protoactor-go/cluster"
 
 	"nactor/actors/actorpb"
+	"nactor/actors/query"
 	"nactor/internal/naming/switchover"
 )
 
-// Kind is the grain kind of the coordinator.
-const Kind = "upgrade"
+// The coordinator is a singleton: its grain kind has one identity, which one node owns.
+const (
+	Kind     = "upgrade"
+	Identity = "cluster"
+)
 
-// Identity is the only one of its kind.
-const Identity = "cluster"
+// UpgradeCoordinator is the singleton actor that collects the nodes' votes and broadcasts the switch
+// from the 1.X data model to that of 2.0, or back:
+//
+//  1. Each node's voter sends a vote, ready or not, every few seconds: see Receive.
+//  2. When all are ready, it asks them to vote once more, and then decides: see step.
+//  3. It commits the decision to the raft store, which delivers it to every node: see broadcast.
+//  4. It reminds the nodes until each has reported that it applied the decision: see step.
+//
+// It persists nothing but decisions. After a restart, or on another node, it has all votes again
+// within two rounds. The voting rules are in package switchover, which has no I/O.
+//
+// The name repeats the package's because it is the name that the design uses.
+type UpgradeCoordinator struct {
+	node  *Upgrade
+	tally *switchover.Coordinator // the votes, and what follows from them
 
-// commitTime bounds a write of a decision. It may have been written all the same then.
-const commitTime = 5 * time.Second
+	members  []Member
+	version  uint64    // of the decision in the store, for compare-and-swap
+	ticked   bool      // members and version are known
+	decided  bool      // this activation has made a decision
+	reminded time.Time // when nodes were last reminded to apply it
+
+	closers    []func(error) // requests that wait for double write to be closed
+	closeEpoch uint64        // of the decision that closes it
+}
 
 // Kinds returns the grain kind to start the cluster with.
 func (u *Upgrade) Kinds() []*pacluster.Kind {
-	return []*pacluster.Kind{{
-		Kind:  Kind,
-		Props: actor.PropsFromProducer(func() actor.Actor { return &coordinator{Upgrade: u, c: switchover.New(u.Rules, firstQuestion())} }),
-	}}
+	return []*pacluster.Kind{{Kind: Kind, Props: u.meter.Props(func() actor.Actor {
+		return &UpgradeCoordinator{node: u, tally: switchover.New(u.Rules, firstQuestion())}
+	})}}
 }
 
-// The messages to the coordinator, beside *switchover.Report.
+// The coordinator's messages.
 type (
+	// vote is a node's report: whether it is ready for 2.0, and which decision it has applied.
+	vote = switchover.Report
+	// tick comes from the coordinator's own node, several times a second.
 	tick struct {
 		topology *Topology
 		stored   switchover.State
-		version  uint64 // of it
+		version  uint64 // of stored
 	}
-	written struct { // what became of a decision
+	// committed is the result of writing a decision to the store.
+	committed struct {
 		epoch uint64
 		err   error
 	}
-	explain struct{ reply func(switchover.Explanation) }
+	// closing is an operator's request to close double write.
 	closing struct{ reply func(error) }
+	// explain asks for the votes and the last decision.
+	explain struct {
+		query.Inspection
+		reply func(switchover.Explanation)
+	}
 )
 
-// coordinator is the UpgradeCoordinator, a grain with the identity "cluster". It keeps
-// nothing that it does not learn again within two checks of all nodes: the store has what
-// was decided.
-type coordinator struct {
-	*Upgrade
-	c       *switchover.Coordinator
-	members []Member
-	version uint64        // of the decision in the store
-	closers []func(error) // those who wait for the close of double write, decided in epoch closing
-	closing uint64
-	asked   time.Time // when members were last reminded to follow
-	decided bool      // this activation has decided something
-	seen    bool
-}
-
-// Receive implements actor.Actor. Replies are quick: they send a message.
-func (c *coordinator) Receive(ctx actor.Context) {
-	now := c.Clock.Now()
+// Receive implements actor.Actor. No reply function blocks: each sends a message.
+func (c *UpgradeCoordinator) Receive(ctx actor.Context) {
+	now := c.node.Clock.Now()
 	switch m := ctx.Message().(type) {
+	case *vote:
+		c.tally.Report(now, *m)
+		c.step(ctx)
 	case *tick:
-		if m.topology.Owner != c.Self {
+		if m.topology.Owner != c.node.Self {
 			c.retire(ctx)
 			return
 		}
-		c.see(m)
-	case *switchover.Report:
-		c.c.Report(now, *m)
-	case *written:
-		c.written(m)
-	case *explain:
-		m.reply(c.c.Explain(now))
-		return
+		c.observe(m)
+		c.step(ctx)
+	case *committed:
+		c.committed(m)
+		c.step(ctx)
 	case *closing:
-		c.close(ctx, m.reply)
-		return
-	default:
-		return
-	}
-	if c.seen {
-		c.act(ctx, c.c.Step(now, time.Now()))
-	}
-}
-
-// see takes in who is here and what the store says.
-func (c *coordinator) see(t *tick) {
-	now := c.Clock.Now()
-	c.members, c.seen = t.topology.Members, true
-	members := make([]switchover.Member, len(t.topology.Members))
-	for i, m := range t.topology.Members {
-		members[i] = m.Member
-	}
-	c.c.Members(now, members)
-	c.version = t.version
-	c.c.Committed(now, t.stored)
-	if t.stored.Closed() {
-		c.answer(nil)
+		c.closeDoubleWrite(ctx, m.reply)
+	case *explain:
+		m.reply(c.tally.Explain(now))
+	case *actor.Started:
+		c.node.coordinator.Store(ctx.Self())
+	case *actor.Stopped:
+		c.node.coordinator.CompareAndSwap(ctx.Self(), nil)
 	}
 }
 
-// act does what was decided.
-func (c *coordinator) act(ctx actor.Context, a switchover.Actions) {
-	if a.Ask != 0 {
-		c.toAll(&actorpb.UpgradeAsk{Round: a.Ask})
+// step counts the votes and does what follows from them.
+func (c *UpgradeCoordinator) step(ctx actor.Context) {
+	if !c.ticked {
+		return
 	}
-	if a.Follow && time.Since(c.asked) > c.Rules.Confirm {
-		c.asked = time.Now()
-		st, _ := c.c.State()
-		c.toAll(&actorpb.UpgradeAsk{Epoch: st.Epoch})
+	next := c.tally.Step(c.node.Clock.Now(), time.Now())
+	if next.Ask != 0 { // all are ready: have them confirm it
+		c.sendAll(&actorpb.UpgradeAsk{Round: next.Ask})
 	}
-	if a.Settled != nil && a.Settled.Epoch > 0 {
+	if next.Follow && time.Since(c.reminded) > c.node.Rules.Confirm { // some have not applied the decision
+		c.reminded = time.Now()
+		last, _ := c.tally.State()
+		c.sendAll(&actorpb.UpgradeAsk{Epoch: last.Epoch})
+	}
+	if s := next.Settled; s != nil && s.Epoch > 0 { // all have applied it
 		if c.decided {
-			c.Reached("upgrade.before-done")
+			c.node.Reached("upgrade.before-done")
 		}
-		c.Logger.Info("all members follow the decision", "mode", a.Settled.Mode, "epoch", a.Settled.Epoch, "doubleWrite", a.Settled.DoubleWrite, "took", max(0, a.Took))
+		c.node.Logger.Info("all members follow the decision", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "took", max(0, next.Took))
 	}
-	if a.Commit != nil {
-		c.commit(ctx, *a.Commit)
-	}
-}
-
-// toAll sends a message to all members, this node included.
-func (c *coordinator) toAll(m *actorpb.UpgradeAsk) {
-	for i, member := range c.members {
-		if member.Up {
-			c.send(member.ID, m)
-		}
-		if i == 0 && m.Epoch != 0 {
-			c.Reached("upgrade.mid-broadcast")
-		}
+	if next.Commit != nil { // all have confirmed, or a 1.X node has joined
+		c.broadcast(ctx, *next.Commit)
 	}
 }
 
-// commit writes a decision where the store holds the one before it.
-func (c *coordinator) commit(ctx actor.Context, s switchover.State) {
-	c.Logger.Info("decided", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "cause", s.Cause)
-	c.decided = true // all may have followed before the store answers
-	c.Reached("upgrade.before-commit")
+// commitTime bounds the write of a decision. One that timed out may still have been committed.
+const commitTime = 5 * time.Second
+
+// broadcast publishes a decision to all nodes by committing it to the raft store. Each node gets it
+// from its replica, in [Upgrade.decided], so one that is down now cannot miss it. The write is a
+// compare-and-swap: of two coordinators, during a handover or a partition, only one succeeds.
+func (c *UpgradeCoordinator) broadcast(ctx actor.Context, s switchover.State) {
+	node := c.node
+	node.Logger.Info("decided", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "cause", s.Cause)
+	c.decided = true // all may have applied it before the store responds
+	node.Reached("upgrade.before-commit")
 	root, self, version := ctx.ActorSystem().Root, ctx.Self(), c.version
-	go func() { // ends with the time-out at the latest
+	go func() { // ends with the timeout at the latest
 		wait, cancel := context.WithTimeout(context.Background(), commitTime)
 		defer cancel()
-		_, err := c.Store.PutDocument(wait, Document, version, s.Encode())
+		_, err := node.Store.PutDocument(wait, Document, version, s.Encode())
 		if err == nil {
-			c.Reached("upgrade.after-commit")
+			node.Reached("upgrade.after-commit")
 		}
-		root.Send(self, &written{s.Epoch, err})
+		root.Send(self, &committed{s.Epoch, err})
 	}()
 }
 
-// written goes on after a commit. What the store holds comes with the next tick.
-func (c *coordinator) written(m *written) {
+// committed handles the result of a broadcast. What the store holds comes with the next tick.
+func (c *UpgradeCoordinator) committed(m *committed) {
 	if m.err == nil {
-		c.wake.Send()
+		c.node.wake.Send()
 		return
 	}
-	c.Logger.Warn("a decision was not written, or may not have been; it is made again if it still has to be", "epoch", m.epoch, "err", m.err)
-	c.c.Failed(c.Clock.Now())
-	if m.epoch == c.closing {
-		c.answer(m.err)
+	c.node.Logger.Warn("a decision was not written, or may not have been; it is made again if it still has to be", "epoch", m.epoch, "err", m.err)
+	c.tally.Failed(c.node.Clock.Now())
+	if m.epoch == c.closeEpoch {
+		c.replyToClosers(m.err)
 	}
 }
 
-// close closes double write. It is answered when the store holds that.
-func (c *coordinator) close(ctx actor.Context, reply func(error)) {
-	s, err := c.c.Close(c.Clock.Now(), time.Now())
+// sendAll sends a message to every member that is up, this node included.
+func (c *UpgradeCoordinator) sendAll(m *actorpb.UpgradeAsk) {
+	for i, member := range c.members {
+		if member.Up {
+			c.node.send(member.ID, m)
+		}
+		if i == 0 && m.Epoch != 0 {
+			c.node.Reached("upgrade.mid-broadcast")
+		}
+	}
+}
+
+// observe takes the membership, which is who may vote, and the decision in the store.
+func (c *UpgradeCoordinator) observe(t *tick) {
+	now := c.node.Clock.Now()
+	c.members, c.version, c.ticked = t.topology.Members, t.version, true
+	members := make([]switchover.Member, len(c.members))
+	for i, m := range c.members {
+		members[i] = m.Member
+	}
+	c.tally.Members(now, members)
+	c.tally.Committed(now, t.stored)
+	if t.stored.Closed() {
+		c.replyToClosers(nil)
+	}
+}
+
+// closeDoubleWrite decides to close double write. The reply follows once the store holds that.
+func (c *UpgradeCoordinator) closeDoubleWrite(ctx actor.Context, reply func(error)) {
+	s, err := c.tally.Close(c.node.Clock.Now(), time.Now())
 	if err != nil || s == nil {
 		reply(err)
 		return
 	}
-	c.closers, c.closing = append(c.closers, reply), s.Epoch
-	c.commit(ctx, *s)
+	c.closers, c.closeEpoch = append(c.closers, reply), s.Epoch
+	c.broadcast(ctx, *s)
 }
 
-// answer answers those who asked for double write to be closed.
-func (c *coordinator) answer(err error) {
+func (c *UpgradeCoordinator) replyToClosers(err error) {
 	for _, reply := range c.closers {
 		reply(err)
 	}
 	c.closers = nil
 }
 
-// retire ends a coordinator that belongs to another node now.
-func (c *coordinator) retire(ctx actor.Context) {
-	c.Place.Retire(Kind, Identity, ctx.Self())
+// retire stops a coordinator whose identity another node owns now.
+func (c *UpgradeCoordinator) retire(ctx actor.Context) {
+	c.node.Place.Retire(Kind, Identity, ctx.Self())
 	ctx.Stop(ctx.Self())
 }

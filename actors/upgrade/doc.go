@@ -1,6 +1,5 @@
-// Package upgrade carries a cluster from the logic of 1.X to that of 2.0 and back. On each
-// node it checks whether the node is ready, votes, and has the services follow what the
-// store says was decided. One node, whichever owns it, has the coordinator, a grain: it
-// collects the votes, decides, and writes the decision to the store. What is decided is in
-// package switchover; this one is its hands.
+// Package upgrade switches a cluster from the data model of 1.X to that of 2.0, and back. Every node
+// checks whether it is ready and votes (voter.go). The singleton [UpgradeCoordinator] collects the
+// votes and broadcasts the switch (coordinator.go), which every node applies to its services
+// (upgrade.go). The voting rules are in package switchover.
 package upgrade

@@ -95,6 +95,9 @@ type Upgrade struct {
 	nudged    atomic.Bool                        // a coordinator has not heard yet what this node goes by
 	refused   map[string]bool                    // processes of 1.X that were refused; Run's
 	news      chan announcement                  // capacity 1: what to tell the others
+
+	coordinator atomic.Pointer[actor.PID] // nil: it is not active on this node
+	meter       query.Meter               // of the coordinator
 }
 
 // announcement is what a node says of itself to all others.
@@ -329,7 +332,11 @@ func (u *Upgrade) receive(from string, message proto.Message) {
 			u.Logger.Warn("a decision that another node tells of is not understood", "from", from, "err", err)
 		}
 	case *actorpb.UpgradeExplain:
-		u.tell(&explain{func(e switchover.Explanation) { u.send(from, toExplanation(m.Id, e)) }})
+		if m.Actor {
+			u.send(from, &actorpb.UpgradeAnswer{Id: m.Id, Actor: u.activation()})
+			return
+		}
+		u.tell(&explain{reply: func(e switchover.Explanation) { u.send(from, toExplanation(m.Id, e)) }})
 	case *actorpb.UpgradeClose:
 		u.tell(&closing{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
 	case *actorpb.UpgradeAnswer:
@@ -359,7 +366,7 @@ func (u *Upgrade) asked(m *actorpb.UpgradeAsk) {
 // Explain returns where the upgrade stands, as the coordinator sees it. Kind
 // [naming.KindUnavailable] when that does not answer.
 func (u *Upgrade) Explain(ctx context.Context) (switchover.Explanation, error) {
-	a, err := u.ask(ctx, func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id} })
+	a, err := u.ask(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id} })
 	if err != nil {
 		return switchover.Explanation{}, err
 	}
@@ -370,7 +377,7 @@ func (u *Upgrade) Explain(ctx context.Context) (switchover.Explanation, error) {
 // it. Kinds: [naming.KindInvalid] when it cannot be closed now, with the reason;
 // [naming.KindUnavailable] when nobody could decide in time.
 func (u *Upgrade) Close(ctx context.Context) error {
-	if _, err := u.ask(ctx, func(id uint64) proto.Message { return &actorpb.UpgradeClose{Id: id} }); err != nil {
+	if _, err := u.ask(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeClose{Id: id} }); err != nil {
 		return err
 	}
 	if err := u.followed.Await(ctx, func() bool { return u.State().Closed() }); err != nil {
@@ -379,9 +386,8 @@ func (u *Upgrade) Close(ctx context.Context) error {
 	return nil
 }
 
-// ask puts a question to the coordinator.
-func (u *Upgrade) ask(ctx context.Context, question func(id uint64) proto.Message) (*actorpb.UpgradeAnswer, error) {
-	to := u.owner()
+// ask puts a question to the coordinator, which is on node to.
+func (u *Upgrade) ask(ctx context.Context, to string, question func(id uint64) proto.Message) (*actorpb.UpgradeAnswer, error) {
 	if to == "" {
 		return nil, naming.Unavailable("no node is ready to coordinate the upgrade; try again later")
 	}

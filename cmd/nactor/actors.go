@@ -14,14 +14,18 @@ import (
 
 func actorsCommand() *cobra.Command {
 	var server target
-	var kind, node, name string
+	var kind, state, node, name string
 	var page, size int
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "actors [identity]",
 		Short: "List the actors of a running server, or show one",
+		Long: "List the actors of a running cluster, or show one: a service with both its data models, a 2.x client,\n" +
+			"or the upgrade coordinator, whose identity is cluster. Inspection activates no actor.",
 		Example: "  nactor actors --name orders\n" +
-			"  nactor actors public@@DEFAULT_GROUP@@orders",
+			"  nactor actors --kind service --state active\n" +
+			"  nactor actors public@@DEFAULT_GROUP@@orders\n" +
+			"  nactor actors cluster",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if page < 1 || size < 1 {
@@ -29,7 +33,7 @@ func actorsCommand() *cobra.Command {
 			}
 			path := "/v1/core/ops/actors"
 			query := url.Values{"pageNo": {strconv.Itoa(page)}, "pageSize": {strconv.Itoa(size)}}
-			for k, v := range map[string]string{"kind": kind, "node": node, "name": name} {
+			for k, v := range map[string]string{"kind": kind, "state": state, "node": node, "name": name} {
 				if v != "" {
 					query.Set(k, v)
 				}
@@ -50,7 +54,8 @@ func actorsCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	server.flag(c)
-	f.StringVar(&kind, "kind", "", "actors of this kind only, such as service")
+	f.StringVar(&kind, "kind", "", "actors of this kind only: service, client or upgrade")
+	f.StringVar(&state, "state", "", "actors in this state only: active or passivated")
 	f.StringVar(&node, "node", "", "actors on this node only")
 	f.StringVar(&name, "name", "", "actors whose identity contains this `text`")
 	f.IntVar(&page, "page", 1, "page to show")

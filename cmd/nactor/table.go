@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -14,7 +15,7 @@ import (
 
 // printTable prints a JSON answer for people, in the order in which the server wrote it:
 // a list of objects as a table below the values that stand beside it, an object as a line
-// a value. It knows no field by name, so a server of another version is shown in full.
+// a value. It needs no field by name, so a server of another version is shown in full.
 func printTable(w io.Writer, body []byte) error {
 	v, err := fastjson.ParseBytes(body)
 	if err != nil {
@@ -28,22 +29,40 @@ func printTable(w io.Writer, body []byte) error {
 	case fastjson.TypeArray:
 		rows(tw, v.GetArray())
 	case fastjson.TypeObject:
-		var lists []*fastjson.Value
-		v.GetObject().Visit(func(key []byte, value *fastjson.Value) {
-			if value.Type() == fastjson.TypeArray && isRows(value.GetArray()) {
-				lists = append(lists, value)
-				return
-			}
-			fmt.Fprintf(tw, "%s\t%s\n", plain(string(key)), cell(value))
-		})
+		lists := fields(tw, "", v)
 		for _, list := range lists {
 			fmt.Fprintln(tw)
-			rows(tw, list.GetArray())
+			if list.name != "actors" { // a list of actors needs no title
+				fmt.Fprintf(tw, "%s:\n", list.name)
+			}
+			rows(tw, list.rows)
 		}
 	default:
 		fmt.Fprintln(tw, cell(v))
 	}
 	return tw.Flush()
+}
+
+type namedList struct {
+	name string
+	rows []*fastjson.Value
+}
+
+// fields prints a line for each value of an object, nested ones as outer.inner, and returns the
+// lists of objects, which are left for tables.
+func fields(w io.Writer, prefix string, object *fastjson.Value) (lists []namedList) {
+	object.GetObject().Visit(func(key []byte, v *fastjson.Value) {
+		name := prefix + plain(string(key))
+		switch {
+		case v.Type() == fastjson.TypeObject:
+			lists = append(lists, fields(w, name+".", v)...)
+		case isRows(v.GetArray()):
+			lists = append(lists, namedList{name, v.GetArray()})
+		default:
+			fmt.Fprintf(w, "%s\t%s\n", name, cell(v))
+		}
+	})
+	return lists
 }
 
 func isRows(list []*fastjson.Value) bool {
@@ -88,7 +107,7 @@ func rows(w io.Writer, list []*fastjson.Value) {
 func cell(v *fastjson.Value) string {
 	switch v.Type() {
 	case fastjson.TypeString:
-		return plain(string(v.GetStringBytes()))
+		return cmp.Or(plain(string(v.GetStringBytes())), "-")
 	case fastjson.TypeNull:
 		return "-"
 	case fastjson.TypeArray:

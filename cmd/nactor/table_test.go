@@ -21,6 +21,7 @@ service  public@@g@@orders          a/1  0        -
 service  "public@@g@@\x1b[31m"      -    12       true
 `},
 		{`{"identity":"x","pid":null,"tags":["a"],"none":[]}`, "identity  x\npid       -\ntags      [\"a\"]\nnone      -\n"},
+		{`{"pid":"","v1":null,"v2":{"serves":true,"instances":[{"ip":"a"}]}}`, "pid -\nv1 -\nv2.serves true\n\nv2.instances:\nIP\na\n"},
 		{`[{"a":1},{"a":2}]`, "A\n1\n2\n"},
 		{`["x","y"]`, "x\ny\n"},
 		{`"ok"`, "ok\n"},
@@ -68,6 +69,7 @@ func TestActors(t *testing.T) {
 		code                     int
 	}{
 		{"--kind service --node n1 --name or --page 2 --size 5", "/nacos/v1/core/ops/actors?kind=service&name=or&node=n1&pageNo=2&pageSize=5", "public@@g@@orders", "", 0},
+		{"--state active", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&state=active", "public@@g@@orders", "", 0},
 		{"--json", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50", "  \"code\": 200,\n", "", 0},
 		{"public@@g@@x", "/nacos/v1/core/ops/actors/detail?identity=public%40%40g%40%40x", "handled   7", "", 0},
 		{"none", "/nacos/v1/core/ops/actors/detail?identity=none", "", "the server at " + addr + " says 404 Not Found: service none is not active", exitFailure},

@@ -3254,15 +3254,19 @@ paths:
     get:
       operationId: listActors
       tags: [core]
-      summary: The active actors of the cluster.
+      summary: The actors of the cluster, active or passivated, sorted by identity.
       parameters:
       - name: kind
         in: query
-        description: Of this kind.
+        description: 'Of this kind: `service`, `client` or `upgrade`.'
         schema: {type: string}
+      - name: state
+        in: query
+        description: In this state. Actors on nodes of an older release have none, and do not match.
+        schema: {type: string, enum: [active, passivated]}
       - name: node
         in: query
-        description: On the node of this id.
+        description: On the node with this address.
         schema: {type: string}
       - name: name
         in: query
@@ -3304,11 +3308,11 @@ paths:
     get:
       operationId: actorDetail
       tags: [core]
-      summary: What an actor says of itself.
+      summary: One actor and its state. Does not activate it.
       parameters:
       - name: identity
         in: query
-        description: '`namespace@@group@@name`.'
+        description: '`namespace@@group@@name` for a service, the connection id for a client, `cluster` for the upgrade coordinator.'
         required: true
         schema: {type: string}
         example: public@@DEFAULT_GROUP@@orders
@@ -6341,30 +6345,107 @@ components:
       additionalProperties: false
     Actor:
       type: object
+      description: What a node of an older release does not report is omitted.
       properties:
         identity: {type: string}
-        kind: {type: string}
+        kind: {type: string, enum: [service, client, upgrade]}
         node: {type: string}
-        pid: {type: string}
-      required: [identity, kind, node, pid]
+        pid: {type: string, description: Empty while passivated.}
+        state: {type: string, enum: [active, passivated]}
+        mailbox: {type: integer, description: Messages that wait or are being processed.}
+        handled: {type: integer, description: 'Messages since the actor came to its node, without inspections.'}
+        restarts: {type: integer, description: By its supervisor.}
+        idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
+      required: [identity, kind, node]
       additionalProperties: false
     ActorDetail:
       type: object
+      description: An Actor, and the fields of its kind.
       properties:
         identity: {type: string}
-        kind: {type: string}
+        kind: {type: string, enum: [service, client, upgrade]}
         node: {type: string}
-        pid: {type: string}
-        mode: {type: string}
+        pid: {type: string, description: Empty while passivated.}
+        state: {type: string, enum: [active, passivated]}
+        mailbox: {type: integer, description: Messages that wait or are being processed.}
+        handled: {type: integer, description: 'Messages since the actor came to its node, without inspections.'}
+        restarts: {type: integer, description: By its supervisor.}
+        idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
+        mode: {type: string, description: 'Service: the data model that serves, `v1` or `v2`.'}
         revision: {type: string}
         v1Instances: {type: integer}
         v2Instances: {type: integer}
         pendingDoubleWrite: {type: integer}
-        mailbox: {type: integer}
-        handled: {type: integer}
         lastBeatMillisAgo: {type: [integer, 'null']}
-      required: [identity, kind, node, pid, mode, revision, v1Instances, v2Instances, pendingDoubleWrite, mailbox,
-        handled, lastBeatMillisAgo]
+        v1: {$ref: '#/components/schemas/ActorServiceState'}
+        v2: {$ref: '#/components/schemas/ActorServiceState'}
+        address: {type: string, description: 'Client: its end of the connection.'}
+        agent: {type: string}
+        app: {type: string}
+        publications:
+          type: array
+          items:
+            type: object
+            properties:
+              service: {type: string}
+              ip: {type: string}
+              port: {type: integer}
+              cluster: {type: string}
+        subscriptions:
+          type: array
+          items:
+            type: object
+            properties:
+              service: {type: string}
+        phase: {type: string, description: 'Coordinator: the phase of the upgrade.'}
+        waitsFor:
+          type: array
+          items: {type: string}
+        lastDecision:
+          type: [object, 'null']
+          properties:
+            epoch: {type: integer}
+            mode: {type: string}
+            doubleWrite: {type: boolean}
+            decidedAt: {type: string}
+            cause: {type: string}
+        votes:
+          type: array
+          items:
+            type: object
+            properties:
+              node: {type: string}
+              version: {type: string}
+              status: {type: string}
+              ready: {type: [boolean, 'null'], description: Null if it has not voted. A 1.X node never does.}
+              epoch: {type: [integer, 'null'], description: Of the last decision that it has applied.}
+              age: {type: [string, 'null']}
+              reasons:
+                type: array
+                items: {type: string}
+      required: [identity, kind, node]
+      additionalProperties: false
+    ActorServiceState:
+      type: [object, 'null']
+      description: A service in one data model. Null if that model does not have it, or is no longer kept.
+      properties:
+        serves: {type: boolean}
+        instances:
+          type: array
+          description: The first 1,000.
+          items:
+            type: object
+            properties:
+              ip: {type: string}
+              port: {type: integer}
+              cluster: {type: string}
+              weight: {type: number}
+              healthy: {type: boolean}
+              enabled: {type: boolean}
+              ephemeral: {type: boolean}
+              client: {type: string, description: Identity of the client actor that registered it.}
+            additionalProperties: false
+      required: [serves, instances]
       additionalProperties: false
     Refusal:
       type: object

@@ -142,7 +142,7 @@ var passing = map[string]bool{
 	"lastRefTime": true, "timestamp": true, "lastRefreshTime": true, "cpu": true, "load": true, "mem": true, "term": true, "pid": true,
 	"revision": true, "handled": true, "lastBeat": true, "lastBeatMillisAgo": true, "serviceCount": true, "instanceCount": true,
 	"raftMetaData": true, "raftPort": true, "total": true, "succeed": true, "decidedAt": true, "epoch": true, "mailbox": true, "id": true,
-	"nactorVersion": true,
+	"nactorVersion": true, "idleMillis": true,
 }
 
 // pattern makes of an answer what [differs] takes, with names for what is the server's own.
@@ -169,7 +169,7 @@ func steady(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, x := range v {
-			if passing[name] && x != nil {
+			if passing[name] && x != nil || x == "active" || x == "passivated" { // an idle actor is passivated
 				v[name] = typeOf(x)
 			} else {
 				steady(x)

@@ -45,12 +45,12 @@ func (e api) actor(service int) (actor, error) {
 	return v.Data, err
 }
 
-// actors returns the active grains of all nodes.
+// actors returns the service grains of all nodes.
 func (e api) actors(limit int) ([]actor, error) {
 	var out []actor
 	for page := 1; len(out) < limit; page++ {
 		var v struct{ Data struct{ Actors []actor } }
-		if err := e.Get(fmt.Sprintf("/v1/core/ops/actors?pageNo=%d&pageSize=500", page), &v); err != nil {
+		if err := e.Get(fmt.Sprintf("/v1/core/ops/actors?kind=service&pageNo=%d&pageSize=500", page), &v); err != nil {
 			return nil, err
 		}
 		if len(v.Data.Actors) == 0 {

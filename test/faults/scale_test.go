@@ -103,7 +103,7 @@ func TestJoinLargeCluster(t *testing.T) {
 // grainsOn returns how many grains are active on the node with an address.
 func (e api) grainsOn(addr string) (int, error) {
 	var v struct{ Data struct{ Count int } }
-	err := e.Get("/v1/core/ops/actors?pageNo=1&pageSize=1&node="+addr, &v)
+	err := e.Get("/v1/core/ops/actors?kind=service&pageNo=1&pageSize=1&node="+addr, &v)
 	return v.Data.Count, err
 }
 

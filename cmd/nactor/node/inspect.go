@@ -2,59 +2,184 @@ package node
 
 import (
 	"context"
-	"slices"
-	"strings"
+	"sync"
+	"time"
 
 	"nactor/actors/connections"
+	"nactor/actors/query"
 	"nactor/actors/service"
+	"nactor/actors/upgrade"
 	"nactor/http"
+	"nactor/internal/naming"
 )
 
-// inspector implements http.Inspector.
+// inspector implements http.Inspector for the three kinds of actors.
 type inspector struct {
+	*env
 	membership *membership
 	registry   *registry
+	upgrade    *upgrade.Upgrade
 }
 
 // Actors implements http.Inspector.
-func (in *inspector) Actors(ctx context.Context, q http.ActorQuery) ([]http.Actor, int, error) {
-	node := ""
+func (in *inspector) Actors(ctx context.Context, q http.ActorQuery) (page []http.Actor, total int, _ error) {
+	f := query.Filter{Name: q.Name, Limit: q.Page * q.Size}
+	if q.State != "" {
+		f.Active = new(q.State == http.ActorActive)
+	}
 	if q.Node != "" {
-		if node = in.membership.idOf(q.Node); node == "" {
+		if f.Node = in.membership.idOf(q.Node); f.Node == "" {
 			return nil, 0, nil
 		}
 	}
-	limit := q.Page * q.Size
-	count, list := 0, []http.Actor(nil)
-	for kind, active := range map[string]func(ctx context.Context, part, node string, limit int) (int, []service.Activation){
-		service.Kind: in.registry.services.Asker.Active, connections.ClientKind: in.registry.clients.Active,
+	var (
+		wg  sync.WaitGroup
+		mu  sync.Mutex
+		all []query.Actor
+	)
+	for kind, list := range map[string]func(context.Context, query.Filter) (int, []query.Actor){
+		service.Kind:           in.registry.services.Asker.Actors,
+		connections.ClientKind: in.registry.clients.Actors,
+		upgrade.Kind:           in.upgrade.Actors,
 	} {
 		if q.Kind != "" && q.Kind != kind {
 			continue
 		}
-		total, some := active(ctx, q.Name, node, limit)
-		count += total
-		for _, a := range some {
-			list = append(list, http.Actor{Identity: a.Identity, Kind: kind, Node: in.membership.addrOf(a.Node), PID: a.PID})
-		}
+		wg.Go(func() { // concurrently: a node that is down uses up the whole timeout
+			count, some := list(ctx, f)
+			mu.Lock()
+			defer mu.Unlock()
+			total, all = total+count, append(all, some...)
+		})
 	}
-	slices.SortFunc(list, func(a, b http.Actor) int { return strings.Compare(a.Identity, b.Identity) })
-	return list[min((q.Page-1)*q.Size, len(list)):min(limit, len(list))], count, nil
+	wg.Wait()
+	all = query.First(all, f.Limit)
+	for _, a := range all[min(f.Limit-q.Size, len(all)):] {
+		page = append(page, in.row(a))
+	}
+	return page, total, nil
 }
 
-// Actor implements http.Inspector.
+func (in *inspector) row(a query.Actor) http.Actor {
+	row := http.Actor{Identity: a.Identity, Kind: a.Kind, Node: in.membership.addrOf(a.Node)}
+	if !a.Partial || a.PID != "" {
+		row.PID = &a.PID
+	}
+	if a.Partial {
+		return row
+	}
+	row.State = http.ActorPassivated
+	if a.Active {
+		row.State = http.ActorActive
+	}
+	row.Mailbox, row.Handled, row.Restarts, row.IdleMillis = &a.Mailbox, &a.Handled, &a.Restarts, millis(a.Idle)
+	return row
+}
+
+// millis returns nil for a negative duration, which means never.
+func millis(d time.Duration) *int64 {
+	if d < 0 {
+		return nil
+	}
+	return new(d.Milliseconds())
+}
+
+// Actor implements http.Inspector. The form of the identity tells the kind.
 func (in *inspector) Actor(ctx context.Context, identity string) (http.ActorDetail, error) {
-	info, err := in.registry.services.Asker.Inspect(ctx, identity)
+	if _, ok := naming.ParseIdentity(identity); ok {
+		return in.service(ctx, identity)
+	}
+	if identity == upgrade.Identity {
+		return in.coordinator(ctx)
+	}
+	return in.client(ctx, identity)
+}
+
+func (in *inspector) service(ctx context.Context, identity string) (http.ActorDetail, error) {
+	s, err := in.registry.services.Asker.Inspect(ctx, identity)
 	if err != nil {
 		return http.ActorDetail{}, err
 	}
-	pending := 0
-	if info.Pending {
-		pending = 1
+	row := in.row(query.Actor{Activation: s.Activation, Kind: service.Kind, Partial: s.Partial})
+	row.Mailbox, row.Handled = &s.Mailbox, &s.Handled // older nodes report these too
+	d := &http.ServiceDetail{
+		Mode: s.Serves.String(), Revision: s.Revision, V1Instances: s.V1, V2Instances: s.V2, LastBeatMillisAgo: millis(s.LastBeat),
 	}
-	return http.ActorDetail{
-		Actor: http.Actor{Identity: info.Identity, Kind: service.Kind, Node: in.membership.addrOf(info.Node), PID: info.PID},
-		Mode:  info.Serves.String(), Revision: info.Revision, V1Instances: info.V1, V2Instances: info.V2, PendingDoubleWrite: pending,
-		Mailbox: info.Mailbox, Handled: info.Handled, LastBeat: info.LastBeat,
-	}, nil
+	if s.Pending {
+		d.PendingDoubleWrite = 1
+	}
+	if !s.Partial {
+		d.ServiceStates = &http.ServiceStates{
+			V1: serviceState(s.V1State, d.Mode == naming.V1.String()),
+			V2: serviceState(s.V2State, d.Mode == naming.V2.String()),
+		}
+	}
+	return http.ActorDetail{Actor: row, ServiceDetail: d}, nil
+}
+
+func serviceState(v *naming.View, serves bool) *http.ServiceState {
+	if v == nil {
+		return nil
+	}
+	s := &http.ServiceState{Serves: serves, Instances: make([]http.ActorInstance, len(v.Instances))}
+	for i, x := range v.Instances {
+		s.Instances[i] = http.ActorInstance{
+			IP: x.IP, Port: x.Port, Cluster: x.Cluster, Weight: x.Weight, Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral,
+		}
+		if x.Client != nil && !x.Client.StandsIn() { // a mirrored instance has no actor
+			s.Instances[i].Client = x.Client.ID
+		}
+	}
+	return s
+}
+
+func (in *inspector) coordinator(ctx context.Context) (http.ActorDetail, error) {
+	if !configured(in.cfg) {
+		return http.ActorDetail{}, naming.NotFound("a standalone server has no upgrade coordinator")
+	}
+	a, err := in.upgrade.Actor(ctx)
+	if err != nil {
+		return http.ActorDetail{}, err
+	}
+	if !a.Partial && !a.Active { // asking for the votes would activate it
+		return http.ActorDetail{Actor: in.row(a)}, nil
+	}
+	e, err := in.upgrade.Explain(ctx)
+	if err != nil {
+		return http.ActorDetail{}, err
+	}
+	d := &http.CoordinatorDetail{Phase: e.Phase, WaitsFor: e.WaitsFor, Votes: make([]http.Vote, len(e.Members))}
+	if e.Epoch > 0 {
+		d.LastDecision = &e.State
+	}
+	for i, m := range e.Members {
+		d.Votes[i] = http.Vote{Node: m.Address, Version: m.Version, Status: m.Status, Ready: m.Ready, Reasons: m.Reasons}
+		if m.Ready != nil {
+			d.Votes[i].Epoch, d.Votes[i].Age = &m.Epoch, &m.ReportAge
+		}
+	}
+	return http.ActorDetail{Actor: in.row(a), CoordinatorDetail: d}, nil
+}
+
+func (in *inspector) client(ctx context.Context, identity string) (http.ActorDetail, error) {
+	a, state, found := in.registry.clients.Inspect(ctx, identity)
+	if !found {
+		return http.ActorDetail{}, naming.Invalid("identity %q is not of the form namespace@@group@@service, and no connected client has it", identity)
+	}
+	if state == nil {
+		return http.ActorDetail{Actor: in.row(a)}, nil
+	}
+	d := &http.ClientDetail{
+		Address: state.Addr, Agent: state.Agent, App: state.App,
+		Publications:  make([]http.ClientPublication, len(state.Publications)),
+		Subscriptions: make([]http.ClientSubscription, len(state.Subscriptions)),
+	}
+	for i, p := range state.Publications {
+		addr := p.Addr.Naming()
+		d.Publications[i] = http.ClientPublication{Service: p.Key.Naming().String(), IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster}
+	}
+	for i, key := range state.Subscriptions {
+		d.Subscriptions[i].Service = key.Naming().String()
+	}
+	return http.ActorDetail{Actor: in.row(a), ClientDetail: d}, nil
 }

@@ -91,7 +91,7 @@ func (l *listeners) httpConfig() http.Config {
 
 		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner,
 		Upgrade: mg, Bridge: mg, By1X: mg.by1X,
-		Inspector: &inspector{registry: r, membership: l.membership}, Loader: loader{l},
+		Inspector: &inspector{l.env, l.membership, r, mg.upgrade}, Loader: loader{l},
 	}
 	if mg.java != nil {
 		c.JavaNodes = mg.java

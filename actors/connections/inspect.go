@@ -1,0 +1,128 @@
+package connections
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"nactor/actors/actorpb"
+	"nactor/actors/query"
+	"nactor/internal/naming"
+)
+
+// maxShown is how many actors, publications or subscriptions there are in one response.
+const maxShown = 10_000
+
+// Actors returns the client actors of all nodes; see [query.Asker.Actors].
+func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list []query.Actor) {
+	if f.Active != nil && !*f.Active {
+		return 0, nil // a client actor is active for as long as its connection lasts
+	}
+	limit := min(max(f.Limit, 1), maxShown) // with 0, a node does not count them
+	c.askAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
+		if f.Active != nil && len(a.Actors) > 0 && a.Actors[0].Stats == nil {
+			return
+		}
+		total += int(a.Total)
+		for _, x := range a.Actors {
+			list = append(list, query.FromActivation(ClientKind, node, x))
+		}
+	})
+	return total, query.First(list, f.Limit)
+}
+
+// Inspect finds the actor of a connection on whichever node. state is nil if that node is an older
+// one, or the actor does not respond.
+func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, state *actorpb.ClientState, found bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	c.askAll(ctx, "", &actorpb.ClientsQuery{Name: id, Limit: maxShown, Inspect: true}, func(node string, a *actorpb.ClientsAnswer) {
+		for _, x := range a.Actors {
+			if x.Identity == id {
+				row, state, found = query.FromActivation(ClientKind, node, x), a.Client, true
+				cancel() // do not wait for a node that is down
+			}
+		}
+	})
+	return row, state, found
+}
+
+// askAll queries one node, or with "" all of them, this one included.
+func (c *Clients) askAll(ctx context.Context, node string, q *actorpb.ClientsQuery, add func(string, *actorpb.ClientsAnswer)) {
+	if node == "" || node == c.cfg.Self {
+		add(c.cfg.Self, c.answer(q))
+	}
+	query.All(ctx, c.cfg.Asker, node, func(id uint64) proto.Message {
+		numbered := proto.CloneOf(q)
+		numbered.Id = id
+		return numbered
+	}, add)
+}
+
+// list adds the matching actors of this node to out.
+func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
+	c.mu.Lock()
+	open := maps.Clone(c.open)
+	c.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(open)) {
+		if !strings.Contains(id, q.Name) {
+			continue
+		}
+		if out.Total++; len(out.Actors) < int(q.Limit) {
+			out.Actors = append(out.Actors, open[id].activation())
+		}
+	}
+}
+
+func (c *connection) activation() *actorpb.Activation {
+	return query.ToActivation(c.meter.Read(c.info.ID, c.pid))
+}
+
+// describe asks a client actor what it publishes.
+type describe struct {
+	query.Inspection
+	reply chan []*actorpb.Publication // capacity 1
+}
+
+// inspect adds one actor and its state to out, if it is on this node.
+func (c *Clients) inspect(id string, out *actorpb.ClientsAnswer) {
+	c.mu.Lock()
+	conn := c.open[id]
+	c.mu.Unlock()
+	if conn == nil {
+		return
+	}
+	out.Actors = []*actorpb.Activation{conn.activation()}
+	m := &describe{reply: make(chan []*actorpb.Publication, 1)}
+	c.cfg.System.Root.Send(conn.pid, m)
+	select {
+	case published := <-m.reply:
+		out.Client = &actorpb.ClientState{
+			Addr: conn.info.Addr.String(), Agent: conn.info.Agent, App: conn.info.App,
+			Publications: published, Subscriptions: conn.subscriptions(),
+		}
+	case <-time.After(query.AskTime / 2): // in time for the row to reach the node that asked
+	}
+}
+
+func (c *client) publications() (out []*actorpb.Publication) {
+	for _, key := range slices.SortedFunc(maps.Keys(c.pubs), naming.Key.Compare) {
+		for _, in := range c.pubs[key].wanted {
+			out = append(out, &actorpb.Publication{Key: actorpb.FromKey(key), Addr: actorpb.FromAddr(in.Addr())})
+		}
+	}
+	return out[:min(maxShown, len(out))]
+}
+
+func (c *connection) subscriptions() (out []*actorpb.Key) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, key := range slices.SortedFunc(maps.Keys(c.subs), naming.Key.Compare) {
+		out = append(out, actorpb.FromKey(key))
+	}
+	return out[:min(maxShown, len(out))]
+}

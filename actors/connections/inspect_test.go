@@ -1,0 +1,48 @@
+package connections
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"nactor/actors/query"
+	"nactor/internal/naming"
+)
+
+func TestInspect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t)
+		conn := n.connect("c1")
+		n.connect("c10")
+		conn.Subscribe(key(2), "")
+		if err := conn.Publish(t.Context(), key(1), []*naming.Instance{instance(1)}); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // the first inspection is not counted
+			synctest.Wait()
+			row, state, _ := n.Clients.Inspect(t.Context(), "c1")
+			if _, exists := n.Clients.cfg.System.ProcessRegistry.GetLocal(row.PID); !exists || !row.Active || row.Handled != 2 || row.Node != "a" {
+				t.Errorf("row %+v, process exists: %v", row, exists)
+			}
+			if len(state.GetPublications()) != 1 || state.Publications[0].Addr.Naming() != instance(1).Addr() ||
+				len(state.Subscriptions) != 1 || state.Subscriptions[0].Naming() != key(2) {
+				t.Errorf("state %v", state)
+			}
+		}
+		if row, _, found := n.Clients.Inspect(t.Context(), "c"); found {
+			t.Errorf("a part of an identity finds %+v", row)
+		}
+		for _, c := range []struct {
+			query.Filter
+			total, listed int
+		}{
+			{query.Filter{Limit: 1}, 2, 1},
+			{query.Filter{}, 2, 0},
+			{query.Filter{Name: "10", Active: new(true), Limit: 5}, 1, 1},
+			{query.Filter{Active: new(false), Limit: 5}, 0, 0},
+		} {
+			if total, list := n.Clients.Actors(t.Context(), c.Filter); total != c.total || len(list) != c.listed {
+				t.Errorf("%+v: %d: %+v", c.Filter, total, list)
+			}
+		}
+	})
+}

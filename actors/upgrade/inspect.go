@@ -1,0 +1,45 @@
+package upgrade
+
+import (
+	"context"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"nactor/actors/actorpb"
+	"nactor/actors/query"
+	"nactor/actors/service"
+)
+
+// Actor describes the coordinator, on whichever node it is, without activating it. Kind
+// [naming.KindUnavailable] when no node has it, or that node does not respond.
+func (u *Upgrade) Actor(ctx context.Context) (query.Actor, error) {
+	owner := u.owner()
+	a, err := u.ask(ctx, owner, func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id, Actor: true} })
+	if err != nil {
+		return query.Actor{}, err
+	}
+	row := query.FromActivation(Kind, owner, a.Actor)
+	row.Identity = Identity // an older node sends no row
+	return row, nil
+}
+
+// Actors lists the coordinator if it matches and its node responds; see [query.Asker.Actors].
+func (u *Upgrade) Actors(ctx context.Context, f query.Filter) (int, []query.Actor) {
+	if !strings.Contains(Identity, f.Name) || f.Node != "" && f.Node != u.owner() {
+		return 0, nil
+	}
+	row, err := u.Actor(ctx)
+	if err != nil || f.Active != nil && (row.Partial || row.Active != *f.Active) {
+		return 0, nil
+	}
+	return 1, []query.Actor{row}
+}
+
+// activation describes the coordinator on this node.
+func (u *Upgrade) activation() *actorpb.Activation {
+	if pid := u.coordinator.Load(); pid != nil {
+		return query.ToActivation(u.meter.Read(Identity, pid))
+	}
+	return query.ToActivation(service.Activation{Identity: Identity, Idle: -1})
+}
