@@ -111,7 +111,7 @@ func TestAdministration(t *testing.T) {
 	p.click("Switches")
 	p.sees("Tell subscribers of changes at once")
 	p.click("Actors")
-	p.sees("No actor is active.")
+	p.sees("No actors found.")
 	p.click("Sign out")
 	signIn("ann", "battery staple")
 	p.sees("You are signed in as ann, who may not do this.")

@@ -32,6 +32,8 @@ var pages = []shown{
 	{"users", "#/users", "orders-app"},
 	{"switches", "#/switches", "pushEnabled"},
 	{"actors", "#/actors", "SHOP@@orders"},
+	{"actor", "#/actor?name=public@@SHOP@@customers", "10.0.2.5:8080"},
+	{"coordinator", "#/actor?name=cluster", "no vote"},
 	{"sign-in", "#/sign-in", "Password"},
 }
 

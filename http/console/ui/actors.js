@@ -1,6 +1,6 @@
-// The actors that keep the services: where each lives, and what it says of itself.
-import { html, Table, Pages, Filter } from './ui.js'
-import { here, link } from './address.js'
+// The actors of the cluster: service grains, 2.x clients and the upgrade coordinator.
+import { html, Table, Pages, Filter, Choice, Badge } from './ui.js'
+import { link } from './address.js'
 import { t, number } from './language.js'
 import { get } from './api.js'
 
@@ -9,18 +9,40 @@ const size = 50
 export const title = () => t('Actors')
 export const forAdmins = true
 
-export async function load({ q, page = 1, identity }, signal) {
-  const [list, one] = await Promise.all([get('v1/core/ops/actors', { name: q, pageNo: page, pageSize: size }, signal),
-    identity && get('v1/core/ops/actors/detail', { identity }, signal)])
-  return { ...list.data, one: one?.data }
+export const load = async ({ q, kind, state, page = 1 }, signal) =>
+  (await get('v1/core/ops/actors', { name: q, kind, state, pageNo: page, pageSize: size }, signal)).data
+
+const kinds = () => ({ service: t('Service'), client: t('Client'), upgrade: t('Upgrade coordinator') })
+const states = () => ({ active: t('active'), passivated: t('passivated') })
+const count = n => n == null ? '–' : number(n)
+
+export const code = text => text ? html`<span class="code">${text}</span>` : '–'
+export const actorLink = identity => html`<a href=${link('actor', { name: identity })}>${identity}</a>`
+
+export function ago(millis) {
+  if (millis == null) return '–'
+  const seconds = Math.floor(millis / 1000)
+  if (seconds < 2) return t('now')
+  if (seconds < 120) return t('{n} seconds ago', { n: seconds })
+  return seconds < 7200 ? t('{n} minutes ago', { n: Math.floor(seconds / 60) }) : t('{n} hours ago', { n: Math.floor(seconds / 3600) })
 }
 
-export const view = ({ count, actors, one }) => html`
-  <p>${t('Each service is kept by one actor, on one node.')}</p>
-  ${one && html`<dl class="facts">${Object.entries(one).map(([k, v]) => html`<div><dt>${k}</dt><dd class="code">${String(v)}</dd></div>`)}</dl>`}
-  <div class="filters"><${Filter} name="q" label=${t('Name')} /></div>
-  ${count ? html`<${Table} label=${t('Actors')} rows=${actors} name=${a => a.pid + a.node} columns=${[
-    { head: t('Identity'), cell: a => html`<a href=${link('actors', { ...here().query, identity: a.identity })}>${a.identity}</a>` },
-    { head: t('Kind'), cell: a => a.kind },
-    { head: t('Node'), cell: a => html`<span class="code">${a.node}</span>` },
-  ]} /><p class="quiet">${t('{count} in all', { count: number(count) })}</p><${Pages} count=${count} size=${size} />` : html`<p class="quiet">${t('No actor is active.')}</p>`}`
+// facts are what every actor has. A node of an older release reports only some of them.
+export const facts = () => [
+  { head: t('Kind'), cell: a => kinds()[a.kind] ?? a.kind },
+  { head: t('State'), cell: a => a.state ? html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` : '–' },
+  { head: t('Node'), cell: a => code(a.node) },
+  { head: t('Mailbox'), number: true, cell: a => count(a.mailbox) },
+  { head: t('Handled'), number: true, cell: a => count(a.handled) },
+  { head: t('Restarts'), number: true, cell: a => a.restarts ? html`<${Badge} kind="warn">${number(a.restarts)}<//>` : count(a.restarts) },
+  { head: t('Last activity'), cell: a => ago(a.idleMillis) },
+]
+
+export const view = ({ count, actors }) => html`
+  <p>${t('Each service is an actor on one node, and is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.')}</p>
+  <div class="filters"><${Filter} name="q" label=${t('Name')} />
+    <${Choice} name="kind" label=${t('Kind')} options=${[['', t('any')], ...Object.entries(kinds())]} />
+    <${Choice} name="state" label=${t('State')} options=${[['', t('any')], ...Object.entries(states())]} /></div>
+  ${count ? html`<${Table} label=${t('Actors')} rows=${actors} name=${a => a.identity + a.node} columns=${[
+    { head: t('Identity and PID'), cell: a => html`<span class="identity">${actorLink(a.identity)}${a.pid && html`<br /><small>${a.pid}</small>`}</span>` }, ...facts(),
+  ]} /><p class="quiet">${t('{count} in all', { count: number(count) })}</p><${Pages} count=${count} size=${size} />` : html`<p class="quiet">${t('No actors found.')}</p>`}`

@@ -22,8 +22,9 @@ import * as namespaces from './namespaces.js'
 import * as users from './users.js'
 import * as switches from './switches.js'
 import * as actors from './actors.js'
+import * as actor from './actor.js'
 
 export const pages = {
   __proto__: null, // the address may name anything
-  '': overview, services, service, configs, config, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors,
+  '': overview, services, service, configs, config, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
 }

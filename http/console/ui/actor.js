@@ -1,0 +1,75 @@
+// One actor: a service with both its data models, a 2.x client, or the upgrade coordinator.
+import { html, Table, Badge } from './ui.js'
+import { t, number, time } from './language.js'
+import { get } from './api.js'
+import { said } from './server-texts.js'
+import { facts, code, ago, actorLink } from './actors.js'
+
+export const title = ({ name }) => name === 'cluster' ? t('Upgrade coordinator') : name ?? t('Actors')
+export const below = 'actors'
+export const forAdmins = true
+
+export const load = async ({ name }, signal) => (await get('v1/core/ops/actors/detail', { identity: name }, signal)).data
+
+export const view = a => html`
+  <${Facts} list=${[['PID', code(a.pid)], ...facts().map(f => [f.head, f.cell(a)])]} />
+  ${!a.state && html`<p class="quiet">${t('Its node runs an older release, which reports less.')}</p>`}
+  ${a.mode && html`<${Service} ...${a} />`}${a.publications && html`<${Client} ...${a} />`}${a.votes && html`<${Coordinator} ...${a} />`}`
+
+const Facts = ({ list }) => html`<dl class="facts">${list.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
+const None = () => html`<p class="quiet">${t('none')}</p>`
+const Rows = table => table.rows.length ? html`<${Table} ...${table} />` : html`<${None} />`
+
+const models = { v1: 'v1 (1.X)', v2: 'v2 (2.0)' }
+const instanceKey = i => `${i.service} ${i.ip}:${i.port} ${i.cluster} ${i.ephemeral}`
+const address = { head: t('Address'), cell: i => code(`${i.ip}:${i.port}`) }
+const cluster = { head: t('Cluster'), cell: i => i.cluster }
+const service = { head: t('Service'), cell: s => actorLink(s.service) }
+
+const Service = a => html`
+  <${Facts} list=${[[t('Serving data model'), models[a.mode]], [t('Last heartbeat'), ago(a.lastBeatMillisAgo)], [t('Revision'), code(a.revision)],
+    [t('Pending double writes'), a.pendingDoubleWrite]]} />
+  ${Object.entries(models).map(([model, name]) => html`
+    <${Model} name=${t('Data model {name}', { name })} serves=${a.mode === model} state=${a[model]} count=${a[`${model}Instances`]} />`)}`
+
+// Model shows one of the two states of a service. An older node reports only the count.
+const Model = ({ name, serves, state, count }) => html`
+  <h2>${name} ${serves && html`<${Badge} kind="ok">${t('serving')}<//>`}</h2>
+  ${state === null ? html`<p class="quiet">${t('This data model does not have the service.')}</p>` : html`
+    ${state?.instances.length > 0 && html`<${Table} label=${name} rows=${state.instances} name=${instanceKey} columns=${[
+      address, cluster,
+      { head: t('Health'), cell: i => html`<span><${Badge} kind=${i.healthy ? 'ok' : 'bad'}>${i.healthy ? t('healthy') : t('unhealthy')}<//>${
+        !i.enabled && html`<${Badge}>${t('offline')}<//>`}</span>` },
+      { head: t('Kind'), cell: i => i.ephemeral ? t('ephemeral') : t('persistent') },
+      { head: t('Weight'), number: true, cell: i => i.weight },
+      { head: t('Client'), cell: i => i.client ? actorLink(i.client) : '–' },
+    ]} />`}
+    <p class="quiet">${t('Instances: {n}', { n: number(count) })}</p>`}`
+
+const Client = a => html`
+  <${Facts} list=${[[t('Address'), code(a.address)], [t('Version'), a.agent || '–'], [t('Application'), a.app || '–']]} />
+  <h2>${t('Registered instances')}</h2>
+  <${Rows} label=${t('Registered instances')} rows=${a.publications} name=${instanceKey} columns=${[service, address, cluster]} />
+  <h2>${t('Subscriptions')}</h2>
+  <${Rows} label=${t('Subscriptions')} rows=${a.subscriptions} name=${s => s.service} columns=${[service]} />`
+
+const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
+  <p>${t('Phase of the upgrade: {phase}', { phase: phases()[phase] ?? phase })}</p>
+  <h2>${t('Last decision')}</h2>
+  ${last ? html`<${Facts} list=${[[t('Epoch'), last.epoch], [t('Serving data model'), models[last.mode]], [t('Double write'), last.doubleWrite ? t('on') : t('off')],
+    [t('Time'), time(last.decidedAt)], [t('Reason'), said(last.cause)]]} />` : html`<${None} />`}
+  <h2>${t('Votes')}</h2>
+  <${Rows} label=${t('Votes')} rows=${votes} name=${v => v.node} columns=${[
+    { head: t('Node'), cell: v => html`<span>${code(v.node)} ${v.status !== 'alive' && html`<${Badge} kind="bad">${v.status}<//>`}</span>` },
+    { head: t('Version'), cell: v => v.version || '–' },
+    { head: t('Vote'), cell: v => v.ready === null ? html`<${Badge}>${t('no vote')}<//>`
+      : html`<${Badge} kind=${v.ready ? 'ok' : 'warn'}>${v.ready ? t('ready') : t('not ready')}<//>` },
+    { head: t('Age'), cell: v => v.age ?? '–' },
+    { head: t('Applied epoch'), number: true, cell: v => v.epoch ?? '–' },
+    { head: t('What is missing'), cell: v => v.reasons.length ? html`<ul>${v.reasons.map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
+  ]} />
+  ${waitsFor.map(w => html`<p class="quiet">${said(w)}</p>`)}`
+
+const phases = () => ({
+  waiting: t('waiting'), confirming: t('confirming'), committing: t('committing'), switching: t('switching'), done: t('switched'), closed: t('complete'),
+})
