@@ -93,7 +93,7 @@ func (f *registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	}
 	s := f.services[key]
 	if s == nil {
-		begun := states.Begin(f.layout.Serving(), key)
+		begun := states.Service{State: *states.New(f.layout.Serving(), key)}
 		s = &begun
 	}
 	e := f.step(key, s, cmd)
