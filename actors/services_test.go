@@ -39,7 +39,7 @@ func TestConformance(t *testing.T) {
 			n := actorstest.Start(t, actors.Config{Begin: layout, Clock: m}, nil)
 			advance := func(d time.Duration) {
 				m.ahead.Add(int64(d))
-				_, active := n.Host.Active("", math.MaxInt)
+				_, active := n.Host.List("", math.MaxInt)
 				for _, a := range active {
 					k, _ := naming.ParseIdentity(a.Identity)
 					if _, err := n.Do(t.Context(), k, naming.Tick{}); err != nil {

@@ -81,9 +81,9 @@ func (a *Asker) actors(q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
 	var total int
 	var list []service.Activation
 	if q.Active == nil {
-		total, list = a.cfg.Services.Active(q.Name, int(q.Limit))
+		total, list = a.cfg.Services.List(q.Name, int(q.Limit))
 	} else {
-		_, list = a.cfg.Services.Active(q.Name, math.MaxInt)
+		_, list = a.cfg.Services.List(q.Name, math.MaxInt)
 		list = slices.DeleteFunc(list, func(x service.Activation) bool { return x.Active != *q.Active })
 		total, list = len(list), list[:min(int(q.Limit), len(list))]
 	}

@@ -19,6 +19,9 @@ const (
 	// MaxIdle bounds the memory of idle grains. One that is activated beyond it, as when a million
 	// services register at once, passivates as soon as its work is done.
 	MaxIdle = 16_384
+	// largeService is the number of instances from which a grain always stays for IdleTime. Its
+	// activation costs a pass over them, and its memory is small beside theirs.
+	largeService = 256
 )
 
 // activation is a grain from its spawn to its stop. It outlasts restarts.
@@ -36,8 +39,8 @@ type activation struct {
 // Kind returns the kind to register with the cluster. [Host.Lookup] resolves its identities.
 func (h *Host) Kind() *pacluster.Kind { return &pacluster.Kind{Kind: Kind, Props: h.props} }
 
-// Lookup returns the PID of a service's grain, which it activates if it is passivated; nil: this
-// node does not own the service. The cluster's IdentityLookup delegates to it, so that there is one
+// Lookup returns the PID of a service's grain, which it activates if it is passivated; nil if
+// this node does not host the service. The cluster's IdentityLookup delegates to it, so that there is one
 // directory. Commands use the same directory by key, which saves building the identity.
 func (h *Host) Lookup(identity string) *actor.PID {
 	key, ok := naming.ParseIdentity(identity)
@@ -49,8 +52,11 @@ func (h *Host) Lookup(identity string) *actor.PID {
 		return nil
 	}
 	pid := h.activate(e, true)
-	if pid != nil {
-		h.system.Root.Send(pid, keepActive{})
+	if pid == nil {
+		return nil
+	}
+	if h.system.Root.Send(pid, keepActive{}); e.pending.Load() < 0 {
+		return nil // it has retired at once: the service has no instances
 	}
 	return pid
 }
@@ -60,7 +66,7 @@ type keepActive struct{}
 
 func (keepActive) run(g *ServiceGrain) {
 	g.idleTime = IdleTime
-	g.touch()
+	g.touch(true)
 }
 func (keepActive) fail(*ServiceGrain, error) {}
 
@@ -108,7 +114,8 @@ func (h *Host) activate(e *entry, stay bool) *actor.PID {
 	}
 	if e.active == nil {
 		a := &activation{}
-		if n := h.activations.Add(1); stay && n <= MaxIdle {
+		v := e.checkpoint.View()
+		if n := h.activations.Add(1); stay && n <= MaxIdle || v != nil && len(v.Instances) >= largeService {
 			a.idleTime = IdleTime
 		}
 		// As Proto.Actor's own activator does, bind a copy of the kind's props to the identity.

@@ -41,6 +41,13 @@ func (r *rig) activations() func() uint64 {
 	return func() uint64 { return spawned() - before }
 }
 
+// replicate merges a registration from another node.
+func (r *rig) replicate(i int) {
+	in := instance(i, true)
+	in.Clock, in.Version = &naming.BeatClock{}, r.time.Next()
+	r.views.Merge(key, []naming.Registration{in.Registration()}, replica.FromOwner, r.time.Date)
+}
+
 func TestIdleGrainPassivates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -56,7 +63,7 @@ func TestIdleGrainPassivates(t *testing.T) {
 		if idle.Active || idle.PID != "" || r.running(first.PID) || idle.Handled != 1 || idle.V1 != 1 || idle.V2 != 1 || idle.LastBeat != service.IdleTime+time.Second {
 			t.Errorf("passivated: %+v", idle)
 		}
-		if n, list := r.Active("", 9); n != 1 || list[0] != idle.Activation || r.Stats().Activations != 0 {
+		if n, list := r.List("", 9); n != 1 || list[0] != idle.Activation || r.Stats().Activations != 0 {
 			t.Errorf("listed: %+v, %+v", list, r.Stats())
 		}
 		r.do(naming.Register{Instance: instance(2, true)})
@@ -136,12 +143,7 @@ func TestReactivationGrantsNoTimeout(t *testing.T) {
 func TestMovesActivateNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		replicate := func(i int) {
-			in := instance(i, true)
-			in.Clock, in.Version = &naming.BeatClock{}, r.time.Next()
-			r.views.Merge(key, []naming.Registration{in.Registration()}, replica.FromOwner, r.time.Date)
-		}
-		replicate(1)
+		r.replicate(1)
 		time.Sleep(time.Hour)
 		spawned := r.activations()
 		r.Adopt(key.Partition())
@@ -157,7 +159,7 @@ func TestMovesActivateNothing(t *testing.T) {
 		r.learns(true)
 		r.Adopt(key.Partition())
 		time.Sleep(time.Minute)
-		replicate(2)
+		r.replicate(2)
 		r.Changed(key)
 		if spawned() != 0 || r.listed() != 2 {
 			t.Errorf("%d activations, %d instances", spawned(), r.listed())
@@ -170,6 +172,74 @@ func TestMovesActivateNothing(t *testing.T) {
 		time.Sleep(naming.DefaultDeleteTimeout + naming.DefaultRules().EmptyService)
 		if r.listed() != -1 || r.Stats().Grains != 0 {
 			t.Errorf("%d instances, %+v", r.listed(), r.Stats())
+		}
+	})
+}
+
+// Messages that come faster than reminders do not keep an instance from expiring.
+func TestMessagesDoNotPostponeTimeouts(t *testing.T) {
+	for name, message := range map[string]func(*rig){
+		"changes":    func(r *rig) { r.replicate(2); r.Changed(key) },
+		"heartbeats": func(r *rig) { r.Beats(key, []service.Heard{{Addr: instance(2, true).Addr(), At: r.clock.Now()}}) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := start(t, false)
+			r.replicate(1)
+			r.Changed(key)
+			for range 310 {
+				message(r)
+				time.Sleep(100 * time.Millisecond)
+			}
+			if r.views.View(key).Find(instance(1, true).Addr()) != nil {
+				t.Errorf("%s keep it from expiring", name)
+			}
+		})
+	}
+}
+
+func TestChangeDuringPassivationIsHealthChecked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		r.do(naming.Register{Instance: instance(1, false)})
+		synctest.Wait()
+		in := instance(2, false)
+		r.views.Apply([]naming.Record{{Kind: naming.RecordInstance, Key: key, Addr: in.Addr(), Instance: in}})
+		time.Sleep(service.IdleTime + time.Second)
+		r.Changed(key)
+		if n := len(r.watched.Load().Instances); n != 2 {
+			t.Errorf("%d of 2 instances are checked", n)
+		}
+	})
+}
+
+// Late heartbeats go to an active grain, but do not keep it active.
+func TestSlowHeartbeatsLetAGrainPassivate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		r.do(naming.Register{Instance: instance(1, true)})
+		for range 3 {
+			time.Sleep(8 * time.Second)
+			r.do(naming.Beat{Addr: instance(1, true).Addr()})
+		}
+		if info := r.inspect(); info.Active {
+			t.Errorf("%+v", info)
+		}
+	})
+}
+
+func TestLargeServiceStaysActive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		for i := range 300 {
+			r.replicate(i)
+		}
+		r.Changed(key)
+		spawned := r.activations()
+		for range 10 {
+			r.Beats(key, []service.Heard{{Addr: instance(999, true).Addr(), At: r.clock.Now()}})
+		}
+		if n := spawned(); n > 2 { // the guardian and the grain
+			t.Errorf("%d actors were spawned", n)
 		}
 	})
 }
@@ -226,10 +296,10 @@ func TestIdentityLookup(t *testing.T) {
 	if _, err := c.System().Root.RequestFuture(pid, &actor.Touch{}, time.Minute).Result(); err != nil {
 		t.Error(err)
 	}
-	r.foreign = true
-	for _, identity := range []string{named(1).String(), "no identity"} {
+	for _, identity := range []string{named(1).String(), named(2).String(), "no identity"} {
 		if pid := c.Activate(service.Kind, identity); pid != nil {
 			t.Errorf("%q: %v", identity, pid)
 		}
+		r.foreign = true // the first is unknown, the second another node's
 	}
 }

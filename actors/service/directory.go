@@ -53,8 +53,6 @@ func (e *entry) count(now naming.Instant) {
 	e.lastActive.Store(int64(now))
 }
 
-func (e *entry) reminderAt() naming.Instant { return naming.Instant(e.reminder.Load()) }
-
 // directory has an entry for each service that this node hosts.
 type directory struct {
 	shards [64]shard

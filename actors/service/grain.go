@@ -76,7 +76,8 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *call:
 		g.call = m
-		g.touch()
+		_, beat := m.cmd.(naming.Beat)
+		g.touch(!beat)
 		g.load()
 		g.take(m)
 	case task:
@@ -112,6 +113,7 @@ func (g *ServiceGrain) load() {
 	g.state, g.loaded = g.checkpoint.Restore(g.key), true
 	g.reload()
 	g.checkpoint = service.Checkpoint{}
+	g.idleAt = g.host.cfg.Clock.Now().Add(g.idleTime)
 	g.flush()
 }
 
@@ -142,11 +144,12 @@ func (g *ServiceGrain) watch(v *naming.View) {
 	}
 }
 
-// touch records activity, which postpones passivation.
-func (g *ServiceGrain) touch() {
+// touch counts a message. If keep is set, it also postpones passivation.
+func (g *ServiceGrain) touch(keep bool) {
 	now := g.host.cfg.Clock.Now()
-	g.count(now)
-	g.idleAt = now.Add(g.idleTime)
+	if g.count(now); keep {
+		g.idleAt = now.Add(g.idleTime)
+	}
 }
 
 // schedule sets the reminder for the next timeout, or for passivation if that comes first.
@@ -155,9 +158,8 @@ func (g *ServiceGrain) schedule() {
 	if !g.idle() && (!ok || g.idleAt < due) {
 		due, ok = g.idleAt, true
 	}
-	due = max(due, g.lastReminder.Add(reminderGap))
-	if at := g.reminderAt(); ok && !g.moved && (at == 0 || at > due) {
-		g.host.reminders(g.entry).set(g.entry, due)
+	if ok && !g.moved {
+		g.host.reminders(g.entry).set(g.entry, max(due, g.lastReminder.Add(reminderGap)))
 	}
 }
 
@@ -195,7 +197,9 @@ func (g *ServiceGrain) passivate() bool {
 	if g.pending.Load() > 0 {
 		return false
 	}
-	g.checkpoint = g.state.Checkpoint(now, g.host.cfg.Views.View(g.key))
+	view := g.host.cfg.Views.View(g.key)
+	g.watch(view) // it may be newer than the state
+	g.checkpoint = g.state.Checkpoint(now, view)
 	g.host.deactivate(g.entry)
 	if !g.host.review(g.entry) {
 		g.host.reminders(g.entry).set(g.entry, now.Add(reminderGap))

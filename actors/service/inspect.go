@@ -133,9 +133,9 @@ func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
 	return nil, e.active.pid
 }
 
-// Active returns how many services of this node contain part in their identity, active or
+// List returns how many services of this node contain part in their identity, active or
 // passivated, and the first limit of them in order.
-func (h *Host) Active(part string, limit int) (int, []Activation) {
+func (h *Host) List(part string, limit int) (int, []Activation) {
 	var out []Activation
 	now := h.cfg.Clock.Now()
 	for _, e := range h.directory.all() {

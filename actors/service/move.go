@@ -22,7 +22,7 @@ func (changed) run(g *ServiceGrain) {
 		g.wanted = true
 		return
 	}
-	g.count(g.host.cfg.Clock.Now())
+	g.touch(false)
 	g.reload()
 }
 func (changed) fail(*ServiceGrain, error) {}

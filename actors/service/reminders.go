@@ -34,8 +34,12 @@ func newReminders(now func() naming.Instant, fire func(*entry)) *reminders {
 	return &reminders{now: now, fire: fire, queue: btree.NewBTreeGOptions(earlier, btree.Options{NoLocks: true})}
 }
 
-// set replaces the reminder of a service.
+// set makes the reminder of a service due at the given instant, unless it is due earlier. It never
+// postpones one: frequent messages would keep it from firing.
 func (r *reminders) set(e *entry, at naming.Instant) {
+	if current := naming.Instant(e.reminder.Load()); current != 0 && current <= at {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.delete(e)

@@ -25,10 +25,10 @@ func TestReminders(t *testing.T) {
 		set("a", time.Second)
 		set("b at the same time", time.Second)
 		r.cancel(set("cancelled", time.Second))
-		r.set(set("postponed", time.Microsecond), now().Add(2*time.Second))
-		set("first", time.Millisecond)
+		r.set(set("advanced", time.Hour), now().Add(2*time.Second))
+		r.set(set("first", time.Millisecond), now().Add(time.Hour))
 		time.Sleep(5 * time.Millisecond)
-		for _, want := range [][]string{{"first"}, {"a", "b at the same time"}, {"postponed"}, {"late"}} {
+		for _, want := range [][]string{{"first"}, {"a", "b at the same time"}, {"advanced"}, {"late"}} {
 			synctest.Wait()
 			var got []string
 			for len(fired) > 0 {

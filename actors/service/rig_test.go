@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +28,8 @@ type rig struct {
 	jolt   *jolt // the clock under it
 	views  *replica.Views
 	system *actor.ActorSystem
+
+	watched atomic.Pointer[naming.View] // by the health checks
 
 	mu        sync.Mutex
 	refusal   error           // of the store
@@ -196,8 +199,8 @@ func (r *rig) release(waiting *[]func()) {
 // health is who checks instances.
 type health struct{ r *rig }
 
-func (h health) Watch(*naming.View) { h.r.blow("health") }
-func (h health) Forget(naming.Key)  {}
+func (h health) Watch(v *naming.View) { h.r.blow("health"); h.r.watched.Store(v) }
+func (h health) Forget(naming.Key)    {}
 
 // do has a command carried out, which must succeed.
 func (r *rig) do(cmd naming.Command) naming.Result {

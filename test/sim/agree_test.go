@@ -50,7 +50,7 @@ func (w *world) differ(a, b *node, p int) string {
 
 // hosts reports whether a service is active on a node.
 func (n *node) hosts(key naming.Key) bool {
-	_, like := n.services.Host.Active(key.String(), math.MaxInt)
+	_, like := n.services.Host.List(key.String(), math.MaxInt)
 	return slices.ContainsFunc(like, func(a service.Activation) bool { return a.Identity == key.String() })
 }
 

@@ -3,8 +3,8 @@ package service
 import "nactor/internal/naming"
 
 // Checkpoint is what remains of a service while its grain is passivated. It refers to a view of
-// the replica, whose instances carry their heartbeat clocks, so most services need no memory
-// beyond it. The zero value is a service that does not exist.
+// the replica, in which every ephemeral instance has its heartbeat clock, so most services need
+// no memory beyond it. The zero value is a service that does not exist.
 type Checkpoint struct {
 	view    *naming.View
 	touched naming.Instant
