@@ -7,25 +7,25 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Change is one change of the database, ready to be applied.
+// Change is a put or delete of one record, ready to be applied.
 type Change struct {
 	Bucket, Key []byte
-	Payload     []byte // nil: delete
+	Payload     []byte // nil deletes the record
 }
 
-// Size is about what a change costs on the disk: the page it is in, the pages above.
+// size estimates the disk space that a change needs: its leaf page and the branch pages above it.
 func (c Change) size() int64 { return int64(2*4096 + len(c.Key) + len(c.Payload)) }
 
-// Batch is changes that are made as a whole, if all that it expects is so.
+// Batch is a set of changes that are applied atomically if all its preconditions hold.
 type Batch struct {
 	Changes []Change
 	Expects []Expect
 }
 
-// Expect is what a change was computed from.
+// Expect is a compare-and-set precondition: the state of a record that a batch was computed from.
 type Expect struct {
 	Bucket, Key []byte
-	Sum         uint64 // the stored value's [hash]; 0: there is none
+	Sum         uint64 // [Hash] of the stored value; 0 if the record does not exist
 }
 
 func (b Batch) Size() (n int64) {
@@ -35,12 +35,12 @@ func (b Batch) Size() (n int64) {
 	return n
 }
 
-// Expectation is the state of a record, for a later change of it.
+// Expectation returns a precondition that a record still has its current value.
 func Expectation(tx *bbolt.Tx, bucket, key []byte) Expect {
 	return ExpectationOf(bucket, key, tx.Bucket(bucket).Get(key))
 }
 
-// ExpectationOf is that of a record whose value has been read; nil: there is none.
+// ExpectationOf is like [Expectation] for a value that was already read, nil for a missing record.
 func ExpectationOf(bucket, key, value []byte) Expect {
 	e := Expect{Bucket: bucket, Key: key}
 	if value != nil {
@@ -51,15 +51,15 @@ func ExpectationOf(bucket, key, value []byte) Expect {
 
 func (e Expect) holds(tx *bbolt.Tx) bool { return Expectation(tx, e.Bucket, e.Key).Sum == e.Sum }
 
-// Apply carries out changes within a transaction. It depends on nothing but its
-// arguments, so that a replicated log can apply the same changes on each node.
+// Apply applies changes within a transaction. It is deterministic, so that a replicated log can
+// apply the same changes on each node.
 func Apply(tx *bbolt.Tx, changes []Change) error {
 	_, err := ApplyBatches(tx, []Batch{{Changes: changes}})
 	return err
 }
 
-// ApplyBatches is apply for several batches. results tell of each whether it was made, or
-// why not ([ErrConflict]).
+// ApplyBatches is like [Apply] for several batches. It returns one result per batch: nil if the
+// batch was applied, or [ErrConflict].
 func ApplyBatches(tx *bbolt.Tx, batches []Batch) (results []error, err error) {
 	l, err := OpenLedger(tx)
 	if err != nil {
@@ -74,7 +74,7 @@ func ApplyBatches(tx *bbolt.Tx, batches []Batch) (results []error, err error) {
 	return results, l.Close()
 }
 
-// Apply makes a batch, unless it conflicts.
+// Apply applies a batch unless one of its preconditions fails.
 func (l *Ledger) Apply(b Batch) (conflict, err error) {
 	for _, e := range b.Expects {
 		if !e.holds(l.Tx) {
@@ -94,19 +94,19 @@ func (l *Ledger) Apply(b Batch) (conflict, err error) {
 	return nil, nil
 }
 
-// Ledger keeps the books of a transaction: how many records there are, and what their
-// hashes add up to.
+// Ledger tracks the record count and the sum of the record hashes during a write transaction. Close
+// stores both in the meta bucket.
 type Ledger struct {
 	Tx         *bbolt.Tx
 	Count, Sum uint64
 }
 
 func OpenLedger(tx *bbolt.Tx) (*Ledger, error) {
-	count, err := metaNumber(tx, keyCount)
+	count, err := readMetaUint64(tx, keyCount)
 	if err != nil {
 		return nil, err
 	}
-	sum, err := metaNumber(tx, keySum)
+	sum, err := readMetaUint64(tx, keySum)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (l *Ledger) Close() error {
 	return putMeta(l.Tx, keySum, binary.BigEndian.AppendUint64(nil, l.Sum))
 }
 
-// Forget takes what is held under key out of the books.
+// Subtract removes the record under key, if any, from the count and the sum. It does not delete it.
 func (l *Ledger) Forget(bucket, key []byte) {
 	if old := l.Tx.Bucket(bucket).Get(key); old != nil {
 		l.Count--
@@ -148,16 +148,16 @@ func putMeta(tx *bbolt.Tx, key, payload []byte) error {
 	return nil
 }
 
-func metaNumber(tx *bbolt.Tx, key []byte) (uint64, error) {
+func readMetaUint64(tx *bbolt.Tx, key []byte) (uint64, error) {
 	payload, err := Unseal(BucketMeta, key, tx.Bucket(BucketMeta).Get(key))
 	if err != nil {
 		return 0, err
 	}
-	return number(key, payload)
+	return decodeUint64(key, payload)
 }
 
-// number reads a number of the meta bucket.
-func number(key, payload []byte) (uint64, error) {
+// decodeUint64 decodes a number from the meta bucket.
+func decodeUint64(key, payload []byte) (uint64, error) {
 	if len(payload) != 8 {
 		return 0, Damaged("%s/%s is %d bytes long instead of 8", BucketMeta, key, len(payload))
 	}

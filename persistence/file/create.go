@@ -15,9 +15,9 @@ import (
 	"nactor/internal/files"
 )
 
-// create makes an empty database, under another name first: half a database is never found
-// under its own. The identity is written after it: with the reverse order a crash in
-// between would look like a lost database.
+// create creates an empty database under a temporary name and then renames it, so that a crash
+// never leaves a partial database. The identity file is written afterwards: in the reverse order, a
+// crash in between would look like a lost database.
 func create(dir string) error {
 	return CreateFile(dir, DatabaseFile, NewIdentity(), Buckets)
 }
@@ -45,17 +45,17 @@ func CreateFile(dir, name string, id *Identity, buckets [][]byte) error {
 	return files.SyncDir(dir)
 }
 
-// Initialize fills a new database.
+// Initialize creates the buckets and the metadata of a new database.
 func Initialize(tx *bbolt.Tx, id *Identity, buckets [][]byte) error {
 	for _, name := range append([][]byte{BucketMeta}, buckets...) {
 		if _, err := tx.CreateBucket(name); err != nil {
-			return fmt.Errorf("make bucket %s: %w", name, err)
+			return fmt.Errorf("create bucket %s: %w", name, err)
 		}
 	}
 	return errors.Join(SetIdentity(tx, id), (&Ledger{Tx: tx}).Close())
 }
 
-// SetIdentity writes into a database whose it is.
+// SetIdentity writes the store's identity to the meta bucket.
 func SetIdentity(tx *bbolt.Tx, id *Identity) error {
 	created, err := id.Created.MarshalText()
 	if err != nil {
@@ -68,9 +68,9 @@ func SetIdentity(tx *bbolt.Tx, id *Identity) error {
 	)
 }
 
-// MakeDir makes a directory that only this user can enter, and makes its name durable. One that
-// exists is closed to others: the records hold passwords, and raft's snapshots can be read by
-// everybody who reaches them.
+// MakeDir durably creates a directory that only this user can enter. It also removes group and
+// other permissions from an existing one: records contain passwords, and raft's snapshot files are
+// readable by anyone who can reach them.
 func MakeDir(dir string) error {
 	if info, err := os.Stat(dir); err == nil {
 		if info.Mode().Perm()&0o077 == 0 {

@@ -1,4 +1,5 @@
-// Package file is a database file that proves to be whole: a bbolt file whose records have checksums, and
-// which says how many there are, what they add up to, and whose it is. It is read once before bbolt opens it,
-// and refused if anything is wrong. Package persistence says what is in it.
+// Package file implements a self-verifying database file: a bbolt file in which every record has a
+// checksum, and which stores the record count, the sum of the record hashes and the store's
+// identity. The file is read in full before bbolt opens it, and rejected if any check fails.
+// Package persistence documents its contents.
 package file

@@ -2,18 +2,18 @@ package file
 
 import "errors"
 
-// ErrConflict says that a change was computed from something that has changed meanwhile.
-// Nothing of it was written.
-var ErrConflict = errors.New("it was changed by somebody else meanwhile")
+// ErrConflict means that a batch was computed from a record that has changed since. Nothing of the
+// batch was written.
+var ErrConflict = errors.New("it was modified concurrently")
 
-// Why a database is not opened. Each is wrapped with the file and what to do.
+// Errors from opening a database. Callers wrap them with the file's path and advice.
 var (
-	// ErrCorrupt: the database is damaged, or is not the one that belongs here.
+	// ErrCorrupt means that the database is damaged or belongs to another store.
 	ErrCorrupt = errors.New("the database is damaged")
-	// ErrNewer: a newer release wrote it, and only that one can read it.
-	ErrNewer = errors.New("written by a newer release; start that one")
-	// ErrLost: the database is missing or empty although there was one.
-	ErrLost = errors.New("the database is gone")
-	// ErrLocked: another process holds the database.
+	// ErrNewer means that a newer release wrote the database in a format that this one cannot read.
+	ErrNewer = errors.New("written by a newer release; start that release instead")
+	// ErrLost means that a database that existed before is missing or empty.
+	ErrLost = errors.New("the database is missing")
+	// ErrLocked means that another process has the database open.
 	ErrLocked = errors.New("the database is in use")
 )

@@ -6,30 +6,31 @@ import (
 	"reflect"
 )
 
-// WithUnknown returns the JSON next with the fields of old that shape, a pointer, has no place for.
+// WithUnknown returns the JSON next, plus those fields of the JSON old that the type of shape (a
+// pointer) does not have.
 func WithUnknown(old, next []byte, shape any) []byte {
 	strict := json.NewDecoder(bytes.NewReader(old))
 	strict.DisallowUnknownFields()
 	if strict.Decode(shape) == nil {
 		return next
 	}
-	// What is missing when the old one has been read and written again is what shape does not know.
+	// The unknown fields are those that get lost in a round trip through shape.
 	shape = reflect.New(reflect.TypeOf(shape).Elem()).Interface()
 	if json.Unmarshal(old, shape) != nil {
-		return next // it is of another form altogether, which the next one replaces
+		return next // old has an incompatible form, so next replaces it
 	}
 	known, err := json.Marshal(shape)
 	if err != nil {
 		return next
 	}
-	merged, err := json.Marshal(addUnknown(tree(old), tree(known), tree(next)))
+	merged, err := json.Marshal(addUnknown(parseJSON(old), parseJSON(known), parseJSON(next)))
 	if err != nil {
 		return next
 	}
 	return merged
 }
 
-func tree(b []byte) (v any) {
+func parseJSON(b []byte) (v any) {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	if d.Decode(&v) != nil {
@@ -38,19 +39,20 @@ func tree(b []byte) (v any) {
 	return v
 }
 
-// addUnknown adds to next what old has and known, which is old as this release reads it, has not.
+// addUnknown adds to next the fields that are in old but not in known, which is old as this release
+// decodes it.
 func addUnknown(old, known, next any) any {
 	switch next := next.(type) {
 	case map[string]any:
 		old, _ := old.(map[string]any)
 		known, _ := known.(map[string]any)
 		for name, value := range old {
-			now, there := next[name]
-			was, read := known[name]
+			now, inNext := next[name]
+			was, inKnown := known[name]
 			switch {
-			case there && read:
+			case inNext && inKnown:
 				next[name] = addUnknown(value, was, now)
-			case !there && !read:
+			case !inNext && !inKnown:
 				next[name] = value
 			}
 		}
@@ -72,8 +74,8 @@ func addUnknown(old, known, next any) any {
 	return next
 }
 
-// sameElement reports whether an element of a list is another one as it was before. Clusters are told by
-// their names, users by theirs; what has neither is the same only if it has not changed.
+// sameElement reports whether two array elements are versions of the same item. Clusters are
+// matched by name and users by username; anything else matches only if it is unchanged.
 func sameElement(was, now any) bool {
 	a, _ := was.(map[string]any)
 	b, _ := now.(map[string]any)

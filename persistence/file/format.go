@@ -7,8 +7,7 @@ import (
 	"hash/fnv"
 )
 
-// schema is the version of the file format. It only grows; a file with a higher one is
-// refused.
+// schema is the version of the file format. It only grows; a file with a higher one is rejected.
 const schema = 1
 
 // RecordVersion is the version of a value's framing.
@@ -31,7 +30,7 @@ var (
 	keySum      = []byte("sum")
 	KeySwitches = []byte("switches")
 
-	// Of a member of a cluster, in the bucket of settings.
+	// Keys of a cluster member's raft state, in the settings bucket.
 	RaftPrefix       = []byte("raft/")
 	KeyApplied       = []byte("raft/applied")
 	KeyConfiguration = []byte("raft/configuration")
@@ -48,7 +47,7 @@ func checksum(bucket, key, payload []byte) uint32 {
 	return crc32.Update(c, Castagnoli, payload)
 }
 
-// Seal frames a payload.
+// Seal frames a payload with the record version and a checksum.
 func Seal(bucket, key, payload []byte) []byte {
 	v := make([]byte, 5, 5+len(payload))
 	v[0] = RecordVersion
@@ -56,13 +55,14 @@ func Seal(bucket, key, payload []byte) []byte {
 	return append(v, payload...)
 }
 
-// Unseal returns the payload of a value; an error names the record. Errors: [ErrCorrupt], [ErrNewer].
+// Unseal verifies a value and returns its payload. The error names the record and wraps
+// [ErrCorrupt] or [ErrNewer].
 func Unseal(bucket, key, value []byte) ([]byte, error) {
 	switch {
 	case len(value) < 5:
 		return nil, Damaged("record %s/%q is %d bytes short", bucket, key, 5-len(value))
-	case value[0] > RecordVersion && string(bucket) != string(BucketMeta): // whose framing stays: it says what the rest is
-		return nil, fmt.Errorf("%w: record %s/%q has version %d, this release knows version %d", ErrNewer, bucket, key, value[0], RecordVersion)
+	case value[0] > RecordVersion && string(bucket) != string(BucketMeta): // meta's framing never changes: it holds the schema
+		return nil, fmt.Errorf("%w: record %s/%q has version %d, this release supports version %d", ErrNewer, bucket, key, value[0], RecordVersion)
 	case binary.BigEndian.Uint32(value[1:]) != checksum(bucket, key, value[5:]):
 		return nil, Damaged("record %s/%q has a wrong checksum", bucket, key)
 	case value[0] != RecordVersion:
@@ -71,7 +71,7 @@ func Unseal(bucket, key, value []byte) ([]byte, error) {
 	return value[5:], nil
 }
 
-// Hash is a record's share of the running sum.
+// Hash returns a record's contribution to the sum in the [Ledger].
 func Hash(bucket, key, value []byte) uint64 {
 	h := fnv.New64a()
 	h.Write(bucket)

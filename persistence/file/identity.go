@@ -18,17 +18,17 @@ const (
 	IdentityFile = "identity.json"
 )
 
-// Identity is who a store is. It stands in a file of its own and in the database.
+// Identity identifies a store. It is kept both in its own file and in the database.
 type Identity struct {
 	Store   string    `json:"storeId"`
 	Created time.Time `json:"created"`
 	Schema  uint64    `json:"schema"`
-	Member  bool      `json:"member,omitempty"` // of a cluster: there has to be a raft.db
+	Member  bool      `json:"member,omitempty"` // a cluster member's store, so raft.db must exist
 
-	Torn bool `json:"-"` // a meta page of the file is damaged: it may lack its last transaction
+	Torn bool `json:"-"` // a meta page is damaged, so the last transaction may be lost
 }
 
-// readIdentity returns nil when there is none.
+// readIdentity returns nil if there is no identity file.
 func readIdentity(dir string) (*Identity, error) {
 	path := filepath.Join(dir, IdentityFile)
 	b, err := os.ReadFile(path)
@@ -40,10 +40,10 @@ func readIdentity(dir string) (*Identity, error) {
 	}
 	id := &Identity{}
 	if err := json.Unmarshal(b, id); err != nil || id.Store == "" {
-		return nil, Damaged("%s beside it cannot be read: remove that file to have it made again from the database", IdentityFile)
+		return nil, Damaged("%s is invalid; delete that file to have it recreated from the database", IdentityFile)
 	}
 	if id.Schema > schema {
-		return nil, newer(id.Schema)
+		return nil, newerSchemaError(id.Schema)
 	}
 	return id, nil
 }
@@ -64,8 +64,8 @@ func (id *Identity) Write(dir string) error {
 	return nil
 }
 
-// OpenIdentity makes sure that the database of a locked directory is there, made if there
-// never was one, that it is whole, and whose it is.
+// OpenIdentity verifies the database in dir, which the caller has locked, and returns its identity.
+// It creates the database if there never was one.
 func OpenIdentity(dir string, logger *slog.Logger) (*Identity, error) {
 	stored, err := readIdentity(dir)
 	if err != nil {
@@ -76,10 +76,10 @@ func OpenIdentity(dir string, logger *slog.Logger) (*Identity, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && stored == nil:
 		if err := create(dir); err != nil {
-			return nil, fmt.Errorf("make a new database: %w", err)
+			return nil, fmt.Errorf("create a new database: %w", err)
 		}
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%w: %s tells of one made on %s", ErrLost, IdentityFile, stored.Created.Format(time.DateOnly))
+		return nil, fmt.Errorf("%w: %s records that one was created on %s", ErrLost, IdentityFile, stored.Created.Format(time.DateOnly))
 	case err != nil:
 		return nil, fmt.Errorf("open the database: %w", err)
 	case info.Size() == 0:
@@ -90,13 +90,13 @@ func OpenIdentity(dir string, logger *slog.Logger) (*Identity, error) {
 		return nil, err
 	}
 	if id.Torn {
-		logger.Warn("the last write to the database was torn, probably by a power cut: it continues with the one before", "file", path)
+		logger.Warn("the last write to the database was torn, probably by a power cut: rolled back to the previous transaction", "file", path)
 	}
 	if stored == nil {
 		return id, id.Write(dir)
 	}
 	if stored.Store != id.Store {
-		return nil, Damaged("it belongs to store %s, and %s beside it to %s", id.Store, IdentityFile, stored.Store)
+		return nil, Damaged("it belongs to store %s, but %s belongs to %s", id.Store, IdentityFile, stored.Store)
 	}
 	id.Member = stored.Member
 	return id, nil

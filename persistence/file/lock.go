@@ -8,8 +8,8 @@ import (
 	"nactor/internal/files"
 )
 
-// LockDir takes a directory for this process until the file is closed: two servers that
-// start at once in an empty one must not both make a database.
+// LockDir locks a directory until the returned file is closed, so that two servers that start
+// concurrently in an empty directory do not both create a database.
 func LockDir(dir string) (*os.File, error) {
 	d, ok, err := files.LockDir(dir)
 	if err != nil {
@@ -21,7 +21,7 @@ func LockDir(dir string) (*os.File, error) {
 	return d, nil
 }
 
-// lock shares a file with others that read it, or fails with [ErrLocked].
+// lock takes a shared lock on a file, or fails with [ErrLocked].
 func lock(f *os.File) error {
 	if !files.Lock(f, false) {
 		return errLocked()

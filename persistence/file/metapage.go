@@ -8,24 +8,23 @@ import (
 	"path/filepath"
 )
 
-// metaPage is what a meta page says.
+// metaPage is a decoded bbolt meta page.
 type metaPage struct {
 	pageSize uint32
 	root     uint64 // page of the root bucket
 	freelist uint64
-	high     uint64 // the first page that is not in use
+	high     uint64 // high water mark: the first unused page
 	tx       uint64
 }
 
-// newestMeta returns the meta page of the last transaction. bbolt writes the two in turn, so a
-// power cut may tear the one that is being written, whose transaction nobody has been told of:
-// then the other one counts. When both are whole they are one transaction apart; if not, a write
-// was lost.
+// newestMeta returns the meta page of the last transaction. bbolt alternates between the two, so a
+// power cut may tear the one being written. That transaction was never acknowledged, so the other
+// page is used. If both are intact, they must be one transaction apart; otherwise a write was lost.
 func newestMeta(r io.ReaderAt) (newest metaPage, torn bool, err error) {
 	m0, err0 := readMeta(r, 0, 0)
 	m1, err1 := readMeta(r, 1, m0.pageSize)
 	for size := uint32(1024); err0 != nil && err1 != nil && size <= 1<<16; size *= 2 {
-		m1, err1 = readMeta(r, 1, size) // page 0 does not say where page 1 is
+		m1, err1 = readMeta(r, 1, size) // page 0 is damaged, so guess the page size
 	}
 	switch {
 	case err0 != nil && err1 != nil:
@@ -35,7 +34,7 @@ func newestMeta(r io.ReaderAt) (newest metaPage, torn bool, err error) {
 	case err1 != nil:
 		return m0, true, nil
 	case m0.tx%2 != 0 || m1.tx%2 != 1 || max(m0.tx, m1.tx)-min(m0.tx, m1.tx) != 1:
-		return m0, false, Damaged("meta pages of transactions %d and %d do not follow each other", m0.tx, m1.tx)
+		return m0, false, Damaged("meta pages of transactions %d and %d are not consecutive", m0.tx, m1.tx)
 	case m1.tx > m0.tx:
 		return m1, false, nil
 	}
@@ -58,16 +57,16 @@ func readMeta(r io.ReaderAt, page int64, pageSize uint32) (metaPage, error) {
 	case u32(m) != magic || u32(m[4:]) != version || u64(m[sum:]) != h.Sum64():
 		return metaPage{}, Damaged("meta page %d has a wrong checksum", page)
 	case u64(b) != uint64(page) || u16(b[8:]) != metaFlag:
-		return metaPage{}, Damaged("meta page %d is not marked as one", page)
+		return metaPage{}, Damaged("meta page %d has a wrong header", page)
 	case out.pageSize < 1024 || out.pageSize > 1<<24 || out.pageSize&(out.pageSize-1) != 0:
-		return metaPage{}, Damaged("pages of %d bytes", out.pageSize)
+		return metaPage{}, Damaged("invalid page size %d", out.pageSize)
 	case pageSize != 0 && out.pageSize != pageSize:
 		return metaPage{}, Damaged("meta pages disagree on the page size")
 	}
 	return out, nil
 }
 
-// Fields of a page are in the byte order of the machine.
+// Page fields are in native byte order.
 func u16(b []byte) uint16 { return binary.NativeEndian.Uint16(b) }
 func u32(b []byte) uint32 { return binary.NativeEndian.Uint32(b) }
 func u64(b []byte) uint64 { return binary.NativeEndian.Uint64(b) }

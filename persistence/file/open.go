@@ -11,15 +11,15 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// lockWait is short: whoever holds the file does so for as long as it lives.
-const lockWait = 50 * time.Millisecond
+// lockTimeout is short because a process that holds the lock keeps it until it exits.
+const lockTimeout = 50 * time.Millisecond
 
-// Open opens a database that has been verified, so its errors are the system's.
+// Open opens a database that has already been verified, so errors come from the operating system.
 func Open(path string, openFile OpenFunc) (db *bbolt.DB, err error) {
 	return OpenWith(path, &bbolt.Options{OpenFile: openFile})
 }
 
-// OpenFunc stands for [os.OpenFile], nil too.
+// OpenFunc replaces [os.OpenFile] in tests. If it is nil, os.OpenFile is used.
 type OpenFunc = func(name string, flag int, perm os.FileMode) (*os.File, error)
 
 func OpenWith(path string, o *bbolt.Options) (db *bbolt.DB, err error) {
@@ -28,11 +28,11 @@ func OpenWith(path string, o *bbolt.Options) (db *bbolt.DB, err error) {
 			err = Damaged("%v", p)
 		}
 	}()
-	o.Timeout, o.NoFreelistSync, o.FreelistType = lockWait, true, bbolt.FreelistMapType
+	o.Timeout, o.NoFreelistSync, o.FreelistType = lockTimeout, true, bbolt.FreelistMapType
 	db, err = bbolt.Open(path, 0o600, o)
 	switch {
 	case errors.Is(err, berrors.ErrTimeout):
-		return nil, fmt.Errorf("%w: stop what uses it first", ErrLocked)
+		return nil, fmt.Errorf("%w: stop the process that uses it first", ErrLocked)
 	case err != nil:
 		return nil, fmt.Errorf("open the database: %w", err)
 	}

@@ -88,7 +88,7 @@ func (r readerAt) ReadAt(p []byte, off int64) (int, error) {
 	return copy(p, r[off:]), nil
 }
 
-// Any bytes are pages or an error: no panic, no fault, no circle.
+// Any bytes either parse or cause an error: no panic, no fault, no endless loop.
 func FuzzPages(f *testing.F) {
 	sample := sample(f)
 	f.Add(0, []byte{})
@@ -96,10 +96,10 @@ func FuzzPages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, at int, patch []byte) {
 		g := append([]byte(nil), sample...)
 		if at < 2*pageSize || at >= len(g) {
-			return // the meta pages have a checksum, which would end it there
+			return // damage to a meta page would just fail its checksum
 		}
 		copy(g[at:], patch)
-		p, err := openPages(readerAt(g), int64(len(g)))
+		p, err := newPageReader(readerAt(g), int64(len(g)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,6 +110,6 @@ func FuzzPages(f *testing.F) {
 		for _, header := range buckets {
 			_ = p.each(header, func([]byte, []byte) error { return nil })
 		}
-		_ = p.free()
+		_ = p.checkFreelist()
 	})
 }

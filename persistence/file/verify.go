@@ -6,19 +6,19 @@ import (
 	"os"
 )
 
-// Verify reads a whole database file once, before bbolt sees it: its structure, every
-// checksum, and the books. It returns whose file it is. Errors: [ErrCorrupt], [ErrNewer],
-// [ErrLocked].
+// Verify reads a whole database file before bbolt sees it, and checks the page structure, every
+// checksum, and the record count and sum. It returns the file's identity. Errors: [ErrCorrupt],
+// [ErrNewer], [ErrLocked].
 func Verify(path string) (id *Identity, err error) { return VerifyFile(path, Buckets) }
 
-// VerifyFile is verify for a database with these buckets besides meta.
+// VerifyFile is like [Verify] for a database that has the expected buckets besides meta.
 func VerifyFile(path string, expected [][]byte) (id *Identity, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open the database: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	// Shared: whoever writes the file holds it exclusively, and it would look torn.
+	// A writer holds an exclusive lock, and a file that is being written would look torn.
 	if err := lock(f); err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func VerifyFile(path string, expected [][]byte) (id *Identity, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the database: %w", err)
 	}
-	p, err := openPages(f, info.Size())
+	p, err := newPageReader(f, info.Size())
 	if err != nil {
 		return nil, err
 	}
@@ -34,28 +34,29 @@ func VerifyFile(path string, expected [][]byte) (id *Identity, err error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := readHead(p, buckets)
+	h, err := readMetadata(p, buckets)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkRecords(p, buckets, expected, h); err != nil {
 		return nil, err
 	}
-	if err := p.free(); err != nil {
+	if err := p.checkFreelist(); err != nil {
 		return nil, err
 	}
 	h.Torn = p.torn
 	return &h.Identity, nil
 }
 
-// head is what the meta bucket says.
-type head struct {
+// metadata is the content of the meta bucket.
+type metadata struct {
 	Identity
 	count, sum uint64
 }
 
-// readHead reads the meta bucket first: in a newer schema the rest may mean anything.
-func readHead(p *pages, buckets map[string][]byte) (h head, err error) {
+// readMetadata reads the meta bucket. It comes first because a newer schema may change everything
+// else.
+func readMetadata(p *pageReader, buckets map[string][]byte) (h metadata, err error) {
 	header, ok := buckets[string(BucketMeta)]
 	if !ok {
 		return h, Damaged("it has no bucket %s", BucketMeta)
@@ -68,34 +69,34 @@ func readHead(p *pages, buckets map[string][]byte) (h head, err error) {
 	}); err != nil {
 		return h, err
 	}
-	if h.Schema, err = number(keySchema, m[string(keySchema)]); err != nil {
+	if h.Schema, err = decodeUint64(keySchema, m[string(keySchema)]); err != nil {
 		return h, err
 	}
 	if h.Schema > schema {
-		return h, newer(h.Schema)
+		return h, newerSchemaError(h.Schema)
 	}
 	h.Store = string(m[string(keyStore)])
 	if err := h.Created.UnmarshalText(m[string(keyCreated)]); err != nil || h.Store == "" {
-		return h, Damaged("it does not say who it is")
+		return h, Damaged("its store id or creation time is missing")
 	}
-	if h.count, err = number(keyCount, m[string(keyCount)]); err != nil {
+	if h.count, err = decodeUint64(keyCount, m[string(keyCount)]); err != nil {
 		return h, err
 	}
-	h.sum, err = number(keySum, m[string(keySum)])
+	h.sum, err = decodeUint64(keySum, m[string(keySum)])
 	return h, err
 }
 
-func newer(found uint64) error {
-	return fmt.Errorf("%w: it has schema %d, this release knows schemas up to %d", ErrNewer, found, schema)
+func newerSchemaError(found uint64) error {
+	return fmt.Errorf("%w: it has schema %d, this release supports schemas up to %d", ErrNewer, found, schema)
 }
 
-// checkRecords checks every record's checksum, and that none is missing, too many or old.
-func checkRecords(p *pages, buckets map[string][]byte, expected [][]byte, h head) error {
+// checkRecords checks every record's checksum, and that no record is missing, extra or stale.
+func checkRecords(p *pageReader, buckets map[string][]byte, expected [][]byte, h metadata) error {
 	if len(buckets) != len(expected)+1 {
 		return Damaged("it has %d buckets instead of %d", len(buckets), len(expected)+1)
 	}
 	var count, sum uint64
-	var newer error // the books tell whether it is that, or damage
+	var newer error // the sum shows whether a record is really newer or corrupt
 	for _, bucket := range expected {
 		header, ok := buckets[string(bucket)]
 		if !ok {
@@ -117,7 +118,7 @@ func checkRecords(p *pages, buckets map[string][]byte, expected [][]byte, h head
 		return Damaged("it holds %d records and should hold %d", count, h.count)
 	}
 	if sum != h.sum {
-		return Damaged("the records do not add up to the recorded sum: some are older than others")
+		return Damaged("the record hashes do not match the stored sum: some records are stale")
 	}
 	return newer
 }

@@ -11,12 +11,12 @@ import (
 	"nactor/persistence/file"
 )
 
-// Accounts keeps users, roles and permissions in one document: they are few, and each change
-// is checked against all of them, so that no two nodes can each take away one of the last
-// two administrators. It implements [auth.Store].
+// Accounts stores users, roles and permissions in a single document. They are few, and each change
+// is validated against all of them, so that two nodes cannot each remove one of the last two
+// administrators. It implements [auth.Store].
 type Accounts struct {
 	documents Documents
-	now       document.Watched[*auth.Accounts]
+	current   document.Watched[*auth.Accounts]
 	changed   wake.Change
 }
 
@@ -31,20 +31,20 @@ var _ auth.Store = (*Accounts)(nil)
 
 const accountsDocument = "accounts"
 
-// OpenAccounts reads the accounts of a store, and follows their changes.
+// OpenAccounts reads the accounts from a store and watches them for changes.
 func OpenAccounts(d Documents) (*Accounts, error) {
 	a := &Accounts{documents: d}
-	// A document that cannot be read must not end what is in force.
-	if err := document.Follow(d, accountsDocument, a.take, func(error) {}); err != nil {
+	// If a later version cannot be decoded, the current accounts stay in effect.
+	if err := document.Follow(d, accountsDocument, a.install, func(error) {}); err != nil {
 		return nil, fmt.Errorf("read the users: %w", err)
 	}
 	return a, nil
 }
 
-// take puts a version in force, unless a newer one is.
-func (a *Accounts) take(value []byte, version uint64) error {
+// install makes a version current, unless a newer one already is.
+func (a *Accounts) install(value []byte, version uint64) error {
 	t, err := decodeAccounts(value, version)
-	if err != nil || !a.now.Note(auth.NewAccounts(t), version) {
+	if err != nil || !a.current.Note(auth.NewAccounts(t), version) {
 		return err
 	}
 	a.changed.Tell()
@@ -63,7 +63,7 @@ func decodeAccounts(value []byte, version uint64) (t auth.Tables, err error) {
 
 // Accounts implements [auth.Store].
 func (a *Accounts) Accounts() *auth.Accounts {
-	now, _ := a.now.Newest()
+	now, _ := a.current.Newest()
 	return now
 }
 
@@ -89,5 +89,5 @@ func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
 	})
 }
 
-// Reload puts in force what this node's database has.
+// Reload makes the accounts in this node's database current.
 func (a *Accounts) Reload() error { return a.documents.TellOfDocument(accountsDocument) }

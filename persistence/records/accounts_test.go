@@ -27,10 +27,10 @@ func TestAccounts(t *testing.T) {
 	select {
 	case <-changed:
 	default:
-		t.Error("nobody is told")
+		t.Error("no change notification")
 	}
 	if err := a.Change(ctx, auth.RemoveUser{Name: "nacos"}); naming.KindOf(err) != naming.KindInvalid {
-		t.Errorf("the last administrator goes: %v", err)
+		t.Errorf("remove the last administrator: %v", err)
 	}
 	closeLog(t, b)
 	if again := openAccounts(t, open(t, dir)); !again.Accounts().Admin("nacos") {

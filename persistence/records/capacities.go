@@ -12,7 +12,7 @@ import (
 	"nactor/persistence/file"
 )
 
-// capacityKey returns where the limits of a scope are.
+// capacityKey returns the key of a scope's capacity limits.
 func capacityKey(s configs.Scope) []byte {
 	return []byte(capacityPrefix + s.Group + "\x00" + s.Namespace)
 }
@@ -41,7 +41,7 @@ func (c *Configurations) Capacity(scopes ...configs.Scope) (map[configs.Scope]co
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the limits of configurations: %w", err)
+		return nil, fmt.Errorf("read config capacity limits: %w", err)
 	}
 	return out, nil
 }
@@ -56,7 +56,7 @@ func (c *Configurations) Scopes() (scopes []configs.Scope, err error) {
 		})
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the limits of configurations: %w", err)
+		return nil, fmt.Errorf("read config capacity limits: %w", err)
 	}
 	return scopes, nil
 }
@@ -74,6 +74,6 @@ func (c *Configurations) UpdateCapacity(ctx context.Context, s configs.Scope, ed
 		}
 		edit(&limits)
 		payload, err := marshal(limits)
-		return setting(tx, file.BucketSettings, key, &file.Change{Bucket: file.BucketSettings, Key: key, Payload: payload}), err
+		return settingBatch(tx, file.BucketSettings, key, &file.Change{Bucket: file.BucketSettings, Key: key, Payload: payload}), err
 	})
 }

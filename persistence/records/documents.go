@@ -14,13 +14,13 @@ import (
 	"nactor/persistence/file"
 )
 
-// Bounds of documents, bytes.
+// Size limits of documents, in bytes.
 const (
 	maxDocumentName = 128
 	maxDocument     = 1 << 20
 )
 
-// documentRecord is a document's payload. Documents are in the bucket of settings.
+// documentRecord is a document's payload. Documents are stored in the settings bucket.
 type documentRecord struct {
 	Version uint64 `json:"version"`
 	Value   []byte `json:"value,omitempty"`
@@ -38,18 +38,18 @@ func readDocument(tx *bbolt.Tx, name string) (r documentRecord, err error) {
 	return r, err
 }
 
-// DocumentLog implements [document.Store] over a log, and tells of changes.
+// DocumentLog implements [document.Store] on top of a [Log], and notifies watchers of changes.
 type DocumentLog struct {
-	log  Log
-	turn chan struct{} // held by who calls the watchers
+	log        Log
+	notifyLock chan struct{} // held while the watchers are called
 
 	mu       sync.Mutex
 	watchers []func(string, []byte, uint64)
-	told     map[string]uint64 // the versions that the watchers know; guarded by turn
+	notified map[string]uint64 // last version sent to the watchers; guarded by notifyLock
 }
 
 func NewDocuments(log Log) *DocumentLog {
-	return &DocumentLog{log: log, turn: make(chan struct{}, 1), told: map[string]uint64{}}
+	return &DocumentLog{log: log, notifyLock: make(chan struct{}, 1), notified: map[string]uint64{}}
 }
 
 func (d *DocumentLog) read(name string) (r documentRecord, err error) {
@@ -72,15 +72,15 @@ func (d *DocumentLog) OnDocument(f func(name string, value []byte, version uint6
 	d.watchers = append(d.watchers, f)
 }
 
-// TellOfDocument tells the watchers of a document's newest state, if they do not know it.
+// NotifyDocument sends a document's current version to the watchers, unless they already have it.
 func (d *DocumentLog) TellOfDocument(name string) error {
-	d.turn <- struct{}{}
-	defer func() { <-d.turn }()
+	d.notifyLock <- struct{}{}
+	defer func() { <-d.notifyLock }()
 	r, err := d.read(name)
-	if err != nil || r.Version <= d.told[name] {
+	if err != nil || r.Version <= d.notified[name] {
 		return err
 	}
-	d.told[name] = r.Version
+	d.notified[name] = r.Version
 	d.mu.Lock()
 	watchers := slices.Clone(d.watchers)
 	d.mu.Unlock()
@@ -104,15 +104,15 @@ func (d *DocumentLog) PutDocument(ctx context.Context, name string, version uint
 	return version + 1, nil
 }
 
-// UpdateDocument replaces a document by what compute makes of it, and notifies the watchers on this
-// node before it returns. compute runs again if it was given a stale version; an error of it is
-// returned only for the current one. When ctx ends first the change may still take effect.
+// UpdateDocument replaces a document with the result of compute, and notifies the watchers on this
+// node before it returns. compute runs again if it was given a stale version; its error is returned
+// only for the current one. If ctx ends first, the change may still take effect.
 func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute func(value []byte, version uint64) ([]byte, error)) error {
 	if name == "" || len(name) > maxDocumentName || strings.Contains(name, "\x00") {
-		return naming.Invalid("%.200q cannot be the name of a document: it must have 1 to %d bytes", name, maxDocumentName)
+		return naming.Invalid("invalid document name %.200q: it must have 1 to %d bytes", name, maxDocumentName)
 	}
 	key := documentKey(name)
-	return detached(ctx, func() error {
+	return runDetached(ctx, func() error {
 		err := update(ctx, context.WithoutCancel(ctx), d.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
 			now, err := readDocument(tx, name)
 			if err != nil {
@@ -124,7 +124,7 @@ func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute f
 				return b, err
 			}
 			if len(value) > maxDocument {
-				return b, naming.Invalid("document %s: %d bytes are too many, at most %d can be stored", name, len(value), maxDocument)
+				return b, naming.Invalid("document %s is too large: %d bytes, the limit is %d", name, len(value), maxDocument)
 			}
 			payload, err := marshal(documentRecord{now.Version + 1, value})
 			b.Changes = []file.Change{{Bucket: file.BucketSettings, Key: key, Payload: payload}}

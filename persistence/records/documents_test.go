@@ -13,8 +13,8 @@ import (
 func TestDocuments(t *testing.T) {
 	dir, ctx := t.TempDir(), t.Context()
 	b := open(t, dir)
-	var told []uint64
-	b.OnDocument(func(name string, value []byte, version uint64) { told = append(told, version) })
+	var notified []uint64
+	b.OnDocument(func(name string, value []byte, version uint64) { notified = append(notified, version) })
 	for i := range uint64(3) {
 		if v, err := b.PutDocument(ctx, "d", i, []byte{byte(i)}); v != i+1 || err != nil {
 			t.Fatal(v, err)
@@ -33,8 +33,8 @@ func TestDocuments(t *testing.T) {
 			t.Errorf("%.9q, %d bytes: %v", d.name, d.size, err)
 		}
 	}
-	if !reflect.DeepEqual(told, []uint64{1, 2, 3}) {
-		t.Error(told)
+	if !reflect.DeepEqual(notified, []uint64{1, 2, 3}) {
+		t.Error(notified)
 	}
 	closeLog(t, b)
 	b = open(t, dir)

@@ -11,7 +11,7 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// What is on disks out there. A payload may gain fields; it must never read differently.
+// These payloads are on users' disks. A payload may gain fields, but its meaning must never change.
 func TestPayloadsAreFrozen(t *testing.T) {
 	for _, c := range []struct {
 		record       naming.Record
@@ -68,7 +68,7 @@ func TestStoredSwitches(t *testing.T) {
 	}
 }
 
-// Any bytes are a value or an error. What is a value is the same after another round.
+// Any bytes either decode or cause an error. A decoded value survives another round trip.
 func FuzzRecord(f *testing.F) {
 	for _, r := range []naming.Record{storetest.Instance(storetest.Key, 1), storetest.Overlay(storetest.Key, 1), storetest.Service(storetest.Key, 1)} {
 		changes, err := Plan([]naming.Record{r})
@@ -80,14 +80,14 @@ func FuzzRecord(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, key string, value []byte) {
 		for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverlays} {
-			_, _ = read(bucket, []byte(key), value) // as it is: mostly a wrong checksum
+			_, _ = read(bucket, []byte(key), value) // unsealed: usually a wrong checksum
 			r, err := read(bucket, []byte(key), file.Seal(bucket, []byte(key), value))
 			if err != nil {
 				continue
 			}
 			changes, err := Plan([]naming.Record{r})
 			if err != nil {
-				continue // readable, though nobody would have written it
+				continue // decodable, but could never have been written
 			}
 			again, err := read(bucket, changes[0].Key, file.Seal(bucket, changes[0].Key, changes[0].Payload))
 			if err != nil || !reflect.DeepEqual(again, r) {
@@ -97,7 +97,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// read reads one record as the boot does.
+// read decodes one record as startup does.
 func read(bucket, key, value []byte) (naming.Record, error) {
 	by := savedByKey{}
 	var err error
@@ -107,7 +107,7 @@ func read(bucket, key, value []byte) (naming.Record, error) {
 	case string(file.BucketInstances):
 		err = by.instance(key, value)
 	case string(file.BucketOverlays):
-		err = by.overlay(key, value)
+		err = by.override(key, value)
 	}
 	for _, s := range by {
 		switch {

@@ -31,8 +31,9 @@ func (c *Configurations) HistoryKeys() (keys []configs.Key, err error) {
 	return keys, nil
 }
 
-// restoredID returns the id for a history entry from a backup. Order and expiry go by the time in an
-// id, so a row number from a database gets the entry's time put in front.
+// restoredID returns the id for a history entry from a backup. Ordering and expiry use the
+// timestamp in an id, so a row number from an external database gets the entry's time as its high
+// bits.
 func restoredID(p *configs.Past) int64 {
 	if (time.Duration(p.ID>>idBits-p.Modified) * time.Millisecond).Abs() < time.Hour {
 		return p.ID

@@ -10,9 +10,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// locate returns where a record lives. A key that could not be read back is refused here:
-// once on the disk it would keep the server from starting. Errors: kind
-// [naming.KindInvalid].
+// locate returns the bucket and key of a record. It rejects a key that could not be parsed again,
+// with kind [naming.KindInvalid]: once on disk, such a key would keep the server from starting.
 func locate(r naming.Record) (bucket, key []byte, err error) {
 	identity := r.Key.String()
 	switch r.Kind {
@@ -26,13 +25,13 @@ func locate(r naming.Record) (bucket, key []byte, err error) {
 		return nil, nil, naming.Invalid("service %s: a record of unknown kind %d cannot be stored", identity, r.Kind)
 	}
 	if k, ok := naming.ParseIdentity(identity); !ok || k != r.Key || strings.Contains(identity, "\x00") {
-		return nil, nil, naming.Invalid("service %q cannot be stored: its name can be read in two ways", identity)
+		return nil, nil, naming.Invalid("service %q cannot be stored: its name is ambiguous", identity)
 	}
 	if strings.Contains(r.Addr.Cluster, "\x00") || strings.Contains(r.Addr.IP, "\x00") {
 		return nil, nil, naming.Invalid("service %s: instance %q cannot be stored: it has a zero byte in its address", identity, r.Addr)
 	}
 	if len(key) > bbolt.MaxKeySize {
-		return nil, nil, naming.Invalid("service %.64s…: names of %d bytes cannot be stored, at most %d are possible", identity, len(key), bbolt.MaxKeySize)
+		return nil, nil, naming.Invalid("service %.64s…: names of %d bytes cannot be stored, the limit is %d", identity, len(key), bbolt.MaxKeySize)
 	}
 	return bucket, key, nil
 }
@@ -61,7 +60,7 @@ func ParseAddrKey(key []byte) (naming.Key, naming.Addr, error) {
 	return naming.Key{}, naming.Addr{}, file.Damaged("key %q is not of the form service, cluster, ip, port", key)
 }
 
-// ServiceOf returns the service that a record belongs to, if it is one's.
+// ServiceOf returns the service that a record belongs to, or false if it is not a service's record.
 func ServiceOf(bucket, key []byte) (k naming.Key, ok bool, err error) {
 	switch string(bucket) {
 	case string(file.BucketServices):

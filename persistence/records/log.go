@@ -1,5 +1,6 @@
-// Package records is what the store keeps: services with their persistent instances, settings, documents,
-// configurations and accounts. It reads and changes their records in a [Log], whichever store that is.
+// Package records implements the kinds of data in the store: services with their persistent
+// instances, settings, documents, configs and accounts. It reads and writes them through a [Log],
+// so it works with any store.
 package records
 
 import (
@@ -8,9 +9,9 @@ import (
 	"nactor/persistence/file"
 )
 
-// Log is where changes become durable, and can be read.
+// Log makes changes durable and gives read access to the result.
 type Log interface {
-	// Submit writes a batch as a whole or not at all, and calls done once, in bounded time.
+	// Submit writes a batch atomically, and calls done once, in bounded time.
 	Submit(changes file.Batch, done func(error))
 	View(func(*bbolt.Tx) error) error
 }

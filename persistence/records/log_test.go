@@ -14,12 +14,12 @@ import (
 	"nactor/persistence/file"
 )
 
-// testLog is a log of one database file.
+// testLog is a [Log] backed by one database file.
 type testLog struct {
 	ConfigFollowers
 	*DocumentLog
-	db   *bbolt.DB
-	turn sync.Mutex // held by who writes
+	db      *bbolt.DB
+	writeMu sync.Mutex // held during a write
 
 	// unseen runs once before the next batch: the writes of another node that are earlier in the log.
 	unseen func()
@@ -52,8 +52,8 @@ func (l *testLog) Submit(b file.Batch, done func(error)) {
 		l.unseen = nil
 		write()
 	}
-	l.turn.Lock()
-	defer l.turn.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	var results []error
 	err := file.Update(l.db, func(tx *bbolt.Tx) (err error) {
 		if err := KeepUnknown(tx, b.Changes); err != nil {

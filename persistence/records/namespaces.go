@@ -10,8 +10,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// CreateNamespace implements [naming.Settings]. An empty id becomes a random one. "public"
-// is taken: it is there without being created.
+// CreateNamespace implements [naming.Settings]. An empty id is replaced by a random one. "public"
+// is reserved: it always exists.
 func (s *Settings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bool, error) {
 	if ns.ID == "" {
 		ns.ID = uuid.NewString()
@@ -30,7 +30,7 @@ func (s *Settings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bo
 		}
 		return &file.Change{Bucket: file.BucketNamespaces, Key: []byte(ns.ID), Payload: payload}, nil
 	}, func() { created = true })
-	if err != nil { // created may still change
+	if err != nil { // the write may still set created, so do not read it
 		return false, err
 	}
 	return created, nil
@@ -66,7 +66,8 @@ func (s *Settings) RemoveNamespace(ctx context.Context, id string) error {
 	}, func() {})
 }
 
-// storable reports whether an id can be a key. No node has a namespace with another one.
+// storable reports whether an id is a valid bbolt key. If it is not, no node can have that
+// namespace.
 func storable(id string) bool { return id != "" && len(id) <= bbolt.MaxKeySize }
 
 func encodeNamespace(ns naming.Namespace) ([]byte, error) {

@@ -8,9 +8,9 @@ import (
 	"nactor/persistence/file"
 )
 
-// The payloads. Field names are part of the format: a field may be added, with a zero
-// value that means what was meant before it was there, and never renamed. The switches are
-// stored as [naming.Switches], whose names are those of Nacos's API.
+// The record payloads. JSON names are part of the storage format and must never change. A field may
+// be added if its zero value keeps the old meaning. Switches are stored as [naming.Switches], with
+// the field names of Nacos's API.
 type (
 	serviceRecord struct {
 		Threshold float64           `json:"threshold,omitempty"`
@@ -44,7 +44,7 @@ type (
 		Healthy  bool              `json:"healthy"`
 		Metadata map[string]string `json:"metadata,omitempty"`
 	}
-	overlayRecord struct {
+	overrideRecord struct {
 		Weight   float64           `json:"weight"`
 		Enabled  bool              `json:"enabled"`
 		Metadata map[string]string `json:"metadata,omitempty"`
@@ -55,8 +55,8 @@ type (
 	}
 )
 
-// encode returns the payload of a record. Errors: kind [naming.KindInvalid] for what JSON
-// cannot hold.
+// encode returns the payload of a record. The error has kind [naming.KindInvalid] if JSON cannot
+// represent it.
 func encode(r naming.Record) ([]byte, error) {
 	var v any
 	switch {
@@ -65,7 +65,7 @@ func encode(r naming.Record) ([]byte, error) {
 	case r.Kind == naming.RecordInstance && r.Instance != nil:
 		v = instanceRecord{r.Instance.Weight, r.Instance.Enabled, r.Instance.Healthy, fromMetadata(r.Instance.Metadata)}
 	case r.Kind == naming.RecordOverlay && r.Overlay != nil:
-		v = overlayRecord{r.Overlay.Weight, r.Overlay.Enabled, fromMetadata(r.Overlay.Metadata)}
+		v = overrideRecord{r.Overlay.Weight, r.Overlay.Enabled, fromMetadata(r.Overlay.Metadata)}
 	default:
 		return nil, naming.Invalid("service %s: a record of kind %d without a value cannot be stored", r.Key, r.Kind)
 	}
@@ -76,13 +76,13 @@ func encode(r naming.Record) ([]byte, error) {
 	return b, nil
 }
 
-// marshal returns v as JSON. Text that is no UTF-8 is refused: JSON has no place for it, and
-// what is read back would be something else.
+// marshal returns v as JSON. It rejects strings that are not valid UTF-8, which would not survive a
+// round trip.
 func marshal(v any) ([]byte, error) {
-	if s, ok := v.(interface{ texts(func(...string)) }); ok {
+	if s, ok := v.(interface{ visitStrings(func(...string)) }); ok {
 		bad, found := "", false
-		s.texts(func(texts ...string) {
-			for _, t := range texts {
+		s.visitStrings(func(visitStrings ...string) {
+			for _, t := range visitStrings {
 				if !utf8.ValidString(t) {
 					bad, found = t, true
 				}
@@ -95,23 +95,23 @@ func marshal(v any) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-func (r serviceRecord) texts(f func(...string)) {
-	metadataTexts(r.Metadata, f)
+func (r serviceRecord) visitStrings(f func(...string)) {
+	metadataStrings(r.Metadata, f)
 	if r.Selector != nil {
 		f(r.Selector.Type, r.Selector.Expression)
 	}
 	for _, c := range r.Clusters {
-		metadataTexts(c.Metadata, f)
+		metadataStrings(c.Metadata, f)
 		h := c.Checker
 		f(c.Name, h.Type, h.Path, h.Headers, h.User, h.Password, h.Command)
 	}
 }
 
-func (r instanceRecord) texts(f func(...string))  { metadataTexts(r.Metadata, f) }
-func (r overlayRecord) texts(f func(...string))   { metadataTexts(r.Metadata, f) }
-func (r namespaceRecord) texts(f func(...string)) { f(r.Name, r.Description) }
+func (r instanceRecord) visitStrings(f func(...string))  { metadataStrings(r.Metadata, f) }
+func (r overrideRecord) visitStrings(f func(...string))  { metadataStrings(r.Metadata, f) }
+func (r namespaceRecord) visitStrings(f func(...string)) { f(r.Name, r.Description) }
 
-func metadataTexts(m map[string]string, f func(...string)) {
+func metadataStrings(m map[string]string, f func(...string)) {
 	for k, v := range m {
 		f(k, v)
 	}
@@ -163,11 +163,11 @@ func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 	}
 }
 
-func (r overlayRecord) overlay() *naming.Overlay {
+func (r overrideRecord) override() *naming.Overlay {
 	return &naming.Overlay{Weight: r.Weight, Enabled: r.Enabled, Metadata: naming.MetadataOf(r.Metadata)}
 }
 
-// decode reads what [encode] made, out of a sealed value, into v. Errors: [persistence.ErrCorrupt].
+// decode unseals a value and decodes its JSON payload into v. Errors: [persistence.ErrCorrupt].
 func decode(bucket, key, value []byte, v any) error {
 	payload, err := file.Unseal(bucket, key, value)
 	if err != nil {

@@ -38,7 +38,7 @@ func readServices(view viewer) ([]*naming.Saved, error) {
 		if err := tx.Bucket(file.BucketInstances).ForEach(by.instance); err != nil {
 			return err
 		}
-		return tx.Bucket(file.BucketOverlays).ForEach(by.overlay)
+		return tx.Bucket(file.BucketOverlays).ForEach(by.override)
 	})
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func readServices(view viewer) ([]*naming.Saved, error) {
 	return out, nil
 }
 
-// savedByKey gathers the records of each service.
+// savedByKey collects the records of each service.
 type savedByKey map[naming.Key]*naming.Saved
 
 func (by savedByKey) of(k naming.Key) *naming.Saved {
@@ -90,15 +90,15 @@ func (by savedByKey) instance(k, v []byte) error {
 	return nil
 }
 
-func (by savedByKey) overlay(k, v []byte) error {
+func (by savedByKey) override(k, v []byte) error {
 	key, addr, err := ParseAddrKey(k)
 	if err != nil {
 		return err
 	}
-	var r overlayRecord
+	var r overrideRecord
 	if err := decode(file.BucketOverlays, k, v, &r); err != nil {
 		return err
 	}
-	by.of(key).Overlays[addr] = r.overlay()
+	by.of(key).Overlays[addr] = r.override()
 	return nil
 }

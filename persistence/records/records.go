@@ -7,9 +7,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// Plan turns records into changes. It refuses what could not be written or read back, so
-// that applying a change can fail for the disk's reasons only. Errors: kind
-// [naming.KindInvalid].
+// Plan converts records to changes. It rejects records that could not be written or read back, with
+// kind [naming.KindInvalid], so that applying a change can fail only because of the disk.
 func Plan(batch []naming.Record) ([]file.Change, error) {
 	out := make([]file.Change, 0, len(batch))
 	for _, r := range batch {
@@ -32,7 +31,8 @@ func Plan(batch []naming.Record) ([]file.Change, error) {
 	return out, nil
 }
 
-// RecordOf returns what [Plan] made the change of; false: it is not about a service.
+// RecordOf is the inverse of [Plan] for one change. It returns false if the change is not about a
+// service.
 func RecordOf(c file.Change) (r naming.Record, ok bool, err error) {
 	read := func(v any) {
 		if c.Payload == nil {
@@ -57,11 +57,11 @@ func RecordOf(c file.Change) (r naming.Record, ok bool, err error) {
 			r.Instance = v.instance(r.Addr)
 		}
 	case string(file.BucketOverlays):
-		var v overlayRecord
+		var v overrideRecord
 		r.Kind = naming.RecordOverlay
 		r.Key, r.Addr, err = ParseAddrKey(c.Key)
 		if read(&v); !r.Delete {
-			r.Overlay = v.overlay()
+			r.Overlay = v.override()
 		}
 	default:
 		if !isRevision(c) {

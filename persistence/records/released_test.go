@@ -15,10 +15,10 @@ import (
 	"nactor/test/proctest"
 )
 
-// Of each record that a released version has stored this release reads all that is in it: written
-// again it is the same. test/proctest/released/README.md says what there is.
+// Every record that a released version has stored survives decoding and encoding by this release.
+// test/proctest/released/README.md describes the fixtures.
 func TestReleasedRecords(t *testing.T) {
-	// The bucket of settings also holds configs, documents and accounts.
+	// The settings bucket also holds configs, documents and accounts.
 	counts := func(services, instances, overlays, settings int) map[string]int {
 		return map[string]int{"services": services, "instances": instances, "overlays": overlays, "namespaces": 3, "settings": settings}
 	}
@@ -39,14 +39,14 @@ func TestReleasedRecords(t *testing.T) {
 				t.Fatal(dirs, err)
 			}
 			for _, dir := range dirs {
-				readsAll(t, open(t, dir), want)
+				checkRoundTrip(t, open(t, dir), want)
 			}
 		})
 	}
 }
 
-// readsAll checks every record of a store, and how many there are of each kind.
-func readsAll(t *testing.T, log Log, want map[string]int) {
+// checkRoundTrip checks every record of a store, and the number of records in each bucket.
+func checkRoundTrip(t *testing.T, log Log, want map[string]int) {
 	t.Helper()
 	counts := map[string]int{}
 	if err := log.View(func(tx *bbolt.Tx) error {
@@ -57,14 +57,14 @@ func readsAll(t *testing.T, log Log, want map[string]int) {
 				if err != nil {
 					return err
 				}
-				again, err := writtenAgain(bucket, k, payload)
+				again, err := reencode(bucket, k, payload)
 				if err != nil {
 					return err
 				}
-				want, text, _ := bytes.Cut(payload, []byte("\n"))
-				got, same, _ := bytes.Cut(again, []byte("\n"))
-				if !bytes.Equal(payload, again) && !(proctest.Covers(got, want) && bytes.Equal(text, same)) {
-					t.Errorf("%s/%q is read as something else:\n%s\n%s", bucket, k, payload, again)
+				want, content, _ := bytes.Cut(payload, []byte("\n"))
+				got, gotContent, _ := bytes.Cut(again, []byte("\n"))
+				if !bytes.Equal(payload, again) && !(proctest.Covers(got, want) && bytes.Equal(content, gotContent)) {
+					t.Errorf("%s/%q changed in a round trip:\n%s\n%s", bucket, k, payload, again)
 				}
 				return nil
 			}); err != nil {
@@ -80,8 +80,8 @@ func readsAll(t *testing.T, log Log, want map[string]int) {
 	}
 }
 
-// writtenAgain reads a record as the server does, and writes what it has read.
-func writtenAgain(bucket, key, payload []byte) ([]byte, error) {
+// reencode decodes a record as the server does, and encodes it again.
+func reencode(bucket, key, payload []byte) ([]byte, error) {
 	r, ok, err := RecordOf(file.Change{Bucket: bucket, Key: key, Payload: payload})
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func writtenAgain(bucket, key, payload []byte) ([]byte, error) {
 	if ok {
 		return encode(r)
 	}
-	head, text, hasText := bytes.Cut(payload, []byte("\n"))
+	head, content, hasContent := bytes.Cut(payload, []byte("\n"))
 	shape := shapeOf(bucket, key)
 	if shape == nil { // raft's
 		return payload, nil
@@ -98,8 +98,8 @@ func writtenAgain(bucket, key, payload []byte) ([]byte, error) {
 		return nil, err
 	}
 	again, err := marshal(reflect.ValueOf(shape).Elem().Interface())
-	if hasText {
-		again = slices.Concat(again, []byte("\n"), text)
+	if hasContent {
+		again = slices.Concat(again, []byte("\n"), content)
 	}
 	return again, err
 }

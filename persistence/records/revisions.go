@@ -12,8 +12,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// RevisionPrefix begins the keys of all revisions in the bucket of settings, which the previous
-// release stores and ignores.
+// RevisionPrefix is the key prefix of all revisions in the settings bucket. The previous release
+// stores these records and ignores them.
 const RevisionPrefix = "revision/"
 
 const serviceRevisionPrefix = RevisionPrefix + "service/"
@@ -74,7 +74,7 @@ func decodeRevision(key, payload []byte) (*naming.Revision, error) {
 	return r, nil
 }
 
-// readRevision decodes a stored value; nil has no revision.
+// readRevision decodes a stored value. It returns nil if value is nil.
 func readRevision(key, value []byte) (*naming.Revision, error) {
 	if value == nil {
 		return nil, nil
@@ -101,7 +101,7 @@ func Revisions(view viewer) (all []naming.Record, err error) {
 	return all, nil
 }
 
-// Expectations returns the conditions of a batch that ends in a record with a [naming.Basis].
+// Expectations returns the preconditions of a batch whose last record has a [naming.Basis].
 func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 	if len(batch) == 0 || batch[len(batch)-1].Basis == nil {
 		return nil, nil
@@ -115,13 +115,13 @@ func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 	}
 	expects := []file.Expect{file.ExpectationOf(file.BucketSettings, key, value)}
 	if stored.Version() != last.Basis.Revision {
-		// Stale already. The log rejects it all the same, so that the retry finds this node
-		// up to date and cannot spin.
+		// The basis is already stale. Submit the batch anyway, with a precondition that fails: by
+		// the time the log rejects it this node is up to date, so the retry cannot spin.
 		expects[0].Sum = ^expects[0].Sum
 		return expects, nil
 	}
 	expect := func(kind naming.RecordKind, addr naming.Addr) {
-		// What has no valid key cannot have been stored.
+		// A record with an invalid key cannot have been stored.
 		if bucket, key, err := locate(naming.Record{Kind: kind, Key: last.Key, Addr: addr}); err == nil {
 			expects = append(expects, file.Expectation(tx, bucket, key))
 		}

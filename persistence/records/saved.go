@@ -9,7 +9,7 @@ import (
 	"nactor/persistence/file"
 )
 
-// ReadSaved gathers the records of one service.
+// ReadSaved reads the records of one service.
 func ReadSaved(view viewer, key naming.Key) (naming.Saved, bool, error) {
 	by := savedByKey{}
 	err := view(func(tx *bbolt.Tx) error {
@@ -23,7 +23,7 @@ func ReadSaved(view viewer, key naming.Key) (naming.Saved, bool, error) {
 		if err := EachWith(tx.Bucket(file.BucketInstances), prefix, by.instance); err != nil {
 			return err
 		}
-		return EachWith(tx.Bucket(file.BucketOverlays), prefix, by.overlay)
+		return EachWith(tx.Bucket(file.BucketOverlays), prefix, by.override)
 	})
 	if s := by[key]; s != nil && err == nil {
 		return *s, true, nil
@@ -31,7 +31,7 @@ func ReadSaved(view viewer, key naming.Key) (naming.Saved, bool, error) {
 	return naming.Saved{}, false, err
 }
 
-// EachWith visits the records whose keys begin with prefix.
+// ForEachWithPrefix visits the records whose keys begin with prefix.
 func EachWith(b *bbolt.Bucket, prefix []byte, visit func(k, v []byte) error) error {
 	c := b.Cursor()
 	for k, v := c.Seek(prefix); bytes.HasPrefix(k, prefix); k, v = c.Next() {

@@ -11,18 +11,18 @@ import (
 	"nactor/persistence/file"
 )
 
-// Settings keeps switches and namespaces in a store, and their newest state in memory for
-// reading. Changes of this node go one after the other; one that another node made comes
-// into force here when this node has it. It implements [naming.Settings]; its methods
-// answer kind [naming.KindUnavailable] when ctx ends or the store refuses.
+// Settings stores switches and namespaces, and caches their latest state in memory for reading.
+// Changes on this node are serialized; a change made on another node takes effect once it has been
+// replicated to this one. It implements [naming.Settings]. Its methods return kind
+// [naming.KindUnavailable] if ctx ends or the store rejects a write.
 type Settings struct {
 	log      Log
-	turn     chan struct{} // held by the change at work
+	lock     chan struct{} // held by the change in progress
 	onChange []func(*naming.Switches)
 
-	sum    uint64           // of the stored switches; guarded by turn
-	stored *naming.Switches // as of sum
-	debug  [][2]string      // what was set for this node only, in order; guarded by turn
+	sum    uint64           // hash of the stored switches; guarded by lock
+	stored *naming.Switches // the switches that sum was taken of
+	debug  [][2]string      // entries set for this node only, in order; guarded by lock
 
 	switches   atomic.Pointer[naming.Switches]
 	namespaces atomic.Pointer[[]naming.Namespace]
@@ -30,19 +30,20 @@ type Settings struct {
 
 var _ naming.Settings = (*Settings)(nil)
 
-// NewSettings reads the settings of a log. follow gets them before that: what changes in between is read again.
-func NewSettings(log Log, follow func(*Settings), onChange []func(*naming.Switches)) (*Settings, error) {
-	s := &Settings{log: log, turn: make(chan struct{}, 1)}
-	s.turn <- struct{}{}
-	follow(s)
+// NewSettings reads the settings from log. It passes them to register first, so that a change made
+// during the initial read triggers a reload.
+func NewSettings(log Log, register func(*Settings), onChange []func(*naming.Switches)) (*Settings, error) {
+	s := &Settings{log: log, lock: make(chan struct{}, 1)}
+	s.lock <- struct{}{}
+	register(s)
 	err := s.load(true)
 	s.onChange = onChange
-	return s, s.end(err)
+	return s, s.release(err)
 }
 
-// load makes what is stored the state in memory. The switches are published when they
-// differ from what was stored, or always. The turn is held.
-func (s *Settings) load(always bool) error {
+// load reads the stored settings into memory. It publishes the switches if the stored ones have
+// changed or force is set. The caller holds the lock.
+func (s *Settings) load(force bool) error {
 	var switches *naming.Switches
 	var sum uint64
 	namespaces := []naming.Namespace{}
@@ -63,7 +64,7 @@ func (s *Settings) load(always bool) error {
 		return err
 	}
 	s.namespaces.Store(&namespaces)
-	if sum == s.sum && !always {
+	if sum == s.sum && !force {
 		return nil
 	}
 	before := s.stored
@@ -83,8 +84,8 @@ func (s *Settings) load(always bool) error {
 	return nil
 }
 
-// storedSwitches reads the switches over the defaults: one that the writer did not know
-// has its default.
+// storedSwitches decodes the stored switches on top of the defaults, so a switch that the writer
+// did not know keeps its default.
 func storedSwitches(tx *bbolt.Tx) (*naming.Switches, error) {
 	switches := naming.DefaultSwitches()
 	if v := tx.Bucket(file.BucketSettings).Get(file.KeySwitches); v != nil {
@@ -102,31 +103,31 @@ func (s *Settings) publish(switches *naming.Switches) {
 	}
 }
 
-// Reload takes over what another node changed. It waits for this node's own change.
+// Reload loads changes made by other nodes. It waits for a local change in progress.
 func (s *Settings) Reload(ctx context.Context) error {
-	if err := s.begin(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
-	return s.end(s.load(false))
+	return s.release(s.load(false))
 }
 
 // Switches implements [naming.Settings].
 func (s *Settings) Switches() *naming.Switches { return s.switches.Load() }
 
-// SetSwitch implements [naming.Settings]. What debug set stays this node's until its end,
-// or until the same is set for all: a later durable change does not write it down.
+// SetSwitch implements [naming.Settings]. A value set with debug applies to this node only, until
+// it exits or the same entry is set for all nodes. A later durable change does not persist it.
 func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug bool) error {
 	if debug {
-		if err := s.begin(ctx); err != nil {
+		if err := s.acquire(ctx); err != nil {
 			return err
 		}
-		inForce, err := s.Switches().Set(entry, value)
-		if err == nil && inForce != s.Switches() { // else there is no such entry, and nothing to keep
-			s.forget(entry)
+		next, err := s.Switches().Set(entry, value)
+		if err == nil && next != s.Switches() { // an unknown entry changes nothing
+			s.dropDebug(entry)
 			s.debug = append(s.debug, [2]string{entry, value})
-			s.publish(inForce)
+			s.publish(next)
 		}
-		return s.end(err)
+		return s.release(err)
 	}
 	if _, err := s.Switches().Set(entry, value); err != nil {
 		return err // an invalid value needs no quorum
@@ -144,50 +145,52 @@ func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug boo
 			return nil, naming.Invalid("the switches cannot be stored: %w", err)
 		}
 		return &file.Change{Bucket: file.BucketSettings, Key: file.KeySwitches, Payload: payload}, nil
-	}, func() { s.forget(entry) })
+	}, func() { s.dropDebug(entry) })
 }
 
-// forget ends what debug set of an entry. What it hides of another is found out by load.
-func (s *Settings) forget(entry string) {
+// dropDebug removes the debug value of an entry. load removes those of other entries that a change
+// overrides.
+func (s *Settings) dropDebug(entry string) {
 	s.debug = slices.DeleteFunc(s.debug, func(d [2]string) bool { return d[0] == entry })
 }
 
 // Namespaces implements [naming.Settings].
 func (s *Settings) Namespaces() []naming.Namespace { return *s.namespaces.Load() }
 
-// begin waits for the changes before this one.
-func (s *Settings) begin(ctx context.Context) error {
+// acquire takes the lock, waiting for earlier changes.
+func (s *Settings) acquire(ctx context.Context) error {
 	select {
-	case s.turn <- struct{}{}:
+	case s.lock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return naming.Unavailable("another change of the settings is being written: %w; nothing was changed, try again", ctx.Err())
 	}
 }
 
-func (s *Settings) end(err error) error {
-	<-s.turn
+func (s *Settings) release(err error) error {
+	<-s.lock
 	return err
 }
 
-// change updates one record and publishes the result. compute makes the change from what is
-// stored; nil: there is nothing to do. written is called once a change is durable. The result is
-// published also when the caller has given up: memory must not differ from the disk.
+// change updates one record and publishes the result. compute derives the change from the stored
+// state, and returns nil if there is nothing to do. written is called once the change is durable.
+// The result is published even if the caller has given up, so that memory never differs from the
+// disk.
 func (s *Settings) change(ctx context.Context, bucket, key []byte, compute func(*bbolt.Tx) (*file.Change, error), written func()) error {
-	if err := s.begin(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
-	return detached(ctx, func() error {
+	return runDetached(ctx, func() error {
 		var change *file.Change
 		if err := update(ctx, context.WithoutCancel(ctx), s.log, func(tx *bbolt.Tx) (_ file.Batch, err error) {
 			change, err = compute(tx)
-			return setting(tx, bucket, key, change), err
+			return settingBatch(tx, bucket, key, change), err
 		}); err != nil {
-			return s.end(err)
+			return s.release(err)
 		}
 		if change != nil {
 			written()
 		}
-		return s.end(s.load(change != nil))
+		return s.release(s.load(change != nil))
 	})
 }

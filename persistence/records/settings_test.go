@@ -39,7 +39,7 @@ func TestSwitches(t *testing.T) {
 	set("healthCheckTimes", "7", false)
 	set("nonsense", "7", false)
 	if set("nonsense", "7", true); len(s.debug) != 1 {
-		t.Errorf("%q is kept, want the known switch alone", s.debug)
+		t.Errorf("%q is kept, want only the known switch", s.debug)
 	}
 	if err := s.SetSwitch(ctx, "pushCacheMillis", "1", false); naming.KindOf(err) != naming.KindInvalid {
 		t.Errorf("bad value: %v", err)
@@ -51,7 +51,7 @@ func TestSwitches(t *testing.T) {
 	if sw := settings(t, open(t, dir)).Switches(); sw.HealthCheckEnabled || sw.CheckTimes != 7 {
 		t.Errorf("after a restart: %+v", sw)
 	} else if !sw.LightBeatEnabled {
-		t.Error("what was set for debugging was written down")
+		t.Error("a debug value was persisted")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestNamespaces(t *testing.T) {
 		}
 	}
 	if ok, err := s.CreateNamespace(ctx, naming.Namespace{Name: "\xff"}); ok || naming.KindOf(err) != naming.KindInvalid {
-		t.Errorf("create what is no text: %v %v", ok, err)
+		t.Errorf("create with invalid UTF-8: %v %v", ok, err)
 	}
 	dev := naming.Namespace{ID: "dev", Name: "new", Description: "d"}
 	for _, ns := range []naming.Namespace{dev, {ID: "unknown", Name: "x"}} {
@@ -104,38 +104,38 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// A caller whose time is over gets an answer. The change goes on, and memory follows it.
-func TestSettingsTimeOut(t *testing.T) {
+// A caller that times out gets an error. The write continues, and its result is still published.
+func TestSettingsTimeout(t *testing.T) {
 	b := open(t, t.TempDir())
 	changed := make(chan struct{}, 1)
 	s := settings(t, b, func(*naming.Switches) { changed <- struct{}{} })
-	b.turn.Lock() // the disk is slow
+	b.writeMu.Lock() // the disk is slow
 	ctx, cancel := context.WithCancel(t.Context())
-	answer, submitted := make(chan error, 2), make(chan struct{})
+	errs, submitted := make(chan error, 2), make(chan struct{})
 	b.unseen = func() { close(submitted) }
-	go func() { answer <- s.SetSwitch(ctx, "check", "false", false) }()
+	go func() { errs <- s.SetSwitch(ctx, "check", "false", false) }()
 	<-submitted
 	go func() {
-		_, err := s.CreateNamespace(ctx, naming.Namespace{ID: "n"}) // waits for its turn
-		answer <- err
+		_, err := s.CreateNamespace(ctx, naming.Namespace{ID: "n"}) // waits for the lock
+		errs <- err
 	}()
 	cancel()
 	for range 2 {
-		if err := <-answer; naming.KindOf(err) != naming.KindUnavailable || !errors.Is(err, context.Canceled) {
+		if err := <-errs; naming.KindOf(err) != naming.KindUnavailable || !errors.Is(err, context.Canceled) {
 			t.Errorf("%v", err)
 		}
 	}
 	if !s.Switches().HealthCheckEnabled {
-		t.Error("it is in force and not written")
+		t.Error("the change took effect before it was written")
 	}
-	b.turn.Unlock()
+	b.writeMu.Unlock()
 	<-changed
 	if s.Switches().HealthCheckEnabled || len(s.Namespaces()) != 0 {
 		t.Errorf("%+v %+v", s.Switches(), s.Namespaces())
 	}
 }
 
-func TestRefusedChangeChangesNothing(t *testing.T) {
+func TestRejectedChangeChangesNothing(t *testing.T) {
 	b := open(t, t.TempDir())
 	s := settings(t, b, func(*naming.Switches) { t.Error("published") })
 	closeLog(t, b)
@@ -150,7 +150,7 @@ func TestRefusedChangeChangesNothing(t *testing.T) {
 	}
 }
 
-// What debug set lasts until the same is set for all, here or on another node.
+// A debug value lasts until the same entry is set for all nodes, on this node or another.
 func TestDebugSwitches(t *testing.T) {
 	ctx := t.Context()
 	b := open(t, t.TempDir())

@@ -11,10 +11,10 @@ import (
 	"nactor/persistence/file"
 )
 
-// A later release may have given a record fields that this one does not know. They stay when this
-// one writes the record again: nodes of both may serve a cluster while it is updated.
+// A later release may add fields to a record that this one does not know. They are preserved when
+// this one rewrites the record, because both releases serve a cluster during a rolling upgrade.
 
-// shapeOf returns a value that the JSON of a record can be read into, nil for records of raft.
+// shapeOf returns a value to decode a record's JSON into, or nil for other records, such as raft's.
 func shapeOf(bucket, key []byte) any {
 	switch string(bucket) {
 	case string(file.BucketServices):
@@ -22,27 +22,28 @@ func shapeOf(bucket, key []byte) any {
 	case string(file.BucketInstances):
 		return &instanceRecord{}
 	case string(file.BucketOverlays):
-		return &overlayRecord{}
+		return &overrideRecord{}
 	case string(file.BucketNamespaces):
 		return &namespaceRecord{}
 	}
-	begins := func(prefix string) bool { return bytes.HasPrefix(key, []byte(prefix)) }
+	hasPrefix := func(prefix string) bool { return bytes.HasPrefix(key, []byte(prefix)) }
 	switch {
-	case begins(configPrefix):
+	case hasPrefix(configPrefix):
 		return &configRecord{}
-	case begins(HistoryPrefix):
-		return &pastRecord{}
-	case begins(string(file.KeySwitches)):
+	case hasPrefix(HistoryPrefix):
+		return &historyRecord{}
+	case hasPrefix(string(file.KeySwitches)):
 		return &naming.Switches{}
-	case begins(DocumentPrefix):
+	case hasPrefix(DocumentPrefix):
 		return &documentRecord{}
-	case begins(capacityPrefix):
+	case hasPrefix(capacityPrefix):
 		return &configs.Capacity{}
 	}
 	return nil
 }
 
-// KeepUnknown gives changes the fields that the stored records have and this release does not know.
+// KeepUnknown copies the fields that this release does not know from the stored records into
+// changes.
 func KeepUnknown(tx *bbolt.Tx, changes []file.Change) error {
 	for i, c := range changes {
 		if c.Payload == nil {
@@ -60,17 +61,17 @@ func KeepUnknown(tx *bbolt.Tx, changes []file.Change) error {
 		if err != nil {
 			return err
 		}
-		old, _, _ = bytes.Cut(old, []byte("\n")) // a text of clients may follow
-		if h, ok := shape.(head); ok {
-			if all, err := readHead(old, h); all && err == nil {
+		old, _, _ = bytes.Cut(old, []byte("\n")) // config content may follow
+		if h, ok := shape.(header); ok {
+			if all, err := readHeader(old, h); all && err == nil {
 				continue
 			}
 		}
-		next, text, hasText := bytes.Cut(c.Payload, []byte("\n"))
+		next, content, hasContent := bytes.Cut(c.Payload, []byte("\n"))
 		if kept := file.WithUnknown(old, next, shape); len(kept) == len(next) {
-			continue // there is nothing unknown
-		} else if hasText {
-			changes[i].Payload = slices.Concat(kept, []byte("\n"), text)
+			continue // no unknown fields
+		} else if hasContent {
+			changes[i].Payload = slices.Concat(kept, []byte("\n"), content)
 		} else {
 			changes[i].Payload = kept
 		}

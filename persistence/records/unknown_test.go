@@ -15,10 +15,10 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// What a later release has added to a record is there still after this one has written it again.
+// Fields that a later release added to a record survive a rewrite by this release.
 func TestUnknownFieldsSurvive(t *testing.T) {
 	log := open(t, t.TempDir())
-	settings, texts := settings(t, log), NewConfigurations(log)
+	settings, store := settings(t, log), NewConfigurations(log)
 	accounts, err := OpenAccounts(log)
 	if err != nil {
 		t.Fatal(err)
@@ -37,10 +37,10 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 		if err := settings.SetSwitch(ctx, "healthCheckTimes", fmt.Sprint(i), false); err != nil {
 			t.Fatal(err)
 		}
-		if err := texts.UpdateCapacity(ctx, configs.Scope{Group: "G"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: i} }); err != nil {
+		if err := store.UpdateCapacity(ctx, configs.Scope{Group: "G"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: i} }); err != nil {
 			t.Fatal(err)
 		}
-		if err := texts.Change(ctx, []configs.Name{name}, func([]*configs.Config) (configs.Changes, error) {
+		if err := store.Change(ctx, []configs.Name{name}, func([]*configs.Config) (configs.Changes, error) {
 			return configs.Changes{Write: []*configs.Config{{Name: name, Content: fmt.Sprint("a\nb", i)}}}, nil
 		}); err != nil {
 			t.Fatal(err)
@@ -55,7 +55,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// As a later release writes them.
+	// Add fields as a later release would.
 	rewrite(t, log, file.BucketServices, []byte(storetest.Key.String()), `"threshold"`, `"later":{"a":1},"threshold"`, `"name":"d"`, `"later":12345678901234567890,"name":"d"`, `"type":"HTTP"`, `"later":true,"type":"HTTP"`)
 	addr := addrKey(storetest.Key.String(), storetest.Instance(storetest.Key, 1).Addr)
 	for _, bucket := range [][]byte{file.BucketInstances, file.BucketOverlays} {
@@ -103,12 +103,12 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 		t.Fatal(err)
 	}
 	want("the user", value, `"later":1`, ann.Hash)
-	if c, err := texts.Get(name); err != nil || c.Content != "a\nb2" {
+	if c, err := store.Get(name); err != nil || c.Content != "a\nb2" {
 		t.Errorf("%+v %v", c, err)
 	}
 }
 
-// payloadOf returns what is stored of a record.
+// payloadOf returns a record's stored payload.
 func payloadOf(t *testing.T, log Log, bucket, key []byte) (payload []byte) {
 	t.Helper()
 	if err := log.View(func(tx *bbolt.Tx) error {
@@ -121,7 +121,7 @@ func payloadOf(t *testing.T, log Log, bucket, key []byte) (payload []byte) {
 	return payload
 }
 
-// rewrite replaces texts in a record, each once.
+// rewrite replaces strings in a record, each once.
 func rewrite(t *testing.T, log Log, bucket, key []byte, oldnew ...string) {
 	t.Helper()
 	before := payloadOf(t, log, bucket, key)

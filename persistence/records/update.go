@@ -13,14 +13,14 @@ import (
 	"nactor/persistence/file"
 )
 
-// update is the read-modify-write of everything but services. compute reads this node's copy,
-// which may be stale, and returns a batch that expects what it has read. The log accepts the batch
-// only if that is still stored; otherwise compute runs again on the newer copy.
+// update runs the read-modify-write loop for everything except services. compute reads this node's
+// replica, which may be stale, and returns a batch with preconditions on what it read. The log
+// accepts the batch only if they still hold; otherwise compute runs again on the newer state.
 //
-// A batch without changes is submitted too, and so are the expectations that come with an error
-// of compute: "nothing to change" and "exists already" hold only if the copy was current.
+// A batch without changes is submitted too, and so are the preconditions that come with an error
+// from compute: "nothing to change" and "already exists" are true only if the replica was current.
 //
-// ctx limits the attempts, and wait how long a submitted batch is waited for.
+// ctx limits the retries, and wait limits how long to wait for a submitted batch.
 func update(ctx, wait context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, error)) error {
 	for {
 		var b file.Batch
@@ -48,22 +48,23 @@ func update(ctx, wait context.Context, log Log, compute func(*bbolt.Tx) (file.Ba
 	}
 }
 
-// expired does not wait for the timer of ctx, which may not have fired yet after a pause.
+// expired reports whether ctx has ended. It also checks the deadline, because the timer of ctx may
+// not have fired yet after a pause.
 func expired(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() != nil || ok && time.Now().After(deadline)
 }
 
-// submit returns when a batch is durable, or ctx ends.
+// submit waits until a batch is durable or ctx ends.
 func submit(ctx context.Context, log Log, b file.Batch) error {
 	written := make(chan error, 1)
 	log.Submit(b, func(err error) { written <- err })
 	return await(ctx, written)
 }
 
-// detached runs a write that has to publish its result even if the caller has given up. The write
-// ends when the log responds, which is bounded.
-func detached(ctx context.Context, write func() error) error {
+// runDetached runs a write that must publish its result even if the caller has given up. The write
+// ends when the log responds, which takes bounded time.
+func runDetached(ctx context.Context, write func() error) error {
 	written := make(chan error, 1)
 	go func() { written <- write() }()
 	return await(ctx, written)
@@ -78,13 +79,13 @@ func await(ctx context.Context, written <-chan error) error {
 	}
 }
 
-// Barrier returns when this node's database has every write that was acknowledged, on any node,
-// before the call.
+// Barrier waits until this node's database has every write that any node acknowledged before the
+// call.
 func Barrier(ctx context.Context, log Log) error { return submit(ctx, log, file.Batch{}) }
 
-// A record that is removed, or set back, looks as if it had never changed, and a delayed write
-// would find what it expects. So such changes also replace a revision, a random token that the
-// writers expect.
+// newRevision guards against the ABA problem. A record that was deleted or changed back looks as if
+// it had never changed, so a delayed write's precondition would still hold. Such changes therefore
+// also replace a revision, a random token that writers include in their preconditions.
 
 func newRevision(key []byte) file.Change {
 	return file.Change{Bucket: file.BucketSettings, Key: key, Payload: []byte(rand.Text())}
@@ -93,8 +94,9 @@ func newRevision(key []byte) file.Change {
 // settingsRevision covers switches, namespaces and capacities.
 var settingsRevision = []byte(RevisionPrefix + "settings")
 
-// setting returns the batch that changes a setting; nil confirms that there is nothing to change.
-func setting(tx *bbolt.Tx, bucket, key []byte, change *file.Change) file.Batch {
+// settingBatch returns the batch that changes a setting. If change is nil, the batch only confirms
+// that there is nothing to change.
+func settingBatch(tx *bbolt.Tx, bucket, key []byte, change *file.Change) file.Batch {
 	b := file.Batch{Expects: []file.Expect{file.Expectation(tx, bucket, key)}}
 	if change != nil {
 		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, settingsRevision))

@@ -85,7 +85,7 @@ func (w *writer) must(all ...write) {
 	}
 }
 
-// A write from a stale copy has the effect and the response that it would have on the current state.
+// A write from a stale replica has the same effect and result as on the current state.
 func TestStaleWriter(t *testing.T) {
 	createUser, removeUser := changing(auth.CreateUser{User: auth.User{Name: "u"}}), changing(auth.RemoveUser{Name: "u"})
 	for _, tt := range []struct {
@@ -117,14 +117,14 @@ func TestStaleWriter(t *testing.T) {
 			l.unseen = func() { other.must(tt.unseen...) }
 			stale.must(tt.write)
 			if l.unseen != nil || !tt.want(stale) {
-				t.Errorf("the write has no effect; the log was asked: %v", l.unseen == nil)
+				t.Errorf("the write had no effect; submitted to the log: %v", l.unseen == nil)
 			}
 		})
 	}
 }
 
-// A client gives up on a write, repeats it through another node, and undoes it. The first write
-// arrives afterwards, and finds the record as it was.
+// A client gives up on a write, retries it through another node, and undoes it. The first write
+// arrives afterwards and finds the record unchanged.
 func TestDelayedWriteAfterAChangeBack(t *testing.T) {
 	switching := func(value string) write {
 		return func(w *writer) error { return w.settings.SetSwitch(w.ctx, "pushEnabled", value, false) }

@@ -1,4 +1,4 @@
-// Package filetest finds places in the pages of a database file, for tests that damage it.
+// Package filetest locates pages and keys in a database file, for tests that corrupt it.
 package filetest
 
 import (
@@ -14,11 +14,11 @@ import (
 	"nactor/persistence/file"
 )
 
-// What the tests know of the pages of bbolt.
+// The layout of bbolt's pages.
 const (
 	PageSize     = 4096
 	PageHeader   = 16 // flags are at 8, the count at 10
-	element      = 16
+	elementSize  = 16
 	BranchPage   = 0x01
 	LeafPage     = 0x02
 	FreelistPage = 0x10
@@ -88,20 +88,20 @@ func UsedPages(t testing.TB, f []byte) []int {
 	return used
 }
 
-// Signpost returns a key of a branch page, the first key of the leaf that it points to, and
-// the last key of the leaf before that one. All have the same length.
+// BranchKey returns a key of a branch page, the first key of the leaf that it points to, and the
+// last key of the preceding leaf. All have the same length.
 func Signpost(t testing.TB, f []byte) (key, first, last []byte) {
 	t.Helper()
 	branch := f[UsedPage(t, f, BranchPage):][:PageSize]
 	count := int(u16(branch[10:]))
 	at := func(i int) (key, leaf []byte) {
-		e := PageHeader + i*element
+		e := PageHeader + i*elementSize
 		pos := e + int(u32(branch[e:]))
 		return branch[pos : pos+int(u32(branch[e+4:]))], f[int(u64(branch[e+8:]))*PageSize:][:PageSize]
 	}
 	keys := func(leaf []byte) (keys [][]byte) {
 		for i := range int(u16(leaf[10:])) {
-			e := PageHeader + i*element
+			e := PageHeader + i*elementSize
 			pos := e + int(u32(leaf[e+4:]))
 			keys = append(keys, leaf[pos:pos+int(u32(leaf[e+8:]))])
 		}
@@ -119,7 +119,7 @@ func Signpost(t testing.TB, f []byte) (key, first, last []byte) {
 	return nil, nil, nil
 }
 
-// NewerRecord makes a record one of a later version, as a later release would write it.
+// NewerRecord rewrites a record with a later version, as a later release would.
 func NewerRecord(tx *bbolt.Tx, bucket, key []byte, version byte) error {
 	l, err := file.OpenLedger(tx)
 	if err != nil {
@@ -132,7 +132,7 @@ func NewerRecord(tx *bbolt.Tx, bucket, key []byte, version byte) error {
 	return errors.Join(tx.Bucket(bucket).Put(key, value), l.Close())
 }
 
-// PutMeta writes a value of the bucket that describes the file.
+// PutMeta writes a value to the meta bucket.
 func PutMeta(tx *bbolt.Tx, key, payload []byte) error {
 	return tx.Bucket(file.BucketMeta).Put(key, file.Seal(file.BucketMeta, key, payload))
 }
@@ -145,7 +145,7 @@ func HalfFullLeaf(t testing.TB, f []byte) int {
 		if u16(page[8:]) != LeafPage || u32(page[12:]) != 0 || u16(page[10:]) == 0 {
 			continue
 		}
-		e := PageHeader + (int(u16(page[10:]))-1)*element
+		e := PageHeader + (int(u16(page[10:]))-1)*elementSize
 		if end := e + int(u32(page[e+4:])+u32(page[e+8:])+u32(page[e+12:])); end > PageSize*5/8 && end <= PageSize {
 			return id * PageSize
 		}

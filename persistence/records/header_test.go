@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// Whatever is written in a head is read again, and known: a field that [head] leaves out would be lost.
-func TestHeads(t *testing.T) {
-	for _, record := range []head{&configRecord{}, &pastRecord{}} {
+// Every header field survives a round trip: a field that fieldPtr omits would be lost.
+func TestHeaderRoundTrip(t *testing.T) {
+	for _, record := range []header{&configRecord{}, &historyRecord{}} {
 		v := reflect.ValueOf(record).Elem()
 		for i := range v.NumField() {
 			switch f := v.Field(i); f.Interface().(type) {
@@ -26,12 +26,12 @@ func TestHeads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := reflect.New(v.Type()).Interface().(head)
-		if all, err := readHead(line, got); !all || err != nil || !reflect.DeepEqual(got, record) {
+		got := reflect.New(v.Type()).Interface().(header)
+		if all, err := readHeader(line, got); !all || err != nil || !reflect.DeepEqual(got, record) {
 			t.Errorf("%s is read as %+v, all known: %t, %v", line, got, all, err)
 		}
 		later := strings.Replace(string(line), "{", `{"later":{"a":[1]},`, 1)
-		if all, err := readHead([]byte(later), got); all || err != nil {
+		if all, err := readHeader([]byte(later), got); all || err != nil {
 			t.Errorf("a field of a later release is known: %v", err)
 		}
 	}

@@ -19,32 +19,32 @@ import (
 	"nactor/persistence/file"
 )
 
-// Configurations keeps configurations and their history in a log. It implements [configs.Store].
+// ConfigStore stores configs and their history in a [Log]. It implements [configs.Store].
 type Configurations struct {
 	log configLog
 
-	mu sync.Mutex
-	id int64 // the newest that was given
+	mu     sync.Mutex
+	lastID int64 // the last id that this node generated
 }
 
-// configLog is a log that tells whose configurations changed.
+// configLog is a [Log] that reports which configs changed.
 type configLog interface {
 	Log
-	followConfigs(func([]configs.Key))
+	watchConfigs(func([]configs.Key))
 }
 
 var _ configs.Store = (*Configurations)(nil)
 
-// NewConfigurations returns the configurations in a log.
+// NewConfigStore returns a config store on top of log.
 func NewConfigurations(log configLog) *Configurations { return &Configurations{log: log} }
 
-// ConfigFollowers are told of changed configurations.
+// ConfigWatchers is a list of callbacks that are notified of changed configs.
 type ConfigFollowers struct {
 	mu  sync.Mutex
 	all []func([]configs.Key)
 }
 
-func (f *ConfigFollowers) followConfigs(g func([]configs.Key)) {
+func (f *ConfigFollowers) watchConfigs(g func([]configs.Key)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.all = append(f.all, g)
@@ -59,7 +59,8 @@ func (f *ConfigFollowers) TellOfConfigs(keys []configs.Key) {
 	}
 }
 
-// Where configurations are in the bucket of settings. Their names have no zero bytes.
+// Key prefixes in the settings bucket. Config names contain no zero bytes, which separate a key's
+// parts.
 const (
 	configPrefix   = "config/"
 	HistoryPrefix  = "history/"
@@ -74,10 +75,11 @@ func configKey(n configs.Name) []byte {
 	return append(configKeyPrefix(configPrefix, n.Key), n.Variant...)
 }
 
-// An id has as many digits as any other, so that records are in its order.
+// historyKey pads the id to a fixed width, so that entries sort by id.
 func historyKey(prefix []byte, id int64) []byte { return fmt.Appendf(bytes.Clone(prefix), "%019d", id) }
 
-// parseConfigKey reads what is behind the prefix: the key, and the variant or the id.
+// parseConfigKey parses the part of a key after prefix: the config's key, then the variant or
+// history id.
 func parseConfigKey(key []byte, prefix string) (k configs.Key, rest string, err error) {
 	f := strings.Split(strings.TrimPrefix(string(key), prefix), "\x00")
 	if len(f) != 4 {
@@ -86,7 +88,8 @@ func parseConfigKey(key []byte, prefix string) (k configs.Key, rest string, err 
 	return configs.Key{DataID: f[0], Group: f[1], Namespace: f[2]}, f[3], nil
 }
 
-// ChangedConfig returns the configuration that a change is about, if it is about one.
+// ChangedConfig returns the key of the config that c changes, or false if it changes something
+// else.
 func ChangedConfig(c file.Change) (k configs.Key, ok bool) {
 	if !bytes.HasPrefix(c.Key, []byte(configPrefix)) || !bytes.Equal(c.Bucket, file.BucketSettings) {
 		return k, false
@@ -95,8 +98,8 @@ func ChangedConfig(c file.Change) (k configs.Key, ok bool) {
 	return k, err == nil
 }
 
-// configRecord is what is stored of a text, and pastRecord of an entry of the history. The text
-// follows in a line of its own, as it is: escaped it could be six times as long.
+// configRecord is the JSON header of a stored config, and historyRecord that of a history entry.
+// The content follows after a newline, unescaped: JSON escaping could make it six times as long.
 type (
 	configRecord struct {
 		ID       int64    `json:"id"`
@@ -113,10 +116,10 @@ type (
 		Use      string   `json:"use,omitempty"`
 		Effect   string   `json:"effect,omitempty"`
 		Schema   string   `json:"schema,omitempty"`
-		// Versions before 1.1 pass over it.
+		// Releases before 1.1 ignore this field.
 		EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
 	}
-	pastRecord struct {
+	historyRecord struct {
 		ConfigID int64  `json:"configId"`
 		Op       string `json:"op"`
 		MD5      string `json:"md5"`
@@ -130,17 +133,17 @@ type (
 	}
 )
 
-func (r configRecord) texts(f func(...string)) {
+func (r configRecord) visitStrings(f func(...string)) {
 	f(r.MD5, r.Type, r.AppName, r.User, r.IP, r.Desc, r.Use, r.Effect, r.Schema, r.EncryptedDataKey)
 	f(r.Tags...)
 	f(r.IPs...)
 }
 
-func (r pastRecord) texts(f func(...string)) {
+func (r historyRecord) visitStrings(f func(...string)) {
 	f(r.Op, r.MD5, r.Type, r.AppName, r.User, r.IP, r.EncryptedDataKey)
 }
 
-// withContent returns the payload of a record that has a text.
+// withContent returns a payload of a JSON header, a newline and the content.
 func withContent(record any, content string) ([]byte, error) {
 	head, err := marshal(record)
 	if err != nil {
@@ -153,7 +156,7 @@ func (r *configRecord) summary() *configs.Summary {
 	return &configs.Summary{ID: r.ID, MD5: r.MD5, Type: r.Type, AppName: r.AppName, Tags: r.Tags, IPs: r.IPs, Modified: r.Modified}
 }
 
-// decodeConfig returns the text whose record has a key and a value, nil if it has none.
+// decodeConfig decodes a stored config. It returns nil if value is nil.
 func decodeConfig(n configs.Name, key, value []byte) (*configs.Config, error) {
 	if value == nil {
 		return nil, nil
@@ -169,7 +172,7 @@ func decodeConfig(n configs.Name, key, value []byte) (*configs.Config, error) {
 	}, nil
 }
 
-// eachSummary visits the variants whose records begin with prefix.
+// eachSummary visits the variants whose keys begin with prefix.
 func (c *Configurations) eachSummary(prefix []byte, visit func(configs.Key, configs.Variant, *configs.Summary)) error {
 	return c.log.View(func(tx *bbolt.Tx) error {
 		return EachWith(tx.Bucket(file.BucketSettings), prefix, func(k, v []byte) error {
@@ -192,7 +195,7 @@ func (c *Configurations) Load() (map[configs.Key]*configs.Entry, error) {
 	all := map[configs.Key]*configs.Entry{}
 	err := c.eachSummary([]byte(configPrefix), func(k configs.Key, v configs.Variant, s *configs.Summary) { all[k] = all[k].Set(v, s) })
 	if err != nil {
-		return nil, fmt.Errorf("read the configurations: %w", err)
+		return nil, fmt.Errorf("read configs: %w", err)
 	}
 	return all, nil
 }
@@ -201,7 +204,7 @@ func (c *Configurations) Load() (map[configs.Key]*configs.Entry, error) {
 func (c *Configurations) Entry(key configs.Key) (e *configs.Entry, err error) {
 	err = c.eachSummary(configKeyPrefix(configPrefix, key), func(_ configs.Key, v configs.Variant, s *configs.Summary) { e = e.Set(v, s) })
 	if err != nil {
-		return nil, fmt.Errorf("read configuration %s: %w", key, err)
+		return nil, fmt.Errorf("read config %s: %w", key, err)
 	}
 	return e, nil
 }
@@ -213,13 +216,13 @@ func (c *Configurations) Get(n configs.Name) (found *configs.Config, err error) 
 		found, err = decodeConfig(n, key, tx.Bucket(file.BucketSettings).Get(key))
 		return err
 	}); err != nil {
-		return nil, fmt.Errorf("read configuration %s: %w", n.Key, err)
+		return nil, fmt.Errorf("read config %s: %w", n.Key, err)
 	}
 	return found, nil
 }
 
 // OnChange implements [configs.Store].
-func (c *Configurations) OnChange(f func([]configs.Key)) { c.log.followConfigs(f) }
+func (c *Configurations) OnChange(f func([]configs.Key)) { c.log.watchConfigs(f) }
 
 // Change implements [configs.Store].
 func (c *Configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
@@ -232,7 +235,7 @@ func (c *Configurations) Change(ctx context.Context, names []configs.Name, compu
 		return err
 	}
 	if err := submit(ctx, c.log, rest); err != nil {
-		return naming.Unavailable("all was written but the history of what is new: %w", err)
+		return naming.Unavailable("the configs were written, but not the history of the new ones: %w", err)
 	}
 	return nil
 }
@@ -240,24 +243,26 @@ func (c *Configurations) Change(ctx context.Context, names []configs.Name, compu
 // Sync implements [configs.Store].
 func (c *Configurations) Sync(ctx context.Context) error { return Barrier(ctx, c.log) }
 
-// configRevisions is how many revisions all configurations share. It is part of the storage format.
+// configRevisions is the number of revision slots that all configs share. It is part of the storage
+// format.
 const configRevisions = 4096
 
-// configRevision returns the key of the revision that changes when a configuration is removed or
-// gets a gray release: neither shows in the record that a writer expects.
+// configRevision returns the key of the revision that changes when a config is removed or gets a
+// gray release. A writer's precondition on the config's own record would detect neither.
 func configRevision(k configs.Key) []byte {
 	slot := naming.Mix(naming.Hash(k.DataID, "\x00", k.Group, "\x00", k.Namespace)) % configRevisions
 	return strconv.AppendUint([]byte(RevisionPrefix+"config/"), slot, 10)
 }
 
-// maxCompared bounds the texts that a change of several is computed from, in bytes.
-const maxCompared = 64 << 20
+// maxReadBytes limits the total size of the existing content that one change may read.
+const maxReadBytes = 64 << 20
 
-// maxAtOnce is how many bytes of texts are written with their history in one step.
-const maxAtOnce = 5 << 20
+// maxBatchContent is how many bytes of content, history included, are written in one batch.
+const maxBatchContent = 5 << 20
 
-// compute makes a batch that is written only if nothing of what it was computed from has changed. The history of a new
-// text has that text again. Where both are too much for one batch, the history is the rest, which is written next.
+// compute builds a batch that applies only if nothing that it read has changed. The history entry
+// of a new config repeats its content. If both do not fit into one batch, the history is returned
+// as rest, to be written afterwards.
 func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
 	settings := tx.Bucket(file.BucketSettings)
 	now := make([]*configs.Config, len(names))
@@ -272,24 +277,24 @@ func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute fun
 		if now[i] != nil {
 			size += len(now[i].Content)
 		}
-		if size > maxCompared {
-			return b, rest, naming.Rejected("what is there has more than %d bytes: change fewer configurations at once", maxCompared)
+		if size > maxReadBytes {
+			return b, rest, naming.Rejected("the existing content exceeds %d bytes; change fewer configs at once", maxReadBytes)
 		}
 	}
-	todo, err := compute(now)
+	changes, err := compute(now)
 	if err != nil {
 		return b, rest, err
 	}
-	for scope, assumed := range todo.Limits {
+	for scope, assumed := range changes.Limits {
 		if stored, err := readCapacity(settings, scope); err != nil || stored != assumed {
 			return b, rest, cmp.Or(err, configs.ErrLimitsChanged)
 		}
 		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
 	}
-	if rest.Changes, err = c.plan(settings, configs.Changes{Past: splitHistory(&todo)}); err != nil {
+	if rest.Changes, err = c.plan(settings, configs.Changes{Past: splitHistory(&changes)}); err != nil {
 		return b, rest, err
 	}
-	if b.Changes, err = c.plan(settings, todo); err != nil {
+	if b.Changes, err = c.plan(settings, changes); err != nil {
 		return b, rest, err
 	}
 	for _, change := range b.Changes {
@@ -300,19 +305,20 @@ func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute fun
 	return b, rest, nil
 }
 
-// splitHistory takes the history of new configurations out of changes that are too large for one batch.
-func splitHistory(todo *configs.Changes) (rest []*configs.Past) {
+// splitHistory removes and returns the history entries of new configs if the changes are too large
+// for one batch.
+func splitHistory(changes *configs.Changes) (rest []*configs.Past) {
 	size := 0
-	for _, w := range todo.Write {
+	for _, w := range changes.Write {
 		size += len(w.Content)
 	}
-	for _, p := range todo.Past {
+	for _, p := range changes.Past {
 		size += len(p.Content)
 	}
-	if size <= maxAtOnce {
+	if size <= maxBatchContent {
 		return nil
 	}
-	todo.Past = slices.DeleteFunc(todo.Past, func(p *configs.Past) bool {
+	changes.Past = slices.DeleteFunc(changes.Past, func(p *configs.Past) bool {
 		if p.Op == configs.Inserted {
 			rest = append(rest, p)
 		}
@@ -321,10 +327,10 @@ func splitHistory(todo *configs.Changes) (rest []*configs.Past) {
 	return rest
 }
 
-// plan turns what is to be done into changes of records.
-func (c *Configurations) plan(settings *bbolt.Bucket, todo configs.Changes) (out []file.Change, err error) {
-	for _, n := range todo.Remove {
-		key := configKey(n) // that of the configuration itself is a prefix of all
+// plan converts config changes to record changes.
+func (c *Configurations) plan(settings *bbolt.Bucket, changes configs.Changes) (out []file.Change, err error) {
+	for _, n := range changes.Remove {
+		key := configKey(n) // the main variant's key is a prefix of all variants' keys
 		if n.Variant != configs.Main {
 			if settings.Get(key) != nil {
 				out = append(out, file.Change{Bucket: file.BucketSettings, Key: key})
@@ -338,7 +344,7 @@ func (c *Configurations) plan(settings *bbolt.Bucket, todo configs.Changes) (out
 			return nil, err
 		}
 	}
-	for _, w := range todo.Write {
+	for _, w := range changes.Write {
 		id := w.ID
 		if id == 0 {
 			id = c.nextID(0)
@@ -348,12 +354,12 @@ func (c *Configurations) plan(settings *bbolt.Bucket, todo configs.Changes) (out
 			User: w.User, IP: w.IP, Desc: w.Desc, Use: w.Use, Effect: w.Effect, Schema: w.Schema, EncryptedDataKey: w.EncryptedDataKey,
 		}, w.Content)
 		if err != nil {
-			return nil, naming.Invalid("configuration %s cannot be stored: %w", w.Key, err)
+			return nil, naming.Invalid("config %s cannot be stored: %w", w.Key, err)
 		}
 		out = append(out, file.Change{Bucket: file.BucketSettings, Key: configKey(w.Name), Payload: payload})
 	}
-	for _, p := range todo.Past {
-		past, err := c.addPast(settings, p)
+	for _, p := range changes.Past {
+		past, err := c.addHistory(settings, p)
 		if err != nil {
 			return nil, err
 		}
@@ -362,20 +368,21 @@ func (c *Configurations) plan(settings *bbolt.Bucket, todo configs.Changes) (out
 	return out, nil
 }
 
-// maxPast is how many entries the history of a configuration shows; older ones go.
-const maxPast = 100
+// maxHistory is how many history entries of a config are visible. Older ones are eventually
+// deleted.
+const maxHistory = 100
 
-// trimEvery is how many changes of a configuration there are, on average, until entries that are too many are removed.
+// trimEvery is the average number of changes to a config between deletions of its excess history.
 const trimEvery = 16
 
-// addPast adds an entry to the history of a configuration.
-func (c *Configurations) addPast(settings *bbolt.Bucket, p *configs.Past) ([]file.Change, error) {
+// addHistory returns the changes that add an entry to a config's history.
+func (c *Configurations) addHistory(settings *bbolt.Bucket, p *configs.Past) ([]file.Change, error) {
 	prefix := configKeyPrefix(HistoryPrefix, p.Key)
-	newest, err := newestPast(settings, prefix)
+	newest, err := newestHistoryID(settings, prefix)
 	if err != nil {
 		return nil, err
 	}
-	payload, err := withContent(pastRecord{
+	payload, err := withContent(historyRecord{
 		ConfigID: p.ConfigID, Op: string(p.Op), MD5: p.MD5, Type: p.Type, AppName: p.AppName, Modified: p.Modified, User: p.By.User, IP: p.By.IP, EncryptedDataKey: p.EncryptedDataKey,
 	}, p.Content)
 	if err != nil {
@@ -389,15 +396,16 @@ func (c *Configurations) addPast(settings *bbolt.Bucket, p *configs.Past) ([]fil
 	if id%trimEvery != 0 {
 		return out, nil
 	}
-	keys := pastKeys(settings, prefix)
-	for _, k := range keys[:max(len(keys)+1-maxPast, 0)] {
+	keys := historyEntryKeys(settings, prefix)
+	for _, k := range keys[:max(len(keys)+1-maxHistory, 0)] {
 		out = append(out, file.Change{Bucket: file.BucketSettings, Key: bytes.Clone(k)})
 	}
 	return out, nil
 }
 
-// pastKeys returns the keys of a history, which are the transaction's, the oldest first.
-func pastKeys(settings *bbolt.Bucket, prefix []byte) (keys [][]byte) {
+// historyEntryKeys returns the keys of a config's history, oldest first. They are valid only during
+// the transaction.
+func historyEntryKeys(settings *bbolt.Bucket, prefix []byte) (keys [][]byte) {
 	cursor := settings.Cursor()
 	for k, _ := cursor.Seek(prefix); bytes.HasPrefix(k, prefix); k, _ = cursor.Next() {
 		keys = append(keys, k)
@@ -405,10 +413,10 @@ func pastKeys(settings *bbolt.Bucket, prefix []byte) (keys [][]byte) {
 	return keys
 }
 
-// newestPast returns the id of the newest entry of a history, 0 if there is none.
-func newestPast(settings *bbolt.Bucket, prefix []byte) (id int64, err error) {
+// newestHistoryID returns the id of a config's newest history entry, or 0 if there is none.
+func newestHistoryID(settings *bbolt.Bucket, prefix []byte) (id int64, err error) {
 	cursor := settings.Cursor()
-	k, _ := cursor.Seek(append(bytes.Clone(prefix), 0xff)) // what comes behind all entries
+	k, _ := cursor.Seek(append(bytes.Clone(prefix), 0xff)) // the first key after all entries
 	if k == nil {
 		k, _ = cursor.Last()
 	} else {
@@ -424,19 +432,21 @@ func newestPast(settings *bbolt.Bucket, prefix []byte) (id int64, err error) {
 	return id, nil
 }
 
-// nextID returns an id that is greater than those this node gave before and than another one, whose
-// node may have a clock that is ahead. Nodes do not ask each other: the lower bits are random.
+// nextID returns an id that is greater than all that this node generated before, and greater than
+// after, which may come from a node whose clock is ahead. Nodes do not coordinate, so the low bits
+// are random.
 func (c *Configurations) nextID(after int64) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.id = max(c.id+1, after+1, time.Now().UnixMilli()<<idBits|rand.Int64N(1<<idBits))
-	return c.id
+	c.lastID = max(c.lastID+1, after+1, time.Now().UnixMilli()<<idBits|rand.Int64N(1<<idBits))
+	return c.lastID
 }
 
-// idBits are below the milliseconds in an id; both have 63.
+// idBits is the number of bits below the millisecond timestamp in an id. Together they take 63
+// bits.
 const idBits = 21
 
-func readPast(key, value []byte, withText bool) (*configs.Past, error) {
+func decodeHistory(key, value []byte, loadContent bool) (*configs.Past, error) {
 	k, rest, err := parseConfigKey(key, HistoryPrefix)
 	if err != nil {
 		return nil, err
@@ -445,7 +455,7 @@ func readPast(key, value []byte, withText bool) (*configs.Past, error) {
 	if err != nil {
 		return nil, file.Damaged("key %q has no id", key)
 	}
-	var r pastRecord
+	var r historyRecord
 	content, err := splitContent(key, value, &r)
 	if err != nil {
 		return nil, err
@@ -454,7 +464,7 @@ func readPast(key, value []byte, withText bool) (*configs.Past, error) {
 		ID: id, ConfigID: r.ConfigID, Key: k, Op: configs.Op(r.Op), AppName: r.AppName, MD5: r.MD5, Type: r.Type, Modified: r.Modified,
 		By: configs.Author{User: r.User, IP: r.IP}, EncryptedDataKey: r.EncryptedDataKey,
 	}
-	if withText {
+	if loadContent {
 		p.Content = string(content)
 	}
 	return p, nil
@@ -464,13 +474,13 @@ func readPast(key, value []byte, withText bool) (*configs.Past, error) {
 func (c *Configurations) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		settings := tx.Bucket(file.BucketSettings)
-		keys := pastKeys(settings, configKeyPrefix(HistoryPrefix, key))
+		keys := historyEntryKeys(settings, configKeyPrefix(HistoryPrefix, key))
 		slices.Reverse(keys)
-		keys = keys[:min(maxPast, len(keys))]
+		keys = keys[:min(maxHistory, len(keys))]
 		total = len(keys)
 		keys = keys[min(skip, total):]
 		for _, k := range keys[:min(limit, len(keys))] {
-			p, err := readPast(k, settings.Get(k), false)
+			p, err := decodeHistory(k, settings.Get(k), false)
 			if err != nil {
 				return err
 			}
@@ -484,19 +494,19 @@ func (c *Configurations) History(key configs.Key, skip, limit int) (list []*conf
 	return list, total, nil
 }
 
-// findPast returns the newest entry that is wanted, of a configuration in any namespace. Only those
-// whose keys end with suffix are decoded.
-func (c *Configurations) findPast(group, dataID string, suffix []byte, wanted func(*configs.Past) bool) (found *configs.Past, err error) {
+// findHistory returns the newest matching history entry of a config, in any namespace. It decodes
+// only entries whose keys end with suffix.
+func (c *Configurations) findHistory(group, dataID string, suffix []byte, wanted func(*configs.Past) bool) (found *configs.Past, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		return EachWith(tx.Bucket(file.BucketSettings), []byte(HistoryPrefix+dataID+"\x00"+group+"\x00"), func(k, v []byte) error {
 			if !bytes.HasSuffix(k, suffix) {
 				return nil
 			}
-			p, err := readPast(k, v, false)
+			p, err := decodeHistory(k, v, false)
 			if err != nil || !wanted(p) || found != nil && found.ID > p.ID {
 				return err
 			}
-			found, err = readPast(k, v, true)
+			found, err = decodeHistory(k, v, true)
 			return err
 		})
 	})
@@ -508,24 +518,24 @@ func (c *Configurations) findPast(group, dataID string, suffix []byte, wanted fu
 
 // Past implements [configs.Store].
 func (c *Configurations) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return c.findPast(group, dataID, historyKey(nil, id), func(p *configs.Past) bool { return p.ID == id })
+	return c.findHistory(group, dataID, historyKey(nil, id), func(p *configs.Past) bool { return p.ID == id })
 }
 
 // Previous implements [configs.Store].
 func (c *Configurations) Previous(group, dataID string, configID int64) (*configs.Past, error) {
-	return c.findPast(group, dataID, nil, func(p *configs.Past) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
+	return c.findHistory(group, dataID, nil, func(p *configs.Past) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
 }
 
-// maxForgotten is how many entries of the history are removed in one step.
-const maxForgotten = 1000
+// maxDeleteBatch is how many history entries are deleted in one batch.
+const maxDeleteBatch = 1000
 
-// Forget implements [configs.Store]. An id tells when its entry was made.
+// Forget implements [configs.Store]. It reads an entry's creation time from its id.
 func (c *Configurations) Forget(ctx context.Context, before int64) error {
 	for ctx.Err() == nil {
 		var b file.Batch
 		err := c.log.View(func(tx *bbolt.Tx) error {
 			cursor := tx.Bucket(file.BucketSettings).Cursor()
-			for k, _ := cursor.Seek([]byte(HistoryPrefix)); bytes.HasPrefix(k, []byte(HistoryPrefix)) && len(b.Changes) < maxForgotten; k, _ = cursor.Next() {
+			for k, _ := cursor.Seek([]byte(HistoryPrefix)); bytes.HasPrefix(k, []byte(HistoryPrefix)) && len(b.Changes) < maxDeleteBatch; k, _ = cursor.Next() {
 				_, rest, err := parseConfigKey(k, HistoryPrefix)
 				if err != nil {
 					return err
@@ -540,9 +550,9 @@ func (c *Configurations) Forget(ctx context.Context, before int64) error {
 			err = submit(ctx, c.log, b)
 		}
 		if err != nil {
-			return fmt.Errorf("remove old history of configurations: %w", err)
+			return fmt.Errorf("remove old config history: %w", err)
 		}
-		if len(b.Changes) < maxForgotten {
+		if len(b.Changes) < maxDeleteBatch {
 			return nil
 		}
 	}

@@ -8,13 +8,15 @@ import (
 	"nactor/persistence/file"
 )
 
-// head is the line of JSON before a text. Every publication reads some, so they are not left to reflection.
-type head interface {
-	// place returns where the value of a field belongs; nil: this release does not know it.
-	place(field []byte) any
+// header is the line of JSON that precedes a config's content. Every publish reads some headers, so
+// they are decoded without reflection.
+type header interface {
+	// fieldPtr returns a pointer to the field with a JSON name, or nil if this release does not
+	// know it.
+	fieldPtr(field []byte) any
 }
 
-func (r *configRecord) place(field []byte) any {
+func (r *configRecord) fieldPtr(field []byte) any {
 	switch string(field) {
 	case "id":
 		return &r.ID
@@ -50,7 +52,7 @@ func (r *configRecord) place(field []byte) any {
 	return nil
 }
 
-func (r *pastRecord) place(field []byte) any {
+func (r *historyRecord) fieldPtr(field []byte) any {
 	switch string(field) {
 	case "configId":
 		return &r.ConfigID
@@ -76,8 +78,9 @@ func (r *pastRecord) place(field []byte) any {
 
 var parsers fastjson.ParserPool
 
-// readHead reads the fields that this release knows into h, and reports whether those are all.
-func readHead(line []byte, h head) (all bool, err error) {
+// readHeader decodes the fields that this release knows into h, and reports whether it knew them
+// all.
+func readHeader(line []byte, h header) (all bool, err error) {
 	p := parsers.Get()
 	defer parsers.Put(p)
 	v, err := p.ParseBytes(line)
@@ -90,14 +93,14 @@ func readHead(line []byte, h head) (all bool, err error) {
 	}
 	all = true
 	fields.Visit(func(name []byte, v *fastjson.Value) {
-		switch place := h.place(name).(type) {
+		switch place := h.fieldPtr(name).(type) {
 		case *string:
 			*place = string(v.GetStringBytes())
 		case *int64:
 			*place = v.GetInt64()
 		case *[]string:
-			for _, word := range v.GetArray() {
-				*place = append(*place, string(word.GetStringBytes()))
+			for _, item := range v.GetArray() {
+				*place = append(*place, string(item.GetStringBytes()))
 			}
 		default:
 			all = false
@@ -106,17 +109,18 @@ func readHead(line []byte, h head) (all bool, err error) {
 	return all, nil
 }
 
-// splitContent reads a record that has a text. The text is the transaction's.
-func splitContent(key, value []byte, h head) (content []byte, err error) {
+// splitContent decodes a record's header into h and returns the content, which is valid only during
+// the transaction.
+func splitContent(key, value []byte, h header) (content []byte, err error) {
 	payload, err := file.Unseal(file.BucketSettings, key, value)
 	if err != nil {
 		return nil, err
 	}
 	line, content, ok := bytes.Cut(payload, []byte("\n"))
 	if !ok {
-		return nil, file.Damaged("record %s/%q has no text", file.BucketSettings, key)
+		return nil, file.Damaged("record %s/%q has no content", file.BucketSettings, key)
 	}
-	if _, err := readHead(line, h); err != nil {
+	if _, err := readHeader(line, h); err != nil {
 		return nil, file.Damaged("record %s/%q: %w", file.BucketSettings, key, err)
 	}
 	return content, nil

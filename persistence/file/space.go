@@ -9,14 +9,15 @@ import (
 	"nactor/internal/naming"
 )
 
-// MinFree is how many bytes have to stay free on a disk, where nothing else is set.
+// MinFree is the default number of bytes that must stay free on the disk.
 const MinFree = 16 << 20
 
-// Room says why so many bytes cannot be kept in a directory that holds a database, nil if they can.
+// CheckSpace returns an error if dir has fewer than need bytes free or its database was deleted.
 func Room(dir string, free func(dir string) (int64, error), need int64) error {
 	if _, err := os.Stat(filepath.Join(dir, DatabaseFile)); errors.Is(err, fs.ErrNotExist) {
-		// The system keeps the file until it is closed: changes would seem to be taken, and be gone after the restart.
-		return naming.Unavailable("%s was deleted while the server runs, so a restart will lose what it held and no changes are taken; save it with nactor backup first", filepath.Join(dir, DatabaseFile))
+		// The OS keeps a deleted file until it is closed: writes would seem to succeed, and be lost
+		// on restart.
+		return naming.Unavailable("%s was deleted while the server is running: writes are rejected, and a restart will lose its data; save it with nactor backup first", filepath.Join(dir, DatabaseFile))
 	}
 	if free, err := free(dir); err == nil && free < need {
 		return naming.Unavailable("disk is full: %d bytes free in %s, at least %d needed; free space and retry", free, dir, need)
@@ -24,5 +25,5 @@ func Room(dir string, free func(dir string) (int64, error), need int64) error {
 	return nil
 }
 
-// ErrClosed returns the answer of a store that is closed, which is no fault.
+// ErrClosed returns the error for using a closed store. It does not indicate a disk failure.
 func ErrClosed() error { return naming.Unavailable("the store is closed: the server is stopping") }

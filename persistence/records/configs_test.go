@@ -11,7 +11,7 @@ import (
 	"nactor/persistence/file"
 )
 
-func TestConfigurations(t *testing.T) {
+func TestConfigStore(t *testing.T) {
 	dir := t.TempDir()
 	configstest.TestStore(t, func() (configs.Store, func()) {
 		b := open(t, dir)
@@ -19,14 +19,15 @@ func TestConfigurations(t *testing.T) {
 	})
 }
 
-// The history of a configuration that is changed all the time does not fill the disk, and has the newest entries.
+// The history of a config that changes constantly does not fill the disk, and keeps the newest
+// entries.
 func TestHistoryIsBounded(t *testing.T) {
 	log := open(t, t.TempDir())
 	s := NewConfigurations(log)
 	n := configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}}
 	stored := func() (count int) {
 		if err := log.View(func(tx *bbolt.Tx) error {
-			count = len(pastKeys(tx.Bucket(file.BucketSettings), configKeyPrefix(HistoryPrefix, n.Key)))
+			count = len(historyEntryKeys(tx.Bucket(file.BucketSettings), configKeyPrefix(HistoryPrefix, n.Key)))
 			return nil
 		}); err != nil {
 			t.Fatal(err)
@@ -34,8 +35,8 @@ func TestHistoryIsBounded(t *testing.T) {
 		return count
 	}
 	changes := 0
-	for ; changes <= maxPast || stored() > maxPast; changes++ {
-		if changes > maxPast+100*trimEvery {
+	for ; changes <= maxHistory || stored() > maxHistory; changes++ {
+		if changes > maxHistory+100*trimEvery {
 			t.Fatalf("after %d changes there are %d entries", changes, stored())
 		}
 		p := configs.Publish{Name: n, Content: fmt.Sprint(changes)}
@@ -44,7 +45,7 @@ func TestHistoryIsBounded(t *testing.T) {
 		}
 	}
 	list, total, err := s.History(n.Key, 0, 1)
-	if err != nil || total != maxPast {
+	if err != nil || total != maxHistory {
 		t.Fatalf("%d entries, %v", total, err)
 	}
 	if p, err := s.Past("G", "busy", list[0].ID); err != nil || p.Content != fmt.Sprint(changes-2) {
