@@ -1,4 +1,4 @@
-// Package entries is what an entry of the store's log carries: a command, or the members.
+// Package entries encodes the payloads of raft log entries: commands and membership configurations.
 package entries
 
 import (
@@ -12,21 +12,21 @@ import (
 	"nactor/persistence/records"
 )
 
-// Command is what a log entry carries: the batches that waited on one node, made in order,
-// each as a whole or not at all. On the wire and in the log, with unsigned varints for all
-// numbers:
+// Command is the payload of a log entry: the batches that were queued on one node. They are applied
+// in order, each atomically. This is the encoding on the wire and in the log; numbers are unsigned
+// varints unless noted:
 //
 //	1                                   version, one byte
-//	length, node                        who sent it
-//	start, number                       which start of that node, and its how-manieth command
-//	count of batches; of each batch
-//	    count of expectations; of each
-//	        bucket, one byte; length, key; sum, 8 bytes big endian, 0: there is no record
-//	    count of changes; of each
-//	        bucket, one byte, with 0x80: delete; length, key; else length, payload
+//	length, node                        id of the sender
+//	start, number                       its start count, and the sequence number since that start
+//	number of batches; for each
+//	    number of preconditions; for each
+//	        bucket, one byte; length, key; hash, 8 bytes big endian, 0 for a missing record
+//	    number of changes; for each
+//	        bucket, one byte, 0x80 set for a delete; length, key; unless a delete: length, payload
 //
-// A node sends the same command again when it does not know whether it arrived. Start and
-// number of a node's commands only grow, so the second one is known by them.
+// A node resends a command if it does not know whether it arrived. The pair of start and number
+// only grows for each node, so duplicates are detected by it.
 type Command struct {
 	Origin  Origin
 	Batches []file.Batch
@@ -45,7 +45,7 @@ func (c Command) Validate() error {
 	return nil
 }
 
-// Origin tells a command from all others.
+// Origin uniquely identifies a command.
 type Origin struct {
 	Node          string
 	Start, Number uint64
@@ -59,22 +59,22 @@ const (
 	Version    = 1
 	MaxBatches = 8192
 	MaxBatch   = 6 << 20 // bytes
-	GroupSize  = 1 << 20 // bytes from which on no batch is added
-	MaxSize    = 8 << 20 // bytes: a batch behind such a group fits
+	GroupSize  = 1 << 20 // bytes at which a command takes no more batches
+	MaxSize    = 8 << 20 // bytes; fits GroupSize plus one more batch
 	MaxNodeID  = 256
 	deleteBit  = 0x80
 )
 
-// NewerError is a command that a newer version wrote: it must not be skipped.
+// NewerError reports a command that a newer release wrote. Such a command must not be skipped.
 type NewerError byte
 
 func (v NewerError) Error() string {
-	return fmt.Sprintf("%v: the log has an entry of version %d, this release knows version %d", file.ErrNewer, byte(v), Version)
+	return fmt.Sprintf("%v: the log has an entry of version %d, this release supports version %d", file.ErrNewer, byte(v), Version)
 }
 
 func (NewerError) Unwrap() error { return file.ErrNewer }
 
-// BucketNumbers are part of the format.
+// BucketNumbers maps bucket names to their numbers in the encoding. They are part of the format.
 var BucketNumbers = map[string]byte{
 	string(file.BucketServices): 1, string(file.BucketInstances): 2, string(file.BucketOverlays): 3, string(file.BucketSettings): 4, string(file.BucketNamespaces): 5,
 }
@@ -102,7 +102,7 @@ func AppendBatch(b []byte, c file.Batch) []byte {
 	return b
 }
 
-// Append appends a command whose batches are encoded already.
+// Append appends the encoding of a command whose batches are already encoded.
 func Append(b []byte, o Origin, batches [][]byte) []byte {
 	b = append(b, Version)
 	b = AppendBytes(b, []byte(o.Node))
@@ -115,15 +115,15 @@ func Append(b []byte, o Origin, batches [][]byte) []byte {
 	return b
 }
 
-// Decode reads a command. Its keys and payloads are parts of b. What it returns can
-// be applied: [apply] fails on it for the disk's reasons only.
+// Decode decodes a command, whose keys and payloads alias b. Writing its changes can fail only
+// because of the disk.
 func Decode(b []byte) (c Command, err error) {
 	if len(b) > 0 && b[0] > Version {
 		return c, NewerError(b[0])
 	}
 	r := Reader{Rest: b}
 	if v := r.byte(); v != Version {
-		r.Fail("version %d", v)
+		r.Fail("unsupported version %d", v)
 	}
 	c.Origin.Node = string(r.Bytes(MaxNodeID))
 	c.Origin.Start, c.Origin.Number = r.Number(), r.Number()
@@ -132,7 +132,7 @@ func Decode(b []byte) (c Command, err error) {
 	}
 	n := r.count(2)
 	if n > MaxBatches {
-		r.Fail("%d batches", n)
+		r.Fail("too many batches: %d", n)
 		n = 0
 	}
 	c.Batches = make([]file.Batch, n)
@@ -140,16 +140,15 @@ func Decode(b []byte) (c Command, err error) {
 		c.Batches[i] = r.batch()
 	}
 	if len(r.Rest) > 0 {
-		r.Fail("%d bytes too many", len(r.Rest))
+		r.Fail("%d trailing bytes", len(r.Rest))
 	}
 	if r.Err != nil {
-		return Command{}, fmt.Errorf("read a command of %d bytes: %w", len(b), r.Err)
+		return Command{}, fmt.Errorf("decode a command of %d bytes: %w", len(b), r.Err)
 	}
 	return c, nil
 }
 
-// Reader takes fields off bytes that anybody may have written. After an error it returns
-// zeros.
+// Reader decodes fields from untrusted bytes. After an error its methods return zero values.
 type Reader struct {
 	Rest []byte
 	Err  error
@@ -164,7 +163,7 @@ func (r *Reader) Fail(format string, args ...any) {
 
 func (r *Reader) byte() byte {
 	if len(r.Rest) == 0 {
-		r.Fail("it is cut short")
+		r.Fail("unexpected end of data")
 		return 0
 	}
 	b := r.Rest[0]
@@ -175,18 +174,18 @@ func (r *Reader) byte() byte {
 func (r *Reader) Number() uint64 {
 	v, n := binary.Uvarint(r.Rest)
 	if n <= 0 {
-		r.Fail("a number is cut short")
+		r.Fail("truncated varint")
 		return 0
 	}
 	r.Rest = r.Rest[n:]
 	return v
 }
 
-// count reads the number of elements of at least size bytes each.
+// count reads the length of a list whose elements take at least size bytes each.
 func (r *Reader) count(size int) int {
 	n := r.Number()
 	if n > uint64(len(r.Rest)/size) {
-		r.Fail("%d elements in %d bytes", n, len(r.Rest))
+		r.Fail("%d elements cannot fit in %d bytes", n, len(r.Rest))
 		return 0
 	}
 	return int(n)
@@ -202,7 +201,7 @@ func (r *Reader) Take(n uint64) []byte {
 	return b
 }
 
-// Bytes reads a length and as many bytes, never nil.
+// Bytes reads a length-prefixed byte string. It never returns nil.
 func (r *Reader) Bytes(limit uint64) []byte {
 	n := r.Number()
 	if n > limit {
@@ -217,7 +216,7 @@ func (r *Reader) Bytes(limit uint64) []byte {
 func (r *Reader) batch() (b file.Batch) {
 	b.Expects = make([]file.Expect, r.count(10))
 	for i := range b.Expects {
-		bucket, key := r.place(r.byte())
+		bucket, key := r.readKey(r.byte())
 		b.Expects[i] = file.Expect{Bucket: bucket, Key: key}
 		if sum := r.Take(8); sum != nil {
 			b.Expects[i].Sum = binary.BigEndian.Uint64(sum)
@@ -227,7 +226,7 @@ func (r *Reader) batch() (b file.Batch) {
 	for i := range b.Changes {
 		number := r.byte()
 		c := file.Change{}
-		if c.Bucket, c.Key = r.place(number &^ deleteBit); number&deleteBit == 0 {
+		if c.Bucket, c.Key = r.readKey(number &^ deleteBit); number&deleteBit == 0 {
 			c.Payload = r.Bytes(MaxSize)
 		}
 		b.Changes[i] = c
@@ -235,11 +234,11 @@ func (r *Reader) batch() (b file.Batch) {
 	return b
 }
 
-// place reads a key, after the number of its bucket. Raft's own records are not for
-// commands to change.
-func (r *Reader) place(number byte) (bucket, key []byte) {
+// readKey reads a key of the bucket with the given number. Commands must not change raft's own
+// records.
+func (r *Reader) readKey(number byte) (bucket, key []byte) {
 	if int(number) >= len(BucketsByNumber) || number == 0 {
-		r.Fail("there is no bucket %d", number)
+		r.Fail("unknown bucket %d", number)
 		return file.BucketSettings, []byte{}
 	}
 	bucket, key = BucketsByNumber[number], r.Bytes(bbolt.MaxKeySize)
@@ -250,7 +249,7 @@ func (r *Reader) place(number byte) (bucket, key []byte) {
 	case err != nil:
 		r.Fail("%v", err)
 	case number == BucketNumbers[string(file.BucketSettings)] && bytes.HasPrefix(key, file.RaftPrefix):
-		r.Fail("key %q is not to be changed", key)
+		r.Fail("key %q is reserved for raft", key)
 	}
 	return bucket, key
 }

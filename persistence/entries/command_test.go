@@ -41,27 +41,27 @@ func TestCommandRoundTrip(t *testing.T) {
 		}
 	}
 	if _, err := Decode(append(b, 0)); err == nil {
-		t.Error("a byte too many was read")
+		t.Error("a trailing byte was accepted")
 	}
 	var newer NewerError
 	if _, err := Decode([]byte{Version + 1}); !errors.As(err, &newer) || !errors.Is(err, file.ErrNewer) {
 		t.Error(err)
 	}
 	for what, c := range map[string]file.Batch{
-		"raft's own":      {Changes: []file.Change{{Bucket: file.BucketSettings, Key: file.KeyApplied, Payload: []byte("x")}}},
-		"no bucket":       {Changes: []file.Change{{Bucket: file.BucketMeta, Key: []byte("schema"), Payload: []byte("x")}}},
-		"no key":          {Changes: []file.Change{{Bucket: file.BucketSettings, Key: nil, Payload: []byte("x")}}},
-		"no such place":   {Changes: []file.Change{{Bucket: file.BucketServices, Key: []byte("x"), Payload: []byte("x")}}},
-		"no address":      {Changes: []file.Change{{Bucket: file.BucketInstances, Key: []byte("a@@b@@c"), Payload: []byte("x")}}},
-		"a very long key": {Changes: []file.Change{{Bucket: file.BucketSettings, Key: bytes.Repeat([]byte("x"), 40000), Payload: []byte("x")}}},
+		"raft's own":          {Changes: []file.Change{{Bucket: file.BucketSettings, Key: file.KeyApplied, Payload: []byte("x")}}},
+		"no bucket":           {Changes: []file.Change{{Bucket: file.BucketMeta, Key: []byte("schema"), Payload: []byte("x")}}},
+		"no key":              {Changes: []file.Change{{Bucket: file.BucketSettings, Key: nil, Payload: []byte("x")}}},
+		"invalid service key": {Changes: []file.Change{{Bucket: file.BucketServices, Key: []byte("x"), Payload: []byte("x")}}},
+		"no address":          {Changes: []file.Change{{Bucket: file.BucketInstances, Key: []byte("a@@b@@c"), Payload: []byte("x")}}},
+		"a very long key":     {Changes: []file.Change{{Bucket: file.BucketSettings, Key: bytes.Repeat([]byte("x"), 40000), Payload: []byte("x")}}},
 	} {
 		if _, err := Decode(encode(Origin{Node: "n", Start: 1, Number: 1}, c)); err == nil {
-			t.Errorf("%s was read", what)
+			t.Errorf("%s was accepted", what)
 		}
 	}
 }
 
-// The bytes of format 1: a member of another version has to read them.
+// Format 1 is frozen: members of other releases must be able to decode it.
 func TestCommandGolden(t *testing.T) {
 	got := fmt.Sprintf("%x", encode(Origin{Node: "n1", Start: 2, Number: 300}, file.Batch{
 		Changes: []file.Change{{Bucket: file.BucketServices, Key: []byte("a@@b@@c"), Payload: []byte("{}")}, {Bucket: file.BucketNamespaces, Key: []byte("x")}},

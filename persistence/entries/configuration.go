@@ -8,15 +8,15 @@ import (
 
 const maxConfiguration = 1 << 20 // bytes
 
-// DecodeConfiguration is [raft.DecodeConfiguration] for what anybody may have written.
+// DecodeConfiguration is like [raft.DecodeConfiguration], but safe for untrusted input.
 func DecodeConfiguration(b []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("a configuration cannot be read: %v", p)
+			err = fmt.Errorf("malformed raft configuration: %v", p)
 		}
 	}()
 	if len(b) > maxConfiguration {
-		return c, fmt.Errorf("a configuration of %d bytes", len(b))
+		return c, fmt.Errorf("raft configuration is too large: %d bytes", len(b))
 	}
 	return raft.DecodeConfiguration(b), nil
 }

@@ -1,4 +1,5 @@
-// Package machine is raft's state machine: the database of a member, changed by log entries, and its snapshots.
+// Package machine is raft's state machine (FSM): a member's database, which log entries are applied
+// to, and its snapshots.
 package machine
 
 import (
@@ -26,68 +27,69 @@ import (
 	"nactor/persistence/records"
 )
 
-// Machine is the state machine: the database, changed by log entries. How far it is stands
-// in it, so an entry that comes a second time is known. Raft calls it from one goroutine.
+// Machine applies log entries to the database. The last applied index is stored in the database
+// too, so entries that are replayed are skipped. Raft calls it from one goroutine.
 //
-// Its records are in the bucket of settings:
+// Its own records are in the settings bucket:
 //
 //	raft/applied          index and term of the last entry, 8 bytes big endian each
 //	raft/configuration    index of its entry, 8 bytes; raft's encoding of the members
 //	raft/origin/<node>    the node's last command: start and number, 8 bytes each; a bit for
-//	                      each batch, set when it conflicted
+//	                      each batch, set if it conflicted
 type Machine struct {
 	Options
 	path string
 
-	db      atomic.Pointer[bbolt.DB]
-	index   atomic.Uint64 // of the last entry
-	failed  atomic.Pointer[error]
-	old     sync.WaitGroup
-	damaged bool // a snapshot was, or the log: they may end before the database
+	db            atomic.Pointer[bbolt.DB]
+	index         atomic.Uint64 // of the last applied entry
+	failed        atomic.Pointer[error]
+	closing       sync.WaitGroup
+	allowShortLog bool // log and snapshots were damaged and may end before the database
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)
 
 // Options configure a [Machine].
 type Options struct {
-	Dir      string // locked, and has a database
+	Dir      string // locked by the caller; contains a database
 	ID       *file.Identity
 	OpenFile file.OpenFunc
-	NoSync   bool          // in a simulation
+	NoSync   bool          // for simulations
 	Fatal    func(error)   // called once, when a write has failed
 	Changed  func(Applied) // called after each transaction
 	Logger   *slog.Logger
 }
 
-// Applied tells what a transaction did.
+// Applied describes what a transaction changed.
 type Applied struct {
 	Commands  []Outcome
-	Restored  bool // by a snapshot: Commands tells nothing
+	Restored  bool // a snapshot was restored; Commands is empty
 	Members   bool
-	Services  []naming.Key // after a snapshot: all that there are, or were
+	Services  []naming.Key // after a restore: all services of the old and the new database
 	Settings  bool
 	Documents []string
 	Configs   []configs.Key
 }
 
-// Outcome is what became of a command's batches.
+// Outcome is the result of a command's batches.
 type Outcome struct {
 	Origin  entries.Origin
 	Results []error
-	Records []naming.Record // what was written about services
+	Records []naming.Record // the service records that were written
 }
 
-// entry is a place in the log.
-type entry struct{ index, term uint64 }
+// position identifies a log entry.
+type position struct{ index, term uint64 }
 
-// mapped is how much of the database may be mapped before a writer has to wait for readers:
-// address space, not memory. A snapshot may read for long, and raft's main loop wait for it.
-const mapped = 8 << 30
+// initialMmapSize is how large the database can grow before a writer must wait for readers in order
+// to remap it. It reserves address space, not memory. A snapshot may read for a long time, and
+// raft's main loop would have to wait for it.
+const initialMmapSize = 8 << 30
 
 // Open opens the database.
 func Open(o Options) (*Machine, error) {
 	m := &Machine{Options: o, path: filepath.Join(o.Dir, file.DatabaseFile)}
-	if err := removeIfThere(filepath.Join(o.Dir, RestoreFile)); err != nil { // of a restore that was interrupted
+	if err := removeIfExists(filepath.Join(o.Dir, RestoreFile)); err != nil { // left by an interrupted restore
 		return nil, err
 	}
 	db, err := m.openDatabase(m.path)
@@ -108,21 +110,21 @@ func Open(o Options) (*Machine, error) {
 func (m *Machine) openDatabase(path string) (*bbolt.DB, error) {
 	o := &bbolt.Options{OpenFile: m.OpenFile, NoSync: m.NoSync}
 	if !m.NoSync {
-		o.InitialMmapSize = mapped
+		o.InitialMmapSize = initialMmapSize
 	}
 	return file.OpenWith(path, o)
 }
 
-// LastOf returns what became of a node's last command.
+// LastOutcome returns the outcome of a node's last command.
 func (m *Machine) LastOf(node string) (o Outcome, err error) {
 	err = m.View(func(tx *bbolt.Tx) (err error) { o, err = readOutcome(tx, node); return err })
 	return o, err
 }
 
-// AppliedIndex returns the place in the log of the last entry that changed the database.
+// AppliedIndex returns the index of the last log entry that changed the database.
 func (m *Machine) AppliedIndex() uint64 { return m.index.Load() }
 
-func readApplied(tx *bbolt.Tx) (e entry, err error) {
+func readApplied(tx *bbolt.Tx) (e position, err error) {
 	v := tx.Bucket(file.BucketSettings).Get(file.KeyApplied)
 	if v == nil {
 		return e, nil
@@ -134,12 +136,12 @@ func readApplied(tx *bbolt.Tx) (e entry, err error) {
 	if len(b) != 16 {
 		return e, file.Damaged("record %s/%s is %d bytes long instead of 16", file.BucketSettings, file.KeyApplied, len(b))
 	}
-	return entry{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
+	return position{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}, nil
 }
 
 func originKey(node string) []byte { return append(bytes.Clone(file.OriginPrefix), node...) }
 
-// readOutcome returns what became of a node's last command.
+// readOutcome returns the outcome of a node's last command.
 func readOutcome(tx *bbolt.Tx, node string) (o Outcome, err error) {
 	o.Origin.Node = node
 	key := originKey(node)
@@ -162,7 +164,7 @@ func readOutcome(tx *bbolt.Tx, node string) (o Outcome, err error) {
 	}
 	for i := range o.Results {
 		if i/8 >= len(r.Rest) {
-			r.Fail("cut short")
+			r.Fail("truncated")
 			break
 		}
 		if r.Rest[i/8]&(1<<(i%8)) != 0 {
@@ -191,31 +193,30 @@ func (o Outcome) encode() []byte {
 // Apply implements [raft.FSM].
 func (m *Machine) Apply(e *raft.Log) any { return m.ApplyBatch([]*raft.Log{e})[0] }
 
-// ApplyBatch implements [raft.BatchingFSM]: one transaction for all. An answer is nil, or
-// the error that keeps this node from working.
+// ApplyBatch implements [raft.BatchingFSM]. It applies all entries in one transaction. Each result
+// is nil, or the fatal error that stopped this node.
 func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
-	answers := make([]any, len(entries))
+	results := make([]any, len(entries))
 	if err := m.applyAll(entries); err != nil {
-		for i := range answers {
-			answers[i] = err
+		for i := range results {
+			results[i] = err
 		}
 	}
-	return answers
+	return results
 }
 
 func (m *Machine) applyAll(entries []*raft.Log) error {
-	// After a failure nothing is applied: a later entry without an earlier one would make
-	// another database of it.
+	// Apply nothing after a failure: skipping an entry would make this replica diverge.
 	if err := m.failed.Load(); err != nil {
 		return *err
 	}
 	if last := entries[len(entries)-1].Index; last <= m.index.Load() {
-		return nil // known from before the restart
+		return nil // already applied before the restart
 	}
-	var did Applied
+	var applied Applied
 	err := file.Update(m.db.Load(), func(tx *bbolt.Tx) error {
-		did = Applied{}
-		books, err := file.OpenLedger(tx)
+		applied = Applied{}
+		ledger, err := file.OpenLedger(tx)
 		if err != nil {
 			return err
 		}
@@ -223,30 +224,30 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 			if e.Index <= m.index.Load() {
 				continue
 			}
-			if err := m.applyEntry(books, e, &did); err != nil {
+			if err := m.applyEntry(ledger, e, &applied); err != nil {
 				return fmt.Errorf("entry %d: %w", e.Index, err)
 			}
 		}
 		last := entries[len(entries)-1]
 		b := binary.BigEndian.AppendUint64(nil, last.Index)
-		if err := books.Put(file.BucketSettings, file.KeyApplied, binary.BigEndian.AppendUint64(b, last.Term)); err != nil {
+		if err := ledger.Put(file.BucketSettings, file.KeyApplied, binary.BigEndian.AppendUint64(b, last.Term)); err != nil {
 			return err
 		}
-		return books.Close()
+		return ledger.Close()
 	})
 	if err != nil {
 		return m.fail(fmt.Errorf("write to the database %s: %w", m.path, err))
 	}
 	m.index.Store(entries[len(entries)-1].Index)
-	m.Changed(did)
+	m.Changed(applied)
 	return nil
 }
 
-func (m *Machine) applyEntry(books *file.Ledger, e *raft.Log, did *Applied) error {
+func (m *Machine) applyEntry(ledger *file.Ledger, e *raft.Log, applied *Applied) error {
 	switch e.Type {
 	case raft.LogConfiguration:
-		did.Members = true
-		return books.Put(file.BucketSettings, file.KeyConfiguration, append(binary.BigEndian.AppendUint64(nil, e.Index), e.Data...))
+		applied.Members = true
+		return ledger.Put(file.BucketSettings, file.KeyConfiguration, append(binary.BigEndian.AppendUint64(nil, e.Index), e.Data...))
 	case raft.LogCommand:
 	default:
 		return nil
@@ -257,34 +258,34 @@ func (m *Machine) applyEntry(books *file.Ledger, e *raft.Log, did *Applied) erro
 	case errors.As(err, &newer):
 		return err
 	case err != nil:
-		// Nobody lets such an entry into the log. All nodes read it alike, so all skip it.
-		m.Logger.Error("a log entry cannot be read and is skipped", "index", e.Index, "err", err)
+		// The leader never appends such an entry. All nodes decode it the same way, so all skip it.
+		m.Logger.Error("skipping a malformed raft log entry", "index", e.Index, "err", err)
 		return nil
 	}
-	last, err := readOutcome(books.Tx, c.Origin.Node)
+	last, err := readOutcome(ledger.Tx, c.Origin.Node)
 	if err != nil {
 		return err
 	}
 	if !c.Origin.After(last.Origin) {
-		return nil // it was sent twice
+		return nil // a duplicate
 	}
 	o := Outcome{Origin: c.Origin, Results: make([]error, len(c.Batches))}
 	for i, b := range c.Batches {
-		if o.Results[i], err = books.Apply(b); err != nil {
+		if o.Results[i], err = ledger.Apply(b); err != nil {
 			return err
 		}
 		if o.Results[i] == nil {
-			if err := did.note(b.Changes, &o); err != nil {
+			if err := applied.record(b.Changes, &o); err != nil {
 				return err
 			}
 		}
 	}
-	did.Commands = append(did.Commands, o)
-	return books.Put(file.BucketSettings, originKey(c.Origin.Node), o.encode())
+	applied.Commands = append(applied.Commands, o)
+	return ledger.Put(file.BucketSettings, originKey(c.Origin.Node), o.encode())
 }
 
-// note takes down what changes were about.
-func (a *Applied) note(changes []file.Change, o *Outcome) error {
+// record notes which data the changes affect.
+func (a *Applied) record(changes []file.Change, o *Outcome) error {
 	for _, c := range changes {
 		r, ok, err := records.RecordOf(c)
 		switch {
@@ -293,14 +294,14 @@ func (a *Applied) note(changes []file.Change, o *Outcome) error {
 		case ok:
 			o.Records = append(o.Records, r)
 		default:
-			a.noteSetting(c)
+			a.recordSetting(c)
 		}
 	}
 	return nil
 }
 
-// noteSetting takes down a change that is about no service.
-func (a *Applied) noteSetting(c file.Change) {
+// recordSetting notes a change that is not about a service.
+func (a *Applied) recordSetting(c file.Change) {
 	if k, ok := records.ChangedConfig(c); ok {
 		a.Configs = append(a.Configs, k)
 		return
@@ -311,7 +312,7 @@ func (a *Applied) noteSetting(c file.Change) {
 			return
 		}
 		if bytes.HasPrefix(c.Key, []byte(records.HistoryPrefix)) || bytes.HasPrefix(c.Key, []byte(records.RevisionPrefix)) {
-			return // nobody waits for it
+			return // these have no watchers
 		}
 	}
 	a.Settings = true
@@ -325,7 +326,8 @@ func (m *Machine) fail(err error) error {
 	return *m.failed.Load()
 }
 
-// View reads. A snapshot may replace the database meanwhile: then the new one is read.
+// View runs a read transaction. If a restore replaces the database concurrently, it retries on the
+// new one.
 func (m *Machine) View(f func(*bbolt.Tx) error) error {
 	for {
 		db := m.db.Load()
@@ -351,10 +353,10 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &snapshot{tx}, nil
 }
 
-// Restore implements [raft.FSM]: another database takes the place of this one. Until it
-// has done so, in one step, the old one stays.
+// Restore implements [raft.FSM]. It builds a new database from the snapshot, and then atomically
+// replaces the old one.
 func (m *Machine) Restore(from io.ReadCloser) error {
-	defer from.Close() // it was only read
+	defer from.Close() // read-only
 	if err := m.failed.Load(); err != nil {
 		return *err
 	}
@@ -367,49 +369,49 @@ func (m *Machine) Restore(from io.ReadCloser) error {
 func (m *Machine) restore(from io.Reader) error {
 	path, err := buildFromSnapshot(from, m.Dir, m.ID)
 	if err != nil {
-		return err // the old database is as it was
+		return err // the old database is unchanged
 	}
 	db, err := m.openDatabase(path)
 	if err != nil {
 		return err
 	}
 	if err := errors.Join(os.Rename(path, m.path), files.SyncDir(filepath.Dir(m.path))); err != nil {
-		// Which one the next start would find is not known.
+		// It is unknown which database the next start would find.
 		return m.fail(errors.Join(err, db.Close()))
 	}
 	before := m.db.Swap(db)
-	keys := map[naming.Key]bool{} // also those that are no more
+	keys := map[naming.Key]bool{} // includes services that the snapshot no longer has
 	for _, d := range []*bbolt.DB{before, db} {
 		if err := d.View(func(tx *bbolt.Tx) error { return collectKeys(tx, keys) }); err != nil {
 			return m.fail(err)
 		}
 	}
-	var at entry
+	var at position
 	if err := db.View(func(tx *bbolt.Tx) error { at, err = readApplied(tx); return err }); err != nil {
 		return m.fail(err)
 	}
-	// Who reads the old one does so to the end. A snapshot among them may wait for raft's
-	// main loop, which waits for this call.
-	m.old.Go(func() { _ = before.Close() })
+	// Close waits for the old database's readers, so it runs in the background: one of them may be
+	// a snapshot that waits for raft's main loop, which waits for this call.
+	m.closing.Go(func() { _ = before.Close() })
 	m.index.Store(at.index)
-	did := Applied{Restored: true, Settings: true}
+	applied := Applied{Restored: true, Settings: true}
 	for k := range keys {
-		did.Services = append(did.Services, k)
+		applied.Services = append(applied.Services, k)
 	}
-	slices.SortFunc(did.Services, naming.Key.Compare)
+	slices.SortFunc(applied.Services, naming.Key.Compare)
 	if err := m.View(func(tx *bbolt.Tx) error {
 		return records.EachWith(tx.Bucket(file.BucketSettings), []byte(records.DocumentPrefix), func(k, _ []byte) error {
-			did.Documents = append(did.Documents, string(k[len(records.DocumentPrefix):]))
+			applied.Documents = append(applied.Documents, string(k[len(records.DocumentPrefix):]))
 			return nil
 		})
 	}); err != nil {
 		return m.fail(err)
 	}
-	m.Changed(did)
+	m.Changed(applied)
 	return nil
 }
 
-// collectKeys gathers the services that have records.
+// collectKeys adds the keys of all stored services to into.
 func collectKeys(tx *bbolt.Tx, into map[naming.Key]bool) error {
 	for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverlays} {
 		if err := tx.Bucket(bucket).ForEach(func(k, _ []byte) error {
@@ -425,7 +427,7 @@ func collectKeys(tx *bbolt.Tx, into map[naming.Key]bool) error {
 
 func (m *Machine) Close() error {
 	err := m.db.Load().Close()
-	m.old.Wait()
+	m.closing.Wait()
 	if err != nil {
 		return fmt.Errorf("close the database %s: %w", m.path, err)
 	}

@@ -22,7 +22,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// newMachine makes a state machine of its own, without fsync.
+// newMachine creates a state machine without raft and without fsync.
 func newMachine(t testing.TB, dir string) *Machine {
 	t.Helper()
 	id := file.NewIdentity()
@@ -40,7 +40,7 @@ func newMachine(t testing.TB, dir string) *Machine {
 	return m
 }
 
-// state is all that a database holds.
+// state returns the whole content of the database.
 func (m *Machine) state(t testing.TB) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -53,8 +53,8 @@ func (m *Machine) state(t testing.TB) map[string]string {
 				return err
 			}
 		}
-		books, err := file.OpenLedger(tx)
-		out["books"] = fmt.Sprint(books.Count, books.Sum)
+		ledger, err := file.OpenLedger(tx)
+		out["books"] = fmt.Sprint(ledger.Count, ledger.Sum)
 		return err
 	}); err != nil {
 		t.Fatal(err)
@@ -91,8 +91,8 @@ func encodeCommand(o entries.Origin, batches ...file.Batch) []byte {
 	return entries.Append(nil, o, encoded)
 }
 
-// Whatever sequence of commands, doubled, replayed and cut into other transactions: machines
-// hold the same, also one that was made of a snapshot in between.
+// Machines reach the same state for any sequence of commands, even if entries are duplicated,
+// replayed or batched differently, or a snapshot is restored along the way.
 func TestMachineIsDeterministic(t *testing.T) {
 	kinds := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}
 	randtest.Check(t, func(rt *rapid.T) {
@@ -159,7 +159,7 @@ func TestMachineIsDeterministic(t *testing.T) {
 		three.ApplyBatch(log)
 		want := one.state(t)
 		if got := two.state(t); !reflect.DeepEqual(got, want) {
-			rt.Errorf("cut otherwise: %v, want %v", got, want)
+			rt.Errorf("batched differently: %v, want %v", got, want)
 		}
 		if got := three.state(t); !reflect.DeepEqual(got, want) {
 			rt.Errorf("after a snapshot: %v, want %v", got, want)
@@ -178,8 +178,8 @@ func TestMachineIsDeterministic(t *testing.T) {
 	})
 }
 
-// A snapshot that is not whole is refused, and the database stays as it was.
-func TestDamagedStreamIsRefused(t *testing.T) {
+// A corrupt snapshot is rejected, and the database stays unchanged.
+func TestDamagedStreamIsRejected(t *testing.T) {
 	from, to := newMachine(t, t.TempDir()), newMachine(t, t.TempDir())
 	changes, err := records.Plan(storetest.Batch(0, 20))
 	if err != nil {
@@ -187,8 +187,8 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 	}
 	from.Apply(&raft.Log{Index: 1, Term: 1, Data: encodeCommand(entries.Origin{Node: "a", Start: 1, Number: 1}, file.Batch{Changes: changes})})
 	to.Apply(&raft.Log{Index: 1, Term: 1, Data: encodeCommand(entries.Origin{Node: "b", Start: 1, Number: 1}, file.Batch{Changes: changes[:3]})})
-	sound, before := from.persist(t), to.state(t)
-	refuse := func(what string, b []byte, want error) {
+	intact, before := from.persist(t), to.state(t)
+	wantRejected := func(what string, b []byte, want error) {
 		t.Helper()
 		if err := to.Restore(io.NopCloser(bytes.NewReader(b))); !errors.Is(err, want) {
 			t.Errorf("%s: %v", what, err)
@@ -197,24 +197,24 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 			t.Fatalf("%s: the database was changed", what)
 		}
 	}
-	for n := 0; n < len(sound); n += 1 + len(sound)/60 {
-		refuse(fmt.Sprint("cut at ", n), sound[:n], file.ErrCorrupt)
-		b := bytes.Clone(sound)
+	for n := 0; n < len(intact); n += 1 + len(intact)/60 {
+		wantRejected(fmt.Sprint("cut at ", n), intact[:n], file.ErrCorrupt)
+		b := bytes.Clone(intact)
 		if b[n] ^= 4; n != len(snapshotMagic) {
-			refuse(fmt.Sprint("bit of ", n), b, file.ErrCorrupt)
+			wantRejected(fmt.Sprint("bit of ", n), b, file.ErrCorrupt)
 		}
 	}
-	refuse("more", append(bytes.Clone(sound), 0), file.ErrCorrupt)
-	newer := bytes.Clone(sound)
+	wantRejected("more", append(bytes.Clone(intact), 0), file.ErrCorrupt)
+	newer := bytes.Clone(intact)
 	newer[len(snapshotMagic)] = snapshotVersion + 1
-	refuse("newer", newer, file.ErrNewer)
-	if err := to.Restore(io.NopCloser(bytes.NewReader(sound))); err != nil || !reflect.DeepEqual(to.state(t), from.state(t)) {
-		t.Errorf("sound: %v", err)
+	wantRejected("newer", newer, file.ErrNewer)
+	if err := to.Restore(io.NopCloser(bytes.NewReader(intact))); err != nil || !reflect.DeepEqual(to.state(t), from.state(t)) {
+		t.Errorf("intact snapshot: %v", err)
 	}
 }
 
-// Whoever reads while a snapshot takes the place of the database gets an answer, and a
-// snapshot that is being written holds nobody up.
+// Reads succeed while a restore replaces the database, and a snapshot in progress does not block
+// the restore.
 func TestReadDuringRestore(t *testing.T) {
 	m := newMachine(t, t.TempDir())
 	changes, err := records.Plan(storetest.Batch(0, 50))
@@ -232,7 +232,7 @@ func TestReadDuringRestore(t *testing.T) {
 		go func() {
 			_, ok, err := records.ReadSaved(m.View, storetest.Key)
 			if !ok && err == nil {
-				err = errors.New("it is not there")
+				err = errors.New("the service is missing")
 			}
 			done <- err
 		}()
@@ -273,8 +273,8 @@ func FuzzRaftCommand(f *testing.F) {
 			t.Fatal(err)
 		}
 		m := newMachine(t, sub)
-		if answers := m.ApplyBatch([]*raft.Log{{Index: 5, Term: 2, Data: data}}); answers[0] != nil {
-			t.Fatal(answers[0])
+		if results := m.ApplyBatch([]*raft.Log{{Index: 5, Term: 2, Data: data}}); results[0] != nil {
+			t.Fatal(results[0])
 		}
 		want := m.state(t)
 		if err := m.Restore(io.NopCloser(bytes.NewReader(m.persist(t)))); err != nil {

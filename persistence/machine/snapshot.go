@@ -18,23 +18,23 @@ import (
 	"nactor/persistence/file"
 )
 
-// A snapshot is the records of a database as a stream, without its identity:
+// A snapshot is a stream of the database's records, without its identity:
 //
 //	"nactor-snapshot\n"      16 bytes
 //	1                        version, one byte
-//	applied                  8 bytes big endian, the last log entry in it
+//	applied                  8 bytes big endian, the index of its last log entry
 //	records, each            bucket, one byte; length, key; length, value; lengths are varints
-//	0                        one byte, no bucket
-//	count, sum               8 bytes big endian each: the books (doc.go)
-//	CRC-32C                  4 bytes big endian, of all before
+//	0                        one byte, ends the records
+//	count, sum               8 bytes big endian each, see [file.Ledger]
+//	CRC-32C                  4 bytes big endian, of all preceding bytes
 const (
 	snapshotMagic   = "nactor-snapshot\n"
 	snapshotVersion = 1
 	RestoreFile     = file.DatabaseFile + ".restore"
-	restoreGroup    = 4 << 20 // bytes of records in a transaction
+	restoreGroup    = 4 << 20 // bytes of records per transaction
 )
 
-// writeSnapshot writes what a transaction sees.
+// writeSnapshot writes a snapshot of the state that tx sees.
 func writeSnapshot(tx *bbolt.Tx, to io.Writer) error {
 	sum := crc32.New(file.Castagnoli)
 	w := bufio.NewWriterSize(io.MultiWriter(to, sum), 1<<16)
@@ -49,7 +49,7 @@ func writeSnapshot(tx *bbolt.Tx, to io.Writer) error {
 	for _, bucket := range file.Buckets {
 		number := entries.BucketNumbers[string(bucket)]
 		if err := tx.Bucket(bucket).ForEach(func(k, v []byte) error {
-			if _, err := file.Unseal(bucket, k, v); err != nil { // damage must not travel
+			if _, err := file.Unseal(bucket, k, v); err != nil { // do not spread corruption
 				return err
 			}
 			b = entries.AppendBytes(entries.AppendBytes(append(b[:0], number), k), v)
@@ -59,12 +59,12 @@ func writeSnapshot(tx *bbolt.Tx, to io.Writer) error {
 			return err
 		}
 	}
-	books, err := file.OpenLedger(tx)
+	ledger, err := file.OpenLedger(tx)
 	if err != nil {
 		return err
 	}
-	b = binary.BigEndian.AppendUint64(append(b[:0], 0), books.Count)
-	if _, err := w.Write(binary.BigEndian.AppendUint64(b, books.Sum)); err != nil {
+	b = binary.BigEndian.AppendUint64(append(b[:0], 0), ledger.Count)
+	if _, err := w.Write(binary.BigEndian.AppendUint64(b, ledger.Sum)); err != nil {
 		return err
 	}
 	if err := w.Flush(); err != nil {
@@ -74,40 +74,40 @@ func writeSnapshot(tx *bbolt.Tx, to io.Writer) error {
 	return err
 }
 
-// snapshotApplied returns the last log entry in a snapshot, from its beginning.
+// snapshotApplied reads a snapshot's header and returns the index of its last log entry.
 func snapshotApplied(from io.Reader) (uint64, error) {
 	b := make([]byte, len(snapshotMagic)+1+8)
 	if _, err := io.ReadFull(from, b); err != nil {
-		return 0, file.Damaged("the snapshot is cut short: %w", err)
+		return 0, file.Damaged("the snapshot is truncated: %w", err)
 	}
 	head, rest := string(b[:len(snapshotMagic)]), b[len(snapshotMagic):]
 	if head != snapshotMagic || rest[0] == 0 {
-		return 0, file.Damaged("it is no snapshot")
+		return 0, file.Damaged("the snapshot has an invalid header")
 	}
 	if rest[0] > snapshotVersion {
-		return 0, fmt.Errorf("%w: the snapshot has version %d, this release knows version %d", file.ErrNewer, rest[0], snapshotVersion)
+		return 0, fmt.Errorf("%w: the snapshot has version %d, this release supports version %d", file.ErrNewer, rest[0], snapshotVersion)
 	}
 	return binary.BigEndian.Uint64(rest[1:]), nil
 }
 
-// readSnapshot hands out the records of a snapshot. What was handed out counts only if
-// there is no error at the end. Errors: [persistence.ErrCorrupt], [persistence.ErrNewer].
+// readSnapshot calls put for each record of a snapshot. The caller must discard the records if it
+// returns an error. Errors: [persistence.ErrCorrupt], [persistence.ErrNewer].
 func readSnapshot(from io.Reader, put func(bucket, key, value []byte) error) (count, sum uint64, err error) {
-	r := &summedReader{r: bufio.NewReaderSize(from, 1<<16), sum: crc32.New(file.Castagnoli)}
+	r := &checksumReader{r: bufio.NewReaderSize(from, 1<<16), sum: crc32.New(file.Castagnoli)}
 	if _, err := snapshotApplied(r); err != nil {
 		return 0, 0, err
 	}
-	var newer error // the checksum tells whether it is that, or damage
+	var newer error // the checksum shows whether a record is really newer or corrupt
 	for {
 		number, err := r.ReadByte()
 		if err != nil {
-			return 0, 0, file.Damaged("the snapshot is cut short: %w", err)
+			return 0, 0, file.Damaged("the snapshot is truncated: %w", err)
 		}
 		if number == 0 {
 			break
 		}
 		if int(number) >= len(entries.BucketsByNumber) {
-			return 0, 0, file.Damaged("the snapshot has a bucket %d", number)
+			return 0, 0, file.Damaged("the snapshot has an unknown bucket %d", number)
 		}
 		bucket := entries.BucketsByNumber[number]
 		key, err := r.field(bbolt.MaxKeySize)
@@ -124,7 +124,7 @@ func readSnapshot(from io.Reader, put func(bucket, key, value []byte) error) (co
 			continue
 		}
 		if err != nil || len(key) == 0 {
-			return 0, 0, file.Damaged("the snapshot has a record that is not whole: %w", err)
+			return 0, 0, file.Damaged("the snapshot has a corrupt record: %w", err)
 		}
 		if err := put(bucket, key, value); err != nil {
 			return 0, 0, err
@@ -132,57 +132,57 @@ func readSnapshot(from io.Reader, put func(bucket, key, value []byte) error) (co
 	}
 	var tail [8 + 8 + 4]byte
 	if _, err := io.ReadFull(r, tail[:16]); err != nil {
-		return 0, 0, file.Damaged("the snapshot is cut short: %w", err)
+		return 0, 0, file.Damaged("the snapshot is truncated: %w", err)
 	}
 	want := r.sum.Sum32()
 	if _, err := io.ReadFull(r, tail[16:]); err != nil {
-		return 0, 0, file.Damaged("the snapshot is cut short: %w", err)
+		return 0, 0, file.Damaged("the snapshot is truncated: %w", err)
 	}
 	if binary.BigEndian.Uint32(tail[16:]) != want {
 		return 0, 0, file.Damaged("the snapshot has a wrong checksum")
 	}
 	if _, err := r.r.ReadByte(); !errors.Is(err, io.EOF) {
-		return 0, 0, file.Damaged("the snapshot goes on behind its end")
+		return 0, 0, file.Damaged("the snapshot has trailing data")
 	}
 	return binary.BigEndian.Uint64(tail[:]), binary.BigEndian.Uint64(tail[8:]), newer
 }
 
-// summedReader adds up what is read through it.
-type summedReader struct {
+// checksumReader computes the checksum of what is read through it.
+type checksumReader struct {
 	r   *bufio.Reader
 	sum stdhash.Hash32
 	one [1]byte
 }
 
-func (s *summedReader) Read(p []byte) (int, error) {
+func (s *checksumReader) Read(p []byte) (int, error) {
 	n, err := s.r.Read(p)
 	s.sum.Write(p[:n])
 	return n, err
 }
 
-func (s *summedReader) ReadByte() (byte, error) {
+func (s *checksumReader) ReadByte() (byte, error) {
 	_, err := io.ReadFull(s, s.one[:])
 	return s.one[0], err
 }
 
-// field reads a length and as many bytes.
-func (s *summedReader) field(limit uint64) ([]byte, error) {
+// field reads a length-prefixed byte string.
+func (s *checksumReader) field(limit uint64) ([]byte, error) {
 	n, err := binary.ReadUvarint(s)
 	if err != nil || n > limit {
 		return nil, file.Damaged("the snapshot has a field of %d bytes, %w", n, err)
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(s, b); err != nil {
-		return nil, file.Damaged("the snapshot is cut short: %w", err)
+		return nil, file.Damaged("the snapshot is truncated: %w", err)
 	}
 	return b, nil
 }
 
-// buildFromSnapshot makes a database out of a snapshot, under a name of its own, and
-// returns its path. It is whole and on disk when there is no error.
+// buildFromSnapshot builds a database from a snapshot under a temporary name, and returns its path.
+// On success the database is verified and durable.
 func buildFromSnapshot(from io.Reader, dir string, id *file.Identity) (path string, err error) {
 	path = filepath.Join(dir, RestoreFile)
-	if err := removeIfThere(path); err != nil {
+	if err := removeIfExists(path); err != nil {
 		return "", err
 	}
 	db, err := file.OpenWith(path, &bbolt.Options{NoSync: true, NoGrowSync: true})
@@ -231,23 +231,23 @@ func fillFromSnapshot(db *bbolt.DB, from io.Reader, id *file.Identity) error {
 		return err
 	}
 	return db.View(func(tx *bbolt.Tx) error {
-		books, err := file.OpenLedger(tx)
-		if err == nil && (books.Count != count || books.Sum != sum) {
-			err = file.Damaged("the snapshot holds %d records and should hold %d, or others", books.Count, count)
+		ledger, err := file.OpenLedger(tx)
+		if err == nil && (ledger.Count != count || ledger.Sum != sum) {
+			err = file.Damaged("the snapshot does not match its record count or sum: it has %d records and should have %d", ledger.Count, count)
 		}
 		return err
 	})
 }
 
-func removeIfThere(path string) error {
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// snapshot is a state of the database that is to be written. It holds a read transaction,
-// which the writer does not wait for as long as the file fits in what is mapped.
+// snapshot is a point-in-time view of the database. It holds a read transaction, which does not
+// block the writer as long as the file fits in the mapping.
 type snapshot struct{ tx *bbolt.Tx }
 
 // Persist implements [raft.FSMSnapshot].
@@ -259,4 +259,4 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 }
 
 // Release implements [raft.FSMSnapshot].
-func (s *snapshot) Release() { _ = s.tx.Rollback() } // of a read: there is nothing to lose
+func (s *snapshot) Release() { _ = s.tx.Rollback() } // read-only: nothing to lose

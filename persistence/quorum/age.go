@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// LastChange returns when the newest entry that this node has applied was written, and how many
-// later commands wait in its log to be committed.
+// LastChange returns when the last entry that this node applied was appended, and how many later
+// commands in its log are still waiting to be committed.
 func (r *Store) LastChange() (at time.Time, unapplied int) {
 	applied := r.machine.AppliedIndex()
 	var e raft.Log

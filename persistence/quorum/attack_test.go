@@ -18,7 +18,7 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// stranger speaks raft to the nodes without being one.
+// stranger sends raft messages to the nodes without being a member.
 type stranger struct {
 	*raft.NetworkTransport
 	id string
@@ -52,8 +52,8 @@ func (s stranger) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: 3, ID: []byte(s.id), Addr: []byte(s.id)}
 }
 
-// A few packets must not take a term to where no election can follow, depose a leader, or
-// end a process.
+// A few packets must not raise the term so far that no election can follow, depose a leader, or
+// crash a process.
 func TestStrangers(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -61,9 +61,9 @@ func TestStrangers(t *testing.T) {
 		leader := c.leader()
 		storetest.MustCommit(t, c.follower(), storetest.Instance(storetest.Key, 1))
 		term := leader.raft.CurrentTerm()
-		refused := func(what string, err error) {
+		wantRejected := func(what string, err error) {
 			t.Helper()
-			if err == nil || !strings.Contains(err.Error(), "refused by the node") {
+			if err == nil || !strings.Contains(err.Error(), "rejected by the node") {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
@@ -76,21 +76,21 @@ func TestStrangers(t *testing.T) {
 		for i, n := range c.nodes {
 			at, id := raft.ServerAddress(n.addr), raft.ServerID(n.NodeID())
 			for _, jump := range []uint64{1, 1 << 40, math.MaxUint64} {
-				refused("AppendEntries", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump}, &raft.AppendEntriesResponse{}))
-				refused("AppendEntries with an entry", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump, Entries: entry(func(*raft.Log) {})}, &raft.AppendEntriesResponse{}))
-				refused("RequestVote", nobody.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: nobody.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
-				refused("RequestPreVote", nobody.RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: nobody.header(), Term: jump}, &raft.RequestPreVoteResponse{}))
-				refused("InstallSnapshot", nobody.InstallSnapshot(id, at, &raft.InstallSnapshotRequest{RPCHeader: nobody.header(), Term: jump, SnapshotVersion: 1, Size: 3}, &raft.InstallSnapshotResponse{}, bytes.NewReader([]byte("abc"))))
+				wantRejected("AppendEntries", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump}, &raft.AppendEntriesResponse{}))
+				wantRejected("AppendEntries with an entry", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump, Entries: entry(func(*raft.Log) {})}, &raft.AppendEntriesResponse{}))
+				wantRejected("RequestVote", nobody.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: nobody.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
+				wantRejected("RequestPreVote", nobody.RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: nobody.header(), Term: jump}, &raft.RequestPreVoteResponse{}))
+				wantRejected("InstallSnapshot", nobody.InstallSnapshot(id, at, &raft.InstallSnapshotRequest{RPCHeader: nobody.header(), Term: jump, SnapshotVersion: 1, Size: 3}, &raft.InstallSnapshotResponse{}, bytes.NewReader([]byte("abc"))))
 			}
-			refused("TimeoutNow", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: nobody.header()}, &raft.TimeoutNowResponse{}))
-			refused("no id", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3}}, &raft.TimeoutNowResponse{}))
+			wantRejected("TimeoutNow", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: nobody.header()}, &raft.TimeoutNowResponse{}))
+			wantRejected("no id", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3}}, &raft.TimeoutNowResponse{}))
 			if i == 0 {
 				continue
 			}
-			// Under the name of a member.
+			// With a member's id.
 			for _, jump := range []uint64{1 << 40, math.MaxUint64} {
-				refused("a term", member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: jump}, &raft.AppendEntriesResponse{}))
-				refused("a term", member.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: member.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
+				wantRejected("a term", member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: jump}, &raft.AppendEntriesResponse{}))
+				wantRejected("a term", member.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: member.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
 			}
 			for what, e := range map[string][]*raft.Log{
 				"no configuration": entry(func(e *raft.Log) { e.Type = raft.LogConfiguration }),
@@ -99,7 +99,7 @@ func TestStrangers(t *testing.T) {
 				"index 0":          entry(func(e *raft.Log) { e.Index = 0 }),
 				"nothing":          {nil},
 			} {
-				refused(what, member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: term, Entries: e}, &raft.AppendEntriesResponse{}))
+				wantRejected(what, member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: term, Entries: e}, &raft.AppendEntriesResponse{}))
 			}
 			for what, q := range map[string]raft.InstallSnapshotRequest{
 				"size":          {SnapshotVersion: 1, Size: -1},
@@ -107,7 +107,7 @@ func TestStrangers(t *testing.T) {
 				"configuration": {SnapshotVersion: 1, Configuration: []byte("\xff\xff")},
 			} {
 				q.RPCHeader, q.Term = member.header(), term
-				refused(what, member.InstallSnapshot(id, at, &q, &raft.InstallSnapshotResponse{}, bytes.NewReader(nil)))
+				wantRejected(what, member.InstallSnapshot(id, at, &q, &raft.InstallSnapshotResponse{}, bytes.NewReader(nil)))
 			}
 		}
 		storetest.MustCommit(t, c.nodes[1], storetest.Instance(storetest.Key, 2))
@@ -119,7 +119,7 @@ func TestStrangers(t *testing.T) {
 	})
 }
 
-// Whatever comes in costs a bounded amount of memory, and nobody else's time.
+// Any input costs a bounded amount of memory, and does not block other connections.
 func TestGarbageOnThePort(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -132,7 +132,7 @@ func TestGarbageOnThePort(t *testing.T) {
 		}
 		defer client.Close()
 		send := func(b []byte) {
-			conn, err := client.Dial(raft.ServerAddress(victim.addr), patience)
+			conn, err := client.Dial(raft.ServerAddress(victim.addr), waitTimeout)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -177,10 +177,10 @@ func TestGarbageOnThePort(t *testing.T) {
 			t.Errorf("%d MiB were allocated", grown)
 		}
 
-		// Connections that say nothing, or one byte.
+		// Connections that send nothing, or only a byte or two.
 		var open []net.Conn
 		for i := range 1000 {
-			conn, err := client.Dial(raft.ServerAddress(victim.addr), patience)
+			conn, err := client.Dial(raft.ServerAddress(victim.addr), waitTimeout)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -190,7 +190,7 @@ func TestGarbageOnThePort(t *testing.T) {
 		other := c.follower()
 		other.crash(t)
 		c.start(other)
-		storetest.MustCommit(t, other, storetest.Instance(storetest.Key, 4)) // by new connections
+		storetest.MustCommit(t, other, storetest.Instance(storetest.Key, 4)) // over new connections
 		storetest.MustCommit(t, c.follower(), storetest.Instance(storetest.Key, 2))
 		for _, conn := range open {
 			conn.Close()

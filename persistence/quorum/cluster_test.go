@@ -26,11 +26,11 @@ func (c *testCluster) follower() *testNode {
 				return n
 			}
 		}
-		c.t.Fatal("nobody follows")
+		c.t.Fatal("no follower")
 	}
 }
 
-// crash ends a node without a word to the others.
+// crash stops a node without notifying the others.
 func (n *testNode) crash(t testing.TB) {
 	t.Helper()
 	n.transport.Cut()
@@ -70,7 +70,7 @@ func TestLeaderDies(t *testing.T) {
 				}
 			})
 		}
-		proctest.Eventually(t, patience, "some writes", func() bool { return next.Load() > 50 })
+		proctest.Eventually(t, waitTimeout, "some writes", func() bool { return next.Load() > 50 })
 		leader := c.leader()
 		leader.crash(t)
 		storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
@@ -79,7 +79,7 @@ func TestLeaderDies(t *testing.T) {
 		c.start(leader)
 		held := map[naming.Addr]bool{}
 		for _, n := range c.nodes {
-			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+			proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
 			clear(held)
 			for _, in := range storetest.ServicesOf(t, n)[storetest.Key].Instances {
 				held[in.Addr()] = true
@@ -91,11 +91,11 @@ func TestLeaderDies(t *testing.T) {
 				return true
 			})
 		}
-		c.agree(storetest.ServicesOf(t, c.leader()))
+		c.awaitState(storetest.ServicesOf(t, c.leader()))
 	})
 }
 
-func TestMinorityRefuses(t *testing.T) {
+func TestMinorityRejectsWrites(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
@@ -110,11 +110,11 @@ func TestMinorityRefuses(t *testing.T) {
 		if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "no quorum: this node sees 1 of 3 nodes") {
 			t.Errorf("%v", err)
 		}
-		if d := time.Since(begin); d > patience/2 {
+		if d := time.Since(begin); d > waitTimeout/2 {
 			t.Errorf("after %v", d)
 		}
 		if _, ok := last.Saved(storetest.Key); ok {
-			t.Error("it is there")
+			t.Error("the rejected write was applied")
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestAllRestart(t *testing.T) {
 			storetest.MustCommit(t, c.nodes[i%3], storetest.Instance(storetest.Key, i), storetest.Overlay(storetest.Key, i))
 		}
 		want := storetest.ServicesOf(t, c.leader())
-		c.agree(want)
+		c.awaitState(want)
 		var ids []string
 		for _, n := range c.nodes {
 			ids = append(ids, n.NodeID())
@@ -140,19 +140,19 @@ func TestAllRestart(t *testing.T) {
 				t.Error("it is another node")
 			}
 			if err := n.Bootstrap([]Server{{n.NodeID(), n.addr}}); err == nil {
-				t.Error("a cluster was made a second time")
+				t.Error("the cluster was bootstrapped twice")
 			}
 		}
-		c.agree(want)
+		c.awaitState(want)
 		storetest.MustCommit(t, c.follower(), storetest.Instance(storetest.Key, 99))
 		for _, n := range c.nodes {
-			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+			proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
 		}
 	})
 }
 
-// The nodes of a new cluster do not make it at the same moment.
-func TestClusterBeginsOnceAMajorityHasMadeIt(t *testing.T) {
+// The nodes of a new cluster do not all bootstrap at the same moment.
+func TestClusterStartsOnceAQuorumHasBootstrapped(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := emptyCluster(t)
@@ -165,13 +165,13 @@ func TestClusterBeginsOnceAMajorityHasMadeIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n := c.nodes[0]; !n.HasState() || n.Begun() {
-			t.Errorf("one of three has made it: state %v, begun %v", n.HasState(), n.Begun())
+			t.Errorf("one of three has bootstrapped: has state %v, had a leader %v", n.HasState(), n.Begun())
 		}
 		if err := c.nodes[1].Bootstrap(servers); err != nil {
 			t.Fatal(err)
 		}
-		for _, n := range c.nodes { // the third is told by the leader
-			proctest.Eventually(t, patience, "the cluster has begun", n.Begun)
+		for _, n := range c.nodes { // the third learns it from the leader
+			proctest.Eventually(t, waitTimeout, "the cluster has a leader", n.Begun)
 		}
 	})
 }
@@ -187,25 +187,25 @@ func TestMembers(t *testing.T) {
 			t.Error("it has state")
 		}
 		if err := c.follower().AddVoter(ctx, "nobody", "127.0.0.1:1"); naming.KindOf(err) != naming.KindUnavailable {
-			t.Errorf("a node that does not answer: %v", err)
+			t.Errorf("a node that does not respond: %v", err)
 		}
 		if err := c.follower().AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
 			t.Fatal(err)
 		}
-		c.agree(storetest.ServicesOf(t, c.nodes[0]))
-		proctest.Eventually(t, patience, "caught up", fourth.CaughtUp)
+		c.awaitState(storetest.ServicesOf(t, c.nodes[0]))
+		proctest.Eventually(t, waitTimeout, "caught up", fourth.CaughtUp)
 		storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 200))
 
-		// The same node elsewhere: elections find it, and the members can be told.
+		// The same node at a new address: raft finds it, and its address can be updated.
 		fourth.crash(t)
 		c.start(fourth)
 		storetest.MustCommit(t, fourth, storetest.Instance(storetest.Key, 201))
 		if err := c.nodes[0].AddVoter(ctx, fourth.NodeID(), fourth.addr); err != nil {
 			t.Fatal(err)
 		}
-		proctest.Eventually(t, patience, "the new address", func() bool { return fourth.hasVoter(fourth.NodeID(), fourth.addr) })
+		proctest.Eventually(t, waitTimeout, "the new address", func() bool { return fourth.hasVoter(fourth.NodeID(), fourth.addr) })
 
-		// Two of four are dead: neither of the others may go.
+		// A dead member can be removed, but not a live one that the quorum needs.
 		leader := c.leader()
 		var dead, alive []*testNode
 		for _, n := range c.nodes {
@@ -219,7 +219,7 @@ func TestMembers(t *testing.T) {
 		if err := leader.Remove(ctx, dead[0].NodeID()); err != nil {
 			t.Fatal(err)
 		}
-		alive[0].crash(t) // three members, two of which live
+		alive[0].crash(t) // three members, two of them alive
 		err := leader.Remove(ctx, alive[1].NodeID())
 		if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "of the 2 nodes that would be left 1 respond") {
 			t.Errorf("%v", err)
@@ -231,8 +231,7 @@ func TestMembers(t *testing.T) {
 	})
 }
 
-// A node that comes without anything gets all in a snapshot, and learns of new members
-// although it was away.
+// An empty node gets all data in a snapshot, and a node that was down learns of new members.
 func TestSnapshots(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -246,7 +245,7 @@ func TestSnapshots(t *testing.T) {
 		}
 		for _, n := range c.nodes {
 			if n != away {
-				proctest.Eventually(t, patience, "a shorter log", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
+				proctest.Eventually(t, waitTimeout, "a shorter log", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
 			}
 		}
 		c.start(away)
@@ -255,11 +254,11 @@ func TestSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := storetest.ServicesOf(t, c.leader())
-		c.agree(want)
+		c.awaitState(want)
 		for _, n := range []*testNode{away, fresh} {
 			n.mu.Lock()
 			if len(n.applied) == 0 {
-				t.Error("nobody was told of what came in a snapshot")
+				t.Error("no callback for the data in the snapshot")
 			}
 			n.mu.Unlock()
 		}
@@ -269,12 +268,12 @@ func TestSnapshots(t *testing.T) {
 		for _, n := range c.nodes {
 			c.start(n)
 		}
-		c.agree(want)
+		c.awaitState(want)
 		storetest.MustCommit(t, away, storetest.Instance(storetest.Key, 1000))
 	})
 }
 
-// Two nodes change different switches, and namespaces, at once: none is lost.
+// Nodes change different switches and namespaces concurrently, and no change is lost.
 func TestSettingsOfACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -308,7 +307,7 @@ func TestSettingsOfACluster(t *testing.T) {
 		}
 		changes.Wait()
 		for _, s := range all {
-			proctest.Eventually(t, patience, "all settings everywhere", func() bool {
+			proctest.Eventually(t, waitTimeout, "all settings everywhere", func() bool {
 				sw := s.Switches()
 				return !sw.HealthCheckEnabled && !sw.LightBeatEnabled && !sw.DefaultInstanceEphemeral && len(s.Namespaces()) == 4 &&
 					reflect.DeepEqual(s.Namespaces(), all[0].Namespaces())
@@ -356,7 +355,7 @@ func TestDocumentsOfACluster(t *testing.T) {
 				all[i].mu.Lock()
 				defer all[i].mu.Unlock()
 				if len(all[i].versions) != 1 {
-					t.Errorf("node %d was answered before its followers were told: %v", i, all[i].versions)
+					t.Errorf("node %d returned before its watchers were notified: %v", i, all[i].versions)
 				}
 			})
 		}
@@ -368,7 +367,7 @@ func TestDocumentsOfACluster(t *testing.T) {
 			t.Fatal(v, err)
 		}
 		for i := range all {
-			proctest.Eventually(t, patience, "everybody is told", func() bool {
+			proctest.Eventually(t, waitTimeout, "all watchers are notified", func() bool {
 				all[i].mu.Lock()
 				defer all[i].mu.Unlock()
 				return all[i].last == "end"
@@ -377,7 +376,7 @@ func TestDocumentsOfACluster(t *testing.T) {
 	})
 }
 
-// A full disk refuses before harm; a leader with one lets others lead.
+// A full disk rejects writes before they do harm, and a leader with one transfers leadership.
 func TestFullDiskOfALeader(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -400,11 +399,11 @@ func TestFullDiskOfALeader(t *testing.T) {
 		}
 		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 3))
 		if c.leader() == leader {
-			t.Error("it leads still")
+			t.Error("it is still the leader")
 		}
 		full.Delete(leader.dir)
-		proctest.Eventually(t, patience, "room again", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
-		c.agree(storetest.ServicesOf(t, leader))
+		proctest.Eventually(t, waitTimeout, "free space again", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
+		c.awaitState(storetest.ServicesOf(t, leader))
 	})
 }
 
@@ -413,7 +412,7 @@ func TestCloseOfACluster(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		leader, follower := c.leader(), c.follower()
-		if err := leader.Close(); err != nil { // hands over
+		if err := leader.Close(); err != nil { // transfers leadership
 			t.Fatal(err)
 		}
 		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 1))
@@ -454,7 +453,7 @@ func TestLeaderIsRemoved(t *testing.T) {
 				if err := rest.AddVoter(t.Context(), leader.NodeID(), leader.addr); err != nil {
 					t.Fatal(err)
 				}
-				proctest.Eventually(t, patience, "it is back", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
+				proctest.Eventually(t, waitTimeout, "it is back", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
 			})
 		})
 	}

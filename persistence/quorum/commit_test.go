@@ -43,8 +43,8 @@ func TestBeforeThereIsACluster(t *testing.T) {
 		if err := n.Bootstrap([]Server{me}); err != nil {
 			t.Fatal(err)
 		}
-		proctest.Eventually(t, patience, "a write", func() bool { return storetest.Commit(n, storetest.Instance(storetest.Key, 1)) == nil })
-		proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+		proctest.Eventually(t, waitTimeout, "a write", func() bool { return storetest.Commit(n, storetest.Instance(storetest.Key, 1)) == nil })
+		proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
 		if err := n.Remove(t.Context(), me.ID); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("the last one: %v", err)
 		}
@@ -66,15 +66,15 @@ func TestLeaderRejectsUnparsableRecords(t *testing.T) {
 		changes[0].Payload = []byte("{")
 		batch := entries.AppendBatch(nil, file.Batch{Changes: changes})
 		request := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: leader.NodeID(), Number: 1}, [][]byte{batch})
-		if err := readAnswer(leader.Serve(t.Context(), request)); naming.KindOf(err) != naming.KindInvalid {
+		if err := decodeResponse(leader.Serve(t.Context(), request)); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("got %v, want an invalid command", err)
 		}
 		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))
 	})
 }
 
-// Batches of a node are made in order; every caller gets one answer; a full queue, and what
-// is too large, are refused at once.
+// A node's batches are applied in order and each callback runs once. A batch is rejected
+// immediately if it is too large or the queue is full.
 func TestQueueOfAMember(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -96,31 +96,31 @@ func TestQueueOfAMember(t *testing.T) {
 		n.Commit(nil, func(error) { close(held); <-release })
 		<-held
 		const more = 9
-		var last, ok, refused atomic.Int64
-		var answers sync.WaitGroup
-		answers.Add(entries.MaxBatches + more)
+		var last, ok, rejected atomic.Int64
+		var callbacks sync.WaitGroup
+		callbacks.Add(entries.MaxBatches + more)
 		for i := range entries.MaxBatches + more {
 			r := storetest.Service(storetest.Key, i)
 			n.Commit([]naming.Record{r}, func(err error) {
 				switch {
 				case err == nil:
 					if int(last.Swap(int64(i))) > i {
-						t.Error("answers are out of order")
+						t.Error("callbacks are out of order")
 					}
 					ok.Add(1)
 				case naming.KindOf(err) == naming.KindUnavailable:
-					refused.Add(1)
+					rejected.Add(1)
 				default:
 					t.Error(err)
 				}
-				answers.Done()
+				callbacks.Done()
 			})
 		}
-		if refused.Load() != more {
-			t.Errorf("%d were refused at once, want %d", refused.Load(), more)
+		if rejected.Load() != more {
+			t.Errorf("%d were rejected immediately, want %d", rejected.Load(), more)
 		}
 		close(release)
-		answers.Wait()
+		callbacks.Wait()
 		if ok.Load() != entries.MaxBatches {
 			t.Errorf("%d were written", ok.Load())
 		}
@@ -131,7 +131,7 @@ func TestQueueOfAMember(t *testing.T) {
 	})
 }
 
-// A follower without space takes nothing, harms nothing, and comes back by itself.
+// A follower with a full disk accepts no entries, does no harm, and recovers by itself.
 func TestFullDiskOfAFollower(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -150,7 +150,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 		})
 		leader, n := c.leader(), c.follower()
 		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))
-		c.agree(storetest.ServicesOf(t, leader))
+		c.awaitState(storetest.ServicesOf(t, leader))
 		full.Store(n.dir, true)
 		for i := range 10 {
 			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 10+i))
@@ -162,21 +162,22 @@ func TestFullDiskOfAFollower(t *testing.T) {
 			t.Error(err)
 		}
 		<-missed
-		proctest.Eventually(t, patience, "it knows for how long it has lacked them", func() bool { return n.Behind() > 50*time.Millisecond })
+		proctest.Eventually(t, waitTimeout, "it reports its lag", func() bool { return n.Behind() > 50*time.Millisecond })
 		full.Delete(n.dir)
-		c.agree(storetest.ServicesOf(t, leader))
-		proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
+		c.awaitState(storetest.ServicesOf(t, leader))
+		proctest.Eventually(t, waitTimeout, "no lag", func() bool { return n.Behind() == 0 })
 	})
 }
 
-// A leader may die with changes that it alone had: who had no room for them lacks nothing, also if it leads now.
+// A leader may die with entries that only it had. A node that had no space for them is not lagging,
+// even if it is the leader now.
 func TestNotBehindWhatWasLost(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		for _, n := range []*testNode{c.leader(), c.follower()} {
-			n.missed(n.raft.LastIndex() + 5)
-			proctest.Eventually(t, patience, "it lacks nothing", func() bool { return n.Behind() == 0 })
+			n.recordMissed(n.raft.LastIndex() + 5)
+			proctest.Eventually(t, waitTimeout, "no lag", func() bool { return n.Behind() == 0 })
 		}
 	})
 }

@@ -9,7 +9,8 @@ import (
 // compactBackoff is the pause after a failed compaction, which every write would otherwise retry.
 const compactBackoff = 10 * time.Second
 
-// compactLog bounds the log in bytes, until Close. Raft itself only counts entries.
+// compactLog limits the size of the log in bytes, since raft itself only counts entries. It runs
+// until Close.
 func (r *Store) compactLog() {
 	if r.log == nil {
 		return
@@ -20,20 +21,20 @@ func (r *Store) compactLog() {
 	for {
 		select {
 		case <-r.compact:
-		case <-r.life.Done():
+		case <-r.ctx.Done():
 			return
 		}
-		if !r.logTooLarge() { // signalled during the previous snapshot
+		if !r.logTooLarge() { // signaled during the previous snapshot
 			continue
 		}
 		err := r.truncateLog()
-		if err == nil || r.life.Err() != nil {
+		if err == nil || r.ctx.Err() != nil {
 			continue
 		}
 		r.opt.Logger.Warn("cannot compact the raft log", "err", err, "backoff", compactBackoff)
 		select {
 		case <-time.After(compactBackoff):
-		case <-r.life.Done():
+		case <-r.ctx.Done():
 		}
 	}
 }
@@ -42,18 +43,19 @@ func (r *Store) logTooLarge() bool { return r.log != nil && r.log.Size() > r.opt
 
 // truncateLog takes a snapshot, after which raft deletes all but the trailing entries.
 func (r *Store) truncateLog() error {
-	database, err := os.Stat(r.path()) // a snapshot is no larger
+	database, err := os.Stat(r.path()) // an upper bound for the snapshot's size
 	if err != nil {
 		return err
 	}
-	if err := r.space(database.Size()); err != nil {
+	if err := r.checkSpace(database.Size()); err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	trailing, err := r.log.Newest(r.opt.SnapshotBytes/3, r.opt.TrailingEntries)
 	if err != nil {
 		return err
 	}
-	// At least one stays: raft appends while it deletes, and the log must not be emptied under it.
+	// Keep at least one entry: raft appends while it deletes, and the log must not be emptied under
+	// it.
 	if err := r.setTrailing(max(trailing, 1)); err != nil {
 		return err
 	}
@@ -69,7 +71,7 @@ func (r *Store) truncateLog() error {
 
 // shrinkLog returns the free pages of an oversized log to the file system.
 func (r *Store) shrinkLog() error {
-	if err := r.space(2 * r.log.Size()); err != nil {
+	if err := r.checkSpace(2 * r.log.Size()); err != nil {
 		return err
 	}
 	// Steady writes stay below this limit. A burst, or an older release, may have left more.

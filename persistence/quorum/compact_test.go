@@ -23,7 +23,7 @@ func TestLogIsBoundedInBytes(t *testing.T) {
 			}
 		}
 		for _, n := range c.nodes {
-			proctest.Eventually(t, patience, "a compacted log", func() bool {
+			proctest.Eventually(t, waitTimeout, "a compacted log", func() bool {
 				first, _ := n.log.FirstIndex()
 				return first > 10 && n.log.Size() <= limit
 			})
@@ -31,7 +31,7 @@ func TestLogIsBoundedInBytes(t *testing.T) {
 	})
 }
 
-func TestCompactionNeedsRoom(t *testing.T) {
+func TestCompactionNeedsDiskSpace(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		var free atomic.Int64

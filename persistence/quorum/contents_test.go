@@ -15,16 +15,16 @@ import (
 	"nactor/test/proctest"
 )
 
-// What one node of a cluster publishes the others show and tell of, whoever leads.
+// A config published on any node is visible on all nodes, and their watchers are notified.
 func TestConfigurationsOfACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		c.leader()
-		told := make([]chan []configs.Key, len(c.nodes))
+		notified := make([]chan []configs.Key, len(c.nodes))
 		for i, n := range c.nodes {
-			told[i] = make(chan []configs.Key, 16)
-			n.Configurations().OnChange(func(keys []configs.Key) { told[i] <- keys })
+			notified[i] = make(chan []configs.Key, 16)
+			n.Configurations().OnChange(func(keys []configs.Key) { notified[i] <- keys })
 		}
 		for i, n := range c.nodes {
 			p := configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: "x"}
@@ -33,21 +33,22 @@ func TestConfigurationsOfACluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := s.Get(p.Name); got == nil || err != nil {
-				t.Errorf("node %d does not show what it published: %v", i, err)
+				t.Errorf("node %d cannot read what it published: %v", i, err)
 			}
 			for j, other := range c.nodes {
-				if keys := <-told[j]; len(keys) != 1 || keys[0] != p.Key {
-					t.Errorf("node %d tells of %v", j, keys)
+				if keys := <-notified[j]; len(keys) != 1 || keys[0] != p.Key {
+					t.Errorf("node %d notified of %v", j, keys)
 				}
 				if got, err := other.Configurations().Get(p.Name); got == nil || err != nil {
-					t.Errorf("node %d tells of what it does not show: %v", j, err)
+					t.Errorf("node %d notified of a config that it cannot read: %v", j, err)
 				}
 			}
 		}
 	})
 }
 
-// The largest text can be replaced by another one, whichever node takes it: both are in one write.
+// The largest content can be replaced on any node, although the write holds both the old and the
+// new content.
 func TestLargestConfigurationOfACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -61,13 +62,13 @@ func TestLargestConfigurationOfACluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := s.Get(n); err != nil || got.Content != p.Content {
-				t.Fatalf("the text is not what was published: %v", err)
+				t.Fatalf("the content is not what was published: %v", err)
 			}
 		}
 	})
 }
 
-// As many texts as an import may have are written by a cluster, with their history.
+// A cluster can write the largest allowed import, with its history.
 func TestLargestImportOfACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -81,8 +82,8 @@ func TestLargestImportOfACluster(t *testing.T) {
 			list, names = append(list, p), append(names, p.Name)
 		}
 		if err := s.Change(t.Context(), names, func(now []*configs.Config) (configs.Changes, error) {
-			todo, _, err := configs.Merge(list, now, configs.Abort, 1)
-			return todo, err
+			changes, _, err := configs.Merge(list, now, configs.Abort, 1)
+			return changes, err
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -95,14 +96,14 @@ func TestLargestImportOfACluster(t *testing.T) {
 				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(past), err)
 			}
 			if first, err := s.Past("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
-				t.Errorf("the history of %s lacks its text: %v", p.DataID, err)
+				t.Errorf("the history of %s lacks its content: %v", p.DataID, err)
 			}
 		}
 	})
 }
 
-// Changes of all nodes count, each node shows its own at once, and two that must not both be
-// made are not.
+// Changes from all nodes are applied, each node sees its own immediately, and only one of several
+// conflicting changes succeeds.
 func TestAccountsOfACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -133,7 +134,7 @@ func TestAccountsOfACluster(t *testing.T) {
 					t.Error(err)
 				}
 				if _, ok := a.Accounts().User(name); !ok {
-					t.Errorf("node %d does not show what it changed", i)
+					t.Errorf("node %d does not see its own change", i)
 				}
 			})
 		}
@@ -142,7 +143,7 @@ func TestAccountsOfACluster(t *testing.T) {
 			t.Errorf("there are %d first administrators", first.Load())
 		}
 		for _, a := range all {
-			proctest.Eventually(t, patience, "all users on all nodes", func() bool { return len(a.Accounts().Tables().Users) == 4 })
+			proctest.Eventually(t, waitTimeout, "all users on all nodes", func() bool { return len(a.Accounts().Tables().Users) == 4 })
 		}
 	})
 }

@@ -27,7 +27,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// raftSample makes a cluster of one node, closed, with a log of several pages.
+// raftSample creates a stopped single-node cluster with a log of several pages.
 func raftSample(t *testing.T, options func(*Options)) (c *testCluster, n *testNode, want map[naming.Key]naming.Saved) {
 	t.Helper()
 	c = newTestCluster(t, 1, options)
@@ -40,9 +40,9 @@ func raftSample(t *testing.T, options func(*Options)) (c *testCluster, n *testNo
 	return c, n, want
 }
 
-// refusedRaft checks that a node is not opened, that the reason names the file and what can
-// be done, and that nothing is touched.
-func refusedRaft(t *testing.T, c *testCluster, n *testNode, name string, want error) string {
+// mustFailToStart checks that a node fails to open, with an error that names the file and gives
+// advice, and that no file is changed.
+func mustFailToStart(t *testing.T, c *testCluster, n *testNode, name string, want error) string {
 	t.Helper()
 	before := contentsOf(t, n.dir)
 	err := c.tryStart(n)
@@ -54,7 +54,7 @@ func refusedRaft(t *testing.T, c *testCluster, n *testNode, name string, want er
 		t.Errorf("%v, want %v, with the file", err, want)
 	}
 	if want != persistence.ErrNewer && want != persistence.ErrMode && !strings.Contains(err.Error(), "--replace-node") {
-		t.Errorf("%v: does not say what can be done", err)
+		t.Errorf("%v: gives no advice", err)
 	}
 	if !reflect.DeepEqual(before, contentsOf(t, n.dir)) {
 		t.Error("files were changed")
@@ -75,12 +75,12 @@ func contentsOf(t testing.TB, dir string) map[string]string {
 	return all
 }
 
-func TestDamagedLogIsFound(t *testing.T) {
+func TestDamagedLogIsDetected(t *testing.T) {
 	t.Parallel()
-	patient := func(o *Options) { o.Patience = patience } // subtests cannot share virtual time
-	c, n, want := raftSample(t, patient)
+	longTimeout := func(o *Options) { o.Patience = waitTimeout } // subtests cannot share virtual time
+	c, n, want := raftSample(t, longTimeout)
 	path := filepath.Join(n.dir, raftlog.File)
-	sound, err := os.ReadFile(path)
+	intact, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,20 +99,20 @@ func TestDamagedLogIsFound(t *testing.T) {
 		"file cut to 0": {func([]byte) []byte { return nil }, persistence.ErrLost},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := os.WriteFile(path, d.damage(bytes.Clone(sound)), 0o600); err != nil {
+			if err := os.WriteFile(path, d.damage(bytes.Clone(intact)), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			t.Log(refusedRaft(t, c, n, raftlog.File, d.want))
+			t.Log(mustFailToStart(t, c, n, raftlog.File, d.want))
 		})
 	}
 	t.Run("removed", func(t *testing.T) {
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
-		refusedRaft(t, c, n, raftlog.File, persistence.ErrLost)
+		mustFailToStart(t, c, n, raftlog.File, persistence.ErrLost)
 	})
 	t.Run("of another node", func(t *testing.T) {
-		_, other, _ := raftSample(t, patient)
+		_, other, _ := raftSample(t, longTimeout)
 		b, err := os.ReadFile(filepath.Join(other.dir, raftlog.File))
 		if err == nil {
 			err = os.WriteFile(path, b, 0o600)
@@ -120,29 +120,29 @@ func TestDamagedLogIsFound(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		refusedRaft(t, c, n, raftlog.File, persistence.ErrCorrupt)
+		mustFailToStart(t, c, n, raftlog.File, persistence.ErrCorrupt)
 	})
 	t.Run("database gone", func(t *testing.T) {
 		aside := path + ".aside"
-		if err := errors.Join(os.WriteFile(path, sound, 0o600), os.Rename(filepath.Join(n.dir, file.DatabaseFile), aside)); err != nil {
+		if err := errors.Join(os.WriteFile(path, intact, 0o600), os.Rename(filepath.Join(n.dir, file.DatabaseFile), aside)); err != nil {
 			t.Fatal(err)
 		}
-		refusedRaft(t, c, n, file.DatabaseFile, persistence.ErrLost)
+		mustFailToStart(t, c, n, file.DatabaseFile, persistence.ErrLost)
 		if err := os.Rename(aside, filepath.Join(n.dir, file.DatabaseFile)); err != nil {
 			t.Fatal(err)
 		}
 	})
 	t.Run("none", func(t *testing.T) {
-		if err := os.WriteFile(path, sound, 0o600); err != nil {
+		if err := os.WriteFile(path, intact, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		c.start(n)
-		c.agree(want)
+		c.awaitState(want)
 		storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 1000))
 	})
 }
 
-// One wrong bit anywhere in the log's file: it is refused, or the node holds what it held.
+// With one bit flipped anywhere in the log file, it is either rejected or intact.
 func TestWrongBitsOfALog(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -153,7 +153,7 @@ func TestWrongBitsOfALog(t *testing.T) {
 			t.Fatal(err)
 		}
 		rng := randtest.New(t)
-		used, refused := filetest.UsedPages(t, f), 0
+		used, rejected := filetest.UsedPages(t, f), 0
 		tries := 150
 		if testing.Short() {
 			tries = 20
@@ -167,7 +167,7 @@ func TestWrongBitsOfALog(t *testing.T) {
 			}
 			l, err := raftlog.Open(n.dir, n.id, nil, func(err error) { t.Errorf("fatal: %v", err) })
 			if err != nil {
-				refused++
+				rejected++
 				continue
 			}
 			last, _ := l.LastIndex()
@@ -180,37 +180,37 @@ func TestWrongBitsOfALog(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		t.Logf("%d of %d were refused, the others were in unused bytes", refused, tries)
-		if refused == 0 {
-			t.Error("nothing was refused")
+		t.Logf("%d of %d were rejected, the others were in unused bytes", rejected, tries)
+		if rejected == 0 {
+			t.Error("nothing was rejected")
 		}
 		if err := os.WriteFile(path, f, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		c.start(n)
-		c.agree(want)
+		c.awaitState(want)
 	})
 }
 
-// entryKey is where an entry is in the log.
+// entryKey returns the key of a log entry.
 func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
-// The log's content was changed by a tool: the file is sound.
-func TestTamperedLogIsFound(t *testing.T) {
+// A tool changed the log's content, so the pages are still valid.
+func TestTamperedLogIsDetected(t *testing.T) {
 	t.Parallel()
 	for name, d := range map[string]struct {
 		change func(tx *bbolt.Tx) error
 		want   error
 	}{
 		"entry removed": {func(tx *bbolt.Tx) error { return tx.Bucket([]byte("log")).Delete(entryKey(5)) }, persistence.ErrCorrupt},
-		"entry removed, books in order": {func(tx *bbolt.Tx) error {
+		"entry removed, count and sum updated": {func(tx *bbolt.Tx) error {
 			l, err := file.OpenLedger(tx)
 			if err == nil {
 				err = l.Delete([]byte("log"), entryKey(5))
 			}
 			return errors.Join(err, l.Close())
 		}, persistence.ErrCorrupt},
-		"the end removed, books in order": {func(tx *bbolt.Tx) error {
+		"the end removed, count and sum updated": {func(tx *bbolt.Tx) error {
 			l, err := file.OpenLedger(tx)
 			for i := uint64(20); i < 60 && err == nil; i++ {
 				err = l.Delete([]byte("log"), entryKey(i))
@@ -243,13 +243,13 @@ func TestTamperedLogIsFound(t *testing.T) {
 				if err := errors.Join(db.Update(d.change), db.Close()); err != nil {
 					t.Fatal(err)
 				}
-				t.Log(refusedRaft(t, c, n, raftlog.File, d.want))
+				t.Log(mustFailToStart(t, c, n, raftlog.File, d.want))
 			})
 		})
 	}
 }
 
-// Damaged, moved aside, and back as another node.
+// A node with damaged files moves them aside and rejoins as a new node.
 func TestReplaceNode(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestReplaceNode(t *testing.T) {
 		if err := os.Truncate(filepath.Join(broken.dir, raftlog.File), 5000); err != nil {
 			t.Fatal(err)
 		}
-		refusedRaft(t, c, broken, raftlog.File, persistence.ErrCorrupt)
+		mustFailToStart(t, c, broken, raftlog.File, persistence.ErrCorrupt)
 		aside, err := ReplaceNode(broken.dir)
 		if err != nil {
 			t.Fatal(err)
@@ -281,19 +281,19 @@ func TestReplaceNode(t *testing.T) {
 		if err := errors.Join(c.leader().AddVoter(t.Context(), broken.NodeID(), broken.addr), c.leader().Remove(t.Context(), old)); err != nil {
 			t.Fatal(err)
 		}
-		c.agree(want)
+		c.awaitState(want)
 		storetest.MustCommit(t, broken, storetest.Instance(storetest.Key, 99))
 	})
 }
 
 func TestModesDoNotMix(t *testing.T) {
 	t.Parallel()
-	t.Run("alone, then member", func(t *testing.T) {
+	t.Run("standalone, then member", func(t *testing.T) {
 		t.Parallel()
 		inVirtualTime(t, func(t *testing.T) {
 			c := emptyCluster(t)
 			n := &testNode{dir: t.TempDir()}
-			alone := func(r naming.Record) {
+			commitStandalone := func(r naming.Record) {
 				t.Helper()
 				b, err := alone.Open(alone.Options{Dir: n.dir})
 				if err != nil {
@@ -304,16 +304,16 @@ func TestModesDoNotMix(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			alone(storetest.Instance(storetest.Key, 1))
-			t.Log(refusedRaft(t, c, n, file.DatabaseFile, persistence.ErrMode))
-			alone(naming.Record{Kind: naming.RecordInstance, Key: storetest.Key, Addr: storetest.Instance(storetest.Key, 1).Addr, Delete: true}) // it is as it was
-			c.start(n)                                                                                                                           // empty again
+			commitStandalone(storetest.Instance(storetest.Key, 1))
+			t.Log(mustFailToStart(t, c, n, file.DatabaseFile, persistence.ErrMode))
+			commitStandalone(naming.Record{Kind: naming.RecordInstance, Key: storetest.Key, Addr: storetest.Instance(storetest.Key, 1).Addr, Delete: true}) // the database is still usable
+			c.start(n)                                                                                                                                      // empty again
 			if err := n.Close(); err != nil {
 				t.Fatal(err)
 			}
 		})
 	})
-	t.Run("member, then alone", func(t *testing.T) {
+	t.Run("member, then standalone", func(t *testing.T) {
 		t.Parallel()
 		inVirtualTime(t, func(t *testing.T) {
 			_, n, _ := raftSample(t, nil)
@@ -324,7 +324,8 @@ func TestModesDoNotMix(t *testing.T) {
 	})
 }
 
-// breakable lets a test break a file that a node has open, below bbolt: see faulty.
+// breakable lets a test break a file that a node has open, by replacing the file descriptor under
+// bbolt.
 type breakable struct {
 	mu    sync.Mutex
 	files map[string]*os.File
@@ -352,7 +353,7 @@ func (b *breakable) put(t *testing.T, name, device string) {
 	}
 }
 
-// A node whose disk fails once ends, and never acknowledges again; the others go on.
+// After one disk failure a node never acknowledges a write again. The others keep working.
 func TestFirstFaultOfAMember(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{raftlog.File, file.DatabaseFile} {
@@ -379,15 +380,15 @@ func TestFirstFaultOfAMember(t *testing.T) {
 							victim = c.follower()
 						}
 						storetest.MustCommit(t, victim, storetest.Instance(storetest.Key, 1))
-						c.agree(storetest.ServicesOf(t, victim))
+						c.awaitState(storetest.ServicesOf(t, victim))
 						path := filepath.Join(victim.dir, file)
 						disks[victim.dir].put(t, path, device)
 						err := storetest.Commit(victim, storetest.Instance(storetest.Key, 2))
 						if err == nil {
 							t.Error("it was acknowledged")
 						}
-						proctest.Eventually(t, patience, "Fatal", func() bool { mu.Lock(); defer mu.Unlock(); return len(fatal[victim.dir]) == 1 })
-						disks[victim.dir].put(t, path, path) // well again
+						proctest.Eventually(t, waitTimeout, "Fatal", func() bool { mu.Lock(); defer mu.Unlock(); return len(fatal[victim.dir]) == 1 })
+						disks[victim.dir].put(t, path, path) // the disk recovers
 						if err := storetest.Commit(victim, storetest.Instance(storetest.Key, 3)); err == nil || naming.KindOf(err) == naming.KindUnavailable {
 							t.Errorf("a later write: %v", err)
 						}
@@ -403,8 +404,8 @@ func TestFirstFaultOfAMember(t *testing.T) {
 						}
 						mu.Unlock()
 						c.start(victim)
-						proctest.Eventually(t, patience, "caught up", victim.CaughtUp)
-						c.agree(storetest.ServicesOf(t, c.leader()))
+						proctest.Eventually(t, waitTimeout, "caught up", victim.CaughtUp)
+						c.awaitState(storetest.ServicesOf(t, c.leader()))
 					})
 				})
 			}
@@ -412,7 +413,7 @@ func TestFirstFaultOfAMember(t *testing.T) {
 	}
 }
 
-// Damaged snapshots are moved aside; what is missing is made of the database, or refused.
+// Damaged snapshots are moved aside, and replaced by a new snapshot of the database.
 func TestDamagedSnapshots(t *testing.T) {
 	t.Parallel()
 	small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 5_000 }
@@ -454,7 +455,7 @@ func TestDamagedSnapshots(t *testing.T) {
 					}
 				}
 				c.start(n)
-				c.agree(want)
+				c.awaitState(want)
 				storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 1000))
 				if _, err := os.Stat(half); err == nil {
 					t.Error("half a snapshot is still there")
@@ -463,12 +464,12 @@ func TestDamagedSnapshots(t *testing.T) {
 				if err != nil || len(aside) != len(dirs) {
 					t.Error(aside, err)
 				}
-				// Others can be given what it made.
+				// The new snapshot can be sent to other nodes.
 				fresh := c.add(t.TempDir(), small)
 				if err := n.AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
 					t.Fatal(err)
 				}
-				c.agree(storetest.ServicesOf(t, n))
+				c.awaitState(storetest.ServicesOf(t, n))
 				if first, _ := fresh.log.FirstIndex(); first < 5 {
 					t.Errorf("its log begins at %d: it did not get a snapshot", first)
 				}
@@ -477,20 +478,19 @@ func TestDamagedSnapshots(t *testing.T) {
 	}
 }
 
-// A process that was killed while a snapshot took the place of the database.
+// A process was killed while it was restoring a snapshot.
 func TestInterruptedRestore(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 5_000 }
 		c, n, want := raftSample(t, small)
-		// The snapshot is there, half a database beside it, and the database is as it was when
-		// there was nothing.
+		// The snapshot exists, with a partial restore next to it, and the database is still empty.
 		path := filepath.Join(n.dir, file.DatabaseFile)
 		if err := errors.Join(os.Remove(path), file.CreateFile(n.dir, file.DatabaseFile, n.id, file.Buckets), os.WriteFile(filepath.Join(n.dir, machine.RestoreFile), []byte("half"), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		c.start(n)
-		c.agree(want)
+		c.awaitState(want)
 		if _, err := os.Stat(filepath.Join(n.dir, machine.RestoreFile)); err == nil {
 			t.Error("half a database is still there")
 		}

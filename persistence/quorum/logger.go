@@ -11,26 +11,26 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger writes raft's log to slog: elections and members as they are, troubles once
-// in a while, the rest for debugging.
+// raftLogger forwards raft's log to slog: elections and membership changes at info level, warnings
+// and errors rate-limited, and the rest at debug level.
 type raftLogger struct {
 	hclog.Logger
 	to *slog.Logger
 
-	mu   sync.Mutex
-	told map[string]*quiet
+	mu     sync.Mutex
+	limits map[string]*rateLimit
 }
 
-// quiet is how a message is kept from filling the log.
-type quiet struct {
-	until time.Time
-	left  int // out since
+// rateLimit keeps one message from flooding the log.
+type rateLimit struct {
+	until      time.Time
+	suppressed int // occurrences dropped since it was last logged
 }
 
-// quietTime is for how long the same message is told once.
-const quietTime = 10 * time.Second
+// repeatInterval is the minimum time between two identical warnings.
+const repeatInterval = 10 * time.Second
 
-// notable are raft's messages of normal operation that people should see.
+// notable lists the routine raft messages that operators should see.
 var notable = map[string]bool{
 	"election won": true, "entering leader state": true, "entering candidate state": true, "updating configuration": true,
 	"Installed remote snapshot": true, "initial configuration": true, "removed ourself, shutting down": true,
@@ -38,7 +38,7 @@ var notable = map[string]bool{
 }
 
 func newRaftLogger(to *slog.Logger) *raftLogger {
-	l := &raftLogger{to: to, told: map[string]*quiet{}}
+	l := &raftLogger{to: to, limits: map[string]*rateLimit{}}
 	tee := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Info, Output: io.Discard})
 	tee.RegisterSink(l)
 	l.Logger = tee
@@ -53,12 +53,12 @@ func (l *raftLogger) Accept(name string, level hclog.Level, message string, args
 	to := slog.LevelDebug
 	switch {
 	case level >= hclog.Warn:
-		left, ok := l.tell(message)
+		suppressed, ok := l.allow(message)
 		if !ok {
 			return
 		}
-		if to = slog.LevelWarn; left > 0 {
-			args = append(args, "left_out", left)
+		if to = slog.LevelWarn; suppressed > 0 {
+			args = append(args, "left_out", suppressed)
 		}
 	case notable[message]:
 		to = slog.LevelInfo
@@ -76,28 +76,29 @@ func (l *raftLogger) Accept(name string, level hclog.Level, message string, args
 	l.to.Log(context.Background(), to, name+message, args...)
 }
 
-// warn writes a warning that anybody may cause, once in a while.
+// warn logs a warning that any remote peer can trigger, rate-limited.
 func (l *raftLogger) warn(message string, args ...any) {
 	l.Accept("", hclog.Warn, message, args...)
 }
 
-// tell says whether a message is due, and how often it was left out before.
-func (l *raftLogger) tell(message string) (left int, ok bool) {
+// allow reports whether a message may be logged now, and how often it was suppressed since the last
+// time.
+func (l *raftLogger) allow(message string) (suppressed int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	q := l.told[message]
+	q := l.limits[message]
 	if q == nil {
-		if len(l.told) > 256 { // raft's messages are constants; be sure
-			clear(l.told)
+		if len(l.limits) > 256 { // raft's messages are constants; this is a safeguard
+			clear(l.limits)
 		}
-		q = &quiet{}
-		l.told[message] = q
+		q = &rateLimit{}
+		l.limits[message] = q
 	}
 	now := time.Now()
 	if now.Before(q.until) {
-		q.left++
+		q.suppressed++
 		return 0, false
 	}
-	left, q.left, q.until = q.left, 0, now.Add(quietTime)
-	return left, true
+	suppressed, q.suppressed, q.until = q.suppressed, 0, now.Add(repeatInterval)
+	return suppressed, true
 }

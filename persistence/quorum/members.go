@@ -19,37 +19,39 @@ import (
 	"nactor/persistence/file"
 )
 
-// Server is a member of the cluster: its id, for good, and the address "host:port" where
-// raft reached it when it became one.
+// Server is a cluster member: its permanent id, and the raft address ("host:port") that it had when
+// it joined.
 type Server struct{ ID, Addr string }
 
-// leadership is what this node knows of the members.
+// leadership tracks the leader and the members.
 type leadership struct {
-	ready atomic.Pointer[raft.Raft] // nil: raft is being made
-	seen  sync.Map                  // id → *atomic.Int64, Unix nanoseconds
+	ready    atomic.Pointer[raft.Raft] // nil until raft has been created
+	lastSeen sync.Map                  // id → *atomic.Int64, Unix nanoseconds
 
-	leader  wake.Change // or a state of raft
-	members wake.Change // as they are applied here
+	leader  wake.Change // fires when the leader or raft's state changes
+	members wake.Change // fires when a membership change is applied locally
 }
 
-// heardFrom takes note that a member speaks to us, or answers.
-func (l *leadership) heardFrom(id raft.ServerID) {
-	at, ok := l.seen.Load(id)
+// recordContact records a request or response from a member.
+func (l *leadership) recordContact(id raft.ServerID) {
+	at, ok := l.lastSeen.Load(id)
 	if !ok {
-		at, _ = l.seen.LoadOrStore(id, new(atomic.Int64))
+		at, _ = l.lastSeen.LoadOrStore(id, new(atomic.Int64))
 	}
 	at.(*atomic.Int64).Store(time.Now().UnixNano())
 }
 
-// hasSeen tells whether a member was heard of lately.
-func (r *Store) hasSeen(id string) bool {
-	at, ok := r.seen.Load(raft.ServerID(id))
+// recentlySeen reports whether there was contact with a member in the last three heartbeat
+// timeouts.
+func (r *Store) recentlySeen(id string) bool {
+	at, ok := r.lastSeen.Load(raft.ServerID(id))
 	return ok && time.Since(time.Unix(0, at.(*atomic.Int64).Load())) < 3*r.opt.Heartbeat
 }
 
-// observe follows what raft tells of leaders, until Close.
+// observe watches raft for leader changes until Close.
 func (r *Store) observe() {
-	// Raft drops what does not fit: no more than that something has changed is needed.
+	// Raft drops observations when the channel is full. That is fine: they only signal that
+	// something changed.
 	seen := make(chan raft.Observation, 16)
 	o := raft.NewObserver(seen, false, func(o *raft.Observation) bool {
 		switch o.Data.(type) {
@@ -71,14 +73,14 @@ func (r *Store) observe() {
 		select {
 		case <-seen:
 			r.leader.Tell()
-		case <-r.life.Done():
+		case <-r.ctx.Done():
 			return
 		}
 	}
 }
 
-// Leader returns the leader as this node knows it, and false when it knows none. The
-// address is "" when it is not known. It may have lost the lead already.
+// Leader returns the leader as this node knows it, which may be stale, or false if it knows none.
+// The address is empty if it is unknown.
 func (r *Store) Leader() (Server, bool) {
 	_, id := r.raft.LeaderWithID()
 	if id == "" {
@@ -97,13 +99,13 @@ func (r *Store) Leader() (Server, bool) {
 	return s, true
 }
 
-// IsLeader tells whether this node leads, as far as it knows; see [Store.VerifyLeader].
+// IsLeader reports whether this node believes that it is the leader. See also [Store.VerifyLeader].
 func (r *Store) IsLeader() bool { return r.raft.State() == raft.Leader }
 
-// VerifyLeader returns nil if this node led at some moment during the call. Errors: kind
-// [naming.KindUnavailable].
+// VerifyLeader returns nil if this node was the leader at some moment during the call. Errors have
+// kind [naming.KindUnavailable].
 func (r *Store) VerifyLeader() error {
-	if r.life.Err() != nil {
+	if r.ctx.Err() != nil {
 		return file.ErrClosed()
 	}
 	if err := r.await(r.raft.VerifyLeader()); err != nil {
@@ -112,34 +114,34 @@ func (r *Store) VerifyLeader() error {
 	return nil
 }
 
-// await returns a future's error, or why there will be none: after a failure raft's main
-// loop may have stopped.
+// await returns a future's error, or the store's fatal error: after a failure raft's main loop may
+// have stopped, and the future would never complete.
 func (r *Store) await(f raft.Future) error {
 	done := make(chan error, 1)
-	go func() { done <- f.Error() }() // ends with raft
+	go func() { done <- f.Error() }() // ends when raft shuts down
 	select {
 	case err := <-done:
 		return err
-	case <-r.broken:
+	case <-r.failed:
 		return *r.failure.Load()
 	}
 }
 
-// configuration returns the newest members, perhaps not yet agreed upon.
+// configuration returns the latest raft configuration, which may not be committed yet.
 func (r *Store) configuration() raft.Configuration {
-	made := r.ready.Load()
-	if made == nil {
+	node := r.ready.Load()
+	if node == nil {
 		return raft.Configuration{}
 	}
-	f := made.GetConfiguration()
-	if f.Error() != nil { // it has none
+	f := node.GetConfiguration()
+	if f.Error() != nil { // never fails in practice
 		return raft.Configuration{}
 	}
 	return f.Configuration()
 }
 
-// Peers returns all members, this node too, ordered by id, with the addresses where they
-// are now if that is known.
+// Peers returns all members, including this node, ordered by id. It uses their current addresses
+// where those are known.
 func (r *Store) Peers() []Server {
 	var out []Server
 	for _, m := range r.configuration().Servers {
@@ -161,9 +163,9 @@ func (r *Store) isMember(id raft.ServerID) bool {
 	return slices.ContainsFunc(r.configuration().Servers, func(s raft.Server) bool { return s.ID == id })
 }
 
-// mayspeak tells whose messages raft may get. A node that lags behind does not know new
-// members from the log; who is in the cluster it learns elsewhere, too.
-func (r *Store) mayspeak(id raft.ServerID) bool {
+// acceptsMessagesFrom reports whether a node's messages may reach raft. A lagging node's log lacks
+// new members, so it also accepts nodes that AddressOf knows.
+func (r *Store) acceptsMessagesFrom(id raft.ServerID) bool {
 	if len(r.configuration().Servers) == 0 || r.isMember(id) {
 		return true
 	}
@@ -172,64 +174,64 @@ func (r *Store) mayspeak(id raft.ServerID) bool {
 }
 
 func (r *Store) term() uint64 {
-	if made := r.ready.Load(); made != nil {
-		return made.CurrentTerm()
+	if node := r.ready.Load(); node != nil {
+		return node.CurrentTerm()
 	}
 	return 0
 }
 
-// HasState tells whether this node is, or was, a member of a cluster.
+// HasState reports whether this node is, or was, a member of a cluster.
 func (r *Store) HasState() bool { return len(r.configuration().Servers) > 0 || r.raft.LastIndex() > 0 }
 
-// Begun tells whether the cluster of this node has ever had a leader: that is, whether its log has more
-// than the members it was made with. Until then other nodes may still make the same cluster.
+// EverHadLeader reports whether this node's cluster has ever had a leader, that is, whether its log
+// has more than the bootstrap entry. Until then other nodes may still bootstrap the same cluster.
 func (r *Store) Begun() bool { return r.raft.LastIndex() > 1 }
 
-// Bootstrap makes a cluster of the servers, of which this node is one. It is for the
-// beginning of a cluster only: on one of its nodes, or with the same servers on several.
-// Errors: the node has state already; kind [naming.KindInvalid].
+// Bootstrap creates a new cluster of the given servers, which must include this node. Call it on
+// one of them, or on several with the same servers. It fails if the node already has state, or with
+// kind [naming.KindInvalid].
 func (r *Store) Bootstrap(servers []Server) error {
 	servers = slices.SortedFunc(slices.Values(servers), compareServers)
 	var c raft.Configuration
 	for i, s := range servers {
 		if s.ID == "" || len(s.ID) > entries.MaxNodeID || s.Addr == "" || i > 0 && servers[i-1].ID == s.ID {
-			return naming.Invalid("a cluster of %v cannot be made: each node needs an id of its own and an address", servers)
+			return naming.Invalid("cannot bootstrap a cluster of %v: each node needs a unique id and an address", servers)
 		}
 		c.Servers = append(c.Servers, raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Addr)})
 	}
 	if !slices.ContainsFunc(servers, func(s Server) bool { return s.ID == r.id.Store }) {
-		return naming.Invalid("a cluster of %v cannot be made by node %s, which is not in it", servers, r.id.Store)
+		return naming.Invalid("cannot bootstrap a cluster of %v on node %s, which is not one of them", servers, r.id.Store)
 	}
 	if r.HasState() {
-		return fmt.Errorf("make a cluster in %s: %w", r.opt.Dir, raft.ErrCantBootstrap)
+		return fmt.Errorf("bootstrap a cluster in %s: %w", r.opt.Dir, raft.ErrCantBootstrap)
 	}
 	if err := r.raft.BootstrapCluster(c).Error(); err != nil {
-		return fmt.Errorf("make a cluster in %s: %w", r.opt.Dir, err)
+		return fmt.Errorf("bootstrap a cluster in %s: %w", r.opt.Dir, err)
 	}
-	r.opt.Logger.Info("created the cluster of the store", "servers", servers)
+	r.opt.Logger.Info("bootstrapped the raft cluster", "servers", servers)
 	return nil
 }
 
-// AddVoter makes a node a member, or changes a member's address, where AddressOf does not
-// know another. It may be called on any member and returns when that one knows it. A new
-// member must answer before, and no member may have its address. Errors: kinds
-// [naming.KindInvalid] and [naming.KindUnavailable].
+// AddVoter adds a node to the cluster, or updates a member's address unless AddressOf knows a
+// different one. It may be called on any member, and returns once that member sees the change. A
+// new node must respond to a ping first, and no other member may have its address. Errors have kind
+// [naming.KindInvalid] or [naming.KindUnavailable].
 func (r *Store) AddVoter(ctx context.Context, id, addr string) error {
-	return r.changeMember(ctx, request(opAddVoter, id, addr),
-		func(ctx context.Context, _ []byte) error { return r.addVoterHere(ctx, id, addr) },
+	return r.changeMember(ctx, encodeRequest(opAddVoter, id, addr),
+		func(ctx context.Context, _ []byte) error { return r.addVoterAsLeader(ctx, id, addr) },
 		func() bool { return r.hasVoter(id, addr) })
 }
 
-// changeMember asks the leader until it has done so.
-func (r *Store) changeMember(ctx context.Context, body []byte, here func(context.Context, []byte) error, done func() bool) error {
+// changeMember sends a membership change to the leader, and retries until it is done or times out.
+func (r *Store) changeMember(ctx context.Context, body []byte, local func(context.Context, []byte) error, done func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Patience)
 	defer cancel()
-	stop := context.AfterFunc(r.life, cancel)
+	stop := context.AfterFunc(r.ctx, cancel)
 	defer stop()
 	var last error
 	for {
 		changed, members := r.leader.Next(), r.members.Next()
-		err := r.ask(ctx, body, here)
+		err := r.callLeader(ctx, body, local)
 		if err == nil && done() {
 			return nil
 		}
@@ -240,38 +242,39 @@ func (r *Store) changeMember(ctx context.Context, body []byte, here func(context
 		if errors.As(err, &known) {
 			return err
 		}
-		again := time.NewTimer(retryAfter)
+		retry := time.NewTimer(retryInterval)
 		select {
-		case <-again.C:
+		case <-retry.C:
 		case <-changed:
 		case <-members:
 		case <-ctx.Done():
-			again.Stop()
-			if err == nil { // the leader has it, and this node will
+			retry.Stop()
+			if err == nil { // the leader applied it, and this node will too
 				return nil
 			}
-			return naming.Unavailable("the members were not changed: %w; it may still take effect", last)
+			return naming.Unavailable("the membership change did not complete: %w; it may still take effect", last)
 		}
-		again.Stop()
+		retry.Stop()
 	}
 }
 
-// hasVoter tells whether a node is a member that is reached at an address. Where AddressOf
-// knows that, the log need not: raft reads an address that it changes without a lock.
+// hasVoter reports whether a node is a member with the given address. If AddressOf knows that
+// address, the raft configuration is not updated: raft has a data race when a member's address
+// changes.
 func (r *Store) hasVoter(id, addr string) bool {
 	return slices.Contains(r.Peers(), Server{id, addr})
 }
 
-func (r *Store) addVoterHere(ctx context.Context, id, addr string) error {
+func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 	if id == "" || len(id) > entries.MaxNodeID || addr == "" || len(addr) > maxAddress {
-		return naming.Invalid("node %.64q at %.64q cannot become a member: it needs an id and an address", id, addr)
+		return naming.Invalid("cannot add node %.64q at %.64q: it needs an id and an address", id, addr)
 	}
 	if r.raft.State() != raft.Leader {
 		return errNotLeader
 	}
 	for _, m := range r.Peers() {
 		if m.Addr == addr && m.ID != id {
-			return naming.Invalid("node %s cannot become a member: member %s has its address %s; remove that one first", id, m.ID, addr)
+			return naming.Invalid("cannot add node %s: member %s already has the address %s; remove that member first", id, m.ID, addr)
 		}
 	}
 	if r.hasVoter(id, addr) {
@@ -279,7 +282,7 @@ func (r *Store) addVoterHere(ctx context.Context, id, addr string) error {
 	}
 	if !r.isMember(raft.ServerID(id)) {
 		if err := r.ping(ctx, Server{id, addr}); err != nil {
-			return naming.Unavailable("node %s does not answer at %s, and is not made a member: %w", id, addr, err)
+			return naming.Unavailable("cannot add node %s: it does not respond at %s: %w", id, addr, err)
 		}
 		if err := r.correctOwnAddress(ctx); err != nil {
 			return err
@@ -289,8 +292,8 @@ func (r *Store) addVoterHere(ctx context.Context, id, addr string) error {
 		func() bool { return r.hasVoter(id, addr) })
 }
 
-// correctOwnAddress records where the only member is now, before others rely on it: a recovery does
-// not know the address.
+// correctOwnAddress records the current address of the only member before others rely on it. An
+// offline recovery does not know the address.
 func (r *Store) correctOwnAddress(ctx context.Context) error {
 	now, known := r.opt.AddressOf(r.id.Store)
 	correct := func() bool {
@@ -303,12 +306,12 @@ func (r *Store) correctOwnAddress(ctx context.Context) error {
 	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(now), 0, r.opt.Patience) }, correct)
 }
 
-// awaitMembers changes the members and waits until the change is applied here. Not raft's
-// future: one that is under way when raft ends may never answer.
+// awaitMembers starts a membership change and waits until it is applied locally. It does not use
+// raft's future, which may never complete if raft shuts down while it is pending.
 func (r *Store) awaitMembers(ctx context.Context, change func(), done func() bool) error {
 	members, changed := r.members.Next(), r.leader.Next()
-	patience := time.NewTimer(r.opt.Patience)
-	defer patience.Stop()
+	timeout := time.NewTimer(r.opt.Patience)
+	defer timeout.Stop()
 	change()
 	for {
 		select {
@@ -322,34 +325,36 @@ func (r *Store) awaitMembers(ctx context.Context, change func(), done func() boo
 			if r.raft.State() != raft.Leader && !done() {
 				return errNotLeader
 			}
-		case <-patience.C:
-			return naming.Unavailable("no majority of the cluster agreed to other members within %v", r.opt.Patience)
-		case <-r.broken:
+		case <-timeout.C:
+			return naming.Unavailable("no quorum committed the membership change within %v", r.opt.Patience)
+		case <-r.failed:
 			return *r.failure.Load()
 		case <-ctx.Done():
-			return naming.Unavailable("the change of the members was given up: %w", ctx.Err())
+			return naming.Unavailable("the membership change was canceled: %w", ctx.Err())
 		}
 	}
 }
 
-// resign has another member lead, if this one does and there are others.
-func (r *Store) resign() {
+// transferLeadership makes another member the leader, if this node is the leader and there are
+// others.
+func (r *Store) transferLeadership() {
 	if r.raft.State() != raft.Leader || len(r.Peers()) < 2 || r.transport.IsCut() {
 		return
 	}
 	if err := r.await(r.raft.LeadershipTransfer()); err != nil {
-		r.opt.Logger.Warn("no other member took over the lead", "err", err)
+		r.opt.Logger.Warn("leadership transfer failed", "err", err)
 	}
 }
 
-// handOver has others lead while this node's disk is full, until Close.
-func (r *Store) handOver() {
+// stepDownWhenDiskFull transfers leadership whenever a write finds this node's disk full. It runs
+// until Close.
+func (r *Store) stepDownWhenDiskFull() {
 	for {
 		select {
-		case <-r.handover:
-			r.opt.Logger.Warn("this node's disk is full: another member has to lead", "dir", r.opt.Dir)
-			r.resign()
-		case <-r.life.Done():
+		case <-r.diskFull:
+			r.opt.Logger.Warn("this node's disk is full: transferring leadership", "dir", r.opt.Dir)
+			r.transferLeadership()
+		case <-r.ctx.Done():
 			return
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// inVirtualTime runs a test in a synctest bubble. Files are real, but the clock stands still
+// inVirtualTime runs a test in a synctest bubble. Files are real, but the clock does not advance
 // while a node computes or syncs, so a busy machine causes neither elections nor timeouts.
 func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Helper()

@@ -15,8 +15,10 @@ import (
 	"nactor/test/proctest"
 )
 
-// often makes snapshots all the time, so that a kill meets them.
-func often(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 50_000 }
+// frequentSnapshots takes snapshots constantly, so that a kill is likely to interrupt one.
+func frequentSnapshots(o *Options) {
+	o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 50_000
+}
 
 func membersOf(dir string, options func(*Options)) []*testNode {
 	var nodes []*testNode
@@ -31,7 +33,7 @@ func membersOf(dir string, options func(*Options)) []*testNode {
 func writeAsCluster(dir string) {
 	fail := func(err error) { fmt.Fprintln(os.Stderr, err); os.Exit(1) }
 	c := emptyCluster(nil).overTCP()
-	c.nodes = membersOf(dir, func(o *Options) { often(o); o.Fatal = fail })
+	c.nodes = membersOf(dir, func(o *Options) { frequentSnapshots(o); o.Fatal = fail })
 	var servers []Server
 	for _, n := range c.nodes {
 		if err := c.tryStart(n); err != nil {
@@ -92,19 +94,19 @@ func TestKillAllMembers(t *testing.T) {
 		}
 		inVirtualTime(t, func(t *testing.T) {
 			c := emptyCluster(t)
-			c.nodes = membersOf(dir, often)
+			c.nodes = membersOf(dir, frequentSnapshots)
 			for _, n := range c.nodes {
 				c.start(n)
 			}
-			storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, round)) // all before it is applied then
+			storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, round)) // ensures that all earlier entries are applied
 			want := storetest.ServicesOf(t, c.leader())
-			c.agree(want)
-			saved, there := want[storetest.Key], map[naming.Addr]bool{}
+			c.awaitState(want)
+			saved, present := want[storetest.Key], map[naming.Addr]bool{}
 			for _, in := range saved.Instances {
-				there[in.Addr()] = true
+				present[in.Addr()] = true
 			}
 			for n := range acknowledged {
-				if addr := storetest.Instance(storetest.Key, n).Addr; !there[addr] || saved.Overlays[addr] == nil {
+				if addr := storetest.Instance(storetest.Key, n).Addr; !present[addr] || saved.Overlays[addr] == nil {
 					t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, n, len(acknowledged))
 				}
 			}
@@ -119,7 +121,7 @@ func TestKillAllMembers(t *testing.T) {
 	}
 }
 
-// How long writes are refused when the leader dies, with the time-outs of production.
+// How long writes fail after the leader dies, with production timeouts.
 func BenchmarkLeaderDies(b *testing.B) {
 	c := emptyCluster(b).overTCP().bootstrap(3, func(o *Options) { o.Heartbeat = time.Second })
 	storetest.MustCommit(b, c.follower(), storetest.Instance(storetest.Key, 0))
@@ -133,13 +135,13 @@ func BenchmarkLeaderDies(b *testing.B) {
 		longest = max(longest, time.Since(begin))
 		b.StopTimer()
 		c.start(leader)
-		proctest.Eventually(b, patience, "caught up", leader.CaughtUp)
+		proctest.Eventually(b, waitTimeout, "caught up", leader.CaughtUp)
 		b.StartTimer()
 	}
 	b.ReportMetric(longest.Seconds(), "s-longest")
 }
 
-// Commits on a member that follows, in a cluster of three on one disk.
+// Commits on a follower, in a cluster of three on one disk.
 func BenchmarkRaftCommit(b *testing.B) {
 	for _, callers := range []int{1, 64, 512} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {

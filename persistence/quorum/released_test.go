@@ -21,7 +21,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// Homes of released members open. test/proctest/released/README.md says what they have.
+// Home directories of released members can be opened. test/proctest/released/README.md describes
+// them.
 func TestReleasedMembers(t *testing.T) {
 	for fixture, want := range map[string]int{"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34, "04ea347-cluster": 11} {
 		t.Run(fixture, func(t *testing.T) {
@@ -34,7 +35,7 @@ func TestReleasedMembers(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				r, err := Open(Options{Dir: dir, Stream: deafStream{l}})
+				r, err := Open(Options{Dir: dir, Stream: listenOnly{l}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -49,14 +50,14 @@ func TestReleasedMembers(t *testing.T) {
 	}
 }
 
-// deafStream reaches nobody.
-type deafStream struct{ net.Listener }
+// listenOnly is a stream that cannot dial.
+type listenOnly struct{ net.Listener }
 
-func (deafStream) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
-	return nil, errors.New("nobody is to be called")
+func (listenOnly) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
+	return nil, errors.New("dialing is disabled")
 }
 
-// A snapshot of a later release is neither moved aside nor made anew.
+// A snapshot of a later release is neither moved aside nor replaced.
 func TestNewerSnapshot(t *testing.T) {
 	dir := filepath.Join(proctest.Unpack(t, "new-cluster"), "37848", "data")
 	snapshots, err := raft.NewFileSnapshotStore(filepath.Join(dir, machine.SnapshotDir), 1, io.Discard)
@@ -68,28 +69,28 @@ func TestNewerSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := append([]byte("nactor-snapshot\n"), 2)
-	if _, err := sink.Write(append(text, "12345678 of another make"...)); err != nil {
+	header := append([]byte("nactor-snapshot\n"), 2)
+	if _, err := sink.Write(append(header, "12345678 of another make"...)); err != nil {
 		t.Fatal(err)
 	}
 	if err := sink.Close(); err != nil {
 		t.Fatal(err)
 	}
-	before := tree256(t, dir)
+	before := hashTree(t, dir)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, err := Open(Options{Dir: dir, Stream: deafStream{l}}); !errors.Is(err, persistence.ErrNewer) {
+	if r, err := Open(Options{Dir: dir, Stream: listenOnly{l}}); !errors.Is(err, persistence.ErrNewer) {
 		t.Error(r, err)
 	}
-	if after := tree256(t, dir); after != before {
+	if after := hashTree(t, dir); after != before {
 		t.Errorf("files were changed:\n%s\n%s", before, after)
 	}
 }
 
-// tree256 returns the sums of all files below a directory.
-func tree256(t *testing.T, dir string) string {
+// hashTree returns the SHA-256 of each file below a directory.
+func hashTree(t *testing.T, dir string) string {
 	t.Helper()
 	var out strings.Builder
 	if err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

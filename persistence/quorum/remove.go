@@ -11,60 +11,60 @@ import (
 	"nactor/internal/naming"
 )
 
-// Remove takes a node out of the cluster. It may be called on any member and returns when
-// that one knows it. It is refused when of the members that would be left too few answer.
-// Errors: kinds [naming.KindInvalid] and [naming.KindUnavailable].
+// Remove removes a node from the cluster. It may be called on any member, and returns once that
+// member sees the change. It fails if too few of the remaining members respond. Errors have kind
+// [naming.KindInvalid] or [naming.KindUnavailable].
 func (r *Store) Remove(ctx context.Context, id string) error {
-	return r.changeMember(ctx, request(opRemove, id),
-		func(ctx context.Context, _ []byte) error { return r.removeHere(ctx, id) },
+	return r.changeMember(ctx, encodeRequest(opRemove, id),
+		func(ctx context.Context, _ []byte) error { return r.removeAsLeader(ctx, id) },
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
 
-func (r *Store) removeHere(ctx context.Context, id string) error {
+func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 	if r.raft.State() != raft.Leader {
 		return errNotLeader
 	}
 	if !r.isMember(raft.ServerID(id)) {
 		return nil
 	}
-	if err := r.enoughWithout(ctx, id); err != nil {
+	if err := r.checkQuorumWithout(ctx, id); err != nil {
 		return err
 	}
 	if id == r.id.Store {
 		// The next leader removes this node. If this one did and then died, the other of two could
 		// be left with the old configuration and no quorum.
-		r.resign()
+		r.transferLeadership()
 		return errNotLeader
 	}
 	return r.awaitMembers(ctx, func() { r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Patience) },
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
 
-// enoughWithout tells why a member cannot be spared.
-func (r *Store) enoughWithout(ctx context.Context, id string) error {
+// checkQuorumWithout returns an error if the cluster would have no quorum without a member.
+func (r *Store) checkQuorumWithout(ctx context.Context, id string) error {
 	rest := slices.DeleteFunc(r.Peers(), func(s Server) bool { return s.ID == id })
 	if len(rest) == 0 {
 		return naming.Invalid("node %s is the last member of the cluster and cannot be removed", id)
 	}
-	if n := r.answering(ctx, rest); n <= len(rest)/2 {
-		return naming.Unavailable("node %s is not removed: of the %d nodes that would be left %d respond, and %d are needed; if the quorum is lost permanently, see nactor recover --help", id, len(rest), n, len(rest)/2+1)
+	if n := r.countReachable(ctx, rest); n <= len(rest)/2 {
+		return naming.Unavailable("cannot remove node %s: of the %d nodes that would be left %d respond, and %d are needed; if the quorum is lost permanently, see nactor recover --help", id, len(rest), n, len(rest)/2+1)
 	}
 	return nil
 }
 
-// Spare tells why a member that is said to be dead should not be removed: it answers, or of
-// the others too few do. It changes nothing. Errors: kinds [naming.KindInvalid] and
-// [naming.KindUnavailable].
+// CheckRemovable returns an error if a supposedly dead member should not be removed, because it
+// responds or too few of the others do. It changes nothing. Errors have kind [naming.KindInvalid]
+// or [naming.KindUnavailable].
 func (r *Store) Spare(ctx context.Context, id string) error {
 	for _, m := range r.Peers() {
 		if m.ID == id && r.ping(ctx, m) == nil {
-			return naming.Invalid("node %s is not removed: it answers at %s; stop it first", id, m.Addr)
+			return naming.Invalid("cannot remove node %s: it responds at %s; stop it first", id, m.Addr)
 		}
 	}
-	return r.enoughWithout(ctx, id)
+	return r.checkQuorumWithout(ctx, id)
 }
 
-// ping asks a node whether it lives. Another one at its address does not answer for it.
+// ping checks that a node is alive. It fails if a different node is at its address.
 func (r *Store) ping(ctx context.Context, s Server) error {
 	if s.ID == r.id.Store {
 		return nil
@@ -74,15 +74,15 @@ func (r *Store) ping(ctx context.Context, s Server) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Patience/3)
 	defer cancel()
-	b, err := r.transport.Call(ctx, s.ID, s.Addr, request(opPing, s.ID))
+	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID))
 	if err != nil {
 		return err
 	}
-	return readAnswer(b)
+	return decodeResponse(b)
 }
 
-// answering returns how many of the servers live.
-func (r *Store) answering(ctx context.Context, servers []Server) int {
+// countReachable returns how many of the servers respond to a ping.
+func (r *Store) countReachable(ctx context.Context, servers []Server) int {
 	var n atomic.Int64
 	var all sync.WaitGroup
 	for _, s := range servers {

@@ -25,7 +25,7 @@ func TestLeaderIsRemovedByItsSuccessor(t *testing.T) {
 				continue
 			}
 			var removal raft.Log
-			proctest.Eventually(t, patience, "the removal is applied", func() bool {
+			proctest.Eventually(t, waitTimeout, "the removal is applied", func() bool {
 				return n.entry(n.Index(), &removal) == nil && removal.Type == raft.LogConfiguration
 			})
 			if removal.Term <= term || len(n.Peers()) != 1 {

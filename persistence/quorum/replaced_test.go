@@ -11,9 +11,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// An empty node at the address of a dead member does not vote and does not answer in that
-// one's name, also when it has been given the log; it is made a member once the other is
-// removed.
+// An empty node at a dead member's address neither votes nor responds to pings on that member's
+// behalf, even after it has received the log. It can be added once the dead member is removed.
 func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -26,27 +25,27 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 		c.addrs[dead.NodeID()] = fresh.addr
 		c.mu.Unlock()
 
-		asks := c.stranger(leader.NodeID())
+		sender := c.stranger(leader.NodeID())
 		at := raft.ServerAddress(fresh.addr)
 		vote := func() {
 			t.Helper()
 			term := leader.raft.CurrentTerm() + 1
-			answer := &raft.RequestVoteResponse{}
-			err := asks.RequestVote("", at, &raft.RequestVoteRequest{RPCHeader: asks.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, answer)
-			if err == nil || !strings.Contains(err.Error(), "no member") || answer.Granted {
-				t.Errorf("it votes: %v %v", answer, err)
+			resp := &raft.RequestVoteResponse{}
+			err := sender.RequestVote("", at, &raft.RequestVoteRequest{RPCHeader: sender.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, resp)
+			if err == nil || !strings.Contains(err.Error(), "not a member") || resp.Granted {
+				t.Errorf("it votes: %v %v", resp, err)
 			}
-			early := &raft.RequestPreVoteResponse{}
-			err = asks.RequestPreVote("", at, &raft.RequestPreVoteRequest{RPCHeader: asks.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, early)
-			if err == nil || !strings.Contains(err.Error(), "no member") || early.Granted {
-				t.Errorf("it votes: %v %v", early, err)
+			preResp := &raft.RequestPreVoteResponse{}
+			err = sender.RequestPreVote("", at, &raft.RequestPreVoteRequest{RPCHeader: sender.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, preResp)
+			if err == nil || !strings.Contains(err.Error(), "not a member") || preResp.Granted {
+				t.Errorf("it votes: %v %v", preResp, err)
 			}
 		}
 		vote()
-		proctest.Eventually(t, patience, "the leader sends it the log", fresh.HasState)
+		proctest.Eventually(t, waitTimeout, "the leader sends it the log", fresh.HasState)
 		vote()
 		if err := leader.ping(t.Context(), Server{dead.NodeID(), fresh.addr}); err == nil || !strings.Contains(err.Error(), fresh.NodeID()) {
-			t.Errorf("it answers for another: %v", err)
+			t.Errorf("it responds for another node: %v", err)
 		}
 		if err := leader.AddVoter(t.Context(), fresh.NodeID(), fresh.addr); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("two members at one address: %v", err)
@@ -61,17 +60,17 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		storetest.MustCommit(t, fresh, storetest.Instance(storetest.Key, 2))
-		c.agree(storetest.ServicesOf(t, leader))
+		c.awaitState(storetest.ServicesOf(t, leader))
 	})
 }
 
-func TestSpare(t *testing.T) {
+func TestCheckRemovable(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		leader, follower := c.leader(), c.follower()
-		if err := leader.Spare(t.Context(), follower.NodeID()); naming.KindOf(err) != naming.KindInvalid || !strings.Contains(err.Error(), "it answers") {
-			t.Errorf("one that lives: %v", err)
+		if err := leader.Spare(t.Context(), follower.NodeID()); naming.KindOf(err) != naming.KindInvalid || !strings.Contains(err.Error(), "it responds") {
+			t.Errorf("a live node: %v", err)
 		}
 		for _, n := range c.nodes {
 			if n != leader {

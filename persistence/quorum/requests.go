@@ -10,11 +10,11 @@ import (
 	"nactor/persistence/transport"
 )
 
-// What members ask each other beside raft's own messages: version 1, one byte; operation or status,
-// one byte; what belongs to it.
+// Besides raft's own messages, members exchange requests and responses. Each starts with the
+// version (one byte) and the operation or status (one byte).
 //
-// In requests: a command; length, id, length, address; length, id; length, id.
-// In answers: nothing, or a text for people.
+// A request continues with a command, or with the length-prefixed fields listed below. A response
+// continues with an error message, if any.
 const (
 	opApply    = 1 // a command
 	opAddVoter = 2 // id, address
@@ -30,10 +30,10 @@ const (
 	maxAddress     = 512
 )
 
-// errNotLeader: somebody else has to be asked.
-var errNotLeader = errors.New("the node that was asked is not the leader")
+// errNotLeader means that the request must be sent to another node.
+var errNotLeader = errors.New("the node that received the request is not the leader")
 
-func request(op byte, fields ...string) []byte {
+func encodeRequest(op byte, fields ...string) []byte {
 	b := []byte{forwardVersion, op}
 	for _, f := range fields {
 		b = entries.AppendBytes(b, []byte(f))
@@ -41,65 +41,65 @@ func request(op byte, fields ...string) []byte {
 	return b
 }
 
-func answer(err error) []byte {
-	status, text := byte(statusOK), ""
+func encodeResponse(err error) []byte {
+	status, msg := byte(statusOK), ""
 	switch {
 	case err == nil:
 	case errors.Is(err, errNotLeader):
 		status = statusNotLeader
 	case naming.KindOf(err) == naming.KindInvalid:
-		status, text = statusInvalid, err.Error()
+		status, msg = statusInvalid, err.Error()
 	default:
-		status, text = statusUnavailable, err.Error()
+		status, msg = statusUnavailable, err.Error()
 	}
-	return append([]byte{forwardVersion, status}, text[:min(len(text), transport.MaxAnswer-2)]...)
+	return append([]byte{forwardVersion, status}, msg[:min(len(msg), transport.MaxAnswer-2)]...)
 }
 
-// readAnswer is the inverse of answer. Errors: errNotLeader; of kind
-// [naming.KindInvalid] and [naming.KindUnavailable], the other node's.
-func readAnswer(b []byte) error {
+// decodeResponse is the inverse of encodeResponse. It returns errNotLeader, or the remote node's
+// error with kind [naming.KindInvalid] or [naming.KindUnavailable].
+func decodeResponse(b []byte) error {
 	if len(b) < 2 || b[0] != forwardVersion {
-		return fmt.Errorf("the answer of another member cannot be read: it has %d bytes", len(b))
+		return fmt.Errorf("malformed response of %d bytes from another member", len(b))
 	}
-	switch text := string(b[2:]); b[1] {
+	switch msg := string(b[2:]); b[1] {
 	case statusOK:
 		return nil
 	case statusNotLeader:
 		return errNotLeader
 	case statusInvalid:
-		return naming.Invalid("%s", text)
+		return naming.Invalid("%s", msg)
 	default:
-		return naming.Unavailable("%s", text)
+		return naming.Unavailable("%s", msg)
 	}
 }
 
-// Serve answers a request that another member's [transport.Forwarder] was given. It takes as long as
-// ctx and this node live at most.
+// Serve handles a request from another member's [transport.Forwarder]. It returns at the latest
+// when ctx ends or this node stops.
 func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 	if len(body) < 2 || body[0] != forwardVersion {
-		return answer(naming.Invalid("a request of another version: upgrade the older node"))
+		return encodeResponse(naming.Invalid("unsupported request version: upgrade the older node"))
 	}
 	rest := entries.Reader{Rest: body[2:]}
 	switch body[1] {
 	case opApply:
-		return answer(r.applyHere(ctx, body[2:]))
+		return encodeResponse(r.applyAsLeader(ctx, body[2:]))
 	case opAddVoter:
 		id, address := string(rest.Bytes(entries.MaxNodeID)), string(rest.Bytes(maxAddress))
 		if rest.Err != nil {
-			return answer(naming.Invalid("a request that cannot be read: %w", rest.Err))
+			return encodeResponse(naming.Invalid("malformed request: %w", rest.Err))
 		}
-		return answer(r.addVoterHere(ctx, id, address))
+		return encodeResponse(r.addVoterAsLeader(ctx, id, address))
 	case opRemove:
 		id := string(rest.Bytes(entries.MaxNodeID))
 		if rest.Err != nil {
-			return answer(naming.Invalid("a request that cannot be read: %w", rest.Err))
+			return encodeResponse(naming.Invalid("malformed request: %w", rest.Err))
 		}
-		return answer(r.removeHere(ctx, id))
+		return encodeResponse(r.removeAsLeader(ctx, id))
 	case opPing:
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
-			return answer(naming.Unavailable("another node, %s, is at that address", r.id.Store))
+			return encodeResponse(naming.Unavailable("another node, %s, is at that address", r.id.Store))
 		}
-		return answer(nil)
+		return encodeResponse(nil)
 	}
-	return answer(naming.Invalid("an operation %d that this version does not know", body[1]))
+	return encodeResponse(naming.Invalid("unknown operation %d", body[1]))
 }

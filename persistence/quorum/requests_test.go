@@ -8,16 +8,16 @@ import (
 	"nactor/internal/naming"
 )
 
-func TestAnswers(t *testing.T) {
+func TestResponseRoundTrip(t *testing.T) {
 	for _, err := range []error{nil, errNotLeader, naming.Invalid("a"), naming.Unavailable("b"), errors.New(strings.Repeat("c", 10000))} {
-		got := readAnswer(answer(err))
+		got := decodeResponse(encodeResponse(err))
 		if (got == nil) != (err == nil) || naming.KindOf(err) == naming.KindInvalid != (naming.KindOf(got) == naming.KindInvalid) || errors.Is(err, errNotLeader) != errors.Is(got, errNotLeader) {
 			t.Errorf("%v became %v", err, got)
 		}
 	}
 	for _, b := range [][]byte{nil, {1}, {9, 0}} {
-		if readAnswer(b) == nil {
-			t.Errorf("%v is no answer", b)
+		if decodeResponse(b) == nil {
+			t.Errorf("%v was accepted as a response", b)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// simNet connects simulated nodes. What is cut off answers nobody.
+// simNet connects simulated nodes. An isolated node responds to no one.
 type simNet struct {
 	mu    sync.Mutex
 	nodes map[string]*simNode
@@ -29,18 +29,18 @@ type simNode struct {
 	trans *raft.InmemTransport
 	dir   string
 
-	mu   sync.Mutex
-	told map[naming.Addr]string // what it was told of instances: asked, unasked, restored
+	mu       sync.Mutex
+	reported map[naming.Addr]string // how each instance was reported: awaited, unsolicited or restored
 }
 
-// heard returns what a node was told of an instance.
-func (n *simNode) heard(a naming.Addr) string {
+// reportFor returns how OnApply or OnRestore reported an instance.
+func (n *simNode) reportFor(a naming.Addr) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.told[a]
+	return n.reported[a]
 }
 
-// simForwarder is a node's way to the others.
+// simForwarder sends a node's requests over a simNet.
 type simForwarder struct {
 	net  *simNet
 	from string
@@ -52,7 +52,7 @@ func (f simForwarder) Call(ctx context.Context, _, address string, request []byt
 	f.net.mu.Unlock()
 	if to == nil || cut {
 		<-ctx.Done() // packets vanish
-		return nil, errors.New("no answer")
+		return nil, errors.New("no response")
 	}
 	return to.Serve(ctx, request), nil
 }
@@ -94,26 +94,26 @@ func (n *simNet) follower() (name string, node *simNode) {
 	return name, n.nodes[name]
 }
 
-// startSim starts three nodes that are one cluster.
+// startSim starts a cluster of three nodes.
 func startSim(t *testing.T, root string) *simNet {
 	net := &simNet{nodes: map[string]*simNode{}, cut: map[string]bool{}}
 	var servers []Server
 	for _, name := range []string{"a", "b", "c"} {
 		_, trans := raft.NewInmemTransport(raft.ServerAddress(name))
 		stable := raft.NewInmemStore()
-		n := &simNode{trans: trans, dir: filepath.Join(root, name), told: map[naming.Addr]string{}}
+		n := &simNode{trans: trans, dir: filepath.Join(root, name), reported: map[naming.Addr]string{}}
 		n.sim = Simulation{trans, simForwarder{net, name}, stable, stable, raft.NewInmemSnapshotStore()}
 		var err error
 		if n.Store, err = Open(Options{
 			Dir: n.dir, Simulation: &n.sim, SnapshotEntries: 20, TrailingEntries: 5,
-			OnApply: func(records []naming.Record, unasked bool) {
+			OnApply: func(records []naming.Record, unsolicited bool) {
 				n.mu.Lock()
 				defer n.mu.Unlock()
 				for _, r := range records {
-					if unasked {
-						n.told[r.Addr] += "unasked"
+					if unsolicited {
+						n.reported[r.Addr] += "unasked"
 					} else {
-						n.told[r.Addr] += "asked"
+						n.reported[r.Addr] += "asked"
 					}
 				}
 			},
@@ -123,8 +123,8 @@ func startSim(t *testing.T, root string) *simNet {
 				for _, k := range keys {
 					saved, _ := n.Saved(k)
 					for _, in := range saved.Instances {
-						if n.told[in.Addr()] == "" {
-							n.told[in.Addr()] = "restored"
+						if n.reported[in.Addr()] == "" {
+							n.reported[in.Addr()] = "restored"
 						}
 					}
 				}
@@ -153,9 +153,9 @@ func (n *simNet) close(t *testing.T) {
 	}
 }
 
-// A write that its caller gave up is applied when the node comes back. Nobody waits for it then: it
-// is told of as unasked, or this node's lists would never show it.
-func TestLateWriteIsToldOf(t *testing.T) {
+// A write that timed out is applied when the node is reachable again. No caller is waiting then, so
+// it must be reported as unsolicited, or this node's instance lists would never include it.
+func TestLateWriteIsReported(t *testing.T) {
 	root := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		net := startSim(t, root)
@@ -175,33 +175,34 @@ func TestLateWriteIsToldOf(t *testing.T) {
 				if n == by {
 					want = "asked"
 				}
-				if got := n.heard(r.Addr); got != want {
-					t.Errorf("node %s was told of %v: %q, want %q", name, r.Addr, got, want)
+				if got := n.reportFor(r.Addr); got != want {
+					t.Errorf("node %s reported %v: %q, want %q", name, r.Addr, got, want)
 				}
 			}
 		}
-		asked, late := storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2)
-		storetest.MustCommit(t, follower, asked)
-		expect(asked, follower)
+		awaited, late := storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2)
+		storetest.MustCommit(t, follower, awaited)
+		expect(awaited, follower)
 
-		// The log does not reach the node any more, but the leader hears what it asks for.
+		// Replication no longer reaches the node, but its requests still reach the leader.
 		name := string(follower.trans.LocalAddr())
 		net.isolate(name, true)
 		net.mu.Lock()
 		net.cut[name] = false
 		net.mu.Unlock()
 		if err := storetest.Commit(follower, late); naming.KindOf(err) != naming.KindUnavailable {
-			t.Fatalf("the write was not given up: %v", err)
+			t.Fatalf("the write did not time out: %v", err)
 		}
-		if got := leader.heard(late.Addr) + follower.heard(late.Addr); got != "unasked" {
-			t.Fatalf("the leader and the node were told %q", got)
+		if got := leader.reportFor(late.Addr) + follower.reportFor(late.Addr); got != "unasked" {
+			t.Fatalf("the leader and the node reported %q", got)
 		}
 		net.isolate(name, false)
 		expect(late, nil)
 	})
 }
 
-// A node that has what it heard of first has not caught up if much was written while it waited for that.
+// A node that reaches the first commit index it saw has not caught up if much was written in the
+// meantime.
 func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
 	root := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -209,9 +210,9 @@ func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
 		defer net.close(t)
 		leader := net.leader()
 		name, node := net.follower()
-		write := func(i int) { // of which the node only hears
+		write := func(i int) { // the node learns only the commit index
 			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, i))
-			node.hearCommit(leader.Index())
+			node.recordLeaderCommit(leader.Index())
 		}
 		for i := 1; i <= 3; i++ {
 			net.isolate(name, true)
@@ -222,7 +223,7 @@ func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
 			net.isolate(name, false)
 			time.Sleep(3 * time.Second)
 		}
-		// Where writes never pause, a node always lacks the last ones.
+		// Under continuous writes, a node always lacks the last ones.
 		net.isolate(name, true)
 		write(0)
 		if !node.CaughtUp() {
@@ -231,8 +232,8 @@ func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
 	})
 }
 
-// Either the caller gives a write up, or it gets the results; never both, and never neither.
-func TestGivingUpWhileResultsCome(t *testing.T) {
+// The caller either cancels a write or gets its results: never both, and never neither.
+func TestCancelRacesWithResults(t *testing.T) {
 	var w waiter
 	for n := uint64(1); n <= 5000; n++ {
 		results := w.expect(n)
@@ -247,14 +248,14 @@ func TestGivingUpWhileResultsCome(t *testing.T) {
 		if w.claim(n + 1) {
 			t.Fatal("somebody waits for another write")
 		}
-		gaveUp := w.giveUp()
+		gaveUp := w.cancel()
 		if gaveUp == <-claimed {
 			t.Fatalf("write %d: given up and claimed are both %v", n, gaveUp)
 		}
 		if !gaveUp {
 			<-results
 		}
-		if w.claim(n) || w.giveUp() {
+		if w.claim(n) || w.cancel() {
 			t.Fatalf("write %d is still waited for", n)
 		}
 	}
@@ -271,7 +272,7 @@ func TestLeaderIsCutOff(t *testing.T) {
 		var writers sync.WaitGroup
 		var mu sync.Mutex
 		acknowledged := map[naming.Addr]bool{}
-		refused, written := 0, 0
+		rejected, written := 0, 0
 		for _, n := range net.nodes {
 			writers.Go(func() {
 				for {
@@ -282,17 +283,17 @@ func TestLeaderIsCutOff(t *testing.T) {
 					begin := time.Now()
 					err := storetest.Commit(n, r)
 					if d := time.Since(begin); d > 3100*time.Millisecond {
-						t.Errorf("an answer after %v", d)
+						t.Errorf("a result after %v", d)
 					}
 					mu.Lock()
 					switch {
 					case err == nil:
 						acknowledged[r.Addr] = true
-						if n.heard(r.Addr) == "" {
-							t.Errorf("the writer of %v was told before this node's readers", r.Addr)
+						if n.reportFor(r.Addr) == "" {
+							t.Errorf("the writer of %v was notified before this node's readers", r.Addr)
 						}
 					case naming.KindOf(err) == naming.KindUnavailable:
-						refused++
+						rejected++
 					default:
 						t.Error(err)
 					}
@@ -312,10 +313,10 @@ func TestLeaderIsCutOff(t *testing.T) {
 			net.isolate(name, true)
 			time.Sleep(10 * time.Second)
 			if net.leader() == old {
-				t.Error("who is cut off leads")
+				t.Error("the isolated node is the leader")
 			}
 			if old.IsLeader() {
-				t.Error("who is cut off believes that it leads")
+				t.Error("the isolated node believes that it is the leader")
 			}
 			net.isolate(name, false)
 		}
@@ -329,14 +330,14 @@ func TestLeaderIsCutOff(t *testing.T) {
 				want = got
 			}
 			if !reflect.DeepEqual(got, want) {
-				t.Error("nodes hold different things")
+				t.Error("replicas differ")
 			}
 			if !n.CaughtUp() {
 				t.Error("not caught up")
 			}
 			for _, in := range got[storetest.Key].Instances {
-				if n.heard(in.Addr()) == "" {
-					t.Errorf("%v was applied without a word", in.Addr())
+				if n.reportFor(in.Addr()) == "" {
+					t.Errorf("%v was applied without a callback", in.Addr())
 				}
 			}
 		}
@@ -349,8 +350,8 @@ func TestLeaderIsCutOff(t *testing.T) {
 				t.Errorf("%v was acknowledged and is lost", a)
 			}
 		}
-		t.Logf("%d acknowledged, %d refused", len(acknowledged), refused)
-		if len(acknowledged) < 500 || refused == 0 {
+		t.Logf("%d acknowledged, %d rejected", len(acknowledged), rejected)
+		if len(acknowledged) < 500 || rejected == 0 {
 			t.Error("too few")
 		}
 	})
@@ -371,7 +372,7 @@ func TestReplicationResumesWithoutBackoff(t *testing.T) {
 			time.Sleep(outage)
 			net.isolate(name, false)
 			time.Sleep(time.Second)
-			if follower.heard(missed.Addr) == "" {
+			if follower.reportFor(missed.Addr) == "" {
 				t.Errorf("a write is missing 1 s after an outage of %v", outage)
 			}
 		}

@@ -8,22 +8,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Status is the state of a [Store], for people and metrics.
+// Status is the state of a [Store], for operators and metrics.
 type Status struct {
 	State        string // Follower, Candidate, Leader or Shutdown
 	Term         uint64
 	LastIndex    uint64        // of the log
-	CommitIndex  uint64        // what a majority has
-	AppliedIndex uint64        // the last entry that changed this node's copy
-	LastContact  time.Duration // since the leader's last word; 0 on the leader, negative: never
-	Leader       Server        // zero: not known
+	CommitIndex  uint64        // the last entry that a quorum has
+	AppliedIndex uint64        // the last entry that changed this replica
+	LastContact  time.Duration // since the leader's last message; 0 on the leader, negative if never
+	Leader       Server        // zero if unknown
 	Peers        []Server
 	CaughtUp     bool
 	LogBytes     int64 // written to the log since the process started
-	Err          error // why this node takes part no more, or nil
+	Err          error // the fatal error that stopped this node, or nil
 }
 
-// Status returns the present state.
+// Status returns the current state.
 func (r *Store) Status() Status {
 	s := Status{
 		State: r.raft.State().String(), Term: r.raft.CurrentTerm(), LastIndex: r.raft.LastIndex(),
@@ -45,73 +45,74 @@ func (r *Store) Status() Status {
 	return s
 }
 
-// hearCommit takes note of what a leader says is committed.
-func (r *Store) hearCommit(index uint64) {
+// recordLeaderCommit records the commit index that a leader reported.
+func (r *Store) recordLeaderCommit(index uint64) {
 	r.catchUp.committed.Store(index)
-	r.behind.heard.Store(index)
+	r.lag.latest.Store(index)
 }
 
-// missed takes note of what this node had no room for.
-func (r *Store) missed(index uint64) {
-	r.behind.heard.Store(index)
+// recordMissed records that this node had no disk space for the entries up to index.
+func (r *Store) recordMissed(index uint64) {
+	r.lag.latest.Store(index)
 	r.opt.OnMissed()
 }
 
-// behind measures for how long a node lacks something.
-type behind struct {
-	heard atomic.Uint64 // the newest index that others have
+// lagTracker measures how long this node has been lagging.
+type lagTracker struct {
+	latest atomic.Uint64 // the highest index that other nodes are known to have
 
 	mu    sync.Mutex
-	index uint64 // that was not here yet
+	index uint64 // the index that this node is waiting for
 	since time.Time
 }
 
-// Behind returns for how long this node has known of a change that it does not have. It has to be asked now and then: the
-// time counts from the first question.
+// Behind returns how long this node has known of a change that it has not applied. It must be
+// polled: the time counts from the first call that sees the lag.
 func (r *Store) Behind() time.Duration {
-	b := &r.behind
+	b := &r.lag
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	// What it had no room for may have been lost with the leader: then others have less than that now.
-	heard := b.heard.Load()
+	// Entries that this node had no space for may have been lost with the old leader, so the latest
+	// index can go down.
+	latest := b.latest.Load()
 	if r.IsLeader() {
-		heard = r.raft.CommitIndex()
+		latest = r.raft.CommitIndex()
 	}
-	if r.has(min(b.index, heard)) {
-		b.index, b.since = heard, time.Now()
-		if r.has(b.index) {
+	if r.hasApplied(min(b.index, latest)) {
+		b.index, b.since = latest, time.Now()
+		if r.hasApplied(b.index) {
 			return 0
 		}
 	}
 	return time.Since(b.since)
 }
 
-// has tells whether this node has applied what was committed up to index.
-func (r *Store) has(index uint64) bool {
-	return r.raft.CommitIndex() >= index && r.machine.AppliedIndex() >= r.lastChange(index)
+// hasApplied reports whether this node has applied all entries up to index.
+func (r *Store) hasApplied(index uint64) bool {
+	return r.raft.CommitIndex() >= index && r.machine.AppliedIndex() >= r.lastFSMEntry(index)
 }
 
-// catchUp is how far a node is with what was written while it was away. It goes in rounds: each one ends when the
-// node has what was committed when the round began.
+// catchUp tracks how far a node has caught up with the writes that it missed while it was down. It
+// works in rounds: each ends when the node has applied what was committed when the round began.
 type catchUp struct {
-	committed atomic.Uint64 // as a leader has said last
+	committed atomic.Uint64 // the last commit index that a leader reported
 
 	mu     sync.Mutex
-	target uint64 // of the round under way; 0: there is none
-	rounds int    // that have ended
+	target uint64 // of the current round; 0 between rounds
+	rounds int    // completed rounds
 }
 
-// catchUpRounds is how many rounds there are. The first takes up to 10 s, for raft seldom tries a member that was
-// away; the second brings what was written in that time, and the third leaves little. To go on until nothing is
-// left would never end where writes do not pause.
+// catchUpRounds is the number of rounds. The first takes up to 10 s, because raft backs off from a
+// member that was down; the second brings what was written in that time, and the third leaves
+// little. Continuing until nothing is left would never end under continuous writes.
 const catchUpRounds = 3
 
-// CaughtUp tells whether this node has applied what was committed when its last round of catching up began.
-// It has to be asked now and then: a question begins the next round. Once true it stays so.
+// CaughtUp reports whether this node has completed its last round of catching up. It must be
+// polled, because each round is started by a call. Once true, it stays true.
 func (r *Store) CaughtUp() bool {
 	c := &r.catchUp
 	if c.committed.Load() == 0 && r.raft.State() == raft.Leader {
-		r.hearCommit(r.raft.LastIndex()) // all that is in the log now is committed with this term's first entry
+		r.recordLeaderCommit(r.raft.LastIndex()) // the whole log commits with this term's first entry
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,7 +120,7 @@ func (r *Store) CaughtUp() bool {
 		if c.target == 0 {
 			c.target = c.committed.Load()
 		}
-		if c.target == 0 || !r.has(c.target) {
+		if c.target == 0 || !r.hasApplied(c.target) {
 			return false
 		}
 		c.target = 0
@@ -127,7 +128,7 @@ func (r *Store) CaughtUp() bool {
 	return true
 }
 
-// entry reads the log without ever blocking.
+// entry reads a log entry. Unlike GetLog, it does not halt on errors.
 func (r *Store) entry(index uint64, e *raft.Log) error {
 	if r.log != nil {
 		return r.log.Entry(index, e)
@@ -135,9 +136,9 @@ func (r *Store) entry(index uint64, e *raft.Log) error {
 	return r.logs.GetLog(index, e)
 }
 
-// lastChange returns the last entry up to index that the machine is given: raft keeps
-// others for itself. 0: what it was is in a snapshot, and applied.
-func (r *Store) lastChange(index uint64) uint64 {
+// lastFSMEntry returns the last entry up to index that raft passes to the state machine; raft
+// handles other types itself. It returns 0 if that entry is in a snapshot, and so already applied.
+func (r *Store) lastFSMEntry(index uint64) uint64 {
 	first, err := r.logs.FirstIndex()
 	if err != nil || first == 0 {
 		return 0
@@ -154,5 +155,5 @@ func (r *Store) lastChange(index uint64) uint64 {
 	return 0
 }
 
-// Index returns the place in the log of the last entry that changed this node's copy.
+// Index returns the index of the last log entry that changed this replica.
 func (r *Store) Index() uint64 { return r.machine.AppliedIndex() }

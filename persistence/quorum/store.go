@@ -1,4 +1,4 @@
-// Package quorum is the store that the members of a cluster keep together, by raft.
+// Package quorum is the store of a cluster, replicated with raft.
 package quorum
 
 import (
@@ -32,63 +32,65 @@ import (
 
 // Options configure a [Store].
 type Options struct {
-	Dir     string       // made if it is missing
+	Dir     string       // created if missing
 	Logger  *slog.Logger // naming-raft.log
-	MinFree int64        // bytes of free space below which writes are refused; 0: 16 MiB
-	// Fatal is called once when a write or fsync has failed, on a goroutine of raft: the
-	// process must end. It must not block and not call Close.
+	MinFree int64        // free bytes below which writes are rejected; default 16 MiB
+	// Fatal is called once, on one of raft's goroutines, when a write or fsync has failed. The
+	// process must then exit. Fatal must not block or call Close.
 	Fatal func(error)
 
-	// Stream carries messages between members, and is closed by Close. Its address is what
-	// the others connect to.
+	// Stream carries messages between members, and is closed by Close. Other members connect to its
+	// address.
 	Stream raft.StreamLayer
-	// AddressOf returns where a member is now, "host:port", and false when that is not
-	// known: then the address counts with which it became a member. A node that it knows may
-	// speak to this one before this one has heard that it is a member. It must not block.
-	// nil: nothing is known.
+	// AddressOf, if set, returns a node's current raft address ("host:port"). If it returns false,
+	// the address in the raft configuration is used. Messages from a node that it knows are
+	// accepted even before this node's log lists it as a member. It must not block.
 	AddressOf func(id string) (string, bool)
-	// Apart returns why this node and another one must not speak to each other, nil if they may. It must not
-	// block. nil: all may.
+	// CheckPeer, if set, returns an error if this node must not communicate with another one. It
+	// must not block.
 	Apart func(id string) error
 
-	// OnApply is called with what each command wrote about services, in the log's order, after
-	// this node has it and before whoever waits for the command is told. unasked: nobody on this
-	// node waits. It runs on the goroutine that applies entries and must not block; it may be
-	// called before OpenRaft returns.
-	OnApply func(records []naming.Record, unasked bool)
-	// OnRestore is called in its place after a snapshot, with all services there are or were.
+	// OnApply is called with the service records of each command, in log order, after this node has
+	// applied the command and before its callbacks run. unsolicited is true if no caller on this
+	// node is waiting for the command. OnApply runs on the goroutine that applies entries and must
+	// not block. It may be called before Open returns.
+	OnApply func(records []naming.Record, unsolicited bool)
+	// OnRestore is called instead of OnApply after a snapshot is restored, with all services of the
+	// old and the new state.
 	OnRestore func(keys []naming.Key)
-	// OnMissed is called when this node had no room for what others have or are about to have. It must not block.
+	// OnMissed is called when this node had no disk space for entries or a snapshot from the
+	// leader. It must not block.
 	OnMissed func()
-	// OnLeader is called with the leader's id, "" when it is not known, after it changed:
-	// one call at a time, the newest only. It may block others of its kind and nothing else.
+	// OnLeader is called after the leader has changed, with its id, or "" if it is unknown. Calls
+	// are serialized and may skip intermediate leaders. If it blocks, it delays only later calls.
 	OnLeader func(id string)
 
-	// Heartbeat is how long a follower waits for the leader before it asks for an election,
-	// 0: 1 s; Lease how long a leader stays one without a majority, 0: half of it. They have to be
-	// equal on all members: one that waits less would win every election, also with a full disk.
+	// Heartbeat is how long a follower waits for the leader before it starts an election (default 1
+	// s). Lease is how long a leader stays one without contact to a quorum (default half of
+	// Heartbeat). They must be equal on all members: one with a shorter timeout would win every
+	// election, even with a full disk.
 	Heartbeat, Lease time.Duration
-	// Patience is how long a write waits for a leader and a majority, 0: 3 s.
+	// Timeout is how long a write waits for a leader and a quorum (default 3 s).
 	Patience time.Duration
-	// SnapshotEntries and SnapshotBytes of the log lead to a snapshot, after which
-	// TrailingEntries are kept for members that lag behind: fewer, if they take more than a
-	// third of SnapshotBytes. 0: 8192, 32 MiB, 1024.
+	// A snapshot is taken when the log reaches SnapshotEntries (default 8192) or SnapshotBytes
+	// (default 32 MiB). TrailingEntries (default 1024) are then kept for lagging members, or fewer
+	// if they take more than a third of SnapshotBytes.
 	SnapshotEntries, TrailingEntries uint64
 	SnapshotBytes                    int64
 
-	// OpenFile and FreeSpace replace the operating system's in tests. nil: its own.
+	// OpenFile and FreeSpace, if set, replace the operating system's functions in tests.
 	OpenFile  func(name string, flag int, perm os.FileMode) (*os.File, error)
 	FreeSpace func(dir string) (int64, error)
 
-	// Simulation replaces files and sockets. The database stays a file, without fsync. nil:
-	// none of it.
+	// Simulation, if set, replaces the network and raft's files. The database stays a file, without
+	// fsync.
 	Simulation *Simulation
 }
 
-// Simulation is what a [Store] runs on in a test with virtual time. All fields are needed;
-// the stores outlive Close, as a disk does.
+// Simulation is what a [Store] runs on in a test with virtual time. All fields are required. The
+// stores outlive Close, as a disk does.
 type Simulation struct {
-	Transport raft.Transport // also [raft.WithPreVote]; closed by Close if it is a [raft.WithClose]
+	Transport raft.Transport // must be a [raft.WithPreVote]; Close closes it if it is a [raft.WithClose]
 	Forwarder transport.Forwarder
 	Logs      raft.LogStore
 	Stable    raft.StableStore
@@ -141,48 +143,48 @@ func setDefault[T comparable](v *T, value T) {
 	}
 }
 
-// Store is a [persistence.Store] that the members of a cluster keep together: a write is acknowledged
-// when a majority has it on disk and this node has applied it. Any member takes writes. It
-// is this node's copy that is read. Safe for concurrent use.
+// Store is a [persistence.Store] that is replicated with raft. A write is acknowledged once a
+// quorum has it on disk and this node has applied it. Any member accepts writes. Reads use the
+// local replica. It is safe for concurrent use.
 type Store struct {
 	opt       Options
 	id        *file.Identity
-	dir       *os.File // locked as long as the store is open
+	dir       *os.File // locked while the store is open
 	machine   *machine.Machine
-	log       *raftlog.Log // nil: the simulation's
+	log       *raftlog.Log // nil in a simulation
 	logs      raft.LogStore
 	transport *transport.Transport
 	raft      *raft.Raft
 
-	jobs   chan raftJob
-	mu     sync.RWMutex // guards closed against a Commit that is sending
-	closed bool
-	wrote  chan struct{} // closed when the writer has ended
-	ended  chan struct{} // closed by Close, when all is
+	jobs       chan raftJob
+	mu         sync.RWMutex // keeps Close from closing jobs during a send
+	closed     bool
+	writerDone chan struct{} // closed when the writer has exited
+	stopped    chan struct{} // closed when Close has finished
 
-	life     context.Context // of everything that asks others
-	stop     context.CancelFunc
+	ctx      context.Context // canceled by Close
+	cancel   context.CancelFunc
 	routines sync.WaitGroup
-	calls    sync.WaitGroup // asks of others under way
+	calls    sync.WaitGroup // requests to other members in flight
 	closeErr error
 
-	start, number uint64 // of the newest command; number is the writer's
-	waiter        waiter
-	commits       commits
-	visible       visible
+	start, seq uint64 // origin of the latest command; only the writer uses seq
+	waiter     waiter
+	commits    commitWaiters
+	visible    visible
 
 	*records.DocumentLog
-	followers followers
+	watchers watchers
 	records.ConfigFollowers
-	catchUp  catchUp
-	behind   behind
-	contact  atomic.Pointer[time.Time] // when the leader last responded
-	abstains atomic.Bool               // from elections, until a torn log is repaired
-	failure  atomic.Pointer[error]
-	broken   chan struct{} // closed with failure
-	compact  wake.Signal
-	nudge    wake.Signal
-	handover wake.Signal
+	catchUp        catchUp
+	lag            lagTracker
+	lastContact    atomic.Pointer[time.Time] // when the leader last responded
+	abstains       atomic.Bool               // from elections, until a torn log is repaired
+	failure        atomic.Pointer[error]
+	failed         chan struct{} // closed when failure is set
+	compact        wake.Signal
+	commitAdvanced wake.Signal
+	diskFull       wake.Signal
 	leadership
 }
 
@@ -192,174 +194,175 @@ var (
 	_ records.Log       = (*Store)(nil)
 )
 
-// Open opens this node's part of a cluster's store in o.Dir, or makes one in a
-// directory that has none. It refuses as that of a server on its own does, and with [persistence.ErrMode] a database that a
-// server on its own has filled. What is new knows no members: it waits until it is made one
-// ([Store.Bootstrap] here, or [Store.AddVoter] on a member).
+// Open opens this node's replica in o.Dir, or creates one if there is none. It fails for the same
+// reasons as the standalone store, and with [persistence.ErrMode] if the database has a standalone
+// server's data. A new replica knows no members, and waits for [Store.Bootstrap] on this node or
+// [Store.AddVoter] on a member.
 func Open(o Options) (*Store, error) {
 	o.setDefaults()
 	if (o.Stream == nil) == (o.Simulation == nil) {
-		return nil, errors.New("open the store: it takes either a stream or a simulation")
+		return nil, errors.New("open the store: exactly one of Stream and Simulation must be set")
 	}
 	if err := file.MakeDir(o.Dir); err != nil {
-		return nil, fmt.Errorf("make the data directory: %w", err)
+		return nil, fmt.Errorf("create the data directory: %w", err)
 	}
 	r := &Store{
-		opt: o, jobs: make(chan raftJob, entries.MaxBatches), wrote: make(chan struct{}), ended: make(chan struct{}),
-		broken: make(chan struct{}), compact: wake.New(), nudge: wake.New(), handover: wake.New(),
+		opt: o, jobs: make(chan raftJob, entries.MaxBatches), writerDone: make(chan struct{}), stopped: make(chan struct{}),
+		failed: make(chan struct{}), compact: wake.New(), commitAdvanced: wake.New(), diskFull: wake.New(),
 	}
 	r.DocumentLog = records.NewDocuments(r)
-	r.followers.signal = wake.New()
-	r.life, r.stop = context.WithCancel(context.Background())
+	r.watchers.signal = wake.New()
+	r.ctx, r.cancel = context.WithCancel(context.Background())
 	if err := r.open(); err != nil {
-		r.stop()
+		r.cancel()
 		return nil, errors.Join(err, r.closeFiles())
 	}
 	r.startRoutines()
 	return r, nil
 }
 
-// adviseMember says what can be done about a refusal of one of a member's files.
-func adviseMember(err error, path, dir string) error {
+// withAdvice adds the path and recovery advice to an error from opening one of a member's files.
+func withAdvice(err error, path, dir string) error {
 	if errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) {
-		err = fmt.Errorf("%w; if the other members of the cluster are well, start this one with --replace-node: it moves %s aside and joins them again as a new node; otherwise run nactor recover on it, or restore it from a backup", err, dir)
+		err = fmt.Errorf("%w; if the other cluster members are healthy, start this one with --replace-node, which moves %s aside and rejoins as a new node; otherwise run nactor recover on it, or restore it from a backup", err, dir)
 	}
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// open reads what is on disk, and makes raft of it.
+// open opens and verifies the files, and starts raft on them.
 func (r *Store) open() (err error) {
 	dir := r.opt.Dir
 	database := filepath.Join(dir, file.DatabaseFile)
-	named := func(path string, err error) error {
+	wrap := func(path string, err error) error {
 		if err != nil {
-			return adviseMember(err, path, dir)
+			return withAdvice(err, path, dir)
 		}
 		return nil
 	}
 	if r.dir, err = file.LockDir(dir); err != nil {
-		return named(database, err)
+		return wrap(database, err)
 	}
 	if r.id, err = file.OpenIdentity(dir, r.opt.Logger); err != nil {
-		return named(database, err)
+		return wrap(database, err)
 	}
 	sim := r.opt.Simulation
 	o := machine.Options{
-		Dir: dir, ID: r.id, OpenFile: r.opt.OpenFile, NoSync: sim != nil, Fatal: r.fail, Changed: r.applied, Logger: r.opt.Logger,
+		Dir: dir, ID: r.id, OpenFile: r.opt.OpenFile, NoSync: sim != nil, Fatal: r.fail, Changed: r.onApplied, Logger: r.opt.Logger,
 	}
 	if r.machine, err = machine.Open(o); err != nil {
-		return named(database, err)
+		return wrap(database, err)
 	}
 	r.visible.advance(r.machine.AppliedIndex())
-	if err := r.machine.View(r.refuseStandalone); err != nil {
-		return named(database, err)
+	if err := r.machine.View(r.rejectStandalone); err != nil {
+		return wrap(database, err)
 	}
 	logger := newRaftLogger(r.opt.Logger)
 	var stable raft.StableStore
 	var snapshots raft.SnapshotStore
 	if sim != nil {
 		r.logs, stable, snapshots = sim.Logs, sim.Stable, sim.Snapshots
-		r.transport, err = transport.Wrap(sim.Transport, sim.Forwarder, r.node(logger))
+		r.transport, err = transport.Wrap(sim.Transport, sim.Forwarder, r.transportNode(logger))
 	} else {
 		if r.log, err = raftlog.Open(dir, r.id, r.opt.OpenFile, r.fail); err != nil {
-			return named(filepath.Join(dir, raftlog.File), err)
+			return wrap(filepath.Join(dir, raftlog.File), err)
 		}
 		if err := r.abstainIfTorn(); err != nil {
-			return named(filepath.Join(dir, raftlog.File), err)
+			return wrap(filepath.Join(dir, raftlog.File), err)
 		}
 		r.logs, stable = r.log, r.log
 		if snapshots, err = r.machine.OpenSnapshots(logger); err != nil {
-			return named(filepath.Join(dir, machine.SnapshotDir), err)
+			return wrap(filepath.Join(dir, machine.SnapshotDir), err)
 		}
-		r.transport, err = transport.Open(r.opt.Stream, r.node(logger), logger)
+		r.transport, err = transport.Open(r.opt.Stream, r.transportNode(logger), logger)
 	}
 	if err != nil {
 		return err
 	}
 	restore, err := r.machine.Settle(r.logs, snapshots, r.transport)
 	if err != nil {
-		return named(filepath.Join(dir, raftlog.File), err)
+		return wrap(filepath.Join(dir, raftlog.File), err)
 	}
 	if r.start, err = nextStart(stable); err != nil {
-		return named(filepath.Join(dir, raftlog.File), err)
+		return wrap(filepath.Join(dir, raftlog.File), err)
 	}
-	return r.makeRaft(logger, stable, snapshots, restore)
+	return r.startRaft(logger, stable, snapshots, restore)
 }
 
-// snapshotInterval is how often the length of the log is looked at; its bytes are at each write.
+// snapshotInterval is how often raft checks the number of log entries. The size in bytes is checked
+// on each write.
 const snapshotInterval = 20 * time.Second
 
-// node is this node for those it talks to.
-func (r *Store) node(logger *raftLogger) transport.Node {
+// transportNode returns the callbacks that the transport needs.
+func (r *Store) transportNode(logger *raftLogger) transport.Node {
 	return transport.Node{
-		Member: r.mayspeak, Term: r.term, Leads: r.leads, Space: r.space, Contact: r.hearCommit, Missed: r.missed, Heard: r.heardFrom, Warn: logger.warn,
+		Member: r.acceptsMessagesFrom, Term: r.term, Leads: r.leads, Space: r.checkSpace, Contact: r.recordLeaderCommit, Missed: r.recordMissed, Heard: r.recordContact, Warn: logger.warn,
 		Votes:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
 		Abstains:  r.Abstains,
 		AddressOf: func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
 		Apart:     func(id raft.ServerID) error { return r.opt.Apart(string(id)) },
-		Answer:    func(request []byte) []byte { return r.Serve(r.life, request) },
+		Answer:    func(request []byte) []byte { return r.Serve(r.ctx, request) },
 	}
 }
 
-func (r *Store) makeRaft(logger *raftLogger, stable raft.StableStore, snapshots raft.SnapshotStore, restore bool) error {
+func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots raft.SnapshotStore, restore bool) error {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(r.id.Store)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = r.opt.Heartbeat, r.opt.Heartbeat, r.opt.Lease
 	c.SnapshotThreshold, c.TrailingLogs = r.opt.SnapshotEntries, r.opt.TrailingEntries
 	c.SnapshotInterval = snapshotInterval
 	c.MaxAppendEntries = 32
-	c.ShutdownOnRemove = false // it may be added again, and can say what happened
+	c.ShutdownOnRemove = false // a removed node may be added again, and can report its state
 	c.NoLegacyTelemetry = true
 	c.NoSnapshotRestoreOnStart = !restore
 	c.Logger = logger
-	made, err := raft.NewRaft(c, r.machine, r.logs, stable, snapshots, r.transport)
+	node, err := raft.NewRaft(c, r.machine, r.logs, stable, snapshots, r.transport)
 	if err != nil {
 		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, err)
 	}
-	r.raft = made
-	r.ready.Store(made)
+	r.raft = node
+	r.ready.Store(node)
 	return nil
 }
 
 func (r *Store) startRoutines() {
 	r.transport.Start()
-	go r.write()
+	go r.runWriter()
 	r.routines.Go(r.observe)
-	r.contact.Store(new(time.Now()))
+	r.lastContact.Store(new(time.Now()))
 	r.routines.Go(r.pingLeader)
 	r.routines.Go(r.replaceCrashedLeader)
-	r.routines.Go(r.tellFollowers)
+	r.routines.Go(r.notifyWatchers)
 	r.routines.Go(r.compactLog)
-	r.routines.Go(r.nudgeMembers)
-	r.routines.Go(r.handOver)
+	r.routines.Go(r.broadcastCommit)
+	r.routines.Go(r.stepDownWhenDiskFull)
 	r.routines.Go(r.awaitRepair)
 }
 
-// refuseStandalone refuses what a server on its own has written: the other members do not
-// have it.
-func (r *Store) refuseStandalone(tx *bbolt.Tx) error {
-	books, err := file.OpenLedger(tx)
+// rejectStandalone rejects a database with a standalone server's data, which the other members do
+// not have.
+func (r *Store) rejectStandalone(tx *bbolt.Tx) error {
+	ledger, err := file.OpenLedger(tx)
 	if err != nil {
 		return err
 	}
-	if !r.id.Member && books.Count > 0 && tx.Bucket(file.BucketSettings).Get(file.KeyApplied) == nil {
-		return fmt.Errorf("%w: it holds %d records of a server on its own, which the other members of the cluster would not have; start the server in standalone mode, or run nactor recover on its home to make it the first node of a new cluster", persistence.ErrMode, books.Count)
+	if !r.id.Member && ledger.Count > 0 && tx.Bucket(file.BucketSettings).Get(file.KeyApplied) == nil {
+		return fmt.Errorf("%w: it holds %d records of a standalone server, which the other members of the cluster would not have; start the server in standalone mode, or run nactor recover on its home to make it the first node of a new cluster", persistence.ErrMode, ledger.Count)
 	}
 	return nil
 }
 
 var keyStart = []byte("nactor-start")
 
-// nextStart counts the starts of this node.
+// nextStart increments and returns this node's start count.
 func nextStart(stable raft.StableStore) (uint64, error) {
 	n, err := stable.GetUint64(keyStart)
-	if err != nil && err.Error() != "not found" { // as raft's own store for tests says
+	if err != nil && err.Error() != "not found" { // returned by raft's in-memory store
 		return 0, err
 	}
 	return n + 1, stable.SetUint64(keyStart, n+1)
 }
 
-// fail ends this node's part: it must neither write nor lead.
+// fail takes this node out of service after a fatal error: it must neither write nor lead.
 func (r *Store) fail(err error) {
 	if !r.failure.CompareAndSwap(nil, &err) {
 		return
@@ -367,8 +370,8 @@ func (r *Store) fail(err error) {
 	if r.transport != nil {
 		r.transport.Cut()
 	}
-	close(r.broken)
-	r.opt.Logger.Error("the store failed and takes no more writes", "err", err)
+	close(r.failed)
+	r.opt.Logger.Error("the store failed and accepts no more writes", "err", err)
 	r.opt.Fatal(err)
 }
 
@@ -381,7 +384,7 @@ func (r *Store) Services() iter.Seq2[naming.Saved, error] {
 func (r *Store) Saved(key naming.Key) (naming.Saved, bool) {
 	s, ok, err := records.ReadSaved(r.machine.View, key)
 	if err != nil {
-		r.opt.Logger.Error("a service cannot be read", "service", key, "file", r.path(), "err", err)
+		r.opt.Logger.Error("cannot read a service from the store", "service", key, "file", r.path(), "err", err)
 	}
 	return s, ok
 }
@@ -391,10 +394,10 @@ func (r *Store) path() string { return filepath.Join(r.opt.Dir, file.DatabaseFil
 // NodeID implements [persistence.Store]. It is this node's id in the cluster.
 func (r *Store) NodeID() string { return r.id.Store }
 
-// Settings reads the settings. onChange is called with the switches that came into force,
-// one call at a time, whichever node changed them; it must not change settings.
+// Settings reads the settings. onChange is called with the new switches, one call at a time,
+// whichever node changed them. It must not change settings.
 func (r *Store) Settings(onChange ...func(*naming.Switches)) (*records.Settings, error) {
-	s, err := records.NewSettings(r, r.followers.add, onChange)
+	s, err := records.NewSettings(r, r.watchers.add, onChange)
 	if err != nil {
 		return nil, fmt.Errorf("read the settings from %s: %w", r.path(), err)
 	}
@@ -404,16 +407,16 @@ func (r *Store) Settings(onChange ...func(*naming.Switches)) (*records.Settings,
 // View implements [records.Log].
 func (r *Store) View(f func(*bbolt.Tx) error) error { return r.machine.View(f) }
 
-// space says why as many bytes more have no room on the disk.
-func (r *Store) space(need int64) error {
+// checkSpace returns an error if the disk has no room for need more bytes.
+func (r *Store) checkSpace(need int64) error {
 	return file.Room(r.opt.Dir, r.opt.FreeSpace, max(need, 0)+r.opt.MinFree)
 }
 
 // Writable implements [persistence.Store].
-func (r *Store) Writable() error { return r.space(0) }
+func (r *Store) Writable() error { return r.checkSpace(0) }
 
-// Close implements [persistence.Store]. What was accepted is written if that is possible within
-// Patience, and a leader hands over to another member first.
+// Close implements [persistence.Store]. Accepted batches are written if that is possible within
+// Options.Timeout, and a leader transfers leadership before it stops.
 func (r *Store) Close() error {
 	r.mu.Lock()
 	first := !r.closed
@@ -423,21 +426,21 @@ func (r *Store) Close() error {
 	}
 	r.mu.Unlock()
 	if !first {
-		<-r.ended
+		<-r.stopped
 		return nil
 	}
-	defer close(r.ended)
-	hurry := time.AfterFunc(r.opt.Patience, r.stop)
-	<-r.wrote
-	hurry.Stop()
-	r.resign()
-	r.stop()
+	defer close(r.stopped)
+	deadline := time.AfterFunc(r.opt.Patience, r.cancel)
+	<-r.writerDone
+	deadline.Stop()
+	r.transferLeadership()
+	r.cancel()
 	r.routines.Wait()
 	r.closeErr = r.closeFiles()
 	return r.closeErr
 }
 
-// closeFiles ends raft and closes what is open. Parts may be missing.
+// closeFiles shuts down raft and closes whatever is open. It also handles a partially opened store.
 func (r *Store) closeFiles() error {
 	var errs []error
 	if r.log != nil {
@@ -464,5 +467,5 @@ func (r *Store) closeFiles() error {
 	return errors.Join(errs...)
 }
 
-// Configurations returns the configurations in the store.
+// Configurations returns the config store.
 func (r *Store) Configurations() configs.Store { return records.NewConfigurations(r) }

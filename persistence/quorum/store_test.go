@@ -21,7 +21,7 @@ type testCluster struct {
 	listen func() (stream, error)
 	nodes  []*testNode
 	mu     sync.Mutex
-	addrs  map[string]string // where nodes are now
+	addrs  map[string]string // current addresses by node id
 }
 
 type testNode struct {
@@ -40,18 +40,18 @@ func (c *testCluster) addressOf(id string) (string, bool) {
 	return a, ok
 }
 
-// emptyCluster returns a cluster without nodes, on a network in memory.
+// emptyCluster returns a cluster without nodes, on an in-memory network.
 func emptyCluster(t testing.TB) *testCluster {
 	return &testCluster{t: t, listen: newMemNetwork().listen, addrs: map[string]string{}}
 }
 
-// newTestCluster starts n nodes that are one cluster.
+// newTestCluster starts a cluster of n nodes.
 func newTestCluster(t testing.TB, n int, options func(*Options)) *testCluster {
 	t.Helper()
 	return emptyCluster(t).bootstrap(n, options)
 }
 
-// overTCP puts the nodes that start from now on on loopback.
+// overTCP makes nodes that start from now on use loopback TCP.
 func (c *testCluster) overTCP() *testCluster {
 	c.listen = listenTCP
 	return c
@@ -101,11 +101,11 @@ func (c *testCluster) tryStart(n *testNode) error {
 	}
 	n.addr = l.Addr().String()
 	o := Options{Dir: n.dir, Stream: l, AddressOf: c.addressOf, Heartbeat: 300 * time.Millisecond,
-		OnApply: func(records []naming.Record, unasked bool) {
+		OnApply: func(records []naming.Record, unsolicited bool) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			for _, r := range records {
-				if unasked {
+				if unsolicited {
 					n.applied = append(n.applied, r.Key)
 				}
 			}
@@ -129,13 +129,13 @@ func (c *testCluster) tryStart(n *testNode) error {
 	return nil
 }
 
-// patience is how long a cluster may take to do what a test waits for.
-const patience = 20 * time.Second
+// waitTimeout is how long a test waits for the cluster.
+const waitTimeout = 20 * time.Second
 
 func (c *testCluster) leader() *testNode {
 	c.t.Helper()
 	var leader *testNode
-	proctest.Eventually(c.t, patience, "a leader", func() bool {
+	proctest.Eventually(c.t, waitTimeout, "a leader", func() bool {
 		for _, n := range c.nodes {
 			if !n.isClosed() && n.IsLeader() && n.VerifyLeader() == nil {
 				leader = n
@@ -149,19 +149,19 @@ func (c *testCluster) leader() *testNode {
 
 func (n *testNode) isClosed() bool {
 	select {
-	case <-n.ended:
+	case <-n.stopped:
 		return true
 	default:
 		return false
 	}
 }
 
-// agree waits until all nodes hold what want says.
-func (c *testCluster) agree(want map[naming.Key]naming.Saved) {
+// awaitState waits until all running nodes have the wanted state.
+func (c *testCluster) awaitState(want map[naming.Key]naming.Saved) {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		if !n.isClosed() {
-			proctest.Eventually(c.t, patience, "all nodes hold the same", func() bool { return reflect.DeepEqual(storetest.ServicesOf(c.t, n), want) })
+			proctest.Eventually(c.t, waitTimeout, "all nodes hold the same", func() bool { return reflect.DeepEqual(storetest.ServicesOf(c.t, n), want) })
 		}
 	}
 }
@@ -178,12 +178,12 @@ func TestAnyNodeTakesWrites(t *testing.T) {
 				t.Errorf("node %d does not see its own write: %+v", i, s)
 			}
 		}
-		c.agree(storetest.ServicesOf(t, c.nodes[2]))
+		c.awaitState(storetest.ServicesOf(t, c.nodes[2]))
 		for _, n := range c.nodes {
-			proctest.Eventually(t, patience, "caught up", n.CaughtUp)
+			proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
 			n.mu.Lock()
 			if len(n.applied) == 0 || n.applied[0] != storetest.Key {
-				t.Errorf("told of %v, want of the two writes of others", n.applied)
+				t.Errorf("reported %v, want the two writes of other nodes", n.applied)
 			}
 			n.mu.Unlock()
 		}

@@ -15,7 +15,7 @@ func (r *Store) abstainIfTorn() error {
 	r.opt.Logger.Warn("the last write to the raft log was torn, probably by a power cut: this node does not vote until it has caught up with a leader", "dir", r.opt.Dir)
 	r.abstains.Store(true)
 	r.machine.ExpectShortLog()
-	_, err = nextStart(r.log) // the lost write may have been this counter's
+	_, err = nextStart(r.log) // the lost write may have been to this counter
 	return err
 }
 
@@ -29,22 +29,22 @@ func (r *Store) awaitRepair() {
 	for r.Abstains() {
 		select {
 		case <-t.C:
-		case <-r.life.Done():
+		case <-r.ctx.Done():
 			return
 		}
 		if !r.CaughtUp() || !r.hasEntryOfTerm() {
 			continue
 		}
 		if r.log.Repaired() != nil {
-			return // the store has failed, and has logged why
+			return // the store has failed and logged the error
 		}
 		r.abstains.Store(false)
 		r.opt.Logger.Info("the raft log is repaired: this node votes again")
 	}
 }
 
-// hasEntryOfTerm reports whether the log reaches into the current term. Only then does it have all
-// that earlier leaders committed: a new leader's commit index may still be behind that.
+// hasEntryOfTerm reports whether the log has an entry of the current term. Only then does it have
+// everything that earlier leaders committed: a new leader's commit index may still be lower.
 func (r *Store) hasEntryOfTerm() bool {
 	stats, term := r.raft.Stats(), strconv.FormatUint(r.raft.CurrentTerm(), 10)
 	return stats["last_log_term"] == term || stats["last_snapshot_term"] == term

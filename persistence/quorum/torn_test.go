@@ -51,11 +51,11 @@ func TestTornLogAbstainsUntilRepaired(t *testing.T) {
 		c.start(torn)
 		c.start(lagging)
 		vote := func(from, to *testNode) error {
-			ask := &raft.RequestVoteRequest{
+			req := &raft.RequestVoteRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from.NodeID()), Addr: []byte(from.NodeID())},
 				Term:      1000, LastLogIndex: 1000, LastLogTerm: 1000,
 			}
-			return from.transport.RequestVote(raft.ServerID(to.NodeID()), raft.ServerAddress(to.addr), ask, new(raft.RequestVoteResponse))
+			return from.transport.RequestVote(raft.ServerID(to.NodeID()), raft.ServerAddress(to.addr), req, new(raft.RequestVoteResponse))
 		}
 		for _, err := range []error{vote(lagging, torn), vote(torn, lagging)} {
 			if err == nil || !strings.Contains(err.Error(), "stays out of elections") {
@@ -64,8 +64,8 @@ func TestTornLogAbstainsUntilRepaired(t *testing.T) {
 		}
 
 		c.start(leader)
-		proctest.Eventually(t, patience, "the log is repaired", func() bool { return !torn.Abstains() })
-		c.agree(want)
+		proctest.Eventually(t, waitTimeout, "the log is repaired", func() bool { return !torn.Abstains() })
+		c.awaitState(want)
 		if c.leader() == torn {
 			lagging.crash(t)
 		} else {
@@ -76,8 +76,8 @@ func TestTornLogAbstainsUntilRepaired(t *testing.T) {
 	})
 }
 
-// The only member has nobody to ask. It keeps what its database has, and later writes are not
-// mistaken for entries that it has applied.
+// The only member has no leader to repair its log. It keeps what its database has, and later writes
+// are not mistaken for entries that it has already applied.
 func TestTornLogOfTheOnlyMember(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {

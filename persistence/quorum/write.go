@@ -18,24 +18,24 @@ import (
 	"nactor/persistence/records"
 )
 
-// maxCost is how many bytes a group of batches may cost on the disk.
+// maxCost limits the estimated disk space of a group of batches, in bytes.
 const maxCost = 8 << 20
 
-// raftJob is one batch on its way to the log, encoded.
+// raftJob is an encoded batch that is queued for replication.
 type raftJob struct {
 	encoded []byte
-	cost    int64 // on the disk
+	cost    int64 // estimated disk space
 	done    func(error)
 }
 
-// waiter is who waits for a command of this process to be applied here.
+// waiter is where the writer waits for its command to be applied locally.
 type waiter struct {
 	mu     sync.Mutex
-	number uint64 // 0: nobody
+	number uint64 // sequence number of the awaited command, or 0
 	out    chan []error
 }
 
-// expect returns a channel that gets the results of a command.
+// expect returns a channel that receives the results of a command.
 func (w *waiter) expect(number uint64) <-chan []error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -43,7 +43,8 @@ func (w *waiter) expect(number uint64) <-chan []error {
 	return w.out
 }
 
-// claim reports whether somebody waits for a command. The results must be delivered then.
+// claim reports whether the writer is waiting for a command. If so, the caller must deliver the
+// results.
 func (w *waiter) claim(number uint64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -54,8 +55,9 @@ func (w *waiter) claim(number uint64) bool {
 	return claimed
 }
 
-// giveUp ends the waiting. It reports false when the results are about to come.
-func (w *waiter) giveUp() bool {
+// cancel stops waiting. It returns false if the results were already claimed and are about to
+// arrive.
+func (w *waiter) cancel() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	waited := w.number != 0
@@ -63,22 +65,23 @@ func (w *waiter) giveUp() bool {
 	return waited
 }
 
-// commits tells who appended commands of any node to the log when they are applied.
-type commits struct {
+// commitWaiters notifies the leader's request handlers when the commands that they appended, on
+// behalf of any node, are applied.
+type commitWaiters struct {
 	mu   sync.Mutex
 	out  map[entries.Origin][]chan struct{}
 	last map[string]appended // by node
 }
 
-// appended is a command in the log, and the term of the leader that put it there.
+// appended is a command in the log, with the term in which it was appended.
 type appended struct {
 	origin entries.Origin
 	term   uint64
 }
 
-// begin tells whether a command has to be appended to the log: who asks twice while the
-// same leader leads has it there already.
-func (c *commits) begin(o entries.Origin, term uint64) bool {
+// shouldAppend records a command and reports whether it must be appended to the log. A retry within
+// the same term is already there.
+func (c *commitWaiters) shouldAppend(o entries.Origin, term uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last == nil {
@@ -91,7 +94,7 @@ func (c *commits) begin(o entries.Origin, term uint64) bool {
 	return true
 }
 
-func (c *commits) expect(o entries.Origin) chan struct{} {
+func (c *commitWaiters) expect(o entries.Origin) chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.out == nil {
@@ -102,7 +105,7 @@ func (c *commits) expect(o entries.Origin) chan struct{} {
 	return out
 }
 
-func (c *commits) forget(o entries.Origin, out chan struct{}) {
+func (c *commitWaiters) cancel(o entries.Origin, out chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.out[o] = slices.DeleteFunc(c.out[o], func(other chan struct{}) bool { return other == out }); len(c.out[o]) == 0 {
@@ -110,7 +113,7 @@ func (c *commits) forget(o entries.Origin, out chan struct{}) {
 	}
 }
 
-func (c *commits) deliver(o entries.Origin) {
+func (c *commitWaiters) deliver(o entries.Origin) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, out := range c.out[o] {
@@ -143,7 +146,7 @@ func (r *Store) Revisions() ([]naming.Record, error) { return records.Revisions(
 
 // Submit implements [records.Log].
 func (r *Store) Submit(b file.Batch, done func(error)) {
-	// Here, since all nodes apply the same bytes.
+	// Merge unknown fields before replication, since all nodes must apply the same bytes.
 	if err := r.View(func(tx *bbolt.Tx) error { return records.KeepUnknown(tx, b.Changes) }); err != nil {
 		done(err)
 		return
@@ -168,17 +171,17 @@ func (r *Store) enqueue(j raftJob) error {
 	case r.jobs <- j:
 		return nil
 	default:
-		return naming.Unavailable("the cluster does not keep up: %d writes are waiting on this node; try again later", entries.MaxBatches)
+		return naming.Unavailable("the cluster cannot keep up: %d writes are waiting on this node; try again later", entries.MaxBatches)
 	}
 }
 
-// write is the writer: it takes all that waits, makes one command of it, and answers when
-// this node has applied it. The next group gathers meanwhile. One command at a time keeps
-// the order, whoever leads.
-func (r *Store) write() {
-	defer close(r.wrote)
+// runWriter takes all queued batches, replicates them as one command, and runs their callbacks once
+// this node has applied it. The next group accumulates meanwhile. Having only one command in flight
+// preserves the order across leader changes.
+func (r *Store) runWriter() {
+	defer close(r.writerDone)
 	for first := range r.jobs {
-		group, cost := r.gather(first)
+		group, cost := r.collectGroup(first)
 		results, err := r.replicate(group, cost)
 		for i, j := range group {
 			if err == nil {
@@ -190,7 +193,7 @@ func (r *Store) write() {
 	}
 }
 
-func (r *Store) gather(first raftJob) (group []raftJob, cost int64) {
+func (r *Store) collectGroup(first raftJob) (group []raftJob, cost int64) {
 	group, cost = []raftJob{first}, first.cost
 	for size := len(first.encoded); size < entries.GroupSize && cost < maxCost && len(group) < entries.MaxBatches; {
 		select {
@@ -206,81 +209,81 @@ func (r *Store) gather(first raftJob) (group []raftJob, cost int64) {
 	return group, cost
 }
 
-// replicate brings a group into the log, and returns what became of each batch.
+// replicate commits a group to the log, and returns the result of each batch.
 func (r *Store) replicate(group []raftJob, cost int64) ([]error, error) {
 	if err := r.failure.Load(); err != nil {
 		return nil, *err
 	}
-	// Refused before any disk is full: here it has to be applied in any case.
-	if err := r.space(2 * max(cost-maxCost, 0)); err != nil {
+	// Check the local disk first: once committed, the command must be applied on this node too.
+	if err := r.checkSpace(2 * max(cost-maxCost, 0)); err != nil {
 		return nil, err
 	}
-	r.number++
+	r.seq++
 	encoded := make([][]byte, len(group))
 	for i, j := range group {
 		encoded[i] = j.encoded
 	}
-	body := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: r.id.Store, Start: r.start, Number: r.number}, encoded)
-	results := r.waiter.expect(r.number)
-	ctx, cancel := context.WithTimeout(r.life, r.opt.Patience)
+	body := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: r.id.Store, Start: r.start, Number: r.seq}, encoded)
+	results := r.waiter.expect(r.seq)
+	ctx, cancel := context.WithTimeout(r.ctx, r.opt.Patience)
 	defer cancel()
 
 	var last error
 	for {
 		changed := r.leader.Next()
-		attempt, end := context.WithCancel(ctx)
-		asked := make(chan error, 1)
-		r.calls.Go(func() { asked <- r.ask(attempt, body, r.applyHere) })
-		again := time.NewTimer(retryAfter)
-		again.Stop()
+		attempt, cancelAttempt := context.WithCancel(ctx)
+		result := make(chan error, 1)
+		r.calls.Go(func() { result <- r.callLeader(attempt, body, r.applyAsLeader) })
+		retry := time.NewTimer(retryInterval)
+		retry.Stop()
 		for waiting := true; waiting; {
 			select {
 			case out := <-results:
-				end()
+				cancelAttempt()
 				if len(out) != len(group) {
-					return nil, fmt.Errorf("the store answered for %d of %d writes", len(out), len(group))
+					return nil, fmt.Errorf("the store returned %d results for %d writes", len(out), len(group))
 				}
 				return out, nil
-			case err := <-asked:
-				if naming.KindOf(err) == naming.KindInvalid && r.waiter.giveUp() {
-					end()
+			case err := <-result:
+				if naming.KindOf(err) == naming.KindInvalid && r.waiter.cancel() {
+					cancelAttempt()
 					return nil, err
 				}
 				if last = err; err != nil {
-					again.Reset(retryAfter)
-				} // else it is committed, and will be applied here
-			case <-again.C:
+					retry.Reset(retryInterval)
+				} // otherwise it is committed, and will be applied locally
+			case <-retry.C:
 				waiting = false
 			case <-changed:
 				waiting = false
-			case <-r.broken:
-				end()
+			case <-r.failed:
+				cancelAttempt()
 				return nil, *r.failure.Load()
 			case <-ctx.Done():
-				end()
-				again.Stop()
-				if r.waiter.giveUp() {
-					return nil, r.unavailable(last)
+				cancelAttempt()
+				retry.Stop()
+				if r.waiter.cancel() {
+					return nil, r.timeoutError(last)
 				}
 				return <-results, nil
 			}
 		}
-		again.Stop()
-		end()
+		retry.Stop()
+		cancelAttempt()
 	}
 }
 
-// retryAfter is how long a refusal is waited out when no other leader turns up.
-const retryAfter = 50 * time.Millisecond
+// retryInterval is the delay before a failed request is retried, unless the leader changes first.
+const retryInterval = 50 * time.Millisecond
 
-// ask has the leader do something: here, when that is this node, or by sending body.
-func (r *Store) ask(ctx context.Context, body []byte, here func(context.Context, []byte) error) error {
+// callLeader sends a request to the leader, or calls local if this node is the leader.
+func (r *Store) callLeader(ctx context.Context, body []byte, local func(context.Context, []byte) error) error {
 	leader, ok := r.Leader()
 	switch {
 	case !ok:
 		return errNoLeader
 	case leader.ID == r.id.Store:
-		return here(ctx, body[2:])
+		return local(ctx, body[2:])
 	case leader.Addr == "":
 		return fmt.Errorf("the address of the leader %s is not known", leader.ID)
 	}
@@ -288,20 +291,20 @@ func (r *Store) ask(ctx context.Context, body []byte, here func(context.Context,
 	if err != nil {
 		return err
 	}
-	return readAnswer(b)
+	return decodeResponse(b)
 }
 
 var errNoLeader = errors.New("there is no leader")
 
-// applyHere appends a command to the log, if this node is the leader, and waits until it is
-// committed and applied.
-func (r *Store) applyHere(ctx context.Context, data []byte) error {
+// applyAsLeader appends a command to the log and waits until it is committed and applied. It fails
+// if this node is not the leader.
+func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	c, err := entries.Decode(data)
 	if err == nil {
 		err = c.Validate()
 	}
 	if err != nil || len(data) > entries.MaxSize {
-		return naming.Invalid("a command that cannot be read: %w", err)
+		return naming.Invalid("malformed command: %w", err)
 	}
 	if !r.isMember(raft.ServerID(c.Origin.Node)) {
 		return naming.Unavailable("node %s is not a member of the cluster", c.Origin.Node)
@@ -309,23 +312,23 @@ func (r *Store) applyHere(ctx context.Context, data []byte) error {
 	if r.raft.State() != raft.Leader {
 		return errNotLeader
 	}
-	if err := r.space(int64(len(data))); err != nil {
-		r.handover.Send() // others may have room
+	if err := r.checkSpace(int64(len(data))); err != nil {
+		r.diskFull.Send() // another member may have space
 		return err
 	}
-	// Not raft's future: one that is under way when raft ends may never answer.
+	// Do not use raft's future, which may never complete if raft shuts down while it is pending.
 	out := r.commits.expect(c.Origin)
-	defer r.commits.forget(c.Origin, out)
+	defer r.commits.cancel(c.Origin, out)
 	if done, err := r.isApplied(c.Origin); done || err != nil {
 		return err
 	}
-	changed, patience := r.leader.Next(), time.NewTimer(r.opt.Patience)
-	defer patience.Stop()
-	if term := r.raft.CurrentTerm(); r.commits.begin(c.Origin, term) {
-		begun := time.Now()
+	changed, timeout := r.leader.Next(), time.NewTimer(r.opt.Patience)
+	defer timeout.Stop()
+	if term := r.raft.CurrentTerm(); r.commits.shouldAppend(c.Origin, term) {
+		start := time.Now()
 		r.raft.Apply(data, r.opt.Patience)
-		if time.Since(begun) >= r.opt.Patience { // raft did not take it
-			r.commits.begin(c.Origin, 0)
+		if time.Since(start) >= r.opt.Patience { // raft did not accept it, so let a retry append it
+			r.commits.shouldAppend(c.Origin, 0)
 		}
 	}
 	for {
@@ -337,87 +340,87 @@ func (r *Store) applyHere(ctx context.Context, data []byte) error {
 			return nil
 		case <-changed:
 			changed = r.leader.Next()
-		case <-patience.C:
-			return naming.Unavailable("no majority of the cluster answered within %v", r.opt.Patience)
-		case <-r.broken:
+		case <-timeout.C:
+			return naming.Unavailable("no quorum of the cluster responded within %v", r.opt.Patience)
+		case <-r.failed:
 			return *r.failure.Load()
 		case <-ctx.Done():
-			return naming.Unavailable("the write was given up: %w", ctx.Err())
+			return naming.Unavailable("the write was canceled: %w", ctx.Err())
 		}
 	}
 }
 
-// isApplied tells whether this node has a command already.
+// isApplied reports whether this node has already applied a command.
 func (r *Store) isApplied(c entries.Origin) (bool, error) {
 	last, err := r.machine.LastOf(c.Node)
 	return err == nil && !c.After(last.Origin), err
 }
 
-// unavailable says why a write found no majority in time.
-func (r *Store) unavailable(last error) error {
-	const may = "it may still take effect; try again later"
+// timeoutError explains why a write was not committed in time.
+func (r *Store) timeoutError(last error) error {
+	const advice = "it may still take effect; try again later"
 	members := r.Peers()
 	switch {
-	case r.life.Err() != nil:
+	case r.ctx.Err() != nil:
 		return file.ErrClosed()
 	case len(members) == 0:
 		return naming.Unavailable("this node is not a member of a cluster yet; try again when it is")
 	case !r.isMember(raft.ServerID(r.id.Store)):
-		return naming.Unavailable("this node is no member of the cluster any more")
+		return naming.Unavailable("this node is no longer a member of the cluster")
 	}
 	seen := 1
 	for _, m := range members {
-		if m.ID != r.id.Store && r.hasSeen(m.ID) {
+		if m.ID != r.id.Store && r.recentlySeen(m.ID) {
 			seen++
 		}
 	}
 	if seen <= len(members)/2 {
-		return naming.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s", seen, len(members), len(members)/2+1, may)
+		return naming.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s", seen, len(members), len(members)/2+1, advice)
 	}
 	if last == nil {
-		return naming.Unavailable("the write was not applied within %v; %s", r.opt.Patience, may)
+		return naming.Unavailable("the write was not applied within %v; %s", r.opt.Patience, advice)
 	}
-	return naming.Unavailable("no leader took the write within %v: %w; %s", r.opt.Patience, last, may)
+	return naming.Unavailable("no leader accepted the write within %v: %w; %s", r.opt.Patience, last, advice)
 }
 
-// applied takes note of what the machine did, on its goroutine. Whoever waits for a write is told when
-// this node's readers are.
-func (r *Store) applied(did machine.Applied) {
-	if did.Restored || len(did.Configs) > 0 {
-		r.TellOfConfigs(did.Configs) // none: it may be all
+// onApplied runs on the state machine's goroutine after each transaction. It notifies this node's
+// readers first, and then the writer that is waiting.
+func (r *Store) onApplied(applied machine.Applied) {
+	if applied.Restored || len(applied.Configs) > 0 {
+		r.TellOfConfigs(applied.Configs) // no keys means that any config may have changed
 	}
 	var own *machine.Outcome
-	for i, c := range did.Commands {
+	for i, c := range applied.Commands {
 		waited := c.Origin.Node == r.id.Store && c.Origin.Start == r.start && r.waiter.claim(c.Origin.Number)
 		r.opt.OnApply(c.Records, !waited)
 		r.commits.deliver(c.Origin)
 		if waited {
-			own = &did.Commands[i]
+			own = &applied.Commands[i]
 		}
 	}
-	if did.Restored {
-		r.opt.OnRestore(did.Services)
+	if applied.Restored {
+		r.opt.OnRestore(applied.Services)
 	}
 	r.visible.advance(r.machine.AppliedIndex())
 	if own != nil {
 		r.waiter.out <- own.Results
 	}
-	if did.Restored {
+	if applied.Restored {
 		r.deliverRestored()
 	}
-	if did.Restored || did.Members {
+	if applied.Restored || applied.Members {
 		r.members.Tell()
 	}
-	if did.Settings || len(did.Documents) > 0 {
-		r.followers.note(did.Settings, did.Documents)
+	if applied.Settings || len(applied.Documents) > 0 {
+		r.watchers.markChanged(applied.Settings, applied.Documents)
 	}
 	if r.logTooLarge() {
 		r.compact.Send()
 	}
-	r.nudge.Send()
+	r.commitAdvanced.Send()
 }
 
-// deliverRestored answers who waits for a command that came within a snapshot.
+// deliverRestored delivers the results of a pending command that arrived as part of a snapshot.
 func (r *Store) deliverRestored() {
 	o, err := r.machine.LastOf(r.id.Store)
 	if err != nil {

@@ -30,18 +30,18 @@ func encodeLog(e *raft.Log) []byte {
 	return append(b, e.Data...)
 }
 
-// decodeLog reads a stored entry. What it returns is a copy.
+// decodeLog decodes a stored entry into e, which does not alias value.
 func decodeLog(key, value []byte, e *raft.Log) error {
 	b, err := file.Unseal(bucketLog, key, value)
 	if err != nil {
 		return err
 	}
 	if len(key) != 8 || len(b) < logHeader {
-		return file.Damaged("log entry %x is cut short", key)
+		return file.Damaged("log entry %x is truncated", key)
 	}
 	extensions, rest := uint64(binary.BigEndian.Uint32(b[17:])), b[logHeader:]
 	if extensions > uint64(len(rest)) || b[16] > byte(raft.LogConfiguration) {
-		return file.Damaged("log entry %x cannot be read", key)
+		return file.Damaged("log entry %x is malformed", key)
 	}
 	*e = raft.Log{Index: binary.BigEndian.Uint64(key), Term: binary.BigEndian.Uint64(b), Type: raft.LogType(b[16])}
 	if at := int64(binary.BigEndian.Uint64(b[8:])); at != 0 {

@@ -1,4 +1,4 @@
-// Package raftlog keeps raft's log, term and vote in a file that proves to be whole.
+// Package raftlog stores raft's log, term and vote in a self-verifying file (see package file).
 package raftlog
 
 import (
@@ -19,7 +19,7 @@ import (
 	"nactor/persistence/file"
 )
 
-// File is the log of a member of a cluster, with its term and vote.
+// File is the name of the file with a cluster member's log, term and vote.
 const File = "raft.db"
 
 var (
@@ -29,12 +29,12 @@ var (
 	raftBuckets = [][]byte{bucketLog, bucketStable}
 )
 
-// Log is raft's [raft.LogStore] and [raft.StableStore] in one bbolt file of the same
-// make as the database (doc.go). Safe for concurrent use.
+// Log implements [raft.LogStore] and [raft.StableStore] in one bbolt file with the same format as
+// the database (see package persistence). It is safe for concurrent use.
 //
-// The first failed write is the last: from then on nothing is acknowledged. Raft panics
-// when its term cannot be saved or an entry cannot be read, which would end the process
-// before it can say why; such a call does not return then (halt).
+// After the first failed write nothing more is acknowledged. Raft panics if it cannot save its term
+// or read an entry, which would kill the process before it can report the cause, so such a call
+// never returns (see halt).
 type Log struct {
 	path  string
 	fatal func(error) // called once, after failed is set
@@ -44,16 +44,16 @@ type Log struct {
 	db       *bbolt.DB
 	pinned   atomic.Bool // the open file cannot be replaced, as on Windows
 
-	size        atomic.Int64  // of the entries in the log
-	first, last atomic.Uint64 // 0: the log is empty
-	bytes       atomic.Int64  // of the entries stored since the process started
-	// newest is the entry that was stored last. Raft asks for its term many times a second for as long as nothing is
-	// written, and it may have megabytes.
+	size        atomic.Int64  // bytes of the entries in the log
+	first, last atomic.Uint64 // 0 if the log is empty
+	written     atomic.Int64  // bytes stored since the process started
+	// newest caches the last entry. While nothing is written raft reads it many times a second for
+	// its term, and it may be megabytes in size.
 	newest atomic.Pointer[raft.Log]
 
-	failed   atomic.Pointer[error]
-	released chan struct{}
-	release  sync.Once
+	failed      atomic.Pointer[error]
+	released    chan struct{}
+	releaseOnce sync.Once
 }
 
 var (
@@ -62,8 +62,8 @@ var (
 	_ raft.MonotonicLogStore = (*Log)(nil)
 )
 
-// Open opens the log beside the database of a locked directory, or makes one when
-// there never was one. Errors: as [quorum.Open], without the file's name.
+// Open opens the log in dir, which the caller has locked, or creates one if there never was one. It
+// returns the same errors as [quorum.Open], without the file's name.
 func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(error)) (*Log, error) {
 	l := &Log{path: filepath.Join(dir, File), fatal: fatal, openFile: openFile, released: make(chan struct{})}
 	if err := os.RemoveAll(filepath.Join(dir, shrinkFile)); err != nil { // left by a crash
@@ -73,10 +73,10 @@ func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(erro
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !id.Member:
 		if err := file.CreateFile(dir, File, id, raftBuckets); err != nil {
-			return nil, fmt.Errorf("make a new log: %w", err)
+			return nil, fmt.Errorf("create a new log: %w", err)
 		}
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%w: %s tells that there was a log of a member of a cluster", file.ErrLost, file.IdentityFile)
+		return nil, fmt.Errorf("%w: %s records that this node is a cluster member, so it had a raft log", file.ErrLost, file.IdentityFile)
 	case err != nil:
 		return nil, fmt.Errorf("open the log: %w", err)
 	case info.Size() == 0:
@@ -87,7 +87,7 @@ func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(erro
 		return nil, err
 	}
 	if found.Store != id.Store {
-		return nil, file.Damaged("it belongs to node %s, and the database beside it to %s", found.Store, id.Store)
+		return nil, file.Damaged("it belongs to node %s, but the database belongs to %s", found.Store, id.Store)
 	}
 	if !id.Member {
 		id.Member = true
@@ -107,7 +107,7 @@ func Open(dir string, id *file.Identity, openFile file.OpenFunc, fatal func(erro
 	return l, nil
 }
 
-// scan checks that the log has no hole and that each entry can be read.
+// scan checks that the log has no gaps and that each entry can be decoded.
 func (l *Log) scan(tx *bbolt.Tx) error {
 	var first, last uint64
 	err := tx.Bucket(bucketLog).ForEach(func(k, v []byte) error {
@@ -133,7 +133,7 @@ func (l *Log) scan(tx *bbolt.Tx) error {
 	return err
 }
 
-// IsMonotonic tells raft that the log has no holes.
+// IsMonotonic implements [raft.MonotonicLogStore]: the log has no gaps.
 func (l *Log) IsMonotonic() bool { return true }
 
 // FirstIndex implements [raft.LogStore].
@@ -151,7 +151,8 @@ func (l *Log) GetLog(index uint64, out *raft.Log) error {
 	return err
 }
 
-// Entry is GetLog that always returns. Callers may share the data of an entry, and must not change it.
+// Entry is like GetLog, but returns on errors. The entry's data may be shared and must not be
+// modified.
 func (l *Log) Entry(index uint64, out *raft.Log) error {
 	if index == l.last.Load() && l.failed.Load() == nil {
 		if e := l.newest.Load(); e != nil && e.Index == index {
@@ -176,8 +177,8 @@ func (l *Log) Entry(index uint64, out *raft.Log) error {
 // StoreLog implements [raft.LogStore].
 func (l *Log) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 
-// StoreLogs implements [raft.LogStore]. Entries that do not follow the last one come after
-// a snapshot, which stands for all that is stored.
+// StoreLogs implements [raft.LogStore]. A gap before the new entries means that a snapshot was
+// installed, which supersedes all stored entries.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if len(entries) == 0 {
 		return nil
@@ -186,7 +187,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	next := entries[0].Index
 	switch {
 	case last != 0 && next <= last:
-		return fmt.Errorf("store log entry %d: the log holds it already, up to %d", next, last)
+		return fmt.Errorf("store log entry %d: the log already has entries up to %d", next, last)
 	case last != 0 && next > last+1:
 		if err := l.DeleteRange(first, last); err != nil {
 			return err
@@ -198,7 +199,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		b.Tx.Bucket(bucketLog).FillPercent = 0.95 // entries are appended
 		for i, e := range entries {
 			if e.Index != next+uint64(i) {
-				return fmt.Errorf("entry %d stands where %d should", e.Index, next+uint64(i))
+				return fmt.Errorf("got entry %d, expected %d", e.Index, next+uint64(i))
 			}
 			payload := encodeLog(e)
 			size += len(payload)
@@ -212,7 +213,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err != nil {
 		return err
 	}
-	l.bytes.Add(int64(size))
+	l.written.Add(int64(size))
 	l.size.Add(int64(stored))
 	l.newest.Store(new(*entries[len(entries)-1]))
 	if last == 0 {
@@ -222,10 +223,10 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-// deleteStep bounds a transaction that deletes entries.
+// deleteStep is the maximum number of entries deleted in one transaction.
 const deleteStep = 512
 
-// DeleteRange implements [raft.LogStore]: from the beginning or to the end of the log.
+// DeleteRange implements [raft.LogStore]. The range must be a prefix or a suffix of the log.
 func (l *Log) DeleteRange(low, high uint64) error {
 	first, last := l.first.Load(), l.last.Load()
 	low, high = max(low, first), min(high, last)
@@ -235,8 +236,7 @@ func (l *Log) DeleteRange(low, high uint64) error {
 	if low != first && high != last {
 		return fmt.Errorf("delete log entries %d to %d: they are in the middle of the log, %d to %d", low, high, first, last)
 	}
-	// From the end: what is left has no hole whenever the process ends. A log's beginning
-	// is deleted from its beginning, for the same reason.
+	// Delete a suffix backwards and a prefix forwards, so that a crash at any point leaves no gap.
 	for low <= high {
 		from, to := low, min(high, low+deleteStep-1)
 		if low != first {
@@ -288,8 +288,8 @@ func (l *Log) Get(key []byte) (value []byte, err error) {
 	return value, err
 }
 
-// SetUint64 implements [raft.StableStore]. It does not return without success: raft panics
-// when its term cannot be saved.
+// SetUint64 implements [raft.StableStore]. It never returns on failure, because raft panics if it
+// cannot save its term.
 func (l *Log) SetUint64(key []byte, value uint64) error {
 	err := l.Set(key, binary.BigEndian.AppendUint64(nil, value))
 	if err != nil {
@@ -310,7 +310,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(v), nil
 }
 
-// write is one transaction with one fsync.
+// write runs f in one write transaction.
 func (l *Log) write(f func(*file.Ledger) error) error {
 	l.swap.RLock()
 	defer l.swap.RUnlock()
@@ -361,18 +361,17 @@ func (l *Log) fail(err error) error {
 	return *l.failed.Load()
 }
 
-// halt ends the calling goroutine once the log is released, which the process' end may
-// come before.
+// halt blocks until [Log.Release] and then exits the calling goroutine. The process may exit first.
 func (l *Log) halt() {
 	<-l.released
 	runtime.Goexit()
 }
 
 // Written returns how many bytes of entries were stored since the process started.
-func (l *Log) Written() int64 { return l.bytes.Load() }
+func (l *Log) Written() int64 { return l.written.Load() }
 
-// LetGo ends what is halted.
-func (l *Log) LetGo() { l.release.Do(func() { close(l.released) }) }
+// Release ends the goroutines that are halted after a failure.
+func (l *Log) LetGo() { l.releaseOnce.Do(func() { close(l.released) }) }
 
 func (l *Log) Close() error {
 	l.LetGo()

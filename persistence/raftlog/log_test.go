@@ -9,7 +9,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// The last entry is what raft asks for all the time: it takes no memory to read it, and it is never one that was removed.
+// Raft reads the last entry constantly. That must not allocate, or return an entry that was
+// deleted.
 func TestLastEntry(t *testing.T) {
 	dir, id := t.TempDir(), &file.Identity{Store: "a"}
 	open := func() *Log {
@@ -29,7 +30,7 @@ func TestLastEntry(t *testing.T) {
 	must(t, l.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Data: []byte("\x01first")}, {Index: 2, Term: 1, Data: []byte("\x01second")}}))
 	last(2, "\x01second")
 
-	must(t, l.DeleteRange(2, 2)) // another leader has another one
+	must(t, l.DeleteRange(2, 2)) // a new leader overwrites it
 	if err := l.GetLog(2, &got); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("an entry that was removed: %q, %v", got.Data, err)
 	}

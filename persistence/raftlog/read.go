@@ -9,8 +9,8 @@ import (
 	"nactor/persistence/file"
 )
 
-// OpenReadOnly opens the log of a stopped member and changes nothing on disk. It also returns
-// whose log it is.
+// OpenReadOnly opens the log of a stopped member without changing anything on disk. It also returns
+// the identity of the node that wrote it.
 func OpenReadOnly(dir string) (*Log, *file.Identity, error) {
 	l := &Log{path: filepath.Join(dir, File), fatal: func(error) {}, released: make(chan struct{})}
 	id, err := file.VerifyFile(l.path, raftBuckets)

@@ -59,7 +59,7 @@ func (l *Log) Shrink(limit int64) error {
 	old := l.db
 	l.db = db
 	if err := files.SyncDir(dir); err != nil {
-		// After a crash the old file might be back, without what is written from now on.
+		// A crash could bring back the old file, without the writes that follow.
 		return l.fail(errors.Join(err, old.Close()))
 	}
 	return old.Close()

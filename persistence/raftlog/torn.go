@@ -15,7 +15,7 @@ var (
 // Term returns the current raft term.
 func (l *Log) Term() (uint64, error) { return l.GetUint64(keyTerm) }
 
-// SetTerm sets the term of a log that raft does not run on. Unlike SetUint64 it returns on errors.
+// SetTerm sets the term of a log that raft is not using. Unlike SetUint64, it returns on errors.
 func (l *Log) SetTerm(term uint64) error { return l.Set(keyTerm, logKey(term)) }
 
 // markTorn records that the last transaction may be lost. It has to be the first write, as that

@@ -17,23 +17,24 @@ import (
 	"nactor/persistence/file"
 )
 
-// What members ask each other beside raft's own messages. On a connection that begins with
-// 'F' go requests and answers in turn, each
+// Requests between members, other than raft's own messages, use a connection that begins with 'F'.
+// Requests and responses alternate on it, each framed as
 //
 //	length      4 bytes big endian, of the body
 //	CRC-32C     4 bytes big endian, of the body
 //	body
 const (
-	frameHeader = 8
-	maxRequest  = entries.MaxSize + 4096
-	MaxAnswer   = 4096
-	idleForward = time.Minute // after which a connection nobody uses is closed
+	frameHeader        = 8
+	maxRequest         = entries.MaxSize + 4096
+	MaxAnswer          = 4096
+	forwardIdleTimeout = time.Minute
 )
 
-// Forwarder carries requests to another member; [quorum.Store.Serve] answers them there. A request
-// may arrive more than once.
+// Forwarder sends requests to another member, where [quorum.Store.Serve] handles them. A request
+// may be delivered more than once.
 type Forwarder interface {
-	// Call returns the answer of the member with an id, at an address "host:port".
+	// Call sends a request to the member with the given id and address ("host:port"), and returns
+	// its response.
 	Call(ctx context.Context, id, address string, request []byte) ([]byte, error)
 }
 
@@ -44,8 +45,8 @@ func writeFrame(w io.Writer, body []byte) error {
 	return err
 }
 
-// readFrame reads a body of at most limit bytes. Memory grows with what arrives, not with
-// what was announced.
+// readFrame reads a body of at most limit bytes. It allocates as data arrives, not from the
+// announced length.
 func readFrame(r io.Reader, limit int) ([]byte, error) {
 	var head [frameHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -53,7 +54,7 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[:])
 	if n < 2 || int64(n) > int64(limit) {
-		return nil, fmt.Errorf("a frame of %d bytes, at most %d are allowed", n, limit)
+		return nil, fmt.Errorf("invalid frame length %d, the limit is %d", n, limit)
 	}
 	body, err := io.ReadAll(io.LimitReader(r, int64(n)))
 	switch {
@@ -62,7 +63,7 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	case len(body) < int(n):
 		return nil, io.ErrUnexpectedEOF
 	case crc32.Checksum(body, file.Castagnoli) != binary.BigEndian.Uint32(head[4:]):
-		return nil, errors.New("a frame with a wrong checksum")
+		return nil, errors.New("frame has a wrong checksum")
 	}
 	return body, nil
 }
@@ -72,14 +73,14 @@ type streamForwarder struct {
 	m *mux
 
 	mu   sync.Mutex
-	kept net.Conn
+	idle net.Conn
 	to   string
 }
 
 // Call implements [Forwarder].
 func (s *streamForwarder) Call(ctx context.Context, _, address string, body []byte) ([]byte, error) {
 	for {
-		c, kept, err := s.connect(ctx, address)
+		c, reused, err := s.connect(ctx, address)
 		if err != nil {
 			return nil, fmt.Errorf("connect to %s: %w", address, err)
 		}
@@ -87,18 +88,19 @@ func (s *streamForwarder) Call(ctx context.Context, _, address string, body []by
 		if err == nil {
 			return out, nil
 		}
-		// The other side closes what is idle, and what is kept ends with its process.
-		if !kept || ctx.Err() != nil {
-			return nil, fmt.Errorf("ask %s: %w", address, err)
+		// Retry if a reused connection failed: the peer may have closed it as idle, or restarted.
+		if !reused || ctx.Err() != nil {
+			return nil, fmt.Errorf("request to %s: %w", address, err)
 		}
 	}
 }
 
-// exchange sends a request and reads its answer. The connection is kept, or closed.
+// exchange sends a request and reads the response. It keeps the connection for reuse, or closes it
+// on an error.
 func (s *streamForwarder) exchange(ctx context.Context, c net.Conn, address string, body []byte) (out []byte, err error) {
 	stop := context.AfterFunc(ctx, func() { abort(c) })
 	if deadline, ok := ctx.Deadline(); ok {
-		_ = c.SetDeadline(deadline) // AfterFunc has the last word
+		_ = c.SetDeadline(deadline) // AfterFunc aborts the connection anyway
 	}
 	if err = writeFrame(c, body); err == nil {
 		out, err = readFrame(c, MaxAnswer)
@@ -111,9 +113,8 @@ func (s *streamForwarder) exchange(ctx context.Context, c net.Conn, address stri
 	return out, nil
 }
 
-// abort closes a connection and has the system forget what it has not delivered yet. A cut
-// would else keep a request that was given up, and deliver it when the network is whole
-// again: it would undo what has been decided meanwhile.
+// abort closes a connection and discards its unsent data. Otherwise the kernel would keep an
+// abandoned request during a network partition and deliver it afterwards, undoing later changes.
 func abort(c net.Conn) {
 	for inner := c; inner != nil; {
 		switch x := inner.(type) {
@@ -131,10 +132,10 @@ func abort(c net.Conn) {
 	c.Close()
 }
 
-func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Conn, kept bool, err error) {
+func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Conn, reused bool, err error) {
 	s.mu.Lock()
-	c, to := s.kept, s.to
-	if s.kept = nil; c != nil && to != address {
+	c, to := s.idle, s.to
+	if s.idle = nil; c != nil && to != address {
 		c.Close()
 		c = nil
 	}
@@ -146,29 +147,29 @@ func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Co
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(time.Until(deadline), time.Millisecond)
 	}
-	c, err = s.m.dial(raft.ServerAddress(address), timeout, forForward)
+	c, err = s.m.dial(raft.ServerAddress(address), timeout, kindForward)
 	return c, false, err
 }
 
 func (s *streamForwarder) keep(c net.Conn, address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.kept != nil || s.m.isClosed() {
+	if s.idle != nil || s.m.isClosed() {
 		c.Close()
 		return
 	}
-	s.kept, s.to = c, address
+	s.idle, s.to = c, address
 }
 
-// serveForward answers the requests of one connection.
+// serveForward serves the requests of one connection.
 func (m *mux) serveForward(c net.Conn) {
 	for {
-		_ = c.SetDeadline(time.Now().Add(idleForward)) // Close ends it too
+		_ = c.SetDeadline(time.Now().Add(forwardIdleTimeout)) // Close also ends it
 		body, err := readFrame(c, maxRequest)
 		if err != nil {
-			return // it is gone, or cannot be trusted to keep the frames
+			return // the peer is gone, or the framing is broken
 		}
-		if err := writeFrame(c, m.answer(body)); err != nil {
+		if err := writeFrame(c, m.serve(body)); err != nil {
 			return
 		}
 	}

@@ -2,9 +2,9 @@ package transport
 
 import "github.com/hashicorp/raft"
 
-// SetHeartbeatHandler implements [raft.Transport], but does not use raft's handler. That one
-// changes the term beside raft's main loop: a deposed leader may then append an entry with its
-// successor's term, which passes the log matching check, and the replicas diverge for good.
+// SetHeartbeatHandler implements [raft.Transport], but does not use raft's handler, which changes
+// the term concurrently with raft's main loop. A deposed leader could then append an entry with its
+// successor's term. That passes the log matching check, and the replicas diverge permanently.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) { t.inner.SetHeartbeatHandler(t.heartbeat) }
 
 // heartbeat queues a heartbeat for raft's main loop. One of the current term is acknowledged at
@@ -22,6 +22,6 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: m.Term, Success: true}, nil)
 	select {
 	case t.heartbeats <- raft.RPC{Command: m, RespChan: make(chan raft.RPCResponse, 1)}:
-	default: // one is waiting already, and will reset the election timer
+	default: // one is already queued, and will reset the election timer
 	}
 }

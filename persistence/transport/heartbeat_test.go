@@ -15,8 +15,8 @@ type fastPath struct {
 
 func (f *fastPath) SetHeartbeatHandler(handle func(raft.RPC)) { f.handle = handle }
 
-// Only raft's main loop may change the term, and it need not be free for the leader to keep its
-// lease.
+// Only raft's main loop may change the term, and the leader keeps its lease even while that loop is
+// busy.
 func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 	const current = 7
 	for term, acknowledged := range map[uint64]bool{current - 1: false, current: true, current + 1: false} {

@@ -12,26 +12,26 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The first byte of a connection between members says what it is for.
+// The first byte of a connection between members identifies its kind.
 const (
-	forRaft    = 'R'
-	forForward = 'F'
+	kindRaft    = 'R'
+	kindForward = 'F'
 )
 
-// Bounds of what strangers can hold.
+// Limits on what unauthenticated peers can hold open.
 const (
-	maxSilent  = 128 // connections that have not said anything; the oldest has to go
-	maxRaft    = 256 // connections of raft, each with a buffer of 256 KiB; the quietest has to go
-	maxForward = 64
-	firstWords = 5 * time.Second
+	maxPending       = 128 // connections that have sent nothing; the oldest is evicted
+	maxRaft          = 256 // raft connections, each with a 256 KiB buffer; the longest idle is evicted
+	maxForward       = 64
+	handshakeTimeout = 5 * time.Second
 )
 
-// mux shares one listener among raft and what is forwarded. It knows every connection, to
-// end it. To raft it is a [raft.StreamLayer].
+// mux shares one listener between raft and forwarded requests. It tracks every connection so that
+// it can close them. It implements [raft.StreamLayer] for raft.
 type mux struct {
 	raft.StreamLayer
-	answer func(request []byte) []byte
-	log    func(string, ...any)
+	serve func(request []byte) []byte
+	log   func(string, ...any)
 
 	accepted chan net.Conn
 	closed   chan struct{}
@@ -39,27 +39,27 @@ type mux struct {
 	closeErr error
 	done     sync.WaitGroup
 
-	mu     sync.Mutex
-	silent []*muxConn
-	open   map[byte]map[*muxConn]bool // by kind; 0: those to others
+	mu      sync.Mutex
+	pending []*muxConn
+	open    map[byte]map[*muxConn]bool // by kind; 0 for outbound connections
 }
 
-// muxConn is a connection whose end the mux learns of.
+// muxConn is a connection that unregisters from the mux when it is closed.
 type muxConn struct {
 	net.Conn
-	m      *mux
-	kind   byte
-	second []byte       // read already
-	heard  atomic.Int64 // when something was read last, Unix nanoseconds
+	m        *mux
+	kind     byte
+	peeked   []byte       // consumed by route, returned by the next Read
+	lastRead atomic.Int64 // Unix nanoseconds
 
 	to   raft.ServerAddress // of an outbound connection
 	idle atomic.Bool        // nothing was written since the last read
 }
 
-func newMux(stream raft.StreamLayer, answer func([]byte) []byte, log func(string, ...any)) *mux {
+func newMux(stream raft.StreamLayer, serve func([]byte) []byte, log func(string, ...any)) *mux {
 	return &mux{
-		StreamLayer: stream, answer: answer, log: log, accepted: make(chan net.Conn), closed: make(chan struct{}),
-		open: map[byte]map[*muxConn]bool{0: {}, forRaft: {}, forForward: {}},
+		StreamLayer: stream, serve: serve, log: log, accepted: make(chan net.Conn), closed: make(chan struct{}),
+		open: map[byte]map[*muxConn]bool{0: {}, kindRaft: {}, kindForward: {}},
 	}
 }
 
@@ -67,32 +67,33 @@ func newMux(stream raft.StreamLayer, answer func([]byte) []byte, log func(string
 func (m *mux) start() { m.done.Go(m.listen) }
 
 func (m *mux) listen() {
-	wait := time.Duration(0)
+	backoff := time.Duration(0)
 	for {
 		c, err := m.StreamLayer.Accept()
 		if err == nil {
-			wait = 0
-			m.take(c)
+			backoff = 0
+			m.handle(c)
 			continue
 		}
-		// Too many open files, or a peer that was gone at once: it passes.
-		wait = min(max(2*wait, 5*time.Millisecond), time.Second)
-		timer := time.NewTimer(wait)
+		// The error is probably temporary: too many open files, or a peer that disconnected at
+		// once.
+		backoff = min(max(2*backoff, 5*time.Millisecond), time.Second)
+		timer := time.NewTimer(backoff)
 		select {
 		case <-m.closed:
 			timer.Stop()
 			return
 		case <-timer.C:
 			if errors.Is(err, net.ErrClosed) {
-				continue // it is closed, and we are about to be
+				continue // the listener is closed, and the mux is about to be
 			}
-			m.log("a connection cannot be accepted", "err", err)
+			m.log("cannot accept a raft connection", "err", err)
 		}
 	}
 }
 
-// take waits for a connection's first byte, apart from the others.
-func (m *mux) take(c net.Conn) {
+// handle routes a new connection in its own goroutine.
+func (m *mux) handle(c net.Conn) {
 	s := &muxConn{Conn: c, m: m}
 	m.mu.Lock()
 	if m.isClosed() {
@@ -100,27 +101,28 @@ func (m *mux) take(c net.Conn) {
 		c.Close()
 		return
 	}
-	if len(m.silent) >= maxSilent {
-		m.silent[0].Conn.Close()
-		m.silent = m.silent[1:]
+	if len(m.pending) >= maxPending {
+		m.pending[0].Conn.Close()
+		m.pending = m.pending[1:]
 	}
-	m.silent = append(m.silent, s)
+	m.pending = append(m.pending, s)
 	m.mu.Unlock()
 	m.done.Go(func() {
-		if err := m.sort(s); err != nil {
+		if err := m.route(s); err != nil {
 			s.Close()
 			if m.isClosed() {
 				return
 			}
-			m.log("a connection is refused", "from", c.RemoteAddr(), "err", err)
+			m.log("rejected a raft connection", "from", c.RemoteAddr(), "err", err)
 		}
 	})
 }
 
-// sort hands a connection to whom it is for. Raft gets it with the first byte of its first
-// message: what raft holds a buffer for has at least spoken.
-func (m *mux) sort(s *muxConn) error {
-	_ = s.Conn.SetReadDeadline(time.Now().Add(firstWords)) // else Close ends it
+// route passes a connection to raft or serves its forwarded requests. It also waits for the first
+// byte of the first message, so that raft allocates a buffer only for a peer that has sent
+// something.
+func (m *mux) route(s *muxConn) error {
+	_ = s.Conn.SetReadDeadline(time.Now().Add(handshakeTimeout)) // if this fails, Close still ends the read
 	b := make([]byte, 2)
 	n := 0
 	for n < len(b) {
@@ -129,16 +131,16 @@ func (m *mux) sort(s *muxConn) error {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("it said nothing: %w", err)
+			return fmt.Errorf("no data received: %w", err)
 		}
 	}
 	_ = s.Conn.SetReadDeadline(time.Time{})
-	s.heard.Store(time.Now().UnixNano())
-	s.kind, s.second = b[0], b[1:]
+	s.lastRead.Store(time.Now().UnixNano())
+	s.kind, s.peeked = b[0], b[1:]
 	if err := m.admit(s); err != nil {
 		return err
 	}
-	if s.kind == forForward {
+	if s.kind == kindForward {
 		m.serveForward(s)
 		s.Close()
 		return nil
@@ -154,38 +156,38 @@ func (m *mux) sort(s *muxConn) error {
 func (m *mux) admit(s *muxConn) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.forget(s)
+	m.removePending(s)
 	open, ok := m.open[s.kind]
 	ok = ok && s.kind != 0
 	limit := maxRaft
-	if s.kind == forForward {
+	if s.kind == kindForward {
 		limit = maxForward
 	}
 	switch {
 	case m.isClosed():
 		return net.ErrClosed
 	case !ok:
-		return fmt.Errorf("it begins with byte %d", s.kind)
+		return fmt.Errorf("unknown connection kind %d", s.kind)
 	}
-	if len(open) >= limit { // members speak ten times a second
-		quietest := s
+	if len(open) >= limit { // members send ten messages a second, so they are not the idlest
+		idlest := s
 		for c := range open {
-			if c.heard.Load() < quietest.heard.Load() {
-				quietest = c
+			if c.lastRead.Load() < idlest.lastRead.Load() {
+				idlest = c
 			}
 		}
-		quietest.Conn.Close() // who reads from it lets go of it
-		delete(open, quietest)
+		idlest.Conn.Close() // its reader gets an error and cleans up
+		delete(open, idlest)
 	}
 	open[s] = true
 	return nil
 }
 
-// forget takes a connection off the silent ones.
-func (m *mux) forget(s *muxConn) {
-	for i, other := range m.silent {
+// removePending removes a connection from the pending list.
+func (m *mux) removePending(s *muxConn) {
+	for i, other := range m.pending {
 		if other == s {
-			m.silent = append(m.silent[:i:i], m.silent[i+1:]...)
+			m.pending = append(m.pending[:i:i], m.pending[i+1:]...)
 			return
 		}
 	}
@@ -193,14 +195,14 @@ func (m *mux) forget(s *muxConn) {
 
 // Read implements [net.Conn].
 func (c *muxConn) Read(p []byte) (int, error) {
-	if len(c.second) > 0 && len(p) > 0 {
-		n := copy(p, c.second)
-		c.second = c.second[n:]
+	if len(c.peeked) > 0 && len(p) > 0 {
+		n := copy(p, c.peeked)
+		c.peeked = c.peeked[n:]
 		return n, nil
 	}
 	n, err := c.Conn.Read(p)
 	if n > 0 {
-		c.heard.Store(time.Now().UnixNano())
+		c.lastRead.Store(time.Now().UnixNano())
 		c.idle.Store(true)
 	}
 	if c.to != "" && errors.Is(err, os.ErrDeadlineExceeded) {
@@ -234,7 +236,7 @@ func (m *mux) closeIdle(to raft.ServerAddress) {
 // Close implements [net.Conn].
 func (c *muxConn) Close() error {
 	c.m.mu.Lock()
-	c.m.forget(c)
+	c.m.removePending(c)
 	delete(c.m.open[c.kind], c)
 	c.m.mu.Unlock()
 	return c.Conn.Close()
@@ -261,7 +263,7 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	return m.dial(to, timeout, forRaft)
+	return m.dial(to, timeout, kindRaft)
 }
 
 func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
@@ -269,7 +271,7 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 	if err != nil {
 		return nil, err
 	}
-	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // the write tells
+	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // the write reports any error
 	if _, err := c.Write([]byte{kind}); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -284,13 +286,13 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 	return s, nil
 }
 
-// Close ends the listener and every connection, and waits for who serves those that came in.
+// Close closes the listener and every connection, and waits for the handlers of inbound ones.
 func (m *mux) Close() error {
 	m.once.Do(func() {
 		close(m.closed)
 		m.closeErr = m.StreamLayer.Close()
 		m.mu.Lock()
-		for _, s := range m.silent {
+		for _, s := range m.pending {
 			s.Conn.Close()
 		}
 		for _, open := range m.open {

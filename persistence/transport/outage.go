@@ -20,7 +20,7 @@ func (r *responses) of(id raft.ServerID) *wake.Change {
 	return c.(*wake.Change)
 }
 
-// recheckEvery is how often awaitPeer checks that this node still leads.
+// recheckEvery is how often awaitPeer checks that this node is still the leader.
 const recheckEvery = 50 * time.Millisecond
 
 // awaitPeer delays the error of a replication RPC until the follower responds to a heartbeat, or

@@ -1,5 +1,5 @@
-// Package transport carries what the members of the store say to each other: raft's messages, each of them checked, and
-// requests beside them. Both come in at one port.
+// Package transport carries the traffic between members of the raft cluster on one port: raft's
+// messages, each of which it validates, and forwarded requests.
 package transport
 
 import (
@@ -17,12 +17,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxTermJump is by how much a message may be ahead of this node's term. An election adds
-// one; a member that was away for years is not that far behind. Without a bound a single
-// message takes the term to where no election can follow, for good: terms are on disk.
+// maxTermJump is how far a message's term may be ahead of this node's. An election adds one, so
+// even a member that was down for years is not that far behind. Without a limit, a single message
+// could raise the term until no election can follow, and permanently, since terms are persisted.
 const maxTermJump = 1_000_000
 
-// Bounds of what a message may carry.
+// Size limits of incoming messages.
 const (
 	maxEntries  = 1024
 	maxEntry    = entries.MaxSize + 4096
@@ -30,44 +30,45 @@ const (
 	maxSnapshot = 64 << 30
 )
 
-// Transport carries what members of the store say to each other. It stands between raft and the network, in both
-// directions: raft does what a message says whoever sent it, and panics on some that cannot be read.
+// Transport sits between raft and the network, and validates messages in both directions. Raft
+// obeys any message regardless of its sender, and panics on some malformed ones.
 type Transport struct {
 	Forwarder
 	node    Node
 	inner   raft.Transport
 	preVote raft.WithPreVote
-	mux     *mux // nil: simulated
+	mux     *mux // nil in a simulation
 
 	responses  responses
-	heartbeats chan raft.RPC // acknowledged, on their way to raft
+	heartbeats chan raft.RPC // acknowledged, and queued for raft
 
-	out    chan raft.RPC
-	cut    atomic.Bool // nothing in, nothing out
-	closed chan struct{}
-	once   sync.Once
-	done   sync.WaitGroup
+	out          chan raft.RPC
+	disconnected atomic.Bool // all traffic is blocked
+	closed       chan struct{}
+	once         sync.Once
+	done         sync.WaitGroup
 
-	mu    sync.Mutex // guards ended, and an asks that begins
-	ended bool
-	asks  sync.WaitGroup // messages that wait for an answer
+	mu       sync.Mutex // guards closing and inFlight.Add
+	closing  bool
+	inFlight sync.WaitGroup // outgoing RPCs that await a response
 }
 
-// Node is what a [Transport] has to know of its node and of others, and what it tells. No function may block.
+// Node has the callbacks through which a [Transport] queries and notifies its node. They must not
+// block.
 type Node struct {
-	Member    func(raft.ServerID) bool // may speak to us
-	Votes     func() bool              // this node is a member itself
-	Abstains  func() bool              // it must neither vote nor stand for election; nil: never
+	Member    func(raft.ServerID) bool // whether to accept its messages
+	Votes     func() bool              // whether this node is a member itself
+	Abstains  func() bool              // optional: this node must neither vote nor campaign
 	Term      func() uint64
-	Leads     func(follower raft.ServerID, term uint64) bool // this node is its leader in that term
-	Space     func(need int64) error                         // why there is no room for as many bytes
-	Contact   func(commit uint64)                            // a leader's word
-	Missed    func(index uint64)                             // there was no room for the entries up to index
+	Leads     func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
+	Space     func(need int64) error                         // fails if the disk has no room for need bytes
+	Contact   func(commit uint64)                            // a leader reported its commit index
+	Missed    func(index uint64)                             // there was no space for the entries up to index
 	Heard     func(raft.ServerID)
 	AddressOf func(raft.ServerID) (string, bool)
-	Apart     func(raft.ServerID) error // why this node and another one must not speak
+	Apart     func(raft.ServerID) error // fails if this node must not communicate with it
 	Answer    func(request []byte) []byte
-	Warn      func(message string, args ...any) // of what anybody may cause
+	Warn      func(message string, args ...any) // for events that any peer can trigger
 }
 
 var (
@@ -76,14 +77,14 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// timeout bounds a message, fsync of the other side included.
-const timeout = 5 * time.Second
+// rpcTimeout limits an RPC, including the peer's fsync.
+const rpcTimeout = 5 * time.Second
 
-// Open returns a transport over a listener. It takes connections when it is started.
+// Open returns a transport over stream. It accepts connections after [Transport.Start].
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Answer, n.Warn)
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: m, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: timeout, Logger: logger,
+		Stream: m, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
 	}), &streamForwarder{m: m}, n)
 	if err == nil {
 		t.mux = m
@@ -91,11 +92,11 @@ func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, err
 	return t, err
 }
 
-// Wrap returns a transport over another one, as tests with virtual time have it.
+// Wrap returns a transport on top of inner. Tests with virtual time use it directly.
 func Wrap(inner raft.Transport, f Forwarder, n Node) (*Transport, error) {
 	preVote, ok := inner.(raft.WithPreVote)
 	if !ok {
-		return nil, errors.New("the transport knows no pre-vote")
+		return nil, errors.New("the transport does not support pre-vote")
 	}
 	return &Transport{
 		Forwarder: f, node: n, inner: inner, preVote: preVote,
@@ -103,13 +104,13 @@ func Wrap(inner raft.Transport, f Forwarder, n Node) (*Transport, error) {
 	}, nil
 }
 
-// Cut ends all talk: this node has failed.
-func (t *Transport) Cut() { t.cut.Store(true) }
+// Disconnect blocks all further traffic. It is called when this node has failed.
+func (t *Transport) Cut() { t.disconnected.Store(true) }
 
-// IsCut tells whether it was ended by [Transport.Cut].
-func (t *Transport) IsCut() bool { return t.cut.Load() }
+// Disconnected reports whether [Transport.Disconnect] was called.
+func (t *Transport) IsCut() bool { return t.disconnected.Load() }
 
-// Start passes messages on, until Close.
+// Start begins to pass incoming messages to raft, until Close.
 func (t *Transport) Start() {
 	if t.mux != nil {
 		t.mux.start()
@@ -139,103 +140,103 @@ func (t *Transport) deliver(rpc raft.RPC) {
 	}
 }
 
-// Campaign has this node's raft start an election at once, as a leader would ask it to when it
-// hands over.
+// Campaign makes the local raft start an election immediately, as in a leadership transfer.
 func (t *Transport) Campaign(self raft.ServerID) {
-	if t.cut.Load() || t.abstains() {
+	if t.disconnected.Load() || t.abstains() {
 		return
 	}
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self), Addr: []byte(self)}
 	select {
 	case t.out <- raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: header}, RespChan: make(chan raft.RPCResponse, 1)}:
 	case <-t.closed:
-	case <-time.After(timeout): // raft has stopped
+	case <-time.After(rpcTimeout): // raft has stopped
 	}
 }
 
-// check answers what must not reach raft, and returns whether it may.
+// check reports whether a message may reach raft. If not, it responds with an error.
 func (t *Transport) check(rpc raft.RPC) bool {
-	from, what, err := t.inspect(rpc.Command)
+	from, kind, err := t.inspect(rpc.Command)
 	if err == nil {
 		return true
 	}
-	t.refuse(from, what, err)
-	rpc.Respond(nil, fmt.Errorf("refused by the node: %w", err))
+	t.logRejected(from, kind, err)
+	rpc.Respond(nil, fmt.Errorf("rejected by the node: %w", err))
 	return false
 }
 
-func (t *Transport) refuse(from raft.ServerID, what string, err error) {
-	t.node.Warn("a message was refused", "what", what, "from", fmt.Sprintf("%.64q", string(from)), "err", err)
+func (t *Transport) logRejected(from raft.ServerID, kind string, err error) {
+	t.node.Warn("rejected a raft message", "what", kind, "from", fmt.Sprintf("%.64q", string(from)), "err", err)
 }
 
-func (t *Transport) inspect(c any) (from raft.ServerID, what string, err error) {
+func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) {
 	if h, ok := c.(raft.WithRPCHeader); ok {
 		from = raft.ServerID(h.GetRPCHeader().ID)
 	}
 	term, commit, last, need := uint64(0), uint64(0), uint64(0), int64(0)
 	switch m := c.(type) {
 	case *raft.AppendEntriesRequest:
-		what, term, commit = "AppendEntries", m.Term, m.LeaderCommitIndex
+		kind, term, commit = "AppendEntries", m.Term, m.LeaderCommitIndex
 		last = m.PrevLogEntry + uint64(len(m.Entries))
 		need, err = inspectEntries(m)
 	case *raft.RequestVoteRequest:
-		what, term = "RequestVote", m.Term
+		kind, term = "RequestVote", m.Term
 	case *raft.RequestPreVoteRequest:
-		what, term = "RequestPreVote", m.Term
+		kind, term = "RequestPreVote", m.Term
 	case *raft.InstallSnapshotRequest:
-		what, term, last, need, err = "InstallSnapshot", m.Term, m.LastLogIndex, 4*m.Size, inspectSnapshot(m) // the file, and the database made of it
+		kind, term, last, need, err = "InstallSnapshot", m.Term, m.LastLogIndex, 4*m.Size, inspectSnapshot(m) // space for the file and the database built from it
 	case *raft.TimeoutNowRequest:
-		what = "TimeoutNow"
+		kind = "TimeoutNow"
 	default:
-		return from, fmt.Sprintf("%T", c), errors.New("it is no message of raft")
+		return from, fmt.Sprintf("%T", c), errors.New("not a raft message")
 	}
 	switch {
-	case t.cut.Load():
-		return from, what, errors.New("this node has failed")
+	case t.disconnected.Load():
+		return from, kind, errors.New("this node has failed")
 	case len(from) == 0 || len(from) > entries.MaxNodeID || !t.node.Member(from):
-		return from, what, errors.New("the sender is no member of the cluster")
+		return from, kind, errors.New("the sender is not a member of the cluster")
 	case err != nil:
-		return from, what, err
+		return from, kind, err
 	case t.node.Apart(from) != nil:
-		return from, what, t.node.Apart(from)
-	case strings.HasSuffix(what, "Vote") && !t.node.Votes():
-		// An empty node at a dead member's address would vote in that one's name, and elect
-		// somebody who has less than was acknowledged.
-		return from, what, errors.New("this node is no member of the cluster")
-	case (strings.HasSuffix(what, "Vote") || what == "TimeoutNow") && t.abstains():
-		return from, what, errAbstains
+		return from, kind, t.node.Apart(from)
+	case strings.HasSuffix(kind, "Vote") && !t.node.Votes():
+		// An empty node at a dead member's address would vote on that member's behalf, and could
+		// elect a leader that lacks acknowledged writes.
+		return from, kind, errors.New("this node is not a member of the cluster")
+	case (strings.HasSuffix(kind, "Vote") || kind == "TimeoutNow") && t.abstains():
+		return from, kind, errAbstains
 	}
-	if err := t.plausible(term); err != nil {
-		return from, what, err
+	if err := t.checkTerm(term); err != nil {
+		return from, kind, err
 	}
 	t.node.Heard(from)
 	if commit > 0 {
 		t.node.Contact(commit)
 	}
-	if need > 0 { // looked for before raft deletes what it means to replace
+	if need > 0 { // check before raft deletes the entries that it will replace
 		if err = t.node.Space(need); err != nil {
 			t.node.Missed(last)
 		}
 	}
-	return from, what, err
+	return from, kind, err
 }
 
 var errAbstains = errors.New("this node stays out of elections until its log is repaired")
 
 func (t *Transport) abstains() bool { return t.node.Abstains != nil && t.node.Abstains() }
 
-// plausible refuses terms that no election can have led to.
-func (t *Transport) plausible(term uint64) error {
+// checkTerm rejects a term that is too high to result from elections.
+func (t *Transport) checkTerm(term uint64) error {
 	if now := t.node.Term(); term > now && term-now > maxTermJump {
 		return fmt.Errorf("term %d is too far from this node's, %d", term, now)
 	}
 	return nil
 }
 
-// inspectEntries finds what raft would panic on, and returns how many bytes there are to keep.
+// inspectEntries rejects entries that would make raft panic, and returns the number of bytes to
+// store.
 func inspectEntries(m *raft.AppendEntriesRequest) (size int64, err error) {
 	if len(m.Entries) > maxEntries {
-		return 0, fmt.Errorf("%d entries in one message", len(m.Entries))
+		return 0, fmt.Errorf("too many entries in one message: %d", len(m.Entries))
 	}
 	for i, e := range m.Entries {
 		switch {
@@ -246,7 +247,7 @@ func inspectEntries(m *raft.AppendEntriesRequest) (size int64, err error) {
 		case e.Term > m.Term:
 			return 0, fmt.Errorf("entry %d is of term %d, the leader's is %d", e.Index, e.Term, m.Term)
 		case len(e.Data)+len(e.Extensions) > maxEntry:
-			return 0, fmt.Errorf("entry %d has %d bytes", e.Index, len(e.Data)+len(e.Extensions))
+			return 0, fmt.Errorf("entry %d is too large: %d bytes", e.Index, len(e.Data)+len(e.Extensions))
 		}
 		switch e.Type {
 		case raft.LogCommand, raft.LogNoop, raft.LogBarrier:
@@ -257,20 +258,20 @@ func inspectEntries(m *raft.AppendEntriesRequest) (size int64, err error) {
 		default:
 			return 0, fmt.Errorf("entry %d is of an unknown type %d", e.Index, e.Type)
 		}
-		size += int64(len(e.Data)) + 1 // a little for those without content
+		size += int64(len(e.Data)) + 1 // so that empty entries count too
 	}
 	if size > maxAppend {
-		return 0, fmt.Errorf("%d bytes in one message", size)
+		return 0, fmt.Errorf("message is too large: %d bytes", size)
 	}
 	return size, nil
 }
 
 func inspectSnapshot(m *raft.InstallSnapshotRequest) error {
 	if m.Size < 0 || m.Size > maxSnapshot {
-		return fmt.Errorf("a snapshot of %d bytes", m.Size)
+		return fmt.Errorf("invalid snapshot size %d", m.Size)
 	}
 	if m.SnapshotVersion != 1 {
-		return fmt.Errorf("a snapshot of version %d", m.SnapshotVersion)
+		return fmt.Errorf("unsupported snapshot version %d", m.SnapshotVersion)
 	}
 	_, err := entries.DecodeConfiguration(m.Configuration)
 	return err
@@ -282,23 +283,23 @@ func (t *Transport) Consumer() <-chan raft.RPC { return t.out }
 // LocalAddr implements [raft.Transport].
 func (t *Transport) LocalAddr() raft.ServerAddress { return t.inner.LocalAddr() }
 
-// EncodePeer implements [raft.Transport]. Raft tells nodes apart by what this returns, in
-// its votes too. Addresses change hands, ids do not.
+// EncodePeer implements [raft.Transport]. Raft identifies nodes by the result, also in votes, so it
+// returns the id: addresses can be reused, ids cannot.
 func (t *Transport) EncodePeer(id raft.ServerID, _ raft.ServerAddress) []byte { return []byte(id) }
 
 // DecodePeer implements [raft.Transport].
 func (t *Transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
-// AppendEntriesPipeline implements [raft.Transport]. A pipeline would need a check of its
-// own, and gains little when entries are gathered before.
+// AppendEntriesPipeline implements [raft.Transport]. A pipeline would need its own validation, and
+// gains little because writes are already batched.
 func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// send calls a node where it is now, and does not believe an answer of an absurd term: raft
-// would take it over.
+// send calls a node at its current address. It rejects a response with an implausible term, which
+// raft would adopt.
 func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, call func(raft.ServerAddress) error) error {
-	if t.cut.Load() {
+	if t.disconnected.Load() {
 		return errors.New("this node has failed")
 	}
 	if err := t.node.Apart(id); err != nil {
@@ -307,7 +308,7 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 	if !t.begin() {
 		return raft.ErrTransportShutdown
 	}
-	defer t.asks.Done()
+	defer t.inFlight.Done()
 	if now, ok := t.node.AddressOf(id); ok {
 		at = raft.ServerAddress(now)
 	}
@@ -319,35 +320,37 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 	if term == nil {
 		return nil
 	}
-	if err := t.plausible(*term); err != nil {
-		t.refuse(id, "an answer", err)
+	if err := t.checkTerm(*term); err != nil {
+		t.logRejected(id, "response", err)
 		*term = 0
 		return err
 	}
 	return nil
 }
 
-// begin counts a message. Raft does not wait for all of its own when it ends.
+// begin registers an outgoing RPC, or returns false after Close. Raft does not wait for all its
+// RPCs when it shuts down.
 func (t *Transport) begin() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.ended {
-		t.asks.Add(1)
+	if !t.closing {
+		t.inFlight.Add(1)
 	}
-	return !t.ended
+	return !t.closing
 }
 
-// maxSent bounds the entries of a message that is sent, unless one alone has more: a member that was
-// away gets many at a time, and has to have them within timeout also over a slow network.
-const maxSent = entries.MaxSize
+// maxSendBytes limits the entries in an outgoing message, unless a single one is larger. A member
+// that was down gets many at a time, and must receive them within rpcTimeout even over a slow
+// network.
+const maxSendBytes = entries.MaxSize
 
-// shorten leaves out entries that are too many for one message. Raft looks at what was sent, and sends
-// the rest next, as it does behind the number of entries that it sends at most. How much is committed stays:
-// a member knows by it what it has yet to get.
-func shorten(m *raft.AppendEntriesRequest) {
+// limitEntries drops the entries that exceed maxSendBytes. Raft looks at what was sent and sends
+// the rest next, as it does with its own limit on the number of entries. The commit index stays
+// unchanged, so that the follower knows how far behind it is.
+func limitEntries(m *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range m.Entries {
-		if size += len(e.Data); size > maxSent && i > 0 {
+		if size += len(e.Data); size > maxSendBytes && i > 0 {
 			m.Entries = m.Entries[:i]
 			return
 		}
@@ -355,9 +358,9 @@ func shorten(m *raft.AppendEntriesRequest) {
 }
 
 // AppendEntries implements [raft.Transport].
-func (t *Transport) AppendEntries(id raft.ServerID, at raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
-	shorten(m)
-	err := t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, answer) })
+func (t *Transport) AppendEntries(id raft.ServerID, at raft.ServerAddress, m *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	limitEntries(m)
+	err := t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, resp) })
 	if err != nil && !isHeartbeat(m) {
 		t.awaitPeer(id, m.Term)
 	}
@@ -365,24 +368,24 @@ func (t *Transport) AppendEntries(id raft.ServerID, at raft.ServerAddress, m *ra
 }
 
 // RequestVote implements [raft.Transport].
-func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
+func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if t.abstains() {
 		return errAbstains
 	}
-	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.RequestVote(id, at, m, answer) })
+	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.RequestVote(id, at, m, resp) })
 }
 
 // RequestPreVote implements [raft.WithPreVote].
-func (t *Transport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
+func (t *Transport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.abstains() {
 		return errAbstains
 	}
-	return t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.preVote.RequestPreVote(id, at, m, answer) })
+	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.preVote.RequestPreVote(id, at, m, resp) })
 }
 
 // InstallSnapshot implements [raft.Transport].
-func (t *Transport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, m *raft.InstallSnapshotRequest, answer *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := t.send(id, at, &answer.Term, func(at raft.ServerAddress) error { return t.inner.InstallSnapshot(id, at, m, answer, data) })
+func (t *Transport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, m *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	err := t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.InstallSnapshot(id, at, m, resp, data) })
 	if err != nil {
 		t.awaitPeer(id, m.Term)
 	}
@@ -390,16 +393,16 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, m *
 }
 
 // TimeoutNow implements [raft.Transport].
-func (t *Transport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, m *raft.TimeoutNowRequest, answer *raft.TimeoutNowResponse) error {
-	return t.send(id, at, nil, func(at raft.ServerAddress) error { return t.inner.TimeoutNow(id, at, m, answer) })
+func (t *Transport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, m *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.send(id, at, nil, func(at raft.ServerAddress) error { return t.inner.TimeoutNow(id, at, m, resp) })
 }
 
-// Close implements [raft.WithClose]: it ends what this node says and hears, and its listener.
+// Close implements [raft.WithClose]. It stops all traffic and closes the listener.
 func (t *Transport) Close() (err error) {
 	t.once.Do(func() {
 		close(t.closed)
 		t.mu.Lock()
-		t.ended = true
+		t.closing = true
 		t.mu.Unlock()
 		if c, ok := t.inner.(raft.WithClose); ok {
 			err = c.Close()
@@ -408,7 +411,7 @@ func (t *Transport) Close() (err error) {
 			n.CloseStreams()
 		}
 		t.done.Wait()
-		t.asks.Wait() // the transport has ended what it waits for, or soon will
+		t.inFlight.Wait() // these have been aborted, or soon will be
 		if t.mux != nil {
 			err = errors.Join(ignoreClosed(err), ignoreClosed(t.mux.Close()))
 		}

@@ -14,8 +14,9 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// An answer of an absurd term, from a member or somebody at its address.
-func TestAbsurdAnswers(t *testing.T) {
+// A response with an implausible term is rejected, whether from a member or another node at its
+// address.
+func TestImplausibleResponseTerm(t *testing.T) {
 	g := &Transport{node: Node{
 		Term: func() uint64 { return 7 }, AddressOf: func(raft.ServerID) (string, bool) { return "", false }, Apart: func(raft.ServerID) error { return nil },
 		Heard: func(raft.ServerID) {}, Warn: func(string, ...any) {},
@@ -27,8 +28,8 @@ func TestAbsurdAnswers(t *testing.T) {
 	}
 }
 
-// A member that was away is sent no more at a time than a slow network carries in time.
-func TestShorten(t *testing.T) {
+// A lagging member is sent no more at a time than a slow network can deliver before the timeout.
+func TestLimitEntries(t *testing.T) {
 	entries := func(sizes ...int) *raft.AppendEntriesRequest {
 		m := &raft.AppendEntriesRequest{}
 		for i, n := range sizes {
@@ -42,12 +43,12 @@ func TestShorten(t *testing.T) {
 	}{
 		{nil, 0},
 		{[]int{10, 10}, 2},
-		{[]int{maxSent, 1}, 1},
-		{[]int{maxSent + 1, 1}, 1},
-		{[]int{maxSent / 2, maxSent / 2, 1}, 2},
+		{[]int{maxSendBytes, 1}, 1},
+		{[]int{maxSendBytes + 1, 1}, 1},
+		{[]int{maxSendBytes / 2, maxSendBytes / 2, 1}, 2},
 	} {
 		m := entries(tt.sizes...)
-		if shorten(m); len(m.Entries) != tt.sent {
+		if limitEntries(m); len(m.Entries) != tt.sent {
 			t.Errorf("%v: %d entries", tt.sizes, len(m.Entries))
 		}
 	}
@@ -59,27 +60,27 @@ func TestForwardFrames(t *testing.T) {
 	if err := writeFrame(&b, body); err != nil {
 		t.Fatal(err)
 	}
-	sound := slices.Clone(b.Bytes())
-	if got, err := readFrame(bytes.NewReader(sound), 100); err != nil || !bytes.Equal(got, body) {
+	intact := slices.Clone(b.Bytes())
+	if got, err := readFrame(bytes.NewReader(intact), 100); err != nil || !bytes.Equal(got, body) {
 		t.Errorf("%q %v", got, err)
 	}
-	for i := range sound {
-		if _, err := readFrame(bytes.NewReader(sound[:i]), 100); err == nil {
+	for i := range intact {
+		if _, err := readFrame(bytes.NewReader(intact[:i]), 100); err == nil {
 			t.Errorf("%d bytes were read", i)
 		}
-		bad := slices.Clone(sound)
+		bad := slices.Clone(intact)
 		bad[i] ^= 1
 		if _, err := readFrame(bytes.NewReader(bad), 100); err == nil {
 			t.Errorf("a wrong byte %d was read", i)
 		}
 	}
-	if _, err := readFrame(bytes.NewReader(sound), 5); err == nil {
+	if _, err := readFrame(bytes.NewReader(intact), 5); err == nil {
 		t.Error("a frame over the limit was read")
 	}
 }
 
-// Connections that say nothing cost a bounded amount: the oldest have to go.
-func TestSilentConnections(t *testing.T) {
+// The number of connections that send nothing is bounded: the oldest are evicted.
+func TestPendingConnectionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := bufconn.Listen(1)
 		m := newMux(listenOnly{l}, nil, func(string, ...any) {})
@@ -90,7 +91,7 @@ func TestSilentConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer first.Close()
-		for range maxSilent {
+		for range maxPending {
 			c, err := l.Dial()
 			if err != nil {
 				t.Fatal(err)
@@ -103,17 +104,17 @@ func TestSilentConnections(t *testing.T) {
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if n := len(m.silent); n > maxSilent {
+		if n := len(m.pending); n > maxPending {
 			t.Errorf("%d connections are held", n)
 		}
 	})
 }
 
-// listenOnly reaches nobody.
+// listenOnly is a stream that cannot dial.
 type listenOnly struct{ net.Listener }
 
 func (listenOnly) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
-	return nil, errors.New("nobody is to be called")
+	return nil, errors.New("dialing is disabled")
 }
 
 // After a timeout the pooled connections to a peer are closed, but not one that is in use.

@@ -10,38 +10,38 @@ import (
 	"nactor/internal/naming"
 )
 
-// Removed is a node that an operator has removed for good.
+// Removed is a node that an operator has permanently removed.
 type Removed struct {
 	ID      string    `json:"id"`
-	Address string    `json:"address"` // of HTTP
+	Address string    `json:"address"` // HTTP address
 	At      time.Time `json:"at"`
 }
 
 // RemovedDocument is the name of the document in the store that lists the removed nodes.
 const RemovedDocument = "removed-members"
 
-// RemovedNodes are all of them, as the store has them in a document. Immutable.
+// RemovedNodes is one version of the document that lists the removed nodes. It is immutable.
 type RemovedNodes struct {
-	list    []Removed // the newest last
+	list    []Removed // oldest first
 	Version uint64    // of the document
 }
 
-// maxRemoved are remembered. It is a bound, no more: each was a machine that broke.
+// maxRemoved caps the list. It is only a safety limit: each entry stands for a failed machine.
 const maxRemoved = 1000
 
-// DecodeRemoved reads a version of the document.
+// DecodeRemoved decodes a version of the document.
 func DecodeRemoved(value []byte, version uint64) (*RemovedNodes, error) {
 	out := &RemovedNodes{Version: version}
 	if len(value) == 0 {
 		return out, nil
 	}
 	if err := json.Unmarshal(value, &out.list); err != nil {
-		return nil, fmt.Errorf("read which nodes were removed for good: %w", err)
+		return nil, fmt.Errorf("decode the list of removed nodes: %w", err)
 	}
 	return out, nil
 }
 
-// With returns the document with more nodes in it.
+// With returns the encoded document with more nodes added.
 func (r *RemovedNodes) With(more []Removed) ([]byte, error) {
 	list := slices.DeleteFunc(slices.Clone(r.list), func(old Removed) bool {
 		return slices.ContainsFunc(more, func(m Removed) bool { return m.ID == old.ID })
@@ -50,7 +50,7 @@ func (r *RemovedNodes) With(more []Removed) ([]byte, error) {
 	return json.Marshal(list[max(0, len(list)-maxRemoved):])
 }
 
-// Find returns the node with an id, nil if it was not removed.
+// Find returns the removed node with an id, or nil if there is none.
 func (r *RemovedNodes) Find(id string) *Removed {
 	i := slices.IndexFunc(r.list, func(m Removed) bool { return m.ID == id })
 	if i < 0 {
@@ -59,29 +59,32 @@ func (r *RemovedNodes) Find(id string) *Removed {
 	return &r.list[i]
 }
 
-// NoMember is what the refusal to remove a node begins with that is no member.
+// NoMember begins the error message for removing a node that is not a member. The CLI matches on
+// it.
 const NoMember = "no member is called"
 
-// StopFirst is what the refusal ends with to remove a node that is here, or was so a moment ago.
+// StopFirst ends the error message for removing a node that is alive or suspect. The CLI matches on
+// it.
 const StopFirst = "stop it first"
 
 // LastTwo reports whether a node is one of exactly two members. Neither has a quorum without the
 // other, so it can be removed only while it runs.
-func (c *Cluster) LastTwo(id string) bool { return len(c.Voters) == 2 && c.votes(id) }
+func (c *Cluster) LastTwo(id string) bool { return len(c.Voters) == 2 && c.isVoter(id) }
 
-// Removable returns the nodes with a name, an address or an id, that an operator wants removed, or why they cannot be:
-// whoever may be alive is not. self is the node that is asked; it can go only if goes says so. spare tells why the
-// store cannot do without a member.
-func (c *Cluster) Removable(name, self string, goes bool, spare func(id string) error, gone *RemovedNodes, now time.Time) (out []Removed, err error) {
+// Removable returns the nodes whose address or id is name, or an error if an operator may not
+// remove them. A node that may be alive cannot be removed. self is the node that handles the
+// request; it may be removed only if allowSelf is set. canRemove returns an error if the raft
+// cluster cannot do without a member.
+func (c *Cluster) Removable(name, self string, allowSelf bool, canRemove func(id string) error, removed *RemovedNodes, now time.Time) (out []Removed, err error) {
 	known := map[string]string{} // id → address
 	for _, v := range c.Voters {
 		known[v.ID] = c.Address(v.Addr)
 	}
 	for _, n := range c.Nodes {
-		if n.ID == self && !c.votes(self) {
-			continue // it has never joined the others
+		if n.ID == self && !c.isVoter(self) {
+			continue // this node has not joined the cluster
 		}
-		if !c.Removed(n.ID) || c.votes(n.ID) {
+		if !c.Removed(n.ID) || c.isVoter(n.ID) {
 			known[n.ID] = n.Address
 		}
 	}
@@ -93,24 +96,24 @@ func (c *Cluster) Removable(name, self string, goes bool, spare func(id string) 
 		}
 		n := c.node(id)
 		switch {
-		case id == self && goes:
+		case id == self && allowSelf:
 		case id == self:
-			return nil, naming.Invalid("%s is the node that you ask: if it is to go, stop it and ask another", address)
+			return nil, naming.Invalid("%s is the node that handles this request; to remove it, stop it and send the request to another node", address)
 		case n != nil && n.up() && c.LastTwo(id):
-			return nil, naming.Invalid("%s is not removed: it is alive, and stopping it would cost the quorum; keep it running and ask that node itself: nactor members remove %[1]s --yes --server %[1]s", address)
-		case n != nil && n.here():
-			return nil, naming.Invalid("%s is not removed: it is %s; "+StopFirst, address, n.Status)
-		case c.votes(id):
-			if err := spare(id); err != nil {
+			return nil, naming.Invalid("cannot remove %s: it is alive, and stopping it would cost the quorum; keep it running and ask that node itself: nactor members remove %[1]s --yes --server %[1]s", address)
+		case n != nil && n.mayBeAlive():
+			return nil, naming.Invalid("cannot remove %s: it is %s; "+StopFirst, address, n.Status)
+		case c.isVoter(id):
+			if err := canRemove(id); err != nil {
 				return nil, err
 			}
 		}
 		out = append(out, Removed{ID: id, Address: address, At: now.UTC().Truncate(time.Second)})
 	}
-	was := slices.ContainsFunc(gone.list, func(r Removed) bool { return r.ID == name || r.Address == name })
-	if len(out) == 0 && !was { // said twice it is done already
+	alreadyRemoved := slices.ContainsFunc(removed.list, func(r Removed) bool { return r.ID == name || r.Address == name })
+	if len(out) == 0 && !alreadyRemoved { // removing a node twice is not an error
 		slices.Sort(all)
-		return nil, naming.Invalid(NoMember+" %.64q; there are %s", name, strings.Join(slices.Compact(all), ", "))
+		return nil, naming.Invalid(NoMember+" %.64q; the members are %s", name, strings.Join(slices.Compact(all), ", "))
 	}
 	return out, nil
 }

@@ -1,5 +1,6 @@
-// Package voters decides who is a member of the store of a cluster, and so counts for its majority. It is pure: what
-// is known of the nodes goes in, and what the leader of the store is to do comes out.
+// Package voters decides which nodes are voters in the raft cluster, and so count toward its
+// quorum. It does no I/O: it takes the gossip membership and returns the changes that the raft
+// leader should make.
 package voters
 
 import (
@@ -8,37 +9,37 @@ import (
 	"time"
 )
 
-// Voter is a member of the store.
+// Voter is a member of the raft cluster.
 type Voter struct {
 	ID   string
-	Addr string // where its store answers
+	Addr string // raft address
 }
 
-// Node is a node of the cluster, as its membership sees it.
+// Node is a node as the gossip membership sees it.
 type Node struct {
 	Voter
-	Address string // under which operators know it
-	Status  string // as the membership calls it: alive, suspect, left, …
-	Leaving bool   // it says good-bye
-	Settled bool   // its store has been in a cluster that had a leader
-	Barred  bool   // it must not become a member
+	Address string // the address that operators know it by
+	Status  string // gossip status: alive, suspect, left, …
+	Leaving bool   // it is shutting down gracefully
+	Settled bool   // it has been in a raft cluster that had a leader
+	Barred  bool   // it must not become a voter
 }
 
 func (n *Node) up() bool { return n.Status == "alive" }
 
-// here reports whether a node lives, perhaps behind a broken line.
-func (n *Node) here() bool { return n.up() || n.Status == "suspect" }
+// mayBeAlive reports whether a node is alive, or suspect and perhaps only unreachable.
+func (n *Node) mayBeAlive() bool { return n.up() || n.Status == "suspect" }
 
-// Cluster is what the leader of the store knows.
+// Cluster is the raft leader's view of the cluster.
 type Cluster struct {
 	Nodes    []Node
 	Voters   []Voter
-	Listed   func(address string) bool // on this node's list
-	HasList  bool                      // one that was told by --join has none
-	Removed  func(id string) bool      // by an operator, for good
-	Address  func(store string) string // under which operators know a node with its store there
-	Patience time.Duration             // how long a dead member is waited for
-	Started  time.Time                 // of this node
+	Listed   func(address string) bool // whether it is in this node's member list
+	HasList  bool                      // false for a node that only has --join
+	Removed  func(id string) bool      // whether an operator permanently removed it
+	Address  func(store string) string // maps a raft address to Node.Address
+	Patience time.Duration             // how long to wait for a dead voter
+	Started  time.Time                 // when this node started
 }
 
 func (c *Cluster) node(id string) *Node {
@@ -48,31 +49,32 @@ func (c *Cluster) node(id string) *Node {
 	return nil
 }
 
-func (c *Cluster) votes(id string) bool {
+func (c *Cluster) isVoter(id string) bool {
 	return slices.ContainsFunc(c.Voters, func(v Voter) bool { return v.ID == id })
 }
 
-// First returns the members that a new store begins with: the nodes on the list, once all of them are here and
-// none was in a cluster before. Each of them makes the same. One that has just done so counts as new until a
-// majority has followed and elected a leader. nil: not yet, or not by this node.
+// Initial returns the voters to bootstrap a new raft cluster with: the listed nodes, once all of
+// them are alive and none was in a cluster before. Every listed node computes the same result. A
+// node that has just bootstrapped still counts as new until a quorum has done the same and elected
+// a leader. Initial returns nil if it is too early or this node is not listed.
 func First(list []string, nodes []Node, self string) []Voter {
 	var out []Voter
-	own := false
+	hasSelf := false
 	for _, address := range list {
 		i := slices.IndexFunc(nodes, func(n Node) bool { return n.Address == address && n.up() })
 		if i < 0 || nodes[i].Settled {
 			return nil
 		}
-		own = own || nodes[i].ID == self
+		hasSelf = hasSelf || nodes[i].ID == self
 		out = append(out, nodes[i].Voter)
 	}
-	if !own { // it will be made a member
+	if !hasSelf { // the leader will add this node
 		return nil
 	}
 	return out
 }
 
-// Missing returns the nodes that are to become members, or have another address than their store is known at.
+// Missing returns the nodes that should become voters, or whose raft address has changed.
 func (c *Cluster) Missing() (out []Node) {
 	for _, n := range c.Nodes {
 		if n.up() && !n.Leaving && !n.Barred && !slices.Contains(c.Voters, n.Voter) {
@@ -82,77 +84,77 @@ func (c *Cluster) Missing() (out []Node) {
 	return out
 }
 
-// Watch remembers since when members are away.
-type Watch struct{ gone map[string]time.Time }
+// Tracker records how long voters have been down.
+type Watch struct{ downSince map[string]time.Time }
 
-// Obsolete returns a member that is to be removed, and why; "": none. One at a time: each removal changes how many are
-// left.
+// Obsolete returns a voter that should be removed, and why. The reason is empty if there is none.
+// It returns one at a time, because each removal changes how many are left.
 func (w *Watch) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	for _, v := range c.Voters {
-		if reason := w.look(c, v, now).obsolete(len(c.Voters), c.Patience); reason != "" {
+		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.Patience); reason != "" {
 			return v, reason
 		}
 	}
 	return v, ""
 }
 
-// minVoters is how few members of the store the dead are not removed from, unless the
-// operator took them off the list: what is removed cannot be counted on when it comes back.
+// minVoters is the cluster size at or below which dead voters stay, unless the operator took them
+// off the member list: a removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
 
-// member is what is known of a member of the store.
-type member struct {
-	removed  bool          // an operator has removed it for good
-	status   string        // "": not seen since this node started
-	gone     time.Duration // for how long it has not been here
-	replaced bool          // another node is at its address
-	listed   bool          // it is on this node's list
-	lists    bool          // this node has a list
+// memberState is what is known about a voter.
+type memberState struct {
+	removed  bool          // an operator permanently removed it
+	status   string        // empty if not seen since this node started
+	downFor  time.Duration // how long it has been down
+	replaced bool          // another node has its address
+	listed   bool          // it is in this node's member list
+	hasList  bool          // this node has a member list
 }
 
-func (w *Watch) look(c *Cluster, v Voter, now time.Time) member {
+func (w *Watch) observe(c *Cluster, v Voter, now time.Time) memberState {
 	n := c.node(v.ID)
-	out := member{removed: c.Removed(v.ID), lists: c.HasList}
+	out := memberState{removed: c.Removed(v.ID), hasList: c.HasList}
 	if n == nil {
-		out.listed, out.gone = c.Listed(c.Address(v.Addr)), now.Sub(c.Started)
-		// Nodes that all start again may have changed addresses among themselves.
-		out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.up() && o.Addr == v.Addr && !c.votes(o.ID) })
-		delete(w.gone, v.ID)
+		out.listed, out.downFor = c.Listed(c.Address(v.Addr)), now.Sub(c.Started)
+		// After a full restart, voters may have swapped addresses among themselves.
+		out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.up() && o.Addr == v.Addr && !c.isVoter(o.ID) })
+		delete(w.downSince, v.ID)
 		return out
 	}
 	out.listed, out.status = c.Listed(n.Address), n.Status
 	out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.ID != n.ID && o.up() && o.Address == n.Address })
-	if n.here() {
-		delete(w.gone, v.ID)
+	if n.mayBeAlive() {
+		delete(w.downSince, v.ID)
 		return out
 	}
-	if w.gone == nil {
-		w.gone = map[string]time.Time{}
+	if w.downSince == nil {
+		w.downSince = map[string]time.Time{}
 	}
-	if _, ok := w.gone[v.ID]; !ok {
-		w.gone[v.ID] = now
+	if _, ok := w.downSince[v.ID]; !ok {
+		w.downSince[v.ID] = now
 	}
-	out.gone = now.Sub(w.gone[v.ID])
+	out.downFor = now.Sub(w.downSince[v.ID])
 	return out
 }
 
-// obsolete tells why one of so many members of the store is to be removed, "" for one that
-// is to stay. A node that left but is listed is expected back, for patience if enough others
-// are left.
-func (m member) obsolete(voters int, patience time.Duration) string {
+// obsolete returns why this voter should be removed from a cluster with that many voters, or "" if
+// it should stay. A node that left but is still listed is expected back, though only for
+// gracePeriod if enough other voters remain.
+func (m memberState) obsolete(voters int, gracePeriod time.Duration) string {
 	switch {
 	case m.removed:
-		return "an operator has removed it for good"
+		return "an operator removed it permanently"
 	case m.status == "alive" || m.status == "suspect":
 		return ""
 	case m.replaced:
-		return "another node has taken its place"
+		return "another node has taken over its address"
 	case m.status == "left" && !m.listed:
 		return "it left and is not listed"
-	case m.gone <= patience || voters <= minVoters && (m.listed || !m.lists):
+	case m.downFor <= gracePeriod || voters <= minVoters && (m.listed || !m.hasList):
 		return ""
 	case m.status == "":
 		return "it has not been seen since this node started"
 	}
-	return fmt.Sprintf("it has been %s for %v", m.status, m.gone.Round(time.Second))
+	return fmt.Sprintf("it has been %s for %v", m.status, m.downFor.Round(time.Second))
 }

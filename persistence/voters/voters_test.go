@@ -8,34 +8,34 @@ import (
 )
 
 func TestObsolete(t *testing.T) {
-	const patience = 10 * time.Minute
-	long := patience + time.Second
+	const gracePeriod = 10 * time.Minute
+	long := gracePeriod + time.Second
 	for _, c := range []struct {
 		what   string
-		v      member
+		v      memberState
 		voters int
 		gone   bool
 	}{
-		{"it is here", member{status: "alive", listed: true, lists: true}, 5, false},
-		{"it is doubted, at an address that another one has", member{status: "suspect", replaced: true}, 5, false},
-		{"an operator has removed it", member{removed: true, status: "failed", listed: true, lists: true}, 3, true},
-		{"it was removed and is back", member{removed: true, status: "alive", listed: true, lists: true}, 3, true},
-		{"another one has its place", member{status: "failed", replaced: true, listed: true, lists: true}, 3, true},
-		{"the same, after the leader was restarted", member{replaced: true, listed: true, lists: true}, 3, true},
-		{"just failed", member{status: "failed", lists: true}, 5, false},
-		{"just failed, without a list", member{status: "failed"}, 5, false},
-		{"left and listed", member{status: "left", listed: true, lists: true}, 5, false},
-		{"left and not listed", member{status: "left", lists: true}, 3, true},
-		{"failed long ago, enough are left", member{status: "failed", gone: long, listed: true, lists: true}, 4, true},
-		{"failed long ago, one of three", member{status: "failed", gone: long, listed: true, lists: true}, 3, false},
-		{"failed long ago, one of three, taken off the list", member{status: "failed", gone: long, lists: true}, 3, true},
-		{"failed long ago, one of three, without a list", member{status: "failed", gone: long}, 3, false},
-		{"never seen, yet", member{gone: patience, lists: true}, 5, false},
-		{"never seen, enough are left", member{gone: long, listed: true, lists: true}, 4, true},
-		{"never seen, one of three", member{gone: long, listed: true, lists: true}, 3, false},
-		{"never seen, one of three, taken off the list", member{gone: long, lists: true}, 3, true},
+		{"alive", memberState{status: "alive", listed: true, hasList: true}, 5, false},
+		{"suspect, and another node has its address", memberState{status: "suspect", replaced: true}, 5, false},
+		{"an operator has removed it", memberState{removed: true, status: "failed", listed: true, hasList: true}, 3, true},
+		{"it was removed and is back", memberState{removed: true, status: "alive", listed: true, hasList: true}, 3, true},
+		{"another one has its place", memberState{status: "failed", replaced: true, listed: true, hasList: true}, 3, true},
+		{"the same, after the leader was restarted", memberState{replaced: true, listed: true, hasList: true}, 3, true},
+		{"just failed", memberState{status: "failed", hasList: true}, 5, false},
+		{"just failed, without a list", memberState{status: "failed"}, 5, false},
+		{"left and listed", memberState{status: "left", listed: true, hasList: true}, 5, false},
+		{"left and not listed", memberState{status: "left", hasList: true}, 3, true},
+		{"failed long ago, enough are left", memberState{status: "failed", downFor: long, listed: true, hasList: true}, 4, true},
+		{"failed long ago, one of three", memberState{status: "failed", downFor: long, listed: true, hasList: true}, 3, false},
+		{"failed long ago, one of three, taken off the list", memberState{status: "failed", downFor: long, hasList: true}, 3, true},
+		{"failed long ago, one of three, without a list", memberState{status: "failed", downFor: long}, 3, false},
+		{"never seen, yet", memberState{downFor: gracePeriod, hasList: true}, 5, false},
+		{"never seen, enough are left", memberState{downFor: long, listed: true, hasList: true}, 4, true},
+		{"never seen, one of three", memberState{downFor: long, listed: true, hasList: true}, 3, false},
+		{"never seen, one of three, taken off the list", memberState{downFor: long, hasList: true}, 3, true},
 	} {
-		if reason := c.v.obsolete(c.voters, patience); (reason != "") != c.gone {
+		if reason := c.v.obsolete(c.voters, gracePeriod); (reason != "") != c.gone {
 			t.Errorf("%s: %q", c.what, reason)
 		}
 	}
@@ -71,7 +71,7 @@ func TestRemovedNodes(t *testing.T) {
 		t.Errorf("%d are kept, %v", len(r.list), err)
 	}
 	if _, err := DecodeRemoved([]byte("{"), 5); err == nil {
-		t.Error("what cannot be read is no error")
+		t.Error("invalid JSON was accepted")
 	}
 }
 
@@ -90,8 +90,8 @@ func aCluster(nodes ...Node) *Cluster {
 	return c
 }
 
-// A store begins with all listed nodes or not at all.
-func TestFirst(t *testing.T) {
+// A cluster is bootstrapped with all listed nodes or not at all.
+func TestInitial(t *testing.T) {
 	list := []string{"a:1", "b:1"}
 	a, b := aNode("a", "alive"), aNode("b", "alive")
 	settled := b
@@ -102,7 +102,7 @@ func TestFirst(t *testing.T) {
 		self  string
 		want  int
 	}{
-		{"all are here", []Node{a, b, aNode("c", "alive")}, "a", 2},
+		{"all are alive", []Node{a, b, aNode("c", "alive")}, "a", 2},
 		{"one is missing", []Node{a}, "a", 0},
 		{"one is dead", []Node{a, aNode("b", "failed")}, "a", 0},
 		{"one comes from a cluster", []Node{a, settled}, "a", 0},
@@ -129,8 +129,8 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// Of four members a dead one goes when it has been away long enough, counted anew after it was back.
-func TestObsoleteAfterAWhile(t *testing.T) {
+// One dead voter of four is removed after the grace period, which restarts if it comes back.
+func TestObsoleteAfterGracePeriod(t *testing.T) {
 	var w Watch
 	at := time.Unix(0, 0)
 	for _, step := range []struct {
@@ -146,24 +146,24 @@ func TestObsoleteAfterAWhile(t *testing.T) {
 	}
 }
 
-// An operator removes only what is dead, and what the store can spare.
+// An operator can remove only dead nodes that the quorum does not need.
 func TestRemovable(t *testing.T) {
 	c := aCluster(aNode("a", "alive"), aNode("b", "suspect"), aNode("c", "failed"), aNode("needed", "failed"))
-	spare := func(id string) error {
+	canRemove := func(id string) error {
 		if id == "needed" {
 			return errors.New("too few are left")
 		}
 		return nil
 	}
 	for _, tt := range []struct {
-		name string
-		goes bool
-		err  string
+		name      string
+		allowSelf bool
+		err       string
 	}{
 		{"c:1", false, ""}, {"c", false, ""}, {"b:1", false, "suspect; stop it first"}, {"needed", false, "too few"},
-		{"a:1", false, "the node that you ask"}, {"a:1", true, ""}, {"x", false, NoMember + ` "x"; there are a:1, b:1, c:1, needed:1`},
+		{"a:1", false, "the node that handles this request"}, {"a:1", true, ""}, {"x", false, NoMember + ` "x"; the members are a:1, b:1, c:1, needed:1`},
 	} {
-		out, err := c.Removable(tt.name, "a", tt.goes, spare, &RemovedNodes{}, time.Unix(5, 0))
+		out, err := c.Removable(tt.name, "a", tt.allowSelf, canRemove, &RemovedNodes{}, time.Unix(5, 0))
 		if tt.err == "" && (err != nil || len(out) != 1) || tt.err != "" && (err == nil || !strings.Contains(err.Error(), tt.err)) {
 			t.Errorf("%s: %v, %v, want %q", tt.name, out, err, tt.err)
 		}

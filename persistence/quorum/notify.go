@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// followers are those in this process who follow settings and documents, and what they are
-// to be told. What changes twice before they are is told once.
-type followers struct {
+// watchers holds this process's settings caches and the pending notifications about settings and
+// documents. Repeated changes are coalesced into one notification.
+type watchers struct {
 	signal wake.Signal
 
 	mu       sync.Mutex
@@ -22,13 +22,13 @@ type followers struct {
 	names    map[string]bool
 }
 
-func (f *followers) add(s *records.Settings) {
+func (f *watchers) add(s *records.Settings) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.settings = append(f.settings, s)
 }
 
-func (f *followers) note(reload bool, names []string) {
+func (f *watchers) markChanged(reload bool, names []string) {
 	f.mu.Lock()
 	f.reload = f.reload || reload
 	for _, n := range names {
@@ -41,8 +41,8 @@ func (f *followers) note(reload bool, names []string) {
 	f.signal.Send()
 }
 
-// take returns what is to be told, and whom.
-func (f *followers) take() (settings []*records.Settings, names []string) {
+// take returns and clears the pending work: the settings to reload and the documents that changed.
+func (f *watchers) take() (settings []*records.Settings, names []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.reload {
@@ -53,38 +53,39 @@ func (f *followers) take() (settings []*records.Settings, names []string) {
 	return settings, names
 }
 
-// tellFollowers tells of changes, until Close.
-func (r *Store) tellFollowers() {
+// notifyWatchers delivers pending notifications until Close.
+func (r *Store) notifyWatchers() {
 	for {
 		select {
-		case <-r.followers.signal:
-		case <-r.life.Done():
+		case <-r.watchers.signal:
+		case <-r.ctx.Done():
 			return
 		}
-		settings, names := r.followers.take()
+		settings, names := r.watchers.take()
 		for _, s := range settings {
-			if err := s.Reload(r.life); err != nil && r.life.Err() == nil {
-				r.opt.Logger.Error("settings cannot be read again", "err", err)
+			if err := s.Reload(r.ctx); err != nil && r.ctx.Err() == nil {
+				r.opt.Logger.Error("cannot reload the settings", "err", err)
 			}
 		}
 		for _, n := range names {
-			if err := r.DocumentLog.TellOfDocument(n); err != nil && r.life.Err() == nil {
-				r.opt.Logger.Error("a document cannot be read again", "err", err)
+			if err := r.DocumentLog.TellOfDocument(n); err != nil && r.ctx.Err() == nil {
+				r.opt.Logger.Error("cannot reload a document", "err", err)
 			}
 		}
 	}
 }
 
-// nudgeMembers tells the members at once what is committed, while this node leads. Raft
-// would with its next message, up to 100 ms later; until then a member's own write is not
-// answered. What is sent is what the leader of the term may say at any time: that it has
-// this entry, and that a majority has it. Until Close.
-func (r *Store) nudgeMembers() {
-	var busy sync.Map // ids of members that have not answered yet
+// broadcastCommit sends the commit index to the followers as soon as it advances, while this node
+// is the leader. Raft would send it with its next message, up to 100 ms later, and a follower
+// cannot acknowledge its own write until then. The message is an empty AppendEntries, which the
+// leader of a term may safely send at any time: it says that the leader has this entry and that it
+// is committed. It runs until Close.
+func (r *Store) broadcastCommit() {
+	var busy sync.Map // ids of members with a request in flight
 	for {
 		select {
-		case <-r.nudge:
-		case <-r.life.Done():
+		case <-r.commitAdvanced:
+		case <-r.ctx.Done():
 			return
 		}
 		var last raft.Log
@@ -98,7 +99,7 @@ func (r *Store) nudgeMembers() {
 				continue
 			}
 			if _, waiting := busy.LoadOrStore(m.ID, true); waiting {
-				continue // the next entry, or raft, tells it
+				continue // the next broadcast, or raft, will reach it
 			}
 			r.calls.Go(func() {
 				defer busy.Delete(m.ID)
@@ -106,7 +107,7 @@ func (r *Store) nudgeMembers() {
 					RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.id.Store), Addr: []byte(r.id.Store)},
 					Term:      last.Term, PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,
 				}
-				// Raft's own messages follow: an error is theirs to tell.
+				// Raft's own messages follow, and raft reports their errors.
 				_ = r.transport.AppendEntries(raft.ServerID(m.ID), raft.ServerAddress(m.Addr), q, new(raft.AppendEntriesResponse))
 			})
 		}

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	SnapshotDir   = "raft" // raft makes "snapshots" in it
+	SnapshotDir   = "raft" // raft creates "snapshots" in it
 	damagedDir    = "damaged"
 	keepSnapshots = 2
 )
 
-// OpenSnapshots returns the snapshots beside the database, all of them whole.
+// OpenSnapshots opens the snapshot store next to the database, and verifies its snapshots.
 func (m *Machine) OpenSnapshots(logger hclog.Logger) (raft.SnapshotStore, error) {
 	dir := filepath.Join(m.Dir, SnapshotDir)
 	if err := file.MakeDir(dir); err != nil {
@@ -35,8 +35,8 @@ func (m *Machine) OpenSnapshots(logger hclog.Logger) (raft.SnapshotStore, error)
 	return s, err
 }
 
-// verifySnapshots reads every snapshot once, and moves aside what is not whole, and what a
-// crash left half done: raft trusts what it lists, and sends it to others.
+// verifySnapshots reads every snapshot once. It moves corrupt ones aside and deletes those that a
+// crash left unfinished: raft trusts the snapshots that it lists, and sends them to other members.
 func (m *Machine) verifySnapshots(s raft.SnapshotStore) error {
 	base := filepath.Join(m.Dir, SnapshotDir, "snapshots")
 	list, err := os.ReadDir(base)
@@ -58,18 +58,18 @@ func (m *Machine) verifySnapshots(s raft.SnapshotStore) error {
 		if err == nil {
 			continue
 		}
-		aside := filepath.Join(m.Dir, SnapshotDir, damagedDir)
-		m.Logger.Error("a snapshot is damaged and moved aside", "snapshot", path, "to", aside, "err", err)
-		if err := errors.Join(os.MkdirAll(aside, 0o700), os.RemoveAll(filepath.Join(aside, d.Name())), os.Rename(path, filepath.Join(aside, d.Name()))); err != nil {
+		quarantine := filepath.Join(m.Dir, SnapshotDir, damagedDir)
+		m.Logger.Error("moving a damaged snapshot aside", "snapshot", path, "to", quarantine, "err", err)
+		if err := errors.Join(os.MkdirAll(quarantine, 0o700), os.RemoveAll(filepath.Join(quarantine, d.Name())), os.Rename(path, filepath.Join(quarantine, d.Name()))); err != nil {
 			return fmt.Errorf("move a damaged snapshot aside: %w", err)
 		}
-		m.damaged = true
+		m.allowShortLog = true
 	}
 	return nil
 }
 
 func verifySnapshot(s raft.SnapshotStore, id string) (err error) {
-	_, in, err := s.Open(id) // checks its sum over all
+	_, in, err := s.Open(id) // Open verifies raft's checksum
 	if err != nil {
 		return err
 	}
@@ -78,12 +78,12 @@ func verifySnapshot(s raft.SnapshotStore, id string) (err error) {
 	return err
 }
 
-// ExpectShortLog tells [Machine.Settle] that the log may have lost its last entries.
-func (m *Machine) ExpectShortLog() { m.damaged = true }
+// ExpectShortLog lets [Machine.Reconcile] accept a log that has lost its last entries.
+func (m *Machine) ExpectShortLog() { m.allowShortLog = true }
 
-// Settle checks that database, log and snapshots belong together, and mends what can be
-// mended: each is synced by itself, so a crash may leave one behind another. It tells
-// whether raft has to restore the newest snapshot.
+// Reconcile checks that database, log and snapshots are consistent, and repairs what it can. Each
+// is synced separately, so a crash may leave one behind another. It reports whether raft must
+// restore the newest snapshot.
 func (m *Machine) Settle(logs raft.LogStore, snapshots raft.SnapshotStore, peers raft.Transport) (restore bool, err error) {
 	first, err := logs.FirstIndex()
 	if err != nil {
@@ -93,37 +93,37 @@ func (m *Machine) Settle(logs raft.LogStore, snapshots raft.SnapshotStore, peers
 	if err != nil {
 		return false, err
 	}
-	newest, within, err := newestSnapshot(snapshots)
+	newest, applied, err := newestSnapshot(snapshots)
 	if err != nil {
 		return false, err
 	}
 	at := m.index.Load()
-	if at > max(last, newest) && !m.damaged {
-		return false, fmt.Errorf("%w in part: the database has entry %d, the log and the snapshots end at %d", file.ErrLost, at, max(last, newest))
+	if at > max(last, newest) && !m.allowShortLog {
+		return false, fmt.Errorf("%w in part: the database is at entry %d, but the log and the snapshots end at %d", file.ErrLost, at, max(last, newest))
 	}
 	if covered := first <= newest+1 && at <= max(last, newest); !covered {
-		// The log begins behind the newest snapshot that is whole, or ends before the database.
-		// The database may have what is missing; then it makes a snapshot.
+		// There is a gap between the newest intact snapshot and the log, or both end before the
+		// database. If the database has the missing entries, take a snapshot of it.
 		if at+1 < first || at == 0 {
-			return false, file.Damaged("the log begins at entry %d, the database ends at %d, and no snapshot that is whole has what is between", first, at)
+			return false, file.Damaged("the log begins at entry %d, the database ends at %d, and no intact snapshot covers the gap", first, at)
 		}
 		if newest, err = m.snapshotTo(snapshots, peers); err != nil {
 			return false, err
 		}
-		m.Logger.Warn("a snapshot was made of the database, since the log and the snapshots lacked entries", "index", newest)
-		within = newest
+		m.Logger.Warn("took a snapshot of the database because the raft log and snapshots lacked entries", "index", newest)
+		applied = newest
 	}
-	if last != 0 && last < newest { // a crash after a snapshot came from the leader
+	if last != 0 && last < newest { // crashed after installing a snapshot from the leader
 		if err := logs.DeleteRange(first, last); err != nil {
 			return false, err
 		}
 	}
-	return at < within, nil
+	return at < applied, nil
 }
 
-// newestSnapshot returns up to which entry the newest snapshot is, and the last that
-// changed something. 0: there is none.
-func newestSnapshot(s raft.SnapshotStore) (index, within uint64, err error) {
+// newestSnapshot returns the index of the newest snapshot, and that of the last entry in it that
+// changed the database. Both are 0 if there is no snapshot.
+func newestSnapshot(s raft.SnapshotStore) (index, applied uint64, err error) {
 	list, err := s.List()
 	if err != nil || len(list) == 0 {
 		return 0, 0, err
@@ -133,11 +133,11 @@ func newestSnapshot(s raft.SnapshotStore) (index, within uint64, err error) {
 		return 0, 0, err
 	}
 	defer func() { err = errors.Join(err, in.Close()) }()
-	within, err = snapshotApplied(in)
-	return list[0].Index, within, err
+	applied, err = snapshotApplied(in)
+	return list[0].Index, applied, err
 }
 
-// snapshotTo makes a snapshot of the database.
+// snapshotTo takes a snapshot of the database.
 func (m *Machine) snapshotTo(to raft.SnapshotStore, peers raft.Transport) (index uint64, err error) {
 	err = m.View(func(tx *bbolt.Tx) error {
 		at, err := readApplied(tx)
@@ -146,11 +146,11 @@ func (m *Machine) snapshotTo(to raft.SnapshotStore, peers raft.Transport) (index
 		}
 		v := tx.Bucket(file.BucketSettings).Get(file.KeyConfiguration)
 		if v == nil {
-			return file.Damaged("no snapshot is whole, and the database does not know the members")
+			return file.Damaged("there is no intact snapshot, and the database has no raft configuration")
 		}
 		b, err := file.Unseal(file.BucketSettings, file.KeyConfiguration, v)
 		if err != nil || len(b) < 8 {
-			return file.Damaged("record %s/%s is not whole: %w", file.BucketSettings, file.KeyConfiguration, err)
+			return file.Damaged("record %s/%s is corrupt: %w", file.BucketSettings, file.KeyConfiguration, err)
 		}
 		c, err := entries.DecodeConfiguration(b[8:])
 		if err != nil {
@@ -158,10 +158,10 @@ func (m *Machine) snapshotTo(to raft.SnapshotStore, peers raft.Transport) (index
 		}
 		sink, err := to.Create(1, at.index, at.term, c, binary.BigEndian.Uint64(b), peers)
 		if err != nil {
-			return fmt.Errorf("make a snapshot: %w", err)
+			return fmt.Errorf("take a snapshot: %w", err)
 		}
 		if err := writeSnapshot(tx, sink); err != nil {
-			return errors.Join(fmt.Errorf("make a snapshot: %w", err), sink.Cancel())
+			return errors.Join(fmt.Errorf("take a snapshot: %w", err), sink.Cancel())
 		}
 		index = at.index
 		return sink.Close()
