@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The page about formats names where each is declared.
+// Every declaration that docs/formats.md names exists in the file that it names.
 func TestFormatsPage(t *testing.T) {
 	page, err := os.ReadFile("../docs/formats.md")
 	if err != nil {
@@ -15,7 +15,7 @@ func TestFormatsPage(t *testing.T) {
 	}
 	places := regexp.MustCompile("`([a-z0-9_/]+\\.go)` `(\\w+)`").FindAllStringSubmatch(string(page), -1)
 	if rows := strings.Count(string(page), ".go` `"); rows == 0 || len(places) != rows {
-		t.Errorf("%d of %d places can be read", len(places), rows)
+		t.Errorf("parsed %d of %d references", len(places), rows)
 	}
 	for _, p := range places {
 		source, err := os.ReadFile("../" + p[1])

@@ -8,45 +8,46 @@ import (
 	"nactor/persistence/file"
 )
 
-// Store keeps records durably. Safe for concurrent use.
+// Store stores service records durably. It is safe for concurrent use.
 type Store interface {
-	// Commit writes a batch as a whole or not at all. Batches are written in the order of
-	// the calls. done is called exactly once, after the batch is on disk or with the reason
-	// why it is not: from the store's own goroutine, or before Commit returns when the store
-	// refuses at once. done must not block, nor call Close. Commit itself never waits for
-	// the disk; it has read batch when it returns.
+	// Commit writes a batch atomically. Batches are written in call order. done is called exactly
+	// once, after the batch is on disk or with the error that prevented it. It runs on the store's
+	// own goroutine, or before Commit returns if the store rejects the batch immediately; it must
+	// not block or call Close. Commit never waits for the disk, and does not use batch after it
+	// returns.
 	//
-	// In a cluster a batch may have a [naming.Basis]. If that is no longer the stored state,
+	// In a cluster a batch may have a [naming.Basis]. If that no longer matches the stored state,
 	// nothing is written and the error is [naming.ErrStale].
 	//
-	// Other errors: kind [naming.KindInvalid] for what cannot be stored; [naming.KindUnavailable]
-	// when the disk is full, too much is waiting, the store is closed or, in a cluster, no
-	// majority answers: a later try may succeed. Nothing was written then, except that a
-	// majority that was lost meanwhile may turn out to have it: the text says so. Any other
-	// error is a fault of the disk: whether the batch will be there after a restart is not
-	// known, no later one is written, and the Fatal of its options has been or is about to be called.
+	// The error has kind [naming.KindInvalid] if a record cannot be stored. It has kind
+	// [naming.KindUnavailable] if the disk is full, the queue is full, the store is closed or a
+	// cluster has no quorum; a retry may succeed. In these cases nothing was written, except that a
+	// write in flight when the quorum was lost may still commit, which the error message says. Any
+	// other error is a disk failure: the batch may or may not be there after a restart, no later
+	// batch is written, and the Fatal callback of the store's options has been or is about to be
+	// called.
 	Commit(batch []naming.Record, done func(error))
 
-	// Services returns what is held of each service, ordered by key. Values are the
-	// caller's.
+	// Services returns the stored state of each service, ordered by key. The caller owns the
+	// values.
 	Services() iter.Seq2[naming.Saved, error]
 
-	// Saved returns what is held of one service, and false when that is nothing or cannot
-	// be read. The value is the caller's.
+	// Saved returns the stored state of one service. It returns false if there is none or it cannot
+	// be read. The caller owns the value.
 	Saved(key naming.Key) (naming.Saved, bool)
 
-	// Writable returns why nothing can be written now, nil if it can: the disk is full, or the files were deleted.
-	// It asks the system.
+	// Writable returns an error if writes would be rejected now, because the disk is full or the
+	// files were deleted. It queries the file system on each call.
 	Writable() error
 
-	// NodeID is the stable id of this store, made with it.
+	// NodeID returns the stable id that was generated when the store was created.
 	NodeID() string
 
-	// Close writes what was accepted, calls what has to be called, and closes the store.
+	// Close writes the accepted batches, runs their callbacks and closes the store.
 	Close() error
 }
 
-// Why a store is not opened, and [ErrConflict] of changes, as package file describes them.
+// Errors from opening a store, and [ErrConflict] from writes. Package file describes them.
 var (
 	ErrConflict = file.ErrConflict
 	ErrCorrupt  = file.ErrCorrupt
@@ -55,12 +56,11 @@ var (
 	ErrLocked   = file.ErrLocked
 )
 
-// More reasons not to open a store.
+// More errors from opening a store.
 var (
-	// ErrMode: the database is that of a member of a cluster and the server starts alone,
-	// or the other way round.
+	// ErrMode means that a standalone server opened a cluster member's database, or vice versa.
 	ErrMode = errors.New("the database was used in another mode")
-	// ErrRemoved: the node was removed from its cluster permanently, and what it holds is out of
-	// date.
+	// ErrRemoved means that the node was permanently removed from its cluster, so its data is
+	// stale.
 	ErrRemoved = errors.New("this node was removed from the cluster permanently")
 )

@@ -10,7 +10,7 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// Durable commits, one record each, by callers that wait for their answers.
+// Durable commits of one record each, by callers that wait for the result.
 func BenchmarkCommit(b *testing.B) {
 	for _, callers := range []int{1, 64, 512} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
@@ -35,7 +35,7 @@ func BenchmarkCommit(b *testing.B) {
 	}
 }
 
-// Reading and checking a store at start.
+// Reading and verifying a store at startup.
 func BenchmarkOpen(b *testing.B) {
 	for _, records := range []int{1000, 100_000} {
 		b.Run(fmt.Sprintf("records=%d", records), func(b *testing.B) {
@@ -53,7 +53,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// What is durable of one service of 10 instances among 1000.
+// Reading one service with 10 instances from a store of 1000 services.
 func BenchmarkSaved(b *testing.B) {
 	s := open(b, b.TempDir())
 	for i := range 1000 {

@@ -15,17 +15,17 @@ import (
 	"nactor/persistence/records"
 )
 
-// Bounds of what waits for the disk, and of one transaction.
+// Limits of the write queue and of one transaction.
 const (
 	queueLength = 8192    // batches
-	maxGroup    = 8 << 20 // bytes that a group of batches may cost on the disk
+	maxGroup    = 8 << 20 // estimated disk space of a group of batches, in bytes
 )
 
-// job is one batch on its way to the disk.
+// job is a batch that is queued for writing.
 type job struct {
 	file.Batch
-	records []naming.Record // that it was made of
-	done    func(error)
+	source []naming.Record // the records that the batch was planned from
+	done   func(error)
 }
 
 // Commit implements [persistence.Store].
@@ -42,7 +42,7 @@ func (b *Store) Commit(batch []naming.Record, done func(error)) {
 
 // Submit implements [records.Log].
 func (b *Store) Submit(changes file.Batch, done func(error)) {
-	if len(changes.Changes) == 0 { // this is the only copy, so there is nothing to confirm
+	if len(changes.Changes) == 0 { // there are no other replicas, so the read was current
 		done(nil)
 		return
 	}
@@ -61,24 +61,24 @@ func (b *Store) enqueue(j job) error {
 	case b.jobs <- j:
 		return nil
 	default:
-		return naming.Unavailable("the disk does not keep up: %d writes are waiting; try again later", queueLength)
+		return naming.Unavailable("the disk cannot keep up: %d writes are waiting; try again later", queueLength)
 	}
 }
 
-// commit is the committer: it takes all that waits, writes it in one transaction, and answers. While one
-// group is written the next gathers.
-func (b *Store) commit() {
-	defer b.end()
-	var next expected
+// runCommitter does group commit: it takes all queued batches, writes them in one transaction and
+// runs their callbacks. The next group accumulates during the write.
+func (b *Store) runCommitter() {
+	defer b.closeFiles()
+	var next forecast
 	for first := range b.jobs {
-		group, cost := b.gather(first, next)
-		told := b.failed != nil
+		group, cost := b.collectGroup(first, next)
+		alreadyFailed := b.failed != nil
 		begin := time.Now()
 		results, err := b.write(group, cost)
-		next = expected{len(group) + len(b.jobs), time.Now().Add((time.Since(begin) / patience).Truncate(time.Millisecond))}
+		next = forecast{len(group) + len(b.jobs), time.Now().Add((time.Since(begin) / lingerDivisor).Truncate(time.Millisecond))}
 		for i, j := range group {
 			if err == nil && results[i] == nil {
-				b.written(j)
+				b.notifyApplied(j)
 			}
 			if err == nil {
 				j.done(results[i])
@@ -86,17 +86,18 @@ func (b *Store) commit() {
 				j.done(err)
 			}
 		}
-		if b.failed != nil && !told {
-			b.opt.Logger.Error("the store failed and takes no more writes", "err", b.failed)
+		if b.failed != nil && !alreadyFailed {
+			b.opt.Logger.Error("the store failed and accepts no more writes", "err", b.failed)
 			b.opt.Fatal(b.failed)
 		}
 	}
 }
 
-// written tells of a batch that is on disk, before whoever waits for it is told.
-func (b *Store) written(j job) {
-	if len(j.records) > 0 {
-		b.opt.OnApply(j.records)
+// notifyApplied reports a durable batch to OnApply and the config watchers. It runs before the
+// batch's own callback.
+func (b *Store) notifyApplied(j job) {
+	if len(j.source) > 0 {
+		b.opt.OnApply(j.source)
 	}
 	var keys []configs.Key
 	for _, c := range j.Changes {
@@ -109,22 +110,24 @@ func (b *Store) written(j job) {
 	}
 }
 
-// expected is how many batches the next group is likely to have, and until when they are waited for. Many
-// who were answered have something else to write at once. If the next group began without them, every
-// second one would be small, and they would wait for two.
-type expected struct {
+// forecast is how many batches the next group is likely to have, and how long to wait for them.
+// Many callers write again as soon as their commit returns. If the next group started without them,
+// every second group would be small and they would wait for two writes.
+type forecast struct {
 	batches int
 	until   time.Time
 }
 
-// patience is which part of the time that a write took the next one waits for its group: on a fast disk not at all.
-const patience = 4
+// lingerDivisor sets how long the next group waits to fill up, as a fraction of the last write's
+// duration. On a fast disk that rounds down to no wait.
+const lingerDivisor = 4
 
-// gather takes what waits behind first, and what is expected, as much as one transaction should hold.
-func (b *Store) gather(first job, next expected) (group []job, cost int64) {
+// collectGroup returns first, the batches queued after it and those that are forecast, up to the
+// size limit of one transaction.
+func (b *Store) collectGroup(first job, next forecast) (group []job, cost int64) {
 	group, cost = []job{first}, first.Size()
-	late := time.NewTimer(time.Until(next.until))
-	defer late.Stop()
+	linger := time.NewTimer(time.Until(next.until))
+	defer linger.Stop()
 	for cost < maxGroup {
 		var j job
 		var ok bool
@@ -136,7 +139,7 @@ func (b *Store) gather(first job, next expected) (group []job, cost int64) {
 			}
 			select {
 			case j, ok = <-b.jobs:
-			case <-late.C:
+			case <-linger.C:
 				next.batches = 0
 				continue
 			}
@@ -149,15 +152,15 @@ func (b *Store) gather(first job, next expected) (group []job, cost int64) {
 	return group, cost
 }
 
-// write makes a group durable. The first failure of the disk is the last write: what the
-// kernel does with pages that it could not write nobody knows, and a second fsync may
-// report success without them.
+// write makes a group durable. After the first disk failure nothing more is written: the kernel may
+// have dropped the pages that it could not write, and a second fsync may report success without
+// them.
 func (b *Store) write(group []job, cost int64) (results []error, err error) {
 	if b.failed != nil {
 		return nil, b.failed
 	}
-	// Refused before the disk is full a write has done no harm, and the store lives on. In
-	// the middle of one it is a failed write like others.
+	// A write that is rejected before the disk fills up does no harm, and the store keeps working.
+	// Running out of space during a write is fatal, like any failed write.
 	need := b.opt.MinFree
 	if cost > maxGroup { // one very large batch
 		need += 2 * cost
@@ -178,8 +181,7 @@ func (b *Store) write(group []job, cost int64) (results []error, err error) {
 // Writable implements [persistence.Store].
 func (b *Store) Writable() error { return file.Room(b.opt.Dir, b.opt.FreeSpace, b.opt.MinFree) }
 
-// update is one transaction. A panic of bbolt, which comes from damage, is an error like
-// others.
+// update runs one transaction. A bbolt panic, which corruption can cause, is returned as an error.
 func (b *Store) update(batches []file.Batch) (results []error, err error) {
 	err = file.Update(b.db, func(tx *bbolt.Tx) error {
 		for _, b := range batches {
@@ -193,7 +195,7 @@ func (b *Store) update(batches []file.Batch) (results []error, err error) {
 	return results, err
 }
 
-// View implements [records.Log]. A store that is closed is no fault.
+// View implements [records.Log]. On a closed store it returns [file.ErrClosed].
 func (b *Store) View(f func(*bbolt.Tx) error) error {
 	err := b.db.View(f)
 	if errors.Is(err, berrors.ErrDatabaseNotOpen) {

@@ -31,7 +31,7 @@ func lastTx(t testing.TB, b *Store) (id int) {
 	return id
 }
 
-// Hold keeps the committer busy, so that what is committed next waits, until released.
+// hold blocks the committer until release is called, so that later commits queue up.
 func hold(b *Store) (release func()) {
 	held, c := make(chan struct{}), make(chan struct{})
 	b.Commit(nil, func(error) { close(held); <-c })
@@ -50,7 +50,7 @@ func TestWaitingCommitsShareATransaction(t *testing.T) {
 	for i := range n {
 		b.Commit([]naming.Record{storetest.Instance(storetest.Key, i)}, func(err error) {
 			if err != nil || int(last.Swap(int64(i))) > i {
-				t.Errorf("%d: %v; answers are given in order", i, err)
+				t.Errorf("%d: %v; want callbacks in order", i, err)
 			}
 			wg.Done()
 		})
@@ -65,7 +65,7 @@ func TestWaitingCommitsShareATransaction(t *testing.T) {
 	}
 }
 
-// Who is likely to come back is waited for, but not for ever.
+// The committer waits for forecast batches, but only until the deadline.
 func TestExpectedCommitsAreWaitedFor(t *testing.T) {
 	b := &Store{jobs: make(chan job)}
 	var sending sync.WaitGroup
@@ -74,21 +74,21 @@ func TestExpectedCommitsAreWaitedFor(t *testing.T) {
 			b.jobs <- job{}
 		}
 	})
-	if group, _ := b.gather(job{}, expected{batches: 3, until: time.Now().Add(time.Hour)}); len(group) != 3 {
+	if group, _ := b.collectGroup(job{}, forecast{batches: 3, until: time.Now().Add(time.Hour)}); len(group) != 3 {
 		t.Errorf("a group of %d, 3 were expected", len(group))
 	}
 	sending.Wait()
-	if group, _ := b.gather(job{}, expected{batches: 3, until: time.Now()}); len(group) != 1 {
+	if group, _ := b.collectGroup(job{}, forecast{batches: 3, until: time.Now()}); len(group) != 1 {
 		t.Errorf("a group of %d of one", len(group))
 	}
 }
 
-// This node's readers are told of a write before its caller is, and of what was written only.
-func TestReadersAreToldFirst(t *testing.T) {
-	var told []string // on the committer's goroutine
+// OnApply runs before the caller's callback, and only for batches that were written.
+func TestOnApplyRunsBeforeDone(t *testing.T) {
+	var events []string // on the committer's goroutine
 	b := openWith(t, Options{Dir: t.TempDir(), OnApply: func(records []naming.Record) {
 		for _, r := range records {
-			told = append(told, r.Addr.IP)
+			events = append(events, r.Addr.IP)
 		}
 	}})
 	release := hold(b)
@@ -98,8 +98,8 @@ func TestReadersAreToldFirst(t *testing.T) {
 		wg.Add(1)
 		r := storetest.Instance(storetest.Key, i)
 		batch := []naming.Record{r, r}
-		b.Commit(batch, func(err error) { told = append(told, fmt.Sprint("done ", err)); wg.Done() })
-		clear(batch) // it is the caller's
+		b.Commit(batch, func(err error) { events = append(events, fmt.Sprint("done ", err)); wg.Done() })
+		clear(batch) // the caller may reuse it
 		want = append(want, r.Addr.IP, r.Addr.IP, "done <nil>")
 	}
 	release()
@@ -108,8 +108,8 @@ func TestReadersAreToldFirst(t *testing.T) {
 		t.Error("a record of no kind was written")
 	}
 	closeStore(t, b)
-	if !slices.Equal(told, want) {
-		t.Errorf("%q, want %q", told, want)
+	if !slices.Equal(events, want) {
+		t.Errorf("%q, want %q", events, want)
 	}
 }
 
@@ -130,30 +130,30 @@ func TestGroupsAreBounded(t *testing.T) {
 	}
 }
 
-// What does not fit in the queue is refused at once; what was taken is written.
-func TestFullQueueRefuses(t *testing.T) {
+// Batches that do not fit in the queue are rejected immediately; accepted ones are written.
+func TestFullQueueRejects(t *testing.T) {
 	b := open(t, t.TempDir())
 	release := hold(b)
 	const more = 7
-	var answers sync.WaitGroup
-	var ok, refused atomic.Int64
-	answers.Add(queueLength + more)
+	var results sync.WaitGroup
+	var ok, rejected atomic.Int64
+	results.Add(queueLength + more)
 	for range queueLength + more {
 		b.Commit(nil, func(err error) {
 			switch {
 			case err == nil:
 				ok.Add(1)
 			case naming.KindOf(err) == naming.KindUnavailable:
-				refused.Add(1)
+				rejected.Add(1)
 			}
-			answers.Done()
+			results.Done()
 		})
 	}
-	if refused.Load() != more {
-		t.Errorf("%d were refused at once, want %d", refused.Load(), more)
+	if rejected.Load() != more {
+		t.Errorf("%d were rejected immediately, want %d", rejected.Load(), more)
 	}
 	release()
-	answers.Wait()
+	results.Wait()
 	if ok.Load() != queueLength {
 		t.Errorf("%d were written, want %d", ok.Load(), queueLength)
 	}
@@ -175,14 +175,14 @@ func TestCloseWritesWhatWasAccepted(t *testing.T) {
 	go func() { closed <- b.Close() }()
 	release()
 	if err := <-closed; err != nil || done.Load() != 100 {
-		t.Errorf("%v, %d answers", err, done.Load())
+		t.Errorf("%v, %d callbacks", err, done.Load())
 	}
 	if got := len(storetest.ServicesOf(t, open(t, dir))[storetest.Key].Instances); got != 100 {
 		t.Errorf("%d instances after a restart", got)
 	}
 }
 
-// Whoever commits while the store closes gets an answer, and a yes only for what was written.
+// A commit that races with Close gets a result, and succeeds only if it was written.
 func TestCommitWhileClosing(t *testing.T) {
 	dir := t.TempDir()
 	b := open(t, dir)
@@ -211,22 +211,22 @@ func TestCommitWhileClosing(t *testing.T) {
 	closeStore(t, open(t, dir))
 }
 
-// done may call the store again: nothing is locked then.
+// done may call the store again, because no lock is held.
 func TestDoneMayCommit(t *testing.T) {
 	b := open(t, t.TempDir())
-	answer := make(chan error, 1)
-	b.Commit(nil, func(error) { b.Commit(nil, func(err error) { answer <- err }) })
-	if err := <-answer; err != nil {
+	result := make(chan error, 1)
+	b.Commit(nil, func(error) { b.Commit(nil, func(err error) { result <- err }) })
+	if err := <-result; err != nil {
 		t.Error(err)
 	}
 	closeStore(t, b)
-	b.Commit(nil, func(error) { b.Commit(nil, func(err error) { answer <- err }) })
-	if err := <-answer; naming.KindOf(err) != naming.KindUnavailable {
+	b.Commit(nil, func(error) { b.Commit(nil, func(err error) { result <- err }) })
+	if err := <-result; naming.KindOf(err) != naming.KindUnavailable {
 		t.Error(err)
 	}
 }
 
-// What could not be read back is refused, and harms nothing.
+// A record that could not be read back is rejected, and does no harm.
 func TestUnstorableRecords(t *testing.T) {
 	dir := t.TempDir()
 	fatal := func(err error) { t.Errorf("fatal: %v", err) }
@@ -255,11 +255,11 @@ func TestUnstorableRecords(t *testing.T) {
 	}
 	closeStore(t, b)
 	if got := storetest.ServicesOf(t, openWith(t, Options{Dir: dir})); len(got) != 0 {
-		t.Errorf("of a refused batch is there: %+v", got)
+		t.Errorf("part of a rejected batch was stored: %+v", got)
 	}
 }
 
-func TestFullDiskRefusesAndRecovers(t *testing.T) {
+func TestFullDiskRejectsAndRecovers(t *testing.T) {
 	dir := t.TempDir()
 	var free atomic.Int64
 	b := openWith(t, Options{
@@ -276,7 +276,7 @@ func TestFullDiskRefusesAndRecovers(t *testing.T) {
 	free.Store(1000)
 	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1))
 
-	// One batch that is larger than the reserve asks for more.
+	// A batch that is larger than the reserve needs more free space.
 	var large []naming.Record
 	for i := range 2000 {
 		large = append(large, storetest.Instance(storetest.Key, i))
@@ -288,8 +288,8 @@ func TestFullDiskRefusesAndRecovers(t *testing.T) {
 	storetest.MustCommit(t, b, large...)
 }
 
-// What is written to a file that was deleted is gone with the process: it is refused.
-func TestDeletedDatabaseTakesNothing(t *testing.T) {
+// Writes to a deleted file would be lost when the process exits, so they are rejected.
+func TestDeletedDatabaseRejectsWrites(t *testing.T) {
 	dir := t.TempDir()
 	b := open(t, dir)
 	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1))
@@ -331,8 +331,8 @@ func faulty(t *testing.T, dir string, fatal func(error)) (b *Store, put func(dev
 	}
 }
 
-// A write error is the end: nobody who waits is told yes, nothing later is written even if
-// the disk has recovered, and the node is told once.
+// A write error is fatal: no pending commit succeeds, nothing more is written even if the disk
+// recovers, and Fatal is called once.
 func TestFirstFaultLatches(t *testing.T) {
 	for device, cause := range map[string]error{"/dev/full": unix.ENOSPC, "/dev/null": unix.EINVAL} {
 		t.Run(device, func(t *testing.T) {
@@ -342,18 +342,18 @@ func TestFirstFaultLatches(t *testing.T) {
 			storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1))
 
 			release := hold(b)
-			answers := make(chan error, 10)
+			results := make(chan error, 10)
 			for i := range 10 {
-				b.Commit([]naming.Record{storetest.Instance(storetest.Key, 10+i)}, func(err error) { answers <- err })
+				b.Commit([]naming.Record{storetest.Instance(storetest.Key, 10+i)}, func(err error) { results <- err })
 			}
 			put(device)
 			release()
 			for range 10 {
-				if err := <-answers; !errors.Is(err, cause) || !strings.Contains(err.Error(), dir) {
+				if err := <-results; !errors.Is(err, cause) || !strings.Contains(err.Error(), dir) {
 					t.Fatalf("%v, want %v", err, cause)
 				}
 			}
-			put(dir + "/" + file.DatabaseFile) // the disk is well again
+			put(dir + "/" + file.DatabaseFile) // the disk recovers
 			for i := range 3 {
 				if err := storetest.Commit(b, storetest.Instance(storetest.Key, 20+i)); !errors.Is(err, cause) {
 					t.Fatalf("a later write: %v", err)

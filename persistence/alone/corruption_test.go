@@ -20,8 +20,8 @@ import (
 	"nactor/test/randtest"
 )
 
-// sample makes a store with enough records for a tree of several levels, and returns its
-// file, and the file as it was half-way.
+// sample creates a store with enough records for a tree of several levels. It returns the final
+// file, and a copy taken halfway.
 func sample(t testing.TB, dir string) (whole, half []byte) {
 	t.Helper()
 	read := func() []byte {
@@ -46,9 +46,9 @@ func sample(t testing.TB, dir string) (whole, half []byte) {
 	return read(), half
 }
 
-// Damage of every kind is found, named, and left as it is. bbolt by itself opens most of
-// these files, or takes the process with it.
-func TestDamageIsFound(t *testing.T) {
+// Every kind of damage is detected and reported, and the file is left untouched. bbolt alone would
+// open most of these files or crash the process.
+func TestDamageIsDetected(t *testing.T) {
 	for name, damage := range map[string]func(t *testing.T, f []byte) []byte{
 		"both meta pages zeroed": func(_ *testing.T, f []byte) []byte {
 			clear(f[:2*filetest.PageSize])
@@ -79,18 +79,18 @@ func TestDamageIsFound(t *testing.T) {
 			f[filetest.UsedPage(t, f, filetest.BranchPage)+filetest.PageHeader+8+7] = 0x40
 			return f
 		},
-		"a circle": func(t *testing.T, f []byte) []byte {
+		"a cycle": func(t *testing.T, f []byte) []byte {
 			at := filetest.UsedPage(t, f, filetest.BranchPage)
 			binary.NativeEndian.PutUint64(f[at+filetest.PageHeader+8:], uint64(at/filetest.PageSize))
 			return f
 		},
-		"a signpost too far right": func(t *testing.T, f []byte) []byte {
+		"a branch key too high": func(t *testing.T, f []byte) []byte {
 			key, first, _ := filetest.Signpost(t, f)
 			copy(key, first)
 			key[len(key)-1]++ // searches for the first key of a page now go to the page before
 			return f
 		},
-		"a signpost too far left": func(t *testing.T, f []byte) []byte {
+		"a branch key too low": func(t *testing.T, f []byte) []byte {
 			key, _, last := filetest.Signpost(t, f)
 			copy(key, last) // searches for the last key of a page now go to the page after
 			return f
@@ -109,9 +109,9 @@ func TestDamageIsFound(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, file.DatabaseFile), damage(t, f), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			text := refused(t, dir, persistence.ErrCorrupt)
-			t.Log(text)
-			if name == "a bit of a value" && !strings.Contains(text, "record instances/") {
+			msg := mustFailToOpen(t, dir, persistence.ErrCorrupt)
+			t.Log(msg)
+			if name == "a bit of a value" && !strings.Contains(msg, "record instances/") {
 				t.Error("the record is not named")
 			}
 		})
@@ -170,9 +170,9 @@ func TestTornMetaPage(t *testing.T) {
 	}
 }
 
-// harmless checks that a file with damage anywhere is either refused or serves exactly
-// what it should, and goes on to work.
-func harmless(t *testing.T, dir, what string, f []byte, want map[naming.Key]naming.Saved) (opened bool) {
+// checkRejectedOrIntact checks that a damaged file is either rejected, or serves exactly the
+// expected data and keeps working.
+func checkRejectedOrIntact(t *testing.T, dir, what string, f []byte, want map[naming.Key]naming.Saved) (opened bool) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(dir, file.DatabaseFile), f, 0o600); err != nil {
 		t.Fatal(err)
@@ -197,7 +197,7 @@ func harmless(t *testing.T, dir, what string, f []byte, want map[naming.Key]nami
 	return true
 }
 
-// bbolt writes over the pages of the list of free pages. A tool may have written one.
+// bbolt overwrites the pages in the freelist. This store writes no freelist, but a tool may have.
 func TestWrongFreeList(t *testing.T) {
 	dir := t.TempDir()
 	sample(t, dir)
@@ -228,19 +228,19 @@ func TestWrongFreeList(t *testing.T) {
 			if err := os.WriteFile(path, g, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			t.Log(refused(t, dir, persistence.ErrCorrupt))
+			t.Log(mustFailToOpen(t, dir, persistence.ErrCorrupt))
 		})
 	}
 }
 
-// One wrong bit, anywhere in the pages in use.
+// One bit is flipped, anywhere in the pages in use.
 func TestWrongBits(t *testing.T) {
 	dir := t.TempDir()
 	f, _ := sample(t, dir)
 	b := open(t, dir)
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
-	n, refused := 400, 0
+	n, rejected := 400, 0
 	if testing.Short() {
 		n = 50
 	}
@@ -249,29 +249,29 @@ func TestWrongBits(t *testing.T) {
 	for range n {
 		at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)
 		f[at] ^= 1 << bit
-		if !harmless(t, dir, "bit", f, want) {
-			refused++
+		if !checkRejectedOrIntact(t, dir, "bit", f, want) {
+			rejected++
 		}
 		if f[at] ^= 1 << bit; t.Failed() {
 			t.Fatalf("bit %d of byte %d", bit, at)
 		}
 	}
-	t.Logf("%d of %d were refused, the others were in unused bytes", refused, n)
+	t.Logf("%d of %d were rejected, the others were in unused bytes", rejected, n)
 }
 
-// Whole pages that are lost, old (a write that never arrived), or in the wrong place.
+// Whole pages are zeroed, stale (a lost write) or misplaced.
 func TestWrongPages(t *testing.T) {
 	dir := t.TempDir()
 	f, half := sample(t, dir)
 	b := open(t, dir)
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
-	refused := 0
+	rejected := 0
 	try := func(what string, page int, content []byte) {
 		g := append([]byte(nil), f...)
 		copy(g[page*filetest.PageSize:(page+1)*filetest.PageSize], content)
-		if !harmless(t, dir, what, g, want) {
-			refused++
+		if !checkRejectedOrIntact(t, dir, what, g, want) {
+			rejected++
 		}
 		if t.Failed() {
 			t.Fatalf("page %d", page)
@@ -284,13 +284,13 @@ func TestWrongPages(t *testing.T) {
 		other := max(2, (page+1)%pages)
 		try("misplaced page", page, f[other*filetest.PageSize:(other+1)*filetest.PageSize])
 	}
-	t.Logf("%d of %d were refused, the others were in unused parts", refused, 3*(pages-2))
-	if refused == 0 {
-		t.Error("nothing was refused")
+	t.Logf("%d of %d were rejected, the others were in unused parts", rejected, 3*(pages-2))
+	if rejected == 0 {
+		t.Error("nothing was rejected")
 	}
 }
 
-// tamper changes the database by bbolt itself: the file is sound, its content is not.
+// tamper changes the database through bbolt, so the pages stay valid but the content does not.
 func tamper(t *testing.T, dir string, change func(tx *bbolt.Tx) error) {
 	t.Helper()
 	db, err := bbolt.Open(filepath.Join(dir, file.DatabaseFile), 0o600, nil)
@@ -305,12 +305,12 @@ func tamper(t *testing.T, dir string, change func(tx *bbolt.Tx) error) {
 	}
 }
 
-func TestTamperedContentIsFound(t *testing.T) {
+func TestTamperedContentIsDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(tx *bbolt.Tx) error
 		want   error
 	}{
-		"nothing": {func(*bbolt.Tx) error { return nil }, nil}, // also: with a list of free pages
+		"nothing": {func(*bbolt.Tx) error { return nil }, nil}, // also covers a file with a freelist
 		"record removed": {func(tx *bbolt.Tx) error {
 			k, _ := tx.Bucket(file.BucketInstances).Cursor().First()
 			return tx.Bucket(file.BucketInstances).Delete(k)
@@ -323,7 +323,7 @@ func TestTamperedContentIsFound(t *testing.T) {
 			}
 			return b.Delete(k)
 		}, persistence.ErrCorrupt},
-		"record replaced by a sound one": {func(tx *bbolt.Tx) error {
+		"record replaced by a valid one": {func(tx *bbolt.Tx) error {
 			b := tx.Bucket(file.BucketInstances)
 			k, _ := b.Cursor().First()
 			return b.Put(k, file.Seal(file.BucketInstances, k, []byte("{}")))
@@ -340,7 +340,7 @@ func TestTamperedContentIsFound(t *testing.T) {
 		"no count":   {func(tx *bbolt.Tx) error { return tx.Bucket(file.BucketMeta).Delete([]byte("count")) }, persistence.ErrCorrupt},
 		"short sum":  {func(tx *bbolt.Tx) error { return filetest.PutMeta(tx, []byte("sum"), nil) }, persistence.ErrCorrupt},
 		"newer schema": {func(tx *bbolt.Tx) error {
-			// The rest may mean anything then.
+			// A newer schema may change everything else.
 			if err := tx.DeleteBucket(file.BucketOverlays); err != nil {
 				return err
 			}
@@ -364,7 +364,7 @@ func TestTamperedContentIsFound(t *testing.T) {
 				storetest.MustCommit(t, open(t, dir), storetest.Instance(storetest.Key, 1))
 				return
 			}
-			t.Log(refused(t, dir, c.want))
+			t.Log(mustFailToOpen(t, dir, c.want))
 		})
 	}
 }

@@ -34,9 +34,8 @@ func closeStore(t testing.TB, b *Store) {
 	}
 }
 
-// refused checks that the store is not opened, that the reason names the file, and that
-// nothing is touched.
-func refused(t *testing.T, dir string, want error) string {
+// mustFailToOpen checks that Open fails with an error that names the file, and changes nothing.
+func mustFailToOpen(t *testing.T, dir string, want error) string {
 	t.Helper()
 	before := contents(t, dir)
 	b, err := Open(Options{Dir: dir})

@@ -12,7 +12,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// Random batches leave what a map would hold, also after a restart.
+// After random batches and restarts, the store has the same content as a map.
 func TestModel(t *testing.T) {
 	keys := []naming.Key{storetest.Key, {Namespace: "public", Group: "DEFAULT_GROUP", Name: "s!"}, {Namespace: "p", Group: "g", Name: "s"}}
 	make := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}

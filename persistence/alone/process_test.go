@@ -16,8 +16,8 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// children are what this binary does as another process, by name.
-var children = map[string]func(dir string){"hold": holdStore, "bbolt": holdFile, "write": writeForEver}
+// children are the roles that this test binary can run as a subprocess.
+var children = map[string]func(dir string){"hold": holdStore, "bbolt": holdFile, "write": writeForever}
 
 func holdStore(dir string) {
 	if _, err := Open(Options{Dir: dir}); err != nil {
@@ -37,8 +37,8 @@ func holdFile(dir string) {
 	select {}
 }
 
-// writeForEver commits as fast as it can and prints what was acknowledged.
-func writeForEver(dir string) {
+// writeForever commits as fast as it can and prints what was acknowledged.
+func writeForever(dir string) {
 	b, err := Open(Options{Dir: dir, Fatal: func(err error) { fmt.Fprintln(os.Stderr, err); os.Exit(1) }})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -64,7 +64,7 @@ func writeForEver(dir string) {
 	select {}
 }
 
-func TestSecondProcessIsRefused(t *testing.T) {
+func TestSecondProcessIsRejected(t *testing.T) {
 	for _, who := range []string{"hold", "bbolt"} {
 		t.Run(who, func(t *testing.T) {
 			dir := t.TempDir()
@@ -73,33 +73,33 @@ func TestSecondProcessIsRefused(t *testing.T) {
 			if !lines.Scan() || lines.Text() != "open" {
 				t.Fatal(lines.Text())
 			}
-			// The child never lets go, so waiting for the lock would hang.
-			refused(t, dir, persistence.ErrLocked)
+			// The child never releases the lock, so waiting for it would hang.
+			mustFailToOpen(t, dir, persistence.ErrLocked)
 			if err := cmd.Process.Kill(); err != nil {
 				t.Fatal(err)
 			}
 			_ = cmd.Wait()
-			storetest.MustCommit(t, open(t, dir), storetest.Instance(storetest.Key, 1)) // nothing is left behind
+			storetest.MustCommit(t, open(t, dir), storetest.Instance(storetest.Key, 1)) // no stale lock remains
 		})
 	}
 }
 
-// Two servers that start at once in an empty directory: one makes the store, the other
+// If two servers start concurrently in an empty directory, one creates the store and the other
 // touches nothing.
-func TestOneMakesTheStore(t *testing.T) {
+func TestOnlyOneProcessCreatesTheStore(t *testing.T) {
 	dir := t.TempDir()
 	other, err := file.LockDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused(t, dir, persistence.ErrLocked)
+	mustFailToOpen(t, dir, persistence.ErrLocked)
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
 	open(t, dir)
 }
 
-// What was acknowledged before kill -9 is there, and the file is sound.
+// Writes acknowledged before kill -9 survive, and the file is intact.
 func TestKill(t *testing.T) {
 	rounds := 4
 	if testing.Short() {
@@ -122,7 +122,7 @@ func TestKill(t *testing.T) {
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		for lines.Scan() { // what it had printed when it died: lines are short, so whole
+		for lines.Scan() { // drain its output; lines are short, so none is partial
 			read()
 		}
 		_ = cmd.Wait()
@@ -132,12 +132,12 @@ func TestKill(t *testing.T) {
 
 		b := open(t, dir)
 		saved := storetest.ServicesOf(t, b)[storetest.Key]
-		there := map[naming.Addr]bool{}
+		present := map[naming.Addr]bool{}
 		for _, in := range saved.Instances {
-			there[in.Addr()] = true
+			present[in.Addr()] = true
 		}
 		for i := range acknowledged {
-			if addr := storetest.Instance(storetest.Key, i).Addr; !there[addr] || saved.Overlays[addr] == nil {
+			if addr := storetest.Instance(storetest.Key, i).Addr; !present[addr] || saved.Overlays[addr] == nil {
 				t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, i, len(acknowledged))
 			}
 		}

@@ -8,7 +8,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// Homes of released versions open. test/proctest/released/README.md says what they have.
+// Home directories of released versions can be opened. test/proctest/released/README.md describes
+// them.
 func TestReleasedHomes(t *testing.T) {
 	for fixture, want := range map[string]int{"old-standalone": 34, "old-standalone-killed": 34, "new-standalone": 34, "04ea347-standalone": 11} {
 		t.Run(fixture, func(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package alone is the store of a server on its own: one database file.
+// Package standalone is the store of a standalone server: a single database file.
 package alone
 
 import (
@@ -23,19 +23,19 @@ import (
 
 // Options configure a [Store].
 type Options struct {
-	Dir     string       // made if it is missing
+	Dir     string       // created if missing
 	Logger  *slog.Logger // naming-raft.log
-	MinFree int64        // bytes of free space below which writes are refused; 0: 16 MiB
-	// Fatal is called once when a write or fsync has failed: the process must end, since
-	// what the kernel holds can no longer be trusted. It runs on the committer's goroutine,
-	// after everybody who waited was told: it must not block and not call Close.
+	MinFree int64        // free bytes below which writes are rejected; default 16 MiB
+	// Fatal is called once when a write or fsync has failed. The process must then exit, because
+	// the page cache can no longer be trusted. It runs on the committer's goroutine, after the
+	// failed group's callbacks, and must not block or call Close.
 	Fatal func(error)
 
-	// OnApply is called with what a commit wrote about services, in order, before whoever waits
-	// for it is told. It runs on the committer's goroutine and must not block. nil: nobody.
+	// OnApply, if set, is called with the service records of each commit, in order, before the
+	// commit's own callback. It runs on the committer's goroutine and must not block.
 	OnApply func([]naming.Record)
 
-	// OpenFile and FreeSpace replace the operating system's in tests. nil: its own.
+	// OpenFile and FreeSpace, if set, replace the operating system's functions in tests.
 	OpenFile  func(name string, flag int, perm os.FileMode) (*os.File, error)
 	FreeSpace func(dir string) (int64, error)
 }
@@ -58,22 +58,22 @@ func (o *Options) setDefaults() {
 	}
 }
 
-// Store is a [persistence.Store] in one bbolt file. Writes that wait together share one transaction
-// and one fsync. Safe for concurrent use.
+// Store is a [persistence.Store] in one bbolt file. Writes that are queued together share one
+// transaction and one fsync. It is safe for concurrent use.
 type Store struct {
 	opt  Options
 	path string
 	db   *bbolt.DB
-	dir  *os.File // locked as long as the store is open
+	dir  *os.File // locked while the store is open
 	id   *file.Identity
 
 	jobs     chan job
-	mu       sync.RWMutex // guards closed against a Commit that is sending
+	mu       sync.RWMutex // keeps Close from closing jobs during a send
 	closed   bool
-	ended    chan struct{} // closed by Close, when all is
+	stopped  chan struct{} // closed once the files are closed
 	closeErr error
 
-	failed error // set by the committer, which alone reads it
+	failed error // only the committer uses it
 
 	*records.DocumentLog
 	records.ConfigFollowers
@@ -84,28 +84,28 @@ var (
 	_ document.Store    = (*Store)(nil)
 )
 
-// Open opens the store in o.Dir, or makes one in a directory that has none. It refuses
-// with [persistence.ErrLocked], [persistence.ErrCorrupt], [persistence.ErrNewer] or [persistence.ErrLost] and changes nothing then. The
-// whole database is read once.
+// Open opens the store in o.Dir, or creates one if there is none. It reads the whole database once
+// to verify it. If it fails with [persistence.ErrLocked], [persistence.ErrCorrupt],
+// [persistence.ErrNewer] or [persistence.ErrLost], it has changed nothing.
 func Open(o Options) (*Store, error) {
 	o.setDefaults()
 	if err := file.MakeDir(o.Dir); err != nil {
-		return nil, fmt.Errorf("make the data directory: %w", err)
+		return nil, fmt.Errorf("create the data directory: %w", err)
 	}
-	b := &Store{opt: o, path: filepath.Join(o.Dir, file.DatabaseFile), jobs: make(chan job, queueLength), ended: make(chan struct{})}
+	b := &Store{opt: o, path: filepath.Join(o.Dir, file.DatabaseFile), jobs: make(chan job, queueLength), stopped: make(chan struct{})}
 	b.DocumentLog = records.NewDocuments(b)
 	if err := b.open(); err != nil {
 		if b.dir != nil {
 			err = errors.Join(err, b.dir.Close())
 		}
-		return nil, fmt.Errorf("%s: %w", b.path, advise(err, o.Dir))
+		return nil, fmt.Errorf("%s: %w", b.path, withAdvice(err, o.Dir))
 	}
-	go b.commit()
+	go b.runCommitter()
 	return b, nil
 }
 
-// advise says what can be done about a refusal.
-func advise(err error, dir string) error {
+// withAdvice adds recovery advice to an error from opening the store.
+func withAdvice(err error, dir string) error {
 	if errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) {
 		return fmt.Errorf("%w; restore it from a backup, or move %s away to start empty", err, dir)
 	}
@@ -122,43 +122,44 @@ func (b *Store) open() (err error) {
 	if b.db, err = file.Open(b.path, b.opt.OpenFile); err != nil {
 		return err
 	}
-	if err := b.db.View(b.refuseReplica); err != nil {
+	if err := b.db.View(b.rejectReplica); err != nil {
 		return errors.Join(err, b.db.Close())
 	}
 	return nil
 }
 
-// refuseReplica refuses the database of a member of a cluster: what a server on its own
-// changed in it the other members would never learn.
-func (b *Store) refuseReplica(tx *bbolt.Tx) error {
+// rejectReplica rejects a cluster member's database: the other members would never see the changes
+// that a standalone server makes to it.
+func (b *Store) rejectReplica(tx *bbolt.Tx) error {
 	if b.id.Member || tx.Bucket(file.BucketSettings).Get(file.KeyApplied) != nil {
-		return fmt.Errorf("%w: it belongs to a member of a cluster; start the server in cluster mode, or with another home, or convert this home with nactor recover --standalone", persistence.ErrMode)
+		return fmt.Errorf("%w: it belongs to a cluster member; start the server in cluster mode, or with another home, or convert this home with nactor recover --standalone", persistence.ErrMode)
 	}
 	return nil
 }
 
-// Settings reads the settings. onChange is called with the switches that came into force,
-// one call at a time, before the change is acknowledged; it must not change settings.
+// Settings reads the settings. onChange is called with the new switches, one call at a time, before
+// the change is acknowledged. It must not change settings.
 func (b *Store) Settings(onChange ...func(*naming.Switches)) (*records.Settings, error) {
-	s, err := records.NewSettings(b, func(*records.Settings) {}, onChange) // nobody else changes them
+	s, err := records.NewSettings(b, func(*records.Settings) {}, onChange) // no other node can change them
 	if err != nil {
 		return nil, fmt.Errorf("read the settings from %s: %w", b.path, err)
 	}
 	return s, nil
 }
 
-// Configurations returns the configurations in the store.
+// Configurations returns the config store.
 func (b *Store) Configurations() configs.Store { return records.NewConfigurations(b) }
 
-// Services implements [persistence.Store]. All is read before the first is handed out: a transaction
-// that stays open while the caller works, and perhaps commits, could block the committer.
+// Services implements [persistence.Store]. It reads all services before yielding the first: a
+// transaction that stayed open while the caller works, and perhaps commits, could block the
+// committer.
 func (b *Store) Services() iter.Seq2[naming.Saved, error] { return records.Services(b.path, b.View) }
 
 // Saved implements [persistence.Store].
 func (b *Store) Saved(key naming.Key) (naming.Saved, bool) {
 	s, ok, err := records.ReadSaved(b.View, key)
 	if err != nil {
-		b.opt.Logger.Error("a service cannot be read", "service", key, "file", b.path, "err", err)
+		b.opt.Logger.Error("cannot read a service from the store", "service", key, "file", b.path, "err", err)
 	}
 	return s, ok
 }
@@ -175,16 +176,16 @@ func (b *Store) Close() error {
 		close(b.jobs)
 	}
 	b.mu.Unlock()
-	<-b.ended
+	<-b.stopped
 	if first {
 		return b.closeErr
 	}
 	return nil
 }
 
-// end closes the files, after the committer has written its last.
-func (b *Store) end() {
-	defer close(b.ended)
+// closeFiles closes the files after the committer's last write.
+func (b *Store) closeFiles() {
+	defer close(b.stopped)
 	if err := errors.Join(b.db.Close(), b.dir.Close()); err != nil {
 		b.closeErr = fmt.Errorf("close the database %s: %w", b.path, err)
 	}

@@ -46,7 +46,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func TestServicesAreOrderedAndMayBeLeft(t *testing.T) {
+func TestServicesIteratesInOrderAndStopsEarly(t *testing.T) {
 	b := open(t, t.TempDir())
 	for _, name := range []string{"b", "a", "c"} {
 		storetest.MustCommit(t, b, storetest.Service(naming.Key{Namespace: "n", Group: "g", Name: name}, 1))
@@ -56,7 +56,7 @@ func TestServicesAreOrderedAndMayBeLeft(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// A store that is being read takes writes.
+		// The store accepts writes during the iteration.
 		storetest.MustCommit(t, b, storetest.Instance(s.Key, 1))
 		if names = append(names, s.Key.Name); s.Key.Name == "b" {
 			break
@@ -93,7 +93,7 @@ func TestFilesAreForTheirOwnerOnly(t *testing.T) {
 	}
 }
 
-func TestClosedStoreRefuses(t *testing.T) {
+func TestClosedStoreRejectsWrites(t *testing.T) {
 	b := open(t, t.TempDir())
 	closeStore(t, b)
 	if err := storetest.Commit(b, storetest.Instance(storetest.Key, 1)); naming.KindOf(err) != naming.KindUnavailable {
@@ -115,7 +115,7 @@ func TestLostDatabase(t *testing.T) {
 			if err := spoil(filepath.Join(dir, file.DatabaseFile)); err != nil {
 				t.Fatal(err)
 			}
-			if text := refused(t, dir, persistence.ErrLost); !strings.Contains(text, "restore it from a backup, or move "+dir+" away") {
+			if text := mustFailToOpen(t, dir, persistence.ErrLost); !strings.Contains(text, "restore it from a backup, or move "+dir+" away") {
 				t.Error(text)
 			}
 		})
@@ -129,7 +129,7 @@ func TestForeignDatabase(t *testing.T) {
 	if err := os.Rename(filepath.Join(other, file.DatabaseFile), filepath.Join(mine, file.DatabaseFile)); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, mine, persistence.ErrCorrupt)
+	mustFailToOpen(t, mine, persistence.ErrCorrupt)
 }
 
 func TestIdentity(t *testing.T) {
@@ -160,12 +160,12 @@ func TestIdentity(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, file.IdentityFile), []byte(c.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			refused(t, dir, c.want)
+			mustFailToOpen(t, dir, c.want)
 		})
 	}
 }
 
-// A crash while a store is made leaves nothing that the next start stumbles over.
+// A crash while the store is being created does not break the next start.
 func TestInterruptedCreation(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, file.DatabaseFile+".new"), []byte("half"), 0o600); err != nil {
@@ -175,7 +175,7 @@ func TestInterruptedCreation(t *testing.T) {
 	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1))
 }
 
-func TestOpenFailsWhereNothingCanBeMade(t *testing.T) {
+func TestOpenFailsIfDirCannotBeCreated(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -18,9 +18,10 @@ import (
 	"nactor/persistence/raftlog"
 )
 
-// The new cluster starts this far ahead of the old one, which may have gone on without the survivor.
-// So no entry of one can pass for an entry of the other, and a node that has some of the old log
-// gets a snapshot. The terms of many recoveries stay within what the transport accepts.
+// The new cluster starts this far ahead of the old one, which may have continued without the
+// survivor. No entry of one can then be mistaken for an entry of the other, and a node that has
+// part of the old log gets a snapshot. The terms of many recoveries stay within what the transport
+// accepts.
 const (
 	indexGap = 1_000_000_000
 	termGap  = 1000
@@ -28,16 +29,16 @@ const (
 
 // Options configure [Recover].
 type Options struct {
-	// Standalone makes a standalone server instead of a cluster of one.
+	// Standalone produces a standalone server instead of a single-node cluster.
 	Standalone bool
 	// Prepare may write documents to the new store before it replaces the old one. An error aborts
 	// the recovery with nothing changed.
 	Prepare func(*Found, document.Store) error
 }
 
-// Recover replaces the store in dir by one with the same data under a new node id, and returns the
-// directory to which it has moved the old files. If it is interrupted, dir either is unchanged or
-// cannot be opened until [Finish] has run. Errors: as [Export].
+// Recover replaces the store in dir with one that has the same data under a new node id, and
+// returns the directory to which it moved the old files. If it is interrupted, dir is either
+// unchanged or cannot be opened until [Finish] has run. It returns the same errors as [Export].
 func Recover(dir string, o Options) (kept string, err error) {
 	lock, err := lockDir(dir)
 	if err != nil {
@@ -73,7 +74,7 @@ func stage(dir string, o Options) error {
 	if err := os.RemoveAll(work); err != nil {
 		return err
 	}
-	// Under sudo, the server's user must be able to clean up whenever this is interrupted.
+	// Under sudo, the server's user must be able to clean up after an interruption at any point.
 	if err := errors.Join(os.MkdirAll(next, 0o700), files.ChownLike(work, owner)); err != nil {
 		return err
 	}
@@ -121,6 +122,6 @@ func seed(dir string, id *file.Identity, old *Found) (err error) {
 	}
 	// The node corrects its address before it adds a second member.
 	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
-	index := old.Index + indexGap + rand.Uint64N(indexGap) // nor do the logs of two recoveries match
+	index := old.Index + indexGap + rand.Uint64N(indexGap) // random, so that two recoveries' logs differ too
 	return errors.Join(m.Seed(index, term, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
 }

@@ -77,7 +77,7 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// export returns what is found in dir, and how many instances.
+// export exports dir, and returns what was found and the number of instances.
 func export(t *testing.T, dir string) (*Found, int, error) {
 	t.Helper()
 	to := t.TempDir()
@@ -142,7 +142,8 @@ func TestAbortedRecoveryChangesNothing(t *testing.T) {
 	}
 }
 
-// Wherever a recovery stops, the directory is either unchanged or opened by nobody until it is finished.
+// Wherever a recovery stops, the directory is either unchanged or cannot be opened until it is
+// finished.
 func TestInterruptedRecovery(t *testing.T) {
 	t.Cleanup(func() { rename = os.Rename })
 	options := Options{Prepare: func(*Found, document.Store) error { return nil }}

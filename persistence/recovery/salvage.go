@@ -1,5 +1,5 @@
-// Package recovery works on the data directory of a stopped server: it reads all that is there
-// without a quorum, and turns it into a new cluster of one or a standalone server.
+// Package recovery works on the data directory of a stopped server: it reads all its data without a
+// quorum, and turns it into a new single-node cluster or a standalone server.
 package recovery
 
 import (
@@ -28,9 +28,9 @@ var ErrNoData = errors.New("no data of a Nactor server")
 
 // Found describes the data of a stopped server.
 type Found struct {
-	Member     bool              // of a cluster
-	ID         string            // of the node; "": unknown
-	Members    map[string]string // raft addresses by id, of all members that the data names
+	Member     bool              // it was a cluster member
+	ID         string            // node id; empty if unknown
+	Members    map[string]string // raft addresses by id, of all members that the data mentions
 	LastChange time.Time         // later changes in the cluster are missing
 	Damage     []string          // what could not be read
 
@@ -65,8 +65,8 @@ func lockDir(dir string) (*os.File, error) {
 	return lock, err
 }
 
-// salvage builds a standalone store from the database, the newest snapshot and the log of dir. One
-// of them may be damaged if the others make up for it.
+// salvage builds a standalone store from the database, the newest snapshot and the log in dir. One
+// of them may be damaged if the others have its data.
 func salvage(dir, to string, id *file.Identity) (*Found, error) {
 	hasLog, logErr := exists(dir, raftlog.File)
 	hasDatabase, err := exists(dir, file.DatabaseFile)
@@ -90,7 +90,7 @@ func salvage(dir, to string, id *file.Identity) (*Found, error) {
 	if err := f.replay(dir, to, id); err != nil {
 		return nil, errors.Join(damaged, err)
 	}
-	if f.Member && f.Index <= 1 { // the first entry only names the members
+	if f.Member && f.Index <= 1 { // the first entry only lists the members
 		return nil, errors.Join(damaged, fmt.Errorf("%w in %s: this node has never received any from its cluster", ErrNoData, dir))
 	}
 	return f, detach(to, id)
@@ -127,7 +127,7 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	defer in.Close() // it was only read
+	defer in.Close() // read-only
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -161,20 +161,20 @@ func (f *Found) replay(dir, to string, id *file.Identity) (err error) {
 		return err
 	}
 	f.Term = term
-	f.noteMembers(members)
+	f.addMembers(members)
 	log, owner, err := raftlog.OpenReadOnly(dir)
 	if err == nil {
 		defer func() { err = errors.Join(err, log.Close()) }()
 		err = f.applyLog(log, owner, m)
 	}
-	if isDamage(err) && f.ID != "" { // the database alone is better than nothing
+	if isDamage(err) && f.ID != "" { // the database by itself is better than nothing
 		f.Damage = append(f.Damage, fmt.Sprintf("%s: %v; changes that were only there are missing", filepath.Join(dir, raftlog.File), err))
 		return nil
 	}
 	return err
 }
 
-func (f *Found) noteMembers(c raft.Configuration) {
+func (f *Found) addMembers(c raft.Configuration) {
 	for _, s := range c.Servers {
 		f.Members[string(s.ID)] = string(s.Address)
 	}
@@ -184,7 +184,7 @@ func (f *Found) noteMembers(c raft.Configuration) {
 // which of the last ones were acknowledged to clients.
 func (f *Found) applyLog(log *raftlog.Log, owner *file.Identity, m *machine.Machine) error {
 	if f.ID != "" && owner.Store != f.ID {
-		return file.Damaged("it belongs to node %s, and the database beside it to %s", owner.Store, f.ID)
+		return file.Damaged("it belongs to node %s, but the database belongs to %s", owner.Store, f.ID)
 	}
 	first, _ := log.FirstIndex() // these two cannot fail
 	last, _ := log.LastIndex()
@@ -205,7 +205,7 @@ func (f *Found) applyLog(log *raftlog.Log, owner *file.Identity, m *machine.Mach
 			if err != nil {
 				return file.Damaged("entry %d: %w", i, err)
 			}
-			f.noteMembers(members)
+			f.addMembers(members)
 		}
 		if err, failed := m.Apply(&e).(error); failed {
 			return err

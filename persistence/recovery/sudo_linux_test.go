@@ -11,7 +11,7 @@ import (
 	"nactor/internal/document"
 )
 
-// What root leaves when it is interrupted at the prompt, the server's user can clean up.
+// The server's user can clean up what root leaves behind after an interruption at the prompt.
 func TestInterruptedUnderSudo(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")

@@ -13,9 +13,10 @@ import (
 	"nactor/persistence/raftlog"
 )
 
-// A store is several files, so it cannot be replaced in one step. The new files are built in
-// workDir/newDir. Moving the old database into workDir commits the recovery: before that workDir is
-// garbage; after it no release opens the directory, and finish can be repeated until it is done.
+// A store consists of several files, so it cannot be replaced atomically. The new files are built
+// in workDir/newDir. Moving the old database into workDir commits the recovery. Before that,
+// workDir is garbage; after it, no release can open the directory, and finish can be repeated until
+// it completes.
 const (
 	workDir    = "recovery-in-progress"
 	newDir     = "new"
@@ -44,8 +45,9 @@ func commit(dir string) error {
 	return move(dir, work, file.DatabaseFile)
 }
 
-// Finish completes a recovery of dir that was interrupted after its commit, and returns where the
-// old files are. It cleans up after one that was interrupted earlier, and returns "" then.
+// Finish completes a recovery of dir that was interrupted after its commit, and returns the
+// directory with the old files. If the recovery was interrupted before its commit, Finish cleans up
+// and returns "".
 func Finish(dir string) (kept string, err error) {
 	if ok, err := exists(dir, workDir); !ok {
 		return "", err
@@ -89,19 +91,20 @@ func swap(dir, work string) error {
 	next := filepath.Join(work, newDir)
 	if ok, err := exists(next, file.DatabaseFile); err != nil {
 		return err
-	} else if ok { // the first of the new files to move, so these are old ones
+	} else if ok { // no new file has moved yet, so the files in dir are the old ones
 		if err := move(dir, work, raftlog.File, machine.SnapshotDir); err != nil {
 			return err
 		}
 	}
-	// The identity is last: until then it does not match the database.
+	// Move the identity last: until then it does not match the database, so the store cannot be
+	// opened.
 	if err := move(next, dir, file.DatabaseFile, raftlog.File, machine.SnapshotDir, file.IdentityFile); err != nil {
 		return err
 	}
 	return os.RemoveAll(next)
 }
 
-// move moves those of the names that exist, durably and in order.
+// move moves the named files that exist, durably and in order.
 func move(from, to string, names ...string) error {
 	for _, name := range names {
 		if ok, err := exists(from, name); err != nil {

@@ -15,10 +15,11 @@ const (
 	childDirEnv = "NACTOR_PERSISTENCE_TEST_DIR"
 )
 
-// RunChild runs the tests of a package, or, as another process that one of them has started, one of its children, by name.
+// RunChild is a TestMain body. It runs the package's tests or, in a subprocess started by [Child],
+// the named function of children.
 func RunChild(m *testing.M, children map[string]func(dir string)) {
 	if child := os.Getenv(childEnv); child != "" {
-		go func() { // as long as the test that started it
+		go func() { // exit when the parent test does
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			os.Exit(2)
 		}()
@@ -28,7 +29,8 @@ func RunChild(m *testing.M, children map[string]func(dir string)) {
 	goleak.VerifyTestMain(m)
 }
 
-// Child starts the test binary as one of its children, and returns its output, line by line.
+// Child runs the test binary as a subprocess in the named role, and returns a scanner of its
+// output.
 func Child(t *testing.T, name, dir string) (*exec.Cmd, *bufio.Scanner) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])

@@ -1,4 +1,4 @@
-// Package storetest has records that tests write to stores, and what all stores have to do with them.
+// Package storetest provides sample records, helpers and shared checks for tests of the stores.
 package storetest
 
 import (
@@ -16,20 +16,20 @@ import (
 // Key is a service whose records the tests write.
 var Key = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
-// Instance returns a record of the instance with a number.
+// Instance returns a record of the i-th sample instance.
 func Instance(key naming.Key, i int) naming.Record {
 	in := &naming.Instance{IP: fmt.Sprintf("10.0.%d.%d", i/250, i%250), Port: 80 + i, Cluster: "c", Weight: 1.5, Enabled: true, Healthy: i%2 == 0,
 		Metadata: naming.MetadataOf(map[string]string{"k": "ü", "n": fmt.Sprint(i)})}
 	return naming.Record{Kind: naming.RecordInstance, Key: key, Addr: in.Addr(), Instance: in}
 }
 
-// Overlay returns a record of what an operator has set of an instance.
+// Override returns a record of an operator's override of the i-th sample instance.
 func Overlay(key naming.Key, i int) naming.Record {
 	r := Instance(key, i)
 	return naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: r.Addr, Overlay: &naming.Overlay{Weight: float64(i), Metadata: r.Instance.Metadata}}
 }
 
-// Service returns a record that has a value in each field.
+// Service returns a service record with every field set.
 func Service(key naming.Key, i int) naming.Record {
 	return naming.Record{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{
 		ProtectThreshold: 0.8, Metadata: naming.MetadataOf(map[string]string{"a": fmt.Sprint(i)}),
@@ -42,7 +42,7 @@ func Service(key naming.Key, i int) naming.Record {
 	}}
 }
 
-// Batch returns records of n instances, from a number on.
+// Batch returns records of n instances, numbered from first.
 func Batch(first, n int) []naming.Record {
 	batch := make([]naming.Record, n)
 	for i := range batch {
@@ -51,20 +51,20 @@ func Batch(first, n int) []naming.Record {
 	return batch
 }
 
-// serviceStore is what stores of all kinds have in common.
+// serviceStore is the part of a store that these helpers use.
 type serviceStore interface {
 	Commit(batch []naming.Record, done func(error))
 	Services() iter.Seq2[naming.Saved, error]
 }
 
-// Commit writes a batch and waits.
+// Commit writes a batch and waits for the result.
 func Commit(s serviceStore, batch ...naming.Record) error {
 	done := make(chan error, 1)
 	s.Commit(batch, func(err error) { done <- err })
 	return <-done
 }
 
-// MustCommit writes a batch, which has to work.
+// MustCommit writes a batch and fails the test on an error.
 func MustCommit(t testing.TB, s serviceStore, batch ...naming.Record) {
 	t.Helper()
 	if err := Commit(s, batch...); err != nil {
@@ -72,7 +72,7 @@ func MustCommit(t testing.TB, s serviceStore, batch ...naming.Record) {
 	}
 }
 
-// ServicesOf returns what is held of each service.
+// ServicesOf returns the stored state of each service.
 func ServicesOf(t testing.TB, s serviceStore) map[naming.Key]naming.Saved {
 	t.Helper()
 	out := map[naming.Key]naming.Saved{}
@@ -85,15 +85,14 @@ func ServicesOf(t testing.TB, s serviceStore) map[naming.Key]naming.Saved {
 	return out
 }
 
-// rawStore is a store whose records can be written as another release does.
+// rawStore is a store that accepts raw records, such as another release would write.
 type rawStore interface {
 	serviceStore
 	Submit(changes file.Batch, done func(error))
 	View(func(*bbolt.Tx) error) error
 }
 
-// KeepsUnknown checks that a field which a later release has added to a record is there after this one has
-// written it again.
+// CheckKeepsUnknown checks that a field that a later release added to a record survives a rewrite.
 func KeepsUnknown(t *testing.T, s rawStore) {
 	t.Helper()
 	key, added := []byte(Key.String()), []byte(`{"later":1}`)
