@@ -102,12 +102,12 @@ func (n node) RemoveMembers(ctx context.Context, names []string) error {
 		switch name {
 		case "10.0.0.2:8848":
 		case "10.0.0.1:8848":
-			return naming.Invalid("10.0.0.1:8848 is the node that you ask: if it is to go, stop it and ask another")
+			return naming.Invalid("10.0.0.1:8848 is the node that handles this request; to remove it, stop it and send the request to another node")
 		case "hung":
 			<-ctx.Done()
 			return naming.Unavailable("the removal is decided, and is carried out as soon as a majority of the other members answers: %w", ctx.Err())
 		default:
-			return naming.Invalid("no member is called %q; there are 10.0.0.1:8848, 10.0.0.2:8848", name)
+			return naming.Invalid("no member is called %q; the members are 10.0.0.1:8848, 10.0.0.2:8848", name)
 		}
 	}
 	return nil

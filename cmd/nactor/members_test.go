@@ -64,7 +64,7 @@ func TestRemoveMember(t *testing.T) {
 		}
 	}
 	status = http.StatusBadRequest
-	answers["POST /nacos/v1/core/cluster/server/leave"] = "caused: 10.0.0.1:8848 is not removed: it is alive; stop it first;"
+	answers["POST /nacos/v1/core/cluster/server/leave"] = "caused: cannot remove 10.0.0.1:8848: it is alive; stop it first;"
 	if code, _, stderr := runHere("members", "remove", "10.0.0.1:8848", "--yes", "--server", s.URL); code != exitFailure || !strings.Contains(stderr, "it is alive; stop it first") {
 		t.Errorf("%d %s", code, stderr)
 	}

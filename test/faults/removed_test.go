@@ -96,7 +96,7 @@ func TestLostForGood(t *testing.T) {
 	if err := c.remove(c.nodes[0], lost.addr); err == nil || !strings.Contains(err.Error(), "stop it first") {
 		t.Errorf("one that is alive: %v", err)
 	}
-	if err := c.remove(c.nodes[0], c.nodes[0].addr); err == nil || !strings.Contains(err.Error(), "the node that you ask") {
+	if err := c.remove(c.nodes[0], c.nodes[0].addr); err == nil || !strings.Contains(err.Error(), "the node that handles this request") {
 		t.Errorf("the one that is asked: %v", err)
 	}
 	if err := c.remove(c.nodes[0], "127.0.0.1:1"); err == nil || !strings.Contains(err.Error(), "no member is called") || !strings.Contains(err.Error(), lost.addr) {
