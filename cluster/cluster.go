@@ -23,21 +23,21 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Config describes this node to the cluster.
+// Config configures this node's part in the cluster.
 type Config struct {
 	Logger *slog.Logger
-	Kinds  []*pacluster.Kind // what can be activated here; Props must not need a cluster identity in their context, nor run the actor on the sender's goroutine
+	Kinds  []*pacluster.Kind // their Props must not need a cluster identity in the context, nor run the actor on the sender's goroutine
 	Hosts  []Host            // kinds that keep their own directory of grains
 
-	// The rest is not needed standalone.
+	// The remaining fields are not used in standalone mode.
 
 	Gossip Gossip
-	// Remote are the options of the port between the actors: who may connect, what is let
-	// through.
+	// Remote holds the options of Proto.Actor's remote: which peers may connect and which messages
+	// are accepted.
 	Remote []remote.ConfigOption
-	// Inboxes take the messages that other nodes send here, by name, each on a goroutine of
-	// its own, one message at a time. They must not block. The sender is named by its id; it
-	// need not be known to this node's membership yet.
+	// Inboxes are the handlers for messages from other nodes, by inbox name. Each runs on its own
+	// goroutine, one message at a time, and must not block. from is the sender's node id, which may
+	// not be in this node's membership yet.
 	Inboxes map[string]func(from string, message proto.Message)
 }
 
@@ -45,7 +45,8 @@ type Config struct {
 // it. Package actors/service implements it.
 type Host interface {
 	Kind() *pacluster.Kind
-	// Lookup returns the PID of a grain, and activates it if necessary; nil: another node owns it.
+	// Lookup returns the PID of a grain, activating it if necessary. It returns nil if another node
+	// owns the grain.
 	Lookup(identity string) *actor.PID
 }
 
@@ -53,27 +54,27 @@ type Host interface {
 type Cluster struct {
 	pa         *pacluster.Cluster
 	lookup     *lookup
-	membership atomic.Pointer[Membership] // nil: standalone, or not joined yet
-	started    chan struct{}              // closed when the framework's start routine has returned
+	membership atomic.Pointer[Membership] // nil in standalone mode, and before joining
+	started    chan struct{}              // closed when Proto.Actor's StartMember has returned
 	self       string
-	lost       atomic.Pointer[func(string)]
+	onLost     atomic.Pointer[func(string)]
 }
 
-// restarts is how often a grain may fail within restartWindow before it is stopped.
+// A grain that fails more than maxRestarts times within restartWindow is stopped.
 const (
-	restarts      = 10
+	maxRestarts   = 10
 	restartWindow = 10 * time.Second
 )
 
-// New returns a node's part in a cluster, which reaches nobody before it is started.
+// New returns a Cluster that has not been started.
 func New() *Cluster { return &Cluster{started: make(chan struct{})} }
 
-// StartStandalone starts a cluster of one.
+// StartStandalone starts a single-node cluster.
 //
-// Proto.Actor starts its remote in any case. Here it listens on a loopback port of the
-// kernel's choice and refuses every call: unguarded, one stray call ends the process.
+// Proto.Actor always starts its remote. In this mode it listens on a random loopback port and
+// rejects every call, because one stray call to an unguarded remote crashes the process.
 func (c *Cluster) StartStandalone(cfg Config) error {
-	refuse := []grpc.ServerOption{
+	reject := []grpc.ServerOption{
 		grpc.UnaryInterceptor(func(context.Context, any, *grpc.UnaryServerInfo, grpc.UnaryHandler) (any, error) {
 			return nil, errStandalone
 		}),
@@ -81,35 +82,35 @@ func (c *Cluster) StartStandalone(cfg Config) error {
 			return errStandalone
 		}),
 	}
-	everything := func(string) bool { return true }
-	return c.start(cfg, remote.Configure("127.0.0.1", 0, remote.WithServerOptions(refuse...)), everything)
+	ownsAll := func(string) bool { return true }
+	return c.start(cfg, remote.Configure("127.0.0.1", 0, remote.WithServerOptions(reject...)), ownsAll)
 }
 
 var errStandalone = status.Error(codes.PermissionDenied, "this node is standalone: it has no peers")
 
-// Start starts this node's actors and joins the others. The node is [Joining]; it owns
-// nothing before Announce makes it [Ready].
+// Start starts this node's actor system and joins the cluster. The node starts as [Joining] and
+// owns nothing until [Membership.Announce] makes it [Ready].
 func (c *Cluster) Start(cfg Config) (err error) {
 	self := cfg.Gossip.Self
 	bind := cmp.Or(cfg.Gossip.Bind, "0.0.0.0")
-	// The framework panics when it cannot listen; this says why.
+	// Proto.Actor panics if it cannot listen, so try the port first to get a useful error.
 	probe, err := net.Listen("tcp", net.JoinHostPort(bind, strconv.Itoa(self.RemotePort)))
 	if err != nil {
-		return fmt.Errorf("listen for the actors of other nodes: %w", err)
+		return fmt.Errorf("listen on the actor port: %w", err)
 	}
 	if err := probe.Close(); err != nil {
-		return fmt.Errorf("listen for the actors of other nodes: %w", err)
+		return fmt.Errorf("listen on the actor port: %w", err)
 	}
 	if strings.Contains(bind, ":") {
-		bind = "[" + bind + "]" // the framework puts the port behind it as it is
+		bind = "[" + bind + "]" // Proto.Actor appends ":port" without adding brackets
 	}
 	rc := remote.Configure(bind, self.RemotePort, append([]remote.ConfigOption{
 		remote.WithAdvertisedHost(self.RemoteAddr()),
-		// The writer's ring is allocated in full for each peer; senders here wait for
-		// acknowledgements long before it is.
+		// The writer's queue is preallocated for each peer. Keep it small: our senders wait for
+		// acknowledgments long before it fills.
 		remote.WithEndpointWriterQueueSize(1024), remote.WithEndpointWriterBatchSize(64),
 	}, cfg.Remote...)...)
-	rc.MaxRetryCount = 1 // it sleeps between attempts, with the actor's messages waiting
+	rc.MaxRetryCount = 1 // the writer sleeps between attempts, which blocks its mailbox
 	c.self = self.ID
 	owned := func(identity string) bool {
 		m := c.Membership()
@@ -125,18 +126,18 @@ func (c *Cluster) Start(cfg Config) (err error) {
 		}
 	}()
 	for name, receive := range cfg.Inboxes {
-		if err := c.open(name, receive); err != nil {
+		if err := c.openInbox(name, receive); err != nil {
 			return err
 		}
 	}
-	// A connection that ends is the first sign of a process that has died.
+	// A closed connection is the first sign that a process has died.
 	c.System().EventStream.Subscribe(func(event any) {
 		if e, ok := event.(*remote.EndpointTerminatedEvent); ok {
 			c.connectionLost(e.Address)
 		}
 	})
 	if cfg.Gossip.Refused == nil {
-		cfg.Gossip.Refused = refuses
+		cfg.Gossip.Refused = refusesConnections
 	}
 	m, err := Join(cfg.Gossip)
 	if err != nil {
@@ -146,14 +147,14 @@ func (c *Cluster) Start(cfg Config) (err error) {
 	return nil
 }
 
-// start starts the framework.
+// start starts Proto.Actor's actor system and cluster.
 func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) error {
-	log := slog.New(warnings{cfg.Logger.Handler()})
+	log := slog.New(warnHandler{cfg.Logger.Handler()})
 	system := actor.NewActorSystemWithConfig(actor.Configure(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return log }),
 	))
-	strategy := actor.NewOneForOneStrategy(restarts, restartWindow, func(any) actor.Directive { return actor.RestartDirective })
-	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, hosts: map[string]Host{}, owned: owned, pids: map[activation]*actor.PID{}}
+	strategy := actor.NewOneForOneStrategy(maxRestarts, restartWindow, func(any) actor.Directive { return actor.RestartDirective })
+	c.lookup = &lookup{spawn: system.Root.Copy().WithGuardian(strategy), kinds: map[string]*actor.Props{}, hosts: map[string]Host{}, owned: owned, pids: map[grainID]*actor.PID{}}
 	p := &provider{up: make(chan struct{})}
 	var opts []pacluster.ConfigOption
 	for _, k := range cfg.Kinds {
@@ -165,8 +166,8 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 		c.lookup.hosts[h.Kind().Kind] = h
 	}
 	c.pa = pacluster.New(system, pacluster.Configure("nactor", p, c.lookup, rc, opts...))
-	// StartMember ends with a sleep of a second, long after everything is up: the provider
-	// says when that is.
+	// StartMember sleeps for a second after everything is up. Wait for the provider's signal
+	// instead of its return.
 	failed := make(chan error, 1)
 	go func() {
 		defer close(c.started)
@@ -189,20 +190,20 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 // System returns the actor system.
 func (c *Cluster) System() *actor.ActorSystem { return c.pa.ActorSystem }
 
-// Membership tells who is here; nil standalone, and before this node has joined the others.
+// Membership returns the membership, or nil in standalone mode and before this node has joined.
 func (c *Cluster) Membership() *Membership { return c.membership.Load() }
 
-// Activate returns the PID of a grain that this node owns, and activates the grain if necessary.
-// Nil: another node owns it.
+// Activate returns the PID of a grain that this node owns, activating the grain if necessary. It
+// returns nil if another node owns it.
 func (c *Cluster) Activate(kind, identity string) *actor.PID { return c.pa.Get(identity, kind) }
 
-// Retire tells that the activation pid of an identity is about to stop: the next Activate
-// makes another. To be called before the actor stops.
+// Retire removes the activation pid from the directory, so that the next Activate creates a new
+// one. Call it before the actor stops.
 func (c *Cluster) Retire(kind, identity string, pid *actor.PID) {
-	c.lookup.forget(activation{kind, identity}, pid)
+	c.lookup.forget(grainID{kind, identity}, pid)
 }
 
-// Stop ends all grains and leaves the cluster. Grains get no further messages.
+// Stop leaves the cluster and stops all grains. Grains receive no further messages.
 func (c *Cluster) Stop(ctx context.Context) error {
 	var err error
 	if m := c.Membership(); m != nil {
@@ -216,7 +217,7 @@ func (c *Cluster) stopActors() error {
 		return nil
 	}
 	<-c.started
-	// Not graceful: that would sleep for two seconds to hand over what our own hand-over has
+	// A graceful shutdown would sleep for two seconds to hand off grains that our own handoff has
 	// already moved.
 	c.pa.Shutdown(false)
 	c.pa.Gossip.Shutdown()

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// echo answers with the name of its process.
+// echo responds with its actor id.
 type echo struct{}
 
 func (echo) Receive(ctx actor.Context) {
@@ -27,15 +27,15 @@ func (echo) Receive(ctx actor.Context) {
 	}
 }
 
-// One cluster for the package: a stop and a start take seconds in the framework.
+// The subtests share one cluster, because Proto.Actor takes seconds to start and stop.
 func TestStandalone(t *testing.T) {
 	c := New()
-	made := func() {} // called when an actor of the kind "made" is made
+	onProduce := func() {} // called when an actor of the kind "made" is created
 	err := c.StartStandalone(Config{
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Kinds: []*pacluster.Kind{
 			{Kind: "echo", Props: actor.PropsFromProducer(func() actor.Actor { return echo{} })},
-			{Kind: "made", Props: actor.PropsFromProducer(func() actor.Actor { made(); return echo{} })},
+			{Kind: "made", Props: actor.PropsFromProducer(func() actor.Actor { onProduce(); return echo{} })},
 		},
 	})
 	if err != nil {
@@ -61,7 +61,7 @@ func TestStandalone(t *testing.T) {
 			t.Errorf("%v, %v", got, err)
 		}
 	})
-	t.Run("a retired identity is activated anew", func(t *testing.T) {
+	t.Run("a retired identity is activated again", func(t *testing.T) {
 		pid := c.Activate("echo", "old")
 		c.Retire("echo", "old", pid)
 		fresh := c.Activate("echo", "old")
@@ -73,13 +73,13 @@ func TestStandalone(t *testing.T) {
 			t.Error("a late retirement removed the new activation")
 		}
 	})
-	t.Run("one that could not be made can be asked for again", func(t *testing.T) {
-		made = func() { panic("no actor") }
+	t.Run("a failed activation can be retried", func(t *testing.T) {
+		onProduce = func() { panic("no actor") }
 		func() {
 			defer func() { recover() }()
 			t.Errorf("activated %v", c.Activate("made", "x"))
 		}()
-		made = func() {}
+		onProduce = func() {}
 		done := make(chan *actor.PID, 1)
 		go func() { done <- c.Activate("made", "x") }()
 		select {
@@ -96,7 +96,7 @@ func TestStandalone(t *testing.T) {
 			t.Errorf("activated %v", pid)
 		}
 	})
-	t.Run("strangers are refused", func(t *testing.T) {
+	t.Run("remote calls are rejected", func(t *testing.T) {
 		conn, err := grpc.NewClient(c.System().Address(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			t.Fatal(err)
@@ -105,7 +105,7 @@ func TestStandalone(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		client := remote.NewRemotingClient(conn)
-		// Unguarded, this call ends the process.
+		// Without the guard, this call crashes the process.
 		if _, err := client.ListProcesses(ctx, &remote.ListProcessesRequest{}); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("ListProcesses: %v", err)
 		}

@@ -1,8 +1,7 @@
-// Package cluster says who is here and who owns what. It stands between the membership of
-// the nodes and Proto.Actor: a ClusterProvider tells the framework of this node alone,
-// an IdentityLookup decides where the grain of an identity lives and brings it to life
-// there. It knows nothing of naming.
+// Package cluster provides membership and grain placement. It connects serf's gossip to
+// Proto.Actor: a ClusterProvider announces only the local node to the framework, and an
+// IdentityLookup activates the grains that this node owns. It has no service discovery logic.
 //
-// A standalone node is a cluster of one: the same machinery, no port that a stranger
-// could speak to.
+// A standalone node is a single-node cluster: it runs the same code, but exposes no port to other
+// nodes.
 package cluster

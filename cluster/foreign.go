@@ -10,14 +10,14 @@ func (m *Member) foreign(o *Member) bool {
 	return m.Cluster != "" && o.Cluster != "" && m.Cluster != o.Cluster
 }
 
-// separateClusters sets all clusters apart but one: that with the most serving nodes, then with the
-// most nodes. So a node that starts cannot displace one that serves. Nodes without a cluster id
-// belong to the one that stays.
+// separateClusters marks the members of all clusters but one as incompatible. The cluster with the
+// most serving nodes wins, then the one with the most nodes, so a starting node cannot displace a
+// serving one. Nodes without a cluster id belong to the winner.
 func (ms *Members) separateClusters() {
 	var known []*Member
 	serving, nodes := map[string]int{}, map[string]int{}
 	for _, m := range ms.byID {
-		if !m.Present() || m.Cluster == "" || ms.apart[m.ID] != "" {
+		if !m.Present() || m.Cluster == "" || ms.incompatible[m.ID] != "" {
 			continue
 		}
 		known = append(known, m)
@@ -29,15 +29,15 @@ func (ms *Members) separateClusters() {
 	if len(nodes) < 2 {
 		return
 	}
-	stays := slices.MaxFunc(known, func(a, b *Member) int {
+	winner := slices.MaxFunc(known, func(a, b *Member) int {
 		return cmp.Or(serving[a.Cluster]-serving[b.Cluster], nodes[a.Cluster]-nodes[b.Cluster], cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.ID, b.ID))
 	})
-	if ms.apart == nil {
-		ms.apart = map[string]string{}
+	if ms.incompatible == nil {
+		ms.incompatible = map[string]string{}
 	}
 	for _, m := range known {
-		if m.foreign(stays) {
-			ms.apart[m.ID] = stays.ID
+		if m.foreign(winner) {
+			ms.incompatible[m.ID] = winner.ID
 		}
 	}
 }

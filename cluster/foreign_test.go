@@ -7,13 +7,14 @@ import (
 	"nactor/cluster/protocol"
 )
 
-func TestClustersStayApart(t *testing.T) {
-	// A letter for each node: its cluster, in upper case if the node serves; "-": it has no id.
+func TestClustersDoNotMerge(t *testing.T) {
+	// One letter per node: its cluster, in upper case if the node is serving, or "-" if it has no
+	// cluster id.
 	for _, tt := range []struct {
-		nodes string
-		self  int
-		sees  string // x: apart
-		out   bool   // self cannot take part
+		nodes    string
+		self     int
+		sees     string // x marks an incompatible node
+		excluded bool   // self cannot join
 	}{
 		{"Aa-", 0, "...", false},
 		{"Abb-", 0, ".xx.", false},
@@ -38,7 +39,7 @@ func TestClustersStayApart(t *testing.T) {
 		for _, m := range ms.All() {
 			sees += map[Status]string{Alive: ".", Apart: "x"}[m.Status]
 		}
-		if why := ms.Apart(all[tt.self].ID); sees != tt.sees || strings.Contains(why, "--replace-node") != tt.out {
+		if why := ms.Apart(all[tt.self].ID); sees != tt.sees || strings.Contains(why, "--replace-node") != tt.excluded {
 			t.Errorf("%+v: sees %s; %q", tt, sees, why)
 		}
 	}

@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// warnings lets only warnings and worse of the framework into the node's log: it reports
-// each gossip round and each lost message at info. That a peer cannot be reached, which it
-// calls an error at every attempt, is the membership's to tell.
-type warnings struct{ slog.Handler }
+// warnHandler passes only Proto.Actor's warnings and errors to the node's log, because it logs
+// every gossip round and lost message at info level. It also drops the errors logged for each
+// failed attempt to reach a peer: the membership reports unreachable peers.
+type warnHandler struct{ slog.Handler }
 
 // Enabled implements slog.Handler.
-func (w warnings) Enabled(ctx context.Context, level slog.Level) bool {
+func (w warnHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn && w.Handler.Enabled(ctx, level)
 }
 
 // Handle implements slog.Handler.
-func (w warnings) Handle(ctx context.Context, r slog.Record) error {
+func (w warnHandler) Handle(ctx context.Context, r slog.Record) error {
 	if strings.HasPrefix(r.Message, "Endpoint") {
 		return nil
 	}
@@ -25,9 +25,11 @@ func (w warnings) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements slog.Handler.
-func (w warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return warnings{w.Handler.WithAttrs(attrs)}
+func (w warnHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return warnHandler{w.Handler.WithAttrs(attrs)}
 }
 
 // WithGroup implements slog.Handler.
-func (w warnings) WithGroup(name string) slog.Handler { return warnings{w.Handler.WithGroup(name)} }
+func (w warnHandler) WithGroup(name string) slog.Handler {
+	return warnHandler{w.Handler.WithGroup(name)}
+}

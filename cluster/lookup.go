@@ -16,47 +16,46 @@ type lookup struct {
 	owned func(identity string) bool // by this node
 
 	mu   sync.Mutex
-	pids map[activation]*actor.PID
+	pids map[grainID]*actor.PID
 }
 
-// activation names a grain.
-type activation struct{ kind, identity string }
+// grainID identifies a grain.
+type grainID struct{ kind, identity string }
 
 // Get implements pacluster.IdentityLookup.
 func (l *lookup) Get(ci *pacluster.ClusterIdentity) *actor.PID {
 	if h := l.hosts[ci.Kind]; h != nil {
 		return h.Lookup(ci.Identity)
 	}
-	return l.activate(activation{ci.Kind, ci.Identity})
+	return l.activate(grainID{ci.Kind, ci.Identity})
 }
 
-// activate returns the activation of an identity, made now if there is none. An activation that
-// is there counts also after its identity has been given to another node: it has to finish.
-func (l *lookup) activate(key activation) *actor.PID {
+// activate returns the PID of a grain, spawning it if necessary. An existing activation is returned
+// even after its identity has moved to another node, because it has to finish its work.
+func (l *lookup) activate(key grainID) *actor.PID {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if props := l.kinds[key.kind]; props != nil && l.pids[key] == nil && l.owned(key.identity) {
-		l.pids[key] = l.spawn.SpawnPrefix(props, key.kind+":"+key.identity) // it starts on a goroutine of its own
+		l.pids[key] = l.spawn.SpawnPrefix(props, key.kind+":"+key.identity) // the actor starts on its own goroutine
 	}
 	return l.pids[key]
 }
 
 // RemovePid forgets an activation that turned out to be dead.
 func (l *lookup) RemovePid(ci *pacluster.ClusterIdentity, pid *actor.PID) {
-	l.forget(activation{ci.Kind, ci.Identity}, pid)
+	l.forget(grainID{ci.Kind, ci.Identity}, pid)
 }
 
-// Setup and Shutdown have nothing to do: the lookup is made ready before the start, and
-// the actor system stops its actors.
+// Setup does nothing: the lookup is initialized before the cluster starts.
 func (l *lookup) Setup(*pacluster.Cluster, []string, bool) {}
 
-// Shutdown is part of the IdentityLookup contract; see Setup.
+// Shutdown does nothing: the actor system stops the actors.
 func (l *lookup) Shutdown() {}
 
-func (l *lookup) forget(key activation, pid *actor.PID) {
+func (l *lookup) forget(key grainID, pid *actor.PID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if held := l.pids[key]; held != nil && held.Equal(pid) {
+	if current := l.pids[key]; current != nil && current.Equal(pid) {
 		delete(l.pids, key)
 	}
 }

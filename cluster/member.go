@@ -12,74 +12,75 @@ import (
 	"nactor/cluster/protocol"
 )
 
-// Status is how the membership sees a process.
+// Status is the liveness of a member, as seen by this node.
 type Status string
 
-// The statuses.
+// The values of Status.
 const (
 	Alive   Status = "alive"
-	Suspect Status = "suspect" // gossip sees it, but its port refuses connections or it acknowledges nothing
-	Failed  Status = "failed"  // did not answer probes
-	Left    Status = "left"    // said good-bye
-	Apart   Status = "apart"   // it lives, but has no protocol version in common with this node, or another cluster's data: neither speaks to the other
+	Suspect Status = "suspect" // alive in gossip, but refuses connections or does not acknowledge messages
+	Failed  Status = "failed"  // did not respond to probes
+	Left    Status = "left"    // left gracefully
+	Apart   Status = "apart"   // alive, but shares no protocol version with this node or holds another cluster's data; no messages are exchanged
 )
 
-// State is what a member says of itself.
+// State is the lifecycle state that a member announces.
 type State string
 
-// The states, in the order of a life.
+// The values of State, in lifecycle order.
 const (
 	Joining State = "joining" // not yet in sync: owns nothing
 	Ready   State = "ready"
-	Leaving State = "leaving" // hands over what it owns
+	Leaving State = "leaving" // handing off what it owns
 )
 
-// Member is a node as the membership layer sees it. Immutable.
+// Member describes a node of the cluster. It is immutable.
 type Member struct {
-	ID       string // stable over restarts
-	Process  string // unique to one life of the node
-	Host     string // how others reach it
+	ID       string // stable across restarts
+	Process  string // unique to one run of the node
+	Host     string // advertised host
 	HTTPPort int
 
 	RemotePort, RaftPort, SerfPort int
 
-	Version string // of Nacos, as it presents itself
-	Release string // of Nactor; "": it predates 0.2.0, which began to report it
+	Version string // the Nacos version that it reports
+	Release string // the Nactor release; "" before 0.2.0, which began to report it
 	Speaks  protocol.Range
 	State   State
-	Ready   *bool  // readyToUpgrade; nil: does not say
+	Ready   *bool  // Nacos's readyToUpgrade; nil if not reported
 	Settled bool   // its store has been in a cluster that had a leader
-	Closed  bool   // it knows that double write has been closed: 1.X is refused
-	Removed string // id of a node that is running although it was removed permanently
-	Cluster string // id of the cluster whose data it holds; "": it has none yet, or is of an older release
-	Full    bool   // its store takes no changes: its disk is full, or its data were deleted
-	Behind  bool   // its store lacks changes that others have
-	// Leaderless: it has no contact with the raft leader. Older releases never say so.
+	Closed  bool   // it knows that double write is closed, so 1.X nodes are rejected
+	Removed string // id of a node that is still running although it was permanently removed
+	Cluster string // id of the cluster whose data it holds; "" if it has none yet or runs an older release
+	Full    bool   // its store rejects writes: its disk is full, or its data was deleted
+	Behind  bool   // its store lacks changes that other nodes have
+	// Leaderless is set if it has no contact with the raft leader. Older releases never set it.
 	Leaderless bool
 	Status     Status
-	Seen       time.Time // of one that is not alive: when that ended; zero: it was not alive since this node started
-	began      uint64    // start of the process, to tell lives apart
+	Seen       time.Time // when it was last alive; zero if this node has never seen it alive
+	startID    uint64    // orders the runs of a node; see nextStartID
 }
 
-// Addr returns host:port of the member's HTTP port, which is its name for operators.
+// Addr returns the member's HTTP address, host:port, by which operators know it.
 func (m *Member) Addr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.HTTPPort)) }
 
-// RemoteAddr returns the address of the member's actors.
+// RemoteAddr returns the address of the member's actor port.
 func (m *Member) RemoteAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.RemotePort)) }
 
-// RaftAddr returns the address of the member's store.
+// RaftAddr returns the address of the member's raft port.
 func (m *Member) RaftAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.RaftPort)) }
 
-// Up reports whether the member can be spoken to.
+// Up reports whether the member is alive and reachable.
 func (m *Member) Up() bool { return m.Status == Alive }
 
-// Problem returns what the member has said is wrong with its store, "" for nothing.
+// Problem describes the problem that the member reports with its store. It returns "" if there is
+// none.
 func (m *Member) Problem() string {
 	switch {
 	case m.Full && m.Behind:
-		return m.Addr() + " takes no persistent changes and lacks some that other nodes have: its disk is full, or its data were deleted"
+		return m.Addr() + " rejects persistent writes and is behind the other nodes: its disk is full, or its data was deleted"
 	case m.Full:
-		return m.Addr() + " takes no persistent changes: its disk is full, or its data were deleted"
+		return m.Addr() + " rejects persistent writes: its disk is full, or its data was deleted"
 	case m.Leaderless:
 		return fmt.Sprintf("%s has no contact with the raft leader: check that a quorum of nodes is up and that port %d is open between them", m.Addr(), m.RaftPort)
 	case m.Behind:
@@ -88,35 +89,36 @@ func (m *Member) Problem() string {
 	return ""
 }
 
-// fitter reports whether the store of m can do more than that of o. To lack something is worse than to take nothing new.
-func (m *Member) fitter(o *Member) bool {
+// healthier reports whether m's store is in better shape than o's. Missing changes is worse than
+// rejecting writes.
+func (m *Member) healthier(o *Member) bool {
 	if m.Leaderless && !o.Leaderless {
 		return false
 	}
 	return !m.Behind && o.Behind || m.Behind == o.Behind && !m.Full && o.Full
 }
 
-// Tags of a member; short, since serf allows 512 bytes in all.
+// The serf tags of a member. They are short because serf allows 512 bytes in total.
 const (
-	tagID         = "id"
-	tagBegan      = "t"
-	tagVersion    = "v"
-	tagRelease    = "nv"
-	tagSpeaks     = "p"
-	tagHost       = "h"
-	tagHTTP       = "http"
-	tagRemote     = "act"
-	tagRaft       = "raft"
-	tagSerf       = "serf"
-	tagState      = "st"
-	tagReady      = "rtu"
-	tagSettled    = "rs"
-	tagClosed     = "dwc"
-	tagRemoved    = "rm"
-	tagCluster    = "cl"
-	tagFull       = "full"
-	tagBehind     = "late"
-	tagLeaderless = "nl"
+	tagID                = "id"
+	tagStartID           = "t"
+	tagVersion           = "v"
+	tagRelease           = "nv"
+	tagProtocols         = "p"
+	tagHost              = "h"
+	tagHTTP              = "http"
+	tagRemote            = "act"
+	tagRaft              = "raft"
+	tagSerf              = "serf"
+	tagState             = "st"
+	tagReadyToUpgrade    = "rtu"
+	tagBootstrapped      = "rs"
+	tagDoubleWriteClosed = "dwc"
+	tagRemoved           = "rm"
+	tagCluster           = "cl"
+	tagFull              = "full"
+	tagBehind            = "late"
+	tagLeaderless        = "nl"
 )
 
 // maxRelease bounds the release in its tag, so that all tags fit beside the longest host name.
@@ -125,7 +127,7 @@ const maxRelease = 24
 // tags is the inverse of parseMember.
 func (m *Member) tags() map[string]string {
 	t := map[string]string{
-		tagID: m.ID, tagBegan: strconv.FormatUint(m.began, 36), tagVersion: m.Version, tagHost: m.Host,
+		tagID: m.ID, tagStartID: strconv.FormatUint(m.startID, 36), tagVersion: m.Version, tagHost: m.Host,
 		tagHTTP: strconv.Itoa(m.HTTPPort), tagRemote: strconv.Itoa(m.RemotePort), tagRaft: strconv.Itoa(m.RaftPort),
 		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State),
 	}
@@ -133,13 +135,13 @@ func (m *Member) tags() map[string]string {
 		t[tagRelease] = m.Release[:min(len(m.Release), maxRelease)]
 	}
 	if m.Speaks != protocol.Untold {
-		t[tagSpeaks] = m.Speaks.String()
+		t[tagProtocols] = m.Speaks.String()
 	}
 	if m.Settled {
-		t[tagSettled] = "1"
+		t[tagBootstrapped] = "1"
 	}
 	if m.Closed {
-		t[tagClosed] = "1"
+		t[tagDoubleWriteClosed] = "1"
 	}
 	if m.Removed != "" {
 		t[tagRemoved] = m.Removed
@@ -157,14 +159,15 @@ func (m *Member) tags() map[string]string {
 		t[tagLeaderless] = "1"
 	}
 	if m.Ready != nil {
-		t[tagReady] = strconv.FormatBool(*m.Ready)
+		t[tagReadyToUpgrade] = strconv.FormatBool(*m.Ready)
 	}
 	return t
 }
 
-// parseMember reads what a member says of itself. False: it is not one of ours.
+// parseMember decodes a member's serf tags. It returns false if they are not those of a Nactor
+// node.
 func parseMember(process string, t map[string]string) (*Member, bool) {
-	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagSpeaks]), State: State(t[tagState]), Settled: t[tagSettled] == "1", Closed: t[tagClosed] == "1", Removed: t[tagRemoved],
+	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagProtocols]), State: State(t[tagState]), Settled: t[tagBootstrapped] == "1", Closed: t[tagDoubleWriteClosed] == "1", Removed: t[tagRemoved],
 		Release: t[tagRelease], Cluster: t[tagCluster], Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
@@ -173,50 +176,51 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		return int(p)
 	}
 	m.HTTPPort, m.RemotePort, m.RaftPort, m.SerfPort = port(tagHTTP), port(tagRemote), port(tagRaft), port(tagSerf)
-	began, err := strconv.ParseUint(t[tagBegan], 36, 64)
-	m.began = began
-	if ready, err := strconv.ParseBool(t[tagReady]); err == nil {
+	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
+	m.startID = startID
+	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
 		m.Ready = &ready
 	}
 	return m, ok && err == nil
 }
 
-// Members is what this node knows of the others, itself included: one entry a node id,
-// sorted by address. Immutable.
+// Members is an immutable snapshot of the membership, including this node. It has one entry per
+// node id, sorted by address.
 type Members struct {
 	list []*Member
 	byID map[string]*Member
 	ring *Ring
 
-	rival *Member
+	duplicate *Member
 
-	protocol int
-	apart    map[string]string // by id
+	protocol     int
+	incompatible map[string]string // node id to the id of a node that it is incompatible with
 }
 
-// newMembers keeps the present life of each node: the one that is up, else the latest. self is the id of this node.
+// newMembers builds a snapshot from the current process of each node; see supersedes. self is the
+// id of this node.
 func newMembers(all []*Member, self string) *Members {
 	ms := &Members{byID: make(map[string]*Member, len(all))}
 	for _, m := range all {
-		if old := ms.byID[m.ID]; old == nil || m.later(old) {
+		if old := ms.byID[m.ID]; old == nil || m.supersedes(old) {
 			ms.byID[m.ID] = m
 		}
 	}
-	living := map[string]protocol.Node{}
+	present := map[string]protocol.Node{}
 	for _, m := range ms.byID {
 		if m.Present() {
-			living[m.ID] = protocol.Node{Speaks: m.Speaks, Serves: m.State != Joining}
+			present[m.ID] = protocol.Node{Speaks: m.Speaks, Serves: m.State != Joining}
 		}
 	}
-	ms.protocol, ms.apart = protocol.Agree(living)
+	ms.protocol, ms.incompatible = protocol.Agree(present)
 	ms.separateClusters()
-	own := ms.byID[self]
+	local := ms.byID[self]
 	var ready []string
 	for id, m := range ms.byID {
-		if m.Present() && ((ms.apart[id] == "") != (ms.apart[self] == "") || own != nil && own.foreign(m)) {
-			apart := *m
-			apart.Status = Apart
-			m = &apart
+		if m.Present() && ((ms.incompatible[id] == "") != (ms.incompatible[self] == "") || local != nil && local.foreign(m)) {
+			marked := *m
+			marked.Status = Apart
+			m = &marked
 			ms.byID[id] = m
 		}
 		ms.list = append(ms.list, m)
@@ -231,18 +235,18 @@ func newMembers(all []*Member, self string) *Members {
 	return ms
 }
 
-// later reports whether m tells more about the node's present than old. At the same address
-// a process that was started later has taken the place of an earlier one, also when that
-// seems alive still. At another address it may be a copy of the node's home, which has to go:
-// the one that was there first counts for as long as it is up.
-func (m *Member) later(old *Member) bool {
+// supersedes reports whether m rather than old is the node's current process. At the same address,
+// the later process has replaced the earlier one, even if that still looks alive. At another
+// address, the later one may be running from a copy of the node's home directory and has to stop,
+// so the earlier one wins for as long as it is up.
+func (m *Member) supersedes(old *Member) bool {
 	if m.Addr() != old.Addr() && m.Present() != old.Present() {
 		return m.Present()
 	}
 	if m.Addr() != old.Addr() && m.Present() {
-		return m.began < old.began
+		return m.startID < old.startID
 	}
-	return m.began > old.began
+	return m.startID > old.startID
 }
 
 // Present reports whether gossip believes the process to be alive.
@@ -254,8 +258,8 @@ func (ms *Members) All() []*Member { return ms.list }
 // Find returns the node with an id, or nil.
 func (ms *Members) Find(id string) *Member { return ms.byID[id] }
 
-// At returns the node whose HTTP port is at an address, or nil: of several that were there one
-// that is up.
+// At returns the node with the HTTP address addr, or nil. If several nodes have had that address,
+// it prefers one that is up.
 func (ms *Members) At(addr string) *Member {
 	var found *Member
 	for _, m := range ms.list {
@@ -266,48 +270,52 @@ func (ms *Members) At(addr string) *Member {
 	return found
 }
 
-// Fitter returns a node that serves and whose store can do more than that of a member, or nil.
+// Healthier returns a serving node whose store is in better shape than that of the given member, or
+// nil.
 func (ms *Members) Fitter(than *Member) *Member {
 	for _, m := range ms.list {
-		if m.Up() && m.State == Ready && m.fitter(than) {
+		if m.Up() && m.State == Ready && m.healthier(than) {
 			return m
 		}
 	}
 	return nil
 }
 
-// WithLeader returns the voters other than self that serve, are up to date and have a raft leader.
-// Older releases do not report a lost leader, so nobody counts unless a quorum reports none lost.
+// WithLeader returns the voters other than self that are serving, are up to date and have a raft
+// leader. Older releases do not report a lost leader, so it returns nil unless a quorum of voters
+// is present and has not reported one.
 func (ms *Members) WithLeader(self string, voters []string) []*Member {
 	var serving []*Member
-	led := 0
+	withLeader := 0
 	for _, id := range voters {
 		m := ms.byID[id]
 		if id == self || m == nil || !m.Present() || m.Leaderless {
 			continue
 		}
-		led++
+		withLeader++
 		if m.Up() && m.State == Ready && !m.Behind {
 			serving = append(serving, m)
 		}
 	}
-	if led <= len(voters)/2 {
+	if withLeader <= len(voters)/2 {
 		return nil
 	}
 	return serving
 }
 
-// Rival returns another living process that has this node's id and counts as this node: it was
-// there first, and this one may run in a copy of its home. nil: there is none.
-func (ms *Members) Rival() *Member { return ms.rival }
+// Duplicate returns the live process that has this node's id and takes precedence because it
+// started first, or nil. If there is one, this process may be running from a copy of its home
+// directory.
+func (ms *Members) Rival() *Member { return ms.duplicate }
 
-// Protocol returns the version in which nodes speak to each other now; package protocol tells how to use it. It may fall at any
-// moment, since an older node may join.
+// Protocol returns the protocol version that the cluster currently uses; see package protocol. It
+// can drop at any time, since an older node may join.
 func (ms *Members) Protocol() int { return ms.protocol }
 
-// Apart returns why the node with an id cannot take part, and what to do about it. "": it can.
+// Incompatibility explains why the node with an id cannot join the cluster, and what to do about
+// it. It returns "" if the node is compatible.
 func (ms *Members) Apart(id string) string {
-	m, other := ms.byID[id], ms.byID[ms.apart[id]]
+	m, other := ms.byID[id], ms.byID[ms.incompatible[id]]
 	if other == nil {
 		return ""
 	}
@@ -316,9 +324,9 @@ func (ms *Members) Apart(id string) string {
 			"Stop the nodes whose data you do not want, save it with nactor backup --home if needed, and start them with --replace-node",
 			m.Addr(), m.Cluster, other.Addr(), other.Cluster)
 	}
-	return fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: without one in common they cannot be one cluster. "+
-		"Start a release on %s that speaks one of the others' versions", m.Addr(), m.Speaks, other.Addr(), other.Speaks, m.Addr())
+	return fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: they need a common version to form a cluster. "+
+		"Run a release on %s that supports one of the other nodes' versions", m.Addr(), m.Speaks, other.Addr(), other.Speaks, m.Addr())
 }
 
-// Ring returns who owns what.
+// Ring returns the assignment of partitions to nodes.
 func (ms *Members) Ring() *Ring { return ms.ring }

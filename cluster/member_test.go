@@ -9,8 +9,8 @@ import (
 	"nactor/cluster/protocol"
 )
 
-// A node that has died and the one that took its place have one address.
-func TestAtFindsWhoIsUp(t *testing.T) {
+// A dead node and its replacement have the same address.
+func TestAtPrefersLiveMember(t *testing.T) {
 	dead := &Member{ID: "a", Process: "a-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Failed}
 	up := &Member{ID: "b", Process: "b-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Alive}
 	late := &Member{ID: "c", Process: "c-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Left}
@@ -25,8 +25,8 @@ func TestAtFindsWhoIsUp(t *testing.T) {
 	}
 }
 
-// When a member last was alive does not move while it is dead, whatever happens to others.
-func TestSeen(t *testing.T) {
+// A dead member's last-seen time does not change when the snapshot is rebuilt.
+func TestLastSeen(t *testing.T) {
 	at := func(s int) time.Time { return time.Unix(int64(s), 0) }
 	var known *Members
 	for i, step := range []struct {
@@ -34,7 +34,7 @@ func TestSeen(t *testing.T) {
 		status  Status
 		want    time.Time
 	}{
-		{"a-1", Failed, time.Time{}}, // nobody here has seen it alive
+		{"a-1", Failed, time.Time{}}, // never seen alive by this node
 		{"a-2", Alive, at(1)},
 		{"a-2", Alive, at(2)},
 		{"a-2", Suspect, at(3)},
@@ -44,7 +44,7 @@ func TestSeen(t *testing.T) {
 		{"a-3", Failed, time.Time{}},
 	} {
 		m := &Member{ID: "a", Process: step.process, Status: step.status}
-		m.Seen = seen(known, m, at(i))
+		m.Seen = lastSeen(known, m, at(i))
 		if !m.Seen.Equal(step.want) {
 			t.Errorf("step %d: %v, want %v", i, m.Seen, step.want)
 		}
@@ -52,13 +52,14 @@ func TestSeen(t *testing.T) {
 	}
 }
 
-// A node of the first release says nothing of versions. It is spoken to in the first one for as long as it may be alive.
+// A node of the first release advertises no versions. The cluster uses version 1 for as long as it
+// may be alive.
 func TestProtocol(t *testing.T) {
-	member := func(id string, speaks protocol.Range, status Status) *Member {
-		m := &Member{ID: id, Host: "10.0.0.1", HTTPPort: 1, RemotePort: 2, RaftPort: 3, SerfPort: 4, Speaks: speaks, State: Ready}
+	member := func(id string, versions protocol.Range, status Status) *Member {
+		m := &Member{ID: id, Host: "10.0.0.1", HTTPPort: 1, RemotePort: 2, RaftPort: 3, SerfPort: 4, Speaks: versions, State: Ready}
 		got, ok := parseMember(id, m.tags())
 		if !ok {
-			t.Fatalf("%v is not understood", m.tags())
+			t.Fatalf("cannot parse %v", m.tags())
 		}
 		got.Status = status
 		return got
@@ -70,7 +71,7 @@ func TestProtocol(t *testing.T) {
 			t.Errorf("beside a node of the first release that is %s: version %d, want %d", status, got, want)
 		}
 	}
-	// One of a much later release starts. Each side takes the other for absent.
+	// A node of a much later release starts. Each side marks the other as incompatible.
 	for self, want := range map[string][]Status{"a": {Alive, Alive, Apart}, "c": {Apart, Apart, Alive}} {
 		joins := member("c", later, Alive)
 		joins.State = Joining
@@ -94,12 +95,12 @@ func TestWithLeader(t *testing.T) {
 		b, c Member
 		want int
 	}{
-		"both have a leader":         {led, led, 2},
-		"the leader is unreachable":  {led, Member{Status: Suspect, State: Ready}, 1},
-		"one lacks changes":          {led, Member{Status: Alive, State: Ready, Behind: true}, 1},
-		"nobody has a leader":        {lost, lost, 0},
-		"an older node and no other": {led, Member{Status: Failed, State: Ready}, 0},
-		"an older node cannot say":   {led, lost, 0},
+		"both have a leader":             {led, led, 2},
+		"the leader is unreachable":      {led, Member{Status: Suspect, State: Ready}, 1},
+		"one lacks changes":              {led, Member{Status: Alive, State: Ready, Behind: true}, 1},
+		"nobody has a leader":            {lost, lost, 0},
+		"an older node and no other":     {led, Member{Status: Failed, State: Ready}, 0},
+		"an older node cannot report it": {led, lost, 0},
 	} {
 		var all []*Member
 		for id, m := range map[string]Member{"a": led, "b": tt.b, "c": tt.c} {

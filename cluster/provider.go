@@ -4,13 +4,12 @@ import (
 	pacluster "github.com/asynkron/protoactor-go/cluster"
 )
 
-// provider is the ClusterProvider. It tells the framework of this node only, whoever else
-// is here: the framework would put a member that disappears on a block list, for good, and
-// a node that was merely cut off could never come back. Who the others are and what they
-// own is what [Membership] says.
+// provider is the ClusterProvider. It announces only this node to Proto.Actor, which would
+// permanently block any member that disappears: a node could never rejoin after a network
+// partition. [Membership] tracks the other nodes and what they own.
 type provider struct{ up chan struct{} }
 
-// StartMember announces this node; the framework is up when it calls.
+// StartMember announces this node. Proto.Actor is up by the time it calls this.
 func (p *provider) StartMember(c *pacluster.Cluster) error {
 	host, port, err := c.ActorSystem.GetHostPort()
 	if err != nil {
@@ -26,5 +25,5 @@ func (p *provider) StartMember(c *pacluster.Cluster) error {
 // StartClient is never called: a node is always a member.
 func (p *provider) StartClient(*pacluster.Cluster) error { return nil }
 
-// Shutdown has nobody to tell.
+// Shutdown does nothing: there is nobody to notify.
 func (p *provider) Shutdown(bool) error { return nil }

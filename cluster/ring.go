@@ -6,9 +6,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// Ring says which node owns which partition: the one with the highest weight of all that
-// are ready (rendezvous hashing), so that a node that comes or goes moves its own share
-// only. Immutable; nodes that know of the same members have equal rings.
+// Ring assigns partitions to the ready nodes by rendezvous hashing, so that a node that joins or
+// leaves moves only its own share. It is immutable. Nodes that know the same members have equal
+// rings.
 type Ring struct {
 	id    uint64
 	ids   []string // sorted

@@ -39,12 +39,11 @@ func TestRingIsEven(t *testing.T) {
 		}
 	}
 	if r := newRing(nil); r.Owner(0) != "" || r.Owner(naming.Partitions-1) != "" {
-		t.Error("a ring of nobody has an owner")
+		t.Error("an empty ring has an owner")
 	}
 }
 
-// A node that comes takes its share and moves nothing else; the ring depends on who is in
-// it and on nothing more.
+// A joining node takes its share and moves nothing else. The ring depends only on its set of nodes.
 func TestRingMovesLittle(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		ids := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-f0-9]{8}`), 1, 8, rapid.ID[string]).Draw(t, "ids")
@@ -65,9 +64,9 @@ func TestRingMovesLittle(t *testing.T) {
 	})
 }
 
-func TestMembersKeepThePresentLife(t *testing.T) {
-	m := func(id, process string, began uint64, status Status, state State) *Member {
-		return &Member{ID: id, Process: process, began: began, Status: status, State: state, Host: "h", HTTPPort: 1}
+func TestMembersKeepCurrentProcess(t *testing.T) {
+	m := func(id, process string, startID uint64, status Status, state State) *Member {
+		return &Member{ID: id, Process: process, startID: startID, Status: status, State: state, Host: "h", HTTPPort: 1}
 	}
 	ms := newMembers([]*Member{
 		m("a", "a-1", 1, Alive, Ready), // killed and started again before gossip noticed
@@ -77,7 +76,7 @@ func TestMembersKeepThePresentLife(t *testing.T) {
 		m("d", "d-1", 1, Alive, Leaving),
 		m("e", "e-1", 1, Alive, Ready),
 	}, "")
-	// A copy of a node's home was started elsewhere, and went again.
+	// A second process was started from a copy of the node's home directory, at another address.
 	first, copied := m("x", "x-1", 1, Alive, Ready), m("x", "x-2", 2, Alive, Joining)
 	copied.HTTPPort = 2
 	for _, status := range []Status{Alive, Left, Failed} {
@@ -103,32 +102,32 @@ func TestMembersKeepThePresentLife(t *testing.T) {
 	}
 }
 
-func TestFitter(t *testing.T) {
+func TestHealthier(t *testing.T) {
 	full, late := &Member{ID: "full", Full: true}, &Member{ID: "late", Behind: true}
-	both, well := &Member{ID: "both", Full: true, Behind: true}, &Member{ID: "well"}
-	order := []*Member{well, full, late, both}
+	both, healthy := &Member{ID: "both", Full: true, Behind: true}, &Member{ID: "well"}
+	order := []*Member{healthy, full, late, both}
 	for i, a := range order {
 		a.Status, a.State = Alive, Ready
 		for j, b := range order {
 			if got := newMembers([]*Member{a}, "").Fitter(b) != nil; got != (i < j) {
-				t.Errorf("%s can do more than %s: %v", a.ID, b.ID, got)
+				t.Errorf("%s is healthier than %s: %v", a.ID, b.ID, got)
 			}
 		}
 	}
-	well.State = Joining
-	if newMembers([]*Member{well}, "").Fitter(both) != nil {
+	healthy.State = Joining
+	if newMembers([]*Member{healthy}, "").Fitter(both) != nil {
 		t.Error("a node that does not serve takes another's place")
 	}
 }
 
-// Serf refuses to start, or to update the tags, if they take more than 512 bytes.
+// Serf fails to start, or to update the tags, if they exceed 512 bytes.
 func TestLargestTagsFit(t *testing.T) {
 	no, id := false, "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f"
 	m := &Member{
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Speaks: protocol.Spoken(), State: Joining, Ready: &no,
 		Settled: true, Closed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
-		began: uint64(time.Now().UnixMilli()),
+		startID: uint64(time.Now().UnixMilli()),
 	}
 	size := 4 // serf's magic byte, and MessagePack's header of a map
 	for key, value := range m.tags() {
@@ -146,7 +145,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, Ready: &yes, Settled: true, Full: true, Behind: true, began: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, Ready: &yes, Settled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.Ready != yes {

@@ -23,75 +23,75 @@ import (
 
 // Gossip configures the membership of one node.
 type Gossip struct {
-	Self      Member // State, Status and Seen are set by the membership, Speaks too if it is not
+	Self      Member // the membership sets State, Status and LastSeen, and Protocols if it is zero
 	Logger    *slog.Logger
 	Bind      string   // address to listen on
-	Seeds     []string // host:port of the serf ports of other nodes; own one allowed
-	Key       []byte   // 16, 24 or 32 bytes; nil: gossip is in the clear
-	Snapshot  string   // file that remembers the members; "": none
+	Seeds     []string // serf addresses (host:port) of other nodes; may include this node's
+	Key       []byte   // 16, 24 or 32 bytes; nil disables encryption
+	Snapshot  string   // file that persists the known members; "" for none
 	Transport memberlist.Transport
 
-	// Refused reports whether the actors' port of a member refuses connections, which only
-	// a dead process's does. nil: gossip alone tells.
+	// Refused reports whether a member's actor port refuses connections, which means that its
+	// process is dead. If nil, failure detection relies on gossip only.
 	Refused func(*Member) bool
-	// Removed reports whether another node was removed for good. It then owns nothing, whatever it
-	// says of itself. nil: none was.
+	// Removed reports whether another node was permanently removed. Such a node owns nothing,
+	// whatever state it announces. It may be nil.
 	Removed func(id string) bool
-	// Changed is called with each new state of the membership, one call at a time.
+	// Changed is called with each new membership snapshot. Calls do not overlap.
 	Changed func(*Members)
 }
 
-// Membership is this node's view of who is here. serf carries it.
+// Membership tracks the nodes of the cluster, using serf.
 type Membership struct {
-	cfg    Gossip
-	serf   *serf.Serf
-	events chan serf.Event
-	wake   wake.Signal   // something may have changed
-	turn   chan struct{} // capacity 1: whose turn it is to announce something
-	untold atomic.Bool   // nobody confirmed to have heard the last of it
-	quit   chan struct{}
-	wg     sync.WaitGroup
+	cfg         Gossip
+	serf        *serf.Serf
+	events      chan serf.Event
+	wake        wake.Signal   // something may have changed
+	announcing  chan struct{} // semaphore that serializes announcements
+	unconfirmed atomic.Bool   // the last broadcast of the tags was not confirmed
+	quit        chan struct{}
+	wg          sync.WaitGroup
 
-	mu       sync.Mutex // guards self and suspects
-	self     Member
-	suspects map[string]bool // processes that are watched, and whether their port refuses
-	silent   map[string]bool // processes that do not acknowledge what they are sent
+	mu           sync.Mutex // guards self and suspects
+	self         Member
+	suspects     map[string]bool // processes being probed; true if the port refuses connections
+	unresponsive map[string]bool // processes that do not acknowledge messages
 
-	now      atomic.Pointer[Members]
-	conflict atomic.Pointer[Member] // another living process with our id
+	current  atomic.Pointer[Members]
+	conflict atomic.Pointer[Member] // another live process with this node's id
 }
 
-// Probe settings: a killed node is known in 2 to 3.5 s, a stall of 2 s is survived.
+// With these settings a killed node is detected in 2 to 3.5 s, and a stall of 2 s is tolerated.
 const (
 	probeInterval = 500 * time.Millisecond
 	probeTimeout  = 250 * time.Millisecond
-	suspicion     = 3
-	joinEvery     = time.Second
-	// Gossip can lose what a node says of itself (memberlist's queue takes two messages of
-	// one length for the same now and then): nodes that differ on who is ready differ on who
-	// owns what until they compare all they know.
-	exchangeEvery = 2 * time.Second
-	streamTimeout = 2 * time.Second
-	joinLogEvery  = 30 * time.Second
-	redialEvery   = 100 * time.Millisecond
-	calmly        = 10
-	gather        = 30 * time.Millisecond
-	leaveTimeout  = 3 * time.Second
+	suspicionMult = 3
+	joinInterval  = time.Second
+	// Gossip can lose a tag update: memberlist's queue sometimes treats two messages of equal
+	// length as the same. Nodes then disagree on who is ready, and so on ownership, until the next
+	// full state sync.
+	pushPullInterval = 2 * time.Second
+	streamTimeout    = 2 * time.Second
+	joinLogInterval  = 30 * time.Second
+	redialInterval   = 100 * time.Millisecond
+	clearAfterDials  = 10
+	debounce         = 30 * time.Millisecond
+	leaveTimeout     = 3 * time.Second
 )
 
-// Join starts the membership. It returns at once when it can listen; seeds that do not
-// answer are tried until Leave.
+// Join starts the membership. It returns as soon as it is listening; unreachable seeds are retried
+// until Leave.
 func Join(cfg Gossip) (*Membership, error) {
 	m := &Membership{
-		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), turn: make(chan struct{}, 1), quit: make(chan struct{}),
-		self: cfg.Self, suspects: map[string]bool{}, silent: map[string]bool{},
+		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1), quit: make(chan struct{}),
+		self: cfg.Self, suspects: map[string]bool{}, unresponsive: map[string]bool{},
 	}
-	began, err := nextStart(cfg.Snapshot, time.Now())
+	startID, err := nextStartID(cfg.Snapshot, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	m.self.State, m.self.began, m.self.Speaks = Joining, began, cmp.Or(m.self.Speaks, protocol.Spoken())
-	m.self.Process = fmt.Sprintf("%s-%s", m.self.ID, strconv.FormatUint(m.self.began, 36))
+	m.self.State, m.self.startID, m.self.Speaks = Joining, startID, cmp.Or(m.self.Speaks, protocol.Spoken())
+	m.self.Process = fmt.Sprintf("%s-%s", m.self.ID, strconv.FormatUint(m.self.startID, 36))
 	c := serf.DefaultConfig()
 	c.NodeName, c.Tags, c.EventCh = m.self.Process, m.self.tags(), m.events
 	c.Logger = log.New(logWriter{cfg.Logger}, "", 0)
@@ -99,21 +99,21 @@ func Join(cfg Gossip) (*Membership, error) {
 	c.SnapshotPath, c.RejoinAfterLeave = cfg.Snapshot, true
 	c.EnableNameConflictResolution = false // names are unique to a process
 	c.DisableCoordinates = true
-	c.BroadcastTimeout = time.Second // who is here hears it in a tenth of that
+	c.BroadcastTimeout = time.Second // a broadcast reaches live nodes in a tenth of that
 	c.LeavePropagateDelay = 500 * time.Millisecond
 	c.ReconnectInterval = 2 * time.Second
 	c.ReconnectTimeout = 24 * time.Hour
 	c.TombstoneTimeout = 10 * time.Minute
 	c.ValidateNodeNames = false
 	ml := memberlist.DefaultLANConfig()
-	ml.ProbeInterval, ml.ProbeTimeout, ml.SuspicionMult = probeInterval, probeTimeout, suspicion
+	ml.ProbeInterval, ml.ProbeTimeout, ml.SuspicionMult = probeInterval, probeTimeout, suspicionMult
 	ml.GossipInterval = 100 * time.Millisecond
-	ml.PushPullInterval = exchangeEvery
-	// The seeds are tried one after the other: those that are cut off must not hold up the
-	// others, nor the heal be missed while a dial waits for an answer.
+	ml.PushPullInterval = pushPullInterval
+	// Seeds are dialed in sequence. A short timeout keeps unreachable ones from delaying the rest,
+	// and a hanging dial from missing the end of a partition.
 	ml.TCPTimeout = streamTimeout
 	ml.BindAddr, ml.BindPort = cmp.Or(cfg.Bind, "0.0.0.0"), cfg.Self.SerfPort
-	ml.AdvertiseAddr, ml.AdvertisePort = advertised(cfg.Self.Host), cfg.Self.SerfPort
+	ml.AdvertiseAddr, ml.AdvertisePort = advertiseAddr(cfg.Self.Host), cfg.Self.SerfPort
 	ml.SecretKey = cfg.Key
 	ml.Transport = cfg.Transport
 	ml.Logger, ml.LogOutput = c.Logger, nil
@@ -124,22 +124,22 @@ func Join(cfg Gossip) (*Membership, error) {
 	}
 	m.serf = s
 	m.rebuild()
-	m.wg.Go(m.listen)
-	m.wg.Go(m.follow)
-	m.wg.Go(m.join)
+	m.wg.Go(m.drainEvents)
+	m.wg.Go(m.rebuildLoop)
+	m.wg.Go(m.joinLoop)
 	return m, nil
 }
 
-// advertised returns the address to tell others; memberlist wants an IP.
-func advertised(host string) string {
+// advertiseAddr resolves host, because memberlist needs an IP address.
+func advertiseAddr(host string) string {
 	if ips, err := net.LookupIP(host); err == nil && len(ips) > 0 {
 		return ips[0].String()
 	}
 	return host
 }
 
-// Members returns the present state of the membership.
-func (m *Membership) Members() *Members { return m.now.Load() }
+// Members returns the current membership snapshot.
+func (m *Membership) Members() *Members { return m.current.Load() }
 
 // Self returns this node as others see it.
 func (m *Membership) Self() *Member {
@@ -150,15 +150,15 @@ func (m *Membership) Self() *Member {
 	return &self
 }
 
-// Conflict returns another living process that has this node's id, or nil.
+// Conflict returns another live process that has this node's id, or nil.
 func (m *Membership) Conflict() *Member { return m.conflict.Load() }
 
-// Announce changes what this node says of itself.
+// Announce applies edit to this node's Member and gossips the change.
 func (m *Membership) Announce(edit func(*Member)) {
-	// Not under mu: serf waits for seconds for somebody to hear it, and what the others say
-	// must be followed meanwhile.
-	m.turn <- struct{}{}
-	defer func() { <-m.turn }()
+	// Do not hold mu while broadcasting: serf can wait seconds for confirmation, and updates from
+	// other nodes must be applied meanwhile.
+	m.announcing <- struct{}{}
+	defer func() { <-m.announcing }()
 	m.mu.Lock()
 	before := m.self.tags()
 	edit(&m.self)
@@ -168,30 +168,29 @@ func (m *Membership) Announce(edit func(*Member)) {
 		return
 	}
 	m.wake.Send()
-	m.tell(tags)
+	m.broadcast(tags)
 }
 
-// tell has the others told what this node says of itself. When that is not confirmed, they
-// are told again later.
-func (m *Membership) tell(tags map[string]string) {
+// broadcast gossips this node's tags. If that is not confirmed, rebroadcast retries later.
+func (m *Membership) broadcast(tags map[string]string) {
 	err := m.serf.SetTags(tags)
-	m.untold.Store(err != nil)
+	m.unconfirmed.Store(err != nil)
 	if err != nil {
-		m.cfg.Logger.Debug("a change of this node is not confirmed yet", "err", err)
+		m.cfg.Logger.Debug("broadcast of member tags not confirmed, will retry", "err", err)
 	}
 }
 
-// retell repeats what nobody confirmed to have heard.
-func (m *Membership) retell() {
-	if !m.untold.Load() {
+// rebroadcast repeats the last broadcast if it was not confirmed.
+func (m *Membership) rebroadcast() {
+	if !m.unconfirmed.Load() {
 		return
 	}
-	m.turn <- struct{}{}
-	defer func() { <-m.turn }()
+	m.announcing <- struct{}{}
+	defer func() { <-m.announcing }()
 	m.mu.Lock()
 	tags := m.self.tags()
 	m.mu.Unlock()
-	m.tell(tags)
+	m.broadcast(tags)
 }
 
 func equalTags(a, b map[string]string) bool {
@@ -206,8 +205,8 @@ func equalTags(a, b map[string]string) bool {
 	return true
 }
 
-// Suspect notes that a connection to a member broke: its port is tried, and when that
-// refuses the member is out of the ring before gossip knows.
+// Suspect reports that a connection to a member broke. Its port is then probed, and if it refuses
+// connections, the member leaves the ring before gossip detects the failure.
 func (m *Membership) Suspect(id string) {
 	member := m.Members().Find(id)
 	if member == nil || !member.Up() || m.cfg.Refused == nil || id == m.cfg.Self.ID {
@@ -217,49 +216,50 @@ func (m *Membership) Suspect(id string) {
 	defer m.mu.Unlock()
 	if _, watched := m.suspects[member.Process]; !watched {
 		m.suspects[member.Process] = false
-		m.wg.Go(func() { m.watch(member) })
+		m.wg.Go(func() { m.probeSuspect(member) })
 	}
 }
 
-// Doubt notes that a member does not acknowledge what it is sent, or does so again. One
-// that does not is out of the ring before gossip knows: a node that is cut off from all
-// others needs several times as long to be sure of each.
-func (m *Membership) Doubt(id string, silent bool) {
+// SetUnresponsive records that a member has stopped, or resumed, acknowledging messages. An
+// unresponsive member leaves the ring without waiting for gossip, which takes several times as long
+// on a node that is partitioned from all others.
+func (m *Membership) Doubt(id string, unresponsive bool) {
 	member := m.Members().Find(id)
 	if member == nil {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if silent {
-		m.silent[member.Process] = true
+	if unresponsive {
+		m.unresponsive[member.Process] = true
 	} else {
-		delete(m.silent, member.Process)
+		delete(m.unresponsive, member.Process)
 	}
 	m.wake.Send()
 }
 
-// watch follows a suspect until it has answered calmly times in a row, or gossip has decided.
-// Once is not enough: a dying process may lose its connections before its listener.
-func (m *Membership) watch(member *Member) {
-	t := time.NewTicker(redialEvery)
+// probeSuspect dials a suspect until clearAfterDials dials in a row were not refused, or gossip
+// declares it dead. One dial is not enough: a dying process may close its connections before its
+// listener.
+func (m *Membership) probeSuspect(member *Member) {
+	t := time.NewTicker(redialInterval)
 	defer t.Stop()
-	for answers := 0; ; {
+	for successes := 0; ; {
 		refused := m.cfg.Refused(member)
-		if answers++; refused {
-			answers = 0
+		if successes++; refused {
+			successes = 0
 		}
-		over := answers >= calmly || refused && !m.gossips(member.Process)
+		done := successes >= clearAfterDials || refused && !m.aliveInGossip(member.Process)
 		m.mu.Lock()
 		known := m.suspects[member.Process]
-		if m.suspects[member.Process] = refused; over {
+		if m.suspects[member.Process] = refused; done {
 			delete(m.suspects, member.Process)
 		}
 		m.mu.Unlock()
 		if refused != known {
 			m.wake.Send()
 		}
-		if over {
+		if done {
 			return
 		}
 		select {
@@ -270,14 +270,14 @@ func (m *Membership) watch(member *Member) {
 	}
 }
 
-// gossips reports whether gossip believes a process to be alive.
-func (m *Membership) gossips(process string) bool {
+// aliveInGossip reports whether gossip considers a process alive.
+func (m *Membership) aliveInGossip(process string) bool {
 	return slices.ContainsFunc(m.serf.Members(), func(s serf.Member) bool {
 		return s.Name == process && s.Status == serf.StatusAlive
 	})
 }
 
-// Responds probes a member directly, and waits for probeTimeout at most.
+// Ping probes a member directly and reports whether it responded within probeTimeout.
 func (m *Membership) Responds(member *Member) bool {
 	for _, s := range m.serf.Members() {
 		if s.Name == member.Process {
@@ -288,7 +288,7 @@ func (m *Membership) Responds(member *Member) bool {
 	return false
 }
 
-// Leave says good-bye and ends the membership.
+// Leave leaves the cluster gracefully and stops the membership.
 func (m *Membership) Leave(ctx context.Context) error {
 	left := make(chan error, 1)
 	go func() { left <- m.serf.Leave() }()
@@ -299,17 +299,17 @@ func (m *Membership) Leave(ctx context.Context) error {
 		err = ctx.Err()
 	case <-time.After(leaveTimeout):
 	}
-	return cmpErr(err, m.Stop())
+	return leaveError(err, m.Stop())
 }
 
-func cmpErr(a, b error) error {
+func leaveError(a, b error) error {
 	if a != nil {
 		return fmt.Errorf("leave the cluster: %w", a)
 	}
 	return b
 }
 
-// Stop ends the membership without a word, as a crash would.
+// Stop stops the membership without notifying other nodes, as a crash would.
 func (m *Membership) Stop() error {
 	close(m.quit)
 	err := m.serf.Shutdown()
@@ -320,8 +320,8 @@ func (m *Membership) Stop() error {
 	return nil
 }
 
-// listen takes serf's events as they come: a slow reader would block serf.
-func (m *Membership) listen() {
+// drainEvents consumes serf's events promptly, because a slow reader would block serf.
+func (m *Membership) drainEvents() {
 	for {
 		select {
 		case <-m.events:
@@ -332,14 +332,14 @@ func (m *Membership) listen() {
 	}
 }
 
-// follow rebuilds the state of the membership when something has happened.
-func (m *Membership) follow() {
+// rebuildLoop rebuilds the membership snapshot after each change.
+func (m *Membership) rebuildLoop() {
 	for {
 		select {
 		case <-m.wake:
-			// What comes together is acted on together: each ring moves services.
+			// Coalesce changes that arrive together, because every new ring moves services.
 			select {
-			case <-time.After(gather):
+			case <-time.After(debounce):
 			case <-m.quit:
 				return
 			}
@@ -351,7 +351,7 @@ func (m *Membership) follow() {
 }
 
 func (m *Membership) rebuild() {
-	now, known := time.Now(), m.now.Load()
+	now, known := time.Now(), m.current.Load()
 	m.mu.Lock()
 	var all []*Member
 	var conflict *Member
@@ -365,16 +365,16 @@ func (m *Membership) rebuild() {
 			member.Status = Left
 		case s.Status == serf.StatusFailed, s.Status == serf.StatusNone:
 			member.Status = Failed
-			delete(m.silent, s.Name) // should it come back, it has a new link
-		case m.suspects[s.Name], m.silent[s.Name]:
+			delete(m.unresponsive, s.Name) // if it comes back, it gets a new link
+		case m.suspects[s.Name], m.unresponsive[s.Name]:
 			member.Status = Suspect
 		default:
-			member.Status = Alive // also one that is leaving: it still answers
+			member.Status = Alive // includes a leaving member, which still responds
 		}
 		if m.cfg.Removed != nil && m.cfg.Removed(member.ID) {
 			member.State = Joining
 		}
-		member.Seen = seen(known, member, now)
+		member.Seen = lastSeen(known, member, now)
 		if s.Name == m.self.Process {
 			self := m.self
 			self.Status, self.Seen = Alive, now
@@ -382,7 +382,7 @@ func (m *Membership) rebuild() {
 		} else if member.ID == m.self.ID && member.Status == Alive && member.Addr() != m.self.Addr() {
 			conflict = member
 		} else if member.ID == m.self.ID {
-			continue // an earlier life of this node
+			continue // an earlier run of this node
 		}
 		all = append(all, member)
 	}
@@ -390,20 +390,20 @@ func (m *Membership) rebuild() {
 	m.conflict.Store(conflict)
 	fresh := newMembers(all, m.self.ID)
 	if self := fresh.Find(m.self.ID); self != nil && self.Process != m.self.Process {
-		fresh.rival = self
+		fresh.duplicate = self
 	}
-	old := m.now.Swap(fresh)
-	if old != nil && old.same(fresh) {
+	old := m.current.Swap(fresh)
+	if old != nil && old.equal(fresh) {
 		return
 	}
-	m.report(old, fresh)
+	m.logChanges(old, fresh)
 	if m.cfg.Changed != nil {
 		m.cfg.Changed(fresh)
 	}
 }
 
-// seen returns when a member last was alive, as far as is known: now, or when that ended.
-func seen(known *Members, member *Member, now time.Time) time.Time {
+// lastSeen returns when a member was last known to be alive.
+func lastSeen(known *Members, member *Member, now time.Time) time.Time {
 	if member.Status == Alive {
 		return now
 	}
@@ -420,8 +420,8 @@ func seen(known *Members, member *Member, now time.Time) time.Time {
 	return before.Seen
 }
 
-// report logs what became of the members.
-func (m *Membership) report(old, fresh *Members) {
+// logChanges logs the members whose status or state has changed.
+func (m *Membership) logChanges(old, fresh *Members) {
 	for _, now := range fresh.list {
 		var before *Member
 		if old != nil {
@@ -432,29 +432,29 @@ func (m *Membership) report(old, fresh *Members) {
 		}
 		m.cfg.Logger.Info("member changed", "node", now.Addr(), "status", now.Status, "state", now.State, "version", now.Version, "id", now.ID)
 		if now.Status == Apart {
-			m.cfg.Logger.Warn("this node and another one cannot be in one cluster", "node", now.Addr(), "reason", cmp.Or(fresh.Apart(now.ID), fresh.Apart(m.cfg.Self.ID)))
+			m.cfg.Logger.Warn("incompatible node cannot be in the same cluster as this node", "node", now.Addr(), "reason", cmp.Or(fresh.Apart(now.ID), fresh.Apart(m.cfg.Self.ID)))
 		}
 	}
 }
 
-// same reports whether nothing of interest differs.
-func (ms *Members) same(o *Members) bool {
+// equal reports whether two snapshots have the same processes, statuses and tags.
+func (ms *Members) equal(o *Members) bool {
 	return slices.EqualFunc(ms.list, o.list, func(a, b *Member) bool {
 		return a.Process == b.Process && a.Status == b.Status && equalTags(a.tags(), b.tags())
 	})
 }
 
-// join keeps trying the seeds that are not here, also after a partition: serf by itself
-// reconnects to members that it knows, not to those that it never met.
-func (m *Membership) join() {
-	t := time.NewTicker(joinEvery)
+// joinLoop keeps retrying the missing seeds, also after a partition: serf reconnects only to
+// members that it has seen before.
+func (m *Membership) joinLoop() {
+	t := time.NewTicker(joinInterval)
 	defer t.Stop()
 	var logged time.Time
 	for {
-		m.retell()
-		if missing := m.missing(); len(missing) > 0 && m.Self().State != Leaving {
+		m.rebroadcast()
+		if missing := m.missingSeeds(); len(missing) > 0 && m.Self().State != Leaving {
 			_, err := m.serf.Join(missing, true)
-			if err != nil && time.Since(logged) > joinLogEvery {
+			if err != nil && time.Since(logged) > joinLogInterval {
 				logged = time.Now()
 				m.cfg.Logger.Warn("cannot reach these nodes yet, will try again", "serf", strings.Join(missing, ","), "err", err)
 			}
@@ -467,26 +467,26 @@ func (m *Membership) join() {
 	}
 }
 
-// missing returns the seeds that no living member listens at.
-func (m *Membership) missing() []string {
-	here := map[string]bool{}
+// missingSeeds returns the seeds that are not the address of a live member.
+func (m *Membership) missingSeeds() []string {
+	alive := map[string]bool{}
 	for _, s := range m.serf.Members() {
 		if s.Status == serf.StatusAlive {
-			here[net.JoinHostPort(s.Addr.String(), strconv.Itoa(int(s.Port)))] = true
-			here[net.JoinHostPort(s.Tags[tagHost], s.Tags[tagSerf])] = true
+			alive[net.JoinHostPort(s.Addr.String(), strconv.Itoa(int(s.Port)))] = true
+			alive[net.JoinHostPort(s.Tags[tagHost], s.Tags[tagSerf])] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(m.cfg.Seeds), func(seed string) bool { return here[seed] })
+	return slices.DeleteFunc(slices.Clone(m.cfg.Seeds), func(seed string) bool { return alive[seed] })
 }
 
-// logWriter hands serf's and memberlist's lines to the node's log. Each begins with a level
-// in brackets.
+// logWriter forwards serf's and memberlist's log lines to the node's log. Each line starts with a
+// level in brackets.
 type logWriter struct{ *slog.Logger }
 
 func (w logWriter) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
-	// Every failed attempt to reach a node that is down is an error to them; what comes of
-	// it is reported by the membership.
+	// Log everything at debug level: they log an error for every failed attempt to reach a dead
+	// node, and the membership reports the outcome.
 	if _, rest, ok := strings.Cut(text, "] "); ok {
 		text = rest
 	}

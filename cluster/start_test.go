@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Each start has a later number, whatever the clock and the file say.
-func TestNextStart(t *testing.T) {
+// Start ids increase, whatever the clock and the file contain.
+func TestNextStartID(t *testing.T) {
 	snapshot := filepath.Join(t.TempDir(), "members.snapshot")
 	now := time.UnixMilli(5_000_000)
 	start := func(at time.Time, want uint64) {
 		t.Helper()
-		if n, err := nextStart(snapshot, at); err != nil || n != want {
+		if n, err := nextStartID(snapshot, at); err != nil || n != want {
 			t.Errorf("%d, %v; want %d", n, err, want)
 		}
 	}
@@ -25,10 +25,10 @@ func TestNextStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(now, 5_000_000)
-	if n, err := nextStart("", now); err != nil || n != 5_000_000 {
+	if n, err := nextStartID("", now); err != nil || n != 5_000_000 {
 		t.Errorf("without a file: %d, %v", n, err)
 	}
-	if _, err := nextStart(filepath.Join(snapshot, "none", "x"), now); err == nil {
-		t.Error("no error though it cannot be noted")
+	if _, err := nextStartID(filepath.Join(snapshot, "none", "x"), now); err == nil {
+		t.Error("no error although the file cannot be written")
 	}
 }

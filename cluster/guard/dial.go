@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// Dial connects to a peer at a TCP address, "host:port", within 10 s or the context's
-// deadline. The connection is ready: the peer holds the key. Errors say which node
-// and, when the key is to blame, what to set; see [ErrKeyDiffers] and [ErrNoKey].
+// Dial connects to the peer at addr, "host:port", and verifies that it holds the key. It takes at
+// most 10 s, or until the context's deadline. Errors name the node and, for key problems, the
+// setting to change; see [ErrKeyMismatch] and [ErrNoKey].
 func Dial(ctx context.Context, addr string, key Key) (net.Conn, error) {
 	c, err := dialTCP(ctx, addr, key)
 	if err != nil || key.IsZero() {
@@ -29,7 +29,7 @@ func Dial(ctx context.Context, addr string, key Key) (net.Conn, error) {
 	return t, nil
 }
 
-// dialTCP connects without TLS. Without a key it does not talk to another machine.
+// dialTCP connects without TLS. Without a key it allows only loopback peers.
 func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
 	d := net.Dialer{KeepAlive: 15 * time.Second}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
@@ -38,26 +38,26 @@ func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s: %w", addr, err)
 	}
-	if key.IsZero() && !addrOf(c).IsLoopback() {
+	if key.IsZero() && !remoteIP(c).IsLoopback() {
 		c.Close()
 		return nil, fmt.Errorf("connect to node %s: %w", addr, ErrNoKey)
 	}
 	return c, nil
 }
 
-// hedgeEvery is how long a connection attempt may hang before a second one is started.
-const hedgeEvery = 200 * time.Millisecond
+// hedgeDelay is how long a connection attempt may hang before a second one is started.
+const hedgeDelay = 200 * time.Millisecond
 
-// hedge dials, and while that hangs makes short attempts beside it. The kernel retransmits a lost
-// SYN after 1, 3 and 7 s, so a single attempt notices the end of a partition seconds late. The first
-// attempt keeps the full timeout, for slow networks and name servers.
+// hedge dials and, while that attempt hangs, makes short attempts in parallel. The kernel
+// retransmits a lost SYN after 1, 3 and 7 s, so a single attempt notices the end of a partition
+// seconds late. The first attempt keeps the full timeout, for slow networks and name servers.
 func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	second := make(chan net.Conn, 1)
 	go func() {
 		defer close(second)
-		t := time.NewTicker(hedgeEvery)
+		t := time.NewTicker(hedgeDelay)
 		defer t.Stop()
 		for {
 			select {
@@ -65,7 +65,7 @@ func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 			case <-ctx.Done():
 				return
 			}
-			short, stop := context.WithTimeout(ctx, hedgeEvery)
+			short, stop := context.WithTimeout(ctx, hedgeDelay)
 			c, err := dial(short)
 			stop()
 			if err == nil {
@@ -86,18 +86,18 @@ func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 	return c, err
 }
 
-// explain adds to the error of a client's handshake what an operator can do.
+// explain adds advice for the operator to a client handshake error.
 func explain(err error) error {
 	var op *net.OpError
-	switch reason := reasonOf(err); {
+	switch reason := handshakeReason(err); {
 	case errors.Is(err, ErrKeyDiffers):
 		return err
 	case reason == ReasonPlain:
-		return fmt.Errorf("it does not speak TLS: set %s there too: %w", Property, err)
+		return fmt.Errorf("the peer does not use TLS: set %s on that node too: %w", Property, err)
 	case errors.As(err, &op) && op.Op == "remote error":
 		return fmt.Errorf("%w: %w", ErrKeyDiffers, err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
-		return fmt.Errorf("it hung up: is %s set there, and is this node one of its members? %w", Property, err)
+		return fmt.Errorf("the peer closed the connection: is %s set on it, and is this node one of its members? %w", Property, err)
 	}
 	return err
 }

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// An attempt that began during a partition hangs; the end of the partition is noticed all the same.
+// An attempt that began during a partition hangs, but the end of the partition is still noticed
+// promptly.
 func TestHedge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		healed := time.Now().Add(3100 * time.Millisecond)
@@ -22,7 +23,7 @@ func TestHedge(t *testing.T) {
 			c, _ := net.Pipe()
 			return c, nil
 		})
-		if late := time.Since(healed); err != nil || late > hedgeEvery {
+		if late := time.Since(healed); err != nil || late > hedgeDelay {
 			t.Errorf("connected %v after the partition: %v", late, err)
 		}
 	})

@@ -1,15 +1,15 @@
-// Package guard stands at the ports between nodes. Whoever speaks there can move instances,
-// end actors and depose a raft leader, so only nodes of the cluster may, and what they say
-// is checked before the libraries behind the ports act on it: those trust every byte.
+// Package guard authenticates and validates traffic on the ports between nodes. Anyone with access
+// to them can move instances, stop actors and depose a raft leader, so only cluster members may
+// connect. Their messages are validated first, because the libraries behind the ports trust their
+// input.
 //
-// One secret, the cluster key, proves that a peer is one of us. From it each node derives
-// the same certificate for TLS in both directions, and the key that seals gossip. Without
-// it the ports speak plain TCP, and only with this machine.
+// Peers authenticate with one shared secret, the cluster key. Every node derives from it the same
+// certificate for mutual TLS, and the gossip encryption key. Without a key the ports use plain TCP
+// and accept only loopback peers.
 //
-//   - [Key] is the secret, [CheckKey] says whether the members can do without.
-//   - [Remote] makes the options of Proto.Actor's remote.
-//   - [Listener], [Dial] and [Stream] carry everything else, raft first.
+//   - [Key] is the secret; [CheckKey] checks whether the members need one.
+//   - [Remote] provides the options of Proto.Actor's remote.
+//   - [Listener], [Dial] and [Stream] carry all other traffic, mainly raft.
 //
-// Everything that is refused is counted by its reason, and told in one line a minute at most.
-// Imports: nothing of this module.
+// Rejections are counted by reason and logged at most once a minute.
 package guard

@@ -18,21 +18,20 @@ import (
 	"time"
 )
 
-// MinKey is the least length of a cluster key, in bytes.
+// MinKeyLen is the minimum length of a cluster key, in bytes.
 const MinKey = 16
 
-// Property names the setting that the texts of this package tell an operator to change.
+// Property is the setting that holds the cluster key. Error messages refer to it.
 const Property = "nactor.cluster.key"
 
-// ErrKeyDiffers says that a peer holds another cluster key than this node.
+// ErrKeyMismatch means that a peer has a different cluster key than this node.
 var ErrKeyDiffers = errors.New("the cluster key differs: set " + Property + " to the same secret on every node")
 
-// ErrNoKey says that this node has no cluster key and the peer is on another machine.
+// ErrNoKey means that this node has no cluster key and the peer is on another machine.
 var ErrNoKey = fmt.Errorf("the peer is on another machine: set %s to the same secret of at least %d characters on every node", Property, MinKey)
 
-// Key is the secret of a cluster, in the forms that its ports need. The zero Key is no
-// secret: plain TCP, for a cluster within one machine. A Key can be copied, and printing it
-// does not tell the secret.
+// Key holds the keys derived from the cluster secret. The zero Key means no secret: plain TCP, for
+// a cluster on one machine. A Key can be copied, and printing it does not reveal the secret.
 type Key struct{ s *secrets }
 
 type secrets struct {
@@ -42,8 +41,8 @@ type secrets struct {
 	tokens []byte
 }
 
-// Derivation. A change of any of these is another key for the same text: a node of the
-// version before could not join.
+// Key derivation parameters. Changing any of them yields a different key for the same secret, so
+// nodes of the previous release could not join.
 const (
 	salt       = "nactor cluster key 1"
 	labelTLS   = "nactor tls ed25519"
@@ -52,22 +51,22 @@ const (
 	iterations = 600_000
 )
 
-// ParseKey derives the key from the configured text. White space around it does not count,
-// so that the last line end of a file does no harm. The empty text is the zero Key. A text
-// that is short or easily guessed is refused; the error does not repeat it.
+// ParseKey derives the key from the configured secret. Surrounding white space is ignored, so a
+// file's trailing newline does no harm. An empty string yields the zero Key. A short or easily
+// guessed secret is rejected, with an error that does not include it.
 //
-// It takes about a tenth of a second, on purpose: a stranger who connects is shown a public
-// key and can try secrets against it at leisure.
+// Derivation deliberately takes about 100 ms: anyone who connects sees the public key and can
+// brute-force the secret offline.
 func ParseKey(text string) (Key, error) {
 	if text == "" {
 		return Key{}, nil
 	}
 	text = strings.TrimSpace(text)
 	if len(text) < MinKey {
-		return Key{}, fmt.Errorf("%s has %d characters: give it at least %d, for example from `openssl rand -hex 32`", Property, len(text), MinKey)
+		return Key{}, fmt.Errorf("%s has %d characters: use at least %d, for example from `openssl rand -hex 32`", Property, len(text), MinKey)
 	}
 	if guessable(text) {
-		return Key{}, fmt.Errorf("%s repeats or counts, which is easily guessed: give it a random text, for example from `openssl rand -hex 32`", Property)
+		return Key{}, fmt.Errorf("%s is easy to guess (repeated or sequential characters): use a random string, for example from `openssl rand -hex 32`", Property)
 	}
 	stretched, err := pbkdf2.Key(sha256.New, text, []byte(salt), iterations, sha256.Size)
 	if err != nil {
@@ -83,18 +82,18 @@ func ParseKey(text string) (Key, error) {
 	}
 	tokens, err := hkdf.Expand(sha256.New, stretched, labelToken, 32)
 	if err != nil {
-		return Key{}, fmt.Errorf("derive the key of tokens: %w", err)
+		return Key{}, fmt.Errorf("derive the token key: %w", err)
 	}
 	private := ed25519.NewKeyFromSeed(seed)
 	cert, err := certificate(private)
 	if err != nil {
-		return Key{}, fmt.Errorf("make the certificate: %w", err)
+		return Key{}, fmt.Errorf("create the certificate: %w", err)
 	}
 	return Key{&secrets{public: private.Public().(ed25519.PublicKey), cert: cert, gossip: gossip, tokens: tokens}}, nil
 }
 
-// guessable reports whether a text has few different characters, is a part said again and
-// again, or mostly goes up or down by one. It knows no words: "correct horse…" passes.
+// guessable reports whether a secret has few distinct characters, repeats a substring, or is mostly
+// sequential. It uses no dictionary: "correct horse…" passes.
 func guessable(text string) bool {
 	distinct := map[byte]bool{}
 	steps := 0
@@ -117,8 +116,8 @@ func guessable(text string) bool {
 	return false
 }
 
-// certificate signs the public key by itself. It is the same for the same key: fixed serial
-// number and dates, and ed25519 has no randomness. Nobody looks at the dates.
+// certificate returns a self-signed certificate. It is deterministic: the serial number and dates
+// are fixed, and ed25519 uses no randomness. The dates are never checked.
 func certificate(private ed25519.PrivateKey) (tls.Certificate, error) {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1),
@@ -138,7 +137,7 @@ func certificate(private ed25519.PrivateKey) (tls.Certificate, error) {
 // IsZero reports whether there is no secret.
 func (k Key) IsZero() bool { return k.s == nil }
 
-// String tells whether there is a secret, for logs.
+// String returns "set" or "none", for logs.
 func (k Key) String() string {
 	if k.IsZero() {
 		return "none"
@@ -146,11 +145,11 @@ func (k Key) String() string {
 	return "set"
 }
 
-// GoString is String: %#v must not tell more.
+// GoString keeps %#v from revealing the secret.
 func (k Key) GoString() string { return "guard.Key(" + k.String() + ")" }
 
-// GossipKey returns the 32 bytes (AES-256) that memberlist seals its packets with; nil
-// without a secret.
+// GossipKey returns the AES-256 key that memberlist encrypts its packets with, or nil for the zero
+// Key.
 func (k Key) GossipKey() []byte {
 	if k.IsZero() {
 		return nil
@@ -158,8 +157,8 @@ func (k Key) GossipKey() []byte {
 	return append([]byte(nil), k.s.gossip...)
 }
 
-// TokenKey returns the key that signs the tokens of operators, who have shown by it that they can read the
-// settings of a node; nil without a secret.
+// TokenKey returns the key that signs operator tokens, or nil for the zero Key. Such a token proves
+// that its holder can read a node's settings.
 func (k Key) TokenKey() []byte {
 	if k.IsZero() {
 		return nil
@@ -167,12 +166,12 @@ func (k Key) TokenKey() []byte {
 	return append([]byte(nil), k.s.tokens...)
 }
 
-// ServerTLS returns how to accept peers: TLS 1.3, from those that hold the same secret.
-// Nil without a secret. The caller owns it.
+// ServerTLS returns a new TLS 1.3 config that accepts only peers with the same secret, or nil for
+// the zero Key.
 func (k Key) ServerTLS() *tls.Config { return k.config() }
 
-// ClientTLS returns how to connect to peers: TLS 1.3, to those that hold the same secret.
-// Nil without a secret. The caller owns it.
+// ClientTLS returns a new TLS 1.3 config that connects only to peers with the same secret, or nil
+// for the zero Key.
 func (k Key) ClientTLS() *tls.Config { return k.config() }
 
 func (k Key) config() *tls.Config {
@@ -183,8 +182,9 @@ func (k Key) config() *tls.Config {
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{k.s.cert},
 		ClientAuth:   tls.RequireAnyClientCert,
-		// Names, dates and authorities mean nothing here, and a wrong clock must not part a
-		// cluster: the peer has proved to hold a private key, and verify asks whether it is ours.
+		// Names, dates and CAs are irrelevant here, and a wrong clock must not split the cluster.
+		// The handshake proves that the peer holds a private key, and verify checks that it is
+		// ours.
 		InsecureSkipVerify:     true,
 		VerifyConnection:       k.verify,
 		SessionTicketsDisabled: true,
@@ -198,25 +198,25 @@ func (k Key) verify(state tls.ConnectionState) error {
 	return nil
 }
 
-// CheckKey returns why nodes on these hosts need a key; nil if they have one or all are
-// on this machine. Hosts may carry a port.
+// CheckKey returns an error if there is no key and not all hosts are loopback. Hosts may include a
+// port.
 func CheckKey(key Key, hosts []string) error {
 	if !key.IsZero() || Loopback(hosts) {
 		return nil
 	}
-	var once []string
+	var unique []string
 	for _, h := range hosts {
-		if !slices.Contains(once, h) {
-			once = append(once, h)
+		if !slices.Contains(unique, h) {
+			unique = append(unique, h)
 		}
 	}
 	return fmt.Errorf("members are not all on loopback: set %s to the same secret of at least %d characters on every node "+
-		"(members: %s)", Property, MinKey, strings.Join(once, ", "))
+		"(members: %s)", Property, MinKey, strings.Join(unique, ", "))
 }
 
-// Loopback reports whether all hosts, with or without a port, are this machine by
-// themselves: addresses of the loopback network or "localhost". Other names are not looked
-// up, since what they mean may change. No hosts are not all on loopback.
+// Loopback reports whether all hosts, with or without a port, are loopback addresses or
+// "localhost". Other names are not resolved, since their addresses may change. It returns false for
+// an empty list.
 func Loopback(hosts []string) bool {
 	for _, host := range hosts {
 		if !isLoopback(host) {

@@ -15,7 +15,7 @@ const (
 	secretB = "n3Yp8Ws1Dc6Bg5Ju"
 )
 
-// keyA and keyB are derived once: it is slow on purpose.
+// keyA and keyB are derived only once, because derivation is deliberately slow.
 var keyA, keyB = sync.OnceValue(func() Key { return mustKey(secretA) }), sync.OnceValue(func() Key { return mustKey(secretB) })
 
 func mustKey(text string) Key {
@@ -26,7 +26,7 @@ func mustKey(text string) Key {
 	return k
 }
 
-// A node of another version must derive the same: these values never change.
+// Nodes of all releases must derive the same keys, so these values must never change.
 func TestKeyGolden(t *testing.T) {
 	k := keyA()
 	for _, c := range []struct {
@@ -43,7 +43,7 @@ func TestKeyGolden(t *testing.T) {
 		}
 	}
 	if again := mustKey(" " + secretA + "\r\n"); !again.s.public.Equal(k.s.public) {
-		t.Error("white space around the key counts")
+		t.Error("white space around the key is not ignored")
 	}
 	if k.ServerTLS().MinVersion != tls.VersionTLS13 || k.ClientTLS().MinVersion != tls.VersionTLS13 {
 		t.Error("not TLS 1.3 only")
@@ -55,7 +55,7 @@ func sum(b []byte) []byte {
 	return s[:]
 }
 
-func TestParseKeyRefuses(t *testing.T) {
+func TestParseKeyRejectsWeakSecrets(t *testing.T) {
 	for _, text := range []string{
 		"short", "   ", "0123456789abcde", "aaaaaaaaaaaaaaaa", "1234567890123456", "abcdefghijklmnop",
 		"ponmlkjihgfedcba", "passwordpassword", "s3cret-s3cret-s3cret-", "abababababababab", "                    x",
@@ -79,7 +79,7 @@ func TestParseKeyRefuses(t *testing.T) {
 	}
 }
 
-func TestKeyDoesNotTell(t *testing.T) {
+func TestPrintingKeyHidesSecret(t *testing.T) {
 	k := keyA()
 	in := struct{ Key Key }{k}
 	for _, text := range []string{fmt.Sprint(k), fmt.Sprintf("%+v %#v", k, k), fmt.Sprintf("%+v %v", in, &in), fmt.Sprintf("%#v", in)} {
@@ -89,7 +89,7 @@ func TestKeyDoesNotTell(t *testing.T) {
 	}
 	var zero Key
 	if zero.ServerTLS() != nil || zero.ClientTLS() != nil || zero.GossipKey() != nil || fmt.Sprint(zero) != "none" {
-		t.Error("the zero key is not nothing")
+		t.Error("the zero key is not empty")
 	}
 }
 

@@ -12,27 +12,27 @@ import (
 	"time"
 )
 
-// Filter says who may connect besides holding the key, and where refusals are told. The
-// zero Filter is everyone, told to nobody.
+// Filter restricts which addresses may connect, in addition to the key check, and sets the logger
+// for rejections. The zero Filter allows all addresses and logs nothing.
 type Filter struct {
-	// Allowed reports whether a connection may come from an address, for example that of a
-	// member. It is called on the goroutine that accepts and must not block. Nil: from
-	// anywhere. IPv4 addresses come as such. Without a key only loopback gets that far.
+	// Allowed reports whether an address, such as a member's, may connect; nil allows all. It runs
+	// on the accept goroutine and must not block. IPv4 addresses are passed unmapped. Without a
+	// key, it is called only for loopback addresses.
 	Allowed func(netip.Addr) bool
 	Logger  *slog.Logger
 }
 
-// Listener accepts connections of peers. Accept returns those that have proved to hold the
-// key, and goes on after shortages of the machine, such as of file descriptors. Close it.
+// Listener accepts connections from peers. Accept returns only authenticated connections, and
+// retries after temporary errors such as running out of file descriptors. It must be closed.
 type Listener struct {
 	inner net.Listener
 	key   Key
-	*tally
-	door  door
+	*rejections
+	gate  gate
 	ready chan net.Conn
 	quit  chan struct{} // closed by Close
-	done  chan struct{} // closed when nothing is accepted any more
-	err   error         // why not, once done is closed
+	done  chan struct{} // closed when the accept loop has ended
+	err   error         // why it ended; valid once done is closed
 	stop  sync.Once
 	wg    sync.WaitGroup
 }
@@ -48,37 +48,37 @@ func Listen(addr string, key Key, filter Filter) (*Listener, error) {
 	return NewListener(inner, key, filter), nil
 }
 
-// NewListener guards a listener, which it owns from then on.
+// NewListener wraps inner and takes ownership of it.
 func NewListener(inner net.Listener, key Key, filter Filter) *Listener {
 	l := &Listener{
-		inner: inner, key: key, tally: newTally(filter.Logger, inner.Addr().String()),
+		inner: inner, key: key, rejections: newRejections(filter.Logger, inner.Addr().String()),
 		ready: make(chan net.Conn), quit: make(chan struct{}), done: make(chan struct{}),
 	}
-	l.door.key, l.door.allowed, l.door.tally = key, filter.Allowed, l.tally
+	l.gate.key, l.gate.allowed, l.gate.rejections = key, filter.Allowed, l.rejections
 	l.wg.Go(l.run)
 	return l
 }
 
-// run accepts until the listener is closed or fails for good.
+// run accepts connections until the listener is closed or fails permanently.
 func (l *Listener) run() {
 	defer close(l.done)
-	var pause time.Duration
+	var backoff time.Duration
 	for {
 		c, err := l.inner.Accept()
 		switch {
 		case err == nil:
-			pause = 0
-			if v := l.door.enter(c); v != nil {
-				l.wg.Go(func() { l.admit(v) })
+			backoff = 0
+			if v := l.gate.enter(c); v != nil {
+				l.wg.Go(func() { l.handshake(v) })
 			}
-		case !passing(err):
+		case !temporary(err):
 			l.err = err
 			return
 		default:
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			l.note(ReasonShortage, "", err)
+			backoff = min(max(2*backoff, 5*time.Millisecond), time.Second)
+			l.record(ReasonShortage, "", err)
 			select {
-			case <-time.After(pause):
+			case <-time.After(backoff):
 			case <-l.quit:
 				l.err = net.ErrClosed
 				return
@@ -87,20 +87,20 @@ func (l *Listener) run() {
 	}
 }
 
-// passing reports whether an error of accept is worth waiting out.
-func passing(err error) bool {
-	for _, shortage := range []error{
+// temporary reports whether an accept error is worth retrying.
+func temporary(err error) bool {
+	for _, errno := range []error{
 		syscall.EMFILE, syscall.ENFILE, syscall.ECONNABORTED, syscall.ENOBUFS, syscall.ENOMEM, syscall.EINTR,
 	} {
-		if errors.Is(err, shortage) {
+		if errors.Is(err, errno) {
 			return true
 		}
 	}
 	return false
 }
 
-// admit finds out who came in and hands the connection to Accept.
-func (l *Listener) admit(v *visitor) {
+// handshake authenticates a connection and passes it to Accept.
+func (l *Listener) handshake(v *pendingConn) {
 	conn := v.conn
 	if !l.key.IsZero() {
 		t := tls.Server(v.conn, l.key.ServerTLS())
@@ -112,8 +112,8 @@ func (l *Listener) admit(v *visitor) {
 			err = v.conn.SetDeadline(time.Time{})
 		}
 		if err != nil {
-			l.door.failed(v, err)
-			l.door.leave(v)
+			l.gate.failed(v, err)
+			l.gate.leave(v)
 			v.conn.Close()
 			return
 		}
@@ -121,10 +121,10 @@ func (l *Listener) admit(v *visitor) {
 	}
 	select {
 	case l.ready <- conn:
-		l.door.leave(v)
-	case <-v.gone:
+		l.gate.leave(v)
+	case <-v.evicted:
 	case <-l.done:
-		l.door.leave(v)
+		l.gate.leave(v)
 		v.conn.Close()
 	}
 }
@@ -142,15 +142,15 @@ func (l *Listener) Accept() (net.Conn, error) {
 // Addr implements [net.Listener].
 func (l *Listener) Addr() net.Addr { return l.inner.Addr() }
 
-// Close ends the listener and the connections that Accept has not returned. It waits for
-// all goroutines of the listener.
+// Close closes the listener and the connections that Accept has not returned yet. It waits for the
+// listener's goroutines to exit.
 func (l *Listener) Close() error {
 	var err error
 	l.stop.Do(func() {
 		close(l.quit)
 		err = l.inner.Close()
 		<-l.done
-		l.door.closeAll()
+		l.gate.closeAll()
 	})
 	l.wg.Wait()
 	return err

@@ -33,8 +33,8 @@ func listen(t testing.TB, key Key, filter Filter) *Listener {
 	return l
 }
 
-// answer lets l answer each connection with what it sends, until l is closed.
-func answer(t testing.TB, l net.Listener) {
+// serveEcho echoes on every connection of l, until l is closed.
+func serveEcho(t testing.TB, l net.Listener) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {
@@ -59,8 +59,8 @@ func answer(t testing.TB, l net.Listener) {
 
 const ping = "longer than the head of a TLS record"
 
-// echoes reports whether the peer on c answers.
-func echoes(c net.Conn) error {
+// checkEcho returns an error unless the peer on c echoes.
+func checkEcho(c net.Conn) error {
 	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func echoes(c net.Conn) error {
 		return err
 	}
 	if string(got) != ping {
-		return errors.New("another answer: " + string(got))
+		return errors.New("unexpected response: " + string(got))
 	}
 	return nil
 }
@@ -83,30 +83,30 @@ func reach(addr string, key Key) error {
 		return err
 	}
 	defer c.Close()
-	return echoes(c)
+	return checkEcho(c)
 }
 
 func TestPeersReachEachOther(t *testing.T) {
 	for name, key := range map[string]Key{"plain": {}, "with a key": keyA()} {
 		t.Run(name, func(t *testing.T) {
 			l := listen(t, key, Filter{})
-			answer(t, l)
+			serveEcho(t, l)
 			for range 3 {
 				if err := reach(l.Addr().String(), key); err != nil {
 					t.Error(err)
 				}
 			}
 			if r := l.Rejected(); len(r) > 0 {
-				t.Errorf("refused %v", r)
+				t.Errorf("rejected %v", r)
 			}
 		})
 	}
 }
 
-func TestStrangers(t *testing.T) {
-	var log lines
+func TestUnauthenticatedClients(t *testing.T) {
+	var log logBuffer
 	l := listen(t, keyA(), Filter{Logger: slog.New(slog.NewTextHandler(&log, nil))})
-	answer(t, l)
+	serveEcho(t, l)
 	addr := l.Addr().String()
 
 	t.Run("another key", func(t *testing.T) {
@@ -186,7 +186,7 @@ func reachTLS(t *testing.T, addr string, cfg *tls.Config) error {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	return echoes(tls.Client(c, cfg))
+	return checkEcho(tls.Client(c, cfg))
 }
 
 func TestWrongListeners(t *testing.T) {
@@ -201,7 +201,7 @@ func TestWrongListeners(t *testing.T) {
 				c.Close()
 			}
 		})
-		if err := reach(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "set nactor.cluster.key there too") {
+		if err := reach(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "set nactor.cluster.key on that node too") {
 			t.Error(err)
 		}
 	})
@@ -211,7 +211,7 @@ func TestWrongListeners(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Run("a peer that says nothing", func(t *testing.T) {
+	t.Run("a peer that never responds", func(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -229,7 +229,7 @@ func TestAddresses(t *testing.T) {
 	t.Run("filter", func(t *testing.T) {
 		var allow atomic.Bool
 		l := listen(t, keyA(), Filter{Allowed: func(a netip.Addr) bool { return allow.Load() && a == netip.MustParseAddr("127.0.0.1") }})
-		answer(t, l)
+		serveEcho(t, l)
 		if err := reach(l.Addr().String(), keyA()); err == nil || l.Rejected()[ReasonAddress] != 1 {
 			t.Error(err, l.Rejected())
 		}
@@ -239,13 +239,13 @@ func TestAddresses(t *testing.T) {
 		}
 	})
 	t.Run("no key, another machine", func(t *testing.T) {
-		inner := newFake()
+		inner := newFakeListener()
 		l := NewListener(inner, Key{}, Filter{})
 		defer l.Close()
-		here, there := net.Pipe()
-		defer there.Close()
-		inner.give(from{here, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 7}})
-		if _, err := there.Read(make([]byte, 1)); err != io.EOF {
+		local, remote := net.Pipe()
+		defer remote.Close()
+		inner.push(connFrom{local, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 7}})
+		if _, err := remote.Read(make([]byte, 1)); err != io.EOF {
 			t.Error(err)
 		}
 		if l.Rejected()[ReasonAddress] != 1 {
@@ -253,7 +253,7 @@ func TestAddresses(t *testing.T) {
 		}
 	})
 	t.Run("no key, to another machine", func(t *testing.T) {
-		host := foreignHost(t)
+		host := nonLoopbackHost(t)
 		inner, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 		if err != nil {
 			t.Skip(err)
@@ -265,8 +265,8 @@ func TestAddresses(t *testing.T) {
 	})
 }
 
-// foreignHost returns an address of this machine that does not look like one.
-func foreignHost(t *testing.T) string {
+// nonLoopbackHost returns a non-loopback address of this machine.
+func nonLoopbackHost(t *testing.T) string {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)
@@ -280,35 +280,35 @@ func foreignHost(t *testing.T) string {
 	return ""
 }
 
-// 500 connections that say nothing keep no peer out, hold no more than their share of
-// goroutines, and are gone when the listener is.
+// 500 idle connections do not lock out a peer, hold a bounded number of goroutines, and are closed
+// with the listener.
 func TestHalfOpen(t *testing.T) {
 	l := listen(t, keyA(), Filter{})
-	answer(t, l)
+	serveEcho(t, l)
 	const n = 500
-	var silent [n]net.Conn
-	for i := range silent {
+	var idle [n]net.Conn
+	for i := range idle {
 		c, err := net.Dial("tcp", l.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		silent[i] = c
+		idle[i] = c
 	}
 	if err := reach(l.Addr().String(), keyA()); err != nil {
 		t.Error(err)
 	}
-	// The peer left its place again, so of 501 that came 256 at most are there.
-	eventually(t, "the oldest had to go", func() bool { return l.Rejected()[ReasonCrowded] == n+1-maxPending })
-	silent[0].SetReadDeadline(time.Now().Add(time.Minute))
-	if _, err := silent[0].Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
+	// The peer's connection is no longer pending. Of 501 connections, at most 256 remain.
+	eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonCrowded] == n+1-maxPending })
+	idle[0].SetReadDeadline(time.Now().Add(time.Minute))
+	if _, err := idle[0].Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the oldest connection: %v", err)
 	}
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
-	silent[n-1].SetReadDeadline(time.Now().Add(time.Minute))
-	if _, err := silent[n-1].Read(make([]byte, 1)); err == nil || errors.Is(err, syscall.ETIMEDOUT) {
+	idle[n-1].SetReadDeadline(time.Now().Add(time.Minute))
+	if _, err := idle[n-1].Read(make([]byte, 1)); err == nil || errors.Is(err, syscall.ETIMEDOUT) {
 		t.Errorf("the newest connection: %v", err)
 	}
 }
@@ -325,7 +325,7 @@ func TestNobodyAccepts(t *testing.T) {
 				}
 				defer c.Close()
 			}
-			eventually(t, "the oldest had to go", func() bool { return l.Rejected()[ReasonCrowded] == 10 })
+			eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonCrowded] == 10 })
 			c, err := l.Accept()
 			if err != nil {
 				t.Fatal(err)
@@ -335,18 +335,20 @@ func TestNobodyAccepts(t *testing.T) {
 	}
 }
 
-// fake is a listener that returns what it is given.
-type fake struct {
+// fakeListener accepts the connections and errors pushed to it.
+type fakeListener struct {
 	next   chan any
 	closed chan struct{}
 	once   sync.Once
 }
 
-func newFake() *fake { return &fake{next: make(chan any), closed: make(chan struct{})} }
+func newFakeListener() *fakeListener {
+	return &fakeListener{next: make(chan any), closed: make(chan struct{})}
+}
 
-func (f *fake) give(x any) { f.next <- x }
+func (f *fakeListener) push(x any) { f.next <- x }
 
-func (f *fake) Accept() (net.Conn, error) {
+func (f *fakeListener) Accept() (net.Conn, error) {
 	select {
 	case x := <-f.next:
 		if err, ok := x.(error); ok {
@@ -358,30 +360,30 @@ func (f *fake) Accept() (net.Conn, error) {
 	}
 }
 
-func (f *fake) Close() error {
+func (f *fakeListener) Close() error {
 	f.once.Do(func() { close(f.closed) })
 	return nil
 }
 
-func (f *fake) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
+func (f *fakeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
 
-// from is a connection that comes from somewhere.
-type from struct {
+// connFrom is a connection with a given remote address.
+type connFrom struct {
 	net.Conn
 	addr net.Addr
 }
 
-func (c from) RemoteAddr() net.Addr { return c.addr }
+func (c connFrom) RemoteAddr() net.Addr { return c.addr }
 
-func TestShortages(t *testing.T) {
-	inner := newFake()
+func TestTemporaryAcceptErrors(t *testing.T) {
+	inner := newFakeListener()
 	l := NewListener(inner, Key{}, Filter{})
 	for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ECONNABORTED, syscall.EMFILE, syscall.ENOBUFS, syscall.ENOMEM} {
-		inner.give(err)
+		inner.push(err)
 	}
-	here, there := net.Pipe()
-	defer there.Close()
-	inner.give(from{here, &net.TCPAddr{IP: net.IPv6loopback}})
+	local, remote := net.Pipe()
+	defer remote.Close()
+	inner.push(connFrom{local, &net.TCPAddr{IP: net.IPv6loopback}})
 	c, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
@@ -390,7 +392,7 @@ func TestShortages(t *testing.T) {
 	if n := l.Rejected()[ReasonShortage]; n != 6 {
 		t.Errorf("counted %d", n)
 	}
-	inner.give(syscall.EMFILE) // closed while it waits
+	inner.push(syscall.EMFILE) // Close interrupts the backoff
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
@@ -399,11 +401,11 @@ func TestShortages(t *testing.T) {
 	}
 }
 
-func TestListenerFailsForGood(t *testing.T) {
-	inner := newFake()
+func TestPermanentAcceptError(t *testing.T) {
+	inner := newFakeListener()
 	l := NewListener(inner, Key{}, Filter{})
 	defer l.Close()
-	inner.give(syscall.EBADF)
+	inner.push(syscall.EBADF)
 	for range 2 {
 		if _, err := l.Accept(); !errors.Is(err, syscall.EBADF) {
 			t.Error(err)
@@ -411,7 +413,7 @@ func TestListenerFailsForGood(t *testing.T) {
 	}
 }
 
-// Three packets of a stranger must not move a raft node's term.
+// Packets from an unauthenticated client must not change a raft node's term.
 func TestRaftStream(t *testing.T) {
 	stream := func(key Key) (*Stream, *raft.NetworkTransport) {
 		s, err := NewStream(listen(t, key, Filter{}), "node-1.example:7850")
@@ -426,14 +428,14 @@ func TestRaftStream(t *testing.T) {
 	if a := transport.LocalAddr(); a != "node-1.example:7850" {
 		t.Errorf("advertises %s", a)
 	}
-	var heard atomic.Int32
+	var received atomic.Int32
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {
 			select {
 			case rpc := <-transport.Consumer():
-				heard.Add(1)
+				received.Add(1)
 				rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
 			case <-done:
 				return
@@ -446,14 +448,14 @@ func TestRaftStream(t *testing.T) {
 	at := raft.ServerAddress(server.Listener.Addr().String())
 	request := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3, ID: []byte("x"), Addr: []byte("x")}, Term: 1<<64 - 1}
 	for name, key := range map[string]Key{"without a key": {}, "with another key": keyB()} {
-		_, stranger := stream(key)
+		_, outsider := stream(key)
 		var response raft.AppendEntriesResponse
-		if err := stranger.AppendEntries("x", at, request, &response); err == nil {
+		if err := outsider.AppendEntries("x", at, request, &response); err == nil {
 			t.Errorf("%s: answered %v", name, response)
 		}
 	}
-	if n := heard.Load(); n != 0 {
-		t.Errorf("raft heard %d strangers", n)
+	if n := received.Load(); n != 0 {
+		t.Errorf("raft received %d unauthenticated requests", n)
 	}
 	_, peer := stream(keyA())
 	var response raft.AppendEntriesResponse
@@ -468,25 +470,25 @@ func TestRaftStream(t *testing.T) {
 	}
 }
 
-// lines is a log.
-type lines struct {
+// logBuffer is a log destination that is safe for concurrent use.
+type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(p)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
-func (l *lines) reset() {
+func (l *logBuffer) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.b.Reset()

@@ -24,50 +24,49 @@ import (
 	"nactor/internal/socket"
 )
 
-// DefaultMaxBytes bounds a batch of messages on the wire, unless a policy says otherwise.
+// DefaultMaxBytes is the default limit on the encoded size of a message batch.
 const DefaultMaxBytes = 4 << 20
 
-// maxEnvelopes bounds the messages of a batch. Ours have 64.
+// maxEnvelopes limits the messages in a batch. Our own batches have at most 64.
 const maxEnvelopes = 10_000
 
-// The reasons that calls and messages are refused for, keys of Rejected, besides those of
-// connections.
+// Reasons for rejecting a call or message. Like those for connections, they are keys of the map
+// that Rejected returns.
 const (
-	ReasonMethod     = "method"      // a call other than the stream of messages
-	ReasonKind       = "kind"        // not what a peer sends on that stream
-	ReasonOrder      = "order"       // messages before the greeting, or a second greeting
-	ReasonPeer       = "peer"        // greets with an address that is not a member's
+	ReasonMethod     = "method"      // an RPC other than the message stream
+	ReasonKind       = "kind"        // a kind of message that peers do not send on that stream
+	ReasonOrder      = "order"       // a batch before the connect request, or a second connect request
+	ReasonPeer       = "peer"        // the connect request names an address that is not a member's
 	ReasonCount      = "count"       // too many messages in a batch
 	ReasonSize       = "size"        // too many bytes in a batch
-	ReasonIndex      = "index"       // points outside of the batch's tables
+	ReasonIndex      = "index"       // an index outside the batch's tables
 	ReasonSerializer = "serializer"  // not protobuf
-	ReasonRequestID  = "request_id"  // our processes have none
-	ReasonType       = "type"        // a message that other nodes may not send
-	ReasonUnknown    = "unknown"     // dropped only: a message that this program does not know, of a later release
-	ReasonTarget     = "target"      // a process that other nodes may not send to
-	ReasonRelay      = "relay"       // a process on another node: we are not a relay
-	ReasonSender     = "sender"      // in the name of another node
+	ReasonRequestID  = "request_id"  // has a request id, which our actors never use
+	ReasonType       = "type"        // a message type that other nodes may not send
+	ReasonUnknown    = "unknown"     // dropped, stream stays open: an unknown type, from a later release
+	ReasonTarget     = "target"      // an actor that other nodes may not send to
+	ReasonRelay      = "relay"       // addressed to an actor on another node
+	ReasonSender     = "sender"      // the sender claims to be another node
 	ReasonPayload    = "payload"     // cannot be decoded
-	ReasonDeadLetter = "dead_letter" // dropped only: the peer says that a process is not there
-	ReasonPanic      = "panic"       // the framework failed on it
+	ReasonDeadLetter = "dead_letter" // dropped, stream stays open: the peer reports that an actor does not exist
+	ReasonPanic      = "panic"       // Proto.Actor panicked on it
 )
 
-// Policy says what other nodes may send to this node's actors. Everything else ends the
-// stream that it came by.
+// Policy defines what other nodes may send to this node's actors. A violation closes the stream.
 type Policy struct {
 	// Self is the address that this node's remote advertises, "host:port".
 	Self string
-	// Types are the full names of the messages, "package.Message". They must be linked in.
-	// The framework's own, which stop or watch actors, cannot be allowed.
+	// Types lists the allowed messages by full name, "package.Message". They must be linked in.
+	// Proto.Actor's system messages, which stop or watch actors, cannot be allowed.
 	Types []string
-	// Target reports whether other nodes may send to the process of an id. It is called
-	// for about every message, from many goroutines, and must not block.
+	// Target reports whether other nodes may send to the actor with an id. It is called
+	// concurrently for almost every message, and must not block.
 	Target func(id string) bool
-	// Peer reports whether the advertised address of a node, "host:port", is a member's.
-	// Messages go in the name of that address only, and answers to it. Nil: any.
+	// Peer reports whether a node's advertised address, "host:port", is a member's; nil allows all.
+	// A peer may use only that address as its sender, so responses go nowhere else.
 	Peer func(address string) bool
-	// MaxBytes bounds a batch on the wire, which is up to 64 messages; 0 is
-	// [DefaultMaxBytes]. It must be the same on every node.
+	// MaxBytes limits the encoded size of a batch of up to 64 messages; 0 means [DefaultMaxBytes].
+	// It must be the same on every node.
 	MaxBytes int
 	Filter
 }
@@ -77,14 +76,14 @@ type Remote struct {
 	key    Key
 	policy Policy
 	types  map[string]bool
-	*tally
-	door door
+	*rejections
+	gate gate
 }
 
-// NewRemote checks a policy.
+// NewRemote validates a policy and returns a Remote that enforces it.
 func NewRemote(key Key, policy Policy) (*Remote, error) {
 	if policy.Target == nil {
-		return nil, errors.New("guard the remote: a policy without targets")
+		return nil, errors.New("guard the remote: the policy has no Target function")
 	}
 	if _, _, err := net.SplitHostPort(policy.Self); err != nil {
 		return nil, fmt.Errorf("guard the remote: own address: %w", err)
@@ -92,8 +91,8 @@ func NewRemote(key Key, policy Policy) (*Remote, error) {
 	if policy.MaxBytes == 0 {
 		policy.MaxBytes = DefaultMaxBytes
 	}
-	r := &Remote{key: key, policy: policy, types: map[string]bool{}, tally: newTally(policy.Logger, policy.Self)}
-	r.door.key, r.door.allowed, r.door.tally = key, policy.Allowed, r.tally
+	r := &Remote{key: key, policy: policy, types: map[string]bool{}, rejections: newRejections(policy.Logger, policy.Self)}
+	r.gate.key, r.gate.allowed, r.gate.rejections = key, policy.Allowed, r.rejections
 	for _, name := range policy.Types {
 		mt, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name))
 		if err != nil {
@@ -101,7 +100,7 @@ func NewRemote(key Key, policy Policy) (*Remote, error) {
 		}
 		switch mt.New().Interface().(type) {
 		case actor.SystemMessage, actor.AutoReceiveMessage, actor.AutoRespond:
-			return nil, fmt.Errorf("guard the remote: message %q commands actors: it cannot be let in", name)
+			return nil, fmt.Errorf("guard the remote: message %q is a system message and cannot be allowed", name)
 		}
 		r.types[name] = true
 	}
@@ -117,45 +116,45 @@ func (r *Remote) Options() []remote.ConfigOption {
 	}
 }
 
-// A peer that says nothing for this long is asked for a sign of life, and gets another
-// silence before the connection is given up.
+// A connection that is idle for keepaliveTime is pinged, and closed if there is no response within
+// keepaliveTimeout.
 const (
-	askAfter = 10 * time.Second
-	silence  = 5 * time.Second
+	keepaliveTime    = 10 * time.Second
+	keepaliveTimeout = 5 * time.Second
 )
 
-// window is how many bytes a peer may send before they are read. If it is not fixed, gRPC sends pings
-// all the time to find the best size, which costs processor time. Without those pings a sender hears little from its
-// peer, so it asks for a sign of life every [askAfter].
-const window = 4 << 20
+// windowSize is the flow control window. Unless it is fixed, gRPC keeps sending pings to estimate
+// the best size, which costs CPU. Without those pings a sender receives little from its peer, so it
+// sends a keepalive every [keepaliveTime].
+const windowSize = 4 << 20
 
 func (r *Remote) serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		grpc.Creds(&credential{r.credentials(), r}),
+		grpc.Creds(&gatedCredentials{r.credentials(), r}),
 		grpc.UnaryInterceptor(r.unary),
 		grpc.StreamInterceptor(r.stream),
 		grpc.ConnectionTimeout(handshakeTimeout),
 		grpc.MaxConcurrentStreams(8), // a peer uses one
 		grpc.MaxRecvMsgSize(r.policy.MaxBytes),
-		grpc.StaticStreamWindowSize(window),
-		grpc.StaticConnWindowSize(window),
-		grpc.ForceServerCodecV2(newCodec(r.tally)),
+		grpc.StaticStreamWindowSize(windowSize),
+		grpc.StaticConnWindowSize(windowSize),
+		grpc.ForceServerCodecV2(newCodec(r.rejections)),
 		grpc.MaxHeaderListSize(8 << 10),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: time.Minute, Time: askAfter, Timeout: silence}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: askAfter / 2, PermitWithoutStream: true}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: time.Minute, Time: keepaliveTime, Timeout: keepaliveTimeout}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: keepaliveTime / 2, PermitWithoutStream: true}),
 	}
 }
 
 func (r *Remote) dialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
-		grpc.WithTransportCredentials(&credential{r.credentials(), r}),
-		// Of our own, also so that no proxy from the environment comes between nodes.
+		grpc.WithTransportCredentials(&gatedCredentials{r.credentials(), r}),
+		// A custom dialer also keeps proxy settings in the environment from applying between nodes.
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
 			return dialTCP(ctx, addr, r.key)
 		}),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: handshakeTimeout}),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: askAfter, Timeout: silence, PermitWithoutStream: true}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64 << 10)), // peers answer with greetings
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout, PermitWithoutStream: true}),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64 << 10)), // peers send only connect responses
 	}
 }
 
@@ -166,16 +165,16 @@ func (r *Remote) credentials() credentials.TransportCredentials {
 	return credentials.NewTLS(r.key.ServerTLS()) // the same in both directions
 }
 
-// credential adds the door to gRPC's handshake.
-type credential struct {
+// gatedCredentials adds the gate to gRPC's handshake.
+type gatedCredentials struct {
 	credentials.TransportCredentials
 	remote *Remote
 }
 
-// ServerHandshake implements [credentials.TransportCredentials]. gRPC calls it on a
-// goroutine of the connection, with the deadline set.
-func (c *credential) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	d := &c.remote.door
+// ServerHandshake implements [credentials.TransportCredentials]. gRPC calls it on the connection's
+// goroutine, with the deadline set.
+func (c *gatedCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	d := &c.remote.gate
 	v := d.enter(raw)
 	if v == nil {
 		return nil, nil, errors.New("refused")
@@ -191,8 +190,8 @@ func (c *credential) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 }
 
 // ClientHandshake implements [credentials.TransportCredentials].
-func (c *credential) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, socket.Direct(raw)) // not before: gRPC sets options of the TCP connection
+func (c *gatedCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	conn, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, socket.Direct(raw)) // wrap only now: gRPC first sets options on the TCP connection
 	if err != nil {
 		err = explain(err)
 	}
@@ -200,25 +199,25 @@ func (c *credential) ClientHandshake(ctx context.Context, authority string, raw 
 }
 
 // Clone implements [credentials.TransportCredentials].
-func (c *credential) Clone() credentials.TransportCredentials {
-	return &credential{c.TransportCredentials.Clone(), c.remote}
+func (c *gatedCredentials) Clone() credentials.TransportCredentials {
+	return &gatedCredentials{c.TransportCredentials.Clone(), c.remote}
 }
 
-// unary refuses all calls: the framework has not written them and panics.
+// unary rejects all unary calls: Proto.Actor does not implement them, and panics.
 func (r *Remote) unary(ctx context.Context, _ any, info *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
-	r.note(ReasonMethod, peerOf(ctx), info.FullMethod)
-	return nil, status.Error(codes.PermissionDenied, "this call is not for anyone")
+	r.record(ReasonMethod, peerAddr(ctx), info.FullMethod)
+	return nil, status.Error(codes.PermissionDenied, "this method is disabled")
 }
 
-// stream guards a stream of messages. What the framework does with them it does within
-// handler, on this goroutine, up to the mailbox of an actor, whose panics are its
-// supervisor's. So recover here sees them all.
+// stream guards a message stream. Proto.Actor processes each message within handler, on this
+// goroutine, until it reaches an actor's mailbox; from there on the supervisor handles panics. So
+// the recover here catches all others.
 func (r *Remote) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
 	s := &stream{ServerStream: ss, remote: r}
 	defer func() {
 		if p := recover(); p != nil {
-			r.note(ReasonPanic, peerOf(ss.Context()), fmt.Sprintf("%v\n%s", p, debug.Stack()))
-			err = status.Error(codes.Internal, "failed on this message")
+			r.record(ReasonPanic, peerAddr(ss.Context()), fmt.Sprintf("%v\n%s", p, debug.Stack()))
+			err = status.Error(codes.Internal, "internal error while handling the message")
 		}
 	}()
 	err = handler(srv, s)
@@ -226,25 +225,25 @@ func (r *Remote) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo,
 		return nil
 	}
 	if _, ok := status.FromError(err); !ok {
-		// Not from below: the framework could not decode a message.
-		r.note(ReasonPayload, peerOf(ss.Context()), err)
+		// Not a transport error: Proto.Actor could not decode a message.
+		r.record(ReasonPayload, peerAddr(ss.Context()), err)
 		return status.Error(codes.InvalidArgument, "refused: "+ReasonPayload)
 	}
 	return err
 }
 
-// stream is a stream whose messages are checked before the framework sees them.
+// stream validates messages before Proto.Actor sees them.
 type stream struct {
 	grpc.ServerStream
 	remote *Remote
-	peer   string // its advertised address, once it has greeted
+	peer   string // the advertised address from the connect request
 }
 
 // RecvMsg implements [grpc.ServerStream].
 func (s *stream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		if status.Code(err) == codes.ResourceExhausted {
-			s.remote.note(ReasonSize, peerOf(s.Context()), err)
+			s.remote.record(ReasonSize, peerAddr(s.Context()), err)
 		}
 		return err
 	}
@@ -255,17 +254,17 @@ func (s *stream) RecvMsg(m any) error {
 	if reason == "" {
 		return nil
 	}
-	s.remote.note(reason, peerOf(s.Context()), detail)
+	s.remote.record(reason, peerAddr(s.Context()), detail)
 	return status.Error(codes.PermissionDenied, "refused: "+reason)
 }
 
-// check returns why a message is refused, "" if it is not.
+// check returns the reason to reject a message, or "" to accept it.
 func (s *stream) check(m *remote.RemoteMessage) (reason string, detail any) {
 	switch t := m.MessageType.(type) {
 	case *remote.RemoteMessage_ConnectRequest:
 		server, ok := t.ConnectRequest.GetConnectionType().(*remote.ConnectRequest_ServerConnection)
 		if !ok || server.ServerConnection == nil {
-			return ReasonKind, "greeting of a client"
+			return ReasonKind, "connect request from a client"
 		}
 		addr := server.ServerConnection.Address
 		if s.peer != "" || addr == "" {
@@ -285,15 +284,15 @@ func (s *stream) check(m *remote.RemoteMessage) (reason string, detail any) {
 	return ReasonKind, nil
 }
 
-// deadLetter is what the framework of a peer answers, in the name of nobody, when a process
-// that we sent to is not there. That is no attack, and nobody here waits for it.
+// deadLetter is the response, without a sender, that a peer's Proto.Actor sends when the target
+// actor does not exist. It is harmless, and nothing waits for it.
 const deadLetter = "actor.DeadLetterResponse"
 
-// checkBatch returns why a batch is refused, "" if it is not. Dead letters it removes.
+// checkBatch returns the reason to reject a batch, or "" to accept it. It removes dead letters and
+// messages of unknown types.
 //
-// The tables that envelopes point into are checked where they are used: no more of them is
-// ever read. Batches go to few processes with few types, so the entry that was checked last
-// is remembered.
+// Only the table entries that envelopes refer to are validated, since no others are ever read. A
+// batch has few targets and types, so the last validated index of each table is cached.
 func (r *Remote) checkBatch(b *remote.MessageBatch, from string) (reason string, detail any) {
 	if len(b.Envelopes) > maxEnvelopes {
 		return ReasonCount, len(b.Envelopes)
@@ -320,7 +319,7 @@ func (r *Remote) checkBatch(b *remote.MessageBatch, from string) (reason string,
 					continue
 				}
 				if _, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name)); err != nil {
-					r.note(ReasonUnknown, from, name)
+					r.record(ReasonUnknown, from, name)
 					continue
 				}
 				return ReasonType, name
@@ -349,8 +348,8 @@ func (r *Remote) checkBatch(b *remote.MessageBatch, from string) (reason string,
 	return "", nil
 }
 
-// peerOf returns the network address of a peer.
-func peerOf(ctx context.Context) string {
+// peerAddr returns the network address of a peer.
+func peerAddr(ctx context.Context) string {
 	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
 		return p.Addr.String()
 	}

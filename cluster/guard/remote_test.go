@@ -37,34 +37,34 @@ const (
 	inbox       = "inbox-test"
 )
 
-// node is an actor system with a guarded remote, an inbox that counts and a grain that must
-// not be reached.
+// node is an actor system with a guarded remote, an inbox that counts messages, and a grain that
+// must not be reached.
 type node struct {
 	system *actor.ActorSystem
 	remote *remote.Remote
 	guard  *Remote
 	addr   string
 	got    atomic.Int64 // messages in the inbox
-	bad    atomic.Int64 // messages to the grain, and its end
+	bad    atomic.Int64 // messages to the grain, and stops or restarts
 	grain  *actor.PID
-	srv    any                // what the framework gives to gRPC, once there was a stream
-	serve  grpc.StreamHandler // and how it serves a stream
+	srv    any                // Proto.Actor's gRPC service, captured from the first stream
+	serve  grpc.StreamHandler // its stream handler
 	first  sync.Once
-	ready  chan struct{} // closed when the two above are there
-	log    lines
+	ready  chan struct{} // closed when srv and serve are set
+	log    logBuffer
 }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// world are the nodes of all tests, two without a key and two with one. They start before
-// any connection is made and stay: the framework sets gRPC's global logger at each start,
-// which connections read.
-var world = sync.OnceValue(func() (w struct{ plain, keyed [2]*node }) {
+// sharedNodes returns the nodes that all tests use, two without a key and two with one. They start
+// before any connection is made and keep running, because Proto.Actor sets gRPC's global logger at
+// each start, which would race with open connections.
+var sharedNodes = sync.OnceValue(func() (w struct{ plain, keyed [2]*node }) {
 	var open []net.Conn
 	for i := range 2 {
 		for key, n := range map[Key]**node{{}: &w.plain[i], keyA(): &w.keyed[i]} {
 			*n = start(key, true)
-			// The byte is proof that the server is past logging its own start.
+			// Reading a byte proves that the server has finished logging its start.
 			c, err := net.Dial("tcp", (*n).addr)
 			must(err)
 			if !key.IsZero() {
@@ -79,7 +79,7 @@ var world = sync.OnceValue(func() (w struct{ plain, keyed [2]*node }) {
 		}
 	}
 	for _, c := range open {
-		// And this one, to the server, that it reads the logger of the last start.
+		// Writing a byte orders the server's reads of the logger after the last start.
 		_, err := c.Write([]byte("x"))
 		must(err)
 		must(c.Close())
@@ -97,18 +97,18 @@ func must(err error) {
 	}
 }
 
-// use returns two nodes with a key, as if nothing had happened yet.
-func use(t testing.TB, key Key) (a, b *node) {
-	pair := world().plain
+// resetNodes returns the two shared nodes for a key, with their counters and logs reset.
+func resetNodes(t testing.TB, key Key) (a, b *node) {
+	pair := sharedNodes().plain
 	if !key.IsZero() {
-		pair = world().keyed
+		pair = sharedNodes().keyed
 	}
 	for _, n := range pair {
 		n.got.Store(0)
 		n.log.reset()
 		n.guard.mu.Lock()
 		clear(n.guard.counts)
-		n.guard.logged, n.guard.silent = time.Time{}, 0
+		n.guard.lastLogged, n.guard.suppressed = time.Time{}, 0
 		n.guard.mu.Unlock()
 	}
 	return pair[0], pair[1]
@@ -117,7 +117,7 @@ func use(t testing.TB, key Key) (a, b *node) {
 // notMember is the address of a node that is not a member.
 const notMember = "198.51.100.1:1"
 
-// start starts a node. Without a guard it is as the framework is.
+// start starts a node, with or without the guard.
 func start(key Key, guarded bool) *node {
 	n := &node{ready: make(chan struct{})}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -167,7 +167,7 @@ func (n *node) stop() {
 	n.system.Shutdown()
 }
 
-// capture remembers the framework's own handler.
+// capture saves Proto.Actor's stream handler.
 func (n *node) capture(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	n.first.Do(func() {
 		n.srv, n.serve = srv, handler
@@ -176,12 +176,12 @@ func (n *node) capture(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, 
 	return handler(srv, ss)
 }
 
-// client is a client of the node's remote with some key.
+// client returns a client of the node's remote that uses key.
 func (n *node) client(t testing.TB, key Key) remote.RemotingClient {
 	creds := insecure.NewCredentials()
 	if !key.IsZero() {
 		cfg := key.ClientTLS()
-		cfg.VerifyConnection = nil // a stranger does not care
+		cfg.VerifyConnection = nil // an attacker would not verify the server
 		creds = credentials.NewTLS(cfg)
 	}
 	conn, err := grpc.NewClient(n.addr, grpc.WithTransportCredentials(creds))
@@ -192,9 +192,9 @@ func (n *node) client(t testing.TB, key Key) remote.RemotingClient {
 	return remote.NewRemotingClient(conn)
 }
 
-const stranger = "192.0.2.7:9"
+const clientAddr = "192.0.2.7:9"
 
-func greeting(addr string) *remote.RemoteMessage {
+func connectRequest(addr string) *remote.RemoteMessage {
 	return &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{
 		ConnectionType: &remote.ConnectRequest_ServerConnection{ServerConnection: &remote.ServerConnection{SystemId: "s", Address: addr}},
 	}}}
@@ -204,7 +204,7 @@ func batch(b *remote.MessageBatch) *remote.RemoteMessage {
 	return &remote.RemoteMessage{MessageType: &remote.RemoteMessage_MessageBatch{MessageBatch: b}}
 }
 
-// send sends messages on a stream of its own and returns how the stream ended.
+// send sends messages on a new stream and returns the stream's final status.
 func send(t testing.TB, c remote.RemotingClient, messages ...*remote.RemoteMessage) error {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -214,7 +214,7 @@ func send(t testing.TB, c remote.RemotingClient, messages ...*remote.RemoteMessa
 	}
 	for _, m := range messages {
 		if s.Send(m) != nil {
-			break // Recv tells why
+			break // Recv returns the cause
 		}
 	}
 	if err := s.CloseSend(); err != nil {
@@ -237,10 +237,10 @@ func encode(m proto.Message) []byte {
 	return b
 }
 
-// good returns a batch of n messages to the inbox.
-func (n *node) good(count int) *remote.MessageBatch {
+// validBatch returns a batch of count messages to the inbox.
+func (n *node) validBatch(count int) *remote.MessageBatch {
 	b := &remote.MessageBatch{
-		TypeNames: []string{bytesValue}, Targets: []*actor.PID{actor.NewPID(n.addr, inbox)}, Senders: []*actor.PID{actor.NewPID(stranger, "node-x")},
+		TypeNames: []string{bytesValue}, Targets: []*actor.PID{actor.NewPID(n.addr, inbox)}, Senders: []*actor.PID{actor.NewPID(clientAddr, "node-x")},
 	}
 	for range count {
 		b.Envelopes = append(b.Envelopes, &remote.MessageEnvelope{MessageData: encode(wrapperspb.Bytes([]byte("x")))})
@@ -248,12 +248,12 @@ func (n *node) good(count int) *remote.MessageBatch {
 	return b
 }
 
-// alive fails the test if the node does not take messages or its grain was touched.
-func (n *node) alive(t testing.TB, key Key) {
+// checkHealthy fails the test if the node does not accept messages or its grain was reached.
+func (n *node) checkHealthy(t testing.TB, key Key) {
 	t.Helper()
 	before := n.got.Load()
-	if err := send(t, n.client(t, key), greeting(stranger), batch(n.good(1))); err != nil {
-		t.Errorf("a peer is refused: %v", err)
+	if err := send(t, n.client(t, key), connectRequest(clientAddr), batch(n.validBatch(1))); err != nil {
+		t.Errorf("a peer is rejected: %v", err)
 	}
 	eventually(t, "a message of a peer arrives", func() bool { return n.got.Load() > before })
 	if n.bad.Load() != 0 {
@@ -274,7 +274,7 @@ func TestAttacks(t *testing.T) {
 }
 
 func attacks(t *testing.T, key Key) {
-	n, _ := use(t, key)
+	n, _ := resetNodes(t, key)
 	c := n.client(t, key)
 	wants := func(reason string, err error) {
 		t.Helper()
@@ -285,14 +285,14 @@ func attacks(t *testing.T, key Key) {
 		case ReasonPayload:
 			want = codes.InvalidArgument
 		case ReasonCount:
-			if status.Code(err) == codes.Internal { // refused before it was decoded
+			if status.Code(err) == codes.Internal { // rejected before decoding
 				want = codes.Internal
 			}
 		}
 		if status.Code(err) != want {
 			t.Errorf("%s: ended with %v", reason, err)
 		}
-		// Of a message that is too large, gRPC tells the peer first.
+		// For an oversized message, gRPC responds to the peer before the guard counts it.
 		eventually(t, reason+" is counted", func() bool { return n.guard.Rejected()[reason] > 0 })
 		// Each is counted once, under one reason.
 		n.guard.mu.Lock()
@@ -311,7 +311,7 @@ func attacks(t *testing.T, key Key) {
 
 	self := actor.NewPID(n.addr, inbox)
 	one := func(change func(*remote.MessageBatch, *remote.MessageEnvelope)) *remote.RemoteMessage {
-		b := n.good(1)
+		b := n.validBatch(1)
 		change(b, b.Envelopes[0])
 		return batch(b)
 	}
@@ -345,7 +345,7 @@ func attacks(t *testing.T, key Key) {
 		{"watch", ReasonType, typed(&actor.Watch{Watcher: self})},
 		{"unwatch", ReasonType, typed(&actor.Unwatch{Watcher: self})},
 		{"terminated of nobody", ReasonType, typed(&actor.Terminated{})},
-		{"terminated", ReasonType, typed(&actor.Terminated{Who: actor.NewPID(stranger, "x")})},
+		{"terminated", ReasonType, typed(&actor.Terminated{Who: actor.NewPID(clientAddr, "x")})},
 		{"touch", ReasonType, typed(&actor.Touch{})},
 		{"stop to the inbox", ReasonType, one(func(b B, e E) { b.TypeNames[0], e.MessageData = "actor.Stop", nil })},
 		{"spawn", ReasonType, typed(&remote.ActorPidRequest{Kind: "x"})},
@@ -357,38 +357,38 @@ func attacks(t *testing.T, key Key) {
 			b.Targets = append(b.Targets, actor.NewPID(n.addr, n.grain.Id))
 			b.Envelopes = append(b.Envelopes, &remote.MessageEnvelope{Target: 1})
 		})},
-		{"relay", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = stranger })},
+		{"relay", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = clientAddr })},
 		{"relay to nowhere", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = "" })},
 		{"in the name of another", ReasonSender, one(func(b B, e E) { e.Sender, b.Senders[0].Address = 1, "10.9.9.9:1" })},
-		{"too many", ReasonCount, batch(n.good(maxEnvelopes + 1))},
+		{"too many", ReasonCount, batch(n.validBatch(maxEnvelopes + 1))},
 		{"too many, empty", ReasonCount, batch(&remote.MessageBatch{Envelopes: slices.Repeat([]*remote.MessageEnvelope{{}}, 200_000)})},
 		{"too many targets", ReasonCount, batch(&remote.MessageBatch{Targets: slices.Repeat([]*actor.PID{{}}, 200_000)})},
 		{"too big", ReasonSize, one(func(_ B, e E) { e.MessageData = make([]byte, DefaultMaxBytes) })},
 		{"100 MB", ReasonSize, one(func(_ B, e E) { e.MessageData = make([]byte, 100<<20) })},
 		{"not protobuf", ReasonPayload, one(func(_ B, e E) { e.MessageData = []byte{0xff, 0xff} })},
 		{"not UTF-8", ReasonPayload, one(func(b B, e E) { b.TypeNames[0], e.MessageData = stringValue, []byte{0x0a, 1, 0xff} })},
-		{"greets twice", ReasonOrder, greeting(stranger)},
+		{"second connect request", ReasonOrder, connectRequest(clientAddr)},
 		{"nothing", ReasonKind, &remote.RemoteMessage{}},
 		{"farewell", ReasonKind, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_DisconnectRequest{DisconnectRequest: &remote.DisconnectRequest{}}}},
 	} {
-		t.Run(a.what, func(t *testing.T) { wants(a.reason, send(t, c, greeting(stranger), a.m)) })
+		t.Run(a.what, func(t *testing.T) { wants(a.reason, send(t, c, connectRequest(clientAddr), a.m)) })
 	}
-	wants(ReasonOrder, send(t, c, batch(n.good(1))))
-	wants(ReasonOrder, send(t, c, greeting("")))
-	wants(ReasonPeer, send(t, c, greeting(notMember)))
+	wants(ReasonOrder, send(t, c, batch(n.validBatch(1))))
+	wants(ReasonOrder, send(t, c, connectRequest("")))
+	wants(ReasonPeer, send(t, c, connectRequest(notMember)))
 	wants(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{}}}))
 	wants(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{
 		ConnectionType: &remote.ConnectRequest_ClientConnection{ClientConnection: &remote.ClientConnection{}},
 	}}}))
 	if n.got.Load() != 0 {
-		t.Errorf("%d messages of refused batches arrived", n.got.Load())
+		t.Errorf("%d messages of rejected batches arrived", n.got.Load())
 	}
-	n.alive(t, key)
+	n.checkHealthy(t, key)
 }
 
 // Two million empty messages would take 300 MB: they are counted before they are decoded.
 func TestCountBeforeDecode(t *testing.T) {
-	c := newCodec(newTally(nil, ""))
+	c := newCodec(newRejections(nil, ""))
 	decode := func(m *remote.RemoteMessage) (*remote.RemoteMessage, error) {
 		var got remote.RemoteMessage
 		return &got, c.Unmarshal(mem.BufferSlice{mem.SliceBuffer(encode(m))}, &got)
@@ -398,12 +398,12 @@ func TestCountBeforeDecode(t *testing.T) {
 		t.Error(err)
 	}
 	many.TypeNames = []string{"x"}
-	if got, err := decode(batch(many)); err != errEntries || got.MessageType != nil {
+	if got, err := decode(batch(many)); err != errTooManyEntries || got.MessageType != nil {
 		t.Error(err)
 	}
 	// The same batch in two parts, which protobuf would merge.
 	half := encode(batch(&remote.MessageBatch{Envelopes: slices.Repeat([]*remote.MessageEnvelope{{}}, maxEntries/2+1)}))
-	if n := entries(slices.Concat(half, half)); n <= maxEntries {
+	if n := countEntries(slices.Concat(half, half)); n <= maxEntries {
 		t.Errorf("counted %d", n)
 	}
 	large := &remote.MessageBatch{Envelopes: []*remote.MessageEnvelope{{MessageData: make([]byte, 1<<20)}}}
@@ -411,24 +411,25 @@ func TestCountBeforeDecode(t *testing.T) {
 		t.Error(err)
 	}
 	for _, broken := range [][]byte{{0xff}, {0x0a}, {0x0a, 5, 1}, {0x0a, 1, 0xff}, slices.Concat([]byte{0x0a, 2, 0x22, 9}, half)} {
-		if n := entries(broken); n > maxEntries {
+		if n := countEntries(broken); n > maxEntries {
 			t.Errorf("% x: %d", broken[:2], n)
 		}
 	}
-	if n := c.tally.Rejected()[ReasonCount]; n != 1 {
-		t.Errorf("counted %d refusals", n)
+	if n := c.rejections.Rejected()[ReasonCount]; n != 1 {
+		t.Errorf("counted %d rejections", n)
 	}
 }
 
-// A dead letter of a peer, and a message of a later release, must not end the stream that all others come by.
+// A peer's dead letter, or a message from a later release, must not close the stream that carries
+// all other messages.
 func TestDropped(t *testing.T) {
-	n, _ := use(t, Key{})
-	b := n.good(4)
+	n, _ := resetNodes(t, Key{})
+	b := n.validBatch(4)
 	b.TypeNames = append(b.TypeNames, deadLetter, "nactor.actors.OfALaterRelease")
 	b.Targets = append(b.Targets, actor.NewPID(n.addr, "node-here"))
 	b.Envelopes[1] = &remote.MessageEnvelope{TypeId: 1, Target: 1}
 	b.Envelopes[2] = &remote.MessageEnvelope{TypeId: 2}
-	if err := send(t, n.client(t, Key{}), greeting(stranger), batch(b)); err != nil {
+	if err := send(t, n.client(t, Key{}), connectRequest(clientAddr), batch(b)); err != nil {
 		t.Error(err)
 	}
 	eventually(t, "the other two arrive", func() bool { return n.got.Load() == 2 })
@@ -440,7 +441,7 @@ func TestDropped(t *testing.T) {
 func TestPeers(t *testing.T) {
 	for name, key := range map[string]Key{"plain": {}, "with a key": keyA()} {
 		t.Run(name, func(t *testing.T) {
-			a, b := use(t, key)
+			a, b := resetNodes(t, key)
 			const n = 1000
 			from := actor.NewPID(a.addr, "node-a")
 			for range n {
@@ -448,51 +449,52 @@ func TestPeers(t *testing.T) {
 			}
 			eventually(t, "all messages arrive", func() bool { return b.got.Load() == n })
 			if r := b.guard.Rejected(); total(r) != r[ReasonClosed] {
-				t.Errorf("refused %v", r)
+				t.Errorf("rejected %v", r)
 			}
-			// Nobody is there: the answer comes back to a process that is not there either.
+			// The target does not exist, so a dead letter comes back to a sender that does not
+			// exist either.
 			a.system.Root.RequestWithCustomSender(actor.NewPID(b.addr, "inbox-none"), wrapperspb.Bytes(nil), from)
 			eventually(t, "the dead letter comes back", func() bool { return a.guard.Rejected()[ReasonDeadLetter] == 1 })
 		})
 	}
 }
 
-func TestStrangersOnTheRemote(t *testing.T) {
-	n, _ := use(t, keyA())
+func TestUnauthenticatedOnRemote(t *testing.T) {
+	n, _ := resetNodes(t, keyA())
 	for name, key := range map[string]Key{"without a key": {}, "with another key": keyB()} {
 		c := n.client(t, key)
 		if _, err := c.ListProcesses(t.Context(), &remote.ListProcessesRequest{}); status.Code(err) != codes.Unavailable {
 			t.Errorf("%s: ListProcesses: %v", name, err)
 		}
-		if err := send(t, c, greeting(stranger), batch(n.good(1))); status.Code(err) != codes.Unavailable {
+		if err := send(t, c, connectRequest(clientAddr), batch(n.validBatch(1))); status.Code(err) != codes.Unavailable {
 			t.Errorf("%s: Receive: %v", name, err)
 		}
 	}
 	if n.got.Load() != 0 {
-		t.Error("a message of a stranger arrived")
+		t.Error("an unauthenticated message arrived")
 	}
 	eventually(t, "both are counted", func() bool {
 		r := n.guard.Rejected()
 		return r[ReasonPlain] > 0 && r[ReasonKey] > 0
 	})
-	// The clients try again on their own; whatever happens, it is one line a minute.
+	// The clients retry on their own, but only one line a minute is logged.
 	if lines := strings.Count(n.log.String(), "\n"); lines != 1 || !strings.Contains(n.log.String(), Property) {
 		t.Errorf("%d lines:\n%s", lines, n.log.String())
 	}
-	n.alive(t, keyA())
+	n.checkHealthy(t, keyA())
 }
 
-// What a node says when its key does not fit that of the node it connects to.
+// A node whose key does not match its peer's gets an error that explains it.
 func TestWrongKeyIsExplained(t *testing.T) {
-	keyed, _ := use(t, keyA())
-	plain, _ := use(t, Key{})
+	keyed, _ := resetNodes(t, keyA())
+	plain, _ := resetNodes(t, Key{})
 	for _, c := range []struct {
 		to   *node
 		key  Key
 		want string
 	}{
 		{keyed, keyB(), "the cluster key differs: set nactor.cluster.key to the same secret on every node"},
-		{plain, keyA(), "set nactor.cluster.key there too"},
+		{plain, keyA(), "set nactor.cluster.key on that node too"},
 	} {
 		r, err := NewRemote(c.key, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return false }})
 		if err != nil {
@@ -510,7 +512,7 @@ func TestWrongKeyIsExplained(t *testing.T) {
 }
 
 func TestHalfOpenOnTheRemote(t *testing.T) {
-	n, _ := use(t, keyA())
+	n, _ := resetNodes(t, keyA())
 	for range 500 {
 		c, err := net.Dial("tcp", n.addr)
 		if err != nil {
@@ -518,11 +520,11 @@ func TestHalfOpenOnTheRemote(t *testing.T) {
 		}
 		defer c.Close()
 	}
-	n.alive(t, keyA())
-	eventually(t, "the oldest had to go", func() bool { return n.guard.Rejected()[ReasonCrowded] >= 500-maxPending })
+	n.checkHealthy(t, keyA())
+	eventually(t, "the oldest are evicted", func() bool { return n.guard.Rejected()[ReasonCrowded] >= 500-maxPending })
 }
 
-func TestPolicyRefuses(t *testing.T) {
+func TestInvalidPolicy(t *testing.T) {
 	any := func(string) bool { return true }
 	for what, p := range map[string]Policy{
 		"no targets":  {Self: "127.0.0.1:1"},
@@ -540,20 +542,20 @@ func TestPolicyRefuses(t *testing.T) {
 	}
 }
 
-// wire is a stream whose messages come from a slice.
-type wire struct {
+// fakeStream is a stream whose messages come from a slice.
+type fakeStream struct {
 	grpc.ServerStream
 	ctx  context.Context
 	rest []*remote.RemoteMessage
 }
 
-func (w *wire) Context() context.Context { return w.ctx }
-func (w *wire) SendMsg(any) error        { return nil }
-func (w *wire) RecvMsg(m any) error {
+func (w *fakeStream) Context() context.Context { return w.ctx }
+func (w *fakeStream) SendMsg(any) error        { return nil }
+func (w *fakeStream) RecvMsg(m any) error {
 	if len(w.rest) == 0 {
 		return io.EOF
 	}
-	// gRPC decodes into m, which makes new values of everything.
+	// Like gRPC, decode into m, so that nothing is shared with the sender.
 	err := proto.Unmarshal(encode(w.rest[0]), m.(proto.Message))
 	w.rest = w.rest[1:]
 	if err != nil {
@@ -562,30 +564,30 @@ func (w *wire) RecvMsg(m any) error {
 	return nil
 }
 
-// receive gives messages to the framework's own handler, behind the guard.
+// receive passes messages through the guard to Proto.Actor's handler.
 func (n *node) receive(messages ...*remote.RemoteMessage) error {
-	return n.guard.stream(n.srv, &wire{ctx: context.Background(), rest: messages}, &grpc.StreamServerInfo{}, n.serve)
+	return n.guard.stream(n.srv, &fakeStream{ctx: context.Background(), rest: messages}, &grpc.StreamServerInfo{}, n.serve)
 }
 
 // capturing starts a node whose handler has been captured.
 func capturing(t testing.TB) *node {
-	n, _ := use(t, Key{})
-	if err := send(t, n.client(t, Key{}), greeting(stranger)); err != nil {
+	n, _ := resetNodes(t, Key{})
+	if err := send(t, n.client(t, Key{}), connectRequest(clientAddr)); err != nil {
 		t.Fatal(err)
 	}
 	<-n.ready
 	return n
 }
 
-// A panic of the framework ends the stream, not the process.
+// A panic in Proto.Actor ends the stream, not the process.
 func TestPanicIsContained(t *testing.T) {
-	var log lines
+	var log logBuffer
 	r, err := NewRemote(Key{}, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return true }, Filter: Filter{Logger: slog.New(slog.NewTextHandler(&log, nil))}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {
-		err := r.stream(nil, &wire{ctx: t.Context()}, &grpc.StreamServerInfo{}, func(any, grpc.ServerStream) error { panic("index out of range") })
+		err := r.stream(nil, &fakeStream{ctx: t.Context()}, &grpc.StreamServerInfo{}, func(any, grpc.ServerStream) error { panic("index out of range") })
 		if status.Code(err) != codes.Internal {
 			t.Error(err)
 		}
@@ -593,13 +595,13 @@ func TestPanicIsContained(t *testing.T) {
 	if r.Rejected()[ReasonPanic] != 3 || strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "index out of range") {
 		t.Errorf("%v\n%s", r.Rejected(), log.String())
 	}
-	if err := r.stream(nil, &wire{ctx: t.Context()}, &grpc.StreamServerInfo{}, func(any, grpc.ServerStream) error { return errors.New("x") }); status.Code(err) != codes.InvalidArgument {
+	if err := r.stream(nil, &fakeStream{ctx: t.Context()}, &grpc.StreamServerInfo{}, func(any, grpc.ServerStream) error { return errors.New("x") }); status.Code(err) != codes.InvalidArgument {
 		t.Error(err)
 	}
 }
 
-// What the guard is for: when the framework no longer fails on these, it has become safer.
-func TestFrameworkFailsOnThese(t *testing.T) {
+// These panics are why the guard exists. If this test fails, Proto.Actor has become more robust.
+func TestUnguardedRemotePanics(t *testing.T) {
 	n := capturing(t)
 	for what, b := range map[string]*remote.MessageBatch{
 		"target":     {Envelopes: []*remote.MessageEnvelope{{Target: 7}}},
@@ -615,15 +617,15 @@ func TestFrameworkFailsOnThese(t *testing.T) {
 					t.Errorf("%s: it did not fail", what)
 				}
 			}()
-			n.serve(n.srv, &wire{ctx: t.Context(), rest: []*remote.RemoteMessage{greeting(stranger), batch(b)}})
+			n.serve(n.srv, &fakeStream{ctx: t.Context(), rest: []*remote.RemoteMessage{connectRequest(clientAddr), batch(b)}})
 		}()
 	}
 }
 
-// random returns a batch of which most parts are right.
+// random returns a batch that is mostly valid.
 func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 	pick := func(s ...string) string { return s[r.IntN(len(s))] }
-	// Right three times in four, so that whole batches get through as well.
+	// Each part is usually valid, so that some whole batches pass too.
 	name := func() string {
 		if r.IntN(16) > 0 {
 			return pick(bytesValue, stringValue)
@@ -634,7 +636,7 @@ func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 		if r.IntN(16) > 0 {
 			return right
 		}
-		return pick("", "nonhost", stranger, n.addr, ":", "127.0.0.1:1")
+		return pick("", "nonhost", clientAddr, n.addr, ":", "127.0.0.1:1")
 	}
 	id := func() string {
 		if r.IntN(16) > 0 {
@@ -672,7 +674,7 @@ func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 		b.Targets = append(b.Targets, &actor.PID{Address: address(n.addr), Id: id(), RequestId: uint32(rare(3))})
 	}
 	for range r.IntN(4) {
-		b.Senders = append(b.Senders, &actor.PID{Address: address(stranger), Id: id()})
+		b.Senders = append(b.Senders, &actor.PID{Address: address(clientAddr), Id: id()})
 	}
 	for range r.IntN(6) {
 		e := &remote.MessageEnvelope{
@@ -700,29 +702,29 @@ func TestFuzzedBatches(t *testing.T) {
 	passed := 0
 	for range batches {
 		b := n.random(r)
-		// Nobody answers at the stranger's address: without senders no answer is tried.
+		// Nothing listens at clientAddr, so remove the senders that would get a response.
 		for _, e := range b.Envelopes {
 			if e.Sender > 0 && int(e.Sender) <= len(b.Senders) && e.Target >= 0 && int(e.Target) < len(b.Targets) && b.Targets[e.Target].Id != inbox {
 				e.Sender = 0
 			}
 		}
-		if n.receive(greeting(stranger), batch(b)) == nil && len(b.Envelopes) > 0 {
+		if n.receive(connectRequest(clientAddr), batch(b)) == nil && len(b.Envelopes) > 0 {
 			passed++
 		}
 	}
-	t.Logf("%d of %d passed, %d messages; refused %v", passed, batches, n.got.Load(), n.guard.Rejected())
+	t.Logf("%d of %d passed, %d messages; rejected %v", passed, batches, n.got.Load(), n.guard.Rejected())
 	if passed < batches/100 || passed > batches*9/10 {
 		t.Errorf("%d of %d batches passed: the generator is out of tune", passed, batches)
 	}
-	n.alive(t, Key{})
+	n.checkHealthy(t, Key{})
 }
 
-// FuzzRemoteBatch gives any bytes that decode to the framework's handler, behind the guard:
-// it must neither fail nor reach a process that is closed to others.
+// FuzzRemoteBatch passes any batch that decodes through the guard to Proto.Actor's handler, which
+// must neither panic nor reach a protected actor.
 func FuzzRemoteBatch(f *testing.F) {
 	n := capturing(f)
 	seed := &node{addr: "127.0.0.1:9000", grain: n.grain} // inputs outlive the port of one run
-	f.Add(encode(seed.good(2)))
+	f.Add(encode(seed.validBatch(2)))
 	f.Add(encode(&remote.MessageBatch{Envelopes: []*remote.MessageEnvelope{{Target: 7, TypeId: 9}}}))
 	f.Add(encode(&remote.MessageBatch{
 		TypeNames: []string{"actor.Stop"}, Targets: []*actor.PID{actor.NewPID(seed.addr, n.grain.Id)}, Envelopes: []*remote.MessageEnvelope{{}},
@@ -744,21 +746,21 @@ func FuzzRemoteBatch(f *testing.F) {
 				p.Address = n.addr
 			}
 		}
-		// Answers to the sender would connect to it: that is not under test.
+		// A response would dial the sender, which is not under test.
 		for _, e := range b.Envelopes {
 			if e.Sender > 0 && int(e.Sender) <= len(b.Senders) {
 				e.Sender = 0
 			}
 		}
-		err := n.receive(greeting(stranger), batch(&b))
+		err := n.receive(connectRequest(clientAddr), batch(&b))
 		if n.guard.Rejected()[ReasonPanic] > 0 || n.bad.Load() > 0 {
 			t.Fatalf("%v: %v", err, &b)
 		}
 	})
 }
 
-// The price of the guard between two systems, for each message of 100 bytes: the remote as
-// the framework has it, guarded, and with the key.
+// BenchmarkRemote measures the guard's cost per 100-byte message between two actor systems:
+// unguarded, guarded, and guarded with a key.
 func BenchmarkRemote(b *testing.B) {
 	for _, c := range []struct {
 		name    string
@@ -773,7 +775,7 @@ func BenchmarkRemote(b *testing.B) {
 			sender := actor.NewPID(from.addr, "node-a")
 			var sent int64
 			burst := func(n int64) {
-				// At most 512 are on their way, as with senders that wait for acknowledgements.
+				// At most 512 are in flight, as with senders that wait for acknowledgments.
 				for range n {
 					from.system.Root.RequestWithCustomSender(target, message, sender)
 					for sent++; sent-to.got.Load() > 512; {
@@ -792,7 +794,7 @@ func BenchmarkRemote(b *testing.B) {
 	}
 }
 
-// The check alone, for each message of a batch as the writer makes them.
+// BenchmarkCheck measures validation only, per message of a typical batch.
 func BenchmarkCheck(b *testing.B) {
 	for _, types := range []int{1, 2} {
 		b.Run(fmt.Sprintf("%d types", types), func(b *testing.B) {
@@ -804,7 +806,7 @@ func BenchmarkCheck(b *testing.B) {
 				b.Fatal(err)
 			}
 			n := node{addr: "127.0.0.1:9000"}
-			batch := n.good(64)
+			batch := n.validBatch(64)
 			batch.TypeNames = append(batch.TypeNames, stringValue)
 			for i, e := range batch.Envelopes {
 				e.TypeId, e.Sender = int32(i%types), 1
@@ -812,7 +814,7 @@ func BenchmarkCheck(b *testing.B) {
 			b.ReportAllocs()
 			b.ResetTimer()
 			for range b.N / 64 {
-				if reason, _ := r.checkBatch(batch, stranger); reason != "" {
+				if reason, _ := r.checkBatch(batch, clientAddr); reason != "" {
 					b.Fatal(reason)
 				}
 			}

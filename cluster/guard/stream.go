@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Stream carries raft between nodes. Closing it closes the listener.
+// Stream is the raft transport between nodes. Closing it closes the listener.
 type Stream struct {
 	*Listener
 	advertised address
@@ -17,7 +17,7 @@ type Stream struct {
 
 var _ raft.StreamLayer = (*Stream)(nil)
 
-// address is a "host:port" as other nodes know it: a name in it stays a name.
+// address is an advertised "host:port". A host name in it is not resolved.
 type address string
 
 // Network implements [net.Addr].
@@ -26,11 +26,11 @@ func (address) Network() string { return "tcp" }
 // String implements [net.Addr].
 func (a address) String() string { return string(a) }
 
-// NewStream makes a listener, which it owns from then on, raft's stream layer. Others reach
-// this node at the advertised address, "host:port".
+// NewStream returns a raft stream layer that takes ownership of l. Other nodes reach this node at
+// advertised, "host:port".
 func NewStream(l *Listener, advertised string) (*Stream, error) {
 	if host, _, err := net.SplitHostPort(advertised); err != nil || host == "" {
-		return nil, fmt.Errorf("%q is not an address that other nodes could connect to: give it as host:port", advertised)
+		return nil, fmt.Errorf("invalid advertised address %q: want host:port", advertised)
 	}
 	return &Stream{l, address(advertised)}, nil
 }
@@ -38,8 +38,8 @@ func NewStream(l *Listener, advertised string) (*Stream, error) {
 // Addr returns the advertised address.
 func (s *Stream) Addr() net.Addr { return s.advertised }
 
-// Dial implements [raft.StreamLayer] with the listener's key. To raft a time-out of zero is
-// none; see [Dial] for the longest that it can take.
+// Dial implements [raft.StreamLayer] with the listener's key. A zero timeout means none, as in
+// raft; the limit of [Dial] still applies.
 func (s *Stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx := context.Background()
 	if timeout > 0 {

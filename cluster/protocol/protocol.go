@@ -1,28 +1,31 @@
-// Package protocol numbers what nodes say to each other, so that nodes of two releases are one cluster while it is updated
-// node by node. Each node tells which versions it speaks; all use the newest one that all of them speak. It is pure:
-// what the living nodes say goes in, the version comes out.
+// Package protocol versions the messages between nodes, so that nodes of two releases form one
+// cluster during a rolling upgrade. Each node advertises the versions it supports, and all use the
+// newest common one. Negotiation is a pure function of what the live nodes advertise.
 //
-// # What each version brought
+// # Version history
 //
-//	1  all messages of the first release, whose nodes do not tell versions yet
-//	2  nodes tell which versions they speak
-//	3  bridges to other registries, whose registrations give way to those of applications
+//	1  all messages of the first release, whose nodes do not advertise versions
+//	2  nodes advertise the versions they support
+//	3  bridges to other registries, whose registrations yield to those of applications
 //
-// # How to add a message, or change one
+// # Adding or changing a message
 //
-// A new field needs no version if a node that does not know it still does the right thing. Everything else does:
+// A new field needs no new version if a node that ignores it still behaves correctly. For any other
+// change:
 //
-//  1. Use the newest version above if no release speaks it yet. Otherwise add one there and raise the second number of [spoken].
-//     Say there what it brings.
-//  2. Send the new message only while the version in force, [nactor/cluster.Members.Protocol], is at least that one, else what was sent
-//     before. Ask each time: an older node may join at any moment. Actors ask [nactor/actors.Peers].
-//  3. Understand both, whichever version is in force.
-//  4. A message can be lost on its way to a node that just went back to the older release, so it has to be repeated until it is
-//     answered, like all others. What is repeated is made anew.
+//   - Use the newest version above if it is unreleased. Otherwise add one and raise the second
+//     number of [spoken]. Describe the change in the history.
+//   - Send the new message only while the negotiated version, [nactor/cluster.Members.Protocol], is
+//     at least that one; otherwise send the old message. Check on every send, because an older node
+//     may join at any time. Actors use [nactor/actors.Peers].
+//   - Accept both messages, whatever the negotiated version is.
+//   - Retry until acknowledged, as with all messages: one sent to a node that has just been
+//     downgraded is lost. Build the message again for each retry.
 //
-// The old message may go once no supported release needs it. Then raise the first number of [spoken].
+// Once no supported release needs the old message, remove it and raise the first number of
+// [spoken].
 //
-// Imports: nothing of this module.
+// The package imports nothing from this module.
 package protocol
 
 import (
@@ -31,23 +34,24 @@ import (
 	"slices"
 )
 
-// spoken are the versions that this program speaks, the oldest and the newest one. Tests build a later release by
-// setting it: go build -ldflags '-X nactor/cluster/protocol.spoken=4-5'.
+// spoken is the range of versions that this binary supports. Tests simulate a later release by
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=4-5'.
 var spoken = "1-3"
 
-// Bridges is the version that brought bridges. Only nodes that speak it run one; which version is in force does not matter.
+// Bridges is the version that introduced bridges. Only nodes that support it run a bridge,
+// regardless of the negotiated version.
 const Bridges = 3
 
-// Spoken returns the versions that this program speaks.
+// Supported returns the versions that this binary supports.
 func Spoken() Range { return Parse(spoken) }
 
-// Range is the versions that a node speaks, the first and the last one included. The zero Range is none.
+// Range is an inclusive range of protocol versions. The zero Range is empty.
 type Range struct{ First, Last int }
 
-// Untold is what a node speaks that does not say it.
+// Legacy is the range of a node that advertises no versions.
 var Untold = Range{1, 1}
 
-// Parse reads what a node says of itself. One that cannot be understood speaks none.
+// Parse parses the range that a node advertises. Invalid input yields the empty Range.
 func Parse(text string) Range {
 	if text == "" {
 		return Untold
@@ -62,39 +66,39 @@ func Parse(text string) Range {
 // String is the inverse of [Parse].
 func (r Range) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
 
-// Has reports whether a version is one of them.
+// Has reports whether the range includes version.
 func (r Range) Has(version int) bool { return r.First <= version && version <= r.Last && version > 0 }
 
-// Meets reports whether two nodes have a version in common.
+// Overlaps reports whether two ranges have a version in common.
 func (r Range) Meets(o Range) bool {
 	return r.Has(max(r.First, o.First)) && o.Has(max(r.First, o.First))
 }
 
-// Node is what one living node says.
+// Node is what a live node advertises.
 type Node struct {
 	Speaks Range
-	Serves bool // it does not just start
+	Serves bool // false while it is joining
 }
 
-// Agree returns the version in force among living nodes, 0 if there are none: the one that most of those speak that serve, then most of
-// those that start, then the newest. So a node that starts can have the others speak an older version, but cannot make
-// one that serves fall silent. apart has the nodes that do not speak it, each with one that does and has no version in
-// common with it.
-func Agree(nodes map[string]Node) (version int, apart map[string]string) {
-	most := 0
+// Negotiate returns the version that the live nodes use, or 0 if there are none. It picks the
+// version that most serving nodes support, then most joining nodes, then the newest. A joining node
+// can therefore lower the version, but cannot exclude a serving node. incompatible maps each node
+// that does not support the version to one that does and has no version in common with it.
+func Agree(nodes map[string]Node) (version int, incompatible map[string]string) {
+	bestScore := 0
 	for _, n := range nodes {
-		v, speak := n.Speaks.Last, 0 // the best one is the newest of some node: more speak that than the next one
+		v, score := n.Speaks.Last, 0 // the best version is the newest of some node, so only those are scored
 		for _, o := range nodes {
 			switch {
 			case !o.Speaks.Has(v):
 			case o.Serves:
-				speak += len(nodes) // more than all that start
+				score += len(nodes) // outweighs all joining nodes
 			default:
-				speak++
+				score++
 			}
 		}
-		if speak > most || speak == most && v > version {
-			version, most = v, speak
+		if score > bestScore || score == bestScore && v > version {
+			version, bestScore = v, score
 		}
 	}
 	names := slices.Sorted(maps.Keys(nodes))
@@ -105,13 +109,13 @@ func Agree(nodes map[string]Node) (version int, apart map[string]string) {
 		}
 		for _, other := range names {
 			if o := nodes[other]; o.Speaks.Has(version) && !o.Speaks.Meets(n.Speaks) {
-				if apart == nil {
-					apart = map[string]string{}
+				if incompatible == nil {
+					incompatible = map[string]string{}
 				}
-				apart[name] = other
+				incompatible[name] = other
 				break
 			}
 		}
 	}
-	return version, apart
+	return version, incompatible
 }

@@ -1,5 +1,4 @@
-// Package simnet is a network in memory for tests that run several nodes in one process in
-// virtual time (testing/synctest): gossip packets and streams, ordered messages between
-// actors, and everything that can go wrong on their way. It keeps no goroutine that a dead
-// host does not end.
+// Package simnet is an in-memory network for tests that run several nodes in one process in virtual
+// time (testing/synctest). It carries gossip packets and streams and ordered actor messages, and
+// injects faults into them. Killing a host ends all of its goroutines.
 package simnet

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Host is one life of a process. It is a memberlist.Transport, and the way to the actors of
-// other hosts.
+// Host is one run of a simulated process. It implements memberlist.Transport and sends messages to
+// the actors of other hosts.
 type Host struct {
 	net  *Network
 	name string
@@ -24,18 +24,18 @@ type Host struct {
 	gone    chan struct{} // closed by Kill
 
 	// The rest is guarded by the network's lock.
-	dead    bool
-	mute    bool // gossip has ended
-	conns   map[*stream]bool
-	inboxes map[string]*inbox
-	lost    func(name string)
-	toldAt  map[string]time.Time
-	held    []func() // packets that a pause holds up
+	dead          bool
+	gossipStopped bool // set by Shutdown
+	conns         map[*stream]bool
+	inboxes       map[string]*inbox
+	onLost        func(name string)
+	notifiedAt    map[string]time.Time
+	held          []func() // packets delayed by a pause
 }
 
 var _ memberlist.Transport = (*Host)(nil)
 
-// Bounds of what waits for a process, as a kernel has them. More is lost.
+// Limits on the packets buffered for a process, like a kernel's. Excess packets are dropped.
 const (
 	packetBuffer = 1024
 	maxHeld      = 1024
@@ -45,7 +45,7 @@ func newHost(n *Network, name string, ip netip.Addr) *Host {
 	return &Host{
 		net: n, name: name, ip: ip,
 		packets: make(chan *memberlist.Packet, packetBuffer), accept: make(chan net.Conn, 64), gone: make(chan struct{}),
-		conns: map[*stream]bool{}, inboxes: map[string]*inbox{}, toldAt: map[string]time.Time{},
+		conns: map[*stream]bool{}, inboxes: map[string]*inbox{}, notifiedAt: map[string]time.Time{},
 	}
 }
 
@@ -62,14 +62,14 @@ func (h *Host) Alive() bool {
 	return !h.dead
 }
 
-// Gone is closed when the process has been killed.
+// Gone returns a channel that is closed when the process is killed.
 func (h *Host) Gone() <-chan struct{} { return h.gone }
 
-// Kill ends the process, as far as others can see: its ports refuse from now on, its
-// connections break. What it has sent arrives, what it still does reaches nobody.
+// Kill simulates the death of the process: its ports refuse connections and its open connections
+// break. Messages already sent still arrive; later ones do not.
 func (h *Host) Kill() { h.end(false) }
 
-// Crash is Kill of the whole machine: what is on its way is lost too.
+// Crash simulates the loss of the whole machine: like Kill, but messages in flight are lost too.
 func (h *Host) Crash() { h.end(true) }
 
 func (h *Host) end(crash bool) {
@@ -83,8 +83,8 @@ func (h *Host) end(crash bool) {
 	conns := h.conns
 	h.conns = map[*stream]bool{}
 	h.held = nil
-	var told []*Host
-	for key, l := range h.net.lines {
+	var peers []*Host
+	for key, l := range h.net.links {
 		switch {
 		case key.from == h && crash:
 			h.net.stats.Lost += len(l.queue)
@@ -92,10 +92,10 @@ func (h *Host) end(crash bool) {
 		case key.to == h:
 			h.net.stats.Lost += len(l.queue)
 			l.queue = nil
-			if h.net.open(h.name, key.from.name) {
-				told = append(told, key.from)
+			if h.net.reachable(h.name, key.from.name) {
+				peers = append(peers, key.from)
 			}
-			delete(h.net.lines, key)
+			delete(h.net.links, key)
 		}
 	}
 	delay := h.net.latency()
@@ -103,22 +103,22 @@ func (h *Host) end(crash bool) {
 	for c := range conns {
 		c.Close()
 	}
-	for _, other := range told {
-		time.AfterFunc(delay, func() { other.tell(h.name) })
+	for _, other := range peers {
+		time.AfterFunc(delay, func() { other.notifyLost(h.name) })
 	}
 }
 
-// OnLost sets who is told that the connection to another host broke.
+// OnLost sets the callback for a broken connection to another host.
 func (h *Host) OnLost(f func(name string)) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
-	h.lost = f
+	h.onLost = f
 }
 
-// tell tells that the connection to another host broke.
-func (h *Host) tell(name string) {
+// notifyLost calls the OnLost callback.
+func (h *Host) notifyLost(name string) {
 	h.net.mu.Lock()
-	f := h.lost
+	f := h.onLost
 	if h.dead {
 		f = nil
 	}
@@ -128,25 +128,25 @@ func (h *Host) tell(name string) {
 	}
 }
 
-// refusedTime is how long a dial to a host that does not answer takes.
-const refusedTime = 500 * time.Millisecond
+// dialTimeout is how long a dial to an unreachable host takes.
+const dialTimeout = 500 * time.Millisecond
 
-// Refused reports whether a connection to a host is refused, which takes an answer. One
-// that is cut off is silent.
+// Refused reports whether a host refuses connections. A dial to an unreachable host times out
+// instead, so it returns false.
 func (h *Host) Refused(name string) bool {
 	h.net.mu.Lock()
-	heard := h.net.open(h.name, name) && h.net.open(name, h.name)
+	reachable := h.net.reachable(h.name, name) && h.net.reachable(name, h.name)
 	alive := h.net.alive(name)
 	h.net.mu.Unlock()
-	if !heard {
-		h.pass(refusedTime)
+	if !reachable {
+		h.sleep(dialTimeout)
 		return false
 	}
 	return !alive
 }
 
-// pass lets time pass, unless the process ends.
-func (h *Host) pass(d time.Duration) {
+// sleep waits for d, or until the process is killed.
+func (h *Host) sleep(d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -166,10 +166,10 @@ func (h *Host) PacketCh() <-chan *memberlist.Packet { return h.packets }
 // StreamCh implements memberlist.Transport.
 func (h *Host) StreamCh() <-chan net.Conn { return h.accept }
 
-// Shutdown implements memberlist.Transport. The process lives on without gossip.
+// Shutdown implements memberlist.Transport. The process keeps running without gossip.
 func (h *Host) Shutdown() error {
 	h.net.mu.Lock()
-	h.mute = true
+	h.gossipStopped = true
 	conns := h.conns
 	h.conns = map[*stream]bool{}
 	h.net.mu.Unlock()
@@ -179,8 +179,8 @@ func (h *Host) Shutdown() error {
 	return nil
 }
 
-// at returns the host with an address of the form ip:port; nil: nobody's. The lock is held.
-func (n *Network) at(addr string) *Host {
+// hostAt returns the host at addr, ip:port, or nil. The caller holds the lock.
+func (n *Network) hostAt(addr string) *Host {
 	ap, err := netip.ParseAddrPort(addr)
 	if err != nil {
 		return nil
@@ -197,26 +197,26 @@ func (h *Host) WriteTo(b []byte, addr string) (time.Time, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := time.Now()
-	to := n.at(addr)
-	if to == nil || h.dead || h.mute || n.lose(h.name, to.name) {
+	to := n.hostAt(addr)
+	if to == nil || h.dead || h.gossipStopped || n.shouldDrop(h.name, to.name) {
 		return now, nil
 	}
 	n.stats.Packets++
 	p := &memberlist.Packet{Buf: append([]byte(nil), b...), From: tcpAddr(h.ip)}
-	time.AfterFunc(n.latency(), func() { to.take(h.name, p) })
+	time.AfterFunc(n.latency(), func() { to.receivePacket(h.name, p) })
 	return now, nil
 }
 
-func (h *Host) take(from string, p *memberlist.Packet) {
+func (h *Host) receivePacket(from string, p *memberlist.Packet) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
-	case h.dead || h.mute || n.cut[way{from, h.name}]:
+	case h.dead || h.gossipStopped || n.cut[route{from, h.name}]:
 		return
-	case n.halted(from, h.name):
+	case n.eitherPaused(from, h.name):
 		if len(h.held) < maxHeld {
-			h.held = append(h.held, func() { h.take(from, p) })
+			h.held = append(h.held, func() { h.receivePacket(from, p) })
 		}
 		return
 	}
@@ -234,21 +234,21 @@ func tcpAddr(ip netip.Addr) net.Addr { return &net.TCPAddr{IP: ip.AsSlice()} }
 func (h *Host) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	n := h.net
 	n.mu.Lock()
-	to := n.at(addr)
-	if to == nil || h.dead || h.mute || !n.open(h.name, to.name) || !n.open(to.name, h.name) {
+	to := n.hostAt(addr)
+	if to == nil || h.dead || h.gossipStopped || !n.reachable(h.name, to.name) || !n.reachable(to.name, h.name) {
 		n.mu.Unlock()
-		h.pass(timeout)
+		h.sleep(timeout)
 		return nil, fmt.Errorf("dial %s: %w", addr, errTimeout)
 	}
 	delay := 2 * n.latency()
 	n.mu.Unlock()
-	h.pass(delay)
+	h.sleep(delay)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if h.dead || h.mute {
+	if h.dead || h.gossipStopped {
 		return nil, net.ErrClosed
 	}
-	if to.dead || to.mute {
+	if to.dead || to.gossipStopped {
 		return nil, fmt.Errorf("dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
 	near, far := newStream(h, to)
@@ -257,15 +257,16 @@ func (h *Host) DialTimeout(addr string, timeout time.Duration) (net.Conn, error)
 		n.stats.Streams++
 		return near, nil
 	default:
-		near.drop()
-		far.drop()
+		near.closeLocked()
+		far.closeLocked()
 		return nil, fmt.Errorf("dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
 }
 
-var errTimeout = errors.New("no answer in time")
+var errTimeout = errors.New("timed out")
 
-// Open opens an inbox for the messages of other hosts. receive gets one at a time.
+// Open registers an inbox for messages from other hosts. receive is called with one message at a
+// time.
 func (h *Host) Open(name string, receive func(from string, message proto.Message)) {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()

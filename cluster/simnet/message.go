@@ -8,36 +8,36 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// line carries the messages from one process to another, in order.
-type line struct {
+// link carries messages from one process to another, in order.
+type link struct {
 	net   *Network
 	from  *Host
 	to    *Host
-	queue []letter
-	last  time.Time // when the last one is due
+	queue []envelope
+	last  time.Time // when the last message is due
 	armed bool
 }
 
-// lineKey names a line.
-type lineKey struct{ from, to *Host }
+// linkKey identifies a link.
+type linkKey struct{ from, to *Host }
 
-// letter is a message on its way. It travels as bytes: nothing is shared between hosts.
-type letter struct {
+// envelope is a message in flight. It is serialized, so that hosts share no memory.
+type envelope struct {
 	inbox string
 	kind  proto.Message
 	body  []byte
 	due   time.Time
 }
 
-// lostEvery is how often a process tries to connect to a dead one, and is told so.
-const lostEvery = 250 * time.Millisecond
+// lostInterval is how often a process redials a dead one and gets an OnLost callback.
+const lostInterval = 250 * time.Millisecond
 
-// Send sends a message to an inbox of another host. It returns at once; the message may be
-// lost. Messages that arrive do so in order.
+// Send sends a message to an inbox of another host without blocking. Messages may be lost, but are
+// never reordered.
 func (h *Host) Send(to, inbox string, message proto.Message) {
 	body, err := proto.Marshal(message)
 	if err != nil {
-		panic(fmt.Sprintf("message %T cannot travel: %v", message, err))
+		panic(fmt.Sprintf("marshal %T: %v", message, err))
 	}
 	n := h.net
 	n.mu.Lock()
@@ -48,25 +48,25 @@ func (h *Host) Send(to, inbox string, message proto.Message) {
 	}
 	if target.dead {
 		n.stats.Lost++
-		if n.open(h.name, to) && n.open(to, h.name) && time.Since(h.toldAt[to]) >= lostEvery {
-			h.toldAt[to] = time.Now()
-			time.AfterFunc(2*n.latency(), func() { h.tell(to) })
+		if n.reachable(h.name, to) && n.reachable(to, h.name) && time.Since(h.notifiedAt[to]) >= lostInterval {
+			h.notifiedAt[to] = time.Now()
+			time.AfterFunc(2*n.latency(), func() { h.notifyLost(to) })
 		}
 		return
 	}
-	if n.mute[way{h.name, to}] || !n.held(h.name, to) && n.lose(h.name, to) {
+	if n.blackholed[route{h.name, to}] || !n.buffered(h.name, to) && n.shouldDrop(h.name, to) {
 		return
 	}
 	n.stats.Messages++
 	n.stats.Bytes += len(body)
-	key := lineKey{h, target}
-	l := n.lines[key]
+	key := linkKey{h, target}
+	l := n.links[key]
 	if l == nil {
-		l = &line{net: n, from: h, to: target}
-		n.lines[key] = l
+		l = &link{net: n, from: h, to: target}
+		n.links[key] = l
 	}
 	l.last = later(l.last, time.Now().Add(n.latency()))
-	l.queue = append(l.queue, letter{inbox, message, body, l.last})
+	l.queue = append(l.queue, envelope{inbox, message, body, l.last})
 	l.arm()
 }
 
@@ -77,8 +77,8 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// arm sets the timer for the first letter. The lock is held.
-func (l *line) arm() {
+// arm sets the timer for the first queued message. The caller holds the lock.
+func (l *link) arm() {
 	if l.armed || len(l.queue) == 0 {
 		return
 	}
@@ -87,29 +87,29 @@ func (l *line) arm() {
 		l.net.mu.Lock()
 		l.armed = false
 		l.net.mu.Unlock()
-		l.fire()
+		l.deliver()
 	})
 }
 
-// joins reports whether the line is one between two hosts.
-func (l *line) joins(a, b string) bool {
+// connects reports whether the link is between a and b, in either direction.
+func (l *link) connects(a, b string) bool {
 	return l.from.name == a && l.to.name == b || l.from.name == b && l.to.name == a
 }
 
-// fire delivers what is due, unless a pause or a cut holds it up.
-func (l *line) fire() {
+// deliver delivers the messages that are due, unless a pause or a cut delays them.
+func (l *link) deliver() {
 	n := l.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.halted(l.from.name, l.to.name) || n.held(l.from.name, l.to.name) {
-		return // Resume, Mend and Heal fire
+	if n.eitherPaused(l.from.name, l.to.name) || n.buffered(l.from.name, l.to.name) {
+		return // Resume, Restore and Heal call deliver again
 	}
 	now := time.Now()
 	for len(l.queue) > 0 && !l.queue[0].due.After(now) {
 		m := l.queue[0]
-		l.queue[0] = letter{}
+		l.queue[0] = envelope{}
 		l.queue = l.queue[1:]
-		if n.cut[way{l.from.name, l.to.name}] || l.to.dead {
+		if n.cut[route{l.from.name, l.to.name}] || l.to.dead {
 			n.stats.Lost++
 			continue
 		}
@@ -118,12 +118,12 @@ func (l *line) fire() {
 		}
 	}
 	if len(l.queue) == 0 && l.from.dead {
-		delete(n.lines, lineKey{l.from, l.to})
+		delete(n.links, linkKey{l.from, l.to})
 	}
 	l.arm()
 }
 
-// inbox hands messages over one at a time. Its goroutine lives while there are any.
+// inbox delivers messages one at a time. Its goroutine runs only while messages are queued.
 type inbox struct {
 	receive func(from string, message proto.Message)
 
@@ -134,10 +134,10 @@ type inbox struct {
 
 type arrival struct {
 	from string
-	letter
+	envelope
 }
 
-func (in *inbox) post(from string, m letter) {
+func (in *inbox) post(from string, m envelope) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.queue = append(in.queue, arrival{from, m})
@@ -160,7 +160,7 @@ func (in *inbox) run() {
 		in.mu.Unlock()
 		message := m.kind.ProtoReflect().New().Interface()
 		if err := proto.Unmarshal(m.body, message); err != nil {
-			panic(fmt.Sprintf("message %T cannot be read: %v", message, err))
+			panic(fmt.Sprintf("unmarshal %T: %v", message, err))
 		}
 		in.receive(m.from, message)
 	}

@@ -9,40 +9,40 @@ import (
 	"time"
 )
 
-// Network connects hosts. All its faults are of one direction inside; what takes two names
-// works both ways.
+// Network connects hosts. Faults are stored per direction; methods that take two hosts a and b
+// apply to both directions.
 type Network struct {
-	mu     sync.Mutex
-	rand   *rand.Rand
-	hosts  map[string]*Host // the last life of each
-	names  []string         // in the order of their addresses
-	cut    map[way]bool
-	mute   map[way]bool // for messages, not for gossip
-	paused map[string]bool
-	holds  bool // cuts hold messages up instead of losing them
-	lines  map[lineKey]*line
-	delay  time.Duration
-	jitter time.Duration
-	drop   float64
-	stats  Stats
+	mu         sync.Mutex
+	rand       *rand.Rand
+	hosts      map[string]*Host // the latest run of each host
+	names      []string         // in the order of their addresses
+	cut        map[route]bool
+	blackholed map[route]bool // drops actor messages, but not gossip
+	paused     map[string]bool
+	bufferCuts bool // a cut delays messages instead of dropping them
+	links      map[linkKey]*link
+	delay      time.Duration
+	jitter     time.Duration
+	drop       float64
+	stats      Stats
 }
 
-// way is one direction between two hosts.
-type way struct{ from, to string }
+// route is one direction between two hosts.
+type route struct{ from, to string }
 
-// Stats count what the network has done.
+// Stats holds the network's traffic counters.
 type Stats struct{ Packets, Streams, Messages, Bytes, Lost int }
 
-// New returns a network without hosts. Its chances follow from seed.
+// New returns an empty network whose random faults are determined by seed.
 func New(seed uint64) *Network {
 	return &Network{
 		rand:  rand.New(rand.NewPCG(seed, 0)),
-		hosts: map[string]*Host{}, cut: map[way]bool{}, mute: map[way]bool{}, paused: map[string]bool{}, lines: map[lineKey]*line{},
+		hosts: map[string]*Host{}, cut: map[route]bool{}, blackholed: map[route]bool{}, paused: map[string]bool{}, links: map[linkKey]*link{},
 		delay: 200 * time.Microsecond,
 	}
 }
 
-// Boot starts a process on the host of a name, which must not have a living one.
+// Boot starts a process on the named host, which must not have a running one.
 func (n *Network) Boot(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -71,59 +71,60 @@ func (n *Network) ip(name string) netip.Addr {
 	return netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
 }
 
-// Hold says what becomes of messages that a cut stops: with true they are delivered when it
-// ends, as TCP does, else they are lost, as when it gives up.
-func (n *Network) Hold(holds bool) {
+// BufferDuringCuts sets what happens to messages during a cut. If true, they are delivered when it
+// ends, as by TCP retransmission; otherwise they are lost, as when TCP gives up.
+func (n *Network) Hold(buffer bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.holds = holds
+	n.bufferCuts = buffer
 }
 
-// Cut lets nothing pass between two hosts. What is on its way is lost, but for messages that
-// are held up, see Hold.
+// Cut blocks all traffic between two hosts. Traffic in flight is lost, except for buffered
+// messages; see BufferDuringCuts.
 func (n *Network) Cut(a, b string) {
 	n.CutOneWay(a, b)
 	n.CutOneWay(b, a)
 }
 
-// CutOneWay lets nothing pass from one host to another.
+// CutOneWay blocks all traffic from one host to another.
 func (n *Network) CutOneWay(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.cut[way{from, to}] = true
+	n.cut[route{from, to}] = true
 }
 
-// Mend undoes Cut.
+// Restore undoes Cut.
 func (n *Network) Mend(a, b string) {
 	n.mu.Lock()
-	delete(n.cut, way{a, b})
-	delete(n.cut, way{b, a})
-	again := n.stopped(func(l *line) bool { return l.joins(a, b) })
+	delete(n.cut, route{a, b})
+	delete(n.cut, route{b, a})
+	pending := n.deliveries(func(l *link) bool { return l.connects(a, b) })
 	n.mu.Unlock()
-	call(again)
+	runAll(pending)
 }
 
-// stopped returns what makes some lines go on. The lock is held.
-func (n *Network) stopped(which func(*line) bool) (again []func()) {
-	for _, l := range n.lines {
-		if which(l) {
-			again = append(again, l.fire)
+// deliveries returns the functions that resume delivery on the matching links. The caller holds the
+// lock.
+func (n *Network) deliveries(match func(*link) bool) (pending []func()) {
+	for _, l := range n.links {
+		if match(l) {
+			pending = append(pending, l.deliver)
 		}
 	}
-	return again
+	return pending
 }
 
-func call(all []func()) {
+func runAll(all []func()) {
 	for _, f := range all {
 		f()
 	}
 }
 
-// Silence loses all messages from one host to another, while gossip goes on between them.
+// Blackhole drops all actor messages from one host to another. Gossip is not affected.
 func (n *Network) Silence(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.mute[way{from, to}] = true
+	n.blackholed[route{from, to}] = true
 }
 
 // Partition cuts the hosts of each group from those of all other groups.
@@ -139,40 +140,40 @@ func (n *Network) Partition(groups ...[]string) {
 	}
 }
 
-// Heal undoes every cut, silence and loss.
+// Heal undoes every Cut, Blackhole and Drop.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	clear(n.cut)
-	clear(n.mute)
+	clear(n.blackholed)
 	n.drop = 0
-	again := n.stopped(func(*line) bool { return true })
+	pending := n.deliveries(func(*link) bool { return true })
 	n.mu.Unlock()
-	call(again)
+	runAll(pending)
 }
 
-// Drop makes the network lose a share of all packets and messages.
-func (n *Network) Drop(share float64) {
+// Drop makes the network lose a fraction of all packets and messages.
+func (n *Network) Drop(rate float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.drop = share
+	n.drop = rate
 }
 
-// Delay sets how long everything is under way: base, and up to jitter more.
+// Delay sets the latency to base plus a random duration of up to jitter.
 func (n *Network) Delay(base, jitter time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.delay, n.jitter = base, jitter
 }
 
-// Pause holds up all that a host sends and all that is sent to it, as a process that is
-// stopped does; its timers go on, and it finds that nobody answers.
+// Pause delays all traffic to and from a host, like SIGSTOP. Unlike with SIGSTOP, its timers keep
+// running, so it sees its peers as unresponsive.
 func (n *Network) Pause(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.paused[name] = true
 }
 
-// Resume delivers what Pause held up.
+// Resume delivers the traffic that Pause delayed.
 func (n *Network) Resume(name string) {
 	n.mu.Lock()
 	if !n.paused[name] {
@@ -180,30 +181,30 @@ func (n *Network) Resume(name string) {
 		return
 	}
 	delete(n.paused, name)
-	var again []func()
+	var pending []func()
 	for _, h := range n.hosts {
-		again = append(again, h.held...)
+		pending = append(pending, h.held...)
 		h.held = nil
 	}
-	again = append(again, n.stopped(func(l *line) bool { return l.from.name == name || l.to.name == name })...)
+	pending = append(pending, n.deliveries(func(l *link) bool { return l.from.name == name || l.to.name == name })...)
 	n.mu.Unlock()
-	call(again)
+	runAll(pending)
 }
 
-// Break ends the connections between two living hosts as a reset does: what is on its way
-// is lost, and both are told.
+// Break resets the connections between two live hosts: messages in flight are lost, and both hosts
+// are notified.
 func (n *Network) Break(a, b string) {
 	n.mu.Lock()
 	x, y := n.hosts[a], n.hosts[b]
-	for key, l := range n.lines {
+	for key, l := range n.links {
 		if key.from == x && key.to == y || key.from == y && key.to == x {
 			n.stats.Lost += len(l.queue)
 			l.queue = nil
 		}
 	}
 	n.mu.Unlock()
-	x.tell(b)
-	y.tell(a)
+	x.notifyLost(b)
+	y.notifyLost(a)
 }
 
 // Paused reports whether a host is paused.
@@ -213,14 +214,14 @@ func (n *Network) Paused(name string) bool {
 	return n.paused[name]
 }
 
-// Connected reports whether two hosts live and hear each other.
+// Connected reports whether two hosts are alive and can reach each other.
 func (n *Network) Connected(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.alive(a) && n.alive(b) && n.open(a, b) && n.open(b, a)
+	return n.alive(a) && n.alive(b) && n.reachable(a, b) && n.reachable(b, a)
 }
 
-// Stats returns the present counters.
+// Stats returns the current counters.
 func (n *Network) Stats() Stats {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -232,27 +233,30 @@ func (n *Network) alive(name string) bool {
 	return h != nil && !h.dead
 }
 
-// open reports whether something gets from one host to another now. The lock is held.
-func (n *Network) open(from, to string) bool {
-	return !n.cut[way{from, to}] && !n.paused[from] && !n.paused[to]
+// reachable reports whether traffic currently gets from one host to another. The caller holds the
+// lock.
+func (n *Network) reachable(from, to string) bool {
+	return !n.cut[route{from, to}] && !n.paused[from] && !n.paused[to]
 }
 
-// halted reports whether a pause holds up what goes between two hosts. The lock is held.
-func (n *Network) halted(from, to string) bool { return n.paused[from] || n.paused[to] }
+// eitherPaused reports whether one of two hosts is paused. The caller holds the lock.
+func (n *Network) eitherPaused(from, to string) bool { return n.paused[from] || n.paused[to] }
 
-// held reports whether a cut holds up the messages from one host to another. The lock is held.
-func (n *Network) held(from, to string) bool { return n.holds && n.cut[way{from, to}] }
+// buffered reports whether a cut delays the messages from one host to another. The caller holds the
+// lock.
+func (n *Network) buffered(from, to string) bool { return n.bufferCuts && n.cut[route{from, to}] }
 
-// lose decides about one packet or message. The lock is held.
-func (n *Network) lose(from, to string) bool {
-	if n.cut[way{from, to}] || n.drop > 0 && n.rand.Float64() < n.drop {
+// shouldDrop decides whether one packet or message is lost, and counts it if so. The caller holds
+// the lock.
+func (n *Network) shouldDrop(from, to string) bool {
+	if n.cut[route{from, to}] || n.drop > 0 && n.rand.Float64() < n.drop {
 		n.stats.Lost++
 		return true
 	}
 	return false
 }
 
-// latency is the time that one thing is under way. The lock is held.
+// latency returns the delay of one packet or message. The caller holds the lock.
 func (n *Network) latency() time.Duration {
 	d := n.delay
 	if n.jitter > 0 {

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// listener notes the numbers that arrive at a host.
+// listener records the numbers that arrive at a host.
 type listener struct {
 	*Host
 	got []int64
@@ -22,8 +22,8 @@ func listen(n *Network, name string) *listener {
 	return l
 }
 
-// numbers sends the numbers from low up to high.
-func (l *listener) numbers(to string, low, high int64) {
+// sendRange sends the numbers in [low, high).
+func (l *listener) sendRange(to string, low, high int64) {
 	for i := low; i < high; i++ {
 		l.Send(to, "in", wrapperspb.Int64(i))
 	}
@@ -44,38 +44,38 @@ func TestMessages(t *testing.T) {
 		n := New(1)
 		a, b := listen(n, "a"), listen(n, "b")
 		n.Delay(time.Millisecond, 10*time.Millisecond)
-		a.numbers("b", 0, 5)
+		a.sendRange("b", 0, 5)
 		b.expect(t, "in order, whatever the jitter", 0, 1, 2, 3, 4)
 
 		n.CutOneWay("a", "b")
-		a.numbers("b", 0, 2)
-		b.numbers("a", 0, 2)
+		a.sendRange("b", 0, 2)
+		b.sendRange("a", 0, 2)
 		b.expect(t, "cut one way")
 		a.expect(t, "the other way", 0, 1)
 
 		n.Heal()
-		a.numbers("b", 0, 2)
+		a.sendRange("b", 0, 2)
 		n.Cut("a", "b")
-		b.expect(t, "on its way when cut")
+		b.expect(t, "in flight when cut")
 		n.Mend("a", "b")
 
 		n.Pause("b")
-		a.numbers("b", 0, 2)
+		a.sendRange("b", 0, 2)
 		b.expect(t, "paused")
 		n.Resume("b")
 		b.expect(t, "resumed", 0, 1)
 
 		n.Silence("a", "b")
-		a.numbers("b", 0, 2)
+		a.sendRange("b", 0, 2)
 		b.expect(t, "silenced")
 		n.Heal()
 
 		n.Drop(1)
-		a.numbers("b", 0, 2)
+		a.sendRange("b", 0, 2)
 		b.expect(t, "everything lost")
 		n.Heal()
 
-		a.numbers("b", 0, 2)
+		a.sendRange("b", 0, 2)
 		n.Break("a", "b")
 		b.expect(t, "broken")
 	})
@@ -87,21 +87,21 @@ func TestKill(t *testing.T) {
 		a, b := listen(n, "a"), listen(n, "b")
 		var lost []string
 		b.OnLost(func(name string) { lost = append(lost, name) })
-		b.numbers("a", 0, 1)
+		b.sendRange("a", 0, 1)
 		a.expect(t, "alive", 0)
 		if b.Refused("a") || !n.Connected("a", "b") {
 			t.Error("a living host refuses")
 		}
 
-		a.numbers("b", 0, 1)
+		a.sendRange("b", 0, 1)
 		a.Kill()
-		a.numbers("b", 1, 2)
+		a.sendRange("b", 1, 2)
 		b.expect(t, "sent before the end", 0)
 		if !b.Refused("a") || n.Connected("a", "b") {
 			t.Error("a dead host does not refuse")
 		}
 		if !slices.Equal(lost, []string{"a"}) {
-			t.Errorf("told of %v", lost)
+			t.Errorf("OnLost called for %v", lost)
 		}
 		n.Cut("a", "b")
 		if b.Refused("a") {
@@ -110,11 +110,11 @@ func TestKill(t *testing.T) {
 		n.Heal()
 
 		again := listen(n, "a")
-		b.numbers("a", 3, 4)
-		again.expect(t, "the next life", 3)
-		again.numbers("b", 0, 1)
+		b.sendRange("a", 3, 4)
+		again.expect(t, "after a restart", 3)
+		again.sendRange("b", 0, 1)
 		again.Crash()
-		b.expect(t, "on its way when the machine crashed")
+		b.expect(t, "in flight when the machine crashed")
 	})
 }
 
@@ -134,7 +134,7 @@ func TestStreams(t *testing.T) {
 		}
 		n.Cut("a", "b")
 		if _, err := conn.Write([]byte("y")); err != nil {
-			t.Errorf("a cut is told: %v", err)
+			t.Errorf("write during a cut: %v", err)
 		}
 		begun := time.Now()
 		if _, err := a.DialTimeout(b.IP()+":1", time.Second); err == nil || time.Since(begun) != time.Second {
@@ -146,7 +146,7 @@ func TestStreams(t *testing.T) {
 			t.Error("the connection outlives its end")
 		}
 		if _, err := a.DialTimeout(b.IP()+":1", time.Second); err == nil {
-			t.Error("a dead host answers")
+			t.Error("a dead host accepts a connection")
 		}
 		a.Kill()
 	})

@@ -2,14 +2,14 @@ package simnet
 
 import "net"
 
-// stream is one end of a connection. While its way is cut, what is written vanishes and
-// the other end waits in vain, until its deadline: a network says nothing.
+// stream is one end of a connection. During a cut, writes are silently dropped and the reader
+// blocks until its deadline, as on a real network.
 type stream struct {
 	net.Conn
 	from, to *Host
 }
 
-// newStream returns both ends of a connection. The lock is held.
+// newStream returns both ends of a connection. The caller holds the lock.
 func newStream(from, to *Host) (near, far *stream) {
 	a, b := net.Pipe()
 	near, far = &stream{a, from, to}, &stream{b, to, from}
@@ -21,10 +21,10 @@ func newStream(from, to *Host) (near, far *stream) {
 func (s *stream) Write(b []byte) (int, error) {
 	n := s.from.net
 	n.mu.Lock()
-	vanishes := !n.open(s.from.name, s.to.name)
+	dropped := !n.reachable(s.from.name, s.to.name)
 	n.stats.Bytes += len(b)
 	n.mu.Unlock()
-	if vanishes {
+	if dropped {
 		return len(b), nil
 	}
 	return s.Conn.Write(b)
@@ -38,8 +38,8 @@ func (s *stream) Close() error {
 	return s.Conn.Close()
 }
 
-// drop closes the stream. The lock is held.
-func (s *stream) drop() {
+// closeLocked closes the stream. The caller holds the lock.
+func (s *stream) closeLocked() {
 	delete(s.from.conns, s)
 	s.Conn.Close()
 }

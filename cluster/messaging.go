@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// InboxPrefix begins the names of the only processes that other nodes may send to.
+// InboxPrefix is the name prefix of the only actors that other nodes may send to.
 const InboxPrefix = "inbox-"
 
-// inbox is the actor that takes messages of other nodes.
+// inbox is the actor that receives messages from other nodes.
 type inbox struct {
 	receive func(from string, message proto.Message)
 }
@@ -26,7 +26,7 @@ func (i *inbox) Receive(ctx actor.Context) {
 	if !ok || ctx.Sender() == nil {
 		return
 	}
-	// Senders name themselves by the id of the process that they send from.
+	// The sender's PID carries its node id.
 	if from, ok := strings.CutPrefix(ctx.Sender().Id, senderPrefix); ok {
 		i.receive(from, message)
 	}
@@ -34,7 +34,7 @@ func (i *inbox) Receive(ctx actor.Context) {
 
 const senderPrefix = "node-"
 
-func (c *Cluster) open(name string, receive func(string, proto.Message)) error {
+func (c *Cluster) openInbox(name string, receive func(string, proto.Message)) error {
 	props := actor.PropsFromProducer(func() actor.Actor { return &inbox{receive} })
 	if _, err := c.System().Root.SpawnNamed(props, InboxPrefix+name); err != nil {
 		return fmt.Errorf("open the inbox %q: %w", name, err)
@@ -42,9 +42,8 @@ func (c *Cluster) open(name string, receive func(string, proto.Message)) error {
 	return nil
 }
 
-// Send sends a message to an inbox of another node. It returns at once; the message may be
-// lost, and what matters is acknowledged by the receiver. Messages to one inbox that
-// arrive do so in order.
+// Send sends a message to an inbox of another node without blocking. The message may be lost, so
+// important ones must be acknowledged by the receiver. Messages to one inbox are never reordered.
 func (c *Cluster) Send(to, name string, message proto.Message) {
 	ms := c.Membership()
 	if ms == nil {
@@ -54,12 +53,13 @@ func (c *Cluster) Send(to, name string, message proto.Message) {
 	if m == nil || m.Status == Left || m.Status == Apart {
 		return
 	}
-	// Also to one that is believed dead: it may just have been stalled, and wait for an answer.
+	// Send even to a member that is believed dead: it may only have stalled, and be waiting for a
+	// response.
 	sender := actor.NewPID(c.System().Address(), senderPrefix+c.self)
 	c.System().Root.RequestWithCustomSender(actor.NewPID(m.RemoteAddr(), InboxPrefix+name), message, sender)
 }
 
-// Protocol returns the version in which nodes speak to each other now; see [Members.Protocol].
+// Protocol returns the protocol version that the cluster currently uses; see [Members.Protocol].
 func (c *Cluster) Protocol() int {
 	if ms := c.Membership(); ms != nil {
 		return ms.Members().Protocol()
@@ -67,16 +67,17 @@ func (c *Cluster) Protocol() int {
 	return 1
 }
 
-// Doubt tells the membership what the links to a node have noticed; see [Membership.Doubt].
-func (c *Cluster) Doubt(id string, silent bool) {
+// SetUnresponsive reports to the membership whether a node acknowledges messages; see
+// [Membership.SetUnresponsive].
+func (c *Cluster) Doubt(id string, unresponsive bool) {
 	if ms := c.Membership(); ms != nil {
-		ms.Doubt(id, silent)
+		ms.Doubt(id, unresponsive)
 	}
 }
 
-// OnLost sets who is told that the connection to a node ended: messages on their way were
-// lost.
-func (c *Cluster) OnLost(f func(id string)) { c.lost.Store(&f) }
+// OnLost sets the callback for a broken connection to a node, which means that messages in flight
+// were lost.
+func (c *Cluster) OnLost(f func(id string)) { c.onLost.Store(&f) }
 
 func (c *Cluster) connectionLost(addr string) {
 	ms := c.Membership()
@@ -88,7 +89,7 @@ func (c *Cluster) connectionLost(addr string) {
 			continue
 		}
 		ms.Suspect(m.ID)
-		if f := c.lost.Load(); f != nil {
+		if f := c.onLost.Load(); f != nil {
 			(*f)(m.ID)
 		}
 	}
@@ -96,13 +97,13 @@ func (c *Cluster) connectionLost(addr string) {
 
 const dialTimeout = 500 * time.Millisecond
 
-// refuses reports whether nobody listens at a member's actor port. Only an answer that says
-// so counts: silence may be a slow network or a process that was stopped.
-func refuses(m *Member) bool {
+// refusesConnections reports whether nothing listens on a member's actor port. Only ECONNREFUSED
+// counts: a timeout may be a slow network or a paused process.
+func refusesConnections(m *Member) bool {
 	conn, err := net.DialTimeout("tcp", m.RemoteAddr(), dialTimeout)
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED)
 	}
-	conn.Close() // it was only asked whether it opens
+	conn.Close()
 	return false
 }
