@@ -21,23 +21,23 @@ func (a accounts) Accounts() *auth.Accounts { return a.store.lists.Load().accoun
 // Changed implements [auth.Store].
 func (a accounts) Changed() <-chan struct{} { return a.store.changed.Next() }
 
-// Change implements [auth.Store]. The rules look at all accounts, so no two nodes may change them at the same
-// time: the transaction is serializable.
+// Change implements [auth.Store]. Validation depends on all accounts, so the transaction is
+// serializable: two nodes must not change them concurrently.
 func (a accounts) Change(ctx context.Context, c auth.Change) error {
-	if err := a.store.change(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
-		now, err := q.accounts()
+	if err := a.store.transact(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
+		current, err := q.accounts()
 		if err != nil {
 			return err
 		}
-		next, err := auth.NewAccounts(now).Apply(c)
+		next, err := auth.NewAccounts(current).Apply(c)
 		if err != nil {
-			return refusal{err}
+			return abortError{err}
 		}
-		return q.replaceAccounts(now, next.Tables())
+		return q.replaceAccounts(current, next.Tables())
 	}); err != nil {
 		return err
 	}
-	return a.store.written(ctx, nil, true)
+	return a.store.refreshAfterWrite(ctx, nil, true)
 }
 
 func (q session) accounts() (t auth.Tables, err error) {
@@ -66,18 +66,18 @@ func (q session) accounts() (t auth.Tables, err error) {
 	return t, err
 }
 
-// replaceAccounts writes what differs.
+// replaceAccounts writes the differences between old and next.
 func (q session) replaceAccounts(old, next auth.Tables) error {
 	hashes := map[string]string{}
 	for _, u := range old.Users {
 		hashes[u.Name] = u.Hash
 	}
 	for _, u := range next.Users {
-		hash, there := hashes[u.Name]
+		hash, exists := hashes[u.Name]
 		delete(hashes, u.Name)
 		var err error
 		switch {
-		case !there:
+		case !exists:
 			err = q.insert("users", []field{{"username", u.Name}, {"password", u.Hash}, {"enabled", true}})
 		case hash != u.Hash:
 			_, err = q.exec("UPDATE users SET password = ? WHERE username = ?", u.Hash, u.Name)
@@ -101,20 +101,20 @@ func (q session) replaceAccounts(old, next auth.Tables) error {
 	})
 }
 
-// replaceRows deletes and inserts the rows in which a table differs.
+// replaceRows deletes and inserts rows to turn old into next.
 func replaceRows[Row comparable](q session, table string, old, next []Row, fields func(Row) []field) error {
-	gone := map[Row]bool{}
+	removed := map[Row]bool{}
 	for _, r := range old {
-		gone[r] = true
+		removed[r] = true
 	}
 	var added []Row
 	for _, r := range next {
-		if !gone[r] {
+		if !removed[r] {
 			added = append(added, r)
 		}
-		delete(gone, r)
+		delete(removed, r)
 	}
-	for r := range gone {
+	for r := range removed {
 		if err := q.delete(table, fields(r)); err != nil {
 			return err
 		}

@@ -8,16 +8,19 @@ import (
 	"nactor/internal/configs"
 )
 
-// datedByClock reports whether texts have the time of the database's clock, as since Nacos 2.4. Every Nacos before could
-// have made the tables, but the history has both: gmt_create by the clock, gmt_modified in the zone of the settings.
-func (q session) datedByClock(all columns) (bool, error) {
-	if q.platform != MySQL { // where both are the same
+// usesDBClock reports whether config timestamps are in the database's time zone, as Nacos writes
+// them since 2.4, rather than in the zone of the JDBC URL. The schema does not show that, since any
+// earlier Nacos may have created the tables. But history rows have both: gmt_create by the
+// database's clock and gmt_modified in the configured zone, so it checks which one the configs
+// match.
+func (q session) usesDBClock(all columns) (bool, error) {
+	if q.platform != MySQL { // PostgreSQL uses one zone for both
 		return false, nil
 	}
 	type entry struct{ created, modified time.Time }
 	newest, keys := map[configs.Key]entry{}, []configs.Key(nil)
-	if err := q.dates(historyTable+" ORDER BY nid DESC LIMIT 100", nil, func(k configs.Key, created, modified time.Time) {
-		if _, later := newest[k]; !later {
+	if err := q.scanTimestamps(historyTable+" ORDER BY nid DESC LIMIT 100", nil, func(k configs.Key, created, modified time.Time) {
+		if _, seen := newest[k]; !seen {
 			newest[k], keys = entry{created, modified}, append(keys, k)
 		}
 	}); err != nil {
@@ -29,21 +32,21 @@ func (q session) datedByClock(all columns) (bool, error) {
 		}
 		return 0
 	}
-	byClock := 0
+	votes := 0
 	if len(keys) > 0 {
 		where, args := whereKeys(keys)
-		if err := q.dates(mainTable.name+" WHERE "+where, args, func(k configs.Key, _, modified time.Time) {
-			byClock += near(modified, newest[k].created) - near(modified, newest[k].modified)
+		if err := q.scanTimestamps(mainTable.name+" WHERE "+where, args, func(k configs.Key, _, modified time.Time) {
+			votes += near(modified, newest[k].created) - near(modified, newest[k].modified)
 		}); err != nil {
 			return false, err
 		}
 	}
 	length := all[column{mainTable.name, dataKeyColumn}]
-	return byClock > 0 || byClock == 0 && length > 0 && length < math.MaxUint16, nil // it is shorter since 2.4
+	return votes > 0 || votes == 0 && length > 0 && length < math.MaxUint16, nil // on a tie, use the schema: the column is shorter since 2.4
 }
 
-// dates reads the times of configurations as they are stored.
-func (q session) dates(from string, args []any, visit func(k configs.Key, created, modified time.Time)) error {
+// scanTimestamps reads the timestamps of configs as they are stored.
+func (q session) scanTimestamps(from string, args []any, visit func(k configs.Key, created, modified time.Time)) error {
 	return q.each(func(rows *sql.Rows) error {
 		var dataID string
 		var group, tenant sql.NullString
@@ -55,29 +58,30 @@ func (q session) dates(from string, args []any, visit func(k configs.Key, create
 	}, "SELECT data_id, group_id, tenant_id, gmt_create, gmt_modified FROM "+from, args...)
 }
 
-// atClock is a time in UTC that is stored as the clock of the database shows it.
-type atClock time.Time
+// dbClockTime is a UTC time that is converted to the database session's zone when stored.
+type dbClockTime time.Time
 
-const clockZone = "@@session.time_zone"
+const sessionZone = "@@session.time_zone"
 
-// textColumn is column for the times of texts, timeOf the expression that reads one, and textTime what it says.
-func (m *master) textColumn(ms int64) any {
-	if m.clock {
-		return atClock(time.UnixMilli(ms).UTC().Truncate(time.Second))
+// encodeConfigTime is like encodeTime, for config timestamps. configTimeExpr returns the SQL
+// expression that selects one, and decodeConfigTime decodes its result.
+func (m *primary) encodeConfigTime(ms int64) any {
+	if m.dbClock {
+		return dbClockTime(time.UnixMilli(ms).UTC().Truncate(time.Second))
 	}
-	return m.column(ms)
+	return m.encodeTime(ms)
 }
 
-func (m *master) timeOf(column string) string {
-	if m.clock {
-		return "CONVERT_TZ(" + column + ", " + clockZone + ", '+00:00')"
+func (m *primary) configTimeExpr(column string) string {
+	if m.dbClock {
+		return "CONVERT_TZ(" + column + ", " + sessionZone + ", '+00:00')"
 	}
 	return column
 }
 
-func (m *master) textTime(t time.Time) int64 {
-	if m.clock && !t.IsZero() {
+func (m *primary) decodeConfigTime(t time.Time) int64 {
+	if m.dbClock && !t.IsZero() {
 		return t.UnixMilli()
 	}
-	return m.time(t)
+	return m.decodeTime(t)
 }

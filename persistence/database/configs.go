@@ -11,90 +11,90 @@ import (
 	"nactor/internal/naming"
 )
 
-// configurations implements [configs.Store]. What is read all the time comes from the copy.
-type configurations struct {
+// configStore implements [configs.Store]. Frequent reads are served from the local copy.
+type configStore struct {
 	store *Store
-	copied
+	cachedReads
 }
 
-// copied are the methods of [configs.Store] that answer from the copy.
-type copied interface {
+// cachedReads lists the methods of [configs.Store] that the local copy serves.
+type cachedReads interface {
 	Load() (map[configs.Key]*configs.Entry, error)
 	Entry(configs.Key) (*configs.Entry, error)
 	Get(configs.Name) (*configs.Config, error)
 	OnChange(func([]configs.Key))
 }
 
-var _ configs.Store = configurations{}
+var _ configs.Store = configStore{}
 
-// Configurations returns the configurations in the database.
-func (s *Store) Configurations() configs.Store { return configurations{s, s.copy} }
+// Configurations returns the config store backed by the database.
+func (s *Store) Configurations() configs.Store { return configStore{s, s.copy} }
 
-// textTime is how much longer a change may take for each text.
-const textTime = 5 * time.Millisecond
+// timeoutPerConfig extends a change's timeout for each config in it.
+const timeoutPerConfig = 5 * time.Millisecond
 
 // Change implements [configs.Store].
-func (c configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
+func (c configStore) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
 	keys := make([]configs.Key, len(names))
 	for i, n := range names {
-		keys[i] = n.Key // also if nothing changes: the copy may lack what the caller asked for
+		keys[i] = n.Key // refresh even if nothing changes: the local copy may be stale
 	}
-	err := c.store.change(ctx, c.store.opt.QueryTimeout+time.Duration(len(names))*textTime, sql.LevelReadCommitted, func(q session) error {
-		now, err := q.present(names)
+	err := c.store.transact(ctx, c.store.opt.QueryTimeout+time.Duration(len(names))*timeoutPerConfig, sql.LevelReadCommitted, func(q session) error {
+		current, err := q.lockConfigs(names)
 		if err != nil {
 			return err
 		}
 		list := make([]*configs.Config, len(names))
 		for i, n := range names {
-			list[i] = now[n]
+			list[i] = current[n]
 		}
-		todo, err := compute(list)
+		changes, err := compute(list)
 		if err != nil {
-			return refusal{err}
+			return abortError{err}
 		}
-		if err := q.confirmLimits(todo.Limits); err != nil {
+		if err := q.checkLimits(changes.Limits); err != nil {
 			return err
 		}
-		for _, n := range todo.Remove {
+		for _, n := range changes.Remove {
 			keys = append(keys, n.Key)
 		}
-		for _, w := range todo.Write {
+		for _, w := range changes.Write {
 			keys = append(keys, w.Key)
 		}
-		return q.apply(todo, now)
+		return q.apply(changes, current)
 	})
 	if err != nil {
 		return err
 	}
-	return c.store.written(ctx, keys, false)
+	return c.store.refreshAfterWrite(ctx, keys, false)
 }
 
 // Sync implements [configs.Store]. It covers accounts and namespaces too.
-func (c configurations) Sync(ctx context.Context) error {
+func (c configStore) Sync(ctx context.Context) error {
 	r := c.store.nextSync()
 	select {
 	case <-r.done:
 		if r.err == nil {
 			return nil
 		}
-		return naming.Unavailable("the database cannot be read now: %w; nothing was changed, try again later", explain(r.err))
+		return naming.Unavailable("cannot read the database: %w; nothing was changed, try again later", classify(r.err))
 	case <-ctx.Done():
-		return naming.Unavailable("the database was not read in time: %w; nothing was changed, try again later", ctx.Err())
+		return naming.Unavailable("timed out reading the database: %w; nothing was changed, try again later", ctx.Err())
 	}
 }
 
-// present reads what is published under some names, and keeps others from changing it.
-func (q session) present(names []configs.Name) (map[configs.Name]*configs.Config, error) {
+// lockConfigs reads the named configs and locks their rows.
+func (q session) lockConfigs(names []configs.Name) (map[configs.Name]*configs.Config, error) {
 	all := map[configs.Name]*configs.Config{}
-	for _, t := range q.generation.texts {
+	for _, t := range q.layout.configTables {
 		var keys []configs.Key
 		for _, n := range names {
-			if t.has(n.Variant) {
+			if t.stores(n.Variant) {
 				keys = append(keys, n.Key)
 			}
 		}
-		for some := range slices.Chunk(keys, groupKeys) {
-			found, err := q.texts(t, some, true)
+		for chunk := range slices.Chunk(keys, batchKeys) {
+			found, err := q.readConfigs(t, chunk, true)
 			if err != nil {
 				return nil, err
 			}
@@ -104,63 +104,63 @@ func (q session) present(names []configs.Name) (map[configs.Name]*configs.Config
 	return all, nil
 }
 
-// apply does what is to be done, in the way of Java nodes.
-func (q session) apply(todo configs.Changes, now map[configs.Name]*configs.Config) error {
-	for _, n := range todo.Remove {
+// apply writes changes to the tables the way Java nodes do.
+func (q session) apply(changes configs.Changes, current map[configs.Name]*configs.Config) error {
+	for _, n := range changes.Remove {
 		if err := q.remove(n); err != nil {
 			return err
 		}
-		if was := now[n]; was != nil && n.Variant != configs.Main {
-			if err := q.releasePast(configs.Deleted, was, time.Now().UnixMilli(), configs.Author{}); err != nil {
+		if old := current[n]; old != nil && n.Variant != configs.Main {
+			if err := q.insertGrayHistory(configs.Deleted, old, time.Now().UnixMilli(), configs.Author{}); err != nil {
 				return err
 			}
 		}
 	}
-	for _, w := range todo.Write {
-		was := now[w.Name]
-		if err := q.publish(w, was); err != nil {
+	for _, w := range changes.Write {
+		old := current[w.Name]
+		if err := q.publish(w, old); err != nil {
 			return err
 		}
 		if w.Variant == configs.Main {
 			continue
 		}
 		op := configs.Updated
-		if was == nil {
-			op, was = configs.Inserted, w
+		if old == nil {
+			op, old = configs.Inserted, w
 		}
-		if err := q.releasePast(op, was, w.Modified, configs.Author{User: w.User, IP: w.IP}); err != nil {
+		if err := q.insertGrayHistory(op, old, w.Modified, configs.Author{User: w.User, IP: w.IP}); err != nil {
 			return err
 		}
 	}
-	for _, p := range todo.Past {
-		about := now[configs.Name{Key: p.Key}]
-		for _, w := range todo.Write {
+	for _, p := range changes.Past {
+		subject := current[configs.Name{Key: p.Key}]
+		for _, w := range changes.Write {
 			if p.Op == configs.Inserted && w.Name == (configs.Name{Key: p.Key}) {
-				about = w
+				subject = w
 			}
 		}
-		more, err := q.pastInfo(about)
+		more, err := q.extInfo(subject)
 		if err != nil {
 			return err
 		}
-		if err := q.addPast(p, more...); err != nil {
+		if err := q.insertHistory(p, more...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addPast adds an entry to the history.
-func (q session) addPast(p *configs.Past, more ...field) error {
-	at, namespace := q.column(p.Modified), p.Namespace
+// insertHistory adds a history entry.
+func (q session) insertHistory(p *configs.Past, more ...field) error {
+	at, namespace := q.encodeTime(p.Modified), p.Namespace
 	if namespace == "" {
-		namespace = q.public
+		namespace = q.publicTenant
 	}
 	row, err := q.withDataKey(historyTable, p.EncryptedDataKey, []field{
 		{"id", p.ConfigID}, {"data_id", p.DataID}, {"group_id", p.Group}, {"tenant_id", namespace}, {"app_name", p.AppName}, {"content", p.Content}, {"md5", p.MD5},
 		{"gmt_modified", at}, {"src_user", orNull(p.By.User)}, q.sourceIP(historyTable, p.By.IP), {"op_type", string(p.Op)},
 	})
-	if q.platform != MySQL { // there it is the time of the database's clock by itself; see datedByClock
+	if q.platform != MySQL { // MySQL defaults it to the database's clock; see usesDBClock
 		row = append(row, field{"gmt_create", at})
 	}
 	if err != nil {
@@ -169,19 +169,20 @@ func (q session) addPast(p *configs.Past, more ...field) error {
 	return q.insert(historyTable, append(row, more...))
 }
 
-// ids returns the rows of a configuration itself: there may be one for each name of the public namespace.
-func (q session) ids(k configs.Key) (ids []any, err error) {
+// configIDs returns the ids of a config's rows in config_info. There may be one for each name of
+// the public namespace.
+func (q session) configIDs(k configs.Key) (configIDs []any, err error) {
 	where, args := whereKey(k)
 	err = q.each(func(rows *sql.Rows) error {
 		var id int64
 		err := rows.Scan(&id)
-		ids = append(ids, id)
+		configIDs = append(configIDs, id)
 		return err
 	}, "SELECT id FROM config_info WHERE "+where, args...)
-	return ids, err
+	return configIDs, err
 }
 
-// remove deletes one text; with [configs.Main] all that is published under the key.
+// remove deletes a gray release or, for [configs.Main], a config with all its gray releases.
 func (q session) remove(n configs.Name) error {
 	if n.Variant != configs.Main {
 		for _, t := range q.tables(n.Variant) {
@@ -192,16 +193,16 @@ func (q session) remove(n configs.Name) error {
 		}
 		return nil
 	}
-	ids, err := q.ids(n.Key)
+	ids, err := q.configIDs(n.Key)
 	if err == nil {
-		err = q.unlabel(ids)
+		err = q.deleteTags(ids)
 	}
 	if err != nil {
 		return err
 	}
-	for _, t := range slices.Concat(q.generation.texts, q.older) {
+	for _, t := range slices.Concat(q.layout.configTables, q.legacyTables) {
 		where, args := whereKey(n.Key)
-		if t == grayTable && q.platform == MySQL { // Nacos makes it with names that ignore upper and lower case
+		if t == grayTable && q.platform == MySQL { // Nacos creates this table with a case-insensitive collation
 			for _, name := range []field{{"data_id", n.DataID}, {"group_id", n.Group}} {
 				where, args = where+" AND CONVERT("+name.column+" USING utf8mb4) COLLATE utf8mb4_bin = ?", append(args, name.value)
 			}
@@ -213,24 +214,24 @@ func (q session) remove(n configs.Name) error {
 	return nil
 }
 
-// publish writes a text in place of an old one; nil: there is none.
+// publish writes c in place of old, which is nil for a new config.
 func (q session) publish(c, old *configs.Config) error {
 	at := c.Modified
 	if old != nil {
-		at = max(at, old.Modified+999) // Java nodes pass over a text that seems to be older than theirs; the column may have no fractions
+		at = max(at, old.Modified+999) // Java nodes ignore content that looks older than theirs, and the column may have only whole seconds
 	}
 	for i, t := range q.tables(c.Variant) {
 		row := []field{
-			{"content", c.Content}, {"md5", c.MD5}, {"gmt_modified", q.textColumn(at)}, q.sourceIP(t.name, c.IP), {"app_name", c.AppName},
+			{"content", c.Content}, {"md5", c.MD5}, {"gmt_modified", q.encodeConfigTime(at)}, q.sourceIP(t.name, c.IP), {"app_name", c.AppName},
 		}
-		if t.rule != "''" {
-			row = append(row, field{t.rule, t.ruleOf(c)})
+		if t.ruleColumn != "''" {
+			row = append(row, field{t.ruleColumn, t.ruleOf(c)})
 		}
 		if t == mainTable {
 			row = append(row, field{"type", c.Type}, field{"c_desc", orNull(c.Desc)}, field{"c_use", orNull(c.Use)}, field{"effect", orNull(c.Effect)}, field{"c_schema", orNull(c.Schema)})
 		}
 		row, err := q.withDataKey(t.name, c.EncryptedDataKey, row)
-		if err != nil && i == 0 { // what older versions lack does not matter
+		if err != nil && i == 0 { // a column missing from a legacy table is not an error
 			return err
 		}
 		var found int64
@@ -239,8 +240,8 @@ func (q session) publish(c, old *configs.Config) error {
 			if found, err = q.update(t.name, append(slices.Clip(row), field{"src_user", orNull(c.User)}), where, args...); err != nil {
 				return err
 			}
-			if found > 1 && q.public != "" { // or nobody would know any more that these are tables of 3.x
-				if _, err := q.update(t.name, []field{{"src_user", copiedBy}}, where+" AND tenant_id = ''", args...); err != nil {
+			if found > 1 && q.publicTenant != "" { // keep the marker by which 3.x tables are recognized
+				if _, err := q.update(t.name, []field{{"src_user", migrateUser}}, where+" AND tenant_id = ''", args...); err != nil {
 					return err
 				}
 			}
@@ -248,14 +249,14 @@ func (q session) publish(c, old *configs.Config) error {
 		if found > 0 {
 			continue
 		}
-		row = append(row, field{"data_id", c.DataID}, field{"group_id", c.Group}, field{"gmt_create", q.textColumn(c.Created)})
-		if t.release != "''" {
-			row = append(row, field{t.release, t.releaseOf(c.Variant)})
+		row = append(row, field{"data_id", c.DataID}, field{"group_id", c.Group}, field{"gmt_create", q.encodeConfigTime(c.Created)})
+		if t.grayColumn != "''" {
+			row = append(row, field{t.grayColumn, t.grayNameOf(c.Variant)})
 		}
 		namespace := c.Namespace
-		if namespace == "" && q.public != "" { // the copy that Nacos would make has no labels
-			namespace = q.public
-			if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", ""}, field{"src_user", copiedBy})); err != nil {
+		if namespace == "" && q.publicTenant != "" { // like the duplicate that Nacos 3.x would create, this row has no tags
+			namespace = q.publicTenant
+			if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", ""}, field{"src_user", migrateUser})); err != nil {
 				return err
 			}
 		}
@@ -266,51 +267,52 @@ func (q session) publish(c, old *configs.Config) error {
 	if c.Variant != configs.Main || old == nil && len(c.Tags) == 0 || old != nil && slices.Equal(c.Tags, old.Tags) {
 		return nil
 	}
-	return q.label(c)
+	return q.writeTags(c)
 }
 
-// withDataKey adds to a row what its text is decrypted with.
+// withDataKey adds the encrypted data key to a row. It fails if there is a key but no column for
+// it.
 func (q session) withDataKey(table, key string, row []field) ([]field, error) {
-	if _, kept := q.columns[column{table, dataKeyColumn}]; kept {
+	if _, hasColumn := q.columns[column{table, dataKeyColumn}]; hasColumn {
 		return append(row, field{dataKeyColumn, key}), nil
 	}
 	if key == "" {
 		return row, nil
 	}
-	return row, refusal{naming.Rejected("this text is encrypted, and its key cannot be kept: the tables are those of a Nacos before 2.1. ALTER TABLE %s ADD %s varchar(1024) NOT NULL DEFAULT ''", table, dataKeyColumn)}
+	return row, abortError{naming.Rejected("cannot store the key of this encrypted config: the tables are from a Nacos before 2.1. Run ALTER TABLE %s ADD %s varchar(1024) NOT NULL DEFAULT ''", table, dataKeyColumn)}
 }
 
-// label writes the labels of a configuration, to each of its rows.
-func (q session) label(c *configs.Config) error {
-	ids, err := q.ids(c.Key)
+// writeTags replaces the tags of a config, for each of its rows.
+func (q session) writeTags(c *configs.Config) error {
+	ids, err := q.configIDs(c.Key)
 	if err == nil {
-		err = q.unlabel(ids)
+		err = q.deleteTags(ids)
 	}
 	if err != nil {
 		return err
 	}
 	where, args := whereKey(c.Key)
-	for _, label := range c.Tags { // Nacos looks for them by the namespace that the row has
-		if _, err := q.exec("INSERT INTO config_tags_relation (id, tag_name, data_id, group_id, tenant_id) SELECT id, ?, data_id, group_id, tenant_id FROM config_info WHERE "+where, append([]any{label}, args...)...); err != nil {
+	for _, tag := range c.Tags { // Nacos looks tags up by the row's own tenant_id
+		if _, err := q.exec("INSERT INTO config_tags_relation (id, tag_name, data_id, group_id, tenant_id) SELECT id, ?, data_id, group_id, tenant_id FROM config_info WHERE "+where, append([]any{tag}, args...)...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// unlabel removes the labels of rows.
-func (q session) unlabel(ids []any) error {
+// deleteTags deletes the tags of the given config rows.
+func (q session) deleteTags(ids []any) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	_, err := q.exec("DELETE FROM config_tags_relation WHERE id IN ("+marks(len(ids))+")", ids...)
+	_, err := q.exec("DELETE FROM config_tags_relation WHERE id IN ("+placeholders(len(ids))+")", ids...)
 	return err
 }
 
-// sourceIP cuts an address off where the column is that of old versions of Nacos, too short for IPv6.
+// sourceIP truncates ip to the column's length, which is too short for IPv6 in old Nacos schemas.
 func (q session) sourceIP(table, ip string) field {
-	if most := q.columns[column{table, "src_ip"}]; most > 0 && len(ip) > most {
-		ip = ip[:most]
+	if maxLen := q.columns[column{table, "src_ip"}]; maxLen > 0 && len(ip) > maxLen {
+		ip = ip[:maxLen]
 	}
 	return field{"src_ip", orNull(ip)}
 }

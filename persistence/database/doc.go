@@ -1,14 +1,14 @@
-// Package database keeps configurations, accounts and namespaces in MySQL, MariaDB or PostgreSQL, in
-// the tables of Nacos. Java nodes may use them at the same time.
+// Package database stores configs, accounts and namespaces in MySQL, MariaDB or PostgreSQL, using
+// Nacos's schema. Java nodes may use the same tables at the same time.
 //
-// A node reads from its own copy, also while the database is away:
+// A node serves reads from its local copy, so they keep working while the database is unavailable:
 //
-//	changes of this node ──► transaction ──► database
-//	                                            │ rows (copy.go)
-//	notifications, feed (follow.go) ──────────► │
-//	                                            ▼
-//	readers, listeners ◄────────────────────── copy
+//	local writes ──► transaction ──► database
+//	                                    │ rows (localcopy.go)
+//	notifications, polling (poll.go) ─► │
+//	                                    ▼
+//	readers, listeners ◄─────────── local copy
 //
-// Configurations are in a [alone.Store] below the directory of the copy; accounts, namespaces and
-// capacities are in memory and in lists.json.
+// The local copy keeps configs in an [alone.Store], and accounts, namespaces and capacities in
+// memory and in lists.json.
 package database

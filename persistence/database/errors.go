@@ -11,74 +11,75 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// failure is a kind of error of a database.
-type failure int
+// errorKind classifies database errors.
+type errorKind int
 
 const (
-	away     failure = iota // it does not answer, or not now
-	conflict                // another transaction was faster: the next attempt may succeed
-	taken                   // likewise, unless its collation takes two names for one
-	unfit                   // its tables cannot hold the values
-	refused                 // anything else that it says; an operator has to do something
+	unavailable  errorKind = iota // unreachable, or temporarily unable to serve
+	conflict                      // lost a race with another transaction; a retry may succeed
+	duplicateKey                  // like conflict, unless the collation treats two names as equal
+	invalidValue                  // the tables cannot store the values
+	permanent                     // any other error from the server; an operator has to act
 )
 
-// failures has the errors that are told apart, and what an operator or a client can do about them. The codes
-// of MySQL are numbers, those of PostgreSQL have five characters; 57P and 22 stand for all that begin so.
-var failures = map[string]struct {
-	failure
+// knownErrors maps error codes to their kind, and to advice for the operator or client. MySQL's
+// codes are numbers. PostgreSQL's have five characters; shorter keys such as 57P and 22 match as
+// prefixes.
+var knownErrors = map[string]struct {
+	errorKind
 	advice string
 }{
-	"1040": {away, "it has too many connections: raise its max_connections or lower db.pool.config.maximumPoolSize"},
-	"1053": {away, "it is stopping"},
-	"1205": {away, "somebody else holds the row"},
-	"1290": {away, "it is read-only"},
-	"1927": {away, "it is stopping"},
+	"1040": {unavailable, "too many connections: raise the database's max_connections or lower db.pool.config.maximumPoolSize"},
+	"1053": {unavailable, "the server is shutting down"},
+	"1205": {unavailable, "the row is locked by another transaction"},
+	"1290": {unavailable, "the server is read-only"},
+	"1927": {unavailable, "the server is shutting down"},
 	"1020": {conflict, ""},
-	"1062": {taken, "there is one of this name already, perhaps with other upper and lower case"},
+	"1062": {duplicateKey, "the name already exists, possibly with different case"},
 	"1213": {conflict, ""},
-	"1366": {unfit, "its character set has no such characters; utf8 has no emoji: ALTER TABLE config_info, and all others that begin with config_ (but config_info_aggr), his_config_ or tenant_, CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"},
-	"1406": {unfit, "a column is too short"},
-	"1153": {unfit, "raise its max_allowed_packet"},
-	"1044": {refused, "the user has no rights in this database: GRANT ALL ON database.* TO user"},
-	"1045": {refused, "wrong user or password: check db.user and db.password"},
-	"1049": {refused, "there is no such database: check db.url, or CREATE DATABASE nacos CHARACTER SET utf8mb4"},
-	"1142": {refused, "the user lacks a right: GRANT SELECT, INSERT, UPDATE, DELETE ON database.* TO user"},
-	"1665": {refused, "set its binlog_format to ROW or MIXED"},
+	"1366": {invalidValue, "the character set cannot store these characters (utf8 has no emoji): for every table that starts with config_ (except config_info_aggr), his_config_ or tenant_, run ALTER TABLE name CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"},
+	"1406": {invalidValue, "a column is too short"},
+	"1153": {invalidValue, "raise the database's max_allowed_packet"},
+	"1044": {permanent, "the user has no privileges in this database: GRANT ALL ON database.* TO user"},
+	"1045": {permanent, "wrong user or password: check db.user and db.password"},
+	"1049": {permanent, "there is no such database: check db.url, or CREATE DATABASE nacos CHARACTER SET utf8mb4"},
+	"1142": {permanent, "the user lacks a privilege: GRANT SELECT, INSERT, UPDATE, DELETE ON database.* TO user"},
+	"1665": {permanent, "set the database's binlog_format to ROW or MIXED"},
 
-	"08":    {away, ""},
-	"53300": {away, "it has too many connections: raise its max_connections or lower db.pool.config.maximumPoolSize"},
-	"57P":   {away, "it is starting or stopping"},
-	"25006": {away, "it is read-only"},
-	"23505": {taken, "there is one of this name already, perhaps with other upper and lower case"},
+	"08":    {unavailable, ""},
+	"53300": {unavailable, "too many connections: raise the database's max_connections or lower db.pool.config.maximumPoolSize"},
+	"57P":   {unavailable, "the server is starting or shutting down"},
+	"25006": {unavailable, "the server is read-only"},
+	"23505": {duplicateKey, "the name already exists, possibly with different case"},
 	"40001": {conflict, ""},
 	"40P01": {conflict, ""},
-	"22001": {unfit, "a column is too short"},
-	"22":    {unfit, "it cannot store such a text"},
-	"28":    {refused, "wrong user or password: check db.user and db.password, and its pg_hba.conf"},
-	"3D000": {refused, "there is no such database: check db.url, or CREATE DATABASE nacos"},
-	"42501": {refused, "the user lacks a right: GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO user, and USAGE, SELECT ON ALL SEQUENCES"},
+	"22001": {invalidValue, "a column is too short"},
+	"22":    {invalidValue, "the value is not valid for its column"},
+	"28":    {permanent, "wrong user or password: check db.user and db.password, and the database's pg_hba.conf"},
+	"3D000": {permanent, "there is no such database: check db.url, or CREATE DATABASE nacos"},
+	"42501": {permanent, "the user lacks a privilege: GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO user, and USAGE, SELECT ON ALL SEQUENCES"},
 }
 
-// problem is an error of the database with its kind. Its text says what can be done about it.
-type problem struct {
-	kind failure
+// dbError is a classified database error. Its message includes advice, if there is any.
+type dbError struct {
+	kind errorKind
 	error
 }
 
-func (p *problem) Unwrap() error { return p.error }
+func (p *dbError) Unwrap() error { return p.error }
 
-// explain finds out what an error of the database means.
-func explain(err error) *problem {
-	var known *problem
+// classify determines the kind of a database error and adds advice to it.
+func classify(err error) *dbError {
+	var known *dbError
 	var m *mysql.MySQLError
 	var p *pgconn.PgError
 	var network *net.OpError
 	code := ""
 	switch {
 	case errors.As(err, &known):
-		return &problem{known.kind, err}
-	case errors.As(err, new(refusal)):
-		return &problem{refused, err}
+		return &dbError{known.kind, err}
+	case errors.As(err, new(abortError)):
+		return &dbError{permanent, err}
 	case errors.Is(err, mysql.ErrPktTooLarge):
 		code = "1153"
 	case errors.As(err, &m):
@@ -86,24 +87,25 @@ func explain(err error) *problem {
 	case errors.As(err, &p):
 		code = p.Code
 	case errors.As(err, &network) && network.Op == "dial":
-		return &problem{away, fmt.Errorf("it cannot be reached: check that it runs, and db.url: %w", err)}
+		return &dbError{unavailable, fmt.Errorf("cannot connect: check db.url and that the database is running: %w", err)}
 	case errors.Is(err, context.DeadlineExceeded):
-		return &problem{away, fmt.Errorf("it does not answer in time: %w", err)}
+		return &dbError{unavailable, fmt.Errorf("timed out: %w", err)}
 	default:
-		return &problem{away, err}
+		return &dbError{unavailable, err}
 	}
-	f, found := failures[code]
+	f, found := knownErrors[code]
 	for i := len(code) - 1; !found && i >= 2 && p != nil; i-- {
-		f, found = failures[code[:i]]
+		f, found = knownErrors[code[:i]]
 	}
 	switch {
 	case !found:
-		return &problem{refused, err}
+		return &dbError{permanent, err}
 	case f.advice == "":
-		return &problem{f.failure, err}
+		return &dbError{f.errorKind, err}
 	}
-	return &problem{f.failure, fmt.Errorf("%s: %w", f.advice, err)}
+	return &dbError{f.errorKind, fmt.Errorf("%s: %w", f.advice, err)}
 }
 
-// refusal is an error that the rules have, not the database. A transaction ends with it as it is.
-type refusal struct{ error }
+// abortError wraps an error from the application, not the database. It ends a transaction without a
+// retry, and the caller gets the wrapped error unchanged.
+type abortError struct{ error }

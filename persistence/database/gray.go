@@ -11,13 +11,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// releases has what tells one state of the beta and tag releases of a configuration from another. They are few, and
-// before Nacos 2.5 have no history.
-type releases map[configs.Key]string
+// grayStates has a fingerprint of each config's gray releases. Polling compares them all, because
+// gray releases are few and have no history before Nacos 2.5.
+type grayStates map[configs.Key]string
 
-func (q session) releases() (releases, error) {
-	all := releases{}
-	for _, t := range slices.Concat(q.generation.texts[1:], q.older) {
+func (q session) grayStates() (grayStates, error) {
+	all := grayStates{}
+	for _, t := range slices.Concat(q.layout.configTables[1:], q.legacyTables) {
 		if err := q.each(func(rows *sql.Rows) error {
 			var id int64
 			var dataID string
@@ -33,8 +33,8 @@ func (q session) releases() (releases, error) {
 	return all, nil
 }
 
-// changed returns the configurations that have other releases in next.
-func (r releases) changed(next releases) (keys []configs.Key) {
+// changed returns the configs whose gray releases differ in next.
+func (r grayStates) changed(next grayStates) (keys []configs.Key) {
 	for k, state := range next {
 		if r[k] != state {
 			keys = append(keys, k)
@@ -48,25 +48,26 @@ func (r releases) changed(next releases) (keys []configs.Key) {
 	return keys
 }
 
-// adopt brings releases of some configurations to where Nacos 2.5 reads them, when older tables have newer ones: from
-// nodes of an older version. Nacos does so too when it starts, but does not get through if there is one already.
-func (s *Store) adopt(ctx context.Context, keys []configs.Key) error {
+// migrateGray copies the gray releases of some configs to config_info_gray, where Nacos 2.5 reads
+// them, if older nodes have written newer ones to the legacy tables. Nacos does the same at
+// startup, but fails if the gray release already exists.
+func (s *Store) migrateGray(ctx context.Context, keys []configs.Key) error {
 	m, err := s.connected()
-	if err != nil || len(m.older) == 0 {
+	if err != nil || len(m.legacyTables) == 0 {
 		return err
 	}
-	for some := range slices.Chunk(keys, roundKeys) {
-		err := s.change(ctx, longTime, sql.LevelReadCommitted, func(q session) error { return q.adopt(some) })
-		if naming.KindOf(err) == naming.KindRejected && len(some) > 1 { // the others can be brought there
-			for _, k := range some {
-				if err := s.adopt(ctx, []configs.Key{k}); err != nil {
+	for chunk := range slices.Chunk(keys, refreshBatchKeys) {
+		err := s.transact(ctx, longTimeout, sql.LevelReadCommitted, func(q session) error { return q.migrateGray(chunk) })
+		if naming.KindOf(err) == naming.KindRejected && len(chunk) > 1 { // retry one by one, so that the others succeed
+			for _, k := range chunk {
+				if err := s.migrateGray(ctx, []configs.Key{k}); err != nil {
 					return err
 				}
 			}
 			continue
 		}
 		if naming.KindOf(err) == naming.KindRejected {
-			s.opt.Logger.Warn("a beta or tag release that a Nacos before 2.5 has published cannot be shown", "configuration", some[0], "err", err)
+			s.opt.Logger.Warn("cannot migrate a gray release that was published by a Nacos before 2.5", "configuration", chunk[0], "err", err)
 			continue
 		}
 		if err != nil {
@@ -76,31 +77,31 @@ func (s *Store) adopt(ctx context.Context, keys []configs.Key) error {
 	return nil
 }
 
-func (q session) adopt(keys []configs.Key) error {
-	now, err := q.texts(grayTable, keys, true)
+func (q session) migrateGray(keys []configs.Key) error {
+	current, err := q.readConfigs(grayTable, keys, true)
 	if err != nil {
 		return err
 	}
-	for _, t := range q.older {
-		found, err := q.texts(t, keys, false)
+	for _, t := range q.legacyTables {
+		found, err := q.readConfigs(t, keys, false)
 		if err != nil {
 			return err
 		}
 		for n, c := range found {
-			was := now[n]
-			if was != nil && (was.Modified >= c.Modified || was.MD5 == c.MD5 && slices.Equal(was.IPs, c.IPs)) {
+			old := current[n]
+			if old != nil && (old.Modified >= c.Modified || old.MD5 == c.MD5 && slices.Equal(old.IPs, c.IPs)) {
 				continue
 			}
-			ended := false
-			if was == nil {
-				if ended, err = q.ended(c); err != nil {
+			deleted := false
+			if old == nil {
+				if deleted, err = q.deletedFromGrayTable(c); err != nil {
 					return err
 				}
 			}
-			if ended {
+			if deleted {
 				err = q.remove(n)
 			} else {
-				err = q.publish(c, was)
+				err = q.publish(c, old)
 			}
 			if err != nil {
 				return err
@@ -110,24 +111,25 @@ func (q session) adopt(keys []configs.Key) error {
 	return nil
 }
 
-// ended reports whether a release that an older table still has was deleted by a Nacos that does not keep that table: one
-// with nacos.config.gray.compatible.model=false.
-func (q session) ended(c *configs.Config) (bool, error) {
-	if q.formal == everyPast {
+// deletedFromGrayTable reports whether a gray release that is still in a legacy table was deleted
+// by a Nacos that does not maintain that table, one with nacos.config.gray.compatible.model=false.
+func (q session) deletedFromGrayTable(c *configs.Config) (bool, error) {
+	if q.formalFilter == noFilter {
 		return false, nil
 	}
 	where, args := whereKey(c.Key)
-	n, err := q.number("SELECT COUNT(*) FROM (SELECT op_type, md5 FROM his_config_info WHERE "+where+" AND gray_name = ? ORDER BY nid DESC LIMIT 1) AS newest WHERE op_type = 'D' AND md5 = ?",
-		append(args, grayTable.releaseOf(c.Variant), c.MD5)...)
+	n, err := q.queryInt("SELECT COUNT(*) FROM (SELECT op_type, md5 FROM his_config_info WHERE "+where+" AND gray_name = ? ORDER BY nid DESC LIMIT 1) AS newest WHERE op_type = 'D' AND md5 = ?",
+		append(args, grayTable.grayNameOf(c.Variant), c.MD5)...)
 	return n > 0, err
 }
 
-// releasePast adds what was done to a release to the history, where Nacos has that: since 2.5.
-func (q session) releasePast(op configs.Op, c *configs.Config, at int64, by configs.Author) error {
-	if q.formal == everyPast {
+// insertGrayHistory adds a history entry for a gray release, if the schema supports that (Nacos 2.5
+// and later).
+func (q session) insertGrayHistory(op configs.Op, c *configs.Config, at int64, by configs.Author) error {
+	if q.formalFilter == noFilter {
 		return nil
 	}
-	name := grayTable.releaseOf(c.Variant)
+	name := grayTable.grayNameOf(c.Variant)
 	info, err := json.Marshal(map[string]string{"gray_name": name, "gray_rule": grayTable.ruleOf(c), "src_user": c.User})
 	if err != nil {
 		return err
@@ -136,5 +138,5 @@ func (q session) releasePast(op configs.Op, c *configs.Config, at int64, by conf
 	if op != configs.Inserted {
 		p.ConfigID = c.ID
 	}
-	return q.addPast(&p, field{"publish_type", "gray"}, field{"gray_name", name}, field{"ext_info", string(info)})
+	return q.insertHistory(&p, field{"publish_type", "gray"}, field{"gray_name", name}, field{"ext_info", string(info)})
 }

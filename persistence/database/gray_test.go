@@ -11,8 +11,9 @@ import (
 	"nactor/test/proctest"
 )
 
-// testGray checks a database of Nacos 2.5.1 or 3.x: releases are in a table of their own, everything public is there
-// twice, and the clock of the database counts, whatever zone the settings name. The user may not make tables.
+// testGray checks a Nacos 2.5.1 or 3.x database: gray releases have their own table, the public
+// namespace has duplicate rows, and timestamps use the database's clock whatever zone is
+// configured. The user may not create tables.
 func testGray(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "gray")
 	_, stop := open(t, options(t, d))
@@ -80,7 +81,8 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	}
 	stop()
 
-	// Versions of this program that did not know the table have made those of Nacos 2.0, and published there, with times that are ahead.
+	// Nactor releases that did not know config_info_gray created the Nacos 2.0 tables and published
+	// there, with timestamps in the future.
 	d.Exec(t, `CREATE TABLE config_info_beta (id bigint PRIMARY KEY, data_id varchar(255), group_id varchar(128), tenant_id varchar(128), app_name varchar(128), content text,
 			beta_ips varchar(1024), md5 varchar(32), gmt_create timestamp, gmt_modified timestamp, src_user text, src_ip varchar(50))`,
 		"INSERT INTO config_info_beta VALUES (1, 'a', 'DEFAULT_GROUP', '', '', 'newer', '10.0.0.4', '', '2037-01-01 00:00:00', '2037-01-01 00:00:00', NULL, NULL)")
@@ -89,7 +91,7 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	}
 	latest := "2036-01-01"
 	if !mysql {
-		latest = "2038-01-01" // there is no such clock
+		latest = "2038-01-01" // timestamps are not repaired on PostgreSQL
 	}
 	o.Servers = []string{d.DSN()}
 	s, stop = open(t, o)
@@ -98,18 +100,19 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%+v, %v", c, err)
 	}
 	if got := d.Text(t, "SELECT CONCAT(g.content, b.encrypted_data_key) FROM config_info_gray g, config_info_beta b WHERE g.gray_name = 'beta' AND g.gmt_modified >= b.gmt_modified AND g.gmt_modified < '"+latest+"'"); got != "newer" {
-		t.Errorf("where Nacos reads it there is %q", got)
+		t.Errorf("config_info_gray has %q", got)
 	}
 
-	// A Nacos that does not keep the older tables ends the release, and it does not come back.
+	// A Nacos that does not maintain the legacy tables deletes the gray release, and it does not
+	// come back.
 	d.Exec(t, "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, content, md5, op_type, publish_type, gray_name) SELECT id, data_id, group_id, tenant_id, content, md5, 'D', 'gray', gray_name FROM config_info_gray WHERE gray_name = 'beta'",
 		"DELETE FROM config_info_gray WHERE gray_name = 'beta'")
-	proctest.Eventually(t, time.Minute, "the older table has it no longer", func() bool { return d.Text(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
+	proctest.Eventually(t, time.Minute, "it is deleted from the legacy table", func() bool { return d.Text(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
 	if c, err := s.Configurations().Get(beta); c != nil || err != nil {
 		t.Errorf("a beta release that was ended: %+v, %v", c, err)
 	}
 
-	if mysql { // Nacos's own table takes names for equal that differ in upper and lower case
+	if mysql { // Nacos's own table is case-insensitive
 		d.Exec(t, "ALTER TABLE config_info_gray CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci",
 			"INSERT INTO config_info_gray (data_id, group_id, tenant_id, content, gray_name, gray_rule) VALUES ('A', 'DEFAULT_GROUP', 'public', 'x', 'tag_x', '{}')")
 	}
@@ -120,15 +123,15 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%s releases of a removed configuration are left", got)
 	}
 	if mysql && d.Text(t, "SELECT data_id FROM config_info_gray") != "A" {
-		t.Error("a release went with a configuration of nearly the same name")
+		t.Error("a gray release was deleted with a config whose name differs in case")
 	}
 }
 
-// testClock checks that times are those that a Nacos 2.4 would write in tables that are older: by the clock of the
-// database, but for the history.
+// testClock checks that timestamps are written as Nacos 2.4 would write them in an older schema: by
+// the database's clock, except in the history.
 func testClock(t *testing.T, server *databasetest.Server) {
 	if server.Platform != databasetest.MySQL {
-		return // the plugin for PostgreSQL has one zone for all
+		return // the PostgreSQL plugin uses one zone for everything
 	}
 	d := server.Create(t, "clock")
 	_, stop := open(t, options(t, d))
@@ -137,16 +140,16 @@ func testClock(t *testing.T, server *databasetest.Server) {
 		"INSERT INTO config_info (data_id, group_id, content, encrypted_data_key) VALUES ('a', 'DEFAULT_GROUP', '1', '')",
 		"INSERT INTO his_config_info (id, data_id, group_id, content, op_type, gmt_modified) VALUES (0, 'a', 'DEFAULT_GROUP', '1', 'I', NOW() + INTERVAL 8 HOUR)")
 	o := options(t, d)
-	o.Servers[0] += "?offset=%2B08:00"        // the database is in UTC or elsewhere, but not there
-	for _, text := range []string{"2", "3"} { // the history that the first has left says the same
+	o.Servers[0] += "?offset=%2B08:00"        // a zone that the database is not in
+	for _, text := range []string{"2", "3"} { // the second run detects the same from the first run's history
 		s, stop := open(t, o)
 		if at := time.UnixMilli(get(t, s, "a").Modified); time.Since(at).Abs() > time.Hour {
-			t.Errorf("%s is the time of a text that was published just now", at)
+			t.Errorf("%s is the timestamp of a config that was published just now", at)
 		}
 		publish(t, s, "a", text)
 		stop()
 		if ahead := d.Text(t, "SELECT COUNT(*) FROM config_info WHERE ABS(TIMESTAMPDIFF(MINUTE, gmt_modified, NOW())) > 60"); ahead != "0" {
-			t.Error("a text is not dated by the clock of the database")
+			t.Error("a timestamp is not by the database's clock")
 		}
 	}
 }

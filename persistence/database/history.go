@@ -15,25 +15,25 @@ import (
 )
 
 // History implements [configs.Store].
-func (c configurations) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
+func (c configStore) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
 	where, args := whereKey(key)
 	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
-		where := where + " AND " + q.formal
-		n, err := q.number("SELECT COUNT(*) FROM his_config_info WHERE "+where, args...)
+		where := where + " AND " + q.formalFilter
+		n, err := q.queryInt("SELECT COUNT(*) FROM his_config_info WHERE "+where, args...)
 		if err != nil {
 			return err
 		}
 		total = int(n)
-		list, err = q.past("''", where+" ORDER BY nid DESC LIMIT ? OFFSET ?", append(args, limit, skip)...)
+		list, err = q.queryHistory("''", where+" ORDER BY nid DESC LIMIT ? OFFSET ?", append(args, limit, skip)...)
 		return err
 	})
-	return list, total, unreadable(err)
+	return list, total, historyError(err)
 }
 
 // HistoryKeys implements [configs.Store].
-func (c configurations) HistoryKeys() ([]configs.Key, error) {
+func (c configStore) HistoryKeys() ([]configs.Key, error) {
 	keys := map[configs.Key]bool{} // the public namespace has two names
-	err := c.store.query(context.Background(), longTime, func(q session) error {
+	err := c.store.query(context.Background(), longTimeout, func(q session) error {
 		return q.each(func(rows *sql.Rows) error {
 			var dataID string
 			var group, tenant sql.NullString
@@ -42,42 +42,42 @@ func (c configurations) HistoryKeys() ([]configs.Key, error) {
 				keys[key] = true
 			}
 			return err
-		}, "SELECT DISTINCT data_id, group_id, tenant_id FROM his_config_info WHERE "+q.formal)
+		}, "SELECT DISTINCT data_id, group_id, tenant_id FROM his_config_info WHERE "+q.formalFilter)
 	})
-	return slices.Collect(maps.Keys(keys)), unreadable(err)
+	return slices.Collect(maps.Keys(keys)), historyError(err)
 }
 
 // Past implements [configs.Store].
-func (c configurations) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return c.onePast("nid = ? AND data_id = ? AND group_id = ?", id, dataID, group)
+func (c configStore) Past(group, dataID string, id int64) (*configs.Past, error) {
+	return c.historyEntry("nid = ? AND data_id = ? AND group_id = ?", id, dataID, group)
 }
 
 // Previous implements [configs.Store].
-func (c configurations) Previous(group, dataID string, configID int64) (*configs.Past, error) {
-	return c.onePast("id = ? AND data_id = ? AND group_id = ? AND op_type <> 'I' ORDER BY nid DESC LIMIT 1", configID, dataID, group)
+func (c configStore) Previous(group, dataID string, configID int64) (*configs.Past, error) {
+	return c.historyEntry("id = ? AND data_id = ? AND group_id = ? AND op_type <> 'I' ORDER BY nid DESC LIMIT 1", configID, dataID, group)
 }
 
-func (c configurations) onePast(where string, args ...any) (p *configs.Past, err error) {
+func (c configStore) historyEntry(where string, args ...any) (p *configs.Past, err error) {
 	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
-		list, err := q.past("content", q.formal+" AND "+where, args...)
+		list, err := q.queryHistory("content", q.formalFilter+" AND "+where, args...)
 		if len(list) > 0 {
 			p = list[0]
 		}
 		return err
 	})
-	return p, unreadable(err)
+	return p, historyError(err)
 }
 
-func unreadable(err error) error {
+func historyError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return naming.Unavailable("the history cannot be read now: %w", explain(err))
+	return naming.Unavailable("cannot read the history: %w", classify(err))
 }
 
-func (q session) past(content, where string, args ...any) (list []*configs.Past, err error) {
+func (q session) queryHistory(content, where string, args ...any) (list []*configs.Past, err error) {
 	dataKey := "''"
-	if _, kept := q.columns[column{historyTable, dataKeyColumn}]; kept {
+	if _, hasColumn := q.columns[column{historyTable, dataKeyColumn}]; hasColumn {
 		dataKey = dataKeyColumn
 	}
 	err = q.each(func(rows *sql.Rows) error {
@@ -88,21 +88,22 @@ func (q session) past(content, where string, args ...any) (list []*configs.Past,
 			return err
 		}
 		p.Key, _ = q.rowKey(p.DataID, group, tenant)
-		p.AppName, p.MD5, p.Modified, p.By = app.String, md5.String, q.time(modified), configs.Author{User: user.String, IP: ip.String}
-		p.Op = configs.Op(strings.TrimSpace(op.String)) // PostgreSQL fills the column with blanks
+		p.AppName, p.MD5, p.Modified, p.By = app.String, md5.String, q.decodeTime(modified), configs.Author{User: user.String, IP: ip.String}
+		p.Op = configs.Op(strings.TrimSpace(op.String)) // PostgreSQL pads the column with spaces
 		list = append(list, p)
 		return nil
 	}, fmt.Sprintf("SELECT nid, id, data_id, group_id, tenant_id, app_name, md5, gmt_modified, src_user, src_ip, op_type, %s, %s FROM his_config_info WHERE %s", dataKey, content, where), args...)
 	return list, err
 }
 
-// Forget implements [configs.Store]. It deletes a part at a time: a large transaction would hold up others.
-func (c configurations) Forget(ctx context.Context, before int64) error {
+// Forget implements [configs.Store]. It deletes in batches, because a large transaction would block
+// others.
+func (c configStore) Forget(ctx context.Context, before int64) error {
 	for {
 		var deleted int64
-		err := c.store.change(ctx, c.store.opt.QueryTimeout, sql.LevelReadCommitted, func(q session) (err error) {
-			// MySQL takes no LIMIT right below IN.
-			deleted, err = q.exec("DELETE FROM his_config_info WHERE nid IN (SELECT nid FROM (SELECT nid FROM his_config_info WHERE gmt_modified < ? ORDER BY nid LIMIT 1000) AS old)", q.column(before))
+		err := c.store.transact(ctx, c.store.opt.QueryTimeout, sql.LevelReadCommitted, func(q session) (err error) {
+			// MySQL does not allow LIMIT directly in an IN subquery.
+			deleted, err = q.exec("DELETE FROM his_config_info WHERE nid IN (SELECT nid FROM (SELECT nid FROM his_config_info WHERE gmt_modified < ? ORDER BY nid LIMIT 1000) AS old)", q.encodeTime(before))
 			return err
 		})
 		if err != nil || deleted == 0 {
@@ -111,9 +112,10 @@ func (c configurations) Forget(ctx context.Context, before int64) error {
 	}
 }
 
-// pastInfo is what Nacos 2.5 keeps in the history besides the text, and restores with it: the type, labels and descriptions.
-func (q session) pastInfo(c *configs.Config) ([]field, error) {
-	if q.formal == everyPast || c == nil {
+// extInfo returns the ext_info column of a history entry: the type, tags and descriptions, which
+// Nacos 2.5 restores along with the content.
+func (q session) extInfo(c *configs.Config) ([]field, error) {
+	if q.formalFilter == noFilter || c == nil {
 		return nil, nil
 	}
 	info := map[string]string{

@@ -9,119 +9,122 @@ import (
 	"nactor/internal/configs"
 )
 
-// generation is how the version of Nacos that a database belongs to keeps configurations in it.
-type generation struct {
-	// texts are the tables that texts are read from, that of the configurations themselves first.
-	texts []*textTable
-	// older are tables of versions before, which this one writes too, so that their nodes find releases.
-	older []*textTable
-	// clock: the times of texts are those of the database's clock; else they are in the zone that the settings name.
-	clock bool
-	// formal is the condition that an entry of the history is about a configuration itself and not about a release.
-	formal string
-	// public is what the public namespace is called in the history.
-	public string
+// layout describes how the Nacos version that a database belongs to stores configs.
+type layout struct {
+	// configTables are the tables that configs are read from, config_info first.
+	configTables []*configTable
+	// legacyTables are the gray release tables of earlier versions. They are written too, so that
+	// nodes of those versions see gray releases.
+	legacyTables []*configTable
+	// dbClock is set if config timestamps are in the database's time zone instead of the configured
+	// one.
+	dbClock bool
+	// formalFilter is the SQL condition that selects the history entries of configs, not of gray
+	// releases.
+	formalFilter string
+	// publicTenant is the tenant_id of the public namespace in the history.
+	publicTenant string
 }
 
-// generationOf finds out by its tables and columns to which versions of Nacos a database belongs.
-func (q session) generationOf(all columns) (generation, error) {
-	g := generation{texts: []*textTable{mainTable, betaTable, tagTable}, formal: everyPast}
+// detectLayout infers a database's Nacos version from its tables and columns.
+func (q session) detectLayout(all columns) (layout, error) {
+	g := layout{configTables: []*configTable{mainTable, betaTable, tagTable}, formalFilter: noFilter}
 	var err error
-	if g.clock, err = q.datedByClock(all); err != nil || !all.has(grayTable.name) { // before 2.5
+	if g.dbClock, err = q.usesDBClock(all); err != nil || !all.has(grayTable.name) { // before 2.5
 		return g, err
 	}
-	g.texts = []*textTable{mainTable, grayTable}
-	for _, t := range []*textTable{betaTable, tagTable} {
+	g.configTables = []*configTable{mainTable, grayTable}
+	for _, t := range []*configTable{betaTable, tagTable} {
 		if all.has(t.name) {
-			g.older = append(g.older, t)
+			g.legacyTables = append(g.legacyTables, t)
 		}
 	}
-	if _, told := all[column{historyTable, "publish_type"}]; told {
-		g.formal = "(publish_type IS NULL OR publish_type <> 'gray')"
+	if _, hasColumn := all[column{historyTable, "publish_type"}]; hasColumn {
+		g.formalFilter = "(publish_type IS NULL OR publish_type <> 'gray')"
 	}
-	twice, err := q.number("SELECT COUNT(*) FROM (SELECT id FROM config_info WHERE src_user = ? LIMIT 1) AS copies", copiedBy)
-	if twice > 0 { // 3.x
-		g.public = "public"
+	duplicates, err := q.queryInt("SELECT COUNT(*) FROM (SELECT id FROM config_info WHERE src_user = ? LIMIT 1) AS copies", migrateUser)
+	if duplicates > 0 { // 3.x
+		g.publicTenant = "public"
 	}
 	return g, err
 }
 
-const everyPast = "1 = 1"
+const noFilter = "1 = 1"
 
-// copiedBy is the user in one of the two rows that Nacos 3.x has of everything in the public namespace: in
-// namespace "public" and in "", whoever of its clients says which.
-const copiedBy = "nacos_namespace_migrate"
+// migrateUser is the src_user that marks a duplicate row. Nacos 3.x keeps everything in the public
+// namespace twice, under "public" and under "", so that clients can use either name.
+const migrateUser = "nacos_namespace_migrate"
 
 const (
 	historyTable  = "his_config_info"
-	dataKeyColumn = "encrypted_data_key" // since 2.1; for releases of a tag since 2.5
+	dataKeyColumn = "encrypted_data_key" // since 2.1; for tag releases since 2.5
 )
 
-// textTable is a table with texts that clients are given.
-type textTable struct {
-	name string
-	has  func(configs.Variant) bool
-	// Columns, or '' where there is none: what tells the releases of a configuration apart, who is given them, and the
-	// rest of what is known of a configuration itself.
-	release, rule, more string
+// configTable is a table that holds config content.
+type configTable struct {
+	name   string
+	stores func(configs.Variant) bool
+	// The columns for the name of a gray release, for its rule, and for the metadata that only
+	// config_info has. Each is an empty SQL string literal if the table has no such column.
+	grayColumn, ruleColumn, extraColumns string
 }
 
 var (
-	mainTable = &textTable{"config_info", func(v configs.Variant) bool { return v == configs.Main }, "''", "''", "type, c_desc, c_use, effect, c_schema"}
-	betaTable = &textTable{"config_info_beta", func(v configs.Variant) bool { return v == configs.Beta }, "''", "beta_ips", nothingMore}
-	tagTable  = &textTable{"config_info_tag", func(v configs.Variant) bool { return v.Tag() != "" }, "tag_id", "''", nothingMore}
-	grayTable = &textTable{"config_info_gray", func(v configs.Variant) bool { return v != configs.Main }, "gray_name", "gray_rule", nothingMore}
+	mainTable = &configTable{"config_info", func(v configs.Variant) bool { return v == configs.Main }, "''", "''", "type, c_desc, c_use, effect, c_schema"}
+	betaTable = &configTable{"config_info_beta", func(v configs.Variant) bool { return v == configs.Beta }, "''", "beta_ips", noExtraColumns}
+	tagTable  = &configTable{"config_info_tag", func(v configs.Variant) bool { return v.Tag() != "" }, "tag_id", "''", noExtraColumns}
+	grayTable = &configTable{"config_info_gray", func(v configs.Variant) bool { return v != configs.Main }, "gray_name", "gray_rule", noExtraColumns}
 )
 
-const nothingMore = "'', '', '', '', ''"
+const noExtraColumns = "'', '', '', '', ''"
 
-// tables returns all tables that have a variant, that which it is read from first.
-func (g *generation) tables(v configs.Variant) (all []*textTable) {
-	for _, t := range slices.Concat(g.texts, g.older) {
-		if t.has(v) {
+// tables returns all tables that store a variant, starting with the one that it is read from.
+func (g *layout) tables(v configs.Variant) (all []*configTable) {
+	for _, t := range slices.Concat(g.configTables, g.legacyTables) {
+		if t.stores(v) {
 			all = append(all, t)
 		}
 	}
 	return all
 }
 
-const grayTag = "tag_" // begins the names of releases for a tag
+const grayTagPrefix = "tag_" // prefix of the gray_name of tag releases
 
-// releaseOf returns what tells a variant from others in a table, and variantOf the reverse. known: there may be kinds of
-// releases of which we have not heard.
-func (t *textTable) releaseOf(v configs.Variant) string {
+// grayNameOf returns the value that identifies a variant in this table. variantOf is its inverse,
+// and returns false for an unknown kind of gray release.
+func (t *configTable) grayNameOf(v configs.Variant) string {
 	switch {
 	case t != grayTable:
 		return v.Tag()
 	case v == configs.Beta:
 		return string(configs.Beta)
 	}
-	return grayTag + v.Tag()
+	return grayTagPrefix + v.Tag()
 }
 
-func (t *textTable) variantOf(release string) (v configs.Variant, known bool) {
-	tag, isTag := strings.CutPrefix(release, grayTag)
+func (t *configTable) variantOf(grayName string) (v configs.Variant, known bool) {
+	tag, isTag := strings.CutPrefix(grayName, grayTagPrefix)
 	switch {
 	case t == mainTable:
 		return configs.Main, true
-	case t == betaTable, t == grayTable && release == string(configs.Beta):
+	case t == betaTable, t == grayTable && grayName == string(configs.Beta):
 		return configs.Beta, true
 	case t == tagTable:
-		return configs.TagRelease(release), true
+		return configs.TagRelease(grayName), true
 	}
 	return configs.TagRelease(tag), isTag && tag != ""
 }
 
-// grayRule is who is given a release, in the words of Nacos 2.5.
+// grayRule is Nacos 2.5's JSON for which clients get a gray release.
 type grayRule struct {
 	Type     string `json:"type"`
 	Version  string `json:"version"`
-	Expr     string `json:"expr"` // addresses with commas between them, or a tag
+	Expr     string `json:"expr"` // comma-separated IP addresses, or a tag
 	Priority int    `json:"priority"`
 }
 
-// ruleOf returns who is given a text as a table has it.
-func (t *textTable) ruleOf(c *configs.Config) string {
+// ruleOf returns a gray release's rule in this table's format.
+func (t *configTable) ruleOf(c *configs.Config) string {
 	ips := strings.Join(c.IPs, ",")
 	if t != grayTable {
 		return ips
@@ -132,20 +135,20 @@ func (t *textTable) ruleOf(c *configs.Config) string {
 	}
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // texts and a number
+		panic(err) // unreachable: only strings and an int
 	}
 	return string(text)
 }
 
-// ips reads the addresses of a beta release.
-func (t *textTable) ips(v configs.Variant, rule string) []string {
+// betaIPs parses the addresses of a beta release.
+func (t *configTable) betaIPs(v configs.Variant, rule string) []string {
 	if v != configs.Beta {
 		return nil
 	}
 	if t == grayTable {
 		var r grayRule
 		if json.Unmarshal([]byte(rule), &r) != nil {
-			return nil // it is for nobody, as in Nacos
+			return nil // an invalid rule matches no client, as in Nacos
 		}
 		rule = r.Expr
 	}

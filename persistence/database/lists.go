@@ -19,16 +19,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// lists are the small tables. A node has them in memory, and a copy in a file.
+// lists holds the small tables. A node keeps them in memory and persists them to a file.
 type lists struct {
 	Accounts   auth.Tables        `json:"accounts"`
 	Namespaces []naming.Namespace `json:"namespaces"`
 	Capacities []capacity         `json:"capacities"`
 
-	accounts *auth.Accounts // of Accounts
+	accounts *auth.Accounts // built from Accounts
 }
 
-// capacity is what a scope may hold.
+// capacity holds the limits of a scope.
 type capacity struct {
 	configs.Scope
 	configs.Capacity
@@ -63,47 +63,48 @@ func (q session) lists() (*lists, error) {
 		UNION ALL SELECT '', tenant_id, quota, max_size, max_aggr_count, max_aggr_size FROM tenant_capacity WHERE tenant_id <> '' ORDER BY 1, 2`)
 }
 
-// show puts newer lists in force, and writes them to the copy.
-func (s *Store) show(l *lists) error {
+// updateLists persists and publishes newly read lists, if they have changed.
+func (s *Store) updateLists(l *lists) error {
 	old := s.lists.Load()
-	l.remember(old.Accounts.Users)
+	l.setPasswordTimes(old.Accounts.Users)
 	l.accounts = old.accounts
-	if reflect.DeepEqual(l, old) && s.complete() {
+	if reflect.DeepEqual(l, old) && s.copyComplete() {
 		return nil
 	}
-	text, err := json.Marshal(l)
+	data, err := json.Marshal(l)
 	if err == nil {
-		err = files.Write(s.listsFile(), text, 0o600) // it has the hashes of passwords
+		err = files.Write(s.listsFile(), data, 0o600) // it contains password hashes
 	}
 	if err != nil {
-		return fmt.Errorf("write the copy of users and namespaces: %w", err)
+		return fmt.Errorf("write the local copy of users and namespaces: %w", err)
 	}
-	s.putListsInForce(l)
+	s.publishLists(l)
 	return nil
 }
 
-// passwordSlack is how long a new password may have been in force before a node learns of it.
-const passwordSlack = 2 * listsEvery
+// passwordGrace is how long a password may have been changed before this node notices.
+const passwordGrace = 2 * listsInterval
 
-// remember sets since when the passwords of users are in force, for which there is no column. It is the time at
-// which this node learns of it, less some seconds: who has signed in with the new one meanwhile stays signed in.
-func (l *lists) remember(old []auth.User) {
+// setPasswordTimes sets when each user's password was changed, which has no column. It uses the
+// time when this node noticed the change, minus passwordGrace, so that tokens from logins with the
+// new password stay valid.
+func (l *lists) setPasswordTimes(old []auth.User) {
 	known := map[string]auth.User{}
 	for _, u := range old {
 		known[u.Name] = u
 	}
 	for i := range l.Accounts.Users {
 		u := &l.Accounts.Users[i]
-		switch was, there := known[u.Name]; {
-		case there && was.Hash == u.Hash:
+		switch was, exists := known[u.Name]; {
+		case exists && was.Hash == u.Hash:
 			u.Since = was.Since
-		case there:
-			u.Since = time.Now().Add(-passwordSlack).Unix()
+		case exists:
+			u.Since = time.Now().Add(-passwordGrace).Unix()
 		}
 	}
 }
 
-func (s *Store) putListsInForce(l *lists) {
+func (s *Store) publishLists(l *lists) {
 	l.accounts = auth.NewAccounts(l.Accounts)
 	s.lists.Store(l)
 	s.changed.Tell()
@@ -111,24 +112,24 @@ func (s *Store) putListsInForce(l *lists) {
 
 func (s *Store) listsFile() string { return filepath.Join(s.opt.CopyDir, "lists.json") }
 
-// complete reports whether the copy has everything: its file of lists is written last.
-func (s *Store) complete() bool {
+// copyComplete reports whether the local copy is complete. The lists file is written last.
+func (s *Store) copyComplete() bool {
 	_, err := os.Stat(s.listsFile())
 	return err == nil
 }
 
 func (s *Store) readLists() error {
-	text, err := os.ReadFile(s.listsFile())
+	data, err := os.ReadFile(s.listsFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	l := &lists{}
 	if err == nil {
-		err = json.Unmarshal(text, l)
+		err = json.Unmarshal(data, l)
 	}
 	if err != nil {
 		return err
 	}
-	s.putListsInForce(l)
+	s.publishLists(l)
 	return nil
 }

@@ -17,7 +17,8 @@ import (
 	"nactor/persistence/alone"
 )
 
-// openCopy opens this node's copy of the database. One that is damaged is made anew: the database has all.
+// openCopy opens the local copy of the database. A damaged copy is rebuilt, since the database has
+// all the data.
 func (s *Store) openCopy(ctx context.Context) error {
 	o := alone.Options{Dir: filepath.Join(s.opt.CopyDir, "configurations"), Logger: s.opt.Logger, Fatal: s.opt.Fatal}
 	bolt, err := alone.Open(o)
@@ -27,36 +28,39 @@ func (s *Store) openCopy(ctx context.Context) error {
 		}
 	}
 	if errors.Is(err, persistence.ErrNewer) {
-		if _, away := s.choose(ctx); away != nil { // it is all that a newer release could start with
-			return fmt.Errorf("the database cannot be used, and this node's copy of it is left as it is: %w; %w", err, away)
+		if _, dbErr := s.chooseServer(ctx); dbErr != nil { // keep the copy: a newer release could still start from it
+			return fmt.Errorf("the database is unavailable, and the local copy was left unchanged: %w; %w", err, dbErr)
 		}
 	}
 	if err != nil && !errors.Is(err, persistence.ErrLocked) {
-		s.opt.Logger.Warn("this node's copy of the database cannot be used and is made anew", "dir", s.opt.CopyDir, "err", err)
+		s.opt.Logger.Warn("the local copy of the database is unusable and will be rebuilt", "dir", s.opt.CopyDir, "err", err)
 		if err := errors.Join(os.RemoveAll(s.listsFile()), os.RemoveAll(o.Dir)); err != nil {
 			return err
 		}
 		bolt, err = alone.Open(o)
 	}
 	if err != nil {
-		return fmt.Errorf("open this node's copy of the database: %w", err)
+		return fmt.Errorf("open the local copy of the database: %w", err)
 	}
 	s.bolt, s.copy = bolt, bolt.Configurations()
 	return nil
 }
 
-// round is one reading of rows into the copy, for which several may wait.
-type round struct {
+// refreshRound is one reload of rows into the local copy. Several callers may wait for the same
+// round.
+type refreshRound struct {
 	keys  map[configs.Key]bool
 	lists bool
 	done  chan struct{}
-	err   error // once done is closed
+	err   error // valid once done is closed
 }
 
-func newRound() *round { return &round{keys: map[configs.Key]bool{}, done: make(chan struct{})} }
+func newRefreshRound() *refreshRound {
+	return &refreshRound{keys: map[configs.Key]bool{}, done: make(chan struct{})}
+}
 
-// join has the next round read something, and returns it.
-func (s *Store) join(keys []configs.Key, lists bool) *round {
+// enqueue adds keys, and optionally the lists, to the next round, and returns that round.
+func (s *Store) enqueue(keys []configs.Key, lists bool) *refreshRound {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range keys {
@@ -66,23 +70,24 @@ func (s *Store) join(keys []configs.Key, lists bool) *round {
 	return s.next
 }
 
-// refresh reads configurations, or the lists, from the database into the copy. Rounds go one after the other and
-// read what is committed: so the copy never goes back, whoever has written.
+// refresh reloads configs, and optionally the lists, from the database into the local copy. Rounds
+// run one at a time and read only committed data, so the copy never goes back in time, whichever
+// node wrote.
 func (s *Store) refresh(ctx context.Context, keys []configs.Key, lists bool) error {
-	r := s.join(keys, lists)
+	r := s.enqueue(keys, lists)
 	select {
-	case s.turn <- struct{}{}:
+	case s.refreshing <- struct{}{}:
 		s.mu.Lock()
-		waiting := s.next == r
-		if waiting {
-			s.next = newRound()
+		unstarted := s.next == r
+		if unstarted {
+			s.next = newRefreshRound()
 		}
 		s.mu.Unlock()
-		if waiting {
-			r.err = s.copyRound(r)
+		if unstarted {
+			r.err = s.runRound(r)
 			close(r.done)
 		}
-		<-s.turn
+		<-s.refreshing
 	case <-r.done:
 	case <-ctx.Done():
 		return ctx.Err()
@@ -90,20 +95,20 @@ func (s *Store) refresh(ctx context.Context, keys []configs.Key, lists bool) err
 	return r.err
 }
 
-// written reads into the copy what a transaction has written.
-func (s *Store) written(ctx context.Context, keys []configs.Key, lists bool) error {
+// refreshAfterWrite reloads what a transaction wrote, so that this node reads its own writes.
+func (s *Store) refreshAfterWrite(ctx context.Context, keys []configs.Key, lists bool) error {
 	if err := s.refresh(ctx, keys, lists); err != nil {
-		return naming.Unavailable("the change is in the database, but this node cannot show it yet: %w", explain(err))
+		return naming.Unavailable("the change was committed to the database, but is not visible on this node yet: %w", classify(err))
 	}
 	return nil
 }
 
-// roundKeys is how many configurations are read at once when nobody knows how large they are.
-const roundKeys = 20
+// refreshBatchKeys is how many configs one query reads when their sizes are unknown.
+const refreshBatchKeys = 20
 
-func (s *Store) copyRound(r *round) error {
+func (s *Store) runRound(r *refreshRound) error {
 	if r.lists {
-		if err := s.copyLists(); err != nil {
+		if err := s.reloadLists(); err != nil {
 			return err
 		}
 	}
@@ -111,80 +116,82 @@ func (s *Store) copyRound(r *round) error {
 	for k := range r.keys {
 		keys = append(keys, k)
 	}
-	for some := range slices.Chunk(keys, roundKeys) {
-		if err := s.copyTexts(some, nil, s.opt.QueryTimeout); err != nil {
+	for chunk := range slices.Chunk(keys, refreshBatchKeys) {
+		if err := s.reloadConfigs(chunk, nil, s.opt.QueryTimeout); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Store) copyLists() error {
+func (s *Store) reloadLists() error {
 	var l *lists
 	if err := s.query(context.Background(), s.opt.QueryTimeout, func(q session) (err error) { l, err = q.lists(); return err }); err != nil {
 		return err
 	}
-	return s.show(l)
+	return s.updateLists(l)
 }
 
-// copyTexts reads what a table has of some configurations; nil: what all have. The caller has the turn.
-func (s *Store) copyTexts(keys []configs.Key, only *textTable, timeout time.Duration) error {
-	found, tables := map[configs.Name]*configs.Config{}, []*textTable{only}
+// reloadConfigs reloads configs from one table, or from all if only is nil. The caller holds
+// refreshing.
+func (s *Store) reloadConfigs(keys []configs.Key, only *configTable, timeout time.Duration) error {
+	found, tables := map[configs.Name]*configs.Config{}, []*configTable{only}
 	if err := s.query(context.Background(), timeout, func(q session) error {
 		if only == nil {
-			tables = q.generation.texts
+			tables = q.layout.configTables
 		}
 		for _, t := range tables {
-			texts, err := q.texts(t, keys, false)
+			rows, err := q.readConfigs(t, keys, false)
 			if err != nil {
 				return err
 			}
-			maps.Copy(found, texts)
+			maps.Copy(found, rows)
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	todo, err := s.difference(keys, tables, found)
-	if err != nil || todo.Empty() {
+	changes, err := s.diff(keys, tables, found)
+	if err != nil || changes.Empty() {
 		return err
 	}
-	return s.copy.Change(context.Background(), nil, func([]*configs.Config) (configs.Changes, error) { return todo, nil })
+	return s.copy.Change(context.Background(), nil, func([]*configs.Config) (configs.Changes, error) { return changes, nil })
 }
 
-// difference returns what makes the copy equal to what was found in some tables.
-func (s *Store) difference(keys []configs.Key, tables []*textTable, found map[configs.Name]*configs.Config) (todo configs.Changes, err error) {
-	gone := map[configs.Key]bool{} // and their releases with them
+// diff returns the changes that make the local copy match the rows found in the given tables.
+func (s *Store) diff(keys []configs.Key, tables []*configTable, found map[configs.Name]*configs.Config) (changes configs.Changes, err error) {
+	removed := map[configs.Key]bool{} // their gray releases are removed with them
 	for _, k := range keys {
 		e, err := s.copy.Entry(k)
 		if err != nil {
-			return todo, err
+			return changes, err
 		}
 		for n := range e.Published(k) {
-			if found[n] == nil && !gone[k] && slices.ContainsFunc(tables, func(t *textTable) bool { return t.has(n.Variant) }) {
-				todo.Remove = append(todo.Remove, n)
-				gone[k] = n.Variant == configs.Main
+			if found[n] == nil && !removed[k] && slices.ContainsFunc(tables, func(t *configTable) bool { return t.stores(n.Variant) }) {
+				changes.Remove = append(changes.Remove, n)
+				removed[k] = n.Variant == configs.Main
 			}
 		}
 	}
 	for n, c := range found {
 		if n.Variant != configs.Main {
 			if c.Type, err = s.typeOf(n.Key, found); err != nil {
-				return todo, err
+				return changes, err
 			}
 		}
 		old, err := s.copy.Get(n)
 		if err != nil {
-			return todo, err
+			return changes, err
 		}
-		if gone[n.Key] || !reflect.DeepEqual(old, c) {
-			todo.Write = append(todo.Write, c)
+		if removed[n.Key] || !reflect.DeepEqual(old, c) {
+			changes.Write = append(changes.Write, c)
 		}
 	}
-	return todo, nil
+	return changes, nil
 }
 
-// typeOf returns the type of a configuration, which is that of its releases too: their tables have no column for it.
+// typeOf returns the type of a config. Its gray releases inherit it, because their tables have no
+// type column.
 func (s *Store) typeOf(k configs.Key, found map[configs.Name]*configs.Config) (kind string, err error) {
 	name := configs.Name{Key: k}
 	c := found[name]

@@ -11,9 +11,9 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// takeParams takes those parameters out of a configuration that the driver does not have; see [Options]. It would take
-// them for variables of the session.
-func takeParams(c *mysql.Config) error {
+// applyCustomParams applies the parameters that the driver does not know (see [Options]) and
+// removes them, because the driver would send them as session variables.
+func applyCustomParams(c *mysql.Config) error {
 	if c.Params == nil {
 		c.Params = map[string]string{}
 	}
@@ -24,20 +24,20 @@ func takeParams(c *mysql.Config) error {
 	if offset := take("offset"); offset != "" {
 		at, err := time.Parse("-07:00", offset)
 		if err != nil {
-			return fmt.Errorf("%q is no offset such as +05:30", offset)
+			return fmt.Errorf("%q is not an offset such as +05:30", offset)
 		}
 		c.Loc = at.Location()
 	}
-	authority, anyName, oldest := take("tls-ca"), take("tls-name") == "any", take("tls-oldest")
+	caFile, anyName, minVersion := take("tls-ca"), take("tls-name") == "any", take("tls-oldest")
 	if c.TLS == nil {
 		return nil
 	}
-	if oldest != "" {
+	if minVersion != "" {
 		c.TLS.MinVersion = tls.VersionTLS10
 	}
-	if authority != "" {
+	if caFile != "" {
 		var err error
-		if c.TLS.RootCAs, err = readAuthority(authority); err != nil {
+		if c.TLS.RootCAs, err = readCAFile(caFile); err != nil {
 			return err
 		}
 	}
@@ -47,29 +47,29 @@ func takeParams(c *mysql.Config) error {
 	return nil
 }
 
-func readAuthority(file string) (*x509.CertPool, error) {
+func readCAFile(file string) (*x509.CertPool, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificate of the authority that has signed that of the database: %w", err)
+		return nil, fmt.Errorf("read the database's CA certificate: %w", err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate in PEM. If it is a key store of Java, write its certificates to a file, and name that instead: keytool -list -rfc -keystore %s > ca.pem", file, file)
+		return nil, fmt.Errorf("%s has no PEM certificate. If it is a Java key store, export its certificates and use that file instead: keytool -list -rfc -keystore %s > ca.pem", file, file)
 	}
 	return pool, nil
 }
 
-// verifyChain checks who has signed a certificate, but not for which name.
+// verifyChain verifies the certificate chain, but not the host name.
 func verifyChain(roots *x509.CertPool) func(tls.ConnectionState) error {
 	return func(s tls.ConnectionState) error {
 		if len(s.PeerCertificates) == 0 {
-			return errors.New("the database has shown no certificate")
+			return errors.New("the database presented no certificate")
 		}
-		others := x509.NewCertPool()
+		intermediates := x509.NewCertPool()
 		for _, c := range s.PeerCertificates[1:] {
-			others.AddCert(c)
+			intermediates.AddCert(c)
 		}
-		_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: others})
+		_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 		return err
 	}
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// An authority of one's own is enough for a certificate, and with tls-name=any that may be for another name.
-func TestAuthority(t *testing.T) {
+// A certificate from a custom CA is accepted, and with tls-name=any also for another host name.
+func TestCustomCA(t *testing.T) {
 	server := httptest.NewUnstartedServer(nil)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	defer server.Close()
 	dir := t.TempDir()
-	authority, keyStore := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "trust.jks")
-	for file, text := range map[string]string{authority: "Certificate chain:\n" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})), keyStore: "\xfe\xed\xfe\xed"} {
+	caFile, keyStore := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "trust.jks")
+	for file, text := range map[string]string{caFile: "Certificate chain:\n" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})), keyStore: "\xfe\xed\xfe\xed"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -32,16 +32,16 @@ func TestAuthority(t *testing.T) {
 	for _, tt := range []struct{ host, params, want string }{
 		{"db.example.com", "", "unknown authority"},
 		{"db.example.com", "&tls-name=any", "unknown authority"},
-		{"db.example.com", "&tls-ca=" + url.QueryEscape(authority), ""},
-		{"db", "&tls-ca=" + url.QueryEscape(authority), "not db"},
-		{"db", "&tls-name=any&tls-ca=" + url.QueryEscape(authority), ""},
+		{"db.example.com", "&tls-ca=" + url.QueryEscape(caFile), ""},
+		{"db", "&tls-ca=" + url.QueryEscape(caFile), "not db"},
+		{"db", "&tls-name=any&tls-ca=" + url.QueryEscape(caFile), ""},
 		{"db", "&tls-ca=" + url.QueryEscape(keyStore), "keytool -list -rfc"},
 	} {
 		c, err := mysql.ParseDSN("u:p@tcp(" + tt.host + ":3306)/n?tls=true" + tt.params)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err = takeParams(c); err == nil {
+		if err = applyCustomParams(c); err == nil {
 			var conn *tls.Conn
 			if conn, err = tls.Dial("tcp", server.Listener.Addr().String(), c.TLS); err == nil {
 				conn.Close()
@@ -58,7 +58,7 @@ func TestOffset(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := takeParams(c); err != nil {
+	if err := applyCustomParams(c); err != nil {
 		t.Fatal(err)
 	}
 	if _, seconds := time.Now().In(c.Loc).Zone(); seconds != 5*3600+30*60 {
@@ -66,10 +66,10 @@ func TestOffset(t *testing.T) {
 	}
 }
 
-// MariaDB 12 tells in words whether it is read-only.
-func TestOff(t *testing.T) {
+// MariaDB 12 reports read_only as a word.
+func TestIsOff(t *testing.T) {
 	for setting, want := range map[string]bool{"0": true, "OFF": true, "1": false, "ON": false, "NO_LOCK_NO_ADMIN": false} {
-		if off(setting) != want {
+		if isOff(setting) != want {
 			t.Errorf("%s is off: %t", setting, !want)
 		}
 	}

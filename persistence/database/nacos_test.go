@@ -15,8 +15,8 @@ import (
 	"nactor/persistence/database/databasetest"
 )
 
-// testNacos checks that the tables and rows of a Nacos before 2.4 are used as they are, those of MySQL in its
-// character set without emoji.
+// testNacos checks that the tables and rows of a Nacos before 2.4 are used unchanged, on MySQL with
+// utf8, which has no emoji.
 func testNacos(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "nacos")
 	o := options(t, d)
@@ -25,7 +25,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	} else {
 		o.Servers[0] += " timezone=Asia/Shanghai"
 	}
-	_, stop := open(t, o) // makes the tables
+	_, stop := open(t, o) // creates the tables
 	stop()
 	d.Exec(t, "DROP TABLE config_info_gray", "ALTER TABLE his_config_info DROP COLUMN publish_type, DROP COLUMN gray_name, DROP COLUMN ext_info", "ALTER TABLE config_info_tag DROP COLUMN encrypted_data_key")
 	if d.Platform == databasetest.MySQL {
@@ -33,7 +33,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 			d.Exec(t, "ALTER TABLE "+table+" CONVERT TO CHARACTER SET utf8 COLLATE utf8_bin")
 		}
 		d.Exec(t, "ALTER TABLE config_info MODIFY encrypted_data_key text NOT NULL, MODIFY src_ip varchar(20)", "ALTER TABLE his_config_info MODIFY encrypted_data_key text NOT NULL")
-	} else { // as the plugin makes them
+	} else { // as the plugin creates them
 		for _, column := range []string{"usage", "max_history_count", "gmt_create"} {
 			d.Exec(t, "ALTER TABLE tenant_capacity ALTER "+column+" DROP DEFAULT")
 		}
@@ -110,7 +110,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	}
 }
 
-// testMySQLNames checks texts and names that tables in utf8 cannot hold, or take for others.
+// testMySQLNames checks content that utf8 tables cannot store, and names that they treat as equal.
 func testMySQLNames(t *testing.T, d databasetest.Database, s *database.Store) {
 	err := put(t.Context(), s, "app.yaml", "a: 🚀")
 	if naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "CONVERT TO CHARACTER SET utf8mb4") || get(t, s, "app.yaml").Content != "a: 3" {
@@ -123,10 +123,10 @@ func testMySQLNames(t *testing.T, d databasetest.Database, s *database.Store) {
 	}
 	d.Exec(t, "ALTER TABLE config_info CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci")
 	if err := put(t.Context(), s, "APP.yaml", "x"); naming.KindOf(err) != naming.KindRejected || get(t, s, "app.yaml").Content != "a: 3" {
-		t.Errorf("another name for this database only: %v, %+v", err, get(t, s, "app.yaml"))
+		t.Errorf("a name that differs only in case: %v, %+v", err, get(t, s, "app.yaml"))
 	}
 	d.Exec(t, "ALTER TABLE users CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci")
 	if err := s.Accounts().Change(t.Context(), auth.CreateUser{User: auth.User{Name: "Nacos", Hash: "x"}}); naming.KindOf(err) != naming.KindRejected {
-		t.Errorf("another user for this database only: %v", err)
+		t.Errorf("a user name that differs only in case: %v", err)
 	}
 }

@@ -30,8 +30,8 @@ func (n namespaces) CreateNamespace(ctx context.Context, ns naming.Namespace) (c
 		return false, nil
 	}
 	err = n.change(ctx, func(q session) error {
-		there, err := q.number("SELECT COUNT(*) FROM tenant_info WHERE kp = '1' AND tenant_id = ?", ns.ID)
-		if created = there == 0; err != nil || !created {
+		count, err := q.queryInt("SELECT COUNT(*) FROM tenant_info WHERE kp = '1' AND tenant_id = ?", ns.ID)
+		if created = count == 0; err != nil || !created {
 			return err
 		}
 		now := time.Now().UnixMilli()
@@ -59,8 +59,8 @@ func (n namespaces) RemoveNamespace(ctx context.Context, id string) error {
 }
 
 func (n namespaces) change(ctx context.Context, compute func(session) error) error {
-	if err := n.store.change(ctx, n.store.opt.QueryTimeout, sql.LevelReadCommitted, compute); err != nil {
+	if err := n.store.transact(ctx, n.store.opt.QueryTimeout, sql.LevelReadCommitted, compute); err != nil {
 		return err
 	}
-	return n.store.written(ctx, nil, true)
+	return n.store.refreshAfterWrite(ctx, nil, true)
 }

@@ -11,8 +11,9 @@ import (
 	"nactor/persistence/database/databasetest"
 )
 
-// testRefusals checks that a server does not start with a database that it cannot use, and says what to do.
-func testRefusals(t *testing.T, server *databasetest.Server) {
+// testOpenErrors checks that a server does not start with an unusable database, and that the error
+// says what to do.
+func testOpenErrors(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "refusals")
 	wrongPassword, wrongName, none := d, d, d
 	wrongPassword.Password, wrongName.Name = "wrong", "missing"
@@ -23,21 +24,21 @@ func testRefusals(t *testing.T, server *databasetest.Server) {
 	}{
 		{wrongPassword, "wrong user or password"},
 		{none, "wrong user or password"},
-		{wrongName, "in this database|there is no such database"}, // MySQL tells nobody which databases there are
+		{wrongName, "in this database|there is no such database"}, // MySQL does not reveal which databases exist
 	} {
-		refused(t, options(t, test.database), test.want)
+		wantOpenError(t, options(t, test.database), test.want)
 	}
 
-	// Who may not make tables can use those that are there.
+	// A user who may not create tables can use existing ones.
 	limited := d.AddUser(t, "limited")
 	if d.Platform == databasetest.MySQL {
 		d.Exec(t, "GRANT SELECT, INSERT, UPDATE, DELETE ON refusals.* TO limited")
 	}
-	refused(t, options(t, limited), "^open the database: the tables config_info, .* are missing")
+	wantOpenError(t, options(t, limited), "^open the database: the tables config_info, .* are missing")
 	_, stop := open(t, options(t, d))
 	stop()
 	if d.Platform == databasetest.PostgreSQL {
-		refused(t, options(t, limited), "the user has no right to them")
+		wantOpenError(t, options(t, limited), "the user has no privileges on them")
 		d.Exec(t, "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO limited", "GRANT USAGE, SELECT ON ALL SEQUENCES IN SCHEMA public TO limited")
 	}
 	o := options(t, limited)
@@ -45,12 +46,12 @@ func testRefusals(t *testing.T, server *databasetest.Server) {
 	publish(t, s, "a", "1")
 	stop()
 
-	// A database that lost everything does not make the clients lose it too.
+	// If the database has lost all its data, clients do not lose their configs too.
 	d.Exec(t, "DELETE FROM config_info", "DELETE FROM his_config_info")
-	refused(t, o, "is empty, but this node knows 1 configurations")
+	wantOpenError(t, o, "is empty, but the local copy has 1 configs")
 }
 
-func refused(t *testing.T, o database.Options, want string) {
+func wantOpenError(t *testing.T, o database.Options, want string) {
 	t.Helper()
 	s, err := database.Open(t.Context(), o)
 	if err == nil {
@@ -61,7 +62,7 @@ func refused(t *testing.T, o database.Options, want string) {
 	}
 }
 
-// testManyRows loads more rows than are read at once.
+// testManyRows loads more rows than one query reads.
 func testManyRows(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "manyrows")
 	_, stop := open(t, options(t, d))
@@ -79,7 +80,7 @@ func testManyRows(t *testing.T, server *databasetest.Server) {
 	largest := strings.Repeat("'\n", configs.MaxContent/2)
 	publish(t, s, "largest", largest)
 	if get(t, s, "largest").Content != largest {
-		t.Error("the largest text is not what it was")
+		t.Error("the largest content did not round-trip")
 	}
 	stop()
 	for range 2 { // the second time nothing has changed

@@ -22,13 +22,13 @@ import (
 	"nactor/test/proctest"
 )
 
-// testOutage ends the server while configurations are published: what was acknowledged is there
-// afterwards, reading goes on all the time, and writing works again by itself.
+// testOutage kills the server during publishing. Acknowledged writes survive, reads keep working,
+// and writes recover automatically.
 func testOutage(t *testing.T, server *databasetest.Server) {
 	s, stop := open(t, options(t, server.Create(t, "outage")))
 	defer stop()
 	publish(t, s, "always", "there")
-	var acknowledged [4]atomic.Int64 // the newest text of each writer that was
+	var acknowledged [4]atomic.Int64 // each writer's latest acknowledged value
 	load, end := context.WithCancel(t.Context())
 	defer end()
 	var writers sync.WaitGroup
@@ -39,7 +39,7 @@ func testOutage(t *testing.T, server *databasetest.Server) {
 				case err == nil:
 					acknowledged[w].Store(i)
 				case naming.KindOf(err) != naming.KindUnavailable:
-					t.Errorf("refused with %v", err)
+					t.Errorf("failed with %v", err)
 				}
 				if c := get(t, s, "always"); c == nil {
 					t.Error("a configuration is gone")
@@ -56,7 +56,7 @@ func testOutage(t *testing.T, server *databasetest.Server) {
 	}
 	progress("writing works")
 	server.Kill()
-	proctest.Eventually(t, time.Minute, "the database is missed", func() bool { return s.Health() != nil })
+	proctest.Eventually(t, time.Minute, "the outage is detected", func() bool { return s.Health() != nil })
 	server.Restart()
 	progress("writing works again")
 	end()
@@ -71,12 +71,12 @@ func testOutage(t *testing.T, server *databasetest.Server) {
 	}
 }
 
-// testAway checks a node whose database does not answer: it starts from its copy, refuses changes soon and with
-// the reason, and goes on by itself.
-func testAway(t *testing.T, server *databasetest.Server) {
+// testUnavailable checks a node whose database is down: it starts from its local copy, rejects
+// writes promptly with the reason, and recovers automatically.
+func testUnavailable(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "away")
 	o := options(t, d)
-	o.Servers = append([]string{strings.Replace(d.DSN(), d.Addr[len("127.0.0.1:"):], "1", 1)}, o.Servers...) // nobody is at the first one
+	o.Servers = append([]string{strings.Replace(d.DSN(), d.Addr[len("127.0.0.1:"):], "1", 1)}, o.Servers...) // nothing listens at the first address
 	s, stop := open(t, o)
 	defer stop()
 	publish(t, s, "a", "1")
@@ -87,18 +87,18 @@ func testAway(t *testing.T, server *databasetest.Server) {
 	stop()
 
 	// The default timeout ends a write to a paused database: nothing else would.
-	impatient := o
-	impatient.QueryTimeout = 0
-	s, stop = open(t, impatient)
+	defaultTimeout := o
+	defaultTimeout.QueryTimeout = 0
+	s, stop = open(t, defaultTimeout)
 	defer stop()
 	server.Pause()
 	var err error
-	proctest.Eventually(t, time.Minute, "it stands still", func() bool {
+	proctest.Eventually(t, time.Minute, "a write times out", func() bool {
 		err = put(t.Context(), s, "a", "2")
 		return err != nil
 	})
 	if naming.KindOf(err) != naming.KindUnavailable || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a database that stands still: %v", err)
+		t.Errorf("a paused database: %v", err)
 	}
 	server.Continue()
 	stop()
@@ -134,7 +134,7 @@ func testAway(t *testing.T, server *databasetest.Server) {
 		stop()
 	}
 
-	// Without a copy there is nothing to start from; a damaged one is made anew.
+	// Without a local copy the node cannot start; a damaged one is rebuilt.
 	server.Kill()
 	without := o
 	without.CopyDir = t.TempDir()

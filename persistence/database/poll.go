@@ -11,101 +11,102 @@ import (
 	"nactor/internal/configs"
 )
 
-// How often the database is asked for what others have changed.
+// How often the database is polled for changes by other nodes.
 const (
-	feedEvery    = time.Second
-	listsEvery   = 5 * time.Second
-	compareEvery = 10 * time.Minute
+	pollInterval      = time.Second
+	listsInterval     = 5 * time.Second
+	reconcileInterval = 10 * time.Minute
 )
 
-// feed is how far this node has followed the database. Open and Run use it, one after the other.
+// feed is this node's position in the database's change history. Open uses it first, then Run;
+// never both at once.
 type feed struct {
-	compared, listed time.Time // when all was compared, and the lists were read
+	lastReconcile, lastLists time.Time // of the last full comparison, and the last read of the lists
 
-	// Entries of the history get their numbers before they are committed: a lower one may appear later.
-	from int64               // nobody writes entries up to this one any more
-	seen map[int64]time.Time // entries after from, and when they were read
+	// History ids are assigned before commit, so a lower id can appear after a higher one.
+	from int64               // all entries up to this id are final
+	seen map[int64]time.Time // entries after from, with when they were first read
 
-	releases releases
-	settling []configs.Key // those of which releases had changed the last time
+	grays       grayStates
+	pendingGray []configs.Key // configs whose gray releases changed in the previous poll
 }
 
-// lateEntry is for how long an entry of the history may appear after one with a higher number. Java nodes end a
-// transaction after 5 s.
-const lateEntry = 10 * time.Second
+// maxCommitDelay is how long a history entry may appear after one with a higher id. Java nodes time
+// out a transaction after 5 s.
+const maxCommitDelay = 10 * time.Second
 
-// Reread reads configurations again that somebody else has changed; without any, accounts and namespaces. It
-// returns at once.
+// Reread schedules a reload of configs that another node has changed or, without keys, of accounts
+// and namespaces. It does not block.
 func (s *Store) Reread(keys ...configs.Key) {
-	s.join(keys, len(keys) == 0)
-	s.asked.Send()
+	s.enqueue(keys, len(keys) == 0)
+	s.refreshWanted.Send()
 }
 
-// Run follows what others change in the database, until ctx ends.
+// Run applies other nodes' database changes to the local copy until ctx is done.
 func (s *Store) Run(ctx context.Context) {
-	tick := time.NewTicker(feedEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		var err error
 		select {
-		case <-s.asked:
+		case <-s.refreshWanted:
 			if err = s.refresh(ctx, nil, false); err == nil {
 				continue
 			}
-		case <-s.syncAsked:
+		case <-s.syncWanted:
 			r := s.takeSync()
-			s.feed.listed = time.Time{}
-			err = s.follow(ctx)
+			s.feed.lastLists = time.Time{}
+			err = s.poll(ctx)
 			r.err = err
 			close(r.done)
 		case <-tick.C:
-			err = s.follow(ctx)
+			err = s.poll(ctx)
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		s.report(err) // after an error all is compared as soon as the database answers
+		s.recordHealth(err) // after an error, the next poll does a full comparison
 	}
 }
 
 // nextSync asks Run to read all changes now. Callers that arrive before it begins share the round.
-func (s *Store) nextSync() *round {
+func (s *Store) nextSync() *refreshRound {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.syncAsked.Send()
+	s.syncWanted.Send()
 	return s.sync
 }
 
-func (s *Store) takeSync() *round {
+func (s *Store) takeSync() *refreshRound {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.sync
-	s.sync = newRound()
+	s.sync = newRefreshRound()
 	return r
 }
 
-// follow reads what has changed since the last time.
-func (s *Store) follow(ctx context.Context) error {
-	m := s.master.Load()
-	if m == nil || s.Health() != nil || time.Since(s.feed.compared) > compareEvery {
+// poll reads what has changed since the previous poll.
+func (s *Store) poll(ctx context.Context) error {
+	m := s.primary.Load()
+	if m == nil || s.Health() != nil || time.Since(s.feed.lastReconcile) > reconcileInterval {
 		return s.catchUp(ctx)
 	}
-	if err := m.writable(ctx, s.opt.QueryTimeout); err != nil {
+	if err := m.checkWritable(ctx, s.opt.QueryTimeout); err != nil {
 		return err
 	}
-	var keys, released []configs.Key
-	if err := s.query(ctx, s.opt.QueryTimeout, func(q session) (err error) { keys, released, err = s.feed.read(q); return err }); err != nil {
+	var keys, grayChanged []configs.Key
+	if err := s.query(ctx, s.opt.QueryTimeout, func(q session) (err error) { keys, grayChanged, err = s.feed.read(q); return err }); err != nil {
 		return err
 	}
-	if err := s.adopt(ctx, s.feed.settling); err != nil { // not at once: Nacos 2.5 writes one table after the other
+	if err := s.migrateGray(ctx, s.feed.pendingGray); err != nil { // one poll late, because Nacos 2.5 writes the tables one after another
 		return err
 	}
-	keys = slices.Concat(keys, released, s.feed.settling)
-	s.feed.settling = released
-	lists := time.Since(s.feed.listed) > listsEvery
+	keys = slices.Concat(keys, grayChanged, s.feed.pendingGray)
+	s.feed.pendingGray = grayChanged
+	lists := time.Since(s.feed.lastLists) > listsInterval
 	if lists {
-		s.feed.listed = time.Now()
+		s.feed.lastLists = time.Now()
 	}
 	if len(keys) == 0 && !lists {
 		return nil
@@ -113,18 +114,19 @@ func (s *Store) follow(ctx context.Context) error {
 	return s.refresh(ctx, keys, lists)
 }
 
-// read returns the configurations that have changed since the last time, and those of which releases have.
-func (f *feed) read(q session) (keys, released []configs.Key, err error) {
+// read returns the configs that have changed since the previous call, and those whose gray releases
+// have.
+func (f *feed) read(q session) (keys, grayChanged []configs.Key, err error) {
 	now := time.Now()
 	if err := q.each(func(rows *sql.Rows) error {
-		var number int64
+		var nid int64
 		var dataID string
 		var group, tenant sql.NullString
-		if err := rows.Scan(&number, &dataID, &group, &tenant); err != nil {
+		if err := rows.Scan(&nid, &dataID, &group, &tenant); err != nil {
 			return err
 		}
-		if _, read := f.seen[number]; !read {
-			f.seen[number] = now
+		if _, seen := f.seen[nid]; !seen {
+			f.seen[nid] = now
 			key, _ := q.rowKey(dataID, group, tenant)
 			keys = append(keys, key)
 		}
@@ -132,89 +134,90 @@ func (f *feed) read(q session) (keys, released []configs.Key, err error) {
 	}, "SELECT nid, data_id, group_id, tenant_id FROM his_config_info WHERE nid > ?", f.from); err != nil {
 		return nil, nil, err
 	}
-	for number, at := range f.seen {
-		if now.Sub(at) > lateEntry {
-			f.from = max(f.from, number)
+	for nid, at := range f.seen {
+		if now.Sub(at) > maxCommitDelay {
+			f.from = max(f.from, nid)
 		}
 	}
-	maps.DeleteFunc(f.seen, func(number int64, _ time.Time) bool { return number <= f.from })
+	maps.DeleteFunc(f.seen, func(nid int64, _ time.Time) bool { return nid <= f.from })
 
-	was := f.releases
-	if f.releases, err = q.releases(); err != nil {
+	previous := f.grays
+	if f.grays, err = q.grayStates(); err != nil {
 		return nil, nil, err
 	}
-	return keys, was.changed(f.releases), nil
+	return keys, previous.changed(f.grays), nil
 }
 
-// catchUp finds the server to use, and compares all that it has with the copy.
+// catchUp selects a server and reconciles the whole local copy with it.
 func (s *Store) catchUp(ctx context.Context) error {
 	m, err := s.connect(ctx)
-	s.master.Store(m) // nil: everything is refused at once until it succeeds
+	s.primary.Store(m) // nil makes all operations fail fast until a connect succeeds
 	if err != nil {
 		return err
 	}
-	if err := s.adopt(ctx, slices.Collect(maps.Keys(s.feed.releases))); err != nil {
+	if err := s.migrateGray(ctx, slices.Collect(maps.Keys(s.feed.grays))); err != nil {
 		return err
 	}
-	if err := s.query(ctx, longTime, session.mendTimes); err != nil {
+	if err := s.query(ctx, longTimeout, session.repairTimestamps); err != nil {
 		return err
 	}
-	for _, t := range m.texts {
-		if err := s.compare(ctx, t); err != nil {
+	for _, t := range m.configTables {
+		if err := s.reconcile(ctx, t); err != nil {
 			return err
 		}
 	}
 	return s.refresh(ctx, nil, true)
 }
 
-// connect returns the server to use. The feed begins where it is now.
-func (s *Store) connect(ctx context.Context) (*master, error) {
-	candidate, err := s.choose(ctx)
+// connect selects a server, inspects its schema, and resets the feed to the end of its history.
+func (s *Store) connect(ctx context.Context) (*primary, error) {
+	candidate, err := s.chooseServer(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, longTime) // tables may have to be made
+	ctx, cancel := context.WithTimeout(ctx, longTimeout) // tables may have to be created
 	defer cancel()
-	m := &master{server: candidate}
+	m := &primary{server: candidate}
 	q := session{ctx, m, m}
-	if m.columns, err = q.openTables(); err == nil {
-		s.mendColumns(q, m.columns)
-		m.generation, err = q.generationOf(m.columns)
+	if m.columns, err = q.ensureTables(); err == nil {
+		s.repairColumns(q, m.columns)
+		m.layout, err = q.detectLayout(m.columns)
 	}
 	if err != nil {
 		return nil, err
 	}
-	// Not the column: somebody may have changed the text by hand. MySQL 9.6 has no such function any more.
-	m.sum = "MD5(content)"
-	if _, missing := q.number("SELECT LENGTH(MD5(''))"); missing != nil {
-		m.sum = "COALESCE(md5, '')"
+	// Compute the MD5 instead of trusting the column, since the content may have been edited by
+	// hand. MySQL 9.6 no longer has the function.
+	m.md5Expr = "MD5(content)"
+	if _, missing := q.queryInt("SELECT LENGTH(MD5(''))"); missing != nil {
+		m.md5Expr = "COALESCE(md5, '')"
 	}
-	newest, err := q.number("SELECT MAX(nid) FROM his_config_info")
+	newest, err := q.queryInt("SELECT MAX(nid) FROM his_config_info")
 	if err == nil && newest == 0 {
-		err = s.refuseEmptied(q)
+		err = s.rejectIfEmptied(q)
 	}
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	// Entries that are being written at this moment may have lower numbers than the newest.
-	s.feed = feed{compared: now, listed: now, from: max(0, newest-100), seen: map[int64]time.Time{}}
-	if s.feed.releases, err = q.releases(); err != nil {
+	// Uncommitted entries may have lower ids than the newest.
+	s.feed = feed{lastReconcile: now, lastLists: now, from: max(0, newest-100), seen: map[int64]time.Time{}}
+	if s.feed.grays, err = q.grayStates(); err != nil {
 		return nil, err
 	}
 	return m, nil
 }
 
-// refuseEmptied refuses a database without any configuration and history when this node knows some: it is not
-// the one that it was, and clients would lose everything.
-func (s *Store) refuseEmptied(q session) error {
-	has, err := q.number("SELECT MAX(id) FROM config_info")
+// rejectIfEmptied rejects a database with no configs and no history if the local copy has configs.
+// It is the wrong database or has lost its data, and clients would lose all their configs.
+func (s *Store) rejectIfEmptied(q session) error {
+	has, err := q.queryInt("SELECT MAX(id) FROM config_info")
 	if err != nil || has > 0 {
 		return err
 	}
 	known, err := s.copy.Load()
 	if err == nil && len(known) > 0 {
-		err = refusal{fmt.Errorf("%s is empty, but this node knows %d configurations from it: check db.url, restore it from a backup, or remove %s to start empty", q.name, len(known), s.opt.CopyDir)}
+		err = abortError{fmt.Errorf("%s is empty, but the local copy has %d configs from it: check db.url, restore it from a backup, or remove %s to start empty", q.name, len(known), s.opt.CopyDir)}
 	}
 	return err
 }

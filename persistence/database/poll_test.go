@@ -15,88 +15,88 @@ import (
 	"nactor/test/proctest"
 )
 
-// testFollow checks that a node shows what another one has changed.
-func testFollow(t *testing.T, server *databasetest.Server) {
+// testPolling checks that a node sees another node's changes.
+func testPolling(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "follow")
-	here, stopHere := open(t, options(t, d))
-	defer stopHere()
-	there, stopThere := open(t, options(t, d))
-	defer stopThere()
-	told := make(chan []configs.Key, 16)
-	there.Configurations().OnChange(func(keys []configs.Key) { told <- keys })
+	writer, stopWriter := open(t, options(t, d))
+	defer stopWriter()
+	reader, stopReader := open(t, options(t, d))
+	defer stopReader()
+	notified := make(chan []configs.Key, 16)
+	reader.Configurations().OnChange(func(keys []configs.Key) { notified <- keys })
 
-	publish(t, here, "a", "1")
-	if keys := <-told; !slices.Equal(keys, []configs.Key{name("a").Key}) || get(t, there, "a").Content != "1" {
-		t.Errorf("told of %v, shows %+v", keys, get(t, there, "a"))
+	publish(t, writer, "a", "1")
+	if keys := <-notified; !slices.Equal(keys, []configs.Key{name("a").Key}) || get(t, reader, "a").Content != "1" {
+		t.Errorf("notified of %v, has %+v", keys, get(t, reader, "a"))
 	}
 	beta := configs.Publish{Name: configs.Name{Key: name("a").Key, Variant: configs.Beta}, Content: "beta", IPs: []string{"1.1.1.1"}}
-	if err := here.Configurations().Change(t.Context(), []configs.Name{beta.Name}, func(now []*configs.Config) (configs.Changes, error) { return beta.Apply(now[0], 1) }); err != nil {
+	if err := writer.Configurations().Change(t.Context(), []configs.Name{beta.Name}, func(now []*configs.Config) (configs.Changes, error) { return beta.Apply(now[0], 1) }); err != nil {
 		t.Fatal(err)
 	}
-	<-told
-	if c, err := there.Configurations().Get(beta.Name); err != nil || c == nil || c.Content != "beta" || c.Type != configs.DefaultType {
+	<-notified
+	if c, err := reader.Configurations().Get(beta.Name); err != nil || c == nil || c.Content != "beta" || c.Type != configs.DefaultType {
 		t.Errorf("a beta release: %+v, %v", c, err)
 	}
 	remove := func(now []*configs.Config) (configs.Changes, error) {
 		return configs.Remove(name("a"), now[0], 1, configs.Author{}), nil
 	}
-	if err := here.Configurations().Change(t.Context(), []configs.Name{name("a")}, remove); err != nil {
+	if err := writer.Configurations().Change(t.Context(), []configs.Name{name("a")}, remove); err != nil {
 		t.Fatal(err)
 	}
 	// The tables are read one after the other, so the beta release may go one round earlier.
 	for removed := false; !removed; {
-		<-told
-		e, err := there.Configurations().Entry(name("a").Key)
+		<-notified
+		e, err := reader.Configurations().Entry(name("a").Key)
 		if err != nil {
 			t.Fatal(err)
 		}
 		removed = e == nil
 	}
 
-	// What is changed by hand has no history: somebody has to say so.
-	publish(t, here, "b", "1")
+	// A manual change leaves no history entry, so it needs an explicit Reread.
+	publish(t, writer, "b", "1")
 	d.Exec(t, "UPDATE config_info SET content = 'by hand' WHERE data_id = 'b'")
-	there.Reread(name("b").Key)
-	proctest.Eventually(t, time.Minute, "what was changed by hand", func() bool { return get(t, there, "b") != nil && get(t, there, "b").Content == "by hand" })
+	reader.Reread(name("b").Key)
+	proctest.Eventually(t, time.Minute, "what was changed by hand", func() bool { return get(t, reader, "b") != nil && get(t, reader, "b").Content == "by hand" })
 
-	createUser(t, here, "admin", true)
-	createUser(t, here, "ann", false)
+	createUser(t, writer, "admin", true)
+	createUser(t, writer, "ann", false)
 	for _, c := range []auth.Change{
 		auth.AddRole{Role: auth.Role{Name: "R", User: "ann"}},
 		auth.AddPermission{Permission: auth.Permission{Role: "R", Resource: "dev:*:*", Action: "r"}},
 		auth.SetPassword{User: auth.User{Name: "ann", Hash: "another"}},
 	} {
-		if err := here.Accounts().Change(t.Context(), c); err != nil {
+		if err := writer.Accounts().Change(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
 	ns := naming.Namespace{ID: "dev", Name: "Development", Description: "d"}
-	for _, want := range []bool{true, false} { // the second time it is there
-		if ok, err := here.Namespaces().CreateNamespace(t.Context(), ns); ok != want || err != nil {
+	for _, want := range []bool{true, false} { // the second time it already exists
+		if ok, err := writer.Namespaces().CreateNamespace(t.Context(), ns); ok != want || err != nil {
 			t.Errorf("created: %t, %v", ok, err)
 		}
 	}
 	ns.Name = "Dev"
-	if err := here.Namespaces().UpdateNamespace(t.Context(), ns); err != nil {
+	if err := writer.Namespaces().UpdateNamespace(t.Context(), ns); err != nil {
 		t.Fatal(err)
 	}
 	proctest.Eventually(t, time.Minute, "users and namespaces", func() error {
-		tables := there.Accounts().Accounts().Tables()
-		if len(tables.Permissions) != 1 || !slices.ContainsFunc(tables.Users, func(u auth.User) bool { return u.Hash == "another" }) || !slices.Contains(there.Namespaces().Namespaces(), ns) {
-			return fmt.Errorf("%+v, %v", tables, there.Namespaces().Namespaces())
+		tables := reader.Accounts().Accounts().Tables()
+		if len(tables.Permissions) != 1 || !slices.ContainsFunc(tables.Users, func(u auth.User) bool { return u.Hash == "another" }) || !slices.Contains(reader.Namespaces().Namespaces(), ns) {
+			return fmt.Errorf("%+v, %v", tables, reader.Namespaces().Namespaces())
 		}
 		return nil
 	})
-	// Who has signed in with an old password can be told from who has the new one.
-	if err := here.Accounts().Change(t.Context(), auth.SetPassword{User: auth.User{Name: "ann", Hash: "third"}}); err != nil {
+	// The time of a password change is recorded, so that older tokens can be rejected.
+	if err := writer.Accounts().Change(t.Context(), auth.SetPassword{User: auth.User{Name: "ann", Hash: "third"}}); err != nil {
 		t.Fatal(err)
 	}
-	there.Reread()
+	reader.Reread()
 	proctest.Eventually(t, time.Minute, "the time of the password", func() bool {
-		u, _ := there.Accounts().Accounts().User("ann")
+		u, _ := reader.Accounts().Accounts().User("ann")
 		return u.Hash == "third" && u.Since > 0
 	})
-	if err := here.Accounts().Change(t.Context(), auth.RemoveUser{Name: "ann"}); err != nil {
+	if err := writer.Accounts().Change(t.Context(), auth.RemoveUser{Name: "ann"}); err != nil {
 		t.Fatal(err)
 	}
 	if left := d.Text(t, "SELECT COUNT(*) FROM roles WHERE username = 'ann'"); left != "0" {
@@ -104,7 +104,7 @@ func testFollow(t *testing.T, server *databasetest.Server) {
 	}
 }
 
-// testLateEntry checks that a change is seen although others that began later were committed first.
+// testLateEntry checks that a change is seen even if transactions that began later committed first.
 func testLateEntry(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "late")
 	s, stop := open(t, options(t, d))
@@ -123,8 +123,8 @@ func testLateEntry(t *testing.T, server *databasetest.Server) {
 	}
 }
 
-// testAdministrators checks that the rules hold for all nodes together: there is one first administrator, and the
-// last one stays.
+// testAdministrators checks that the account rules hold across nodes: only one first administrator
+// is created, and the last administrator cannot be removed.
 func testAdministrators(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "administrators")
 	nodes := make([]*database.Store, 3)
@@ -133,7 +133,7 @@ func testAdministrators(t *testing.T, server *databasetest.Server) {
 		starting.Go(func() {
 			var err error
 			if nodes[i], err = database.Open(t.Context(), options(t, d)); err != nil {
-				t.Errorf("nodes that make the tables at the same time: %v", err)
+				t.Errorf("nodes that create the tables at the same time: %v", err)
 			}
 		})
 	}
@@ -144,8 +144,8 @@ func testAdministrators(t *testing.T, server *databasetest.Server) {
 	for _, s := range nodes {
 		defer s.Close()
 	}
-	// at once has each node make a change, and returns how many could.
-	atOnce := func(change func(node int) auth.Change) (done int) {
+	// concurrently makes one change on each node, and returns how many succeeded.
+	concurrently := func(change func(node int) auth.Change) (done int) {
 		var all sync.WaitGroup
 		errs := make([]error, len(nodes))
 		for i, s := range nodes {
@@ -162,7 +162,7 @@ func testAdministrators(t *testing.T, server *databasetest.Server) {
 		}
 		return done
 	}
-	if n := atOnce(func(i int) auth.Change { return auth.FirstAdmin{User: auth.User{Name: fmt.Sprint("first", i)}} }); n != 1 {
+	if n := concurrently(func(i int) auth.Change { return auth.FirstAdmin{User: auth.User{Name: fmt.Sprint("first", i)}} }); n != 1 {
 		t.Errorf("there are %d first administrators", n)
 	}
 	for i := range nodes {
@@ -176,7 +176,7 @@ func testAdministrators(t *testing.T, server *databasetest.Server) {
 			}
 		}
 	}
-	if n := atOnce(func(i int) auth.Change {
+	if n := concurrently(func(i int) auth.Change {
 		return auth.RemoveRole{Role: auth.Role{Name: auth.AdminRole, User: fmt.Sprint("admin", i)}}
 	}); n != len(nodes)-1 {
 		t.Errorf("%d of %d administrators were removed", n, len(nodes))

@@ -10,25 +10,25 @@ import (
 	"nactor/internal/configs"
 )
 
-// Bounds of what is read at once.
+// Limits on how much one query reads.
 const (
-	pageRows  = 1000
-	groupKeys = 500
-	groupSize = 8 << 20 // bytes of texts
+	pageRows   = 1000
+	batchKeys  = 500
+	batchBytes = 8 << 20 // of content
 )
 
-// stamp is what a row is compared by.
-type stamp struct {
+// rowSummary holds the values of a row that are compared with the local copy.
+type rowSummary struct {
 	id       int64
 	name     configs.Name
 	readable bool
-	md5      string // of its text
+	md5      string // of the content
 	modified int64
-	size     int // bytes of its text
+	size     int // of the content, in bytes
 }
 
-// compare finds where a table and the copy differ, and reads that again.
-func (s *Store) compare(ctx context.Context, t *textTable) error {
+// reconcile compares a table with the local copy, and reloads the configs that differ.
+func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 	all, err := s.copy.Load()
 	if err != nil {
 		return err
@@ -36,16 +36,16 @@ func (s *Store) compare(ctx context.Context, t *textTable) error {
 	known := map[configs.Name]*configs.Summary{}
 	for k, e := range all {
 		for n, summary := range e.Published(k) {
-			if t.has(n.Variant) {
+			if t.stores(n.Variant) {
 				known[n] = summary
 			}
 		}
 	}
-	gone := maps.Clone(known)
-	g := group{store: s, table: t}
+	unmatched := maps.Clone(known)
+	g := batch{store: s, table: t}
 	for last, more := int64(0), true; more; {
-		var page []stamp
-		if err := s.query(ctx, longTime, func(q session) (err error) { page, err = q.stamps(t, last); return err }); err != nil {
+		var page []rowSummary
+		if err := s.query(ctx, longTimeout, func(q session) (err error) { page, err = q.summaries(t, last); return err }); err != nil {
 			return err
 		}
 		for _, r := range page {
@@ -53,13 +53,14 @@ func (s *Store) compare(ctx context.Context, t *textTable) error {
 			if !r.readable {
 				continue
 			}
-			have := known[r.name]
-			shown := have != nil && have.ID == r.id
-			if shown {
-				delete(gone, r.name)
+			cached := known[r.name]
+			sameRow := cached != nil && cached.ID == r.id
+			if sameRow {
+				delete(unmatched, r.name)
 			}
-			// The public namespace has two names. A row under the one that is not shown has the same text as a rule.
-			if have == nil || have.MD5 != r.md5 || shown && have.Modified != r.modified {
+			// The public namespace has two names, so a config can have a second, hidden row. That
+			// normally has the same content, and only its MD5 is compared.
+			if cached == nil || cached.MD5 != r.md5 || sameRow && cached.Modified != r.modified {
 				if err := g.add(r.name.Key, r.size); err != nil {
 					return err
 				}
@@ -67,56 +68,56 @@ func (s *Store) compare(ctx context.Context, t *textTable) error {
 		}
 		more = len(page) == pageRows
 	}
-	for n := range gone { // or in another row now
+	for n := range unmatched { // deleted, or now in another row
 		if err := g.add(n.Key, 0); err != nil {
 			return err
 		}
 	}
-	return g.read()
+	return g.flush()
 }
 
-// stamps returns the rows of a table that follow one.
-func (q session) stamps(t *textTable, after int64) (page []stamp, err error) {
-	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, %s, %s, OCTET_LENGTH(content), %s FROM %s WHERE id > ? ORDER BY id LIMIT %d", t.release, q.sum, q.timeOf("gmt_modified"), t.name, pageRows)
+// summaries returns one page of a table's rows, those with an id greater than after.
+func (q session) summaries(t *configTable, after int64) (page []rowSummary, err error) {
+	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, %s, %s, OCTET_LENGTH(content), %s FROM %s WHERE id > ? ORDER BY id LIMIT %d", t.grayColumn, q.md5Expr, q.configTimeExpr("gmt_modified"), t.name, pageRows)
 	err = q.each(func(rows *sql.Rows) error {
-		var r stamp
-		var dataID, release string
+		var r rowSummary
+		var dataID, grayName string
 		var group, tenant sql.NullString
 		var modified time.Time
-		err := rows.Scan(&r.id, &dataID, &group, &tenant, &release, &r.md5, &r.size, &modified)
+		err := rows.Scan(&r.id, &dataID, &group, &tenant, &grayName, &r.md5, &r.size, &modified)
 		key, readable := q.rowKey(dataID, group, tenant)
-		variant, known := t.variantOf(release)
-		r.name, r.readable, r.modified = configs.Name{Key: key, Variant: variant}, readable && known, q.textTime(modified)
+		variant, known := t.variantOf(grayName)
+		r.name, r.readable, r.modified = configs.Name{Key: key, Variant: variant}, readable && known, q.decodeConfigTime(modified)
 		page = append(page, r)
 		return err
 	}, query, after)
 	return page, err
 }
 
-// group gathers configurations that are read together.
-type group struct {
+// batch collects configs to reload in one query.
+type batch struct {
 	store *Store
-	table *textTable
+	table *configTable
 	keys  []configs.Key
 	size  int
 }
 
-func (g *group) add(k configs.Key, size int) error {
+func (g *batch) add(k configs.Key, size int) error {
 	g.keys, g.size = append(g.keys, k), g.size+size
-	if len(g.keys) < groupKeys && g.size < groupSize {
+	if len(g.keys) < batchKeys && g.size < batchBytes {
 		return nil
 	}
-	return g.read()
+	return g.flush()
 }
 
-// read reads what was gathered into the copy.
-func (g *group) read() error {
+// flush reloads the collected configs into the local copy.
+func (g *batch) flush() error {
 	if len(g.keys) == 0 {
 		return nil
 	}
-	g.store.turn <- struct{}{}
-	err := g.store.copyTexts(g.keys, g.table, longTime) // megabytes; a timeout would restart the whole comparison
-	<-g.store.turn
+	g.store.refreshing <- struct{}{}
+	err := g.store.reloadConfigs(g.keys, g.table, longTimeout) // megabytes; a timeout would restart the whole comparison
+	<-g.store.refreshing
 	g.keys, g.size = g.keys[:0], 0
 	return err
 }

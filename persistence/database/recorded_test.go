@@ -14,13 +14,14 @@ import (
 	"nactor/persistence/database/databasetest"
 )
 
-// What real servers have left in MariaDB: VERSION.sql is a whole dump, VERSION-changed.sql has the rows after Nacos has made
-// the changes of [makeChanges]. Both are of mariadb-dump, and all that was removed are comments.
+// Dumps of MariaDB databases written by real Nacos servers. VERSION.sql is a full dump, and
+// VERSION-changed.sql has the rows after Nacos made the changes of [makeChanges]. Both are
+// mariadb-dump output with only the comments removed.
 //
 //go:embed testdata/recorded
 var recorded embed.FS
 
-// testRecorded checks that the same changes leave the same rows, whether Nacos or this program makes them.
+// testRecorded checks that Nactor and Nacos leave the same rows after the same changes.
 func testRecorded(t *testing.T, server *databasetest.Server) {
 	if server.Platform != databasetest.MySQL {
 		return
@@ -36,25 +37,25 @@ func testRecorded(t *testing.T, server *databasetest.Server) {
 		}
 		t.Run(version, func(t *testing.T) {
 			name := "recorded_" + strings.ReplaceAll(version, ".", "_")
-			here, there := server.Create(t, name), server.Create(t, name+"_changed")
+			ours, theirs := server.Create(t, name), server.Create(t, name+"_changed")
 			tables, rows := load(t, version)
-			here.Exec(t, tables...)
-			there.Exec(t, tables...)
-			here.Exec(t, rows...)
+			ours.Exec(t, tables...)
+			theirs.Exec(t, tables...)
+			ours.Exec(t, rows...)
 			_, rows = load(t, version+"-changed")
-			there.Exec(t, rows...)
-			// A beta release that is published again stays with those who had it before: Nacos forgets to change that.
-			if contents(t, there, "config_info_beta") != "no table" {
-				there.Exec(t, "UPDATE config_info_beta SET beta_ips = '10.0.0.7' WHERE data_id = 'app.yaml'")
+			theirs.Exec(t, rows...)
+			// When a beta release is published again, Nacos forgets to update its addresses.
+			if contents(t, theirs, "config_info_beta") != "no table" {
+				theirs.Exec(t, "UPDATE config_info_beta SET beta_ips = '10.0.0.7' WHERE data_id = 'app.yaml'")
 			}
 
-			o := options(t, here)
+			o := options(t, ours)
 			o.Servers[0] += "?loc=Asia%2FShanghai"
 			s, stop := open(t, o)
 			defer stop()
 			makeChanges(t, s, !strings.HasPrefix(version, "1.") && !strings.HasPrefix(version, "2.0"))
 			for _, table := range []string{"config_info", "config_info_beta", "config_info_tag", "config_info_gray", "config_tags_relation", "his_config_info", "tenant_info", "users", "roles", "permissions", "group_capacity"} {
-				got, want := contents(t, here, table), contents(t, there, table)
+				got, want := contents(t, ours, table), contents(t, theirs, table)
 				if got != want {
 					t.Errorf("%s has\n%s\nof Nacos\n%s", table, got, want)
 				}
@@ -63,7 +64,7 @@ func testRecorded(t *testing.T, server *databasetest.Server) {
 	}
 }
 
-// load reads a dump: the statements that make tables, and those that fill them.
+// load reads a dump and returns its CREATE and INSERT statements.
 func load(t *testing.T, name string) (tables, rows []string) {
 	t.Helper()
 	text, err := recorded.ReadFile("testdata/recorded/" + name + ".sql")
@@ -80,8 +81,8 @@ func load(t *testing.T, name string) (tables, rows []string) {
 	return tables, rows
 }
 
-// contents returns what a table has, but for numbers of rows, times, and who has written it from where. Some versions write
-// nothing where others write NULL.
+// contents returns a table's rows without ids, timestamps, and the writer's name and address. NULL
+// counts as "", since Nacos versions differ in which they write.
 func contents(t *testing.T, d databasetest.Database, table string) string {
 	t.Helper()
 	info := strings.ReplaceAll("CONCAT_WS(',', JSON_VALUE(ext_info, '$.type'), JSON_VALUE(ext_info, '$.config_tags'), JSON_VALUE(ext_info, '$.c_desc'))", "'", "''")
@@ -95,7 +96,8 @@ func contents(t *testing.T, d databasetest.Database, table string) string {
 		FROM (SELECT CONVERT(CONCAT_WS(' | ', %s) USING utf8mb4) COLLATE utf8mb4_bin AS entry FROM %s) AS entries`, columns, table))
 }
 
-// makeChanges makes the changes that the rows of VERSION-changed.sql show. keys: the tables have a column for keys of encrypted texts.
+// makeChanges makes the changes recorded in VERSION-changed.sql. keys is set if the tables have an
+// encrypted_data_key column.
 func makeChanges(t *testing.T, s *database.Store, keys bool) {
 	t.Helper()
 	key := func(namespace, dataID string) configs.Key {

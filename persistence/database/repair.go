@@ -2,31 +2,32 @@ package database
 
 import "slices"
 
-// Early versions of this program have used databases of Nacos 2.4 and 2.5 as if they were those of 2.0. What follows
-// puts right what they have left, so that Nacos can go on with it.
+// Early Nactor releases treated Nacos 2.4 and 2.5 databases like those of 2.0. This file repairs
+// the results, so that Nacos can use the database again.
 
-// mendColumns adds a column without which Nacos 2.5 does not start.
-func (s *Store) mendColumns(q session, all columns) {
-	if _, whole := all[column{betaTable.name, dataKeyColumn}]; whole || !all.has(grayTable.name) || !all.has(betaTable.name) {
+// repairColumns adds a column that Nacos 2.5 needs to start.
+func (s *Store) repairColumns(q session, all columns) {
+	if _, hasColumn := all[column{betaTable.name, dataKeyColumn}]; hasColumn || !all.has(grayTable.name) || !all.has(betaTable.name) {
 		return
 	}
 	statement := "ALTER TABLE " + betaTable.name + " ADD " + dataKeyColumn + " varchar(1024) NOT NULL DEFAULT ''"
 	if _, err := q.exec(statement); err != nil {
-		s.opt.Logger.Warn("Nacos could not start with this database any more: a column is missing, and this user may not add it", "statement", statement, "err", err)
+		s.opt.Logger.Warn("Nacos will not start with this database: a column is missing, and this user may not add it", "statement", statement, "err", err)
 		return
 	}
 	all[column{betaTable.name, dataKeyColumn}] = 1024
 }
 
-// mendTimes dates texts now that are hours ahead of the clock of the database: Nacos would take none of its own changes for
-// newer until then. Older tables go first: what is newer there, Nacos copies.
-func (q session) mendTimes() error {
-	if !q.clock {
+// repairTimestamps resets config timestamps that are hours ahead of the database's clock. Until the
+// clock catches up, Nacos would ignore its own changes as older. Legacy tables go first, because
+// Nacos copies rows that are newer there.
+func (q session) repairTimestamps() error {
+	if !q.dbClock {
 		return nil
 	}
-	for _, t := range slices.Concat(q.older, q.generation.texts) {
+	for _, t := range slices.Concat(q.legacyTables, q.layout.configTables) {
 		const ahead = " WHERE gmt_modified > NOW() + INTERVAL 10 MINUTE"
-		n, err := q.number("SELECT COUNT(*) FROM " + t.name + ahead) // unlike UPDATE it waits for nobody
+		n, err := q.queryInt("SELECT COUNT(*) FROM " + t.name + ahead) // unlike UPDATE, this waits for no locks
 		if err == nil && n > 0 {
 			_, err = q.exec("UPDATE " + t.name + " SET gmt_modified = NOW()" + ahead)
 		}

@@ -11,9 +11,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// rowKey returns which configuration a row is about. Java nodes write the public namespace as "", but "public"
-// when a client says so. They cannot read a row without a group or a namespace either. MySQL takes names for equal that
-// differ in blanks at their end.
+// rowKey returns the config key of a row. Java nodes write the public namespace as "", or as
+// "public" if the client does. ok is false for a NULL group or namespace, which Java nodes cannot
+// read either. MySQL ignores trailing spaces when it compares names, so they are trimmed.
 func (q session) rowKey(dataID string, group, tenant sql.NullString) (k configs.Key, ok bool) {
 	if q.platform == MySQL {
 		dataID, group.String = strings.TrimRight(dataID, " "), strings.TrimRight(group.String, " ")
@@ -24,7 +24,7 @@ func (q session) rowKey(dataID string, group, tenant sql.NullString) (k configs.
 	return configs.Key{Namespace: tenant.String, Group: group.String, DataID: dataID}, group.Valid && tenant.Valid
 }
 
-// whereKey is the condition that a row is about a configuration.
+// whereKey returns the SQL condition for the rows of a config.
 func whereKey(k configs.Key) (condition string, args []any) {
 	if k.Namespace == "" {
 		return "(data_id = ? AND group_id = ? AND tenant_id IN ('', 'public'))", []any{k.DataID, k.Group}
@@ -32,16 +32,17 @@ func whereKey(k configs.Key) (condition string, args []any) {
 	return "(data_id = ? AND group_id = ? AND tenant_id = ?)", []any{k.DataID, k.Group, k.Namespace}
 }
 
-// whereName is the condition that a row of a table is what was published under a name.
-func (t *textTable) whereName(n configs.Name) (condition string, args []any) {
+// whereName returns the SQL condition for the rows of one variant of a config.
+func (t *configTable) whereName(n configs.Name) (condition string, args []any) {
 	condition, args = whereKey(n.Key)
-	if release := t.releaseOf(n.Variant); release != "" {
-		condition, args = condition+" AND "+t.release+" = ?", append(args, release)
+	if grayName := t.grayNameOf(n.Variant); grayName != "" {
+		condition, args = condition+" AND "+t.grayColumn+" = ?", append(args, grayName)
 	}
 	return condition, args
 }
 
-// whereKeys has one condition for each key: unlike a list of tuples, all databases look it up in the index.
+// whereKeys ORs one condition per key. Unlike with a list of tuples, all databases use the index
+// for that.
 func whereKeys(keys []configs.Key) (condition string, args []any) {
 	all := make([]string, len(keys))
 	for i, k := range keys {
@@ -52,19 +53,19 @@ func whereKeys(keys []configs.Key) (condition string, args []any) {
 	return strings.Join(all, " OR "), args
 }
 
-// texts reads what a table has of some configurations. lock keeps others from changing it until the transaction
-// ends.
-func (q session) texts(t *textTable, keys []configs.Key, lock bool) (map[configs.Name]*configs.Config, error) {
+// readConfigs reads configs from one table. If lock is set, their rows stay locked until the
+// transaction ends.
+func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map[configs.Name]*configs.Config, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
 	where, args := whereKeys(keys)
 	dataKey := "''"
-	if _, kept := q.columns[column{t.name, dataKeyColumn}]; kept {
+	if _, hasColumn := q.columns[column{t.name, dataKeyColumn}]; hasColumn {
 		dataKey = dataKeyColumn
 	}
 	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, content, %s, %s, src_user, src_ip, app_name, %s, %s, %s, %s FROM %s WHERE %s ORDER BY tenant_id",
-		q.timeOf("gmt_create"), q.timeOf("gmt_modified"), t.release, t.rule, dataKey, t.more, t.name, where)
+		q.configTimeExpr("gmt_create"), q.configTimeExpr("gmt_modified"), t.grayColumn, t.ruleColumn, dataKey, t.extraColumns, t.name, where)
 	if lock {
 		query += " FOR UPDATE"
 	}
@@ -72,20 +73,20 @@ func (q session) texts(t *textTable, keys []configs.Key, lock bool) (map[configs
 	err := q.each(func(rows *sql.Rows) error {
 		c := &configs.Config{}
 		var group, tenant, user, ip, app, rule, kind, desc, use, effect, schema sql.NullString
-		var release string
+		var grayName string
 		var created, modified time.Time
-		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &c.Content, &created, &modified, &user, &ip, &app, &release, &rule, &c.EncryptedDataKey, &kind, &desc, &use, &effect, &schema); err != nil {
+		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &c.Content, &created, &modified, &user, &ip, &app, &grayName, &rule, &c.EncryptedDataKey, &kind, &desc, &use, &effect, &schema); err != nil {
 			return err
 		}
 		key, ok := q.rowKey(c.DataID, group, tenant)
-		variant, known := t.variantOf(release)
+		variant, known := t.variantOf(grayName)
 		name := configs.Name{Key: key, Variant: variant}
-		if was := found[name]; !ok || !known || was != nil && was.User != copiedBy { // "" comes before "public", and hides it
+		if first := found[name]; !ok || !known || first != nil && first.User != migrateUser { // "" sorts before "public", and hides it
 			return nil
 		}
-		if !slices.Contains(keys, key) { // a collation may ignore upper and lower case
+		if !slices.Contains(keys, key) { // the collation may be case-insensitive
 			if lock {
-				return refusal{naming.Rejected("the database cannot tell the name from that of %s, which is there: choose another one", key)}
+				return abortError{naming.Rejected("the database's collation treats this name as equal to the existing %s: choose another name", key)}
 			}
 			return nil
 		}
@@ -93,7 +94,7 @@ func (q session) texts(t *textTable, keys []configs.Key, lock bool) (map[configs
 		if c.Type == "" {
 			c.Type = configs.DefaultType
 		}
-		c.IPs, c.Created, c.Modified, c.User, c.IP = t.ips(variant, rule.String), q.textTime(created), q.textTime(modified), user.String, ip.String
+		c.IPs, c.Created, c.Modified, c.User, c.IP = t.betaIPs(variant, rule.String), q.decodeConfigTime(created), q.decodeConfigTime(modified), user.String, ip.String
 		c.Desc, c.Use, c.Effect, c.Schema = desc.String, use.String, effect.String, schema.String
 		found[name] = c
 		return nil
@@ -101,11 +102,11 @@ func (q session) texts(t *textTable, keys []configs.Key, lock bool) (map[configs
 	if err != nil || t != mainTable {
 		return found, err
 	}
-	return found, q.addLabels(found)
+	return found, q.loadTags(found)
 }
 
-// addLabels reads the labels of configurations, which are in a table of their own.
-func (q session) addLabels(found map[configs.Name]*configs.Config) error {
+// loadTags reads the tags of configs from config_tags_relation.
+func (q session) loadTags(found map[configs.Name]*configs.Config) error {
 	if len(found) == 0 {
 		return nil
 	}
@@ -116,9 +117,9 @@ func (q session) addLabels(found map[configs.Name]*configs.Config) error {
 	}
 	return q.each(func(rows *sql.Rows) error {
 		var id int64
-		var label string
-		err := rows.Scan(&id, &label)
-		byID[id].Tags = append(byID[id].Tags, label)
+		var tag string
+		err := rows.Scan(&id, &tag)
+		byID[id].Tags = append(byID[id].Tags, tag)
 		return err
-	}, "SELECT id, tag_name FROM config_tags_relation WHERE id IN ("+marks(len(ids))+") ORDER BY nid", ids...)
+	}, "SELECT id, tag_name FROM config_tags_relation WHERE id IN ("+placeholders(len(ids))+") ORDER BY nid", ids...)
 }

@@ -13,25 +13,25 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
-// server is one of the servers that the database may be on.
+// server is one of the configured database servers.
 type server struct {
 	*sql.DB
 	platform Platform
-	name     string         // for people
-	zone     *time.Location // of the times in the tables
+	name     string         // for messages
+	zone     *time.Location // of the timestamps in the tables
 }
 
-// How long the database may take.
+// Timeouts of database operations.
 const (
-	answerTime = 3 * time.Second  // while a client waits; as in Nacos
-	longTime   = 30 * time.Second // for anything else, such as making tables and checksums
+	defaultTimeout = 3 * time.Second  // while a client waits; the same as in Nacos
+	longTimeout    = 30 * time.Second // for everything else, such as creating tables and computing checksums
 )
 
-// newServer reads a data source name. It does not connect.
+// newServer parses a data source name. It does not connect.
 func newServer(o *Options, dsn string) (*server, error) {
 	open, known := map[Platform]func(*Options, string) (*server, error){MySQL: newMySQL, PostgreSQL: newPostgreSQL}[o.Platform]
 	if !known {
-		return nil, fmt.Errorf("%q is no platform: it is %s or %s", o.Platform, MySQL, PostgreSQL)
+		return nil, fmt.Errorf("unknown platform %q: want %s or %s", o.Platform, MySQL, PostgreSQL)
 	}
 	s, err := open(o, dsn)
 	if err != nil {
@@ -44,21 +44,22 @@ func newServer(o *Options, dsn string) (*server, error) {
 	return s, nil
 }
 
-// newMySQL has the driver take times as if they were UTC: [server.column] and [server.time] know the zone that
-// the tables are in.
+// newMySQL makes the driver treat all times as UTC; [server.encodeTime] and [server.decodeTime]
+// apply the tables' zone.
 func newMySQL(o *Options, dsn string) (*server, error) {
 	c, err := mysql.ParseDSN(dsn)
 	if err != nil {
 		return nil, err
 	}
-	if err := takeParams(c); err != nil {
+	if err := applyCustomParams(c); err != nil {
 		return nil, err
 	}
 	s := &server{platform: MySQL, name: c.Addr + "/" + c.DBName, zone: c.Loc}
 	c.Loc, c.ParseTime, c.ClientFoundRows, c.InterpolateParams, c.MaxAllowedPacket = time.UTC, true, true, true, 0
-	c.Logger = &mysql.NopLogger{} // what it logs is returned as an error too
-	c.Timeout, c.ReadTimeout, c.WriteTimeout = o.ConnectTimeout, longTime, longTime
-	// What does not fit is refused, not cut off; nobody waits for a row longer than for an answer.
+	c.Logger = &mysql.NopLogger{} // everything that it logs is also returned as an error
+	c.Timeout, c.ReadTimeout, c.WriteTimeout = o.ConnectTimeout, longTimeout, longTimeout
+	// Reject values that do not fit instead of truncating them, and limit lock waits to the query
+	// timeout.
 	c.Params["sql_mode"], c.Params["innodb_lock_wait_timeout"] = "'STRICT_TRANS_TABLES'", fmt.Sprint(int(o.QueryTimeout.Seconds()))
 	if err := c.Apply(mysql.Charset("utf8mb4", "")); err != nil {
 		return nil, err
@@ -86,30 +87,32 @@ func newPostgreSQL(o *Options, dsn string) (*server, error) {
 		}
 	}
 	c.ConnectTimeout = o.ConnectTimeout
-	// Prepared statements are lost behind a pooler such as PgBouncer, which gives each transaction another connection.
-	// Without them the zone of the session matters: it is that of the times that we give.
+	// Avoid prepared statements: they are lost behind a pooler such as PgBouncer, which gives each
+	// transaction a different connection. Without them the session's zone matters, so it must be
+	// that of the times we send.
 	c.DefaultQueryExecMode, c.RuntimeParams["timezone"] = pgx.QueryExecModeExec, "UTC"
 	s.DB = stdlib.OpenDB(*c)
 	return s, nil
 }
 
-// column returns a time in Unix ms as it is stored: the time of day in the zone of the tables. Fractions of a
-// second are left out, as columns of MySQL have none and some versions round up.
-func (s *server) column(ms int64) time.Time {
+// encodeTime converts Unix milliseconds to the stored form: the wall clock time in the tables'
+// zone. It drops fractions of a second, because MySQL's columns have none and some versions round
+// up.
+func (s *server) encodeTime(ms int64) time.Time {
 	t := time.UnixMilli(ms).In(s.zone)
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
 }
 
-// time is the reverse of column. A row without a time is as old as can be.
-func (s *server) time(t time.Time) int64 {
+// decodeTime is the inverse of encodeTime. A missing timestamp becomes 0, the oldest possible.
+func (s *server) decodeTime(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), s.zone).UnixMilli()
 }
 
-// writable returns why the server cannot be written to.
-func (s *server) writable(ctx context.Context, timeout time.Duration) error {
+// checkWritable returns an error if the server is unreachable or read-only.
+func (s *server) checkWritable(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	query := "SELECT @@global.read_only, @@global.innodb_read_only"
@@ -120,24 +123,25 @@ func (s *server) writable(ctx context.Context, timeout time.Duration) error {
 	if err := s.QueryRowContext(ctx, query).Scan(&settings[0], &settings[1]); err != nil {
 		return err
 	}
-	if !off(settings[0]) || !off(settings[1]) {
-		return errors.New("it is read-only")
+	if !isOff(settings[0]) || !isOff(settings[1]) {
+		return errors.New("the server is read-only")
 	}
 	return nil
 }
 
-// off reports whether a setting is off. MariaDB 12 has words for it, and several for on.
-func off(setting string) bool { return setting == "0" || strings.EqualFold(setting, "off") }
+// isOff reports whether a boolean setting is off. MariaDB 12 returns words instead of numbers, and
+// has several for on.
+func isOff(setting string) bool { return setting == "0" || strings.EqualFold(setting, "off") }
 
-// choose returns the first server that can be written to.
-func (s *Store) choose(ctx context.Context) (*server, error) {
+// chooseServer returns the first writable server.
+func (s *Store) chooseServer(ctx context.Context) (*server, error) {
 	var all error
 	for _, candidate := range s.servers {
-		err := candidate.writable(ctx, s.opt.QueryTimeout)
+		err := candidate.checkWritable(ctx, s.opt.QueryTimeout)
 		if err == nil {
 			return candidate, nil
 		}
-		err = fmt.Errorf("%s: %w", candidate.name, explain(err))
+		err = fmt.Errorf("%s: %w", candidate.name, classify(err))
 		if all != nil {
 			err = fmt.Errorf("%w; %w", all, err)
 		}

@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// session runs statements on a connection or in a transaction. They are written for MySQL: ? stands for an
-// argument.
+// session runs statements on a connection pool or in a transaction. Statements are written with
+// MySQL's ? placeholders.
 type session struct {
-	ctx context.Context // of the few statements that belong together
-	*master
-	on interface {
+	ctx context.Context // shared by the session's few statements
+	*primary
+	conn interface {
 		QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 		ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 	}
 }
 
-func (q session) translate(statement string) string {
+func (q session) rebind(statement string) string {
 	if q.platform != PostgreSQL {
 		return statement
 	}
@@ -34,9 +34,9 @@ func (q session) translate(statement string) string {
 	return b.String()
 }
 
-// each calls scan for each row that a query finds.
+// each calls scan for each row of a query's result.
 func (q session) each(scan func(*sql.Rows) error, query string, args ...any) error {
-	rows, err := q.on.QueryContext(q.ctx, q.translate(query), args...)
+	rows, err := q.conn.QueryContext(q.ctx, q.rebind(query), args...)
 	if err != nil {
 		return err
 	}
@@ -49,16 +49,16 @@ func (q session) each(scan func(*sql.Rows) error, query string, args ...any) err
 	return rows.Err()
 }
 
-// number returns the only value that a query finds; 0: there is none.
-func (q session) number(query string, args ...any) (n int64, err error) {
+// queryInt returns the single value of a query, or 0 if there is none.
+func (q session) queryInt(query string, args ...any) (n int64, err error) {
 	var v sql.NullInt64
 	err = q.each(func(rows *sql.Rows) error { return rows.Scan(&v) }, query, args...)
 	return v.Int64, err
 }
 
-// exec runs a statement and returns how many rows it has found.
+// exec runs a statement and returns the number of rows that it matched.
 func (q session) exec(statement string, args ...any) (int64, error) {
-	result, err := q.on.ExecContext(q.ctx, q.translate(statement), args...)
+	result, err := q.conn.ExecContext(q.ctx, q.rebind(statement), args...)
 	if err != nil {
 		return 0, err
 	}
@@ -71,47 +71,47 @@ type field struct {
 	value  any
 }
 
-// argument returns the value, and what stands for it in a statement.
-func (f field) argument() (mark string, value any) {
-	if t, ok := f.value.(atClock); ok {
-		return "CONVERT_TZ(?, '+00:00', " + clockZone + ")", time.Time(t)
+// argument returns the field's SQL placeholder and its value.
+func (f field) argument() (placeholder string, value any) {
+	if t, ok := f.value.(dbClockTime); ok {
+		return "CONVERT_TZ(?, '+00:00', " + sessionZone + ")", time.Time(t)
 	}
 	return "?", f.value
 }
 
 // insert adds a row.
 func (q session) insert(table string, row []field) error {
-	names, marks, args := make([]string, len(row)), make([]string, len(row)), make([]any, len(row))
+	names, params, args := make([]string, len(row)), make([]string, len(row)), make([]any, len(row))
 	for i, f := range row {
 		names[i] = f.column
-		marks[i], args[i] = f.argument()
+		params[i], args[i] = f.argument()
 	}
-	_, err := q.exec(fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, strings.Join(names, ", "), strings.Join(marks, ", ")), args...)
+	_, err := q.exec(fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, strings.Join(names, ", "), strings.Join(params, ", ")), args...)
 	return err
 }
 
-// update changes the rows that fulfil a condition, and returns how many there are.
-func (q session) update(table string, row []field, where string, more ...any) (int64, error) {
-	set, args := equations(row, ", ")
-	return q.exec(fmt.Sprintf("UPDATE %s SET %s WHERE %s", table, set, where), append(args, more...)...)
+// update updates the rows that match where, and returns their number.
+func (q session) update(table string, row []field, where string, whereArgs ...any) (int64, error) {
+	set, args := joinEquals(row, ", ")
+	return q.exec(fmt.Sprintf("UPDATE %s SET %s WHERE %s", table, set, where), append(args, whereArgs...)...)
 }
 
-// delete removes the rows that have some values.
-func (q session) delete(table string, like []field) error {
-	where, args := equations(like, " AND ")
+// delete deletes the rows that match all given fields.
+func (q session) delete(table string, match []field) error {
+	where, args := joinEquals(match, " AND ")
 	_, err := q.exec("DELETE FROM "+table+" WHERE "+where, args...)
 	return err
 }
 
-// equations joins fields as column = value.
-func equations(fields []field, separator string) (text string, args []any) {
+// joinEquals joins fields as "column = ?".
+func joinEquals(fields []field, separator string) (text string, args []any) {
 	all := make([]string, len(fields))
 	for i, f := range fields {
-		mark, value := f.argument()
-		all[i], args = f.column+" = "+mark, append(args, value)
+		placeholder, value := f.argument()
+		all[i], args = f.column+" = "+placeholder, append(args, value)
 	}
 	return strings.Join(all, separator), args
 }
 
-// marks stand for n arguments.
-func marks(n int) string { return strings.TrimSuffix(strings.Repeat("?, ", n), ", ") }
+// placeholders returns n comma-separated placeholders.
+func placeholders(n int) string { return strings.TrimSuffix(strings.Repeat("?, ", n), ", ") }

@@ -27,23 +27,22 @@ const (
 // Options configure a [Store].
 type Options struct {
 	Platform Platform
-	// Servers are data source names as github.com/go-sql-driver/mysql and github.com/jackc/pgx read
-	// them. The first one that can be written to is used. The times in the tables are in the zone that
-	// loc (MySQL; without it UTC) or timezone (PostgreSQL; without it that of this machine) names.
-	// For MySQL there are four more parameters: offset=+05:30 is a zone without a name, tls-ca the file with the
-	// authority that has signed the certificate of the server, tls-name=any lets that be for another name, and
-	// tls-oldest=1.0 takes versions of TLS that are not safe.
+	// Servers are data source names for github.com/go-sql-driver/mysql or github.com/jackc/pgx. The
+	// first writable server is used. Timestamps in the tables are in the zone given by loc (MySQL;
+	// default UTC) or timezone (PostgreSQL; default local). MySQL has four extra parameters:
+	// offset=+05:30 sets a zone without a name, tls-ca names the CA certificate file, tls-name=any
+	// skips host name verification, and tls-oldest=1.0 allows insecure TLS versions.
 	Servers []string
 
-	MaxOpen, MaxIdle int           // connections; 0: 20 and 2
-	ConnectTimeout   time.Duration // 0: 3 s
-	QueryTimeout     time.Duration // while a client waits; 0: 3 s
-	// How long a connection is kept that nobody uses, and how long any; 0: for ever.
+	MaxOpen, MaxIdle int           // connections; default 20 and 2
+	ConnectTimeout   time.Duration // default 3 s
+	QueryTimeout     time.Duration // while a client waits; default 3 s
+	// The maximum idle time and lifetime of a connection; 0 for no limit.
 	IdleTime, LifeTime time.Duration
 
-	CopyDir string // where this node keeps its copy; made if it is missing
+	CopyDir string // directory of the local copy; created if necessary
 	Logger  *slog.Logger
-	// Fatal is called once when the disk of the copy has failed: the process must end.
+	// Fatal is called once if the local copy's disk fails. The process must then exit.
 	Fatal func(error)
 }
 
@@ -55,47 +54,47 @@ func (o *Options) setDefaults() {
 		o.MaxIdle = 2
 	}
 	if o.ConnectTimeout == 0 {
-		o.ConnectTimeout = answerTime
+		o.ConnectTimeout = defaultTimeout
 	}
 	if o.QueryTimeout == 0 {
-		o.QueryTimeout = answerTime
+		o.QueryTimeout = defaultTimeout
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 }
 
-// Store is a database, and this node's copy of it. Safe for concurrent use.
+// Store is a database together with this node's local copy of it. It is safe for concurrent use.
 type Store struct {
 	opt      Options
 	servers  []*server
-	master   atomic.Pointer[master]  // nil until the database was reached
-	problem  atomic.Pointer[problem] // see Health
-	failures atomic.Int64            // how often it could not be used
+	primary  atomic.Pointer[primary] // nil while not connected
+	lastErr  atomic.Pointer[dbError] // see Health
+	failures atomic.Int64            // see Failures
 	feed     feed
 
-	bolt *alone.Store  // the copy of the configurations
-	copy configs.Store // those in bolt
-	turn chan struct{} // held by the round at work
+	bolt       *alone.Store  // holds the local copy of the configs
+	copy       configs.Store // the config store in bolt
+	refreshing chan struct{} // semaphore held by the running refresh
 
-	lists atomic.Pointer[lists]
-	asked wake.Signal // there is something for Run in the next round
+	lists         atomic.Pointer[lists]
+	refreshWanted wake.Signal // the next round has work for Run
 
-	changed wake.Change // of the lists
+	changed wake.Change // fires when the lists change
 
-	syncAsked wake.Signal // somebody waits for sync
+	syncWanted wake.Signal // a caller is waiting for sync
 
-	mu   sync.Mutex // guards next and sync
-	next *round     // that nobody has begun
-	sync *round     // the next full sync, not yet started
+	mu   sync.Mutex    // guards next and sync
+	next *refreshRound // the next refresh, not yet started
+	sync *refreshRound // the next full sync, not yet started
 }
 
-// Open opens the database and brings this node's copy up to date. When the database is away and there is a
-// copy, that is what the store begins with. Otherwise the error says what an operator can do.
-// [Store.Run] has to run for as long as the store is used.
+// Open opens the database and brings the local copy up to date. If the database is unavailable, the
+// store starts from the local copy; without one, the error says what the operator can do.
+// [Store.Run] must run for as long as the store is used.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	o.setDefaults()
-	s := &Store{opt: o, turn: make(chan struct{}, 1), next: newRound(), asked: wake.New(), sync: newRound(), syncAsked: wake.New()}
+	s := &Store{opt: o, refreshing: make(chan struct{}, 1), next: newRefreshRound(), refreshWanted: wake.New(), sync: newRefreshRound(), syncWanted: wake.New()}
 	s.lists.Store(&lists{accounts: auth.NewAccounts(auth.Tables{})})
 	if err := s.openServers(); err != nil {
 		return nil, err
@@ -104,61 +103,62 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		return nil, errors.Join(err, s.closeServers())
 	}
 	err := s.catchUp(ctx)
-	if err != nil && (explain(err).kind != away || !s.complete()) {
-		return nil, errors.Join(fmt.Errorf("open the database: %w", explain(err)), s.Close())
+	if err != nil && (classify(err).kind != unavailable || !s.copyComplete()) {
+		return nil, errors.Join(fmt.Errorf("open the database: %w", classify(err)), s.Close())
 	}
-	s.report(err)
+	s.recordHealth(err)
 	return s, nil
 }
 
-// Check returns why a node could not begin with a database: it does not answer, refuses the user, or cannot be written to.
+// Check returns an error if a node could not start with a database, because it is unreachable,
+// rejects the user, or is read-only.
 func Check(ctx context.Context, o Options) error {
 	o.setDefaults()
 	s := &Store{opt: o}
 	if err := s.openServers(); err != nil {
 		return err
 	}
-	_, err := s.choose(ctx)
+	_, err := s.chooseServer(ctx)
 	return errors.Join(err, s.closeServers())
 }
 
-// Health returns why the database cannot be used now; nil: it answers.
+// Health returns the reason why the database is unavailable, or nil if it is healthy.
 func (s *Store) Health() error {
-	if p := s.problem.Load(); p != nil {
+	if p := s.lastErr.Load(); p != nil {
 		return p
 	}
 	return nil
 }
 
-// Failures returns how often the database could not be used.
+// Failures returns the number of failed attempts to sync with the database.
 func (s *Store) Failures() int64 { return s.failures.Load() }
 
-// report notes whether the database can be used, and logs when that has changed.
-func (s *Store) report(err error) {
-	was := s.Health()
+// recordHealth records the outcome of a sync with the database, and logs changes of health.
+func (s *Store) recordHealth(err error) {
+	previous := s.Health()
 	if err == nil {
-		s.problem.Store(nil)
-		if was != nil {
-			s.opt.Logger.Info("the database can be used again")
+		s.lastErr.Store(nil)
+		if previous != nil {
+			s.opt.Logger.Info("the database is available again")
 		}
 		return
 	}
 	s.failures.Add(1)
-	p := explain(err)
-	s.problem.Store(p)
-	if was == nil {
-		s.opt.Logger.Error("the database cannot be used: what it has is read from this node's copy, changes are refused", "err", p)
+	p := classify(err)
+	s.lastErr.Store(p)
+	if previous == nil {
+		s.opt.Logger.Error("the database is unavailable: serving reads from the local copy and rejecting writes", "err", p)
 	}
 }
 
-// Close closes the database and the copy, after [Store.Run] has ended.
+// Close closes the database and the local copy. Call it after [Store.Run] has returned.
 func (s *Store) Close() error { return errors.Join(s.closeServers(), s.bolt.Close()) }
 
 func (s *Store) openServers() error {
 	for _, dsn := range s.opt.Servers {
 		server, err := newServer(&s.opt, dsn)
 		if err != nil {
-			return errors.Join(fmt.Errorf("the address of the database cannot be read: %w", err), s.closeServers())
+			return errors.Join(fmt.Errorf("invalid database address: %w", err), s.closeServers())
 		}
 		s.servers = append(s.servers, server)
 	}

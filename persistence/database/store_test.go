@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if err := flag.Set("test.parallel", "16"); err != nil { // the tests wait more than they compute
+	if err := flag.Set("test.parallel", "16"); err != nil { // the tests mostly wait, and use little CPU
 		panic(err)
 	}
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("nactor/test/proctest.onOneThread"))
@@ -34,8 +34,8 @@ func testPlatform(t *testing.T, platform string) {
 	server := databasetest.Start(t, platform)
 	t.Run("running", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
-			"configurations": testConfigurations, "refusals": testRefusals, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
-			"follow": testFollow, "late entry": testLateEntry, "administrators": testAdministrators,
+			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
+			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -44,7 +44,7 @@ func testPlatform(t *testing.T, platform string) {
 		}
 	})
 	t.Run("outage", func(t *testing.T) { testOutage(t, server) })
-	t.Run("away", func(t *testing.T) { proctest.Long(t); testAway(t, server) })
+	t.Run("unavailable", func(t *testing.T) { proctest.Long(t); testUnavailable(t, server) })
 }
 
 func options(t *testing.T, d databasetest.Database) database.Options {
@@ -55,7 +55,7 @@ func options(t *testing.T, d databasetest.Database) database.Options {
 	}
 }
 
-// open opens a store, and follows the database until it is closed.
+// open opens a store and runs it until the returned function is called.
 func open(t *testing.T, o database.Options) (*database.Store, func()) {
 	t.Helper()
 	s, err := database.Open(t.Context(), o)

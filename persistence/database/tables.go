@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// The tables of a new database, one statement for each and an empty line between them: those of Nacos 2.5.0, which
-// all versions from 1.4 to 3.x can use, but in utf8mb4. config_info is the last: when it is there, all are.
+// The schema of a new database: one statement per table, separated by empty lines. It is that of
+// Nacos 2.5.0, which all versions from 1.4 to 3.x can use, but in utf8mb4. config_info comes last:
+// if it exists, all tables do.
 var (
 	//go:embed mysql.sql
 	mysqlTables string
@@ -18,12 +19,12 @@ var (
 	postgresqlTables string
 )
 
-// columns has the columns of all tables with their lengths in characters; 0: without a bound.
+// columns maps the columns of all tables to their maximum length in characters, or 0 if unlimited.
 type columns map[column]int
 
 type column struct{ table, name string }
 
-// has reports whether there is a table.
+// has reports whether a table exists.
 func (all columns) has(table string) bool {
 	for c := range all {
 		if c.table == table {
@@ -33,35 +34,35 @@ func (all columns) has(table string) bool {
 	return false
 }
 
-// openTables reads which tables there are, and makes those that are missing.
-func (q session) openTables() (columns, error) {
+// ensureTables creates any missing tables and returns the columns of all.
+func (q session) ensureTables() (columns, error) {
 	all, err := q.readColumns()
 	if err != nil {
-		return nil, fmt.Errorf("read which tables there are: %w", err)
+		return nil, fmt.Errorf("list the tables: %w", err)
 	}
-	statements := q.missing(all)
+	statements := q.missingTables(all)
 	if len(statements) == 0 {
 		return all, nil
 	}
 	var failed error
 	for _, statement := range statements {
-		if _, err := q.on.ExecContext(q.ctx, statement); err != nil { // another node may make it at the same time
+		if _, err := q.conn.ExecContext(q.ctx, statement); err != nil { // another node may be creating it concurrently
 			failed = err
 		}
 	}
 	if all, err = q.readColumns(); err != nil {
-		return nil, fmt.Errorf("read which tables there are: %w", err)
+		return nil, fmt.Errorf("list the tables: %w", err)
 	}
-	if statements = q.missing(all); len(statements) > 0 {
-		return nil, &problem{explain(failed).kind, fmt.Errorf(
-			"the tables %s are missing, or the user has no right to them: let the user create tables, or SELECT, INSERT, UPDATE and DELETE in those that are there: %w",
+	if statements = q.missingTables(all); len(statements) > 0 {
+		return nil, &dbError{classify(failed).kind, fmt.Errorf(
+			"the tables %s are missing, or the user has no privileges on them: allow the user to create tables, or grant SELECT, INSERT, UPDATE and DELETE on the existing ones: %w",
 			strings.Join(slices.Sorted(maps.Keys(statements)), ", "), failed)}
 	}
 	return all, nil
 }
 
-// missing returns the statements that make the tables without columns, by table.
-func (q session) missing(present columns) map[string]string {
+// missingTables returns the CREATE statements of the missing tables, by table name.
+func (q session) missingTables(present columns) map[string]string {
 	tables := mysqlTables
 	if q.platform == PostgreSQL {
 		tables = postgresqlTables
@@ -71,7 +72,7 @@ func (q session) missing(present columns) map[string]string {
 		table, _, _ := strings.Cut(strings.TrimPrefix(statement, "CREATE TABLE IF NOT EXISTS "), " ")
 		statements[table] = statement
 	}
-	if present.has(mainTable.name) { // somebody's: it is left as it is, but for tables that all versions have
+	if present.has(mainTable.name) { // an existing schema: add only tables that its Nacos version needs
 		delete(statements, "config_info_aggr")
 		delete(statements, grayTable.name)
 		if present.has(grayTable.name) {

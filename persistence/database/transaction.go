@@ -9,50 +9,51 @@ import (
 	"nactor/internal/naming"
 )
 
-// master is the server that is used, and what is known of its tables.
-type master struct {
+// primary is the server in use, together with its schema.
+type primary struct {
 	*server
 	columns columns
-	generation
-	sum string // the expression for the MD5 sum of a text
+	layout
+	md5Expr string // SQL expression for the MD5 of the content
 }
 
-var errNotReached = errors.New("the database was not reached yet")
+var errNotConnected = errors.New("not connected to the database yet")
 
 // connected returns the server to use.
-func (s *Store) connected() (*master, error) {
-	if m := s.master.Load(); m != nil {
+func (s *Store) connected() (*primary, error) {
+	if m := s.primary.Load(); m != nil {
 		return m, nil
 	}
 	if err := s.Health(); err != nil {
 		return nil, err
 	}
-	return nil, errNotReached
+	return nil, errNotConnected
 }
 
-// query runs queries that belong together.
-func (s *Store) query(ctx context.Context, within time.Duration, queries func(session) error) error {
+// query runs a group of queries under one timeout, without a transaction.
+func (s *Store) query(ctx context.Context, timeout time.Duration, queries func(session) error) error {
 	m, err := s.connected()
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return queries(session{ctx, m, m})
 }
 
-// maxAttempts bounds how often a change is computed again because another transaction was faster.
+// maxAttempts limits the retries of a transaction that conflicts with others.
 const maxAttempts = 32
 
-// maxTaken bounds how many of these attempts may fail on a duplicate name. If another transaction was faster, the next attempt
-// finds its row. If the database ignores case, every attempt fails, and the caller must hear why before its time is over.
-const maxTaken = 6
+// maxDuplicateKeys limits how many attempts may fail on a duplicate key. After a lost race, the
+// next attempt finds the other transaction's row. With a case-insensitive collation every attempt
+// fails, and the caller should get that error before its timeout.
+const maxDuplicateKeys = 6
 
-// change changes the database in one transaction. compute is called again when another transaction was faster; a
-// [refusal] of it is returned as it is. Other errors: kind [naming.KindRejected] for what the tables cannot
-// hold, [naming.KindUnavailable] for all else, also when it is not done within a time.
-func (s *Store) change(ctx context.Context, within time.Duration, level sql.IsolationLevel, compute func(session) error) error {
-	ctx, cancel := context.WithTimeout(ctx, within)
+// transact runs compute in a transaction, and retries it after a conflict. The error inside an
+// [abortError] is returned unchanged. Other errors have kind [naming.KindRejected] if the tables
+// cannot store the values, and otherwise [naming.KindUnavailable], also for a timeout.
+func (s *Store) transact(ctx context.Context, timeout time.Duration, level sql.IsolationLevel, compute func(session) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for n, duplicates := 1, 0; ; n++ {
 		m, err := s.connected()
@@ -62,40 +63,40 @@ func (s *Store) change(ctx context.Context, within time.Duration, level sql.Isol
 		if err == nil {
 			return nil
 		}
-		if r := (refusal{}); errors.As(err, &r) {
+		if r := (abortError{}); errors.As(err, &r) {
 			return r.error
 		}
-		p := explain(err)
-		if p.kind == taken {
+		p := classify(err)
+		if p.kind == duplicateKey {
 			duplicates++
 		}
 		switch {
-		case p.kind == unfit, duplicates == maxTaken:
-			return naming.Rejected("the tables of the database cannot hold this: %w", p)
-		case p.kind != conflict && p.kind != taken || n == maxAttempts || ctx.Err() != nil:
-			return naming.Unavailable("the database cannot be changed now: %w; nothing was changed, try again later", p)
+		case p.kind == invalidValue, duplicates == maxDuplicateKeys:
+			return naming.Rejected("the database cannot store this: %w", p)
+		case p.kind != conflict && p.kind != duplicateKey || n == maxAttempts || ctx.Err() != nil:
+			return naming.Unavailable("cannot write to the database: %w; nothing was changed, try again later", p)
 		}
 	}
 }
 
-func (m *master) attempt(ctx context.Context, level sql.IsolationLevel, compute func(session) error) error {
+func (m *primary) attempt(ctx context.Context, level sql.IsolationLevel, compute func(session) error) error {
 	tx, err := m.BeginTx(ctx, &sql.TxOptions{Isolation: level})
 	if err != nil {
 		return err
 	}
 	if err := compute(session{ctx, m, tx}); err != nil {
-		_ = tx.Rollback() // a server that does not hear of it rolls back all the same
+		_ = tx.Rollback() // the server rolls back anyway if this fails
 		return err
 	}
 	committed := make(chan error, 1)
-	go func() { committed <- tx.Commit() }() // the driver for MySQL waits longer than ctx, for [longTime]
+	go func() { committed <- tx.Commit() }() // the MySQL driver ignores ctx here and waits for [longTimeout]
 	select {
 	case err = <-committed:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	if err != nil && explain(err).kind == away {
-		return refusal{naming.Unavailable("the database has not said whether it has written the change: %w; it may still take effect", err)}
+	if err != nil && classify(err).kind == unavailable {
+		return abortError{naming.Unavailable("the database did not confirm the commit: %w; it may still take effect", err)}
 	}
 	return err
 }

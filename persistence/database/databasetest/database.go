@@ -12,13 +12,13 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver
 )
 
-// The administrator of a server.
+// The credentials of the server's administrator.
 const (
 	adminUser     = "root"
 	adminPassword = "administrator"
 )
 
-// Database is a database on a [Server], and a user to whom it belongs.
+// Database is a database on a [Server], and the user who owns it.
 type Database struct {
 	Platform, Addr       string
 	Name, User, Password string
@@ -26,7 +26,7 @@ type Database struct {
 	server *Server
 }
 
-// Create makes an empty database.
+// Create creates an empty database.
 func (s *Server) Create(t testing.TB, name string) Database {
 	t.Helper()
 	d := Database{Platform: s.Platform, Addr: s.Addr, Name: name, User: name + "_user", Password: "pass word'1", server: s}
@@ -41,7 +41,7 @@ func (s *Server) Create(t testing.TB, name string) Database {
 	return d
 }
 
-// AddUser returns the same database for another user, who has no rights yet.
+// AddUser creates a user without privileges, and returns the same database for that user.
 func (d Database) AddUser(t testing.TB, name string) Database {
 	t.Helper()
 	d.User = name
@@ -57,10 +57,10 @@ func (d Database) createUser() string {
 	return fmt.Sprintf("CREATE USER %s %s '%s'", d.User, by, strings.ReplaceAll(d.Password, "'", "''"))
 }
 
-// DSN is how the driver of the platform names the database.
+// DSN returns the data source name for the platform's driver.
 func (d Database) DSN() string {
 	if d.Platform == PostgreSQL {
-		host, port, _ := net.SplitHostPort(d.Addr) // we have made it
+		host, port, _ := net.SplitHostPort(d.Addr) // always valid
 		return fmt.Sprintf(`host=%s port=%s dbname=%s user=%s password='%s' sslmode=disable`, host, port, d.Name, d.User, strings.ReplaceAll(d.Password, "'", `\'`))
 	}
 	c := mysql.NewConfig()
@@ -68,7 +68,7 @@ func (d Database) DSN() string {
 	return c.FormatDSN()
 }
 
-// Settings are the arguments of a server that uses the database.
+// ServerArgs returns the arguments that make a Nactor server use the database.
 func (d Database) Settings() []string {
 	return []string{
 		"--set", "spring.datasource.platform=" + d.Platform, "--set", "db.url=jdbc:" + d.Platform + "://" + d.Addr + "/" + d.Name + "?connectTimeout=1000",
@@ -87,7 +87,7 @@ func (d Database) Exec(t testing.TB, statements ...string) {
 // Transaction is a transaction of the administrator.
 type Transaction struct{ tx *sql.Tx }
 
-// Begin begins a transaction, which ends with the test if nobody commits it.
+// Begin starts a transaction. Unless committed, it is rolled back when the test ends.
 func (d Database) Begin(t testing.TB) Transaction {
 	t.Helper()
 	admin := d.server.admin(d.Name)
@@ -96,7 +96,7 @@ func (d Database) Begin(t testing.TB) Transaction {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = tx.Rollback() // it may be committed
+		_ = tx.Rollback() // fails harmlessly after Commit
 		admin.Close()
 	})
 	return Transaction{tx}
@@ -108,7 +108,7 @@ func (x Transaction) Exec(t testing.TB, statements ...string) {
 	execute(t, x.tx, statements)
 }
 
-// Commit ends the transaction.
+// Commit commits the transaction.
 func (x Transaction) Commit(t testing.TB) {
 	t.Helper()
 	if err := x.tx.Commit(); err != nil {
@@ -116,7 +116,7 @@ func (x Transaction) Commit(t testing.TB) {
 	}
 }
 
-// Text returns the only value that a query of the administrator has, as text.
+// QueryString runs a query as the administrator and returns its single value.
 func (d Database) Text(t testing.TB, query string) string {
 	t.Helper()
 	admin := d.server.admin(d.Name)
@@ -128,18 +128,18 @@ func (d Database) Text(t testing.TB, query string) string {
 	return v.String
 }
 
-func execute(t testing.TB, on interface {
+func execute(t testing.TB, db interface {
 	ExecContext(context.Context, string, ...any) (sql.Result, error)
 }, statements []string) {
 	t.Helper()
 	for _, s := range statements {
-		if _, err := on.ExecContext(t.Context(), s); err != nil {
+		if _, err := db.ExecContext(t.Context(), s); err != nil {
 			t.Fatalf("%.300s: %v", s, err)
 		}
 	}
 }
 
-// admin returns a connection of the administrator.
+// admin connects as the administrator.
 func (s *Server) admin(database string) *sql.DB {
 	s.t.Helper()
 	driver, dsn := "mysql", fmt.Sprintf("%s@tcp(%s)/%s", adminUser, s.Addr, database)

@@ -24,17 +24,17 @@ const (
 	PostgreSQL = "postgresql"
 )
 
-// Server is a database server that ends with its test.
+// Server is a database server that stops when its test ends.
 type Server struct {
 	Platform string
 	Addr     string // host:port
 
-	t    testing.TB
-	dir  string
-	run  []string // the command that runs it
-	log  bytes.Buffer
-	cmd  *exec.Cmd
-	ends chan struct{} // closed when it has ended
+	t      testing.TB
+	dir    string
+	run    []string // the command that runs it
+	log    bytes.Buffer
+	cmd    *exec.Cmd
+	exited chan struct{} // closed when the process has exited
 }
 
 // Start starts a server. One that is not installed is a missing prerequisite: see
@@ -51,7 +51,7 @@ func Start(t testing.TB, platform string) *Server {
 	port := proctest.FreePort(t)
 	s.Addr = fmt.Sprintf("127.0.0.1:%d", port)
 	if err := s.install(install, port); err != nil {
-		t.Fatalf("make a database server in %s: %v", s.dir, err)
+		t.Fatalf("install a database server in %s: %v", s.dir, err)
 	}
 	t.Cleanup(func() {
 		if s.cmd != nil {
@@ -72,7 +72,7 @@ func (s *Server) find() (programs [2]string, err error) {
 		}
 		return programs, nil
 	}
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is right
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is valid
 	if len(found) == 0 {
 		return programs, errors.New("PostgreSQL is not installed (Debian: postgresql): there is no /usr/lib/postgresql/*/bin/postgres")
 	}
@@ -80,16 +80,17 @@ func (s *Server) find() (programs [2]string, err error) {
 	return [2]string{filepath.Join(filepath.Dir(newest), "initdb"), newest}, nil
 }
 
-// install makes the files of the server. What it commits survives its process, not the machine.
+// install initializes the server's data directory. Commits survive a crash of the process, but not
+// of the machine.
 func (s *Server) install(programs [2]string, port int) error {
 	data := filepath.Join(s.dir, "data")
-	// A server that starts deletes the temporary tables in its tmpdir, also those of other servers.
-	quick := []string{"--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
-	setup := append([]string{programs[0], "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"}, quick...)
+	// At startup, a server deletes the temporary tables in its tmpdir, even those of other servers.
+	fast := []string{"--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
+	setup := append([]string{programs[0], "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"}, fast...)
 	s.run = append([]string{
 		programs[1], "--no-defaults", "--datadir=" + data, "--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
 		"--innodb-flush-log-at-trx-commit=2", "--skip-name-resolve",
-	}, quick...)
+	}, fast...)
 	if s.Platform == PostgreSQL {
 		password := filepath.Join(s.dir, "password")
 		if err := os.WriteFile(password, []byte(adminPassword), 0o644); err != nil {
@@ -107,10 +108,10 @@ func (s *Server) install(programs [2]string, port int) error {
 	return nil
 }
 
-// nobody is the user that has no rights.
+// nobody is the uid of the unprivileged user.
 const nobody = 65534
 
-// user is who runs the server, which refuses to be root's.
+// user returns the uid to run the server as. The servers refuse to run as root.
 func (s *Server) user() int {
 	if os.Getuid() == 0 {
 		return nobody
@@ -127,19 +128,19 @@ func (s *Server) command(args []string) *exec.Cmd {
 	return cmd
 }
 
-// Restart starts the server again after [Server.Kill], and waits until it answers.
+// Restart starts the server again after [Server.Kill], and waits until it responds.
 func (s *Server) Restart() {
 	s.t.Helper()
-	cmd, ends := s.command(s.run), make(chan struct{})
+	cmd, exited := s.command(s.run), make(chan struct{})
 	s.log.Reset()
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	if err := proctest.StartChild(cmd); err != nil {
 		s.t.Fatal(err)
 	}
-	s.cmd, s.ends = cmd, ends
+	s.cmd, s.exited = cmd, exited
 	go func() {
-		_ = cmd.Wait() // it is killed
-		close(ends)
+		_ = cmd.Wait() // it exits by being killed
+		close(exited)
 	}()
 	admin := s.admin("")
 	defer admin.Close()
@@ -151,28 +152,28 @@ func (s *Server) Restart() {
 			return
 		}
 		select {
-		case <-ends:
-			s.t.Fatalf("%s has ended:\n%s", s.run[0], &s.log)
+		case <-exited:
+			s.t.Fatalf("%s exited:\n%s", s.run[0], &s.log)
 		default:
 		}
 		if time.Since(begin) > time.Minute {
 			s.Kill()
-			s.t.Fatalf("%s does not answer: %v\n%s", s.run[0], err, &s.log)
+			s.t.Fatalf("%s does not respond: %v\n%s", s.run[0], err, &s.log)
 		}
 	}
 }
 
-// Kill ends the server at once, as a crash would.
+// Kill kills the server, as a crash would.
 func (s *Server) Kill() {
-	_ = s.cmd.Process.Kill() // it may have ended
-	<-s.ends
+	_ = s.cmd.Process.Kill() // it may already have exited
+	<-s.exited
 	s.cmd = nil
 }
 
-// Pause has the server stand still until [Server.Continue]: connections stay, and nothing answers.
+// Pause freezes the server until [Server.Continue]: connections stay open, but get no responses.
 func (s *Server) Pause() { s.signal(syscall.SIGSTOP) }
 
-// Continue ends [Server.Pause].
+// Continue resumes the server after [Server.Pause].
 func (s *Server) Continue() { s.signal(syscall.SIGCONT) }
 
 // signal sends a signal to the server and its children: PostgreSQL has a process for each connection.
@@ -188,7 +189,7 @@ func (s *Server) signal(sig syscall.Signal) {
 		if err == nil {
 			err = syscall.Kill(pid, sig)
 		}
-		if err != nil && !errors.Is(err, syscall.ESRCH) { // a child may have ended
+		if err != nil && !errors.Is(err, syscall.ESRCH) { // a child may have exited
 			s.t.Fatal(err)
 		}
 	}
