@@ -20,7 +20,7 @@ type Handler struct {
 	prefix string // of attribute keys, from groups
 }
 
-// output is shared by all handlers that were derived from one.
+// output is shared by a handler and all handlers derived from it.
 type output struct {
 	mu sync.Mutex
 	w  io.Writer
@@ -46,7 +46,7 @@ func (h *Handler) Handle(_ context.Context, r slog.Record) error {
 	}
 	b = append(b, r.Level.String()...)
 	b = append(b, ' ')
-	b = appendLine(b, r.Message)
+	b = appendEscaped(b, r.Message)
 	b = append(b, h.attrs...)
 	r.Attrs(func(a slog.Attr) bool {
 		b = appendAttr(b, h.prefix, a)
@@ -95,22 +95,22 @@ func appendAttr(b []byte, prefix string, a slog.Attr) []byte {
 		return b
 	}
 	b = append(b, ' ')
-	b = appendWord(b, prefix+a.Key)
+	b = appendValue(b, prefix+a.Key)
 	b = append(b, '=')
 	switch v.Kind() {
 	case slog.KindString:
-		return appendWord(b, v.String())
+		return appendValue(b, v.String())
 	case slog.KindTime:
 		return v.Time().AppendFormat(b, time.RFC3339Nano)
 	case slog.KindAny:
-		return appendWord(b, fmt.Sprintf("%+v", v.Any()))
+		return appendValue(b, fmt.Sprintf("%+v", v.Any()))
 	default:
 		return append(b, v.String()...)
 	}
 }
 
-// appendWord appends s, in quotes when a reader could not tell where it ends.
-func appendWord(b []byte, s string) []byte {
+// appendValue appends s, quoted if its end would otherwise be ambiguous.
+func appendValue(b []byte, s string) []byte {
 	if s == "" {
 		return append(b, `""`...)
 	}
@@ -122,9 +122,9 @@ func appendWord(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// appendLine appends s as it is, save that what would break the line is escaped: a
-// message with a stranger's text in it must not be able to forge another line.
-func appendLine(b []byte, s string) []byte {
+// appendEscaped appends s with unprintable characters escaped, so that untrusted input in a message
+// cannot forge a log line.
+func appendEscaped(b []byte, s string) []byte {
 	for _, r := range s {
 		if printable(r) || r == '\t' {
 			b = utf8.AppendRune(b, r)

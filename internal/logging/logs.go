@@ -11,11 +11,11 @@ import (
 	"gopkg.in/natefinch/lumberjack.v2"
 )
 
-// Options are the levels and bounds of the logs.
+// Options sets the log levels and rotation limits.
 type Options struct {
 	Level               slog.Level // nacos.log
 	Naming, Raft, Push  slog.Level
-	MaxSizeMB, MaxFiles int // below 1: 50 and 10
+	MaxSizeMB, MaxFiles int // default to 50 and 10 if less than 1
 }
 
 // Logs are the open log files of a node.
@@ -23,26 +23,25 @@ type Logs struct {
 	Main   *slog.Logger // nacos.log: everything that has no file of its own
 	Naming *slog.Logger // naming-server.log: services, instances, the upgrade
 	Raft   *slog.Logger // naming-raft.log: the store
-	Push   *slog.Logger // naming-push.log: what subscribers were sent
-	Audit  *slog.Logger // audit.log: who signed in, was refused, or changed something as an administrator
+	Push   *slog.Logger // naming-push.log: pushes to subscribers
+	Audit  *slog.Logger // audit.log: logins, denied requests and administrative changes
 
 	files  []io.Closer
-	levels map[string]*slog.LevelVar // by the name of the file
+	levels map[string]*slog.LevelVar // by file name
 }
 
-// auditLog tells all, always.
+// auditLog has a fixed level, so that auditing cannot be turned off.
 const auditLog = "audit.log"
 
-// SetLevel changes the level of a log, which is named as its file without ".log"; other names
-// are passed over.
+// SetLevel changes the level of a log. name is its file name without ".log"; unknown names are
+// ignored.
 func (l *Logs) SetLevel(name string, level slog.Level) {
 	if v := l.levels[name+".log"]; v != nil && name+".log" != auditLog {
 		v.Set(level)
 	}
 }
 
-// Open opens the log files in dir and makes dir when it is missing. Files of an earlier
-// run are continued.
+// Open opens the log files in dir for appending, and creates dir if necessary.
 func Open(dir string, o Options) (*Logs, error) {
 	if o.MaxSizeMB < 1 {
 		o.MaxSizeMB = 50
@@ -78,8 +77,8 @@ func Open(dir string, o Options) (*Logs, error) {
 	return l, nil
 }
 
-// openFile makes the file first: it proves that the place can be written to, and gives
-// the file a mode that other accounts can read, which lumberjack keeps when it rotates.
+// openFile creates the file before lumberjack does. That checks that it is writable, and makes it
+// world-readable, a mode that lumberjack keeps when it rotates.
 func openFile(path string, o Options) (*lumberjack.Logger, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
@@ -91,13 +90,13 @@ func openFile(path string, o Options) (*lumberjack.Logger, error) {
 	return &lumberjack.Logger{Filename: path, MaxSize: o.MaxSizeMB, MaxBackups: o.MaxFiles, LocalTime: true}, nil
 }
 
-// Discard returns logs that go nowhere.
+// Discard returns logs that discard everything.
 func Discard() *Logs {
 	l := slog.New(slog.DiscardHandler)
 	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l}
 }
 
-// Close closes the files. A record that is logged afterwards opens its file again.
+// Close closes the files. Logging afterwards reopens the file.
 func (l *Logs) Close() error {
 	var errs []error
 	for _, f := range l.files {

@@ -76,7 +76,7 @@ func read(t *testing.T, path string) string {
 
 func TestFilesAndLevels(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "logs")
-	for range 2 { // the second run continues the files of the first
+	for range 2 { // the second run appends to the files of the first
 		l, err := Open(dir, Options{Level: slog.LevelInfo, Naming: slog.LevelDebug, Raft: slog.LevelError})
 		if err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestRotation(t *testing.T) {
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "naming-push*.log"))
 	if err != nil || len(files) != 2 {
-		t.Fatal("want the log and one that was put aside:", files, err)
+		t.Fatal("want the log and one rotated file:", files, err)
 	}
 	for _, f := range files {
 		if info, err := os.Stat(f); err != nil || info.Size() > 1<<20 {

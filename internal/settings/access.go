@@ -9,25 +9,26 @@ import (
 	"nactor/internal/auth"
 )
 
-// Access says who may use the server.
+// Access holds the authentication settings.
 type Access struct {
-	Required      bool           // clients must sign in
-	Secret        auth.Secret    // signs tokens; nil: the nodes agree on one. Never nil when Required
-	JavaSecret    auth.Secret    // signs those of the Java nodes of the cluster; nil: Secret does
-	TokenTTL      time.Duration  // how long a token is valid
-	AdminPassword string         // of the first administrator; empty: somebody makes one
-	Trusted       []netip.Prefix // networks whose callers are administrators, unless Required
+	Required      bool        // clients must authenticate
+	Secret        auth.Secret // signs tokens; if nil, the nodes agree on one. Never nil when Required
+	JavaSecret    auth.Secret // signs the tokens of the cluster's Java nodes; nil if they use Secret
+	TokenTTL      time.Duration
+	AdminPassword string         // initial password of the first administrator; if empty, someone has to create one
+	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
 	Identity      Identity
 }
 
-// Identity is a header by which Nacos's servers know each other. The zero value: there is none.
+// Identity is the header that Nacos servers use to authenticate each other. The zero value means
+// none.
 type Identity struct{ Header, Value string }
 
 func (r *reader) access() Access {
 	a := Access{
 		Required:      r.bool(keyAuth, false),
 		AdminPassword: r.string(keyAdminPassword, ""),
-		Trusted:       r.trusted(),
+		Trusted:       r.trustedNetworks(),
 		Identity:      Identity{r.string(keyIdentityHeader, ""), r.string(keyIdentityValue, "")},
 	}
 	ttl, secret := r.either(keyTokenTTL, keyTokenTTL20), r.either(keyTokenSecret, keyTokenSecret20)
@@ -37,8 +38,8 @@ func (r *reader) access() Access {
 	case err == nil:
 		a.Secret = key
 	case a.Required && secret == keyTokenSecret20:
-		r.problem(secret, err.Error()+". While Java nodes run with this key, leave it to them and add the new one as "+keyTokenSecret)
-	case a.Required: // else it is only for those who sign in although they need not
+		r.problem(secret, err.Error()+". While Java nodes run with this key, keep it for them and add the new one as "+keyTokenSecret)
+	case a.Required: // otherwise the key is needed only for optional logins
 		r.problem(secret, err.Error())
 	}
 	if java := auth.DecodeSecret(r.string(keyTokenSecret20, "")); a.Required && len(java) > 0 && !bytes.Equal(java, a.Secret) {
@@ -46,49 +47,50 @@ func (r *reader) access() Access {
 	}
 	if a.AdminPassword != "" {
 		if err := auth.CheckPassword(FirstAdmin, a.AdminPassword, true); err != nil {
-			r.problem(keyAdminPassword, "is refused: "+err.Error())
+			r.problem(keyAdminPassword, "is rejected: "+err.Error())
 		}
 	}
 	if kind := r.string(keyAuthType, "nacos"); a.Required && kind != "nacos" && kind != "" {
-		r.problem(keyAuthType, "is not supported: this server keeps its own users; set it to nacos")
+		r.problem(keyAuthType, "is not supported: this server uses only its built-in user store; set it to nacos")
 	}
 	return a
 }
 
-// trusted reads networks, "none" for none. A server that listens on one address only is asked from
-// there by who is on its machine.
-func (r *reader) trusted() []netip.Prefix {
-	text := r.string(keyTrusted, thisMachine)
+// trustedNetworks parses the trusted networks; "none" means none. The default also includes the
+// listen address, because local callers connect from it if the server listens on only that address.
+func (r *reader) trustedNetworks() []netip.Prefix {
+	text := r.string(keyTrusted, localhostOnly)
 	if text == "none" {
 		return nil
 	}
 	var out []netip.Prefix
-	for one := range strings.SplitSeq(text, ",") {
-		one = strings.TrimSpace(one)
-		p, err := netip.ParsePrefix(one)
-		if addr, bad := netip.ParseAddr(one); bad == nil {
+	for entry := range strings.SplitSeq(text, ",") {
+		entry = strings.TrimSpace(entry)
+		p, err := netip.ParsePrefix(entry)
+		if addr, addrErr := netip.ParseAddr(entry); addrErr == nil {
 			p, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
 		if err != nil {
-			r.problem(keyTrusted, "is no list of addresses and networks such as 127.0.0.1,10.0.9.0/24, nor none")
+			r.problem(keyTrusted, "is not a list of addresses and networks such as 127.0.0.1,10.0.9.0/24, or none")
 			return nil
 		}
 		out = append(out, p.Masked())
 	}
-	if own, err := netip.ParseAddr(r.host(keyAddress)); err == nil && text == thisMachine && !own.IsUnspecified() && !own.IsLoopback() {
-		out = append(out, netip.PrefixFrom(own, own.BitLen()))
+	if listen, err := netip.ParseAddr(r.host(keyAddress)); err == nil && text == localhostOnly && !listen.IsUnspecified() && !listen.IsLoopback() {
+		out = append(out, netip.PrefixFrom(listen, listen.BitLen()))
 	}
 	return out
 }
 
-const thisMachine = "127.0.0.1,::1"
+const localhostOnly = "127.0.0.1,::1"
 
-// FirstAdmin is the name of the administrator whom [Access.AdminPassword] is for.
+// FirstAdmin is the name of the administrator that [Access.AdminPassword] applies to.
 const FirstAdmin = "nacos"
 
-// either returns the key that is set, the first one when both are: Nacos 2.1 has new names.
+// either returns old if only that key is set, and key otherwise. Nacos has renamed some settings,
+// for example in 2.1.
 func (r *reader) either(key, old string) string {
-	if !r.given(key) && r.given(old) {
+	if !r.isSet(key) && r.isSet(old) {
 		return old
 	}
 	return key

@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// ownAddress finds the address that other nodes reach this one at, if no list of nodes has it.
-func (r *reader) ownAddress() string {
-	if host := r.namedAddress(); host != "" {
+// advertisedAddress returns the address that other nodes use for this node, unless the member list
+// says otherwise.
+func (r *reader) advertisedAddress() string {
+	if host := r.configuredAddress(); host != "" {
 		return host
 	}
 	if r.bool(keyPreferHostname, false) {
@@ -23,13 +24,13 @@ func (r *reader) ownAddress() string {
 		}
 	}
 	if a, err := netip.ParseAddr(r.host(keyAddress)); err == nil && !a.IsUnspecified() {
-		return a.String() // it listens nowhere else
+		return a.String() // the only address that it listens on
 	}
-	return firstAddress(r.interfaces())
+	return firstAddress(r.candidateAddresses())
 }
 
-// namedAddress returns the address that the settings give this node; "": none.
-func (r *reader) namedAddress() string {
+// configuredAddress returns the advertised address from the settings, or "" if none is set.
+func (r *reader) configuredAddress() string {
 	for _, key := range []string{keyServerIP, keyIP} {
 		if host := r.host(key); host != "" {
 			return host
@@ -38,10 +39,10 @@ func (r *reader) namedAddress() string {
 	return ""
 }
 
-// interfaces returns the addresses of this machine that the settings leave to choose from, with Nacos's rules: an
-// expression matches a whole name, or an address that begins with it.
-func (r *reader) interfaces() (out []netip.Addr) {
-	ignored, preferred, private := r.expressions(keyIgnored), r.expressions(keyPreferred), r.bool(keySiteLocal, false)
+// candidateAddresses returns the local addresses that pass the inetutils filters. As in Nacos, a
+// pattern must match a whole interface name, or a prefix of an address.
+func (r *reader) candidateAddresses() (out []netip.Addr) {
+	ignored, preferred, private := r.regexps(keyIgnored), r.regexps(keyPreferred), r.bool(keySiteLocal, false)
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil
@@ -71,14 +72,14 @@ func (r *reader) interfaces() (out []netip.Addr) {
 	return out
 }
 
-func (r *reader) expressions(key string) (out []*regexp.Regexp) {
+func (r *reader) regexps(key string) (out []*regexp.Regexp) {
 	for text := range strings.SplitSeq(r.string(key, ""), ",") {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
 		e, err := regexp.Compile(text)
 		if err != nil {
-			r.problem(key, "is no list of regular expressions")
+			r.problem(key, "is not a list of regular expressions")
 			return nil
 		}
 		out = append(out, e)
@@ -86,12 +87,13 @@ func (r *reader) expressions(key string) (out []*regexp.Regexp) {
 	return out
 }
 
-// firstAddress returns the first IPv4 address that is not a loopback one, else an IPv6 address, else 127.0.0.1.
+// firstAddress returns the first non-loopback IPv4 address, else the first such IPv6 address, else
+// 127.0.0.1.
 func firstAddress(addrs []netip.Addr) string {
-	second := "127.0.0.1"
+	fallback := "127.0.0.1"
 	for _, a := range slices.Backward(addrs) {
 		if a.IsGlobalUnicast() && !a.Is4() {
-			second = a.String()
+			fallback = a.String()
 		}
 	}
 	for _, a := range addrs {
@@ -99,28 +101,29 @@ func firstAddress(addrs []netip.Addr) string {
 			return a.String()
 		}
 	}
-	return second
+	return fallback
 }
 
-// lookupTime bounds how long the names of a list are looked up.
-const lookupTime = 3 * time.Second
+// lookupTimeout limits the DNS lookups for a member list.
+const lookupTimeout = 3 * time.Second
 
-// finder looks for this node on a list. Its fields are what a machine knows of itself.
-type finder struct {
+// selfFinder finds this node in a member list.
+type selfFinder struct {
 	hostname string
-	local    func(netip.Addr) bool // it is an address of this node
+	isLocal  func(netip.Addr) bool // whether an address is this node's
 	lookup   func(ctx context.Context, name string) ([]netip.Addr, error)
 }
 
-// finder returns that of this machine. A node that was given an address, or listens at one alone, has no other.
-func (r *reader) finder() finder {
-	f := finder{lookup: func(ctx context.Context, name string) ([]netip.Addr, error) {
+// selfFinder returns a selfFinder for this machine. If the node has a configured address, or
+// listens on a single one, only that address counts as local.
+func (r *reader) selfFinder() selfFinder {
+	f := selfFinder{lookup: func(ctx context.Context, name string) ([]netip.Addr, error) {
 		return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	}}
 	f.hostname, _ = os.Hostname()
-	for _, host := range []string{r.namedAddress(), r.host(keyAddress)} {
+	for _, host := range []string{r.configuredAddress(), r.host(keyAddress)} {
 		if a, err := netip.ParseAddr(host); err == nil && !a.IsUnspecified() {
-			f.local = func(other netip.Addr) bool { return a == other }
+			f.isLocal = func(other netip.Addr) bool { return a == other }
 			return f
 		}
 	}
@@ -132,17 +135,17 @@ func (r *reader) finder() finder {
 			}
 		}
 	}
-	f.local = func(a netip.Addr) bool { return a.IsLoopback() || own[a] }
+	f.isLocal = func(a netip.Addr) bool { return a.IsLoopback() || own[a] }
 	return f
 }
 
-// own returns the host of the one listed node that is this one: it has this node's port and leads to this machine, by
-// its address or its name. Empty: there is none, or more than one.
-func (f finder) own(peers []Peer, port int) string {
-	var here, unknown []string
+// findSelf returns the host of the listed peer that is this node: it has this node's port, and its
+// address or name resolves to this machine. It returns "" unless there is exactly one.
+func (f selfFinder) findSelf(peers []Peer, port int) string {
+	var matches, unresolved []string
 	var mu sync.Mutex
 	var lookups sync.WaitGroup
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTime)
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	for _, p := range peers {
 		if p.Port != port {
@@ -160,35 +163,35 @@ func (f finder) own(peers []Peer, port int) string {
 			defer mu.Unlock()
 			switch {
 			case err != nil:
-				unknown = append(unknown, p.Host)
-			case slices.ContainsFunc(addrs, func(a netip.Addr) bool { return f.local(a.Unmap()) }):
-				here = append(here, p.Host)
+				unresolved = append(unresolved, p.Host)
+			case slices.ContainsFunc(addrs, func(a netip.Addr) bool { return f.isLocal(a.Unmap()) }):
+				matches = append(matches, p.Host)
 			}
 		})
 	}
 	lookups.Wait()
-	if len(here) == 1 {
-		return here[0]
+	if len(matches) == 1 {
+		return matches[0]
 	}
-	if len(here) == 0 {
-		here = unknown // a pod may start before its name is known
+	if len(matches) == 0 {
+		matches = unresolved // a pod may start before its DNS name resolves
 	}
-	here = slices.DeleteFunc(here, func(host string) bool { return !f.called(host) })
-	if len(here) != 1 {
+	matches = slices.DeleteFunc(matches, func(host string) bool { return !f.isHostname(host) })
+	if len(matches) != 1 {
 		return ""
 	}
-	return here[0]
+	return matches[0]
 }
 
-// called reports whether a name is that of this machine, with or without the domain.
-func (f finder) called(host string) bool {
+// isHostname reports whether host is this machine's host name, ignoring the domain.
+func (f selfFinder) isHostname(host string) bool {
 	first, _, _ := strings.Cut(host, ".")
 	own, _, _ := strings.Cut(f.hostname, ".")
 	return own != "" && strings.EqualFold(first, own)
 }
 
-// onLoopback reports whether there are nodes, and all have loopback addresses.
-func onLoopback(peers []Peer) bool {
+// allLoopback reports whether there are peers and all have loopback addresses.
+func allLoopback(peers []Peer) bool {
 	for _, p := range peers {
 		if a, err := netip.ParseAddr(p.Host); err != nil || !a.IsLoopback() {
 			return false

@@ -8,13 +8,13 @@ import (
 	"nactor/internal/logging"
 )
 
-// NacosVersion is the Nacos version that a node presents itself as when not told otherwise.
+// NacosVersion is the Nacos version that a node reports by default.
 const NacosVersion = "2.0.3"
 
-// ContextPath is the path that every HTTP address begins with.
+// ContextPath is the prefix of all HTTP paths.
 const ContextPath = "/nacos"
 
-// Mode says whether a node is alone.
+// Mode is the deployment mode: standalone or cluster.
 type Mode string
 
 // The modes, as -m takes them.
@@ -23,70 +23,71 @@ const (
 	Cluster    Mode = "cluster"
 )
 
-// Storage says where persistent data lives.
+// Storage is where persistent data is kept.
 type Storage string
 
-// The storages. Nacos names them so in its log.
+// The storage types, as Nacos names them in its log.
 const (
 	Embedded Storage = "embedded"
 	External Storage = "external"
 )
 
-// Config is everything that a node is told at its start. It does not change afterwards.
+// Config is a node's startup configuration. It does not change afterwards.
 type Config struct {
 	Home string // absolute
 	Mode Mode
-	// ClusterSign is why a server is not alone that was told no mode; "": it was, or it is.
+	// ClusterHint explains why a server that was started without a mode runs in cluster mode
+	// instead of standalone. It is "" if a mode was given or the server is standalone.
 	ClusterSign string
 	Storage     Storage
 	// Database is zero with [Embedded] storage, and has no servers when none are configured.
 	Database Database
 
-	Functions    string        // "naming" or "config": what is served; "": both
-	KeepHistory  time.Duration // of configurations
-	LimitConfigs bool          // the limits that operators set for configurations hold
+	Functions    string        // "naming" or "config" to serve only that; "" for both
+	KeepHistory  time.Duration // of config history
+	LimitConfigs bool          // enforce the capacity limits on configs
 
-	IP          string // how others reach this node: an address or a host name
-	BindAddress string // what to listen on; empty: all addresses
-	Port        int    // HTTP; 0: any free port
+	IP          string // advertised address: an IP address or a host name
+	BindAddress string // listen address; empty for all addresses
+	Port        int    // HTTP port; 0 for any free port
 	ContextPath string // always /nacos
 	Peers       []Peer // cluster mode only; as listed, may lack this node
-	Join        []Peer // members to join, which may not be all
+	Join        []Peer // members to join through; need not be all of them
 
-	ClusterKey string // secret that the nodes share; empty: none
-	GossipKey  []byte // of the gossip alone; nil: derived from ClusterKey
+	ClusterKey string // secret that the nodes share; may be empty
+	GossipKey  []byte // for gossip only; if nil, derived from ClusterKey
 
-	Access         Access // who may use the server
-	HTTP, GRPC     TLS    // for clients
-	AsVersion      string // Nacos version that this node presents itself as
-	MinAcks        int    // other replicas that must have a registration
+	Access         Access
+	HTTP, GRPC     TLS    // of the client ports
+	AsVersion      string // Nacos version that this node reports
+	MinAcks        int    // other replicas that must acknowledge a registration
 	ExpireInstance bool
 	EmptyService   time.Duration
-	MaxInstances   int // of a service; 0: no limit
+	MaxInstances   int // per service; 0 for no limit
 	PushDelay      time.Duration
 	StoreMinFree   int64         // bytes
-	DeadServer     time.Duration // after which a node that is gone is no longer a member of the store
+	DeadServer     time.Duration // after this, a dead node is removed from the store's members
 	GRPCMaxMessage int           // bytes
-	GRPCMaxClients int           // 0: no limit
-	GRPCMaxPerIP   int           // 0: no limit
+	GRPCMaxClients int           // 0 for no limit
+	GRPCMaxPerIP   int           // 0 for no limit
 	CheckThisHost  bool
 	PushTrusted    []netip.Prefix
 	HTTPMaxConns   int
 	HTTPMaxPerIP   int
-	StoreSnapshot  uint64 // entries of the store's log between two snapshots
+	StoreSnapshot  uint64 // log entries between two snapshots of the store
 
-	UpgradeFrom1X bool // false on all nodes: a new cluster becomes one of 2.0 for good
+	UpgradeFrom1X bool // if false on all nodes, a new cluster starts permanently in 2.0 mode
 	UpgradeCheck  time.Duration
 
 	Logging logging.Options
 
 	// Raw reads any other property.
 	Raw *Properties
-	// Warnings are what an operator may have meant otherwise; they belong in the log.
+	// Warnings describe settings that are probably mistakes. The caller should log them.
 	Warnings []string
 }
 
-// ConfDir returns the directory of the operator's files.
+// ConfDir returns the directory of the configuration files.
 func (c *Config) ConfDir() string { return filepath.Join(c.Home, "conf") }
 
 // DataDir returns the directory of the store.
@@ -95,7 +96,7 @@ func (c *Config) DataDir() string { return filepath.Join(c.Home, "data") }
 // LogDir returns the directory of the logs.
 func (c *Config) LogDir() string { return filepath.Join(c.Home, "logs") }
 
-// How far the other ports lie from the HTTP port; Nacos clients and nodes rely on them.
+// Offsets of the other ports from the HTTP port. Nacos clients and nodes rely on them.
 const (
 	grpcOffset   = 1000
 	remoteOffset = 1001
@@ -103,20 +104,20 @@ const (
 	serfOffset   = 1002
 )
 
-// GRPCPort is where 2.x clients connect; like the other derived ports it is 0 (any free
-// port) when the HTTP port is.
+// GRPCPort returns the port for 2.x clients. Like the other derived ports, it is 0 (any free port)
+// if the HTTP port is.
 func (c *Config) GRPCPort() int { return c.derived(grpcOffset) }
 
-// RemotePort is where other nodes reach this node's actors.
+// RemotePort returns the port for actor messages between nodes.
 func (c *Config) RemotePort() int { return c.derived(remoteOffset) }
 
-// RaftPort is where other nodes reach this node's store.
+// RaftPort returns the port for raft.
 func (c *Config) RaftPort() int { return c.derived(raftOffset) }
 
-// PortOfRaftPort returns server.port of the node that has a raft port.
+// PortOfRaftPort returns the HTTP port that corresponds to a raft port.
 func PortOfRaftPort(port int) int { return port - raftOffset }
 
-// SerfPort is where other nodes gossip with this one, over TCP and UDP.
+// SerfPort returns the gossip port, for both TCP and UDP.
 func (c *Config) SerfPort() int { return c.derived(serfOffset) }
 
 func (c *Config) derived(offset int) int {

@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// Database is where platform data is kept outside of the home: namespaces, users and
-// configurations. The zero value: in the home.
+// Database configures the external database for namespaces, users and configs. The zero value means
+// that they are stored in the home directory.
 type Database struct {
 	Platform string // [MySQL] or [PostgreSQL]
-	// Servers are data source names of the driver. They hold passwords: never print them.
+	// Servers are the driver's data source names. They contain passwords: never print them.
 	Servers          []string
-	MaxOpen, MaxIdle int // connections of this node
+	MaxOpen, MaxIdle int // connection pool limits
 	ConnectTimeout   time.Duration
-	// How long a connection is kept that nobody uses, and how long any; 0: for ever.
+	// The maximum idle time and lifetime of a connection; 0 for no limit.
 	IdleTime, LifeTime time.Duration
 }
 
@@ -27,11 +27,11 @@ const (
 	PostgreSQL = "postgresql"
 )
 
-// platform returns the kind of database that the operator asks for, "" for none.
+// platform returns the configured database platform, or "" if there is none.
 func (r *reader) platform() string {
 	key := r.either(keyPlatform, keyPlatform22)
 	switch v := strings.ToLower(r.string(key, "")); v {
-	case "", "derby", `""`: // the properties of Nacos's image write "" for none
+	case "", "derby", `""`: // Nacos's image writes a literal "" for none
 		return ""
 	case MySQL, PostgreSQL:
 		return v
@@ -40,46 +40,46 @@ func (r *reader) platform() string {
 	case "mariadb":
 		return MySQL
 	}
-	r.problem(key, "is not supported: use mysql, which MariaDB is too, or postgresql")
+	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql")
 	return ""
 }
 
-// database reads db.* as Nacos does: each server has its address, and a user and a password of its own or
-// those of the first.
+// database reads db.* as Nacos does: each server has its own URL, and its own user and password or
+// else those of the first.
 func (r *reader) database(platform string) (d Database, warnings []string) {
 	count := r.int(keyDBNum, 1, 1, 16)
 	var ignored []string
 	for i := range count {
-		key, text := r.numbered(keyDBURL, i)
+		key, text := r.indexed(keyDBURL, i)
 		if text == "" && i == 0 {
 			text = r.imageURL()
 		}
 		if text == "" && i == 0 {
-			return Database{Platform: platform}, nil // whoever needs one says so
+			return Database{Platform: platform}, nil // a caller that needs a database reports the error
 		}
 		if text == "" {
-			r.note(&Error{Key: key, Problem: fmt.Sprintf("is missing: %s says that there are %d databases", keyDBNum, count)})
+			r.addError(&Error{Key: key, Problem: fmt.Sprintf("is missing: %s says that there are %d databases", keyDBNum, count)})
 			continue
 		}
 		u, problem := parseJDBC(text)
 		if problem == "" && d.Platform != "" && d.Platform != u.platform {
-			problem = "is of another kind than the first database"
+			problem = "is for a different platform than the first database"
 		}
 		if problem == "" && platform != "" && platform != u.platform {
-			problem = "does not fit " + keyPlatform + ", which is " + platform
+			problem = "does not match " + keyPlatform + ", which is " + platform
 		}
 		if problem != "" {
 			r.problem(key, problem)
 			continue
 		}
 		d.Platform = u.platform
-		userKey, user := r.numbered(keyDBUser, i)
-		_, password := r.numbered(keyDBPassword, i)
+		userKey, user := r.indexed(keyDBUser, i)
+		_, password := r.indexed(keyDBPassword, i)
 		u.user, u.password = cmp.Or(user, u.params["user"]), cmp.Or(password, u.params["password"])
 		if u.user == "" && slices.ContainsFunc(u.hosts, func(h jdbcHost) bool { return h.user == "" }) {
-			r.note(&Error{Key: userKey, Problem: "is missing: name the user of the database, and its password in " + keyDBPassword})
+			r.addError(&Error{Key: userKey, Problem: "is missing: set the database user, and its password in " + keyDBPassword})
 		}
-		names, unknown, problem := u.sources()
+		names, unknown, problem := u.dataSourceNames()
 		if problem != "" {
 			r.problem(key, problem)
 			continue
@@ -96,19 +96,20 @@ func (r *reader) database(platform string) (d Database, warnings []string) {
 	d.MaxIdle = r.int(keyDBPoolIdle, 2, 0, 10_000)
 	d.IdleTime = r.millis(keyDBPoolIdleTime, 10*time.Minute)
 	d.LifeTime = r.millis(keyDBPoolLifeTime, 30*time.Minute)
-	if r.given(keyDBPoolInit) {
-		r.problem(keyDBPoolInit, "is not supported: write variables of the session into the address, as in sessionVariables=name=value")
+	if r.isSet(keyDBPoolInit) {
+		r.problem(keyDBPoolInit, "is not supported: set session variables in the JDBC URL, as in sessionVariables=name=value")
 	}
 	d.ConnectTimeout = cmp.Or(d.ConnectTimeout, r.millis(keyDBPoolTimeout, 3*time.Second))
 	if slices.Sort(ignored); len(ignored) > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s: these parameters have no meaning here and are ignored: %s", keyDBURL, strings.Join(slices.Compact(ignored), ", ")))
+		warnings = append(warnings, fmt.Sprintf("%s: these parameters are not supported and are ignored: %s", keyDBURL, strings.Join(slices.Compact(ignored), ", ")))
 	}
 	return d, warnings
 }
 
-// numbered returns a property of the i-th database, and the key that it was found under: its own, the one
-// of the first, or the one without a number.
-func (r *reader) numbered(key string, i int) (found, value string) {
+// indexed returns a property of the i-th database and the key that it was found under. It falls
+// back to the key without an index, then to that of the first database. A URL falls back only for
+// the first database.
+func (r *reader) indexed(key string, i int) (found, value string) {
 	own := key + "." + strconv.Itoa(i)
 	keys := []string{own, key}
 	if key != keyDBURL {
@@ -117,21 +118,21 @@ func (r *reader) numbered(key string, i int) (found, value string) {
 		keys = keys[:1]
 	}
 	for _, k := range keys {
-		if r.given(k) {
+		if r.isSet(k) {
 			return k, r.string(k, "")
 		}
 	}
 	return own, ""
 }
 
-// imageURL returns the address that the variables of Nacos's image give. Kubernetes sets some of them for any
-// service that is called mysql, but never the name of the database.
+// imageURL builds a JDBC URL from the environment variables of Nacos's image. It requires the
+// database name, because Kubernetes sets some of the others for any service called mysql.
 func (r *reader) imageURL() string {
 	if r.p.env["MYSQL_SERVICE_DB_NAME"] == "" || r.p.env["MYSQL_SERVICE_HOST"] == "" {
 		return ""
 	}
 	x := expander{lookup: r.p.resolve}
 	text, err := x.expand("jdbc:mysql://${MYSQL_SERVICE_HOST}:${MYSQL_SERVICE_PORT:3306}/${MYSQL_SERVICE_DB_NAME}?${MYSQL_SERVICE_DB_PARAM:}", nil)
-	r.note(err)
+	r.addError(err)
 	return text
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// The settings of a Nacos give the data source names of the driver.
+// Nacos's database settings are translated to the driver's data source names.
 func TestDatabase(t *testing.T) {
 	const login = "db.user=nacos\ndb.password=s@c/r:e?t\n"
 	for _, tt := range []struct {
@@ -29,12 +29,12 @@ func TestDatabase(t *testing.T) {
 			[]string{"nacos:s@c/r:e?t@tcp(a:3306)/n?tls=preferred", "nacos:s@c/r:e?t@tcp(b:1)/n?tls=preferred"}},
 		{"PostgreSQL", login + "db.url.0=jdbc:postgresql://pg/nacos?currentSchema=cfg&connectTimeout=2&reWriteBatchedInserts=true", nil,
 			[]string{"postgres://nacos:s%40c%2Fr%3Ae%3Ft@pg:5432/nacos?search_path=cfg&sslmode=prefer"}},
-		{"as Spring takes it", "db.num=1\ndb.user[0]=u\ndb.password[0]=p\ndb.url[0]=jdbc:mysql://a/n?serverTimezone=UTC", nil, []string{"u:p@tcp(a:3306)/n?tls=preferred"}},
-		{"servers in words", "db.password=p\ndb.url=jdbc:mysql://address=(host=fd00::7)(port=3307)(user=u),v:q%2F@b,(host=C,user=w)/n?serverTimezone=UTC", nil,
+		{"Spring's indexed keys", "db.num=1\ndb.user[0]=u\ndb.password[0]=p\ndb.url[0]=jdbc:mysql://a/n?serverTimezone=UTC", nil, []string{"u:p@tcp(a:3306)/n?tls=preferred"}},
+		{"key-value hosts", "db.password=p\ndb.url=jdbc:mysql://address=(host=fd00::7)(port=3307)(user=u),v:q%2F@b,(host=C,user=w)/n?serverTimezone=UTC", nil,
 			[]string{"u:p@tcp([fd00::7]:3307)/n?tls=preferred", "v:q/@tcp(b:3306)/n?tls=preferred", "w:p@tcp(C:3306)/n?tls=preferred"}},
-		{"what changes a session", login + "db.url=jdbc:mysql://a/n?sessionVariables=wait_timeout=60,sql_mode=''&connectionTimeZone=%2B08:00&forceConnectionTimeZoneToSession=true", nil,
+		{"session variables", login + "db.url=jdbc:mysql://a/n?sessionVariables=wait_timeout=60,sql_mode=''&connectionTimeZone=%2B08:00&forceConnectionTimeZoneToSession=true", nil,
 			[]string{"nacos:s@c/r:e?t@tcp(a:3306)/n?loc=Etc%2FGMT-8&tls=preferred&sql_mode=%27%27&time_zone=%27%2B08%3A00%27&wait_timeout=60"}},
-		{"an authority of one's own", login + "db.url=jdbc:mysql://a/n?serverTimezone=UTC&sslMode=VERIFY_CA&trustCertificateKeyStoreUrl=file:///etc/ca.pem&enabledTLSProtocols=TLSv1,TLSv1.2", nil,
+		{"custom CA", login + "db.url=jdbc:mysql://a/n?serverTimezone=UTC&sslMode=VERIFY_CA&trustCertificateKeyStoreUrl=file:///etc/ca.pem&enabledTLSProtocols=TLSv1,TLSv1.2", nil,
 			[]string{"nacos:s@c/r:e?t@tcp(a:3306)/n?tls=true&tls-ca=%2Fetc%2Fca.pem&tls-name=any&tls-oldest=1.0"}},
 		{"PgBouncer", login + "db.url=jdbc:postgresql://pg/nacos?prepareThreshold=0&sslfactory=org.postgresql.ssl.NonValidatingFactory&ssl=true", nil,
 			[]string{"postgres://nacos:s%40c%2Fr%3Ae%3Ft@pg:5432/nacos?sslmode=require"}},
@@ -45,7 +45,7 @@ func TestDatabase(t *testing.T) {
 		{"what Kubernetes sets for a service called mysql", "", []string{"MYSQL_SERVICE_HOST=my", "MYSQL_SERVICE_PORT=3306"}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := mustLoad(t, Options{Home: properties1(t, tt.text), Environ: append([]string{"A=b"}, tt.environ...)})
+			c := mustLoad(t, Options{Home: homeWithProperties(t, tt.text), Environ: append([]string{"A=b"}, tt.environ...)})
 			if !reflect.DeepEqual(c.Database.Servers, tt.want) || c.Storage != External || len(c.Warnings) > 0 {
 				t.Errorf("%q (%s), want %q; warnings %q", c.Database.Servers, c.Storage, tt.want, c.Warnings)
 			}
@@ -63,11 +63,11 @@ func TestDatabase(t *testing.T) {
 
 func TestDatabasePool(t *testing.T) {
 	const text = "db.url=jdbc:mysql://a/n?x=1&y=2\ndb.user=u\ndb.password=p\n"
-	d := mustLoad(t, Options{Home: properties1(t, text)}).Database
+	d := mustLoad(t, Options{Home: homeWithProperties(t, text)}).Database
 	if d.MaxOpen != 20 || d.MaxIdle != 2 || d.ConnectTimeout != 3*time.Second {
 		t.Errorf("%+v", d)
 	}
-	c := mustLoad(t, Options{Home: properties1(t, text+"db.pool.config.maximum-pool-size=7\ndb.pool.config.max_lifetime=60000\ndb.pool.config.minimumIdle=3\ndb.pool.config.connectionTimeout=500")})
+	c := mustLoad(t, Options{Home: homeWithProperties(t, text+"db.pool.config.maximum-pool-size=7\ndb.pool.config.max_lifetime=60000\ndb.pool.config.minimumIdle=3\ndb.pool.config.connectionTimeout=500")})
 	if c.Database.MaxOpen != 7 || c.Database.LifeTime != time.Minute || c.Database.MaxIdle != 3 || c.Database.ConnectTimeout != 500*time.Millisecond {
 		t.Errorf("%+v", c.Database)
 	}
@@ -79,27 +79,27 @@ func TestDatabasePool(t *testing.T) {
 func TestBadDatabase(t *testing.T) {
 	const login = "db.user=nacos\ndb.password=geheim\n"
 	for _, tt := range []struct{ text, want string }{
-		{login + "db.url.0=10.0.0.9:3306", "db.url.0: \"10.0.0.9:3306\" is not an address such as jdbc:mysql://"},
-		{login + "db.url.0=jdbc:oracle:thin:@//a:1521/n", "is not an address such as"},
-		{login + "db.url.0=jdbc:mysql://a:3306", "names no database: write its name"},
+		{login + "db.url.0=10.0.0.9:3306", "db.url.0: \"10.0.0.9:3306\" is not a JDBC URL such as jdbc:mysql://"},
+		{login + "db.url.0=jdbc:oracle:thin:@//a:1521/n", "is not a JDBC URL such as"},
+		{login + "db.url.0=jdbc:mysql://a:3306", "names no database: add its name"},
 		{login + "db.url.0=jdbc:mysql:loadbalance://a,b/n", "in the order of preference"},
-		{login + "db.url.0=jdbc:mysql://a/n?serverTimezone=CCT", "write one such as UTC"},
+		{login + "db.url.0=jdbc:mysql://a/n?serverTimezone=CCT", "use one such as UTC"},
 		{login + "db.url.0=jdbc:mysql://a/n?connectTimeout=soon", "connectTimeout that is not a number"},
-		{login + "db.url.0=jdbc:mysql://a/n?sslMode=ON", "none of DISABLED"},
+		{login + "db.url.0=jdbc:mysql://a/n?sslMode=ON", "not one of DISABLED"},
 		{login + "db.url.0=jdbc:mysql://a:b:c/n", "names a server that is not an address of the form ip:port"},
-		{login + "spring.datasource.platform=postgresql\ndb.url.0=jdbc:mysql://a/n", "does not fit spring.datasource.platform, which is postgresql"},
-		{login + "spring.datasource.platform=oracle", "use mysql, which MariaDB is too, or postgresql"},
+		{login + "spring.datasource.platform=postgresql\ndb.url.0=jdbc:mysql://a/n", "does not match spring.datasource.platform, which is postgresql"},
+		{login + "spring.datasource.platform=oracle", "use mysql (also for MariaDB) or postgresql"},
 		{login + "db.num=2\ndb.url.0=jdbc:mysql://a/n", `db.url.1: "" is missing: db.num says that there are 2 databases`},
 		{"db.url.0=jdbc:mysql://a/n", `db.user.0: "" is missing`},
 		{"db.url.0=jdbc:mysql://a?user=u&password=geheim&x=y", `?user=u&password=******&x=y" names no database`},
 		{"db.url.0=jdbc:mysql://u:geheim@a:b:c/n", `//u:******@a:b:c/n" names a server that`},
 		{"db.url.0=jdbc:mysql://address=(host=a)(password=geheim)(port=x)/n", `(password=******)(port=x)/n" names a server that`},
-		{login + "db.url.0=jdbc:mysql://a/n?socketFactory=com.example.F", "has socketFactory, which is not supported: it names a class of Java"},
-		{login + "db.url.0=jdbc:postgresql://a/n?targetServerType=secondary", "cannot be written to"},
+		{login + "db.url.0=jdbc:mysql://a/n?socketFactory=com.example.F", "has socketFactory, which is not supported: it names a Java class"},
+		{login + "db.url.0=jdbc:postgresql://a/n?targetServerType=secondary", "read-only server"},
 		{login + "db.url.0=jdbc:postgresql://a/n?sslfactory=com.example.F", "sslrootcert"},
 		{login + "db.url.0=jdbc:mysql://a/n\ndb.pool.config.connection-init-sql=SET x=1", "sessionVariables=name=value"},
 	} {
-		_, err := Load(Options{Home: properties1(t, tt.text), Environ: []string{}})
+		_, err := Load(Options{Home: homeWithProperties(t, tt.text), Environ: []string{}})
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%q: error %v, want %q", tt.text, err, tt.want)
 		}

@@ -1,8 +1,7 @@
-// Package settings turns what an operator wrote (conf/application.properties,
-// conf/cluster.conf, the environment, flags) into one [Config], or into errors that name
-// the key, the value, where it was found and what to write instead.
+// Package settings loads a [Config] from conf/application.properties, conf/cluster.conf, the
+// environment and flags. Its errors name the key, the value, its source and how to fix it.
 //
-// Sources, the later one wins: built-in defaults, conf/application.properties, the
-// environment, --set key=value, dedicated flags such as -m. Keys are Nacos's own where
-// Nacos has the setting and begin with "nactor." where it does not; [Keys] lists them.
+// The sources, in increasing precedence, are: built-in defaults, conf/application.properties, the
+// environment, --set key=value, and dedicated flags such as -m. Settings that Nacos has keep their
+// keys; the others start with "nactor.". [Keys] lists them.
 package settings

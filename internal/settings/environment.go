@@ -15,7 +15,7 @@ func newEnvironment(environ []string) environment {
 	for _, e := range environ {
 		// An empty variable counts as unset: scripts export names that they have no value for.
 		name, value, _ := strings.Cut(e, "=")
-		if value = strings.TrimSpace(value); name != "" && value != "" { // a secret may end in a line break
+		if value = strings.TrimSpace(value); name != "" && value != "" { // a secret may end in a newline
 			env[name] = value
 		}
 	}
@@ -32,9 +32,10 @@ func (env environment) lookup(key string) (value, name string, ok bool) {
 	return env.image(key)
 }
 
-// envNames returns the variables that set a property, the strongest first: our prefix
-// before plain, and in each the spellings that Spring's relaxed binding takes or took.
-// For nacos.naming.expireInstance: NACOS_NAMING_EXPIRE_INSTANCE, NACOS_NAMING_EXPIREINSTANCE.
+// envNames returns the variables that set a property, highest precedence first: those with the
+// NACTOR_ prefix, then those without, each in the spellings that current and older versions of
+// Spring's relaxed binding accept. For nacos.naming.expireInstance these include
+// NACOS_NAMING_EXPIRE_INSTANCE and NACOS_NAMING_EXPIREINSTANCE.
 func envNames(key string) []string {
 	words := envName(splitCamel(key))
 	flat := envName(key)
@@ -69,26 +70,26 @@ func splitCamel(key string) string {
 	return b.String()
 }
 
-// serviceLink reports whether a variable is one that Kubernetes puts into every pod for
-// a service of that name: a service called nactor-server would otherwise set the port.
+// serviceLink reports whether a variable is a service link, which Kubernetes injects into every
+// pod. Without this check, a service called nactor-server would set the port.
 func serviceLink(name, value string) bool {
 	return strings.HasSuffix(name, "_PORT") && (strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://"))
 }
 
-// warnings names the variables that look like ours and set nothing.
+// warnings reports variables that look like Nactor settings but have no effect.
 func (env environment) warnings() []string {
-	ours := map[string]bool{}
+	known := map[string]bool{}
 	for _, k := range keys {
 		for _, name := range envNames(k.Name) {
-			ours[name] = true
+			known[name] = true
 		}
 	}
 	var out []string
 	for name, value := range env {
 		switch {
-		case serviceLink(name, value) && ours[name]:
+		case serviceLink(name, value) && known[name]:
 			out = append(out, fmt.Sprintf("environment variable %s=%s looks like a Kubernetes service link and is ignored", name, value))
-		case !strings.HasPrefix(name, "NACTOR_") || ours[name] || strings.Contains(value, "://"):
+		case !strings.HasPrefix(name, "NACTOR_") || known[name] || strings.Contains(value, "://"):
 		case strings.Contains(name, "_SERVICE_") || strings.Contains(name, "_PORT_"):
 		default:
 			out = append(out, fmt.Sprintf("environment variable %s sets no property that this version reads", name))

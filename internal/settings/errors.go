@@ -5,21 +5,21 @@ import (
 	"regexp"
 )
 
-// Error is a setting that cannot be used. Its message is for operators: it says which
-// setting, what was found there, what is wrong with it and where it was written.
+// Error describes an invalid setting for operators: its key, its value, the problem and the source
+// of the value.
 type Error struct {
 	Key     string // property key or flag
-	Value   string // as written, before ${…} was filled in
+	Value   string // as written, before ${…} expansion
 	Problem string // "is not a port number"
 	Source  string // "conf/application.properties", "environment variable SERVER_PORT", "--set"
 }
 
 func (e *Error) Error() string {
 	value := e.Value
-	if value != "" && secret.MatchString(e.Key) {
+	if value != "" && secretKey.MatchString(e.Key) {
 		value = "******"
 	}
-	value = inBrackets.ReplaceAllString(inAddress.ReplaceAllString(value, "$1******$2"), "$1******")
+	value = passwordInParens.ReplaceAllString(passwordInURL.ReplaceAllString(value, "$1******$2"), "$1******")
 	text := fmt.Sprintf("%s: %q %s", e.Key, value, e.Problem)
 	if e.Source != "" {
 		text += " (" + e.Source + ")"
@@ -27,11 +27,11 @@ func (e *Error) Error() string {
 	return text
 }
 
-// secret matches keys whose values are never printed.
-var secret = regexp.MustCompile(`(?i)password|secret|token$|credential|identity\.value|cluster\.key`)
+// secretKey matches keys whose values are never printed.
+var secretKey = regexp.MustCompile(`(?i)password|secret|token$|credential|identity\.value|cluster\.key`)
 
-// inAddress and inBrackets match a password in the address of a database.
+// passwordInURL and passwordInParens match a password in a JDBC URL.
 var (
-	inAddress  = regexp.MustCompile(`(?i)(password=|(?://|,)[^/@,]*:)[^&/@]+(@|&|$)`)
-	inBrackets = regexp.MustCompile(`(?i)([(,] *password *=)[^),]*`)
+	passwordInURL    = regexp.MustCompile(`(?i)(password=|(?://|,)[^/@,]*:)[^&/@]+(@|&|$)`)
+	passwordInParens = regexp.MustCompile(`(?i)([(,] *password *=)[^),]*`)
 )

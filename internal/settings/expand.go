@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Bounds of ${…} expansion, so that a file which refers to itself in ever more ways
-// ends in an error and not in an endless start.
+// Limits on ${…} expansion, so that exponentially growing references cause an error instead of
+// hanging the startup.
 const (
 	maxExpandDepth = 16
 	maxExpandSteps = 1000
 	maxExpandBytes = 8 << 10
 )
 
-// expander fills in ${name} and ${name:default} as Spring does: a default may hold
-// further references, and a name without value or default is an error.
+// expander expands ${name} and ${name:default} as Spring does: a default may contain further
+// references, and a name without value or default is an error.
 type expander struct {
 	lookup func(name string) (string, bool)
 	steps  int
@@ -27,7 +27,7 @@ func (x *expander) expand(s string, path []string) (string, error) {
 		return s, nil
 	}
 	if len(path) > maxExpandDepth {
-		return "", errors.New("refers to other values more than 16 deep")
+		return "", errors.New("nests references more than 16 levels deep")
 	}
 	var out strings.Builder
 	for {
@@ -37,7 +37,7 @@ func (x *expander) expand(s string, path []string) (string, error) {
 			return out.String(), nil
 		}
 		out.WriteString(s[:i])
-		end := closing(s[i+2:])
+		end := closingBrace(s[i+2:])
 		if end < 0 {
 			return "", errors.New("has a ${ without its }")
 		}
@@ -47,13 +47,13 @@ func (x *expander) expand(s string, path []string) (string, error) {
 		}
 		out.WriteString(value)
 		if out.Len() > maxExpandBytes {
-			return "", errors.New("grows beyond 8 KiB when its ${…} are filled in")
+			return "", errors.New("grows beyond 8 KiB when its ${…} references are expanded")
 		}
 		s = s[i+2+end+1:]
 	}
 }
 
-// reference returns what ${ref} stands for.
+// reference returns the expanded value of ${ref}.
 func (x *expander) reference(ref string, path []string) (string, error) {
 	if x.steps++; x.steps > maxExpandSteps {
 		return "", errors.New("refers to more than 1000 other values")
@@ -62,18 +62,18 @@ func (x *expander) reference(ref string, path []string) (string, error) {
 	if slices.Contains(path, name) {
 		return "", fmt.Errorf("refers to itself: %s", strings.Join(append(path[:len(path):len(path)], name), " → "))
 	}
-	below := append(path[:len(path):len(path)], name)
+	subpath := append(path[:len(path):len(path)], name)
 	if value, ok := x.lookup(name); ok {
-		return x.expand(value, below)
+		return x.expand(value, subpath)
 	}
 	if hasDefault {
-		return x.expand(def, below)
+		return x.expand(def, subpath)
 	}
 	return "", fmt.Errorf("refers to ${%s}, which is set neither as a property nor in the environment; ${%s:default} gives it a default", name, name)
 }
 
-// closing returns the index of the } that ends a reference, past nested ones, or −1.
-func closing(s string) int {
+// closingBrace returns the index of the } that ends a reference, skipping nested ones, or -1.
+func closingBrace(s string) int {
 	depth := 0
 	for i := 0; i < len(s); i++ {
 		switch {

@@ -18,13 +18,13 @@ func (p *Properties) String(key, def string) (string, error) {
 	return v, nil
 }
 
-// Bool returns a property that is true or false.
+// Bool returns a boolean property.
 func (p *Properties) Bool(key string, def bool) (bool, error) {
 	v, problem, ok, err := p.get(key)
 	if err != nil || !ok {
 		return def, err
 	}
-	switch strings.ToLower(v) { // what Spring takes
+	switch strings.ToLower(v) { // the values that Spring accepts
 	case "true", "on", "yes", "1":
 		return true, nil
 	case "false", "off", "no", "0":
@@ -33,20 +33,20 @@ func (p *Properties) Bool(key string, def bool) (bool, error) {
 	return def, problem("is neither true nor false")
 }
 
-// Int returns a whole number from least to most.
-func (p *Properties) Int(key string, def, least, most int) (int, error) {
+// Int returns an integer property in the range [lo, hi].
+func (p *Properties) Int(key string, def, lo, hi int) (int, error) {
 	v, problem, ok, err := p.get(key)
 	if err != nil || !ok {
 		return def, err
 	}
 	n, err := strconv.Atoi(v)
-	if err != nil || n < least || n > most {
-		return def, problem(fmt.Sprintf("is not a whole number from %d to %d", least, most))
+	if err != nil || n < lo || n > hi {
+		return def, problem(fmt.Sprintf("is not an integer from %d to %d", lo, hi))
 	}
 	return n, nil
 }
 
-// Port returns a port number; 0 stands for any free port.
+// Port returns a port number; 0 means any free port.
 func (p *Properties) Port(key string, def int) (int, error) {
 	v, problem, ok, err := p.get(key)
 	if err != nil || !ok {
@@ -64,7 +64,7 @@ func parsePort(s string) (int, error) {
 	return int(n), err
 }
 
-// Millis returns a time that is written as a whole number of milliseconds.
+// Millis returns a duration that is written as an integer number of milliseconds.
 func (p *Properties) Millis(key string, def time.Duration) (time.Duration, error) {
 	v, problem, ok, err := p.get(key)
 	if err != nil || !ok {
@@ -72,13 +72,13 @@ func (p *Properties) Millis(key string, def time.Duration) (time.Duration, error
 	}
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil || n < 0 || n > math.MaxInt64/int64(time.Millisecond) {
-		return def, problem("is not a time in milliseconds")
+		return def, problem("is not a duration in milliseconds")
 	}
 	return time.Duration(n) * time.Millisecond, nil
 }
 
-// Bytes returns an amount of bytes: a whole number with or without B, KB, MB, GB or TB,
-// each 1024 of the one before.
+// Bytes returns a size in bytes: an integer with an optional unit B, KB, MB, GB or TB, in powers of
+// 1024.
 func (p *Properties) Bytes(key string, def int64) (int64, error) {
 	v, problem, ok, err := p.get(key)
 	if err != nil || !ok {
@@ -86,7 +86,7 @@ func (p *Properties) Bytes(key string, def int64) (int64, error) {
 	}
 	n, ok := parseBytes(v)
 	if !ok {
-		return def, problem("is not an amount of bytes such as 67108864 or 64MB")
+		return def, problem("is not a size such as 67108864 or 64MB")
 	}
 	return n, nil
 }

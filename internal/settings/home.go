@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 )
 
-// DefaultHome returns the home of a server that is started without --home: DIR when the
-// executable lies in DIR/target, as in a checkout and in the tarball, else the working
+// DefaultHome returns the home directory of a server that is started without --home: DIR if the
+// executable is in DIR/target, as in a checkout or the tarball, and otherwise the working
 // directory.
 func DefaultHome() (string, error) {
 	if exe, err := os.Executable(); err == nil {
@@ -18,8 +18,8 @@ func DefaultHome() (string, error) {
 	return os.Getwd()
 }
 
-// FindHome returns home as an absolute path, or the default when it is empty. It must be
-// there: a mistyped home would otherwise be an empty server.
+// FindHome returns home as an absolute path, or the default if home is empty. The directory must
+// exist, or a typo would start an empty server.
 func FindHome(home string) (string, error) {
 	if home == "" {
 		return DefaultHome()
@@ -31,7 +31,7 @@ func FindHome(home string) (string, error) {
 	info, err := os.Stat(abs)
 	switch {
 	case os.IsNotExist(err):
-		return "", fmt.Errorf("--home: %s does not exist: create it, or name the directory that holds conf/ and data/", abs)
+		return "", fmt.Errorf("--home: %s does not exist: create it, or specify the directory that holds conf/ and data/", abs)
 	case err != nil:
 		return "", fmt.Errorf("--home: %w", err)
 	case !info.IsDir():

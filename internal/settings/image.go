@@ -9,16 +9,16 @@ import (
 	"strings"
 )
 
-// imageVariable is one that Nacos's container images read, under another name than its property has. Somebody who
-// sets it must not be left with a server that is open to everybody, or with one that is alone.
+// imageVariable is an environment variable of Nacos's container images whose name differs from its
+// property's. Ignoring one could leave the server without authentication, or standalone by mistake.
 type imageVariable struct {
 	name, key string
-	values    map[string]string // that count, and what they stand for; nil: all, as they are
+	values    map[string]string // maps the accepted values to property values; nil accepts all unchanged
 }
 
-// The first variable that is set counts.
+// If several variables set the same property, the first wins.
 var imageVariables = []imageVariable{
-	{"MODE", keyStandalone, map[string]string{"standalone": "true", "cluster": "false"}}, // other programs have others
+	{"MODE", keyStandalone, map[string]string{"standalone": "true", "cluster": "false"}}, // other programs use MODE with other values
 	{"NACOS_APPLICATION_PORT", keyPort, nil},
 	{"NACOS_SERVER_PORT", keyPort, nil},
 	{"PREFER_HOST_MODE", keyPreferHostname, map[string]string{"hostname": "true", "ip": "false"}},
@@ -39,8 +39,8 @@ var imageVariables = []imageVariable{
 	{"NACOS_AUTH_IDENTITY_VALUE", keyIdentityValue, nil},
 }
 
-// unheeded are the variables of these images that mean nothing here.
-var unheeded = []string{
+// unsupportedImageVariables are the images' variables that have no effect on Nactor.
+var unsupportedImageVariables = []string{
 	"JVM_XMS", "JVM_XMX", "JVM_XMN", "JVM_MS", "JVM_MMS", "JAVA_OPT", "JAVA_OPT_EXT", "NACOS_DEBUG", "NACOS_EXT_PLUGIN_DIRS", "CUSTOM_SEARCH_NAMES",
 	"TOMCAT_ACCESSLOG_ENABLED", "NACOS_SECURITY_IGNORE_URLS", "NACOS_AUTH_CACHE_ENABLE", "NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE",
 	"NACOS_AUTH_ADMIN_ENABLE", "NACOS_AUTH_CONSOLE_ENABLE", "NACOS_AUTH_ALLOW_ANONYMOUS_AI_ENABLED", "NACOS_CONSOLE_PORT",
@@ -66,10 +66,10 @@ func (env environment) image(key string) (value, name string, ok bool) {
 	return "", "", false
 }
 
-// imageWarnings names the variables of Nacos's images that cannot be heeded.
+// imageWarnings reports the variables of Nacos's images that are set but unsupported.
 func (env environment) imageWarnings() (out []string) {
 	var names []string
-	for _, name := range unheeded {
+	for _, name := range unsupportedImageVariables {
 		if env[name] != "" {
 			names = append(names, name)
 		}
@@ -78,13 +78,13 @@ func (env environment) imageWarnings() (out []string) {
 		names = append(names, "FUNCTION_MODE="+env["FUNCTION_MODE"])
 	}
 	if len(names) > 0 {
-		out = append(out, fmt.Sprintf("these environment variables of Nacos's images have no meaning here: %s", strings.Join(names, ", ")))
+		out = append(out, fmt.Sprintf("these environment variables of Nacos's images are not supported and are ignored: %s", strings.Join(names, ", ")))
 	}
 	return out
 }
 
-// imageMembers returns the list of nodes that Nacos's images write to cluster.conf, and where it comes from; "": they write
-// none.
+// imageMembers returns the member list that Nacos's images would write to cluster.conf, and its
+// source. The list is "" if they would write none.
 func (env environment) imageMembers(port int) (list, name string) {
 	const servers = "NACOS_SERVERS"
 	if list := env[servers]; list != "" {
@@ -94,12 +94,13 @@ func (env environment) imageMembers(port int) (list, name string) {
 	return env.statefulSet(host, port), "NACOS_REPLICAS and SERVICE_NAME"
 }
 
-var pod = regexp.MustCompile(`^(.+)-\d+$`)
+var podName = regexp.MustCompile(`^(.+)-\d+$`)
 
-// statefulSet returns the pods that Nacos's files for Kubernetes look for; host is the name of this one.
+// statefulSet returns the pod addresses that Nacos's Kubernetes manifests would discover. host is
+// this pod's name.
 func (env environment) statefulSet(host string, port int) string {
 	replicas, err := strconv.Atoi(env["NACOS_REPLICAS"])
-	set := pod.FindStringSubmatch(host)
+	set := podName.FindStringSubmatch(host)
 	if err != nil || set == nil || env["SERVICE_NAME"] == "" || env["POD_NAMESPACE"] == "" || replicas > 99 {
 		return ""
 	}
@@ -114,7 +115,7 @@ func (env environment) statefulSet(host string, port int) string {
 	return strings.Join(names, ",")
 }
 
-// clusterVariable reports whether a variable of these images speaks of other nodes.
+// clusterVariable reports whether name is an image variable that configures a cluster.
 func clusterVariable(name string) bool {
 	return slices.Contains([]string{"NACOS_SERVERS", "MEMBER_LIST", "NACOS_REPLICAS"}, name)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The variables of Nacos's container images mean what they mean there.
+// The variables of Nacos's container images have the same effect as in those images.
 func TestImageVariables(t *testing.T) {
 	c := mustLoad(t, Options{Home: t.TempDir(), Environ: []string{
 		"MODE=cluster", "EMBEDDED_STORAGE=embedded", "NACOS_APPLICATION_PORT=9000", "NACOS_SERVERS=10.0.0.1:9000 10.0.0.2  10.0.0.3:9000",
@@ -16,7 +16,7 @@ func TestImageVariables(t *testing.T) {
 		c.IP != "10.0.0.2" || c.Functions != "naming" || c.Access.Identity != (Identity{"k", "v"}) {
 		t.Errorf("%+v", c)
 	}
-	if want := []string{"these environment variables of Nacos's images have no meaning here: JVM_XMS, NACOS_DEBUG"}; !slices.Equal(c.Warnings, want) {
+	if want := []string{"these environment variables of Nacos's images are not supported and are ignored: JVM_XMS, NACOS_DEBUG"}; !slices.Equal(c.Warnings, want) {
 		t.Errorf("%q", c.Warnings)
 	}
 	// Kubernetes sets such a variable for a service called nacos-server.

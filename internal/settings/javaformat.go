@@ -11,8 +11,8 @@ import (
 
 const javaBlanks = " \t\f"
 
-// parseProperties reads the format of java.util.Properties. References stay as they are. One thing differs: blanks at
-// the end of a value go, unless they are escaped. Java keeps them, and nobody means them.
+// parseProperties parses the format of java.util.Properties, without expanding references. Unlike
+// Java, it trims unescaped trailing white space from values, which is never intended.
 func parseProperties(text string) (map[string]string, error) {
 	m := map[string]string{}
 	text = textfile.Lines(text)
@@ -44,12 +44,13 @@ func parseProperties(text string) (map[string]string, error) {
 	return m, nil
 }
 
-// continues reports whether a line goes on in the next one: it ends in a backslash that is not escaped.
+// continues reports whether a line continues on the next one, that is, ends in an unescaped
+// backslash.
 func continues(line string) bool {
 	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
-// trimBlanks removes the blanks at the end of a value. The first one of them may be escaped.
+// trimBlanks removes trailing white space from a value, but keeps an escaped character.
 func trimBlanks(value string) string {
 	trimmed := strings.TrimRight(value, javaBlanks)
 	if trimmed != value && continues(trimmed) {
@@ -98,24 +99,24 @@ func unescape(s string) (string, error) {
 				return "", err
 			}
 			s = s[4:]
-			if utf16.IsSurrogate(unit) && strings.HasPrefix(s, `\u`) { // the other half of a character beyond 16 bits
+			if utf16.IsSurrogate(unit) && strings.HasPrefix(s, `\u`) { // the second half of a surrogate pair
 				if second, err := codeUnit(s[2:]); err == nil && utf16.DecodeRune(unit, second) != '\uFFFD' {
 					unit, s = utf16.DecodeRune(unit, second), s[6:]
 				}
 			}
 			out.WriteRune(unit)
 		default:
-			out.WriteByte(c) // of a longer character the rest follows
+			out.WriteByte(c) // the rest of a multi-byte character is copied next
 		}
 	}
 }
 
-// codeUnit reads the four digits behind \u.
+// codeUnit parses the four hex digits after \u.
 func codeUnit(s string) (rune, error) {
 	if len(s) >= 4 {
 		if n, err := strconv.ParseUint(s[:4], 16, 16); err == nil {
 			return rune(n), nil
 		}
 	}
-	return 0, errors.New(`has a \u without its four digits: a backslash has to be written twice, \\`)
+	return 0, errors.New(`has a \u without its four digits: write a literal backslash as \\`)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The values are those of java.util.Properties.
+// The expected values are those of java.util.Properties.
 func TestJavaFormat(t *testing.T) {
 	for _, tt := range []struct{ text, want string }{
 		{"k=v", "v"}, {"k:v", "v"}, {"k v", "v"}, {" \tk = v", "v"}, {"k\t:= v", "= v"}, {"k", ""},
@@ -32,8 +32,8 @@ func TestJavaFormat(t *testing.T) {
 	}
 }
 
-// A password in a file of any encoding is that password. A file that cannot be read never counts as empty: the
-// server would be open to everybody.
+// A password is decoded correctly in any file encoding. An unreadable file never counts as empty,
+// which could leave the server without authentication.
 func TestPropertiesInAnyEncoding(t *testing.T) {
 	const line = "nactor.auth.admin-password=P"
 	for name, text := range map[string]string{
@@ -42,14 +42,14 @@ func TestPropertiesInAnyEncoding(t *testing.T) {
 		"Notepad":    "\ufeff" + line + "ässwort-91\r\n",
 		"UTF-16":     "\xff\xfe" + strings.Join(strings.Split(line, ""), "\x00") + "\x00\xe4\x00" + strings.Join(strings.Split("sswort-91", ""), "\x00") + "\x00",
 	} {
-		if c := mustLoad(t, Options{Mode: "standalone", Home: properties1(t, text)}); c.Access.AdminPassword != "Pässwort-91" {
+		if c := mustLoad(t, Options{Mode: "standalone", Home: homeWithProperties(t, text)}); c.Access.AdminPassword != "Pässwort-91" {
 			t.Errorf("%s: %q", name, c.Access.AdminPassword)
 		}
 	}
 	for name, file := range map[string]string{"application.properties": "a\x00=\x00b\x00", "cluster.conf": "1\x000\x00"} {
 		_, err := Load(Options{Mode: "cluster", Home: home(t, map[string]string{name: file}), Environ: []string{}})
 		if err == nil || !strings.Contains(err.Error(), "conf/"+name+" is no text: save it as UTF-8") {
-			t.Errorf("%s in UTF-16 without a mark: %v", name, err)
+			t.Errorf("%s in UTF-16 without a BOM: %v", name, err)
 		}
 	}
 }

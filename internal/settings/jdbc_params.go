@@ -2,8 +2,9 @@ package settings
 
 import "strings"
 
-// What becomes of the parameters in an address: the reason why one is refused; "" for one that is heeded, that asks for
-// what is done anyway, or that only makes Java's driver faster. Others are named in a warning.
+// The known JDBC parameters, each mapped to the reason why it is rejected. The reason is "" if the
+// parameter is honored, describes the default behavior anyway, or only tunes the Java driver.
+// Unknown parameters cause a warning.
 var (
 	mysqlParams = parameters(`user password connectTimeout socketTimeout serverTimezone connectionTimeZone forceConnectionTimeZoneToSession preserveInstants sessionVariables
 		useSSL requireSSL verifyServerCertificate sslMode ssl-mode serverSslCert trustCertificateKeyStoreUrl trustCertificateKeyStoreType trustCertificateKeyStorePassword
@@ -15,7 +16,7 @@ var (
 		map[string]string{
 			"clientCertificateKeyStoreUrl":    noClientCertificate,
 			"keyStore":                        noClientCertificate,
-			"trustStore":                      "name the certificate of the authority, as PEM, in serverSslCert",
+			"trustStore":                      "set the CA certificate, as PEM, in serverSslCert",
 			"fallbackToSystemTrustStore":      "",
 			"serverRSAPublicKeyFile":          "use TLS, with sslMode=VERIFY_CA",
 			"serverRsaPublicKeyFile":          "use TLS, with sslMode=VERIFY_CA",
@@ -25,9 +26,9 @@ var (
 			"connectionLifecycleInterceptors": noClass,
 			"queryInterceptors":               noClass,
 			"statementInterceptors":           noClass,
-			"socksProxyHost":                  "the server connects to the database itself",
-			"dnsSrv":                          "write the names of the servers",
-			"readOnly":                        "the server has to write",
+			"socksProxyHost":                  "the server connects to the database directly",
+			"dnsSrv":                          "list the host names of the servers",
+			"readOnly":                        "the server needs write access",
 		})
 	postgresqlParams = parameters(`user password connectTimeout currentSchema ApplicationName options ssl sslmode sslrootcert sslcert sslkey sslfactory targetServerType
 		tcpKeepAlive tcpNoDelay reWriteBatchedInserts socketTimeout loginTimeout cancelSignalTimeout stringtype characterEncoding useUnicode
@@ -36,20 +37,20 @@ var (
 		map[string]string{
 			"socketFactory":                 noClass,
 			"authenticationPluginClassName": noClass,
-			"sslpassword":                   "write the key without a password, for this account's eyes only",
-			"loadBalanceHosts":              "write the servers in the order of preference",
-			"readOnly":                      "the server has to write",
+			"sslpassword":                   "use an unencrypted key that only this account can read",
+			"loadBalanceHosts":              "list the servers in the order of preference",
+			"readOnly":                      "the server needs write access",
 		})
 )
 
 const (
-	noClass             = "it names a class of Java"
-	noClientCertificate = "sign in with a user and a password"
+	noClass             = "it names a Java class"
+	noClientCertificate = "authenticate with a user and a password"
 )
 
-func parameters(taken string, refused map[string]string) map[string]string {
-	for name := range strings.FieldsSeq(taken) {
-		refused[name] = ""
+func parameters(accepted string, rejected map[string]string) map[string]string {
+	for name := range strings.FieldsSeq(accepted) {
+		rejected[name] = ""
 	}
-	return refused
+	return rejected
 }

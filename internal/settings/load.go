@@ -18,53 +18,52 @@ import (
 	"nactor/internal/logging"
 )
 
-// Options are the flags of the server command; the zero value stands for none of them.
+// Options holds the flags of the server command. The zero value means no flags.
 type Options struct {
 	Home      string   // --home
 	Mode      string   // -m
-	Clustered bool     // a flag of clusters is given, maybe with nothing in it
+	Clustered bool     // a cluster flag was given, even if empty
 	Storage   string   // -p
 	Members   string   // -c
 	Join      []string // --join
 	AsVersion string   // --as-version
 	Set       []string // --set key=value
-	Environ   []string // nil: os.Environ()
+	Environ   []string // if nil, os.Environ() is used
 }
 
-// Load reads all sources. Its error joins everything that is wrong, so that an operator
-// can mend it in one go.
+// Load reads all sources. Its error joins all problems, so that an operator can fix them at once.
 func Load(o Options) (*Config, error) {
 	home, err := FindHome(o.Home)
 	if err != nil {
 		return nil, err
 	}
-	p, err := open(home, o)
+	p, err := loadProperties(home, o)
 	if err != nil {
 		return nil, err
 	}
 	r := &reader{p: p, home: home}
-	c := &Config{Home: home, ContextPath: ContextPath, Raw: p, Warnings: append(p.warnings(), unread(home)...)}
+	c := &Config{Home: home, ContextPath: ContextPath, Raw: p, Warnings: append(p.warnings(), warnUnreadFiles(home)...)}
 	c.Mode = r.mode(o)
 	platform := r.platform()
 	if c.Mode == Cluster && o.Mode != string(Cluster) && o.Storage == string(Embedded) && platform == "" {
-		if c.ClusterSign = r.clusterSign(o); c.ClusterSign == "" { // the first command of the guide to Nacos 2.0
+		if c.ClusterSign = r.clusterHint(o); c.ClusterSign == "" { // so that the first command of the Nacos 2.0 guide works
 			c.Mode = Standalone
-			c.Warnings = append(c.Warnings, "-p embedded is given, and nothing speaks of a cluster: this server is alone, as with -m standalone")
+			c.Warnings = append(c.Warnings, "-p embedded is given and no cluster is configured: this server runs standalone, as with -m standalone")
 		}
 	}
 	if c.Storage = r.storage(o.Storage, c.Mode, platform); c.Storage == External {
 		var ignored []string
 		c.Database, ignored = r.database(platform)
 		c.Warnings = append(c.Warnings, ignored...)
-		c.Warnings = append(c.Warnings, r.overruled(o.Storage, platform)...)
+		c.Warnings = append(c.Warnings, r.embeddedOverridden(o.Storage, platform)...)
 	}
 	r.contextPath()
-	c.IP = r.ownAddress()
+	c.IP = r.advertisedAddress()
 	c.BindAddress = r.host(keyAddress)
 	c.Port = r.port(c.Mode)
 	c.Access = r.access()
 	if _, err := auth.ParseSecret(r.string(keyTokenSecret20, "")); err != nil && c.Access.JavaSecret != nil {
-		c.Warnings = append(c.Warnings, keyTokenSecret20+" "+err.Error()+". Until double write is closed this server takes tokens that are made with it, as the Java nodes do")
+		c.Warnings = append(c.Warnings, keyTokenSecret20+" "+err.Error()+". Until double write is closed this server accepts tokens signed with it, as the Java nodes do")
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
 	c.AsVersion = r.version(o.AsVersion)
@@ -87,28 +86,28 @@ func Load(o Options) (*Config, error) {
 	c.HTTPMaxPerIP = r.int(keyHTTPMaxPerIP, 5000, 1, 1<<30)
 	c.StoreSnapshot = uint64(r.int(keyStoreSnapshot, 8192, 1, 1<<30))
 	c.UpgradeFrom1X = r.bool(keyUpgradeFrom1X, true)
-	if c.UpgradeCheck = r.millis(keyUpgradeCheck, 5*time.Second); c.UpgradeCheck < leastUpgradeCheck {
-		r.problem(keyUpgradeCheck, fmt.Sprintf("is too often: give it at least %d", leastUpgradeCheck.Milliseconds()))
+	if c.UpgradeCheck = r.millis(keyUpgradeCheck, 5*time.Second); c.UpgradeCheck < minUpgradeCheck {
+		r.problem(keyUpgradeCheck, fmt.Sprintf("is too short: use at least %d", minUpgradeCheck.Milliseconds()))
 	}
 	if r.millis(keyDoubleWrite, time.Second) != time.Second {
-		c.Warnings = append(c.Warnings, keyDoubleWrite+" has no effect: both structures of a service always agree. You can remove it")
+		c.Warnings = append(c.Warnings, keyDoubleWrite+" has no effect: the v1 and v2 data models are always consistent. You can remove it")
 	}
 	c.Logging = r.logging()
 	if c.Mode == Standalone {
-		c.Warnings = append(c.Warnings, r.alone(o)...)
+		c.Warnings = append(c.Warnings, r.checkStandaloneFlags(o)...)
 	} else {
-		c.Peers, err = members(o.Members, home, p, c.Port)
-		r.note(err)
+		c.Peers, err = loadMembers(o.Members, home, p, c.Port)
+		r.addError(err)
 		c.Join, err = parseMembers(strings.Join(append(o.Join, r.string(keyJoin, "")), ","), "--join", noPort)
-		r.note(err)
+		r.addError(err)
 		c.ClusterKey = r.string(keyClusterKey, "")
-		c.GossipKey = r.key(keyEncryptKey)
-		if len(c.Peers) == 0 && onLoopback(c.Join) && r.namedAddress() == "" {
-			c.IP = c.Join[0].Host // only this machine reaches them
+		c.GossipKey = r.gossipKey(keyEncryptKey)
+		if len(c.Peers) == 0 && allLoopback(c.Join) && r.configuredAddress() == "" {
+			c.IP = c.Join[0].Host // only this machine can reach them
 		} else if !slices.Contains(c.Peers, Peer{c.IP, c.Port}) {
-			c.IP = cmp.Or(r.finder().own(c.Peers, c.Port), c.IP)
+			c.IP = cmp.Or(r.selfFinder().findSelf(c.Peers, c.Port), c.IP)
 		}
-		c.Warnings = append(c.Warnings, unlisted(c)...)
+		c.Warnings = append(c.Warnings, warnIfUnlisted(c)...)
 	}
 	if err := errors.Join(r.errs...); err != nil {
 		return nil, err
@@ -116,24 +115,24 @@ func Load(o Options) (*Config, error) {
 	return c, nil
 }
 
-// leastUpgradeCheck is how often a node may look whether it is ready for 2.0: each time it compares
-// what it owns.
-const leastUpgradeCheck = 100 * time.Millisecond
+// minUpgradeCheck is the shortest interval between checks of whether a node is ready for 2.0. Each
+// check compares all services that the node owns.
+const minUpgradeCheck = 100 * time.Millisecond
 
-// alone looks at flags that name other nodes: the list is passed over, as in Nacos, whose
-// scripts may be given it always; to join is refused.
-func (r *reader) alone(o Options) (warnings []string) {
+// checkStandaloneFlags checks the cluster flags of a standalone server. A member list is ignored
+// with a warning, as in Nacos, whose scripts may always be given one. --join is rejected.
+func (r *reader) checkStandaloneFlags(o Options) (warnings []string) {
 	if len(o.Join) > 0 {
-		r.note(&Error{Key: "--join", Value: strings.Join(o.Join, ","), Problem: "names nodes of a cluster, but this server is to be alone: start it with -m cluster, or leave it out"})
+		r.addError(&Error{Key: "--join", Value: strings.Join(o.Join, ","), Problem: "names nodes of a cluster, but this server is standalone: start it with -m cluster, or remove the flag"})
 	}
 	if o.Members != "" {
-		warnings = append(warnings, fmt.Sprintf("-c: %q is not used: this server is alone; start it with -m cluster if it is to be one of them", o.Members))
+		warnings = append(warnings, fmt.Sprintf("-c: %q is ignored because this server is standalone; start it with -m cluster to join these nodes", o.Members))
 	}
 	return warnings
 }
 
-// open gathers the layers.
-func open(home string, o Options) (*Properties, error) {
+// loadProperties reads the file, environment and --set layers.
+func loadProperties(home string, o Options) (*Properties, error) {
 	const name = "conf/application.properties"
 	file, err := readProperties(filepath.Join(home, "conf", "application.properties"), name)
 	if err != nil {
@@ -143,7 +142,7 @@ func open(home string, o Options) (*Properties, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Properties{file: springNames(file), fileName: name, env: newEnvironment(environ(o)), set: springNames(set)}, nil
+	return &Properties{file: normalizeDBKeys(file), fileName: name, env: newEnvironment(environ(o)), set: normalizeDBKeys(set)}, nil
 }
 
 func environ(o Options) []string {
@@ -153,67 +152,67 @@ func environ(o Options) []string {
 	return o.Environ
 }
 
-// reader reads properties one after the other and keeps what went wrong.
+// reader reads properties and collects their errors.
 type reader struct {
 	p    *Properties
 	home string
 	errs []error
 }
 
-func (r *reader) note(err error) {
+func (r *reader) addError(err error) {
 	if err != nil {
 		r.errs = append(r.errs, err)
 	}
 }
 
-func keep[T any](r *reader, v T, err error) T {
-	r.note(err)
+func collect[T any](r *reader, v T, err error) T {
+	r.addError(err)
 	return v
 }
 
 func (r *reader) string(key, def string) string {
 	v, err := r.p.String(key, def)
-	return keep(r, v, err)
+	return collect(r, v, err)
 }
 
 func (r *reader) bool(key string, def bool) bool {
 	v, err := r.p.Bool(key, def)
-	return keep(r, v, err)
+	return collect(r, v, err)
 }
 
-func (r *reader) int(key string, def, least, most int) int {
-	v, err := r.p.Int(key, def, least, most)
-	return keep(r, v, err)
+func (r *reader) int(key string, def, lo, hi int) int {
+	v, err := r.p.Int(key, def, lo, hi)
+	return collect(r, v, err)
 }
 
 func (r *reader) millis(key string, def time.Duration) time.Duration {
 	v, err := r.p.Millis(key, def)
-	return keep(r, v, err)
+	return collect(r, v, err)
 }
 
 func (r *reader) bytes(key string, def int64) int64 {
 	v, err := r.p.Bytes(key, def)
-	return keep(r, v, err)
+	return collect(r, v, err)
 }
 
 func (r *reader) level(key string, def slog.Level) slog.Level {
 	v, err := r.p.Level(key, def)
-	return keep(r, v, err)
+	return collect(r, v, err)
 }
 
-// problem notes that the value of key cannot be used.
+// problem records that the value of key is invalid.
 func (r *reader) problem(key, text string) {
 	value, source, _ := r.p.Lookup(key)
-	r.note(&Error{Key: key, Value: value, Problem: text, Source: source})
+	r.addError(&Error{Key: key, Value: value, Problem: text, Source: source})
 }
 
-// storage follows Nacos: it is external where a platform is named. Without one it is embedded alone, and in a
-// cluster only where that is asked for.
+// storage follows Nacos: storage is external if a platform is set. Otherwise it is embedded in
+// standalone mode, and in a cluster only on request.
 func (r *reader) storage(flag string, mode Mode, platform string) Storage {
 	switch Storage(flag) {
 	case Embedded, External, "":
 	default:
-		r.note(&Error{Key: "-p", Value: flag, Problem: "is not a storage: embedded or external"})
+		r.addError(&Error{Key: "-p", Value: flag, Problem: "is not a storage type: embedded or external"})
 		return Embedded
 	}
 	if flag == string(External) || platform != "" || mode == Cluster && !r.embedded(flag) {
@@ -222,31 +221,32 @@ func (r *reader) storage(flag string, mode Mode, platform string) Storage {
 	return Embedded
 }
 
-// embedded reports whether embedded storage is asked for.
+// embedded reports whether embedded storage was requested.
 func (r *reader) embedded(flag string) bool {
-	// The environment of Nacos's scripts says EMBEDDED_STORAGE=embedded.
+	// Nacos's scripts set EMBEDDED_STORAGE=embedded.
 	return flag == string(Embedded) || r.string(keyEmbedded, "") == string(Embedded) || r.bool(keyEmbedded, false)
 }
 
-// overruled tells who asks for embedded storage that he does not get it.
-func (r *reader) overruled(flag, platform string) []string {
+// embeddedOverridden warns if embedded storage was requested but a database platform takes
+// precedence.
+func (r *reader) embeddedOverridden(flag, platform string) []string {
 	if platform == "" || !r.embedded(flag) {
 		return nil
 	}
 	key := r.either(keyPlatform, keyPlatform22)
 	_, source, _ := r.p.Lookup(key)
-	return []string{fmt.Sprintf("embedded storage is asked for, but as in Nacos %s=%s counts (%s): configurations, users and namespaces are in the database; remove that setting to keep them in the home", key, platform, source)}
+	return []string{fmt.Sprintf("embedded storage was requested, but as in Nacos %s=%s takes precedence (%s): configs, users and namespaces are stored in the database; remove that setting to use embedded storage", key, platform, source)}
 }
 
-// key reads a key of gossip.
-func (r *reader) key(name string) []byte {
+// gossipKey reads a base64 gossip encryption key.
+func (r *reader) gossipKey(name string) []byte {
 	v := r.string(name, "")
 	if v == "" {
 		return nil
 	}
 	b, err := base64.StdEncoding.DecodeString(v)
 	if err != nil || len(b) != 16 && len(b) != 24 && len(b) != 32 {
-		r.note(&Error{Key: name, Value: "(not shown)", Problem: "is not the base64 of 16, 24 or 32 bytes: head -c 32 /dev/urandom | base64 makes one"})
+		r.addError(&Error{Key: name, Value: "(not shown)", Problem: "is not the base64 of 16, 24 or 32 bytes: generate one with head -c 32 /dev/urandom | base64"})
 	}
 	return b
 }
@@ -267,8 +267,8 @@ func (r *reader) networks(key string) (list []netip.Prefix) {
 	return list
 }
 
-// given reports whether a property is set to something.
-func (r *reader) given(key string) bool {
+// isSet reports whether a property has a non-empty value.
+func (r *reader) isSet(key string) bool {
 	v, _, ok := r.p.Lookup(key)
 	return ok && v != ""
 }
@@ -276,7 +276,7 @@ func (r *reader) given(key string) bool {
 func (r *reader) contextPath() {
 	for _, key := range []string{keyContextPath, keyContextPath2} {
 		if v := r.string(key, ContextPath); strings.TrimSuffix(v, "/") != ContextPath {
-			r.problem(key, "is not supported: this server answers under /nacos only, which is what Nacos clients ask for by default")
+			r.problem(key, "is not supported: this server serves only /nacos, the default of Nacos clients")
 		}
 	}
 }
@@ -291,37 +291,37 @@ func (r *reader) host(key string) string {
 	return v
 }
 
-// port reads the HTTP port and sees to it that the ports which follow from it exist.
+// port reads the HTTP port and checks that the ports derived from it are in range.
 func (r *reader) port(mode Mode) int {
 	const def = 8848
 	key := r.either(keyPort, keyMainPort)
 	port, err := r.p.Port(key, def)
 	if err != nil {
-		return keep(r, def, err)
+		return collect(r, def, err)
 	}
-	least, most, what := 1, 65535-grpcOffset, fmt.Sprintf("gRPC (%+d)", grpcOffset)
+	lo, hi, what := 1, 65535-grpcOffset, fmt.Sprintf("gRPC (%+d)", grpcOffset)
 	if mode == Cluster {
-		least, most = 1-raftOffset, 65535-serfOffset
+		lo, hi = 1-raftOffset, 65535-serfOffset
 		what = fmt.Sprintf("raft (%+d) and serf (%+d)", raftOffset, serfOffset)
 	}
-	if port != 0 && (port < least || port > most) {
-		r.problem(key, fmt.Sprintf("leaves no room for the ports of %s: choose one from %d to %d", what, least, most))
+	if port != 0 && (port < lo || port > hi) {
+		r.problem(key, fmt.Sprintf("leaves no room for the ports of %s: choose one from %d to %d", what, lo, hi))
 	}
 	return port
 }
 
-var versionText = regexp.MustCompile(`^[12]\.\d{1,3}(\.\d{1,3}){0,2}(-[0-9A-Za-z.]{1,20})?$`)
+var versionPattern = regexp.MustCompile(`^[12]\.\d{1,3}(\.\d{1,3}){0,2}(-[0-9A-Za-z.]{1,20})?$`)
 
 func (r *reader) version(flag string) string {
 	const problem = "is not a Nacos version such as 1.4.2 or 2.0.3"
 	if flag != "" {
-		if !versionText.MatchString(flag) {
-			r.note(&Error{Key: "--as-version", Value: flag, Problem: problem})
+		if !versionPattern.MatchString(flag) {
+			r.addError(&Error{Key: "--as-version", Value: flag, Problem: problem})
 		}
 		return flag
 	}
 	v := r.string(keyAsVersion, NacosVersion)
-	if !versionText.MatchString(v) {
+	if !versionPattern.MatchString(v) {
 		r.problem(keyAsVersion, problem)
 	}
 	return v
@@ -339,14 +339,14 @@ func (r *reader) logging() logging.Options {
 	}
 }
 
-// functions reads what the server is for.
+// functions reads the function mode: "naming", "config", or "" for both.
 func (r *reader) functions() string {
 	switch v := r.string(keyFunctions, "all"); v {
 	case "all", "":
 	case "naming", "config":
 		return v
 	default:
-		r.problem(keyFunctions, "is none of all, naming and config")
+		r.problem(keyFunctions, "is not one of all, naming and config")
 	}
 	return ""
 }

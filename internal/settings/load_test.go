@@ -15,7 +15,7 @@ import (
 	"nactor/internal/textfile"
 )
 
-// home makes a home with the given files below conf/.
+// home creates a home directory with the given files in conf/.
 func home(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -30,7 +30,7 @@ func home(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-func properties1(t *testing.T, text string) string {
+func homeWithProperties(t *testing.T, text string) string {
 	return home(t, map[string]string{"application.properties": text})
 }
 
@@ -63,27 +63,27 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// The table of keys is what operators read; it must say what Load does.
-func TestKeysTableSaysTheDefaults(t *testing.T) {
+// The documented defaults must match those of Load.
+func TestKeysTableMatchesDefaults(t *testing.T) {
 	var text strings.Builder
 	for _, k := range Keys() {
 		text.WriteString(k.Name + " = " + k.Default + "\n")
 	}
 	for _, mode := range []string{"standalone", "cluster"} {
-		written := mustLoad(t, Options{Home: properties1(t, text.String()), Mode: mode})
+		written := mustLoad(t, Options{Home: homeWithProperties(t, text.String()), Mode: mode})
 		empty := mustLoad(t, Options{Home: written.Home, Mode: mode})
 		bare := mustLoad(t, Options{Home: t.TempDir(), Mode: mode})
 		for _, c := range []*Config{written, empty, bare} {
 			c.Home, c.Raw = "", nil
 		}
 		if !reflect.DeepEqual(written, bare) {
-			t.Errorf("the defaults of the table, written down, give\n%+v\nnothing written gives\n%+v", written, bare)
+			t.Errorf("the documented defaults give\n%+v\nno settings give\n%+v", written, bare)
 		}
 	}
 }
 
 func TestLaterSourcesWin(t *testing.T) {
-	dir := properties1(t, "server.port=1111\nnactor.as-version=1.4.0\n")
+	dir := homeWithProperties(t, "server.port=1111\nnactor.as-version=1.4.0\n")
 	for _, tt := range []struct {
 		name    string
 		environ []string
@@ -142,7 +142,7 @@ func TestExpansion(t *testing.T) {
 		{"server.address=${open", "", "without its }"},
 		{"a=${b}\nb=${a}\nserver.address=${a}", "", "refers to itself: server.address → a → b → a"},
 	} {
-		c, err := Load(Options{Home: properties1(t, tt.text), Environ: env})
+		c, err := Load(Options{Home: homeWithProperties(t, tt.text), Environ: env})
 		switch {
 		case tt.wantErr != "" && (err == nil || !strings.Contains(err.Error(), tt.wantErr)):
 			t.Errorf("%q: error %v, want %q", tt.text, err, tt.wantErr)
@@ -154,9 +154,9 @@ func TestExpansion(t *testing.T) {
 	}
 }
 
-// A value nobody reads may hold what it likes: a database password with ${ in it.
+// An unused value is not expanded, so it may contain anything, such as a password with ${ in it.
 func TestUnreadValuesAreNotExpanded(t *testing.T) {
-	mustLoad(t, Options{Mode: "standalone", Home: properties1(t, "db.password.0=a${b\ndb.url.0=${x}\n")})
+	mustLoad(t, Options{Mode: "standalone", Home: homeWithProperties(t, "db.password.0=a${b\ndb.url.0=${x}\n")})
 }
 
 func TestExpansionIsBounded(t *testing.T) {
@@ -166,7 +166,7 @@ func TestExpansionIsBounded(t *testing.T) {
 		k := string(rune('0' + i))
 		text.WriteString("k" + k + "=${k" + string(rune('1'+i)) + "}${k" + string(rune('1'+i)) + "}\n")
 	}
-	if _, err := Load(Options{Home: properties1(t, text.String()), Environ: []string{}}); err == nil {
+	if _, err := Load(Options{Home: homeWithProperties(t, text.String()), Environ: []string{}}); err == nil {
 		t.Error("a value that doubles fifteen times was accepted")
 	}
 }
@@ -183,13 +183,13 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 		{"", Options{Set: []string{"server.port=-1"}}, `server.port: "-1" is not a port number (--set)`},
 		{"", Options{Set: []string{"server.port"}}, `--set: "server.port" is not of the form key=value`},
 		{"", Options{Mode: "alone"}, `-m: "alone" is not a mode: standalone or cluster`},
-		{"", Options{Storage: "derby"}, `-p: "derby" is not a storage: embedded or external`},
+		{"", Options{Storage: "derby"}, `-p: "derby" is not a storage type: embedded or external`},
 		{"", Options{AsVersion: "new"}, `--as-version: "new" is not a Nacos version such as 1.4.2 or 2.0.3`},
 		{"nacos.naming.expireInstance=maybe", Options{}, `nacos.naming.expireInstance: "maybe" is neither true nor false`},
-		{"nacos.naming.push.pushTaskDelay=0.5s", Options{}, `"0.5s" is not a time in milliseconds`},
-		{"nactor.store.min-free=lots", Options{}, `nactor.store.min-free: "lots" is not an amount of bytes such as 67108864 or 64MB`},
+		{"nacos.naming.push.pushTaskDelay=0.5s", Options{}, `"0.5s" is not a duration in milliseconds`},
+		{"nactor.store.min-free=lots", Options{}, `nactor.store.min-free: "lots" is not a size such as 67108864 or 64MB`},
 		{"nactor.log.level=loud", Options{}, `nactor.log.level: "loud" is not a log level: debug, info, warn or error`},
-		{"nactor.log.max-files=0", Options{}, `nactor.log.max-files: "0" is not a whole number from 1 to 1000`},
+		{"nactor.log.max-files=0", Options{}, `nactor.log.max-files: "0" is not an integer from 1 to 1000`},
 		{"server.servlet.contextPath=/registry", Options{}, `server.servlet.contextPath: "/registry" is not supported`},
 		{"server.address=10.0.0.300", Options{}, `server.address: "10.0.0.300" is neither an IP address nor a host name`},
 		{"server.port=900", Options{Mode: "cluster"}, `choose one from 1001 to 64533`},
@@ -198,9 +198,9 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 		{"", Options{Mode: "cluster", Join: []string{"10.0.0.1"}}, `--join: line 1: "10.0.0.1" has no port: write 10.0.0.1:8848`},
 		{"nactor.cluster.join=a:8848,::1", Options{Mode: "cluster"}, `"::1" has no port: write [::1]:8848`},
 		{"", Options{Mode: "standalone", Join: []string{"10.0.0.1:8848"}}, `--join: "10.0.0.1:8848" names nodes of a cluster`},
-		{"nactor.upgrade.check-interval=0", Options{}, `nactor.upgrade.check-interval: "0" is too often: give it at least 100 (conf/application.properties)`},
+		{"nactor.upgrade.check-interval=0", Options{}, `nactor.upgrade.check-interval: "0" is too short: use at least 100 (conf/application.properties)`},
 	} {
-		tt.o.Home = properties1(t, tt.text)
+		tt.o.Home = homeWithProperties(t, tt.text)
 		if tt.o.Environ == nil {
 			tt.o.Environ = []string{}
 		}
@@ -217,7 +217,7 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 }
 
 func TestAllErrorsAtOnce(t *testing.T) {
-	_, err := Load(Options{Home: properties1(t, "server.port=x\nnactor.log.level=y"), Environ: []string{}})
+	_, err := Load(Options{Home: homeWithProperties(t, "server.port=x\nnactor.log.level=y"), Environ: []string{}})
 	if err == nil || strings.Count(err.Error(), "\n") != 1 {
 		t.Errorf("want two lines, got: %v", err)
 	}
@@ -228,17 +228,17 @@ func TestErrorHidesSecrets(t *testing.T) {
 	if _, err := p.Int("db.password.0", 0, 0, 1); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Error(err)
 	}
-	_, err := Load(Options{Home: properties1(t, keyTokenTTL+`="7200"`), Environ: []string{}})
+	_, err := Load(Options{Home: homeWithProperties(t, keyTokenTTL+`="7200"`), Environ: []string{}})
 	if err == nil || !strings.Contains(err.Error(), "7200") {
-		t.Errorf("how long a token is valid is no secret: %v", err)
+		t.Errorf("the token TTL must not be masked: %v", err)
 	}
 }
 
-// Java nodes may run with the key that they were shipped with, while Nactor has one of its own.
-func TestKeyOfJavaNodes(t *testing.T) {
+// Java nodes may keep Nacos's default key while Nactor uses its own.
+func TestJavaNodeTokenSecret(t *testing.T) {
 	const own = "crKNhG53HpZY3XZndNzml2bSHscMBR5y5LByrr7W2Cg="
 	load := func(lines string) (*Config, error) {
-		return Load(Options{Home: properties1(t, "nacos.core.auth.enabled=true\n"+lines), Environ: []string{}})
+		return Load(Options{Home: homeWithProperties(t, "nacos.core.auth.enabled=true\n"+lines), Environ: []string{}})
 	}
 	_, err := load("nacos.core.auth.default.token.secret.key=" + auth.ShippedSecret)
 	if err == nil || !strings.Contains(err.Error(), "add the new one as nacos.core.auth.plugin.nacos.token.secret.key") {
@@ -249,7 +249,7 @@ func TestKeyOfJavaNodes(t *testing.T) {
 		t.Errorf("both keys: %v", err)
 	}
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "everybody knows") {
-		t.Errorf("of a key that everybody knows nobody is warned: %q", c.Warnings)
+		t.Errorf("no warning about the default key: %q", c.Warnings)
 	}
 	if c, err = load("nacos.core.auth.default.token.secret.key=" + own); err != nil || c.Access.Secret == nil || c.Access.JavaSecret != nil {
 		t.Errorf("one good key: %v", err)
@@ -258,7 +258,7 @@ func TestKeyOfJavaNodes(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	c := mustLoad(t, Options{
-		Home:    properties1(t, "nactor.colour=red\nnacos.naming.expire-instance=false\nnacos.core.auth.system.type=ldap\nmine=1\n"),
+		Home:    homeWithProperties(t, "nactor.colour=red\nnacos.naming.expire-instance=false\nnacos.core.auth.system.type=ldap\nmine=1\n"),
 		Set:     []string{"nactor.store.minfree=1"},
 		Environ: []string{"NACTOR_LOGLEVEL=x", "NACTOR_SERVER_PORT=tcp://10.0.0.1:1", "NACTOR_SERVER_PORT_8848_TCP_ADDR=10.0.0.1", "NACTOR_SERVER_SERVICE_HOST=10.0.0.1", "HOME=/"},
 	})
@@ -274,15 +274,15 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-func TestWarnsOfAListWithoutThisNode(t *testing.T) {
+func TestWarnsIfNotInMemberList(t *testing.T) {
 	set := []string{"nacos.inetutils.ip-address=10.0.0.9"}
 	c := mustLoad(t, Options{Mode: "cluster", Home: t.TempDir(), Members: "10.0.0.1:8848,10.0.0.9:8858", Set: set, Environ: []string{}})
-	if len(c.Warnings) != 1 || !strings.HasPrefix(c.Warnings[0], "this node, 10.0.0.9:8848, is not on the list of nodes") {
+	if len(c.Warnings) != 1 || !strings.HasPrefix(c.Warnings[0], "this node, 10.0.0.9:8848, is not in the member list") {
 		t.Errorf("%q", c.Warnings)
 	}
 	for _, o := range []Options{
 		{Members: "10.0.0.1:8848,10.0.0.9:8848"},
-		{Members: "10.0.0.1:8848", Join: []string{"10.0.0.1:8848"}}, // one more than the list has
+		{Members: "10.0.0.1:8848", Join: []string{"10.0.0.1:8848"}}, // a new node that joins
 		{Join: []string{"10.0.0.1:8848"}},
 	} {
 		o.Mode, o.Home, o.Set, o.Environ = "cluster", t.TempDir(), set, []string{}
@@ -316,7 +316,7 @@ func TestModeAndStorage(t *testing.T) {
 		{Options{Set: []string{"embeddedStorage=true"}}, "", Cluster, Embedded},
 		{Options{Environ: []string{"EMBEDDED_STORAGE=embedded"}}, "", Cluster, Embedded},
 	} {
-		tt.o.Home = properties1(t, tt.text)
+		tt.o.Home = homeWithProperties(t, tt.text)
 		if c := mustLoad(t, tt.o); c.Mode != tt.mode || c.Storage != tt.storage {
 			t.Errorf("%+v %q: %s %s", tt.o, tt.text, c.Mode, c.Storage)
 		}
@@ -354,8 +354,8 @@ func TestUnreadableProperties(t *testing.T) {
 	}
 }
 
-func TestCertificatesAreBelowTheHome(t *testing.T) {
-	dir := properties1(t, "server.ssl.certificate=conf/server.pem\nserver.ssl.certificate-private-key=file:/etc/server.key")
+func TestCertificatePathsAreRelativeToHome(t *testing.T) {
+	dir := homeWithProperties(t, "server.ssl.certificate=conf/server.pem\nserver.ssl.certificate-private-key=file:/etc/server.key")
 	c := mustLoad(t, Options{Home: dir})
 	if c.HTTP.Cert != filepath.Join(dir, "conf", "server.pem") || c.HTTP.Key != "/etc/server.key" || c.HTTP.KeyStore != "" {
 		t.Errorf("%+v", c.HTTP.Files)
@@ -368,7 +368,7 @@ func TestJoinOnLoopback(t *testing.T) {
 		same     bool
 	}{
 		{"127.0.0.1:8848", "127.0.0.1", true},
-		{"127.0.0.1:8848,192.0.2.1:8848", "127.0.0.1", firstAddress((&reader{p: &Properties{}}).interfaces()) == "127.0.0.1"},
+		{"127.0.0.1:8848,192.0.2.1:8848", "127.0.0.1", firstAddress((&reader{p: &Properties{}}).candidateAddresses()) == "127.0.0.1"},
 	} {
 		if c := mustLoad(t, Options{Home: t.TempDir(), Mode: "cluster", Storage: "embedded", Join: []string{tt.join}}); (c.IP == tt.ip) != tt.same {
 			t.Errorf("--join %s: this node is %s", tt.join, c.IP)

@@ -17,8 +17,8 @@ import (
 	"nactor/internal/textfile"
 )
 
-// Peer is a node of the cluster as the operator listed it. The text of the list is the
-// node's identity: a host name is not resolved, so "host" and its address are two peers.
+// Peer is a node as it appears in the member list. Its spelling is its identity: host names are not
+// resolved, so a name and its address are two peers.
 type Peer struct {
 	Host string
 	Port int
@@ -27,12 +27,12 @@ type Peer struct {
 // String returns host:port, with brackets around an IPv6 address.
 func (p Peer) String() string { return net.JoinHostPort(p.Host, strconv.Itoa(p.Port)) }
 
-// parseMembers reads conf/cluster.conf: one address a line or several with commas
-// between them, # starts a comment. name is how errors name the text.
+// parseMembers parses the format of conf/cluster.conf: addresses separated by newlines or commas,
+// with # starting a comment. name identifies the source in errors.
 func parseMembers(text, name string, defaultPort int) ([]Peer, error) {
 	var peers []Peer
 	var errs []error
-	text = width.Fold.String(text) // a Chinese keyboard writes ：and ，
+	text = width.Fold.String(text) // Chinese input methods produce full-width ：and ，
 	for i, line := range strings.Split(textfile.Lines(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		for field := range strings.SplitSeq(line, ",") {
@@ -53,14 +53,14 @@ func parseMembers(text, name string, defaultPort int) ([]Peer, error) {
 	return peers, nil
 }
 
-// noPort stands for no default port: each address must have one.
+// noPort as the default port means that each address must have a port.
 const noPort = -1
 
-// parsePeer reads ip, ip:port, host, host:port, [ip6], [ip6]:port and a bare ip6. On
-// failure it returns what is wrong.
+// parsePeer parses ip, ip:port, host, host:port, [ip6], [ip6]:port or a bare ip6. On failure it
+// returns the problem.
 func parsePeer(s string, defaultPort int) (Peer, string) {
 	if before, _, found := strings.Cut(s, "?"); found {
-		return Peer{}, "has a ?: write " + before + ", the other ports follow from this one"
+		return Peer{}, "has a ?: write " + before + ", the other ports are derived from this one"
 	}
 	host, port := s, ""
 	bracketed := strings.HasPrefix(s, "[")
@@ -113,19 +113,20 @@ func validHost(s string) bool {
 	return true
 }
 
-// unlisted warns of a list of nodes that this node is not on: the others do not expect it.
-func unlisted(c *Config) []string {
+// warnIfUnlisted warns if this node is missing from the member list, because the others then do not
+// expect it.
+func warnIfUnlisted(c *Config) []string {
 	self := Peer{c.IP, c.Port}
 	if len(c.Peers) == 0 || len(c.Join) > 0 || c.Port == 0 || slices.Contains(c.Peers, self) {
 		return nil
 	}
-	return []string{fmt.Sprintf("this node, %s, is not on the list of nodes: on the first start of a cluster the others do not wait for it. "+
-		"Add it to conf/cluster.conf on all nodes, or set %s to its address on the list", self, keyIP)}
+	return []string{fmt.Sprintf("this node, %s, is not in the member list: on the first start of a cluster the others do not wait for it. "+
+		"Add it to conf/cluster.conf on all nodes, or set %s to its address in the list", self, keyIP)}
 }
 
-// members finds the list of nodes: -c, else what Nacos's images write to conf/cluster.conf, else that file, else
-// nacos.member.list.
-func members(flag, home string, p *Properties, port int) ([]Peer, error) {
+// loadMembers returns the member list from the first source that has one: -c, the variables of
+// Nacos's images, conf/cluster.conf, nacos.member.list.
+func loadMembers(flag, home string, p *Properties, port int) ([]Peer, error) {
 	if flag != "" {
 		return parseMembers(flag, "-c", port)
 	}
@@ -135,7 +136,7 @@ func members(flag, home string, p *Properties, port int) ([]Peer, error) {
 	const name = "conf/cluster.conf"
 	data, err := os.ReadFile(filepath.Join(home, "conf", "cluster.conf"))
 	if err == nil {
-		text, err := textfile.DecodeJava(data) // only a comment can have letters beyond ASCII
+		text, err := textfile.DecodeJava(data) // only comments can contain non-ASCII characters
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", name, err)
 		}

@@ -37,7 +37,7 @@ func TestClusterConfErrors(t *testing.T) {
 		"10.0.0.1:":                  `ends in a colon without a port`,
 		"10.0.0":                     `is not an address of the form ip:port`,
 		"10.0.0.256:8848":            `is not an address of the form ip:port`,
-		"ip1:8848?raft_port=8807":    `has a ?: write ip1:8848, the other ports follow from this one`,
+		"ip1:8848?raft_port=8807":    `has a ?: write ip1:8848, the other ports are derived from this one`,
 		"http://10.0.0.1:8848/nacos": `is not an address`,
 		"a b":                        `is not an address`,
 		"[10.0.0.1]:8848":            `is not an address`,
@@ -53,7 +53,7 @@ func TestClusterConfErrors(t *testing.T) {
 
 func TestWhereMembersComeFrom(t *testing.T) {
 	file := home(t, map[string]string{"cluster.conf": "10.0.0.1\n", "application.properties": "nacos.member.list=10.0.0.2\nserver.port=9000"})
-	none := properties1(t, "nacos.member.list=10.0.0.2:1,10.0.0.3\nserver.port=9000")
+	none := homeWithProperties(t, "nacos.member.list=10.0.0.2:1,10.0.0.3\nserver.port=9000")
 	for _, tt := range []struct {
 		o    Options
 		want string
@@ -79,7 +79,7 @@ func FuzzClusterConf(f *testing.F) {
 		if err != nil && peers != nil {
 			t.Fatal("peers beside an error")
 		}
-		// What was read, written down again, reads the same.
+		// The parsed list round-trips.
 		var lines []string
 		for _, p := range peers {
 			if p.Host == "" || p.Port < 1 || p.Port > 65535 {

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// Who forgets the list of nodes gets no second registry: a server that was told no mode is alone only if nothing at all
-// speaks of a cluster.
-func TestForgottenList(t *testing.T) {
+// A forgotten member list must not create a second registry: a server without an explicit mode runs
+// standalone only if there is no sign of a cluster.
+func TestForgottenMemberList(t *testing.T) {
 	for name, change := range map[string]func(o *Options){
 		"-m cluster":                   func(o *Options) { o.Mode = "cluster" },
 		"-c with an empty variable":    func(o *Options) { o.Clustered = true },
@@ -31,7 +31,7 @@ func TestForgottenList(t *testing.T) {
 		for _, mode := range []string{"", "default"} {
 			o := Options{Home: t.TempDir(), Mode: mode, Storage: "embedded", Environ: []string{}}
 			if change(&o); mustLoad(t, o).Mode != Cluster {
-				t.Errorf("%s: the server is alone", name)
+				t.Errorf("%s: the server is standalone", name)
 			}
 		}
 	}
@@ -40,7 +40,7 @@ func TestForgottenList(t *testing.T) {
 	put(t, home, "data/identity.json", `{"storeId": "x"}`)
 	put(t, home, "logs/naming-raft.log", "little space")
 	c := mustLoad(t, Options{Home: home, Mode: "default", Storage: "embedded", Environ: []string{"MODE=x", "HOME=/"}})
-	if c.Mode != Standalone || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "this server is alone") {
+	if c.Mode != Standalone || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "this server runs standalone") {
 		t.Errorf("a second start: %s, %q", c.Mode, c.Warnings)
 	}
 }

@@ -16,18 +16,18 @@ import (
 	"nactor/internal/textfile"
 )
 
-// Properties are the settings as written, in layers. Reading one finds the strongest
-// layer that has it and fills in its ${…}.
+// Properties holds the raw settings, in layers. Reading a property takes it from the layer with the
+// highest precedence and expands its ${…} references.
 type Properties struct {
 	file     map[string]string
-	fileName string // as errors name it
+	fileName string // for error messages
 	env      environment
 	set      map[string]string
 }
 
 const maxFileSize = 1 << 20
 
-// readProperties reads a .properties file; one that is not there is empty.
+// readProperties reads a .properties file. A missing file counts as empty.
 func readProperties(path, name string) (map[string]string, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,7 +42,7 @@ func readProperties(path, name string) (map[string]string, error) {
 		return nil, fmt.Errorf("%s cannot be read: %w", name, err)
 	}
 	if len(data) > maxFileSize {
-		return nil, fmt.Errorf("%s is larger than 1 MiB: it is not a properties file of this server", name)
+		return nil, fmt.Errorf("%s is larger than 1 MiB: check that it is the right file", name)
 	}
 	text, err := textfile.DecodeJava(data)
 	if err != nil {
@@ -55,11 +55,12 @@ func readProperties(path, name string) (map[string]string, error) {
 	return m, nil
 }
 
-// unread warns of files beside it that somebody may take for it. Without their settings the server may be open to everybody.
-func unread(home string) (warnings []string) {
+// warnUnreadFiles warns about files that could be mistaken for application.properties. Without
+// their settings the server may run without authentication.
+func warnUnreadFiles(home string) (warnings []string) {
 	for _, name := range []string{"application.yml", "application.yaml", "application.properties.txt", "custom.properties"} {
 		if _, err := os.Stat(filepath.Join(home, "conf", name)); err == nil {
-			warnings = append(warnings, fmt.Sprintf("conf/%s is not read: write its settings to conf/application.properties", name))
+			warnings = append(warnings, fmt.Sprintf("conf/%s is not read: move its settings to conf/application.properties", name))
 		}
 	}
 	return warnings
@@ -80,21 +81,21 @@ func parseSet(args []string) (map[string]string, error) {
 	return m, errors.Join(errs...)
 }
 
-// springNames renames properties of the database that are written in another way that Spring takes: db.url[0],
-// db.pool.config.maximum-pool-size.
-func springNames(values map[string]string) map[string]string {
+// normalizeDBKeys renames the db.* properties that use another spelling that Spring accepts, such
+// as db.url[0] or db.pool.config.maximum-pool-size.
+func normalizeDBKeys(values map[string]string) map[string]string {
 	out := maps.Clone(values)
 	for name, value := range values {
 		if !strings.HasPrefix(name, "db.") {
 			continue
 		}
-		ours := afterHyphen.ReplaceAllStringFunc(strings.NewReplacer("[", ".", "]", "").Replace(name), func(s string) string { return strings.ToUpper(s[1:]) })
-		if meant := similar(ours); strings.HasPrefix(meant, "db.") {
-			ours = meant
+		canonical := afterHyphen.ReplaceAllStringFunc(strings.NewReplacer("[", ".", "]", "").Replace(name), func(s string) string { return strings.ToUpper(s[1:]) })
+		if match := similar(canonical); strings.HasPrefix(match, "db.") {
+			canonical = match
 		}
-		if _, both := values[ours]; !both {
+		if _, both := values[canonical]; !both {
 			delete(out, name)
-			out[ours] = value
+			out[canonical] = value
 		}
 	}
 	return out
@@ -102,8 +103,8 @@ func springNames(values map[string]string) map[string]string {
 
 var afterHyphen = regexp.MustCompile("-[a-z]")
 
-// Lookup returns the value of a property as written and where that was. A property that
-// is set to nothing counts as not set; defaults are not looked at.
+// Lookup returns the raw value of a property and its source. An empty value counts as unset, and
+// defaults are not consulted.
 func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 	if v := p.set[key]; v != "" {
 		return v, "--set", true
@@ -117,8 +118,8 @@ func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 	return "", "", false
 }
 
-// get returns the property with its references filled in; ok is false when nobody set it
-// or when it came out empty.
+// get returns a property with its references expanded. ok is false if it is unset or expands to
+// nothing.
 func (p *Properties) get(key string) (value string, problem func(text string) error, ok bool, err error) {
 	raw, source, ok := p.Lookup(key)
 	problem = func(text string) error {
@@ -135,8 +136,8 @@ func (p *Properties) get(key string) (value string, problem func(text string) er
 	return value, problem, strings.TrimSpace(value) != "", nil
 }
 
-// resolve finds what a ${name} stands for: a property, a variable of exactly that name,
-// or the default of a property that this version knows.
+// resolve returns the value of ${name}: a property, or else the environment variable of exactly
+// that name.
 func (p *Properties) resolve(name string) (string, bool) {
 	if v, _, ok := p.Lookup(name); ok {
 		return v, true
@@ -147,7 +148,7 @@ func (p *Properties) resolve(name string) (string, bool) {
 	return "", false
 }
 
-// warnings names settings that were probably meant for this server and set nothing.
+// warnings reports settings that were probably meant for this server but have no effect.
 func (p *Properties) warnings() []string {
 	var out []string
 	for _, layer := range []struct {
@@ -155,11 +156,11 @@ func (p *Properties) warnings() []string {
 		values map[string]string
 	}{{p.fileName, p.file}, {"--set", p.set}} {
 		for key := range layer.values {
-			if known(key) {
+			if isKnownKey(key) {
 				continue
 			}
-			if meant := cmp.Or(similar(key), mistyped(key)); meant != "" && !ofDatabase(key) {
-				out = append(out, fmt.Sprintf("%s: not a property of this server, did you mean %s? (%s)", key, meant, layer.name))
+			if match := cmp.Or(similar(key), mistyped(key)); match != "" && !isIndexedDBKey(key) {
+				out = append(out, fmt.Sprintf("%s: not a property of this server, did you mean %s? (%s)", key, match, layer.name))
 			} else if strings.HasPrefix(key, "nactor.") {
 				out = append(out, fmt.Sprintf("%s: not a property of this version, ignored (%s)", key, layer.name))
 			}

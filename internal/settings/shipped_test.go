@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write conf/application.properties anew, from docs/settings.md")
+var update = flag.Bool("update", false, "regenerate conf/application.properties from docs/settings.md")
 
 const (
 	settingsPage = "../../docs/settings.md"
@@ -35,7 +35,7 @@ func TestDocumentedKeys(t *testing.T) {
 	}
 }
 
-// The file that operators get says what docs/settings.md does, and starting from it means the defaults.
+// The shipped file matches docs/settings.md, and loading it yields the defaults.
 func TestShippedProperties(t *testing.T) {
 	shipped := readFile(t, shippedFile)
 	head, _, _ := strings.Cut(shipped, "\n#***")
@@ -47,7 +47,7 @@ func TestShippedProperties(t *testing.T) {
 	} else if shipped != want {
 		t.Error("conf/application.properties differs from docs/settings.md: go test ./internal/settings -run TestShipped -args -update")
 	}
-	with := mustLoad(t, Options{Home: properties1(t, want)})
+	with := mustLoad(t, Options{Home: homeWithProperties(t, want)})
 	bare := mustLoad(t, Options{Home: t.TempDir()})
 	for _, c := range []*Config{with, bare} {
 		c.Home, c.Raw = "", nil
@@ -62,7 +62,7 @@ var (
 	pageLink    = regexp.MustCompile(`\[([^]]+)\]\([^)]+\)`)
 )
 
-// active are the settings that Nacos's file has without a #, so that scripts find them.
+// active are the settings that Nacos's file leaves uncommented, so that scripts can find them.
 var active = []string{keyPort, keyContextPath}
 
 // shippedSettings returns the tables of a page as lines of a properties file.
@@ -86,7 +86,7 @@ func shippedSettings(page string) string {
 	return b.String()
 }
 
-// wrap returns a text as lines of comments.
+// wrap formats text as comment lines.
 func wrap(text string) string {
 	var b strings.Builder
 	line := "#"

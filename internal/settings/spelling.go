@@ -5,65 +5,65 @@ import (
 	"strings"
 )
 
-// similar returns the known key that differs from key only in case and punctuation, "" for none.
+// similar returns the known key that differs from key only in case and punctuation, or "".
 func similar(key string) string {
 	for _, k := range keys {
-		if bare(k.Name) == bare(key) {
+		if normalizeKey(k.Name) == normalizeKey(key) {
 			return k.Name
 		}
 	}
 	return ""
 }
 
-// bare returns a name without what people write in several ways.
-func bare(name string) string {
+// normalizeKey lowercases a key and removes its punctuation.
+func normalizeKey(name string) string {
 	return strings.ToLower(strings.NewReplacer("-", "", "_", "", ".", "").Replace(name))
 }
 
-// mistyped returns the known key that somebody meant who made a slip or two, "" for none. Nacos has settings that this
-// server does not know: none of their names is so close to a known one.
+// mistyped returns the known key within an edit distance of 2 from key, or "". None of the Nacos
+// settings that this server does not support is that close to a known key.
 func mistyped(key string) string {
-	best, least := "", 3
+	best, bestDistance := "", 3
 	for _, k := range keys {
-		if n := slips(bare(key), bare(k.Name), least); n < least && len(key) >= 8 {
-			best, least = k.Name, n
+		if n := editDistance(normalizeKey(key), normalizeKey(k.Name), bestDistance); n < bestDistance && len(key) >= 8 {
+			best, bestDistance = k.Name, n
 		}
 	}
 	return best
 }
 
-// slips returns how many letters are wrong, missing or too many in a, compared with b; most, if there are as many or more.
-func slips(a, b string, most int) int {
-	if len(a)-len(b) >= most || len(b)-len(a) >= most {
-		return most
+// editDistance returns the Levenshtein distance between a and b, capped at limit.
+func editDistance(a, b string, limit int) int {
+	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
+		return limit
 	}
-	row := make([]int, len(b)+1) // of the usual table: what it takes to make b[:j] out of the part of a
+	row := make([]int, len(b)+1) // row[j] is the distance between the current prefix of a and b[:j]
 	for j := range row {
 		row[j] = j
 	}
 	for i := range len(a) {
-		before := row[0]
+		diagonal := row[0]
 		row[0] = i + 1
 		for j := range len(b) {
-			wrong := before
+			substitute := diagonal
 			if a[i] != b[j] {
-				wrong++
+				substitute++
 			}
-			before = row[j+1]
-			row[j+1] = min(wrong, before+1, row[j]+1)
+			diagonal = row[j+1]
+			row[j+1] = min(substitute, diagonal+1, row[j]+1)
 		}
-		if slices.Min(row) >= most {
-			return most
+		if slices.Min(row) >= limit {
+			return limit
 		}
 	}
-	return min(row[len(b)], most)
+	return min(row[len(b)], limit)
 }
 
-// Ignored returns the settings in conf/application.properties that mean nothing to this server, and are not mentioned in
-// a warning: most are Nacos's.
+// Ignored returns the settings in conf/application.properties that have no effect and cause no
+// warning. Most are Nacos settings.
 func (p *Properties) Ignored() (names []string) {
 	for key, value := range p.file {
-		if value != "" && !known(key) && similar(key) == "" && mistyped(key) == "" && !strings.HasPrefix(key, "nactor.") && !ofDatabase(key) {
+		if value != "" && !isKnownKey(key) && similar(key) == "" && mistyped(key) == "" && !strings.HasPrefix(key, "nactor.") && !isIndexedDBKey(key) {
 			names = append(names, key)
 		}
 	}
@@ -71,8 +71,8 @@ func (p *Properties) Ignored() (names []string) {
 	return names
 }
 
-// ofDatabase reports whether a key is that of one database of several, such as db.url.1.
-func ofDatabase(key string) bool {
+// isIndexedDBKey reports whether key has a database index, such as db.url.1.
+func isIndexedDBKey(key string) bool {
 	name := strings.TrimRight(key, "0123456789")
 	return name != key && slices.Contains([]string{keyDBURL + ".", keyDBUser + ".", keyDBPassword + "."}, name)
 }

@@ -23,20 +23,20 @@ func TestMistyped(t *testing.T) {
 			t.Errorf("%s: %q, want %q", wrong, got, meant)
 		}
 	}
-	// The names in the settings that Nacos 1.4 to 3.0 comes with.
+	// The keys in the properties files of Nacos 1.4 to 3.0.
 	text, err := os.ReadFile("testdata/nacos-settings.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name := range strings.FieldsSeq(string(text)) {
-		if meant := mistyped(name); !known(name) && !ofDatabase(name) && similar(name) == "" && meant != "" {
+		if meant := mistyped(name); !isKnownKey(name) && !isIndexedDBKey(name) && similar(name) == "" && meant != "" {
 			t.Errorf("Nacos's own %s is taken for a misspelt %s", name, meant)
 		}
 	}
 }
 
 func TestIgnored(t *testing.T) {
-	c := mustLoad(t, Options{Mode: "standalone", Environ: []string{}, Home: properties1(t,
+	c := mustLoad(t, Options{Mode: "standalone", Environ: []string{}, Home: homeWithProperties(t,
 		"server.port=8848\nnacos.istio.mcp.server.enabled=false\nserver.tomcat.basedir=\ndb.url.0=x\nsever.address=::1\nnactor.colour=red\nmanagement.endpoints.web.exposure.include=*\n")})
 	if got := c.Raw.Ignored(); !slices.Equal(got, []string{"management.endpoints.web.exposure.include", "nacos.istio.mcp.server.enabled"}) {
 		t.Errorf("%q", got)

@@ -7,15 +7,15 @@ import (
 	"nactor/internal/tlsport"
 )
 
-// TLS says how a port of clients is encrypted.
+// TLS configures the encryption of a client port.
 type TLS struct {
 	Enabled bool
-	Plain   bool // plain connections are taken too
-	Local   bool // those from this machine are, in any case: of probes and scripts
+	Plain   bool // also accept plaintext connections
+	Local   bool // always accept plaintext from this machine, for probes and scripts
 	tlsport.Files
 }
 
-// httpTLS reads the settings of Spring, as Nacos has them.
+// httpTLS reads Spring's server.ssl settings, which Nacos uses.
 func (r *reader) httpTLS() TLS {
 	t := TLS{Enabled: r.bool(keySSL, false), Plain: r.bool(keySSLPlain, false), Local: true, Files: tlsport.Files{
 		Cert: r.file(keySSLCert), Key: r.file(keySSLKey), KeyStore: r.file(keySSLStore), KeyStorePassword: r.string(keySSLStorePassword, ""),
@@ -34,7 +34,7 @@ func (r *reader) grpcTLS() TLS {
 	if r.bool(keyTLSMutual, false) {
 		t.ClientCA, t.AnyClient = r.file(keyTLSClientCA), r.bool(keyTLSTrustAll, false)
 		if t.Enabled && t.ClientCA == "" && !t.AnyClient {
-			r.problem(keyTLSMutual, "needs to know whom to trust: set "+keyTLSClientCA)
+			r.problem(keyTLSMutual, "needs trusted CA certificates: set "+keyTLSClientCA)
 		}
 	}
 	if t.Enabled && (t.Cert == "" || t.Key == "") {
@@ -43,8 +43,8 @@ func (r *reader) grpcTLS() TLS {
 	return t
 }
 
-// file reads the name of a file, which Spring may want to begin with file:. A relative one is below the
-// home: the server may be started from any directory.
+// file reads a file path, with or without Spring's file: prefix. A relative path is resolved
+// against the home directory, because the server may be started from anywhere.
 func (r *reader) file(key string) string {
 	name := strings.TrimPrefix(r.string(key, ""), "file:")
 	if name == "" || filepath.IsAbs(name) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A zone has any of the names that Connector/J takes.
+// Every zone name that Connector/J accepts is supported.
 func TestZones(t *testing.T) {
 	for name, want := range map[string]string{
 		"": "Local", "LOCAL": "Local", "SERVER": "Local", "UTC": "UTC", "GMT": "UTC", "Z": "UTC", "GMT+0": "UTC", "Asia/Shanghai": "Asia/Shanghai", "'Asia/Tokyo'": "Asia/Tokyo",

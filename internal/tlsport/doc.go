@@ -1,4 +1,4 @@
-// Package tlsport takes plain and TLS connections on one port, told apart by their first byte, so
-// that a fleet of clients can move from one to the other without a second address. Certificates are
-// read again when their files change.
+// Package tlsport accepts plaintext and TLS connections on one port, distinguished by their first
+// byte, so that clients can migrate to TLS without a second address. Certificates are reloaded when
+// their files change.
 package tlsport

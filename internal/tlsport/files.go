@@ -17,70 +17,71 @@ import (
 	"nactor/internal/textfile"
 )
 
-// Files are where certificates are. Either Cert and Key are set, PEM both, or KeyStore.
+// Files names the certificate files. Set either Cert and Key, both PEM, or KeyStore.
 type Files struct {
-	Cert, Key        string // the server's, with the chain below it, and the key
-	KeyStore         string // both in PKCS#12, as Java has them
+	Cert, Key        string // the server's certificate chain and private key
+	KeyStore         string // both in a PKCS#12 file, as Java uses
 	KeyStorePassword string
 
-	ClientCA   string // PEM: clients must show a certificate that one of these has signed; "": they need none
-	AnyClient  bool   // clients must show a certificate, whoever has signed it
+	ClientCA   string // PEM; if set, clients need a certificate signed by one of these CAs
+	AnyClient  bool   // clients need a certificate, but it is not verified
 	NextProtos []string
 }
 
-// lookEvery is how often changed files are looked for, while clients connect.
-const lookEvery = 10 * time.Second
+// reloadInterval is the minimum time between checks for changed files. Checks happen when a client
+// connects.
+const reloadInterval = 10 * time.Second
 
-// certificates are the newest ones that could be read.
-type certificates struct {
+// reloader holds the most recent certificates that loaded successfully.
+type reloader struct {
 	files  Files
 	logger *slog.Logger
 
-	mu     sync.Mutex
-	looked time.Time
-	stamp  string // of the files that config was made from
-	config *tls.Config
+	mu          sync.Mutex
+	lastCheck   time.Time
+	fingerprint string // of the files that config was loaded from
+	config      *tls.Config
 }
 
-// Load reads the files and returns a configuration that follows them. Files that cannot be read
-// later leave the old certificates in use, and an error in the log.
+// Load reads the files and returns a TLS config that reloads them when they change. If a reload
+// fails, it logs an error and keeps the old certificates.
 func Load(f Files, logger *slog.Logger) (*tls.Config, error) {
-	c := &certificates{files: f, logger: logger}
-	if err := c.read(); err != nil {
+	c := &reloader{files: f, logger: logger}
+	if err := c.reload(); err != nil {
 		return nil, err
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: f.NextProtos, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.now(time.Now()), nil }}, nil
+	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: f.NextProtos, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current(time.Now()), nil }}, nil
 }
 
-// now returns the configuration for a client that connects.
-func (c *certificates) now(t time.Time) *tls.Config {
+// current returns the config for a new connection, reloading it if the files have changed.
+func (c *reloader) current(t time.Time) *tls.Config {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if t.Sub(c.looked) < lookEvery {
+	if t.Sub(c.lastCheck) < reloadInterval {
 		return c.config
 	}
-	c.looked = t
-	if stamp := c.files.stamp(); stamp != c.stamp {
-		if err := c.read(); err != nil {
-			c.logger.Error("the new certificates cannot be used, the old ones stay", "err", err)
+	c.lastCheck = t
+	if fingerprint := c.files.fingerprint(); fingerprint != c.fingerprint {
+		if err := c.reload(); err != nil {
+			c.logger.Error("cannot load the new certificates, keeping the old ones", "err", err)
 			return c.config
 		}
-		c.logger.Info("certificates were read again")
+		c.logger.Info("certificates reloaded")
 	}
 	return c.config
 }
 
-func (c *certificates) read() error {
-	stamp := c.files.stamp()
+func (c *reloader) reload() error {
+	fingerprint := c.files.fingerprint()
 	config, err := c.files.config()
 	if err == nil {
-		c.config, c.stamp, c.looked = config, stamp, time.Now()
+		c.config, c.fingerprint, c.lastCheck = config, fingerprint, time.Now()
 	}
 	return err
 }
 
-// stamp changes with the files.
-func (f Files) stamp() string {
+// fingerprint returns a string that changes when one of the files does.
+func (f Files) fingerprint() string {
 	var b strings.Builder
 	for _, name := range []string{f.Cert, f.Key, f.KeyStore, f.ClientCA} {
 		if info, err := os.Stat(name); name != "" && err == nil {
@@ -102,11 +103,11 @@ func (f Files) config() (*tls.Config, error) {
 	case f.ClientCA != "":
 		text, err := readPEM(f.ClientCA)
 		if err != nil {
-			return nil, fmt.Errorf("certificates that clients are checked by: %w", err)
+			return nil, fmt.Errorf("client CA certificates: %w", err)
 		}
 		c.ClientAuth, c.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
 		if !c.ClientCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s has no certificates in PEM form", f.ClientCA)
+			return nil, fmt.Errorf("%s has no PEM certificates", f.ClientCA)
 		}
 	}
 	return c, nil
@@ -114,41 +115,41 @@ func (f Files) config() (*tls.Config, error) {
 
 func (f Files) certificate() (tls.Certificate, error) {
 	if f.KeyStore != "" {
-		return f.fromStore()
+		return f.fromKeyStore()
 	}
 	chain, err := readPEM(f.Cert)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("certificate of the server: %w", err)
+		return tls.Certificate{}, fmt.Errorf("server certificate: %w", err)
 	}
 	key, err := readPEM(f.Key)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("key of the server: %w", err)
+		return tls.Certificate{}, fmt.Errorf("server key: %w", err)
 	}
 	if block, _ := pem.Decode(key); block != nil && strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED") {
-		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted: write it in the clear with openssl pkey -in %s -out …, for this account's eyes only", f.Key, f.Key)
+		return tls.Certificate{}, fmt.Errorf("the key in %s is encrypted: decrypt it with openssl pkey -in %s -out …, and make it readable only by this account", f.Key, f.Key)
 	}
 	cert, err := tls.X509KeyPair(chain, key)
 	if err != nil {
-		return cert, fmt.Errorf("certificate and key of the server, %s and %s: %w", f.Cert, f.Key, err)
+		return cert, fmt.Errorf("server certificate and key, %s and %s: %w", f.Cert, f.Key, err)
 	}
 	return cert, nil
 }
 
-// readPEM reads a file in PEM form that an editor may have saved.
+// readPEM reads a PEM file, tolerating the encodings and line endings of text editors.
 func readPEM(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	text, err := textfile.DecodeJava(data) // beside the certificates there may be anything
+	text, err := textfile.DecodeJava(data) // text outside the PEM blocks may be in any encoding
 	if err != nil {
-		return nil, fmt.Errorf("%s is not in PEM form, which is text: openssl x509 or openssl pkey, with -inform DER, makes it so", name)
+		return nil, fmt.Errorf("%s is not a PEM file: convert it with openssl x509 or openssl pkey, using -inform DER", name)
 	}
 	return []byte(textfile.Lines(text)), nil
 }
 
-// fromStore reads a key store of Java's, which is PKCS#12 since Java 9.
-func (f Files) fromStore() (tls.Certificate, error) {
+// fromKeyStore reads a Java key store, which is PKCS#12 since Java 9.
+func (f Files) fromKeyStore() (tls.Certificate, error) {
 	data, err := os.ReadFile(f.KeyStore)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("key store: %w", err)
@@ -158,7 +159,7 @@ func (f Files) fromStore() (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("key store %s: the password is wrong", f.KeyStore)
 	}
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("key store %s: %w; it must be PKCS12 with one key: keytool -importkeystore -deststoretype PKCS12 makes one of a JKS", f.KeyStore, err)
+		return tls.Certificate{}, fmt.Errorf("key store %s: %w; it must be PKCS12 with one key: convert a JKS with keytool -importkeystore -deststoretype PKCS12", f.KeyStore, err)
 	}
 	cert := tls.Certificate{PrivateKey: key, Leaf: leaf, Certificate: [][]byte{leaf.Raw}}
 	for _, c := range chain {

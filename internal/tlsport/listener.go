@@ -8,51 +8,52 @@ import (
 	"sync/atomic"
 )
 
-// Listener is a [net.Listener] for TLS, and for plain connections that Plain lets in.
+// Listener is a [net.Listener] that accepts TLS, and plaintext from the addresses that AllowPlain
+// approves.
 type Listener struct {
 	net.Listener
 	Config *tls.Config
 	Plain  func(remote net.Addr) bool // must not block
 }
 
-// Accept implements [net.Listener]. It does not wait for what the client sends first.
+// Accept implements [net.Listener]. It does not wait for the client's first byte.
 func (l *Listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: c, of: l}, nil
+	return &conn{Conn: c, listener: l}, nil
 }
 
-// handshake is how a client of TLS begins (RFC 8446, 5.1).
-const handshake = 0x16
+// recordTypeHandshake is the first byte that a TLS client sends (RFC 8446, 5.1).
+const recordTypeHandshake = 0x16
 
-// ErrPlain says that a client does not speak TLS where it has to.
-var ErrPlain = errors.New("a plain connection to a port for TLS")
+// ErrPlaintext means that a client did not use TLS on a port that requires it.
+var ErrPlain = errors.New("plaintext connection to a TLS port")
 
-// conn is a connection that finds out what it is when it is first used. In all protocols here the
-// client speaks first, so a writer can wait for that.
+// conn detects TLS on first use. In all supported protocols the client sends first, so Write can
+// wait for that too.
 type conn struct {
-	net.Conn // raw: deadlines and addresses are its own
-	of       *Listener
+	net.Conn // the raw connection, which provides deadlines and addresses
+	listener *Listener
 	once     sync.Once
-	inner    atomic.Pointer[net.Conn] // nil: not known yet
+	inner    atomic.Pointer[net.Conn] // nil until detected
 	err      error
 }
 
-func (c *conn) open() (net.Conn, error) {
+func (c *conn) detect() (net.Conn, error) {
 	c.once.Do(func() {
 		first := make([]byte, 1)
 		if _, c.err = c.Conn.Read(first); c.err != nil {
 			return
 		}
-		var inner net.Conn = &begun{Conn: c.Conn, first: first}
+		var inner net.Conn = &peekedConn{Conn: c.Conn, first: first}
 		switch {
-		case first[0] == handshake:
-			inner = tls.Server(inner, c.of.Config)
-		case !c.of.Plain(c.RemoteAddr()):
-			// Who speaks HTTP/1 can read this.
-			_, _ = c.Conn.Write([]byte("HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\nThis port is for TLS: ask https://\n"))
+		case first[0] == recordTypeHandshake:
+			inner = tls.Server(inner, c.listener.Config)
+		case !c.listener.Plain(c.RemoteAddr()):
+			// Explain the failure to HTTP/1 clients.
+			_, _ = c.Conn.Write([]byte("HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\nThis port requires TLS: use https://\n"))
 			c.err = ErrPlain
 			return
 		}
@@ -66,7 +67,7 @@ func (c *conn) open() (net.Conn, error) {
 
 // Read implements [net.Conn].
 func (c *conn) Read(b []byte) (int, error) {
-	inner, err := c.open()
+	inner, err := c.detect()
 	if err != nil {
 		return 0, err
 	}
@@ -75,7 +76,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 // Write implements [net.Conn].
 func (c *conn) Write(b []byte) (int, error) {
-	inner, err := c.open()
+	inner, err := c.detect()
 	if err != nil {
 		return 0, err
 	}
@@ -90,16 +91,16 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// NetConn returns the connection below, as that of [tls.Conn] does.
+// NetConn returns the underlying connection, like [tls.Conn.NetConn].
 func (c *conn) NetConn() net.Conn { return c.Conn }
 
-// begun is a connection whose first byte has been read.
-type begun struct {
+// peekedConn replays the first byte, which has already been read.
+type peekedConn struct {
 	net.Conn
 	first []byte
 }
 
-func (b *begun) Read(p []byte) (int, error) {
+func (b *peekedConn) Read(p []byte) (int, error) {
 	if len(b.first) == 0 || len(p) == 0 {
 		return b.Conn.Read(p)
 	}

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// echo serves files on a port that sends each line back, and returns its address.
+// echo starts an echo server with the given certificates, and returns its address.
 func echo(t *testing.T, f Files, plain bool) string {
 	t.Helper()
 	config, err := Load(f, quiet)
@@ -54,8 +54,8 @@ func echo(t *testing.T, f Files, plain bool) string {
 	return l.Addr().String()
 }
 
-// say sends a line and returns the answer.
-func say(c net.Conn, err error) (string, error) {
+// roundTrip sends a line and returns the response.
+func roundTrip(c net.Conn, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
@@ -82,35 +82,35 @@ func TestBothOnOnePort(t *testing.T) {
 		if err != nil || c.ConnectionState().NegotiatedProtocol != "h2" {
 			t.Fatal(err)
 		}
-		if got, err := say(c, nil); got != "hello\n" {
+		if got, err := roundTrip(c, nil); got != "hello\n" {
 			t.Errorf("TLS: %q %v", got, err)
 		}
-		got, err := say(net.Dial("tcp", addr))
+		got, err := roundTrip(net.Dial("tcp", addr))
 		if plain && got != "hello\n" || !plain && !strings.HasPrefix(got, "HTTP/1.0 400") {
 			t.Errorf("plain, allowed %t: %q %v", plain, got, err)
 		}
-		if _, err := say(tls.Dial("tcp", addr, &tls.Config{RootCAs: ca.Pool(), MaxVersion: tls.VersionTLS11})); err == nil {
-			t.Error("TLS 1.1 is taken")
+		if _, err := roundTrip(tls.Dial("tcp", addr, &tls.Config{RootCAs: ca.Pool(), MaxVersion: tls.VersionTLS11})); err == nil {
+			t.Error("TLS 1.1 is accepted")
 		}
 	}
-	// Somebody who says nothing holds up nobody.
+	// An idle connection does not block others.
 	addr := echo(t, f, true)
-	silent, err := net.Dial("tcp", addr)
+	idle, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer silent.Close()
-	if got, err := say(net.Dial("tcp", addr)); got != "hello\n" {
+	defer idle.Close()
+	if got, err := roundTrip(net.Dial("tcp", addr)); got != "hello\n" {
 		t.Error(got, err)
 	}
 }
 
 func TestClientCertificates(t *testing.T) {
 	dir, other := t.TempDir(), t.TempDir()
-	ca, stranger := tlsporttest.NewAuthority(t, dir), tlsporttest.NewAuthority(t, other)
+	ca, otherCA := tlsporttest.NewAuthority(t, dir), tlsporttest.NewAuthority(t, other)
 	f := Files{ClientCA: ca.File}
 	f.Cert, f.Key = ca.IssueFiles(t, dir, "server")
-	of := func(a *tlsporttest.Authority) *tls.Config {
+	clientConfig := func(a *tlsporttest.Authority) *tls.Config {
 		c := &tls.Config{RootCAs: ca.Pool()}
 		if a != nil {
 			cert, key := a.Issue(t, "client")
@@ -126,33 +126,33 @@ func TestClientCertificates(t *testing.T) {
 		addr string
 		by   *tlsporttest.Authority
 		ok   bool
-	}{{"none", strict, nil, false}, {"its own", strict, ca, true}, {"a stranger's", strict, stranger, false}, {"none", loose, nil, false}, {"a stranger's", loose, stranger, true}} {
-		if got, err := say(tls.Dial("tcp", tt.addr, of(tt.by))); (got == "hello\n") != tt.ok {
+	}{{"none", strict, nil, false}, {"its own", strict, ca, true}, {"a stranger's", strict, otherCA, false}, {"none", loose, nil, false}, {"a stranger's", loose, otherCA, true}} {
+		if got, err := roundTrip(tls.Dial("tcp", tt.addr, clientConfig(tt.by))); (got == "hello\n") != tt.ok {
 			t.Errorf("%s: %q %v", tt.name, got, err)
 		}
 	}
 }
 
-// New files are taken up without a restart, broken ones are not.
+// Changed files are loaded without a restart; broken ones are ignored.
 func TestReload(t *testing.T) {
 	dir := t.TempDir()
 	ca := tlsporttest.NewAuthority(t, dir)
 	f := Files{}
 	f.Cert, f.Key = ca.IssueFiles(t, dir, "first")
-	c := &certificates{files: f, logger: quiet}
-	if err := c.read(); err != nil {
+	c := &reloader{files: f, logger: quiet}
+	if err := c.reload(); err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now()
 	name := func() string {
 		t.Helper()
-		now = now.Add(lookEvery)
-		leaf := c.now(now).Certificates[0].Leaf
+		now = now.Add(reloadInterval)
+		leaf := c.current(now).Certificates[0].Leaf
 		return leaf.Subject.CommonName
 	}
 	ca.IssueFiles(t, dir, "second")
-	if got := c.now(now).Certificates[0].Leaf.Subject.CommonName; got != "first" {
-		t.Errorf("looked at once: %s", got)
+	if got := c.current(now).Certificates[0].Leaf.Subject.CommonName; got != "first" {
+		t.Errorf("reloaded too early: %s", got)
 	}
 	if got := name(); got != "second" {
 		t.Error(got)
@@ -181,7 +181,7 @@ func TestKeyStore(t *testing.T) {
 	if err := os.WriteFile(store, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := say(tls.Dial("tcp", echo(t, Files{KeyStore: store, KeyStorePassword: "secret"}, false), &tls.Config{RootCAs: ca.Pool()})); got != "hello\n" {
+	if got, err := roundTrip(tls.Dial("tcp", echo(t, Files{KeyStore: store, KeyStorePassword: "secret"}, false), &tls.Config{RootCAs: ca.Pool()})); got != "hello\n" {
 		t.Error(got, err)
 	}
 	jks, encrypted := filepath.Join(dir, "store.jks"), filepath.Join(dir, "encrypted.pem")
@@ -191,12 +191,12 @@ func TestKeyStore(t *testing.T) {
 		}
 	}
 	for want, f := range map[string]Files{
-		"the password is wrong":       {KeyStore: store, KeyStorePassword: "x"},
-		"keytool -importkeystore":     {KeyStore: jks},
-		"no such file":                {KeyStore: store + "x"},
-		"is encrypted":                {Cert: ca.File, Key: encrypted},
-		"certificate and key":         {Cert: ca.File, Key: ca.File},
-		"that clients are checked by": {KeyStore: store, KeyStorePassword: "secret", ClientCA: "none"},
+		"the password is wrong":   {KeyStore: store, KeyStorePassword: "x"},
+		"keytool -importkeystore": {KeyStore: jks},
+		"no such file":            {KeyStore: store + "x"},
+		"is encrypted":            {Cert: ca.File, Key: encrypted},
+		"certificate and key":     {Cert: ca.File, Key: ca.File},
+		"client CA certificates":  {KeyStore: store, KeyStorePassword: "secret", ClientCA: "none"},
 	} {
 		if _, err := Load(f, quiet); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

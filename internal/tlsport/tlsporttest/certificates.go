@@ -1,4 +1,4 @@
-// Package tlsporttest makes certificates for tests.
+// Package tlsporttest creates certificates for tests.
 package tlsporttest
 
 import (
@@ -17,9 +17,9 @@ import (
 	"time"
 )
 
-// Authority signs certificates.
+// Authority is a certificate authority.
 type Authority struct {
-	File string // its own certificate, PEM
+	File string // path of the CA certificate, PEM
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
@@ -56,7 +56,7 @@ func (a *Authority) IssueFiles(t testing.TB, dir, name string) (cert, key string
 	return cert, key
 }
 
-// Pool trusts the authority.
+// Pool returns a pool that trusts the authority.
 func (a *Authority) Pool() *x509.CertPool {
 	p := x509.NewCertPool()
 	p.AddCert(a.cert)
