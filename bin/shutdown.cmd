@@ -1,10 +1,10 @@
 @echo off
-rem Ends the server of this home. What it has answered is on the disk.
+rem Kills the server of this home directory. Acknowledged writes are already on disk.
 setlocal
 for %%I in ("%~dp0..") do set "BASE_DIR=%%~fI"
 set PID=
 pushd "%BASE_DIR%"
-rem Without quotation marks: cmd takes away the first and the last of such a command.
+rem No quotes here: cmd strips the first and last quote of such a command.
 for /f %%P in ('target\nactor.exe pid --home .') do set PID=%%P
 popd
 if "%PID%"=="" (
@@ -13,7 +13,7 @@ if "%PID%"=="" (
 )
 taskkill /F /PID %PID% >nul
 if errorlevel 1 (
-    echo ERROR: cannot end nacosServer^(%PID%^): run this as the user who started it.
+    echo ERROR: cannot stop nacosServer^(%PID%^): run this as the user who started it.
     exit /b 1
 )
 echo nacosServer(%PID%) has stopped

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stops the server of this home and waits until it has ended.
+# Stops the server of this home directory and waits until it has exited.
 
 script=$0
 while [ -L "$script" ]; do
@@ -13,7 +13,7 @@ unset CDPATH
 BASE_DIR=$(cd "$(dirname "$script")/.." && pwd -P) || exit 1
 PROGRAM=$BASE_DIR/target/nactor
 if [ ! -x "$PROGRAM" ]; then
-    echo "ERROR: $PROGRAM is not there: it knows which process serves $BASE_DIR !!" >&2
+    echo "ERROR: $PROGRAM not found: it is needed to find the server process of $BASE_DIR !!" >&2
     exit 1
 fi
 
@@ -33,7 +33,7 @@ echo "Send shutdown request to nacosServer($pid) OK"
 deadline=$(($(date +%s) + ${SHUTDOWN_TIMEOUT:-60}))
 while [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]; do
     if [ "$(date +%s)" -ge "$deadline" ]; then
-        echo "nacosServer($pid) still runs after ${SHUTDOWN_TIMEOUT:-60} s; kill -9 $pid ends it, acknowledged data is on disk" >&2
+        echo "nacosServer($pid) is still running after ${SHUTDOWN_TIMEOUT:-60} s; kill -9 $pid is safe, acknowledged writes are on disk" >&2
         exit 1
     fi
     sleep 0.1 2>/dev/null || sleep 1

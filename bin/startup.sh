@@ -1,19 +1,19 @@
 #!/bin/sh
-# Starts a server in the background and waits until it serves.
+# Starts a server in the background and waits until it is ready.
 # Works with any POSIX shell, from any directory, and through a symbolic link.
 
 usage() {
     cat <<'EOF'
 Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all|naming|config] [-s name] [-- ARGUMENT...]
-  -m  mode; without it the server starts in cluster mode, but with -p embedded alone if nothing speaks of a cluster:
-      no list of nodes, no such setting, no home that has belonged to one
-  -p  embedded: keep configurations and users in this home; without it a cluster keeps them
-      in the database that conf/application.properties names
-  -c  nodes of the cluster; wins over conf/cluster.conf
-  -f  what to serve: services, configurations, or all of it
-  -s  program in target/ to run (nactor)
-  --  what follows goes to "nactor server", such as --set server.port=8858
-Environment: STARTUP_TIMEOUT  seconds to wait until the server is ready (60)
+  -m  mode; the default is cluster, or standalone with -p embedded if no cluster is configured:
+      no member list, no cluster setting, and no cluster data in the home directory
+  -p  embedded: store configs and users in the home directory; otherwise a cluster stores them
+      in the database configured in conf/application.properties
+  -c  cluster member list; overrides conf/cluster.conf
+  -f  function mode: service discovery (naming), configuration management (config), or all
+  -s  binary in target/ to run (default nactor)
+  --  pass the remaining arguments to "nactor server", such as --set server.port=8858
+Environment: STARTUP_TIMEOUT  seconds to wait until the server is ready (default 60)
 EOF
 }
 
@@ -22,7 +22,7 @@ error_exit() {
     exit 1
 }
 
-# The home is the directory above the one that really holds this script.
+# The home directory is the parent of this script's directory, after resolving symbolic links.
 script=$0
 while [ -L "$script" ]; do
     target=$(readlink "$script") || error_exit "cannot follow the link $script"
@@ -32,9 +32,9 @@ while [ -L "$script" ]; do
     esac
 done
 unset CDPATH
-BASE_DIR=$(cd "$(dirname "$script")/.." && pwd -P) || error_exit "cannot find the home of $0"
+BASE_DIR=$(cd "$(dirname "$script")/.." && pwd -P) || error_exit "cannot find the home directory of $0"
 
-# Small letters: the variables of Nacos's images, such as MODE, are for the server.
+# Lowercase names, so that the variables of Nacos's images, such as MODE, reach the server unchanged.
 case ${MODE:-} in
     standalone | cluster) mode=$MODE ;;
     *) mode=default ;;
@@ -59,7 +59,7 @@ shift $((OPTIND - 1))
 [ "$server" = nacos-server ] && server=nactor # the name of Nacos's jar
 PROGRAM=$BASE_DIR/target/$server
 LOG=$BASE_DIR/logs/start.out
-[ -x "$PROGRAM" ] || error_exit "$PROGRAM is not there: in a checkout, make build makes it"
+[ -x "$PROGRAM" ] || error_exit "$PROGRAM not found: in a checkout, run make build"
 
 pid=$("$PROGRAM" pid --home "$BASE_DIR")
 if [ -n "$pid" ]; then
@@ -67,20 +67,20 @@ if [ -n "$pid" ]; then
     exit 1
 fi
 
-# Arguments as a list, so that spaces in the home do no harm.
+# Build the arguments as a list, so that paths may contain spaces.
 set -- server --home "$BASE_DIR" -m "$mode" "$@"
 [ -n "$functions" ] && set -- "$@" --set "nacos.functionMode=$functions"
 [ -n "$storage" ] && set -- "$@" -p "$storage"
-[ -n "$listed" ] && set -- "$@" -c "$members" # an empty list is one that was forgotten
+[ -n "$listed" ] && set -- "$@" -c "$members" # even if empty: it still means cluster mode
 
-mkdir -p "$BASE_DIR/logs" || error_exit "cannot make $BASE_DIR/logs"
+mkdir -p "$BASE_DIR/logs" || error_exit "cannot create $BASE_DIR/logs"
 touch "$LOG" || error_exit "cannot write $LOG"
 begin=$(($(wc -l <"$LOG") + 1))
 
 echo "$PROGRAM $*"
 case $mode$storage in
     standalone*) echo "nacos is starting with standalone" ;;
-    defaultembedded) echo "nacos is starting" ;; # the server says how
+    defaultembedded) echo "nacos is starting" ;; # the server logs which mode it chose
     *) echo "nacos is starting with cluster" ;;
 esac
 echo "$PROGRAM $*" >>"$LOG"
@@ -88,26 +88,26 @@ nohup "$PROGRAM" "$@" >>"$LOG" 2>&1 </dev/null &
 pid=$!
 echo "nacos is starting，you can check the $LOG"
 
-# It serves when the server of this home is ready and is the one that was started here,
-# not another that won a race for the home.
-serves() {
+# Succeeds if the home directory's server is ready and is the process started here,
+# not another one that won a race for the directory.
+is_ready() {
     "$PROGRAM" ready --home "$BASE_DIR" --timeout 1s >/dev/null 2>&1 &&
         [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]
 }
 
-# Until it is ready, gone, or late.
+# Wait until the server is ready, has exited, or the timeout expires.
 deadline=$(($(date +%s) + ${STARTUP_TIMEOUT:-60}))
-until serves; do
+until is_ready; do
     if ! kill -0 "$pid" 2>/dev/null; then
         wait "$pid"
         code=$?
-        echo "nacos did not start: the server ended with exit code $code. The last lines of $LOG:" >&2
+        echo "nacos did not start: the server exited with code $code. The last lines of $LOG:" >&2
         tail -n "+$begin" "$LOG" | tail -n 20 >&2
         [ "$code" -ne 0 ] || code=1
         exit "$code"
     fi
     if [ "$(date +%s)" -ge "$deadline" ]; then
-        echo "nacos($pid) is not ready after ${STARTUP_TIMEOUT:-60} s and goes on starting:" >&2
+        echo "nacos($pid) is not ready after ${STARTUP_TIMEOUT:-60} s and is still starting:" >&2
         "$PROGRAM" ready --home "$BASE_DIR" >&2
         echo "The last lines of $LOG:" >&2
         tail -n "+$begin" "$LOG" | tail -n 20 >&2

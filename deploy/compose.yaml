@@ -1,4 +1,4 @@
-# A cluster of three on one machine, to try it:
+# A three-node cluster on one machine, for evaluation:
 #
 #   export NACTOR_CLUSTER_KEY=$(openssl rand -hex 32)
 #   docker compose -f deploy/compose.yaml up --build
@@ -13,7 +13,7 @@ x-node: &node
     EMBEDDED_STORAGE: embedded
     PREFER_HOST_MODE: hostname
     NACOS_SERVERS: nactor1:8848 nactor2:8848 nactor3:8848
-    NACTOR_CLUSTER_KEY: ${NACTOR_CLUSTER_KEY:?set it to a secret of at least 16 characters, the same each time}
+    NACTOR_CLUSTER_KEY: ${NACTOR_CLUSTER_KEY:?set it to a secret of at least 16 characters, and keep it across restarts}
 services:
   nactor1:
     <<: *node

@@ -199,7 +199,7 @@ func TestStartupSaysWhyNot(t *testing.T) {
 	h.run("sh", "/", start, "-h").want(t, 0, "Usage: startup.sh")
 	h.run("sh", "/", start, "-x").want(t, 1, "Unknown parameter")
 	h.run("sh", "/", start, "-m").want(t, 1, "Unknown parameter")
-	h.run("sh", "/", start, "-s", "other").want(t, 1, "/target/other is not there")
+	h.run("sh", "/", start, "-s", "other").want(t, 1, "/target/other not found")
 	h.run("sh", "/", start).want(t, exitUsage, "nacos is starting with cluster", "start with -p embedded", "exit code 2")
 	h.run("sh", "/", start, "-m", "standalone", "--", "--set", "server.port=x").want(t, exitUsage, `server.port: "x" is not a port number (--set)`)
 

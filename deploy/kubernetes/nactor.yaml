@@ -1,9 +1,9 @@
-# A cluster of three. Before the first time, make the secret that the nodes share:
+# A three-node cluster. Before the first deployment, create the cluster key:
 #
 #   kubectl create secret generic nactor --from-literal=cluster-key="$(openssl rand -hex 32)"
 #   kubectl apply -f deploy/kubernetes/nactor.yaml
 #
-# Applications use the address nactor:8848. An update replaces one node after the other, and waits for each.
+# Applications use the address nactor:8848. A rolling upgrade replaces one node at a time and waits until it is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
     - {name: http, port: 8848}
     - {name: grpc, port: 9848}
 ---
-# Gives each node a name of its own. Nodes find each other by it before they are ready.
+# Headless service that gives each node a DNS name. Nodes use it to find each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -50,7 +50,7 @@ metadata:
 spec:
   serviceName: nactor-nodes
   replicas: 3
-  # The first start needs all nodes at once.
+  # Bootstrapping the cluster needs all nodes at once.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
   selector:

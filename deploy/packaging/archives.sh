@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Makes an archive for each system, such as linux/amd64 (default: all), and a file with their checksums. The same
-# sources make the same bytes. make dist sets VERSION, SOURCE_DATE_EPOCH and LDFLAGS.
+# Builds an archive for each platform, such as linux/amd64 (default: all), and a checksum file. The build is
+# reproducible. make dist sets VERSION, SOURCE_DATE_EPOCH and LDFLAGS.
 #
-# An archive can be unpacked over the directory of a Nacos: it has no file in which somebody keeps settings.
+# An archive can be unpacked over a Nacos installation: it overwrites no configuration file.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [ $# -gt 0 ] || set -- linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
@@ -20,13 +20,13 @@ for system in "$@"; do
     GOOS=$os GOARCH=${system#*/} go build -ldflags "$LDFLAGS" -o "$tree/nacos/target/$program" ./cmd/nactor
     # The load generator, which works on Linux only.
     [ "$os" != linux ] || GOOS=$os GOARCH=${system#*/} go build -ldflags "$LDFLAGS" -o "$tree/nacos/target/" ./cmd/nactor-bench
-    # shellcheck disable=SC2086 # a pattern
+    # shellcheck disable=SC2086 # a glob
     cp bin/$scripts "$tree/nacos/bin/"
     cp conf/application.properties "$tree/nacos/conf/application.properties.example"
     cp conf/cluster.conf.example "$tree/nacos/conf/"
     cp LICENSE "$stage/NOTICES" "$tree/nacos/target/"
     deploy/packaging/docs.sh "$tree/nacos"
-    chmod -R u=rwX,go=rX "$tree" # whatever the umask
+    chmod -R u=rwX,go=rX "$tree" # regardless of the umask
     find "$tree" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
     if [ "$os" = windows ]; then
         rm -f "$out/$name.zip" # zip would add to it
@@ -36,7 +36,7 @@ for system in "$@"; do
     fi
     rm -r "$tree"
 done
-# Also the archives of earlier runs for other systems, but no other version and no rpm.
+# Include the archives of earlier runs for other platforms, but no other version and no rpm.
 cd "$out"
 shopt -s nullglob
 sha256sum -- nactor-"$VERSION"-[a-z]*.{tar.gz,zip} | tee SHA256SUMS

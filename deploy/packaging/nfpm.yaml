@@ -1,4 +1,4 @@
-# The deb and the rpm: make packages. The Makefile sets the variables; the programs and pages are in target/stage.
+# The deb and rpm, built by make packages. The Makefile sets the variables; binaries and manual pages are in target/stage.
 name: nactor
 arch: ${ARCH}
 platform: linux
@@ -6,8 +6,8 @@ version: ${VERSION}
 section: net
 maintainer: ${MAINTAINER}
 description: |
-  A server that takes the place of Nacos.
-  Applications keep their Nacos clients: a registry of services and a store of configurations.
+  A drop-in replacement for the Nacos server.
+  Service discovery and configuration management for existing Nacos clients.
 license: Apache-2.0
 contents:
   - src: target/stage/usr

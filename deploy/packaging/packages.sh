@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a deb and an rpm for the processor of this machine. make packages sets VERSION and SOURCE_DATE_EPOCH.
+# Builds a deb and an rpm for this machine's architecture. make packages sets VERSION and SOURCE_DATE_EPOCH.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 export ARCH MAINTAINER VERSION

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Installs the deb of make packages on this machine as it would be without it, starts the server, updates and removes
-# the package. Nothing of that is seen outside: it happens in namespaces, above the files of this system.
+# Smoke test of the deb from make packages: installs it, starts the server, then upgrades and removes the package.
+# It leaves the host unchanged, because it runs in Linux namespaces on an overlay of the root file system.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # shellcheck disable=SC2012 # the names are ours
-deb=$(ls -t target/dist/nactor_*.deb | sed -n 1p) # other versions may be there too
+deb=$(ls -t target/dist/nactor_*.deb | sed -n 1p) # the newest, if there are several
 
 skip() { # fails when CI is set, as the Go tests do
     [ -z "${CI:-}" ] || { echo "missing prerequisite (CI is set): $1" >&2; exit 1; }
@@ -14,7 +14,7 @@ skip() { # fails when CI is set, as the Go tests do
 
 if [ "${1:-}" != inside ]; then
     if [ "$(id -u)" -ne 0 ] || ! command -v dpkg >/dev/null || ! unshare --mount --pid --fork --net true 2>/dev/null; then
-        skip "to install the deb in a namespace takes root, dpkg and a kernel that allows it"
+        skip "installing the deb in a namespace needs root, dpkg and a kernel that allows it"
     fi
     exec unshare --mount --pid --fork --net "$0" inside
 fi
@@ -23,7 +23,7 @@ root=/mnt/root
 mount -t tmpfs tmpfs /mnt
 mkdir /mnt/upper /mnt/work "$root"
 if ! mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work "$root" 2>/dev/null; then
-    skip "no overlay of this system can be mounted here"
+    skip "cannot mount an overlay of the root file system"
 fi
 mount -t proc proc "$root/proc"
 mount --bind /dev "$root/dev"
@@ -46,7 +46,7 @@ start() { # as the unit does
     nactor ready --home /var/lib/nactor --timeout 30s
 }
 stop() { kill "$(nactor pid --home /var/lib/nactor)"; wait; }
-ask() { curl -sSf "$@"; }
+request() { curl -sSf "$@"; }
 instances=localhost:8848/nacos/v1/ns/instance
 
 step install
@@ -56,20 +56,20 @@ dpkg --path-include='/usr/share/doc/*' -i /first.deb >/dev/null # minimal images
 [ "$(stat -c '%U:%G %a' /etc/nactor/application.properties)" = 'root:nactor 640' ]
 if command -v systemd-analyze >/dev/null; then
     step 'verify the unit'
-    said=$(systemd-analyze verify nactor.service 2>&1 | grep nactor) || true
-    [ -z "$said" ] || { echo "$said"; exit 1; }
+    warnings=$(systemd-analyze verify nactor.service 2>&1 | grep nactor) || true
+    [ -z "$warnings" ] || { echo "$warnings"; exit 1; }
 fi
 step start, register
 start
-ask -X POST "$instances?serviceName=orders&ip=10.0.0.5&port=8080&ephemeral=false" >/dev/null
+request -X POST "$instances?serviceName=orders&ip=10.0.0.5&port=8080&ephemeral=false" >/dev/null
 stop
 
-step update
+step upgrade
 echo '# mine' >>/etc/nactor/application.properties
 dpkg -i /later.deb >/dev/null
 grep -q '# mine' /etc/nactor/application.properties
 start
-ask "$instances/list?serviceName=orders" | grep -q '"ip":"10.0.0.5"'
+request "$instances/list?serviceName=orders" | grep -q '"ip":"10.0.0.5"'
 stop
 
 step remove
@@ -79,4 +79,4 @@ dpkg -r nactor >/dev/null
 [ -e /var/lib/nactor/data ]
 STEPS
 chroot "$root" bash /steps.sh
-echo "  the deb can be installed, started, updated and removed"
+echo "  the deb can be installed, started, upgraded and removed"

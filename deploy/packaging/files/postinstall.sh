@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the account of the service and its home. Works for deb and rpm, first installs and updates.
+# Creates the service account and its home directory. Used by deb and rpm, for installs and upgrades.
 set -e
 home=/var/lib/nactor
 if ! getent group nactor >/dev/null; then
@@ -18,6 +18,6 @@ chmod 750 /etc/nactor
 chmod 640 /etc/nactor/*
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
-    # An update goes on with the new program; a first install is started by the administrator.
+    # An upgrade restarts a running service; after a first install, the administrator starts it.
     systemctl try-restart nactor.service
 fi
