@@ -84,7 +84,7 @@ func TestRefusals(t *testing.T) {
 	}{
 		{"no key", cluster(t.TempDir()), exitUsage, "members are not all on loopback: set nactor.cluster.key"},
 		{"short key", cluster(t.TempDir(), "--set", "nactor.cluster.key=short"), exitUsage, "nactor.cluster.key has 5 characters"},
-		{"guessable key", cluster(t.TempDir(), "--set", "nactor.cluster.key=aaaaaaaaaaaaaaaaaaaa"), exitUsage, "easily guessed"},
+		{"guessable key", cluster(t.TempDir(), "--set", "nactor.cluster.key=aaaaaaaaaaaaaaaaaaaa"), exitUsage, "is easy to guess"},
 		{"address of nobody here", []string{"server", "-m", "standalone", "--home", t.TempDir(), "--set", "server.address=192.0.2.1", "--set", "server.port=0"}, exitBind,
 			"set server.address to an address of this machine"},
 	} {

@@ -53,7 +53,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 		t.Errorf("a configuration that it may not have: %d %s", code, body)
 	}
 	proctest.Eventually(t, proctest.Timeout, "others say what is wrong with it", func() bool {
-		return strings.Contains(well.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil), servers[2].Addr+" takes no persistent changes")
+		return strings.Contains(well.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil), servers[2].Addr+" rejects persistent writes")
 	})
 	for i := range 20 { // more services than chance leaves to the others
 		service := fmt.Sprint("s", i)

@@ -58,7 +58,7 @@ const chinese = {
   'the text has %d bytes, a text of %s has at most %d': '内容有 $1 字节，$2 的内容最多 $3 字节',
   'is damaged': '已损坏',
   'is encrypted: pack it without a password': '已加密：请不设密码重新打包',
-  'the database cannot be changed now': '数据库目前无法修改',
+  'cannot write to the database': '数据库目前无法修改',
   'nothing was changed, try again later': '未做任何修改，请稍后重试',
 
   // Faults of texts
@@ -78,8 +78,8 @@ const chinese = {
   'namespace %s does not exist': '命名空间 $1 不存在',
 
   // Nodes
-  'takes no persistent changes and lacks some that other nodes have: its disk is full, or its data were deleted': '无法保存变更，且缺少其他节点已有的变更：磁盘已满，或数据已被删除',
-  'takes no persistent changes: its disk is full, or its data were deleted': '无法保存变更：磁盘已满，或数据已被删除',
+  'rejects persistent writes and is behind the other nodes: its disk is full, or its data was deleted': '无法保存变更，且缺少其他节点已有的变更：磁盘已满，或数据已被删除',
+  'rejects persistent writes: its disk is full, or its data was deleted': '无法保存变更：磁盘已满，或数据已被删除',
   'has no contact with the raft leader: check that a quorum of nodes is up and that port %d is open between them': '与 Raft 领导者失去联系：请确认多数节点在运行，且节点之间的 $1 端口畅通',
   'this server cannot verify users now, use another one': '此服务器目前无法验证用户，请访问其他节点',
   'lacks persistent changes that other nodes have': '缺少其他节点已有的变更',
