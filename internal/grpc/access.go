@@ -10,9 +10,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// admit finds out who sends a request, and decides on the very things that it is about. Each
-// request brings its own credentials, as in Nacos: nothing is remembered of the connection.
-func (c *client) admit(ctx context.Context, do auth.Action, in *grpcpb.Payload, r *request) error {
+// authorize authenticates the sender of a request and checks its permission on exactly the
+// resources that the request touches. As in Nacos, each request carries its own credentials;
+// nothing is cached per connection.
+func (c *client) authorize(ctx context.Context, action auth.Action, in *grpcpb.Payload, r *request) error {
 	control := c.server.cfg.Access
 	if !control.Required() {
 		return nil
@@ -27,9 +28,9 @@ func (c *client) admit(ctx context.Context, do auth.Action, in *grpcpb.Payload, 
 	caller, err := control.Who(ctx, cred)
 	if err == nil && !caller.Admin() {
 		var objects []auth.Resource
-		objects, err = r.objects(in.GetMetadata().GetType())
+		objects, err = r.resources(in.GetMetadata().GetType())
 		for _, o := range objects {
-			if err == nil && !caller.Allows(do, o) {
+			if err == nil && !caller.Allows(action, o) {
 				err = auth.ErrNotAllowed
 			}
 		}
@@ -42,9 +43,9 @@ func (c *client) admit(ctx context.Context, do auth.Action, in *grpcpb.Payload, 
 	return nil
 }
 
-// objects returns what a request is about: a service, the group and * for a list, or
-// configurations.
-func (r *request) objects(kind string) ([]auth.Resource, error) {
+// resources returns the resources that a request touches: a service, "*" in the group for a list
+// request, or configs.
+func (r *request) resources(kind string) ([]auth.Resource, error) {
 	switch kind {
 	case typeList:
 		ns, group := r.group()
@@ -66,7 +67,7 @@ func resource(k naming.Key) auth.Resource {
 	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
 }
 
-// reads reports whether a user may still read a service that it subscribed to.
-func (s *Server) reads(user string, key naming.Key) bool {
+// canRead reports whether a user is still allowed to read a service it subscribed to.
+func (s *Server) canRead(user string, key naming.Key) bool {
 	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, resource(key))
 }

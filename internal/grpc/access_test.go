@@ -11,22 +11,22 @@ import (
 	"nactor/internal/grpc/grpcpb"
 )
 
-// asked is a request with headers, and its answer.
-func (p *peer) asked(headers map[string]string, kind, body string) (answerKind string, a answer) {
+// callWithHeaders sends a request with headers and returns the decoded response.
+func (p *peer) callWithHeaders(headers map[string]string, kind, body string) (respType string, a response) {
 	p.t.Helper()
-	in, out := frame(kind, []byte(body)), &grpcpb.Payload{}
+	in, out := newPayload(kind, []byte(body)), &grpcpb.Payload{}
 	in.Metadata.Headers = headers
 	if err := p.conn.Invoke(p.t.Context(), "/Request/request", in, out); err != nil {
 		p.t.Fatalf("%s: %v", kind, err)
 	}
-	a.names, a.queried, a.changed = &names{}, &queried{}, &changed{}
+	a.serviceListFields, a.configQueryFields, a.configListenFields = &serviceListFields{}, &configQueryFields{}, &configListenFields{}
 	if err := json.Unmarshal(out.GetBody().GetValue(), &a); err != nil {
 		p.t.Fatal(err)
 	}
 	return out.GetMetadata().GetType(), a
 }
 
-// Every type of request, and everybody who may send it.
+// Checks every request type against every kind of caller.
 func TestAccess(t *testing.T) {
 	control, token := accesstest.Control(t, nil)
 	r := newRig(t, func(c *Config) { c.Access = control })
@@ -52,10 +52,10 @@ func TestAccess(t *testing.T) {
 		typeConfigListen:  `{"listen":true,"configListenContexts":[{` + config + `}]}`,
 	}
 	with := func(name string) map[string]string { return map[string]string{"accessToken": token(name)} }
-	people := []struct {
+	callers := []struct {
 		name    string
 		headers map[string]string
-		refusal error // of all that needs a user
+		wantErr error // for requests that the caller may not make
 		reads   bool
 		writes  bool
 	}{
@@ -74,32 +74,32 @@ func TestAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	for kind, h := range handlers {
-		for _, who := range people {
+		for _, caller := range callers {
 			body, ok := bodies[kind]
 			if !ok {
 				t.Fatalf("%s is not tested", kind)
 			}
-			answerKind, a := p.asked(who.headers, kind, body)
-			if answerKind != h.answer {
-				t.Errorf("%s by %s: a %s: %s", kind, who.name, answerKind, a.Message)
+			respType, a := p.callWithHeaders(caller.headers, kind, body)
+			if respType != h.responseType {
+				t.Errorf("%s by %s: a %s: %s", kind, caller.name, respType, a.Message)
 			}
-			may := h.do == 0 || h.do == auth.Read && who.reads || h.do == auth.Write && who.writes
-			if may != a.Success || !may && (a.ErrorCode != 403 || a.ResultCode != 500 || a.Message != who.refusal.Error()) {
-				t.Errorf("%s by %s: %+v", kind, who.name, a)
+			allowed := h.action == 0 || h.action == auth.Read && caller.reads || h.action == auth.Write && caller.writes
+			if allowed != a.Success || !allowed && (a.ErrorCode != 403 || a.ResultCode != 500 || a.Message != caller.wantErr.Error()) {
+				t.Errorf("%s by %s: %+v", kind, caller.name, a)
 			}
 		}
 	}
-	// What servers of Nacos say to each other is answered to nobody: there it shows and changes
-	// everything without a login.
+	// Nacos's server-to-server requests are not served: in Nacos they can read and change
+	// everything without authentication.
 	for _, kind := range []string{"DistroDataRequest", "ServerLoaderInfoRequest", "ServerReloadRequest", "ConfigChangeClusterSyncRequest", "MemberReportRequest"} {
-		if _, a := p.asked(nil, kind, `{}`); a.ErrorCode != codeNoHandler {
+		if _, a := p.callWithHeaders(nil, kind, `{}`); a.ErrorCode != codeNoHandler {
 			t.Errorf("%s: %+v", kind, a)
 		}
 	}
 }
 
-// The right is decided on the service that is changed, whatever else the request names.
-func TestAccessToTheVeryService(t *testing.T) {
+// Permission is checked on the service that is actually changed, whatever else the request names.
+func TestAccessChecksResolvedService(t *testing.T) {
 	control, token := accesstest.Control(t, nil)
 	for _, c := range []auth.Change{
 		auth.AddRole{Role: auth.Role{Name: "M", User: accesstest.Plain}},
@@ -112,7 +112,7 @@ func TestAccessToTheVeryService(t *testing.T) {
 	r := newRig(t, func(c *Config) { c.Access = control })
 	p := r.dial()
 	p.setup()
-	for body, may := range map[string]bool{
+	for body, allowed := range map[string]bool{
 		`"groupName":"MINE","serviceName":"s"`:                      true,
 		`"groupName":"MINE","serviceName":"OTHER@@s"`:               false,
 		`"groupName":"OTHER","serviceName":"MINE@@s"`:               true,
@@ -122,19 +122,19 @@ func TestAccessToTheVeryService(t *testing.T) {
 		if !strings.Contains(body, "namespace") {
 			body += `,"namespace":"ns2"`
 		}
-		_, a := p.asked(map[string]string{"accessToken": token(accesstest.Plain)}, typeInstance, `{`+body+`,"type":"registerInstance","instance":{"ip":"1.1.1.1","port":80}}`)
-		if a.Success != may {
+		_, a := p.callWithHeaders(map[string]string{"accessToken": token(accesstest.Plain)}, typeInstance, `{`+body+`,"type":"registerInstance","instance":{"ip":"1.1.1.1","port":80}}`)
+		if a.Success != allowed {
 			t.Errorf("%s: %+v", body, a)
 		}
 	}
-	// A list is of a group, also when a service is named that may be read.
-	if _, a := p.asked(map[string]string{"accessToken": token(accesstest.Plain)}, typeList, `{"namespace":"ns2","groupName":"OTHER","serviceName":"MINE@@s","pageNo":1,"pageSize":9}`); a.Success {
+	// A list request is authorized on its group, even if it also names a readable service.
+	if _, a := p.callWithHeaders(map[string]string{"accessToken": token(accesstest.Plain)}, typeList, `{"namespace":"ns2","groupName":"OTHER","serviceName":"MINE@@s","pageNo":1,"pageSize":9}`); a.Success {
 		t.Errorf("%+v", a)
 	}
 }
 
-// Who may no longer read a service is told no more of it.
-func TestRoleEndsASubscription(t *testing.T) {
+// A subscriber that loses read permission gets no more pushes.
+func TestRevokedRoleStopsPushes(t *testing.T) {
 	control, token := accesstest.Control(t, nil)
 	r := newRig(t, func(c *Config) { c.Access = control })
 	reader, writer := r.dial(), r.dial()
@@ -142,21 +142,21 @@ func TestRoleEndsASubscription(t *testing.T) {
 	writer.setup()
 	register := func(ip string) {
 		t.Helper()
-		_, a := writer.asked(map[string]string{"accessToken": token(accesstest.Writer)}, typeInstance, `{"serviceName":"s","type":"registerInstance","instance":{"ip":"`+ip+`","port":80}}`)
+		_, a := writer.callWithHeaders(map[string]string{"accessToken": token(accesstest.Writer)}, typeInstance, `{"serviceName":"s","type":"registerInstance","instance":{"ip":"`+ip+`","port":80}}`)
 		if !a.Success {
 			t.Fatalf("%+v", a)
 		}
 	}
-	if _, a := reader.asked(map[string]string{"accessToken": token(accesstest.Reader)}, typeSubscribe, `{"serviceName":"s","subscribe":true}`); !a.Success {
+	if _, a := reader.callWithHeaders(map[string]string{"accessToken": token(accesstest.Reader)}, typeSubscribe, `{"serviceName":"s","subscribe":true}`); !a.Success {
 		t.Fatalf("%+v", a)
 	}
 	register("1.1.1.1")
-	reader.pushed()
+	reader.awaitPush()
 	if err := control.Change(t.Context(), auth.RemoveRole{Role: auth.Role{Name: "R", User: accesstest.Reader}}); err != nil {
 		t.Fatal(err)
 	}
-	register("1.1.1.2") // the registry of the rig tells subscribers before it answers
-	for _, c := range r.server.all() {
+	register("1.1.1.2") // the fake registry notifies subscribers before it responds
+	for _, c := range r.server.allClients() {
 		c.mu.Lock()
 		for key, sub := range c.subs {
 			if sub.dirty {

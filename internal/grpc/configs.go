@@ -13,7 +13,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// configName is a configuration as clients name it.
+// configName identifies a config in requests and responses.
 type configName struct {
 	Group  string `json:"group"`
 	DataID string `json:"dataId"`
@@ -27,8 +27,8 @@ func (n configName) resource() auth.Resource {
 	return auth.Resource{Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: k.Group, Name: k.DataID, Kind: auth.Config}
 }
 
-// queried is the rest of a ConfigQueryResponse.
-type queried struct {
+// configQueryFields are the fields specific to a ConfigQueryResponse.
+type configQueryFields struct {
 	Content     string `json:"content,omitempty"`
 	ContentType string `json:"contentType,omitempty"`
 	MD5         string `json:"md5,omitempty"`
@@ -38,45 +38,46 @@ type queried struct {
 	DataKey     string `json:"encryptedDataKey,omitempty"`
 }
 
-// changed is the rest of a ConfigChangeBatchListenResponse.
-type changed struct {
+// configListenFields are the fields specific to a ConfigChangeBatchListenResponse.
+type configListenFields struct {
 	Configs []configName `json:"changedConfigs"`
 }
 
-// tagLabel is the tag that a client carries, as a label of its connection or a header.
+// tagLabel is the connection label or request header that carries a client's gray release tag.
 const tagLabel = "Vipserver-Tag"
 
-// reader is the client as it chooses among the releases of a configuration.
-func (c *client) reader() configs.Caller {
+// caller returns the client attributes that select a gray release of a config.
+func (c *client) caller() configs.Caller {
 	return configs.Caller{IP: c.transport.remote.Addr().String(), Label: c.labels[tagLabel]}
 }
 
-// codeNoConfig is Nacos's code for a configuration that is not there.
+// codeNoConfig is Nacos's error code for a config that does not exist.
 const codeNoConfig = 300
 
-func (c *client) queryConfig(_ context.Context, r *request) (answer, error) {
-	key, who := r.configName.key(), c.reader()
+func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
+	key, caller := r.configName.key(), c.caller()
 	header, _ := r.Headers[tagLabel].(string)
-	who.Tag, who.Label = r.Tag, cmp.Or(r.label, header, who.Label)
+	caller.Tag, caller.Label = r.Tag, cmp.Or(r.label, header, caller.Label)
 	if err := key.Check(); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	found, err := c.server.cfg.Configs.Get(key, who)
+	found, err := c.server.cfg.Configs.Get(key, caller)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if found == nil {
-		return answer{ErrorCode: codeNoConfig, Message: "config data not exist", queried: &queried{}}, nil
+		return response{ErrorCode: codeNoConfig, Message: "config data not exist", configQueryFields: &configQueryFields{}}, nil
 	}
-	q := &queried{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: found.EncryptedDataKey}
-	if who.Tag == "" {
+	q := &configQueryFields{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: found.EncryptedDataKey}
+	if caller.Tag == "" {
 		q.Tag = found.Variant.Tag()
 	}
-	return answer{queried: q}, nil
+	return response{configQueryFields: q}, nil
 }
 
-// said returns what a client says beside the text. SDKs send empty texts for what they do not know.
-func (r *request) said(name string) *string {
+// addition returns an entry of the request's additionMap, or nil if it is missing or empty. SDKs
+// send empty strings for unset values.
+func (r *request) addition(name string) *string {
 	if s := r.More[name]; s != "" {
 		return &s
 	}
@@ -84,19 +85,19 @@ func (r *request) said(name string) *string {
 }
 
 func (c *client) author(r *request) configs.Author {
-	return configs.Author{User: cmp.Or(r.user, word(r.More["src_user"])), IP: c.transport.remote.Addr().String()}
+	return configs.Author{User: cmp.Or(r.user, truncate(r.More["src_user"])), IP: c.transport.remote.Addr().String()}
 }
 
-func (c *client) publishConfig(ctx context.Context, r *request) (answer, error) {
+func (c *client) publishConfig(ctx context.Context, r *request) (response, error) {
 	p := configs.Publish{
 		Name: configs.Name{Key: r.configName.key()}, Content: r.Content, EncryptedDataKey: r.More["encryptedDataKey"], CAS: r.CAS, By: c.author(r),
-		AppName: r.said("appName"), Desc: r.said("desc"), Use: r.said("use"), Effect: r.said("effect"), Schema: r.said("schema"),
+		AppName: r.addition("appName"), Desc: r.addition("desc"), Use: r.addition("use"), Effect: r.addition("effect"), Schema: r.addition("schema"),
 	}
-	if t := r.said("type"); t != nil {
+	if t := r.addition("type"); t != nil {
 		known := configs.TypeOf(*t)
 		p.Type = &known
 	}
-	if tags := r.said("config_tags"); tags != nil {
+	if tags := r.addition("config_tags"); tags != nil {
 		list := configs.SplitList(*tags)
 		p.Tags = &list
 	}
@@ -105,36 +106,37 @@ func (c *client) publishConfig(ctx context.Context, r *request) (answer, error) 
 	} else if tag := r.More["tag"]; tag != "" {
 		p.Variant = configs.TagRelease(tag)
 	}
-	return answer{}, c.server.cfg.Configs.Publish(ctx, &p)
+	return response{}, c.server.cfg.Configs.Publish(ctx, &p)
 }
 
-func (c *client) removeConfig(ctx context.Context, r *request) (answer, error) {
+func (c *client) removeConfig(ctx context.Context, r *request) (response, error) {
 	n := configs.Name{Key: r.configName.key()}
 	if r.Tag != "" {
 		n.Variant = configs.TagRelease(r.Tag)
 	}
-	return answer{}, c.server.cfg.Configs.Remove(ctx, n, c.author(r))
+	return response{}, c.server.cfg.Configs.Remove(ctx, n, c.author(r))
 }
 
-// listened is a configuration that a client listens to, as it names it.
-type listened struct{ name configName }
+// listenedConfig is a config that a client listens to, under the name the client used.
+type listenedConfig struct{ name configName }
 
-// A client that was told of a change reads the text and says what it has then. Some SDKs lose a change that
-// comes while they read, or read no more than five times a second: they are told again, after leastPatience
-// first, then less and less often.
+// After a change notification a client fetches the content and sends a listen request with the new
+// MD5. Some SDKs lose a change that arrives during the fetch, or limit themselves to five fetches
+// per second, so the notification is repeated with exponential backoff between these bounds.
 const (
-	leastPatience = 2 * time.Second
-	mostPatience  = time.Minute
+	minRenotifyBackoff = 2 * time.Second
+	maxRenotifyBackoff = time.Minute
 )
 
-// remind has a client told again unless it says in time that it has the text.
-func (s *subscription) remind(now time.Time) {
-	s.patience = min(max(2*s.patience, leastPatience), mostPatience)
-	s.first = now.Add(s.patience)
+// scheduleRenotify schedules another notification, which is dropped if the client reports the
+// current MD5 first.
+func (s *subscription) scheduleRenotify(now time.Time) {
+	s.backoff = min(max(2*s.backoff, minRenotifyBackoff), maxRenotifyBackoff)
+	s.forceAt = now.Add(s.backoff)
 }
 
-// notice returns what the client is told when it has changed: to look at it.
-func (l *listened) notice(id string) *grpcpb.Payload {
+// notification returns a ConfigChangeNotifyRequest, which carries only the config's name.
+func (l *listenedConfig) notification(id string) *grpcpb.Payload {
 	body, err := json.Marshal(struct {
 		Headers   struct{} `json:"headers"`
 		RequestID string   `json:"requestId"`
@@ -142,51 +144,51 @@ func (l *listened) notice(id string) *grpcpb.Payload {
 		Module string `json:"module"`
 	}{RequestID: id, configName: l.name, Module: "config"})
 	if err != nil {
-		panic(err) // texts
+		panic(err) // marshaling strings cannot fail
 	}
-	return frame(typeConfigNotify, body)
+	return newPayload(typeConfigNotify, body)
 }
 
-// listenToConfigs begins or ends listening, and tells which configurations are others than the client
-// has.
-func (c *client) listenToConfigs(_ context.Context, r *request) (answer, error) {
-	out := &changed{Configs: []configName{}}
+// batchListen adds or removes config listeners and returns the configs whose MD5 differs from the
+// client's.
+func (c *client) batchListen(_ context.Context, r *request) (response, error) {
+	out := &configListenFields{Configs: []configName{}}
 	for _, l := range r.Listens {
 		key := l.key()
 		if !r.Listen {
-			c.ignore(key)
+			c.unlisten(key)
 			continue
 		}
 		if err := key.Check(); err != nil {
-			return answer{}, err
+			return response{}, err
 		}
-		md5 := "null" // as good as any that no text has
+		md5 := "null" // matches no real MD5
 		if l.MD5 != nil {
 			md5 = *l.MD5
 		}
 		differs, err := c.listen(key, l.configName, md5)
 		if err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 		if differs {
 			out.Configs = append(out.Configs, l.configName)
 		}
 	}
-	return answer{changed: out}, nil
+	return response{configListenFields: out}, nil
 }
 
 func (c *client) listen(key configs.Key, name configName, md5 string) (differs bool, err error) {
 	c.mu.Lock()
 	if c.listener == nil {
-		c.listener = c.server.cfg.Configs.Listen(c.reader(), c.configChanged)
+		c.listener = c.server.cfg.Configs.Listen(c.caller(), c.configChanged)
 	}
 	l := c.listener
 	if sub := c.configs[key]; sub != nil {
-		sub.config = &listened{name}
+		sub.config = &listenedConfig{name}
 	} else if len(c.configs) < maxSubscriptions {
-		c.configs[key] = &subscription{config: &listened{name}, place: -1}
+		c.configs[key] = &subscription{config: &listenedConfig{name}, index: -1}
 	} else {
-		err = naming.Rejected("this client listens to %d configurations, which is as many as one client may", maxSubscriptions)
+		err = naming.Rejected("this client has reached the limit of %d config listeners", maxSubscriptions)
 	}
 	c.mu.Unlock()
 	if err != nil {
@@ -195,28 +197,28 @@ func (c *client) listen(key configs.Key, name configName, md5 string) (differs b
 	differs, err = l.Add(key, md5)
 	c.mu.Lock()
 	if sub := c.configs[key]; differs && sub != nil {
-		sub.remind(time.Now())
-		c.changes.put(sub)
+		sub.scheduleRenotify(time.Now())
+		c.configQueue.update(sub)
 		c.wake.Send()
 	}
 	c.mu.Unlock()
 	select {
-	case <-c.quit: // it ended meanwhile, and nobody else would close what was added
+	case <-c.quit: // the client closed concurrently, so nothing else would close the listener
 		l.Close()
 	default:
 	}
 	return differs, err
 }
 
-// ignore ends listening to a configuration.
-func (c *client) ignore(key configs.Key) {
+// unlisten stops listening to a config.
+func (c *client) unlisten(key configs.Key) {
 	c.mu.Lock()
 	l, sub := c.listener, c.configs[key]
 	if sub != nil {
-		delete(c.acks, sub.pushed)
+		delete(c.acks, sub.pendingID)
 		delete(c.configs, key)
-		sub.pushed, sub.dirty, sub.first = "", false, time.Time{}
-		c.changes.put(sub)
+		sub.pendingID, sub.dirty, sub.forceAt = "", false, time.Time{}
+		c.configQueue.update(sub)
 	}
 	c.mu.Unlock()
 	if sub != nil {
@@ -224,8 +226,8 @@ func (c *client) ignore(key configs.Key) {
 	}
 }
 
-// forget ends listening to all.
-func (c *client) forget() {
+// closeListener stops listening to all configs.
+func (c *client) closeListener() {
 	c.mu.Lock()
 	l := c.listener
 	c.mu.Unlock()
@@ -234,7 +236,7 @@ func (c *client) forget() {
 	}
 }
 
-// configChanged notes that a configuration is another one than the client has.
+// configChanged is the listener's callback for a config that no longer matches the client's MD5.
 func (c *client) configChanged(key configs.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -242,9 +244,9 @@ func (c *client) configChanged(key configs.Key) {
 	if sub == nil || sub.dirty {
 		return
 	}
-	sub.dirty, sub.patience = true, 0
-	if sub.pushed == "" {
-		c.changes.put(sub)
+	sub.dirty, sub.backoff = true, 0
+	if sub.pendingID == "" {
+		c.configQueue.update(sub)
 		c.wake.Send()
 	}
 }

@@ -1,17 +1,19 @@
-// Package grpc is the front for clients of Nacos 2.x: gRPC on server.port+1000, frames with
-// JSON in them, one bidirectional stream for each client over which it is pushed. It only
-// translates: what clients publish and subscribe goes to a [naming.Connection], what they ask
-// is answered from a [naming.Reader].
+// Package grpc serves Nacos 2.x clients: gRPC on server.port+1000, with JSON bodies in protobuf
+// payloads and one bidirectional stream per client for pushes. It is only a protocol layer:
+// registrations and subscriptions go to a [naming.Connection], and queries are served from a
+// [naming.Reader].
 //
-//	server.go     the gRPC server, how clients come and go, the end
-//	check.go      clients that are not there any more, and how clients are sent elsewhere
-//	limits.go     how many there may be
-//	roster.go     who is connected, as operators are shown it
-//	transport.go  one TCP connection and the client that has set itself up on it
-//	acceptor.go   which requests are let in, and how they are refused
-//	access.go     who may ask for what
-//	message.go    requests and answers as JSON
-//	naming.go     the naming requests
-//	push.go       what a client is told without asking
-//	agenda.go     what is to be done for which subscription, and when
+//	server.go     the gRPC server, adding and removing clients, shutdown
+//	monitor.go    liveness checks and reconnect requests
+//	limits.go     connection limits
+//	clients.go    listing and rebalancing clients, for operators
+//	transport.go  a TCP connection and the client registered on it
+//	inbound.go    memory accounting for partially received messages
+//	acceptor.go   request dispatch and rejection
+//	access.go     authentication and authorization
+//	message.go    JSON requests and responses
+//	naming.go     naming request handlers
+//	configs.go    config request handlers
+//	push.go       per-client push loop
+//	pushqueue.go  push scheduling
 package grpc

@@ -17,29 +17,29 @@ import (
 	"nactor/internal/grpc/grpcpb"
 )
 
-// fuzzKinds are the types of unary requests, and one that is none.
+// fuzzKinds are the unary request types, plus an unknown one.
 var fuzzKinds = []string{typeInstance, typeBatch, typePersistent, typeQuery, typeList, typeSubscribe, typeHealthCheck, typeServerCheck, "x"}
 
-// loose returns a transport of nobody.
-func loose(n int) *transport {
+// detachedTransport returns a transport without a connection.
+func detachedTransport(n int) *transport {
 	addr := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(n))
 	return &transport{id: fmt.Sprint("1_127.0.0.1_", n), remote: addr, registered: make(chan struct{})}
 }
 
-// judge fails unless a message to a client is JSON that says whether its request succeeded.
-func judge(t *testing.T, out *grpcpb.Payload) {
+// checkResponse fails the test unless out is JSON with a success field and does not report a panic.
+func checkResponse(t *testing.T, out *grpcpb.Payload) {
 	t.Helper()
 	var a map[string]any
 	if err := json.Unmarshal(out.GetBody().GetValue(), &a); err != nil {
 		t.Fatalf("%s: %v", out.GetBody().GetValue(), err)
 	}
-	if _, ok := a["success"].(bool); !ok || a["message"] == "the server failed on this request" {
-		t.Fatalf("answered with %s", out.GetBody().GetValue())
+	if _, ok := a["success"].(bool); !ok || a["message"] == "internal server error" {
+		t.Fatalf("got %s", out.GetBody().GetValue())
 	}
 }
 
-// Whatever a client asks, it is answered with JSON that says whether it succeeded. Each type
-// gets each body: those that it takes, and those that it does not.
+// Every request gets a JSON response with a success field. The seeds pair each type with each body,
+// valid or not.
 func FuzzAccept(f *testing.F) {
 	for i := range fuzzKinds {
 		for _, body := range []string{``, `null`, `{`, `{"serviceName":"s"}`, `{` + orders + `,"type":"registerInstance",` + instanceJSON("10.0.0.1") + `}`,
@@ -52,18 +52,18 @@ func FuzzAccept(f *testing.F) {
 	}
 	r := newRig(f, nil)
 	f.Fuzz(func(t *testing.T, kind byte, body []byte) {
-		tr := loose(2)
-		c, err := r.server.enter(tr, setup{}, "")
+		tr := detachedTransport(2)
+		c, err := r.server.addClient(tr, setupRequest{}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer r.server.leave(c)
-		judge(t, r.server.accept(context.WithValue(t.Context(), transportKey{}, tr), frame(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
+		defer r.server.removeClient(c)
+		checkResponse(t, r.server.accept(context.WithValue(t.Context(), transportKey{}, tr), newPayload(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
 	})
 }
 
-// script is a stream whose client sends what it is given and reads all.
-type script struct {
+// scriptedStream is a stream whose client sends the given messages and reads everything.
+type scriptedStream struct {
 	grpc.ServerStream
 	ctx  context.Context
 	in   [][]byte
@@ -71,9 +71,9 @@ type script struct {
 	bad  atomic.Pointer[string]
 }
 
-func (s *script) Context() context.Context { return s.ctx }
+func (s *scriptedStream) Context() context.Context { return s.ctx }
 
-func (s *script) RecvMsg(m any) error {
+func (s *scriptedStream) RecvMsg(m any) error {
 	if len(s.in) == 0 {
 		return io.EOF
 	}
@@ -85,21 +85,21 @@ func (s *script) RecvMsg(m any) error {
 	return nil
 }
 
-func (s *script) SendMsg(m any) error {
+func (s *scriptedStream) SendMsg(m any) error {
 	if p, ok := m.(*grpcpb.Payload); !ok || !json.Valid(p.GetBody().GetValue()) {
 		text := fmt.Sprint(m)
 		s.bad.Store(&text)
-		return errors.New("this is no message")
+		return errors.New("invalid message")
 	}
 	s.sent.Add(1)
 	return nil
 }
 
-// Whatever bytes a client sends, as a request or as a sequence of messages on its stream, end
-// in an answer or in the end of that stream: protobuf, setup and acknowledgements included.
+// Arbitrary bytes, sent as a request or as a sequence of stream messages, lead to a response or to
+// the end of the stream. This covers protobuf decoding, setup and acks.
 func FuzzFrames(f *testing.F) {
 	marshal := func(kind, body string) []byte {
-		b, err := proto.Marshal(frame(kind, []byte(body)))
+		b, err := proto.Marshal(newPayload(kind, []byte(body)))
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -129,9 +129,9 @@ func FuzzFrames(f *testing.F) {
 			}
 			frames, data = append(frames, one), data[n:]
 		}
-		tr := loose(3)
+		tr := detachedTransport(3)
 		ctx := context.WithValue(t.Context(), transportKey{}, tr)
-		s := &script{ctx: ctx, in: frames}
+		s := &scriptedStream{ctx: ctx, in: frames}
 		if err := r.server.stream(nil, s); err != nil {
 			t.Fatal(err)
 		}
@@ -139,17 +139,17 @@ func FuzzFrames(f *testing.F) {
 			t.Fatalf("sent %s", *bad)
 		}
 		if r.server.Len() != 0 {
-			t.Fatal("the client is still here")
+			t.Fatal("the client was not removed")
 		}
-		c, err := r.server.enter(tr, setup{}, "")
+		c, err := r.server.addClient(tr, setupRequest{}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer r.server.leave(c)
+		defer r.server.removeClient(c)
 		for _, b := range frames {
 			in := &grpcpb.Payload{}
 			if proto.Unmarshal(b, in) == nil {
-				judge(t, r.server.accept(ctx, in))
+				checkResponse(t, r.server.accept(ctx, in))
 			}
 		}
 	})

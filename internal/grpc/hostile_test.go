@@ -23,32 +23,32 @@ import (
 	"nactor/internal/grpc/grpcpb"
 )
 
-// witness is a client that behaves. Whatever others do, it is served and pushed.
-type witness struct {
+// canary is a well-behaved client. It must get responses and pushes whatever other clients do.
+type canary struct {
 	*peer
 	n int
 }
 
-func (r *rig) witness() *witness {
+func (r *rig) newCanary() *canary {
 	r.t.Helper()
-	w := &witness{peer: r.dial()}
+	w := &canary{peer: r.dial()}
 	w.setup()
-	w.ask(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
+	w.call(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
 	return w
 }
 
-// wellServed fails unless what the client registers is pushed to it.
-func (w *witness) wellServed() {
+// assertServed registers an instance and fails the test unless it is pushed back.
+func (w *canary) assertServed() {
 	w.t.Helper()
 	w.n++
 	ip := fmt.Sprintf("10.9.0.%d", w.n)
-	if _, got := w.ask(typeInstance, `{"serviceName":"witnessed","groupName":"g","type":"registerInstance","instance":{"ip":"`+ip+`","port":1}}`); !strings.Contains(got, `"success":true`) {
-		w.t.Fatalf("a client that behaves is answered %s", got)
+	if _, got := w.call(typeInstance, `{"serviceName":"witnessed","groupName":"g","type":"registerInstance","instance":{"ip":"`+ip+`","port":1}}`); !strings.Contains(got, `"success":true`) {
+		w.t.Fatalf("the well-behaved client got %s", got)
 	}
 	for {
-		kind, body := w.pushed()
+		kind, body := w.awaitPush()
 		if id, _ := body["requestId"].(string); id != "" {
-			time.Sleep(time.Millisecond) // a push has a cost in virtual time too
+			time.Sleep(time.Millisecond) // so that the push has a nonzero latency in virtual time
 			w.send("NotifySubscriberResponse", `{"requestId":"`+id+`"}`)
 		}
 		text, _ := json.Marshal(body)
@@ -58,7 +58,7 @@ func (w *witness) wellServed() {
 	}
 }
 
-// What a client sends that no SDK does is refused or passed over, and disturbs nobody else.
+// Malformed input is rejected or ignored and does not affect other clients.
 func TestMalformed(t *testing.T) {
 	var r *rig // of the running subtest
 	invoke := func(p *peer, in *grpcpb.Payload, opts ...grpc.CallOption) (*grpcpb.Payload, error) {
@@ -71,14 +71,14 @@ func TestMalformed(t *testing.T) {
 				t.Errorf("%v, %v", out, err)
 			}
 		},
-		"a type in the body that is none of ours": func(t *testing.T, p *peer) {
+		"a foreign type in the body": func(t *testing.T, p *peer) {
 			in := &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: typeQuery}, Body: &anypb.Any{TypeUrl: "type.googleapis.com/x.Y", Value: []byte(`{"@type":"java.lang.Runtime","serviceName":"s"}`)}}
-			if out, err := invoke(p, in); err != nil || out.GetMetadata().GetType() != typeQueryAnswer {
+			if out, err := invoke(p, in); err != nil || out.GetMetadata().GetType() != typeQueryResponse {
 				t.Errorf("%v, %v", out, err)
 			}
 		},
-		"an address that is not the client's": func(t *testing.T, p *peer) {
-			in := frame(typeSubscribe, []byte(`{"serviceName":"forged","groupName":"g","subscribe":true}`))
+		"a forged client IP": func(t *testing.T, p *peer) {
+			in := newPayload(typeSubscribe, []byte(`{"serviceName":"forged","groupName":"g","subscribe":true}`))
 			in.Metadata.ClientIp, in.Metadata.Headers = "203.0.113.1", map[string]string{"clientIp": "203.0.113.1"}
 			if _, err := invoke(p, in); err != nil {
 				t.Error(err)
@@ -90,20 +90,20 @@ func TestMalformed(t *testing.T) {
 			}
 		},
 		"an oversized message": func(t *testing.T, p *peer) {
-			in := frame(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 2<<20)+`"}`))
+			in := newPayload(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 2<<20)+`"}`))
 			if _, err := invoke(p, in); status.Code(err) != codes.ResourceExhausted {
 				t.Errorf("%v", err)
 			}
 		},
-		"a small message that becomes an oversized one": func(t *testing.T, p *peer) {
-			in := frame(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 16<<20)+`"}`))
+		"a message that is oversized once decompressed": func(t *testing.T, p *peer) {
+			in := newPayload(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 16<<20)+`"}`))
 			if _, err := invoke(p, in, grpc.UseCompressor(gzip.Name)); err == nil {
 				t.Error("taken")
 			}
 		},
 		"an oversized message on the stream": func(t *testing.T, p *peer) {
 			p.send("NotifySubscriberResponse", `{"requestId":"`+strings.Repeat("x", 2<<20)+`"}`)
-			p.ended()
+			p.awaitStreamEnd()
 		},
 		"a setup twice": func(t *testing.T, p *peer) {
 			before := r.server.Len()
@@ -112,10 +112,10 @@ func TestMalformed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := another.SendMsg(frame(typeSetup, []byte(`{"clientVersion":"again"}`))); err != nil {
+			if err := another.SendMsg(newPayload(typeSetup, []byte(`{"clientVersion":"again"}`))); err != nil {
 				t.Fatal(err)
 			}
-			p.ask(typeHealthCheck, `{}`)
+			p.call(typeHealthCheck, `{}`)
 			if n := r.server.Len(); n != before {
 				t.Errorf("%d clients, %d before", n, before)
 			}
@@ -125,7 +125,7 @@ func TestMalformed(t *testing.T) {
 				}
 			}
 		},
-		"answers that nobody waits for": func(t *testing.T, p *peer) {
+		"unsolicited acks": func(t *testing.T, p *peer) {
 			for i := range 1000 {
 				p.send("NotifySubscriberResponse", fmt.Sprintf(`{"requestId":"%d"}`, i))
 			}
@@ -134,8 +134,8 @@ func TestMalformed(t *testing.T) {
 				p.send(typeSetup, body)
 				p.send("", body)
 			}
-			if kind, _ := p.ask(typeHealthCheck, `{}`); kind != typeHealthChecked {
-				t.Errorf("answered with %s", kind)
+			if kind, _ := p.call(typeHealthCheck, `{}`); kind != typeHealthCheckResponse {
+				t.Errorf("got %s", kind)
 			}
 		},
 		"another method": func(t *testing.T, p *peer) {
@@ -146,7 +146,7 @@ func TestMalformed(t *testing.T) {
 				}
 			}
 		},
-		"more streams than there may be": func(t *testing.T, p *peer) {
+		"too many streams": func(t *testing.T, p *peer) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
 			n := 0
@@ -163,20 +163,19 @@ func TestMalformed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r = newMemRig(t, func(cfg *Config) { cfg.MaxMessage = 1 << 20 })
-				w, p := r.witness(), r.dial()
+				w, p := r.newCanary(), r.dial()
 				p.setup()
-				p.ask(typeHealthCheck, `{}`)
+				p.call(typeHealthCheck, `{}`)
 				test(t, p)
-				w.wellServed()
+				w.assertServed()
 				p.conn.Close()
-				eventually(t, "only the client that is well served is left", func() bool { return r.server.Len() == 1 })
+				eventually(t, "only the canary is left", func() bool { return r.server.Len() == 1 })
 			})
 		})
 	}
 }
 
-// ended waits for the end of the stream.
-func (p *peer) ended() {
+func (p *peer) awaitStreamEnd() {
 	p.t.Helper()
 	deadline := time.After(10 * time.Second)
 	for {
@@ -186,13 +185,13 @@ func (p *peer) ended() {
 				return
 			}
 		case <-deadline:
-			p.t.Fatal("the stream goes on")
+			p.t.Fatal("the stream is still open")
 		}
 	}
 }
 
-// What a client says of itself is kept within bounds.
-func TestTalkativeSetup(t *testing.T) {
+// A client's identity is truncated.
+func TestOversizedSetup(t *testing.T) {
 	r := newRig(t, nil)
 	p := r.dial()
 	p.open()
@@ -207,21 +206,21 @@ func TestTalkativeSetup(t *testing.T) {
 	p.send(typeSetup, string(body))
 	eventually(t, "set up", func() bool { return r.server.Len() == 1 })
 	c := r.server.Clients()[0]
-	if len(c.Labels) > maxLabels || c.Labels["source"] != "sdk" || c.Labels["module"] != "naming" || c.App != strings.Repeat("a", maxWord) || len(c.Version) != maxWord || c.Tenant != "größe" {
+	if len(c.Labels) > maxLabels || c.Labels["source"] != "sdk" || c.Labels["module"] != "naming" || c.App != strings.Repeat("a", maxFieldLen) || len(c.Version) != maxFieldLen || c.Tenant != "größe" {
 		t.Errorf("%d labels, app %q, version of %d bytes, tenant %q", len(c.Labels), c.App, len(c.Version), c.Tenant)
 	}
 	size := 0
 	for k, v := range c.Labels {
-		if size += len(k) + len(v); len(v) > maxWord {
+		if size += len(k) + len(v); len(v) > maxFieldLen {
 			t.Errorf("a label of %d bytes", len(v))
 		}
 	}
-	if size > 2*maxLabels*maxWord {
+	if size > 2*maxLabels*maxFieldLen {
 		t.Errorf("labels of %d bytes", size)
 	}
 }
 
-// Bytes that are no HTTP/2, and HTTP/2 that is abused, end the connection and nothing else.
+// Bytes that are not HTTP/2, and abuse of HTTP/2, affect only the offending connection.
 func TestRawBytes(t *testing.T) {
 	var r *rig // of the running subtest
 	dial := func(t *testing.T) net.Conn {
@@ -280,7 +279,7 @@ func TestRawBytes(t *testing.T) {
 			for {
 				fr, err := f.ReadFrame()
 				if err != nil {
-					return // the connection is ended: as good an answer
+					return // closing the connection is acceptable too
 				}
 				if h, ok := fr.(*http2.HeadersFrame); ok {
 					fields, err := hpack.NewDecoder(4096, nil).DecodeFull(h.HeaderBlockFragment())
@@ -305,22 +304,22 @@ func TestRawBytes(t *testing.T) {
 		"a flood of pings": func(t *testing.T) {
 			conn := dial(t)
 			f := framer(t, conn)
-			over := make(chan struct{})
-			go func() { defer close(over); closed(t, conn) }()
+			done := make(chan struct{})
+			go func() { defer close(done); closed(t, conn) }()
 			for range 100_000 {
 				if f.WritePing(false, [8]byte{}) != nil {
 					break
 				}
 			}
-			<-over
+			<-done
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r = newMemRig(t, nil)
-				w := r.witness()
+				w := r.newCanary()
 				test(t)
-				w.wellServed()
+				w.assertServed()
 			})
 		})
 	}

@@ -6,41 +6,41 @@ import (
 	"slices"
 )
 
-// Limits bound how many clients may be connected to a server. They are Nacos's rule of limits,
-// and its JSON (data/loader/limitRule). Immutable.
+// Limits caps the number of clients connected to a server. It mirrors Nacos's connection limit rule
+// and its JSON (data/loader/limitRule). It is immutable.
 type Limits struct {
-	Traced     []string       `json:"monitorIpList"`                // Nacos logs what these say; here for the form
-	Total      int            `json:"countLimit"`                   // all; 0 or less: no limit
-	PerAddress int            `json:"countLimitPerClientIpDefault"` // at one ip; 0 or less: no limit
-	Addresses  map[string]int `json:"countLimitPerClientIp"`        // the same for these ips, before all else; less than 0: not said
-	Apps       map[string]int `json:"countLimitPerClientApp"`       // at one ip, for a client of this application
+	Traced     []string       `json:"monitorIpList"`                // Nacos logs these clients' traffic; unused here
+	Total      int            `json:"countLimit"`                   // 0 or less means no limit
+	PerAddress int            `json:"countLimitPerClientIpDefault"` // per IP; 0 or less means no limit
+	Addresses  map[string]int `json:"countLimitPerClientIp"`        // by IP, with top priority; negative means unset
+	Apps       map[string]int `json:"countLimitPerClientApp"`       // per-IP limit for clients of an application
 }
 
-// String returns the limits as JSON, as Nacos shows them.
+// String returns the limits in Nacos's JSON format.
 func (l *Limits) String() string {
-	shown := *l
-	if shown.Traced == nil {
-		shown.Traced = []string{}
+	normalized := *l
+	if normalized.Traced == nil {
+		normalized.Traced = []string{}
 	}
-	if shown.Addresses == nil {
-		shown.Addresses = map[string]int{}
+	if normalized.Addresses == nil {
+		normalized.Addresses = map[string]int{}
 	}
-	if shown.Apps == nil {
-		shown.Apps = map[string]int{}
+	if normalized.Apps == nil {
+		normalized.Apps = map[string]int{}
 	}
-	text, err := json.Marshal(shown)
+	b, err := json.Marshal(normalized)
 	if err != nil {
-		panic(err) // numbers and texts
+		panic(err) // marshaling numbers and strings cannot fail
 	}
-	return string(text)
+	return string(b)
 }
 
-// DefaultLimits keep a server from running out of memory; Nacos has none.
+// DefaultLimits keeps a server from running out of memory. Nacos has no default limit.
 var DefaultLimits = &Limits{Total: 50_000}
 
-// at returns how many clients may be connected from an ip, as a client of app counts them;
-// less than 0: no limit.
-func (l *Limits) at(ip, app string) int {
+// limitFor returns the limit on connections from ip that applies to a client of app. A negative
+// result means no limit.
+func (l *Limits) limitFor(ip, app string) int {
 	if n, ok := l.Addresses[ip]; ok && n >= 0 {
 		return n
 	}
@@ -53,42 +53,43 @@ func (l *Limits) at(ip, app string) int {
 	return -1
 }
 
-// admit reports why one more client is one too many.
-func (l *Limits) admit(all, here int, ip, app string) error {
+// admit returns an error if one more client would exceed a limit.
+func (l *Limits) admit(all, fromIP int, ip, app string) error {
 	if l.Total > 0 && all >= l.Total {
 		return fmt.Errorf("%d clients are connected, the limit is %d", all, l.Total)
 	}
-	if n := l.at(ip, app); n >= 0 && here >= n {
-		return fmt.Errorf("%d clients are connected from %s, the limit is %d", here, ip, n)
+	if n := l.limitFor(ip, app); n >= 0 && fromIP >= n {
+		return fmt.Errorf("%d clients are connected from %s, the limit is %d", fromIP, ip, n)
 	}
 	return nil
 }
 
-// excess returns clients that are too many since the limits have changed. Those that were told to go do not count.
+// excess returns the clients that exceed the limits, which may have been lowered. Clients that were
+// already asked to reconnect are not counted.
 func (s *Server) excess() []*client {
 	l := s.cfg.Limits()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var stay, out []*client
-	here := map[string]int{} // how many stay at an address
+	var kept, out []*client
+	perIP := map[string]int{} // remaining clients by IP
 	for _, c := range s.clients {
-		if c.told.Load() == 0 {
-			stay = append(stay, c)
-			here[c.transport.remote.Addr().String()]++
+		if c.resetAt.Load() == 0 {
+			kept = append(kept, c)
+			perIP[c.transport.remote.Addr().String()]++
 		}
 	}
-	stay = slices.DeleteFunc(stay, func(c *client) bool {
+	kept = slices.DeleteFunc(kept, func(c *client) bool {
 		ip := c.transport.remote.Addr().String()
-		n := l.at(ip, c.app)
-		if n < 0 || here[ip] <= n {
+		n := l.limitFor(ip, c.app)
+		if n < 0 || perIP[ip] <= n {
 			return false
 		}
-		here[ip]--
+		perIP[ip]--
 		out = append(out, c)
 		return true
 	})
-	if l.Total > 0 && len(stay) > l.Total {
-		out = append(out, stay[l.Total:]...)
+	if l.Total > 0 && len(kept) > l.Total {
+		out = append(out, kept[l.Total:]...)
 	}
 	return out
 }

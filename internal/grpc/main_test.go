@@ -6,5 +6,5 @@ import (
 	"go.uber.org/goleak"
 )
 
-// Nothing that the front starts outlives it.
+// TestMain checks that the server leaks no goroutines.
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,13 +10,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// Error codes of Nacos's answers.
+// Error codes in Nacos's responses.
 const (
 	codeInvalid      = 400
 	codeForbidden    = 403
 	codeNotFound     = 404
 	codeServerError  = 500
-	codeUnreadable   = 502
+	codeMalformed    = 502
 	codeStarting     = 300
 	codeUnregistered = 301
 	codeNoHandler    = 302
@@ -25,42 +25,42 @@ const (
 	resultFail = 500
 )
 
-// Types of messages.
+// Message types.
 const (
-	typeServerCheck     = "ServerCheckRequest"
-	typeHealthCheck     = "HealthCheckRequest"
-	typeSetup           = "ConnectionSetupRequest"
-	typeReset           = "ConnectResetRequest"
-	typeDetection       = "ClientDetectionRequest"
-	typeInstance        = "InstanceRequest"
-	typeBatch           = "BatchInstanceRequest"
-	typePersistent      = "PersistentInstanceRequest"
-	typeQuery           = "ServiceQueryRequest"
-	typeList            = "ServiceListRequest"
-	typeSubscribe       = "SubscribeServiceRequest"
-	typeNotify          = "NotifySubscriberRequest"
-	typeConfigQuery     = "ConfigQueryRequest"
-	typeConfigPublish   = "ConfigPublishRequest"
-	typeConfigRemove    = "ConfigRemoveRequest"
-	typeConfigListen    = "ConfigBatchListenRequest"
-	typeConfigNotify    = "ConfigChangeNotifyRequest"
-	typeError           = "ErrorResponse"
-	typeServerChecked   = "ServerCheckResponse"
-	typeHealthChecked   = "HealthCheckResponse"
-	typeInstanceAnswer  = "InstanceResponse"
-	typeBatchAnswer     = "BatchInstanceResponse"
-	typeQueryAnswer     = "QueryServiceResponse"
-	typeListAnswer      = "ServiceListResponse"
-	typeSubscribeAnswer = "SubscribeServiceResponse"
+	typeServerCheck         = "ServerCheckRequest"
+	typeHealthCheck         = "HealthCheckRequest"
+	typeSetup               = "ConnectionSetupRequest"
+	typeReset               = "ConnectResetRequest"
+	typeDetection           = "ClientDetectionRequest"
+	typeInstance            = "InstanceRequest"
+	typeBatch               = "BatchInstanceRequest"
+	typePersistent          = "PersistentInstanceRequest"
+	typeQuery               = "ServiceQueryRequest"
+	typeList                = "ServiceListRequest"
+	typeSubscribe           = "SubscribeServiceRequest"
+	typeNotify              = "NotifySubscriberRequest"
+	typeConfigQuery         = "ConfigQueryRequest"
+	typeConfigPublish       = "ConfigPublishRequest"
+	typeConfigRemove        = "ConfigRemoveRequest"
+	typeConfigListen        = "ConfigBatchListenRequest"
+	typeConfigNotify        = "ConfigChangeNotifyRequest"
+	typeError               = "ErrorResponse"
+	typeServerCheckResponse = "ServerCheckResponse"
+	typeHealthCheckResponse = "HealthCheckResponse"
+	typeInstanceResponse    = "InstanceResponse"
+	typeBatchResponse       = "BatchInstanceResponse"
+	typeQueryResponse       = "QueryServiceResponse"
+	typeListResponse        = "ServiceListResponse"
+	typeSubscribeResponse   = "SubscribeServiceResponse"
 
-	typeConfigQueryAnswer   = "ConfigQueryResponse"
-	typeConfigPublishAnswer = "ConfigPublishResponse"
-	typeConfigRemoveAnswer  = "ConfigRemoveResponse"
-	typeConfigListenAnswer  = "ConfigChangeBatchListenResponse"
+	typeConfigQueryResponse   = "ConfigQueryResponse"
+	typeConfigPublishResponse = "ConfigPublishResponse"
+	typeConfigRemoveResponse  = "ConfigRemoveResponse"
+	typeConfigListenResponse  = "ConfigChangeBatchListenResponse"
 )
 
-// answer is what every response says. Clients look at success, or at resultCode.
-type answer struct {
+// response is the union of all response types. Some clients check success, others resultCode.
+type response struct {
 	ResultCode int    `json:"resultCode"`
 	ErrorCode  int    `json:"errorCode"`
 	Message    string `json:"message,omitempty"`
@@ -70,19 +70,18 @@ type answer struct {
 	ConnectionID string          `json:"connectionId,omitempty"` // ServerCheckResponse
 	Type         string          `json:"type,omitempty"`         // InstanceResponse, BatchInstanceResponse
 	ServiceInfo  json.RawMessage `json:"serviceInfo,omitempty"`  // QueryServiceResponse, SubscribeServiceResponse
-	*names
-	*queried
-	*changed
+	*serviceListFields
+	*configQueryFields
+	*configListenFields
 }
 
-// names is the rest of a ServiceListResponse.
-type names struct {
+// serviceListFields are the fields specific to a ServiceListResponse.
+type serviceListFields struct {
 	Count        int      `json:"count"`
 	ServiceNames []string `json:"serviceNames"`
 }
 
-// request is what the requests of clients say, all types together. Fields that are not known
-// are passed over, as in Nacos.
+// request is the union of all request types. Unknown fields are ignored, as in Nacos.
 type request struct {
 	RequestID   string         `json:"requestId"`
 	Headers     map[string]any `json:"headers"`
@@ -112,53 +111,53 @@ type request struct {
 		MD5 *string `json:"md5"`
 	} `json:"configListenContexts"`
 
-	label string // the tag that its sender carries, of the header
-	user  string // who sends it; "": nobody has to sign in
+	label string // the sender's gray release tag, from the payload headers
+	user  string // the authenticated user; empty if authentication is off
 }
 
 // instance is Nacos's Instance as clients send it.
 type instance struct {
 	IP          string            `json:"ip"`
 	Port        int               `json:"port"`
-	Weight      *float64          `json:"weight"`  // 1
-	Healthy     *bool             `json:"healthy"` // true
-	Enabled     *bool             `json:"enabled"` // true
+	Weight      *float64          `json:"weight"`  // default 1
+	Healthy     *bool             `json:"healthy"` // default true
+	Enabled     *bool             `json:"enabled"` // default true
 	ClusterName string            `json:"clusterName"`
 	Metadata    map[string]string `json:"metadata"`
 }
 
-// setup is what a client says of itself.
-type setup struct {
+// setupRequest is a ConnectionSetupRequest, in which a client describes itself.
+type setupRequest struct {
 	ClientVersion string            `json:"clientVersion"`
 	Tenant        string            `json:"tenant"`
 	Labels        map[string]string `json:"labels"`
 }
 
-// ack is a client's answer to what it was pushed. Some SDKs send success=false with it: any
-// answer proves that it has read the message.
+// ack is a client's response to a push. Some SDKs send success=false in it, so any response counts
+// as proof of delivery.
 type ack struct {
 	RequestID string `json:"requestId"`
 }
 
-// decode reads the JSON of a frame. null is nothing.
+// decode unmarshals the JSON body of a payload. A body of null leaves into unchanged.
 func decode(p *grpcpb.Payload, into any) error {
 	body := p.GetBody().GetValue()
 	if len(body) == 0 {
 		return naming.Invalid("Invalid request")
 	}
 	if err := json.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("read a %s: %w", p.GetMetadata().GetType(), err)
+		return fmt.Errorf("decode %s: %w", p.GetMetadata().GetType(), err)
 	}
 	return nil
 }
 
-// frame returns the frame of a message whose JSON is body.
-func frame(kind string, body []byte) *grpcpb.Payload {
+// newPayload wraps a JSON body in a payload of the given message type.
+func newPayload(kind string, body []byte) *grpcpb.Payload {
 	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: body}}
 }
 
-// reply returns the frame of an answer.
-func reply(kind string, a answer) *grpcpb.Payload {
+// reply encodes a response as a payload.
+func reply(kind string, a response) *grpcpb.Payload {
 	if a.Success = a.ErrorCode == 0; a.Success {
 		a.ResultCode = resultOK
 	} else {
@@ -166,13 +165,13 @@ func reply(kind string, a answer) *grpcpb.Payload {
 	}
 	body, err := json.Marshal(a)
 	if err != nil {
-		// Only a ServiceInfo that is no JSON could do that.
-		return fail(a.RequestID, codeServerError, "cannot write the answer: "+err.Error())
+		// This can only happen if ServiceInfo is invalid JSON.
+		return errorReply(a.RequestID, codeServerError, "cannot encode the response: "+err.Error())
 	}
-	return frame(kind, body)
+	return newPayload(kind, body)
 }
 
-// fail returns an ErrorResponse.
-func fail(requestID string, code int, message string) *grpcpb.Payload {
-	return reply(typeError, answer{ErrorCode: code, Message: message, RequestID: requestID})
+// errorReply returns an ErrorResponse.
+func errorReply(requestID string, code int, message string) *grpcpb.Payload {
+	return reply(typeError, response{ErrorCode: code, Message: message, RequestID: requestID})
 }

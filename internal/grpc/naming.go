@@ -10,11 +10,11 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// What InstanceRequest and BatchInstanceRequest ask for.
+// Values of the type field in InstanceRequest and BatchInstanceRequest.
 const (
-	register      = "registerInstance"
-	deregister    = "deregisterInstance"
-	batchRegister = "batchRegisterInstance"
+	opRegister      = "registerInstance"
+	opDeregister    = "deregisterInstance"
+	opBatchRegister = "batchRegisterInstance"
 )
 
 func (r *request) key() (naming.Key, error) {
@@ -24,15 +24,15 @@ func (r *request) key() (naming.Key, error) {
 	return naming.NewKey(r.Namespace, r.GroupName, r.ServiceName)
 }
 
-// naming returns the instance, or what is wrong with it.
-func (in *instance) naming(ephemeral bool) (*naming.Instance, error) {
+// toInstance validates the instance and converts it to a [naming.Instance].
+func (in *instance) toInstance(ephemeral bool) (*naming.Instance, error) {
 	if in == nil {
 		return nil, naming.Invalid("Param 'instance' is required.")
 	}
-	or := func(b *bool) bool { return b == nil || *b }
+	orTrue := func(b *bool) bool { return b == nil || *b }
 	out := &naming.Instance{
 		IP: strings.TrimSpace(in.IP), Port: in.Port, Cluster: strings.TrimSpace(in.ClusterName), Weight: 1,
-		Enabled: or(in.Enabled), Healthy: or(in.Healthy), Ephemeral: ephemeral, Metadata: naming.MetadataOf(in.Metadata),
+		Enabled: orTrue(in.Enabled), Healthy: orTrue(in.Healthy), Ephemeral: ephemeral, Metadata: naming.MetadataOf(in.Metadata),
 	}
 	if out.Cluster == "" {
 		out.Cluster = naming.DefaultCluster
@@ -53,120 +53,120 @@ func (in *instance) naming(ephemeral bool) (*naming.Instance, error) {
 }
 
 // instance registers or deregisters the one instance that a client publishes in a service.
-func (c *client) instance(ctx context.Context, r *request) (answer, error) {
+func (c *client) instance(ctx context.Context, r *request) (response, error) {
 	key, err := r.key()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	switch r.Type {
-	case register:
-		in, err := r.Instance.naming(true)
+	case opRegister:
+		in, err := r.Instance.toInstance(true)
 		if err != nil {
-			return answer{}, err
+			return response{}, err
 		}
-		return answer{Type: r.Type}, c.connection.Publish(ctx, key, []*naming.Instance{in})
-	case deregister:
-		return answer{Type: r.Type}, c.connection.Withdraw(ctx, key)
+		return response{Type: r.Type}, c.connection.Publish(ctx, key, []*naming.Instance{in})
+	case opDeregister:
+		return response{Type: r.Type}, c.connection.Withdraw(ctx, key)
 	}
-	return answer{}, naming.Invalid("Unsupported request type %s", r.Type)
+	return response{}, naming.Invalid("Unsupported request type %s", r.Type)
 }
 
-// batch replaces what a client publishes in a service by a list.
-func (c *client) batch(ctx context.Context, r *request) (answer, error) {
+// batch replaces the instances that a client publishes in a service.
+func (c *client) batch(ctx context.Context, r *request) (response, error) {
 	key, err := r.key()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	if r.Type != batchRegister {
-		return answer{}, naming.Invalid("Unsupported request type %s", r.Type)
+	if r.Type != opBatchRegister {
+		return response{}, naming.Invalid("Unsupported request type %s", r.Type)
 	}
 	if len(r.Instances) > maxBatch {
-		return answer{}, naming.Invalid("%d instances at once are too many, at most %d are taken", len(r.Instances), maxBatch)
+		return response{}, naming.Invalid("batch of %d instances exceeds the limit of %d", len(r.Instances), maxBatch)
 	}
 	list := make([]*naming.Instance, 0, len(r.Instances))
 	for i := range r.Instances {
-		in, err := r.Instances[i].naming(true)
+		in, err := r.Instances[i].toInstance(true)
 		if err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 		list = append(list, in)
 	}
-	return answer{Type: r.Type}, c.connection.Publish(ctx, key, list)
+	return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 }
 
-// maxBatch bounds one batch.
+// maxBatch is the maximum number of instances in a batch.
 const maxBatch = 10_000
 
-// persistent registers or deregisters a persistent instance, which lives without the client.
-func (c *client) persistent(ctx context.Context, r *request) (answer, error) {
+// persistent registers or deregisters a persistent instance, which outlives the connection.
+func (c *client) persistent(ctx context.Context, r *request) (response, error) {
 	key, err := r.key()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	in, err := r.Instance.naming(false)
+	in, err := r.Instance.toInstance(false)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	var cmd naming.Command
 	switch r.Type {
-	case register:
+	case opRegister:
 		cmd = naming.Register{Instance: in}
-	case deregister:
+	case opDeregister:
 		cmd = naming.Deregister{Addr: in.Addr()}
 	default:
-		return answer{}, naming.Invalid("Unsupported request type %s", r.Type)
+		return response{}, naming.Invalid("Unsupported request type %s", r.Type)
 	}
 	_, err = c.server.cfg.Registry.Do(ctx, key, cmd)
-	return answer{Type: r.Type}, err
+	return response{Type: r.Type}, err
 }
 
-// query shows a service once.
-func (c *client) query(_ context.Context, r *request) (answer, error) {
+// query returns a service without subscribing to it.
+func (c *client) query(_ context.Context, r *request) (response, error) {
 	key, err := r.key()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	return answer{ServiceInfo: c.info(key, wire.Query{Clusters: r.Cluster, HealthyOnly: r.HealthyOnly})}, nil
+	return response{ServiceInfo: c.serviceInfo(key, wire.Query{Clusters: r.Cluster, HealthyOnly: r.HealthyOnly})}, nil
 }
 
-// info returns the JSON of a service. Clients take only what is newer than what they have, by
-// its lastRefTime.
-func (c *client) info(key naming.Key, q wire.Query) []byte {
+// serviceInfo returns a service as JSON. Clients accept it only if its lastRefTime is newer than
+// that of their cached copy.
+func (c *client) serviceInfo(key naming.Key, q wire.Query) []byte {
 	q.CacheMillis = c.server.cfg.Switches().DefaultPushCacheMillis
-	q.Now = c.next(key, time.Now())
+	q.Now = c.nextRefTime(key, time.Now())
 	return wire.AppendServiceInfo(nil, key, c.server.cfg.Reader.View(key), q)
 }
 
-// group returns the namespace and the group that are listed.
+// group returns the namespace and group of a list request, with defaults applied.
 func (r *request) group() (ns, group string) {
 	return cmp.Or(strings.TrimSpace(r.Namespace), naming.DefaultNamespace), cmp.Or(strings.TrimSpace(r.GroupName), naming.DefaultGroup)
 }
 
-// list returns a page of the names of a group.
-func (c *client) list(_ context.Context, r *request) (answer, error) {
+// list returns a page of the service names in a group.
+func (c *client) list(_ context.Context, r *request) (response, error) {
 	ns, group := r.group()
 	keys, total := c.server.cfg.Reader.ServicePage(ns, group, false, r.PageNo, r.PageSize)
 	page := make([]string, len(keys))
 	for i, k := range keys {
 		page[i] = k.Name
 	}
-	return answer{names: &names{Count: total, ServiceNames: page}}, nil
+	return response{serviceListFields: &serviceListFields{Count: total, ServiceNames: page}}, nil
 }
 
-// subscribe begins or ends a subscription, and shows the service.
-func (c *client) subscribe(_ context.Context, r *request) (answer, error) {
+// subscribe adds or removes a subscription and returns the service.
+func (c *client) subscribe(_ context.Context, r *request) (response, error) {
 	key, err := r.key()
 	if err == nil {
 		err = naming.CheckName("clusters", r.Clusters)
 	}
 	if err == nil && r.Subscribe {
-		err = c.begin(key, r.Clusters, r.user)
+		err = c.addSubscription(key, r.Clusters, r.user)
 	}
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if !r.Subscribe {
-		c.finish(key)
+		c.removeSubscription(key)
 	}
-	return answer{Message: "success", ServiceInfo: c.info(key, wire.Query{Clusters: r.Clusters})}, nil
+	return response{Message: "success", ServiceInfo: c.serviceInfo(key, wire.Query{Clusters: r.Clusters})}, nil
 }

@@ -17,64 +17,64 @@ import (
 )
 
 const (
-	maxControl = 8 // messages about the connection itself that wait
-	// maxSubscriptions is of one client. The largest applications have some thousand.
+	maxControl = 8 // queued control messages per client
+	// maxSubscriptions is the limit per client. The largest applications have a few thousand.
 	maxSubscriptions = 20_000
 )
 
-// client is a client of 2.x on its connection. One goroutine sends all that it is told.
+// client is a connected 2.x client. A single goroutine, run, sends all messages to it.
 type client struct {
 	server     *Server
 	transport  *transport
 	connection naming.Connection
 	identity
-	since time.Time
+	connectedAt time.Time
 
-	refused   atomic.Bool  // by the logic of 1.X
-	told      atomic.Int64 // since when it is to connect to another server, ns; 0: it is not
-	detecting atomic.Int64 // since when a sign of life is waited for, ns; 0: it is not
-	sending   atomic.Int64 // since when the client is being sent something, ns; 0: it is not
+	rejected1X     atomic.Bool  // a request was rejected in 1.X mode
+	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never
+	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
+	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
 
 	controls chan *grpcpb.Payload
 	wake     wake.Signal
-	quit     chan struct{} // closed by end
-	done     chan struct{} // closed when nothing is sent any more
+	quit     chan struct{} // closed by close
+	done     chan struct{} // closed when run has exited
 	once     sync.Once
 
-	mu       sync.Mutex
-	subs     map[naming.Key]*subscription
-	configs  map[configs.Key]*subscription
-	listener *service.Listener        // to the configurations; nil: there are none
-	acks     map[string]*subscription // whose push waits for an answer, by request id
-	todo     agenda                   // of services
-	changes  agenda                   // of configurations
+	mu           sync.Mutex
+	subs         map[naming.Key]*subscription
+	configs      map[configs.Key]*subscription
+	listener     *service.Listener        // nil until the client listens to a config
+	acks         map[string]*subscription // subscriptions with an unacknowledged push, by request ID
+	serviceQueue pushQueue
+	configQueue  pushQueue
 }
 
-// agendaOf returns where a subscription has its place.
-func (c *client) agendaOf(s *subscription) *agenda {
+// queueOf returns the queue that a subscription belongs to.
+func (c *client) queueOf(s *subscription) *pushQueue {
 	if s.config != nil {
-		return &c.changes
+		return &c.configQueue
 	}
-	return &c.todo
+	return &c.serviceQueue
 }
 
 func newClient(s *Server, t *transport, id identity) *client {
 	c := &client{
-		server: s, transport: t, identity: id, since: time.Now(),
+		server: s, transport: t, identity: id, connectedAt: time.Now(),
 		controls: make(chan *grpcpb.Payload, maxControl), wake: wake.New(), quit: make(chan struct{}), done: make(chan struct{}),
 		subs: map[naming.Key]*subscription{}, configs: map[configs.Key]*subscription{}, acks: map[string]*subscription{},
 	}
-	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.changed})
+	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.serviceChanged})
 	return c
 }
 
-// end ends the client: what it published and subscribed goes, unless it was told to go on
-// elsewhere, which it may do a moment later.
-func (c *client) end() {
+// close shuts the client down and removes its instances and subscriptions, unless it was asked to
+// reconnect: then it may resume them on another server a moment later.
+func (c *client) close() {
 	c.once.Do(func() {
 		close(c.quit)
-		c.forget()
-		if c.told.Load() != 0 {
+		c.closeListener()
+		if c.resetAt.Load() != 0 {
 			c.connection.Leave()
 		} else {
 			c.connection.Close()
@@ -82,34 +82,34 @@ func (c *client) end() {
 	})
 }
 
-// control sends a message about the connection. One too many is lost: the client does not
-// read, and will be ejected.
-func (c *client) control(p *grpcpb.Payload) {
+// sendControl queues a connection-level message. If the queue is full the message is dropped: the
+// client is not reading and will be ejected.
+func (c *client) sendControl(p *grpcpb.Payload) {
 	select {
 	case c.controls <- p:
 	default:
 	}
 }
 
-// begin begins a subscription, or repeats it. The state is pushed soon after, as in Nacos: the
-// Java client passes over the answer when it subscribes again after a reconnection. A service
-// that this node does not know is not pushed: the client keeps what it has.
-func (c *client) begin(key naming.Key, clusters, user string) error {
+// addSubscription adds or renews a subscription. As in Nacos, the current state is pushed soon
+// afterwards, because the Java client ignores the response when it resubscribes after a reconnect.
+// A service unknown to this node is not pushed, so the client keeps its cached copy.
+func (c *client) addSubscription(key naming.Key, clusters, user string) error {
 	known := c.server.cfg.Reader.View(key) != nil
 	c.mu.Lock()
 	sub := c.subs[key]
 	if sub == nil {
 		if len(c.subs) >= maxSubscriptions {
 			c.mu.Unlock()
-			return naming.Rejected("this client is subscribed to %d services, which is as many as one client may be", maxSubscriptions)
+			return naming.Rejected("this client has reached the limit of %d service subscriptions", maxSubscriptions)
 		}
-		sub = &subscription{key: key, place: -1}
+		sub = &subscription{key: key, index: -1}
 		c.subs[key] = sub
 	}
 	sub.clusters, sub.user = clusters, user
 	if known {
-		sub.first = time.Now().Add(c.server.cfg.PushWindow)
-		c.todo.put(sub)
+		sub.forceAt = time.Now().Add(c.server.cfg.PushWindow)
+		c.serviceQueue.update(sub)
 		c.wake.Send()
 	}
 	c.mu.Unlock()
@@ -117,49 +117,48 @@ func (c *client) begin(key naming.Key, clusters, user string) error {
 	return nil
 }
 
-// finish ends a subscription.
-func (c *client) finish(key naming.Key) {
+func (c *client) removeSubscription(key naming.Key) {
 	c.connection.Unsubscribe(key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if sub := c.subs[key]; sub != nil {
-		delete(c.acks, sub.pushed)
+		delete(c.acks, sub.pendingID)
 		delete(c.subs, key)
-		sub.pushed, sub.dirty, sub.first = "", false, time.Time{}
-		c.todo.put(sub)
+		sub.pendingID, sub.dirty, sub.forceAt = "", false, time.Time{}
+		c.serviceQueue.update(sub)
 	}
 }
 
-// next returns the time that what the client is told now bears: later than what it was told
-// before.
-func (c *client) next(key naming.Key, now time.Time) time.Time {
+// nextRefTime returns the lastRefTime for the next response or push. It strictly increases for each
+// subscription.
+func (c *client) nextRefTime(key naming.Key, now time.Time) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.subs[key]
 	if sub == nil {
 		return now
 	}
-	sub.last = max(now.UnixMilli(), sub.last+1)
-	return time.UnixMilli(sub.last)
+	sub.lastRefTime = max(now.UnixMilli(), sub.lastRefTime+1)
+	return time.UnixMilli(sub.lastRefTime)
 }
 
-// changed notes that a subscribed service has a newer state.
-func (c *client) changed(key naming.Key) {
+// serviceChanged is the callback for a change to a subscribed service.
+func (c *client) serviceChanged(key naming.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.subs[key]
-	if sub == nil || sub.dirty || !c.server.reads(sub.user, key) {
+	if sub == nil || sub.dirty || !c.server.canRead(sub.user, key) {
 		return
 	}
 	sub.dirty = true
-	if sub.pushed == "" {
-		c.todo.put(sub)
+	if sub.pendingID == "" {
+		c.serviceQueue.update(sub)
 		c.wake.Send()
 	}
 }
 
-// acked notes that the client has read a push.
-func (c *client) acked(id string, now time.Time) {
+// handleAck processes the client's acknowledgment of a push.
+func (c *client) handleAck(id string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.acks[id]
@@ -168,141 +167,141 @@ func (c *client) acked(id string, now time.Time) {
 	}
 	delete(c.acks, id)
 	if sub.config == nil {
-		c.server.stats.ack(now.Sub(sub.sent))
+		c.server.stats.ack(now.Sub(sub.sentAt))
 	} else {
-		sub.remind(now)
+		sub.scheduleRenotify(now)
 	}
-	sub.pushed = ""
-	c.agendaOf(sub).put(sub)
+	sub.pendingID = ""
+	c.queueOf(sub).update(sub)
 	if sub.dirty || sub.config != nil {
 		c.wake.Send()
 	}
 }
 
-// run sends what the client is to be told, until it ends or cannot be told.
+// run sends control messages and pushes until the client is closed or a send fails.
 func (c *client) run(stream grpc.ServerStream) {
 	defer close(c.done)
-	alarm := time.NewTimer(time.Hour)
-	defer alarm.Stop()
+	timer := time.NewTimer(time.Hour)
+	defer timer.Stop()
 	for {
 		select {
 		case p := <-c.controls:
 			if c.send(stream, p) != nil {
-				c.server.leave(c)
+				c.server.removeClient(c)
 				return
 			}
 			continue
 		case <-c.wake:
-		case <-alarm.C:
+		case <-timer.C:
 		case <-c.quit:
 			return
 		}
 		for {
-			push, again := c.due(time.Now())
+			push, delay := c.nextPush(time.Now())
 			if push == nil {
-				alarm.Reset(again)
+				timer.Reset(delay)
 				break
 			}
 			if c.send(stream, push) != nil {
-				c.server.leave(c)
+				c.server.removeClient(c)
 				return
 			}
 		}
 	}
 }
 
-// send sends a message. It waits when the client does not read.
+// send sends a message. It blocks if the client is not reading.
 func (c *client) send(stream grpc.ServerStream, p *grpcpb.Payload) error {
-	c.sending.Store(time.Now().UnixNano())
-	defer c.sending.Store(0)
+	c.sendingSince.Store(time.Now().UnixNano())
+	defer c.sendingSince.Store(0)
 	return stream.SendMsg(p)
 }
 
-// due returns the next push, or when to look again.
-func (c *client) due(now time.Time) (*grpcpb.Payload, time.Duration) {
+// nextPush returns the next push that is due, or nil and how long to wait.
+func (c *client) nextPush(now time.Time) (*grpcpb.Payload, time.Duration) {
 	c.mu.Lock()
-	sub, again := c.first(&c.changes, now)
-	if sub == nil && c.server.cfg.Switches().PushEnabled { // else the server pokes when that is over
+	sub, delay := c.firstDue(&c.configQueue, now)
+	if sub == nil && c.server.cfg.Switches().PushEnabled { // monitor wakes the client when pushes are re-enabled
 		var wait time.Duration
-		sub, wait = c.first(&c.todo, now)
-		again = min(again, wait)
+		sub, wait = c.firstDue(&c.serviceQueue, now)
+		delay = min(delay, wait)
 	}
 	if sub == nil {
 		c.mu.Unlock()
-		return nil, again
+		return nil, delay
 	}
-	id := strconv.FormatUint(c.server.requests.Add(1), 10)
-	sub.dirty, sub.first, sub.pushed, sub.sent, sub.until = false, time.Time{}, id, now, now.Add(ackTime)
-	c.agendaOf(sub).put(sub)
+	id := strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
+	sub.dirty, sub.forceAt, sub.pendingID, sub.sentAt, sub.ackDeadline = false, time.Time{}, id, now, now.Add(ackTimeout)
+	c.queueOf(sub).update(sub)
 	c.acks[id] = sub
 	clusters := sub.clusters
 	c.mu.Unlock()
 	if sub.config != nil {
-		return sub.config.notice(id), 0
+		return sub.config.notification(id), 0
 	}
 	c.server.stats.sent.Add(1)
-	info := c.info(sub.key, wire.Query{Clusters: clusters})
+	info := c.serviceInfo(sub.key, wire.Query{Clusters: clusters})
 	body := append([]byte(`{"headers":{},"requestId":"`+id+`","module":"naming","serviceInfo":`), info...)
 	c.mu.Lock()
-	sub.calm = now.Add(gather(len(body), c.server.cfg.PushWindow))
-	c.todo.put(sub) // it may have changed meanwhile, and have its place by what was before
+	sub.notBefore = now.Add(coalesceDelay(len(body), c.server.cfg.PushWindow))
+	c.serviceQueue.update(sub) // it may have been requeued meanwhile with the old notBefore
 	c.mu.Unlock()
-	return frame(typeNotify, append(body, '}')), 0
+	return newPayload(typeNotify, append(body, '}')), 0
 }
 
-// first returns the subscription of an agenda that is to be pushed now; nil: none before the time is
-// over that it returns. The client's lock is held.
-func (c *client) first(a *agenda, now time.Time) (*subscription, time.Duration) {
+// firstDue returns the first subscription in the queue that is due for a push, or nil and how long
+// to wait. It also handles ack timeouts. c.mu must be held.
+func (c *client) firstDue(a *pushQueue, now time.Time) (*subscription, time.Duration) {
 	for len(*a) > 0 {
 		next := (*a)[0]
-		if wait := next.at().Sub(now); wait > 0 {
+		if wait := next.dueAt().Sub(now); wait > 0 {
 			return nil, wait
 		}
-		if next.pushed == "" && next.config != nil && !next.dirty && !c.listener.Behind(next.config.name.key()) {
-			next.first, next.patience = time.Time{}, 0
-			a.put(next)
+		if next.pendingID == "" && next.config != nil && !next.dirty && !c.listener.Behind(next.config.name.key()) {
+			next.forceAt, next.backoff = time.Time{}, 0
+			a.update(next)
 			continue
 		}
-		if next.pushed == "" {
+		if next.pendingID == "" {
 			return next, 0
 		}
 		if next.config == nil {
-			c.server.stats.failed.Add(1) // not answered in time
+			c.server.stats.failed.Add(1) // ack timeout
 		}
-		delete(c.acks, next.pushed)
-		next.pushed, next.dirty, next.calm = "", true, now.Add(retryTime)
-		a.put(next)
+		delete(c.acks, next.pendingID)
+		next.pendingID, next.dirty, next.notBefore = "", true, now.Add(retryDelay)
+		a.update(next)
 	}
 	return nil, time.Hour
 }
 
-// pushStats count the pushes of all clients.
+// pushStats counts the service pushes to all clients.
 type pushStats struct {
-	sent, failed, acked, costs, maxCost atomic.Int64
+	sent, failed, acked, totalLatency, maxLatency atomic.Int64
 }
 
-func (p *pushStats) ack(cost time.Duration) {
+func (p *pushStats) ack(latency time.Duration) {
 	p.acked.Add(1)
-	p.costs.Add(int64(cost))
+	p.totalLatency.Add(int64(latency))
 	for {
-		was := p.maxCost.Load()
-		if int64(cost) <= was || p.maxCost.CompareAndSwap(was, int64(cost)) {
+		old := p.maxLatency.Load()
+		if int64(latency) <= old || p.maxLatency.CompareAndSwap(old, int64(latency)) {
 			return
 		}
 	}
 }
 
-// PushStats are counters since the start, for metrics.
+// PushStats holds cumulative push counters, for metrics.
 type PushStats struct {
-	Sent, Failed, Acked int64         // failed: not acknowledged in time
-	Costs, MaxCost      time.Duration // from sending to acknowledgement: all together, the longest
+	Sent, Failed, Acked int64         // Failed counts ack timeouts
+	Costs, MaxCost      time.Duration // from send to ack
 }
 
-// Pushes returns the present counters.
+// Pushes returns the current counters.
 func (s *Server) Pushes() PushStats {
 	p := &s.stats
 	return PushStats{
 		Sent: p.sent.Load(), Failed: p.failed.Load(), Acked: p.acked.Load(),
-		Costs: time.Duration(p.costs.Load()), MaxCost: time.Duration(p.maxCost.Load()),
+		Costs: time.Duration(p.totalLatency.Load()), MaxCost: time.Duration(p.maxLatency.Load()),
 	}
 }

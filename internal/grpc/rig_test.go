@@ -24,7 +24,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// rig is a front over a registry in memory.
+// rig is a server backed by an in-memory registry.
 type rig struct {
 	*namingtest.Oracle
 	t        testing.TB
@@ -32,34 +32,34 @@ type rig struct {
 	addr     string
 	connect  func(context.Context) (net.Conn, error)
 	starting atomic.Bool
-	by1X     atomic.Bool
+	in1XMode atomic.Bool
 	switches atomic.Pointer[naming.Switches]
 
 	mu    sync.Mutex
 	conns map[string]*fakeConnection
 }
 
-func newRig(t testing.TB, change func(*Config)) *rig {
+func newRig(t testing.TB, configure func(*Config)) *rig {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := rigOn(t, l, change)
+	r := rigOn(t, l, configure)
 	r.connect = func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", r.addr) }
 	return r
 }
 
-// newMemRig is [newRig] with connections in memory, for tests in virtual time.
-func newMemRig(t testing.TB, change func(*Config)) *rig {
+// newMemRig is like [newRig] with in-memory connections, for tests in virtual time.
+func newMemRig(t testing.TB, configure func(*Config)) *rig {
 	t.Helper()
 	l := &memListener{Listener: bufconn.Listen(64 << 10)}
-	r := rigOn(t, l, change)
+	r := rigOn(t, l, configure)
 	r.connect = l.DialContext
 	return r
 }
 
-// memListener gives each connection a remote address of its own.
+// memListener gives each connection a distinct remote address.
 type memListener struct {
 	*bufconn.Listener
 	accepted int
@@ -71,41 +71,41 @@ func (l *memListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	l.accepted++
-	return from{c, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1000 + l.accepted}}, nil
+	return addrConn{c, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1000 + l.accepted}}, nil
 }
 
-// from is a connection with a remote address.
-type from struct {
+// addrConn overrides the remote address of a connection.
+type addrConn struct {
 	net.Conn
 	remote net.Addr
 }
 
-func (f from) RemoteAddr() net.Addr { return f.remote }
+func (f addrConn) RemoteAddr() net.Addr { return f.remote }
 
-func rigOn(t testing.TB, l net.Listener, change func(*Config)) *rig {
+func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 	t.Helper()
 	r := &rig{Oracle: namingtest.NewOracle(namingtest.V2), t: t, conns: map[string]*fakeConnection{}}
 	r.switches.Store(naming.DefaultSwitches())
 	cfg := Config{Logger: slog.New(slog.DiscardHandler), Registry: r.Oracle, Reader: r.Oracle, Connections: r,
-		Switches: r.switches.Load, Starting: r.starting.Load, By1X: r.by1X.Load,
+		Switches: r.switches.Load, Starting: r.starting.Load, By1X: r.in1XMode.Load,
 		Access: access.New(access.Config{Store: authtest.New(t)})}
-	configurations, err := service.New(service.Config{Store: &configstest.Memory{}})
+	configService, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Configs = configurations
-	if change != nil {
-		change(&cfg)
+	cfg.Configs = configService
+	if configure != nil {
+		configure(&cfg)
 	}
 	r.server = New(cfg)
 	r.addr = l.Addr().String()
-	over := make(chan error, 1)
-	go func() { over <- r.server.Serve(l) }()
+	done := make(chan error, 1)
+	go func() { done <- r.server.Serve(l) }()
 	t.Cleanup(func() {
 		if err := r.server.Shutdown(context.Background()); err != nil {
 			t.Error(err)
 		}
-		if err := <-over; err != nil {
+		if err := <-done; err != nil {
 			t.Error(err)
 		}
 		if n := r.open(); n != 0 {
@@ -115,7 +115,7 @@ func rigOn(t testing.TB, l net.Listener, change func(*Config)) *rig {
 	return r
 }
 
-// fakeConnection publishes at once, and tells all that are subscribed.
+// fakeConnection publishes synchronously and notifies all subscribers.
 type fakeConnection struct {
 	r    *rig
 	info naming.ConnectionInfo
@@ -139,7 +139,7 @@ func (r *rig) open() int {
 	return len(r.conns)
 }
 
-func (r *rig) tell(key naming.Key) {
+func (r *rig) notify(key naming.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.conns {
@@ -167,7 +167,7 @@ func (c *fakeConnection) Publish(ctx context.Context, key naming.Key, instances 
 			return err
 		}
 	}
-	c.r.tell(key)
+	c.r.notify(key)
 	return nil
 }
 
@@ -208,7 +208,7 @@ func (c *fakeConnection) Close() {
 	c.Leave()
 }
 
-// peer is a client that knows no more than the frames.
+// peer is a raw gRPC client, without any SDK logic.
 type peer struct {
 	t      testing.TB
 	conn   *grpc.ClientConn
@@ -216,7 +216,7 @@ type peer struct {
 	pushes chan *grpcpb.Payload
 }
 
-// dial connects without a setup.
+// dial connects without sending a setup request.
 func (r *rig) dial(opts ...grpc.DialOption) *peer {
 	r.t.Helper()
 	opts = append(opts, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return r.connect(ctx) }))
@@ -228,14 +228,14 @@ func (r *rig) dial(opts ...grpc.DialOption) *peer {
 	return &peer{t: r.t, conn: conn, pushes: make(chan *grpcpb.Payload, 1000)}
 }
 
-// setup opens the stream and sets the client up.
+// setup opens the stream and sends a setup request.
 func (p *peer) setup() {
 	p.t.Helper()
 	p.open()
 	p.send(typeSetup, `{"clientVersion":"Test:v1","tenant":"","labels":{"source":"sdk","module":"naming","AppName":"app"}}`)
 }
 
-// open opens the stream; what is pushed arrives at pushes, which is closed at its end.
+// open opens the stream. Pushes are delivered to p.pushes, which is closed when the stream ends.
 func (p *peer) open() {
 	p.t.Helper()
 	var err error
@@ -257,23 +257,23 @@ func (p *peer) open() {
 
 func (p *peer) send(kind, body string) {
 	p.t.Helper()
-	if err := p.stream.SendMsg(frame(kind, []byte(body))); err != nil {
+	if err := p.stream.SendMsg(newPayload(kind, []byte(body))); err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-// ask returns the type and the JSON of the answer.
-func (p *peer) ask(kind, body string) (string, string) {
+// call sends a request and returns the type and JSON body of the response.
+func (p *peer) call(kind, body string) (string, string) {
 	p.t.Helper()
 	out := &grpcpb.Payload{}
-	if err := p.conn.Invoke(p.t.Context(), "/Request/request", frame(kind, []byte(body)), out); err != nil {
-		p.t.Fatalf("%s: %v: SDKs reconnect upon an error of gRPC", kind, err)
+	if err := p.conn.Invoke(p.t.Context(), "/Request/request", newPayload(kind, []byte(body)), out); err != nil {
+		p.t.Fatalf("%s: %v: SDKs reconnect on a gRPC error", kind, err)
 	}
 	return out.GetMetadata().GetType(), string(out.GetBody().GetValue())
 }
 
-// pushed returns the next push.
-func (p *peer) pushed() (kind string, body map[string]any) {
+// awaitPush returns the next push.
+func (p *peer) awaitPush() (kind string, body map[string]any) {
 	p.t.Helper()
 	select {
 	case in, ok := <-p.pushes:

@@ -19,73 +19,74 @@ import (
 	"nactor/internal/naming"
 )
 
-// Config is what the front needs.
+// Config holds the dependencies and settings of a [Server].
 type Config struct {
 	Logger      *slog.Logger
 	Registry    naming.Registry
 	Reader      naming.Reader
 	Connections naming.Connections
 	Configs     *service.Service
-	Functions   string // "naming" or "config": serves nothing else; "": both
+	Functions   string // "naming" or "config" to serve only that; empty for both
 	Switches    func() *naming.Switches
 	Access      *access.Control
 
-	// Starting reports whether the node does not serve yet. By1X reports whether the cluster
-	// uses the logic of 1.X: naming requests are refused then, and nobody is pushed.
+	// Starting reports whether the node is not ready to serve yet. In1XMode reports whether the
+	// cluster is in 1.X mode, in which naming requests are rejected.
 	Starting func() bool
 	By1X     func() bool
 
-	// Answered is told of each request how long it took; kind is "" if it is none that is known. nil: nobody wants to know.
+	// OnRequest, if not nil, is called with the type and latency of each request. kind is empty for
+	// an unknown type.
 	Answered func(kind string, took time.Duration)
 
-	Memory     *budget.Budget // for large messages; nil: no limit
-	MaxMessage int            // bytes; 0: 10 MiB, as in Nacos
-	PushWindow time.Duration  // for which changes of a service are gathered after a push, at most; 0: 500 ms, as in Nacos
-	Limits     func() *Limits // of clients; another pointer when they have changed; nil: [DefaultLimits]
+	Memory     *budget.Budget // for large messages; nil means no limit
+	MaxMessage int            // in bytes; default 10 MiB, as in Nacos
+	PushWindow time.Duration  // longest time to coalesce changes after a push; default 500 ms, as in Nacos
+	Limits     func() *Limits // returns a new pointer after a change; default [DefaultLimits]
 }
 
 const (
-	// farewell is how long clients have to go elsewhere when the server stops.
-	farewell = time.Second
+	// shutdownGrace is how long clients have to reconnect elsewhere when the server stops.
+	shutdownGrace = time.Second
 
-	// readBuffer is what each connection keeps to read into. Requests have some hundred bytes;
-	// gRPC's 32 KiB were two thirds of the heap that an idle connection takes. What does not fit
-	// is read past it.
+	// readBuffer is the size of each connection's read buffer. Requests are a few hundred bytes,
+	// and gRPC's default of 32 KiB would be two thirds of an idle connection's heap. Larger reads
+	// bypass the buffer.
 	readBuffer = 4 << 10
-	// window is what a client may send before it is read. Naming it ends gRPC's search for a
-	// better one, which is a ping and its answer for nearly every request.
-	window = 256 << 10
+	// flowWindow is the HTTP/2 flow control window. Setting it disables gRPC's dynamic window
+	// sizing, which costs a ping round trip for nearly every request.
+	flowWindow = 256 << 10
 
 	defaultMaxMessage = 10 << 20
 
-	// What a connection may hold open. SDKs have a stream and a request for each thread of the
-	// application under way; more wait on their side.
+	// Per-connection limits. An SDK has one stream plus one request in flight per application
+	// thread; requests over the limit queue in the client.
 	maxStreams = 256
 	maxHeaders = 64 << 10
-	// handshake bounds the time until a TCP connection speaks HTTP/2, loneTime how long one stays
-	// that has nothing under way: a client's stream is always under way.
-	handshake = 5 * time.Second
-	loneTime  = time.Minute
+	// handshakeTimeout bounds the HTTP/2 handshake. maxConnectionIdle is how long a connection
+	// without any open RPC is kept; a registered client always has its stream open.
+	handshakeTimeout  = 5 * time.Second
+	maxConnectionIdle = time.Minute
 )
 
-// Server is the front. Create it with New.
+// Server is the gRPC server for 2.x clients. Create it with [New].
 type Server struct {
 	cfg   Config
 	grpc  *grpc.Server
-	conns *connections
+	conns *trackingListener
 
-	mu      sync.Mutex
-	clients map[string]*client // by connection id
-	at      map[string]int     // clients by ip
-	closing bool
+	mu           sync.Mutex
+	clients      map[string]*client // by connection ID
+	clientsPerIP map[string]int
+	closing      bool
 
-	requests atomic.Uint64 // numbers what clients are pushed
-	stats    pushStats
-	quit     chan struct{}
-	wg       sync.WaitGroup
+	lastRequestID atomic.Uint64 // of server-to-client requests
+	stats         pushStats
+	quit          chan struct{}
+	wg            sync.WaitGroup
 }
 
-// New returns a server that does not serve yet.
+// New returns a server. Call [Server.Serve] to start it.
 func New(cfg Config) *Server {
 	if cfg.MaxMessage == 0 {
 		cfg.MaxMessage = defaultMaxMessage
@@ -96,20 +97,20 @@ func New(cfg Config) *Server {
 	if cfg.PushWindow == 0 {
 		cfg.PushWindow = defaultPushWindow
 	}
-	s := &Server{cfg: cfg, clients: map[string]*client{}, at: map[string]int{}, quit: make(chan struct{}), conns: &connections{memory: cfg.Memory, most: cfg.MaxMessage}}
+	s := &Server{cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{}, quit: make(chan struct{}), conns: &trackingListener{memory: cfg.Memory, maxMessage: cfg.MaxMessage}}
 	s.grpc = grpc.NewServer(
 		grpc.StatsHandler(s),
 		grpc.MaxRecvMsgSize(cfg.MaxMessage),
 		grpc.ReadBufferSize(readBuffer),
-		grpc.InitialWindowSize(window),
-		grpc.InitialConnWindowSize(window),
+		grpc.InitialWindowSize(flowWindow),
+		grpc.InitialConnWindowSize(flowWindow),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.MaxHeaderListSize(maxHeaders),
-		grpc.ConnectionTimeout(handshake),
-		// SDKs ping once a minute and more often; a peer that is gone without a word is found
-		// within 40 s at the latest.
+		grpc.ConnectionTimeout(handshakeTimeout),
+		// SDKs ping at least once a minute. A peer that disappears without closing its connection
+		// is detected within 40 s.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: loneTime, Time: 30 * time.Second, Timeout: 10 * time.Second}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: maxConnectionIdle, Time: 30 * time.Second, Timeout: 10 * time.Second}),
 	)
 	s.grpc.RegisterService(&grpc.ServiceDesc{
 		ServiceName: "Request", HandlerType: (*any)(nil),
@@ -122,21 +123,22 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// Serve serves l until Shutdown. It returns an error when it ended by itself.
+// Serve accepts connections on l until Shutdown. It returns an error if it stops for any other
+// reason.
 func (s *Server) Serve(l net.Listener) error {
 	s.conns.Listener = l
 	s.mu.Lock()
-	if !s.closing { // else Shutdown may be waiting already
-		s.wg.Go(s.check)
+	if !s.closing { // otherwise Shutdown may already be waiting on wg
+		s.wg.Go(s.monitor)
 	}
 	s.mu.Unlock()
 	if err := s.grpc.Serve(s.conns); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
-		return fmt.Errorf("serve clients of 2.x on %s: %w", l.Addr(), err)
+		return fmt.Errorf("serve gRPC on %s: %w", l.Addr(), err)
 	}
 	return nil
 }
 
-// Shutdown tells clients to go elsewhere, gives them a moment, and ends all connections.
+// Shutdown asks clients to reconnect elsewhere, waits briefly for them, and closes all connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -145,18 +147,18 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if already {
 		return nil
 	}
-	for _, c := range s.all() {
+	for _, c := range s.allClients() {
 		c.reset("", "")
 	}
-	gone := time.NewTimer(farewell)
-	defer gone.Stop()
-	look := time.NewTicker(20 * time.Millisecond)
-	defer look.Stop()
+	grace := time.NewTimer(shutdownGrace)
+	defer grace.Stop()
+	poll := time.NewTicker(20 * time.Millisecond)
+	defer poll.Stop()
 wait:
 	for s.Len() > 0 {
 		select {
-		case <-look.C:
-		case <-gone.C:
+		case <-poll.C:
+		case <-grace.C:
 			break wait
 		case <-ctx.Done():
 			break wait
@@ -164,21 +166,21 @@ wait:
 	}
 	close(s.quit)
 	s.grpc.Stop()
-	for _, c := range s.all() {
-		s.leave(c)
+	for _, c := range s.allClients() {
+		s.removeClient(c)
 	}
 	s.wg.Wait()
 	return nil
 }
 
-// Len returns how many clients are connected.
+// Len returns the number of connected clients.
 func (s *Server) Len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.clients)
 }
 
-func (s *Server) all() []*client {
+func (s *Server) allClients() []*client {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := make([]*client, 0, len(s.clients))
@@ -188,42 +190,43 @@ func (s *Server) all() []*client {
 	return out
 }
 
-// enter makes a client of a transport; an error says why not.
-func (s *Server) enter(t *transport, set setup, app string) (*client, error) {
-	id := identify(set, app)
+// addClient registers a client on a transport. It fails if the server is stopping or a connection
+// limit is reached.
+func (s *Server) addClient(t *transport, setup setupRequest, app string) (*client, error) {
+	id := newIdentity(setup, app)
 	ip := t.remote.Addr().String()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
 		return nil, errors.New("the server is stopping")
 	}
-	if err := s.cfg.Limits().admit(len(s.clients), s.at[ip], ip, id.app); err != nil {
+	if err := s.cfg.Limits().admit(len(s.clients), s.clientsPerIP[ip], ip, id.app); err != nil {
 		return nil, err
 	}
 	c := newClient(s, t, id)
 	s.clients[t.id] = c
-	s.at[ip]++
+	s.clientsPerIP[ip]++
 	t.client.Store(c)
 	t.once.Do(func() { close(t.registered) })
 	return c, nil
 }
 
-// leave ends a client. It may be called more than once.
-func (s *Server) leave(c *client) {
+// removeClient unregisters and closes a client. It is idempotent.
+func (s *Server) removeClient(c *client) {
 	ip := c.transport.remote.Addr().String()
 	s.mu.Lock()
-	_, here := s.clients[c.transport.id]
-	if here {
+	_, found := s.clients[c.transport.id]
+	if found {
 		delete(s.clients, c.transport.id)
-		s.wg.Add(1) // Shutdown waits until what it published is gone
+		s.wg.Add(1) // Shutdown waits until the client's instances are removed
 		defer s.wg.Done()
-		if s.at[ip]--; s.at[ip] == 0 {
-			delete(s.at, ip)
+		if s.clientsPerIP[ip]--; s.clientsPerIP[ip] == 0 {
+			delete(s.clientsPerIP, ip)
 		}
 	}
 	s.mu.Unlock()
-	if here {
+	if found {
 		c.transport.client.CompareAndSwap(c, nil)
-		c.end()
+		c.close()
 	}
 }

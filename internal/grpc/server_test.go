@@ -21,9 +21,9 @@ func instanceJSON(ip string) string {
 
 var lastRefTime = regexp.MustCompile(`"lastRefTime":\d+`)
 
-// What clients send and get, byte for byte. Fields and codes are those of Nacos 2.0.3's
-// handlers and of the answers that SDKs read.
-func TestAnswers(t *testing.T) {
+// Checks requests and responses byte for byte. The fields and codes are those of Nacos 2.0.3's
+// handlers and those that SDKs read.
+func TestResponses(t *testing.T) {
 	host := `{"instanceId":"10.0.0.1#8080#c#g@@orders","ip":"10.0.0.1","port":8080,"weight":2.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"c","serviceName":"g@@orders","metadata":{"k":"v"},"instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000}`
 	info := func(clusters, hosts string) string {
 		return fmt.Sprintf(`"serviceInfo":{"name":"orders","groupName":"g","clusters":%q,"cacheMillis":10000,"hosts":[%s],"lastRefTime":0,"checksum":"","allIPs":false,"reachProtectionThreshold":false,"valid":true}`, clusters, hosts)
@@ -37,64 +37,64 @@ func TestAnswers(t *testing.T) {
 	r := newRig(t, nil)
 	p := r.dial()
 	p.setup()
-	for _, tt := range []struct{ name, kind, body, answer, want string }{
-		{"health", typeHealthCheck, `{"requestId":"7","headers":{}}`, typeHealthChecked, ok("")},
-		{"register", typeInstance, `{"requestId":"7",` + orders + `,"type":"registerInstance",` + instanceJSON("10.0.0.1") + `}`, typeInstanceAnswer, ok(`,"type":"registerInstance"`)},
-		{"query", typeQuery, `{"requestId":"7",` + orders + `,"cluster":"","healthyOnly":false,"udpPort":0}`, typeQueryAnswer, ok("," + info("", host))},
-		{"query of a cluster", typeQuery, `{"requestId":"7",` + orders + `,"cluster":"x"}`, typeQueryAnswer, ok("," + info("x", ""))},
-		{"list", typeList, `{"requestId":"7",` + orders + `,"pageNo":1,"pageSize":10}`, typeListAnswer, ok(`,"count":1,"serviceNames":["orders"]`)},
-		{"list, far behind the end", typeList, `{"requestId":"7",` + orders + `,"pageNo":2147483647,"pageSize":10}`, typeListAnswer, ok(`,"count":1,"serviceNames":[]`)},
-		{"subscribe", typeSubscribe, `{"requestId":"7",` + orders + `,"subscribe":true,"clusters":""}`, typeSubscribeAnswer,
+	for _, tt := range []struct{ name, kind, body, respType, want string }{
+		{"health", typeHealthCheck, `{"requestId":"7","headers":{}}`, typeHealthCheckResponse, ok("")},
+		{"register", typeInstance, `{"requestId":"7",` + orders + `,"type":"registerInstance",` + instanceJSON("10.0.0.1") + `}`, typeInstanceResponse, ok(`,"type":"registerInstance"`)},
+		{"query", typeQuery, `{"requestId":"7",` + orders + `,"cluster":"","healthyOnly":false,"udpPort":0}`, typeQueryResponse, ok("," + info("", host))},
+		{"query of a cluster", typeQuery, `{"requestId":"7",` + orders + `,"cluster":"x"}`, typeQueryResponse, ok("," + info("x", ""))},
+		{"list", typeList, `{"requestId":"7",` + orders + `,"pageNo":1,"pageSize":10}`, typeListResponse, ok(`,"count":1,"serviceNames":["orders"]`)},
+		{"list, far past the end", typeList, `{"requestId":"7",` + orders + `,"pageNo":2147483647,"pageSize":10}`, typeListResponse, ok(`,"count":1,"serviceNames":[]`)},
+		{"subscribe", typeSubscribe, `{"requestId":"7",` + orders + `,"subscribe":true,"clusters":""}`, typeSubscribeResponse,
 			`{"resultCode":200,"errorCode":0,"message":"success","requestId":"7","success":true,` + info("", host) + `}`},
-		{"unsubscribe", typeSubscribe, `{"requestId":"7",` + orders + `,"subscribe":false,"clusters":""}`, typeSubscribeAnswer,
+		{"unsubscribe", typeSubscribe, `{"requestId":"7",` + orders + `,"subscribe":false,"clusters":""}`, typeSubscribeResponse,
 			`{"resultCode":200,"errorCode":0,"message":"success","requestId":"7","success":true,` + info("", host) + `}`},
-		{"deregister", typeInstance, `{"requestId":"7",` + orders + `,"type":"deregisterInstance",` + instanceJSON("10.0.0.1") + `}`, typeInstanceAnswer, ok(`,"type":"deregisterInstance"`)},
-		{"batch", typeBatch, `{"requestId":"7",` + orders + `,"type":"batchRegisterInstance","instances":[]}`, typeBatchAnswer, ok(`,"type":"batchRegisterInstance"`)},
-		{"persistent", typePersistent, `{"requestId":"7","serviceName":"db","type":"registerInstance",` + instanceJSON("10.0.0.2") + `}`, typeInstanceAnswer, ok(`,"type":"registerInstance"`)},
-		{"persistent, back", typePersistent, `{"requestId":"7","serviceName":"db","type":"deregisterInstance",` + instanceJSON("10.0.0.2") + `}`, typeInstanceAnswer, ok(`,"type":"deregisterInstance"`)},
+		{"deregister", typeInstance, `{"requestId":"7",` + orders + `,"type":"deregisterInstance",` + instanceJSON("10.0.0.1") + `}`, typeInstanceResponse, ok(`,"type":"deregisterInstance"`)},
+		{"batch", typeBatch, `{"requestId":"7",` + orders + `,"type":"batchRegisterInstance","instances":[]}`, typeBatchResponse, ok(`,"type":"batchRegisterInstance"`)},
+		{"persistent", typePersistent, `{"requestId":"7","serviceName":"db","type":"registerInstance",` + instanceJSON("10.0.0.2") + `}`, typeInstanceResponse, ok(`,"type":"registerInstance"`)},
+		{"deregister persistent", typePersistent, `{"requestId":"7","serviceName":"db","type":"deregisterInstance",` + instanceJSON("10.0.0.2") + `}`, typeInstanceResponse, ok(`,"type":"deregisterInstance"`)},
 
 		{"no name", typeQuery, `{"requestId":"7","serviceName":" "}`, typeError, bad(400, "Param 'serviceName' is required.")},
 		{"no instance", typeInstance, `{"requestId":"7",` + orders + `,"type":"registerInstance"}`, typeError, bad(400, "Param 'instance' is required.")},
 		{"unknown type", typeInstance, `{"requestId":"7",` + orders + `,"type":"x",` + instanceJSON("10.0.0.1") + `}`, typeError, bad(400, "Unsupported request type x")},
 	} {
-		kind, got := p.ask(tt.kind, tt.body)
+		kind, got := p.call(tt.kind, tt.body)
 		got = lastRefTime.ReplaceAllString(got, `"lastRefTime":0`)
-		if kind != tt.answer || got != tt.want {
-			t.Errorf("%s: %s\n%s, want %s\n%s", tt.name, kind, got, tt.answer, tt.want)
+		if kind != tt.respType || got != tt.want {
+			t.Errorf("%s: %s\n%s, want %s\n%s", tt.name, kind, got, tt.respType, tt.want)
 		}
 	}
 }
 
-// Requests are refused in the order of Nacos's acceptor; nothing of it is an error of gRPC.
+// Requests are rejected in the same order as in Nacos's acceptor, and never with a gRPC error.
 func TestAcceptor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
-		stranger, p := r.dial(), r.dial()
+		unregistered, p := r.dial(), r.dial()
 		p.setup()
-		p.ask(typeHealthCheck, `{}`)
+		p.call(typeHealthCheck, `{}`)
 		expect := func(p *peer, kind, body string, code int, message string) {
 			t.Helper()
-			answer, got := p.ask(kind, body)
+			respType, got := p.call(kind, body)
 			var a struct {
 				ErrorCode int
 				Message   string
 				Success   bool
 			}
-			if err := json.Unmarshal([]byte(got), &a); err != nil || answer != typeError || a.ErrorCode != code || a.Success || !strings.Contains(a.Message, message) {
-				t.Errorf("%s %.40s: %s %s (%v), want %d %q", kind, body, answer, got, err, code, message)
+			if err := json.Unmarshal([]byte(got), &a); err != nil || respType != typeError || a.ErrorCode != code || a.Success || !strings.Contains(a.Message, message) {
+				t.Errorf("%s %.40s: %s %s (%v), want %d %q", kind, body, respType, got, err, code, message)
 			}
 		}
 		r.starting.Store(true)
 		expect(p, typeServerCheck, `{}`, 300, "Server is starting,please try later.")
 		expect(p, typeQuery, `{}`, 300, "Server is starting")
 		r.starting.Store(false)
-		if kind, got := stranger.ask(typeServerCheck, `{}`); kind != typeServerChecked || !regexp.MustCompile(`"connectionId":"\d+_127\.0\.0\.1_\d+"`).MatchString(got) {
+		if kind, got := unregistered.call(typeServerCheck, `{}`); kind != typeServerCheckResponse || !regexp.MustCompile(`"connectionId":"\d+_127\.0\.0\.1_\d+"`).MatchString(got) {
 			t.Errorf("server check: %s %s", kind, got)
 		}
-		expect(stranger, "ConfigChangeClusterSyncRequest", `{}`, 302, "RequestHandler Not Found")
-		expect(stranger, "PushAckRequest", `{}`, 302, "RequestHandler Not Found")
-		expect(stranger, "", ``, 302, "RequestHandler Not Found")
-		expect(stranger, typeQuery, `{}`, 301, "Connection is unregistered.")
+		expect(unregistered, "ConfigChangeClusterSyncRequest", `{}`, 302, "RequestHandler Not Found")
+		expect(unregistered, "PushAckRequest", `{}`, 302, "RequestHandler Not Found")
+		expect(unregistered, "", ``, 302, "RequestHandler Not Found")
+		expect(unregistered, typeQuery, `{}`, 301, "Connection is unregistered.")
 		for _, body := range []string{``, `{`, `[]`, `"x"`, `{"serviceName":5}`, `{"instance":[]}`, `{"pageNo":1e99}`, strings.Repeat(`[`, 20_000), "\xff"} {
 			expect(p, typeQuery, body, 502, "")
 		}
@@ -102,7 +102,7 @@ func TestAcceptor(t *testing.T) {
 		for _, in := range []string{`{"ip":"","port":1}`, `{"ip":"10.0.0.1","port":-1}`, `{"ip":"10.0.0.1","port":65536}`, `{"ip":"10.0.0.1","port":1,"weight":-1}`, `{"ip":"10.0.0.1","port":1,"weight":1e9}`} {
 			expect(p, typeInstance, `{"serviceName":"s","type":"registerInstance","instance":`+in+`}`, 400, "")
 		}
-		// Names have the bounds that they have over HTTP.
+		// Names have the same limits as over HTTP.
 		long := strings.Repeat("x", 2000)
 		for _, name := range []string{`"serviceName":"` + long + `"`, `"serviceName":"a\nb"`, `"serviceName":"s","groupName":"` + long[:129] + `"`, `"serviceName":"s","namespace":"\u0000"`} {
 			expect(p, typeInstance, `{`+name+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`, 400, "parameter")
@@ -116,69 +116,69 @@ func TestAcceptor(t *testing.T) {
 	})
 }
 
-// While the cluster runs as 1.X naming requests are refused in Nacos's words, and nothing
-// else; at the switch those who were refused are told to connect again.
-func TestRefusedBy1X(t *testing.T) {
+// In 1.X mode only naming requests are rejected, with Nacos's message. When the mode ends, the
+// clients that were rejected are asked to reconnect.
+func TestRejectedIn1XMode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
-		r.by1X.Store(true)
-		refused, idle := r.dial(), r.dial()
-		refused.setup()
+		r.in1XMode.Store(true)
+		rejected, idle := r.dial(), r.dial()
+		rejected.setup()
 		idle.setup()
-		if kind, _ := idle.ask(typeHealthCheck, `{}`); kind != typeHealthChecked {
-			t.Errorf("a health check is answered with %s", kind)
+		if kind, _ := idle.call(typeHealthCheck, `{}`); kind != typeHealthCheckResponse {
+			t.Errorf("a health check returned %s", kind)
 		}
 		for kind, h := range handlers {
-			if h.do == 0 || h.config { // configurations have nothing to do with it
+			if h.action == 0 || h.isConfig { // config requests are not affected
 				continue
 			}
-			answer, got := refused.ask(kind, `{"requestId":"7",`+orders+`}`)
+			respType, got := rejected.call(kind, `{"requestId":"7",`+orders+`}`)
 			want := fmt.Sprintf(`{"resultCode":500,"errorCode":500,"message":%q,"requestId":"7","success":false}`,
 				"Nacos cluster is running with 1.X mode, can't accept gRPC request temporarily. Please check the server status or close Double write to force open 2.0 mode. Detail https://nacos.io/en-us/docs/2.0.0-upgrading.html.")
-			if answer != h.answer || got != want {
-				t.Errorf("%s: %s %s", kind, answer, got)
+			if respType != h.responseType || got != want {
+				t.Errorf("%s: %s %s", kind, respType, got)
 			}
 		}
-		r.by1X.Store(false)
-		if kind, _ := refused.pushed(); kind != typeReset {
-			t.Errorf("pushed is %s, want a reset", kind)
+		r.in1XMode.Store(false)
+		if kind, _ := rejected.awaitPush(); kind != typeReset {
+			t.Errorf("pushed %s, want a reset", kind)
 		}
 		select {
 		case p := <-idle.pushes:
-			t.Errorf("who was not refused is pushed %v", p)
-		case <-time.After(3 * checkEvery):
+			t.Errorf("a client that was never rejected got %v", p)
+		case <-time.After(3 * monitorInterval):
 		}
 	})
 }
 
-// A subscriber is pushed the newest state, and not the next before it has acknowledged it.
+// A subscriber is pushed the latest state, and gets no further push until it acks.
 func TestPush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		p, publisher := r.dial(), r.dial()
 		p.setup()
 		publisher.setup()
-		_, first := p.ask(typeSubscribe, `{`+orders+`,"subscribe":true}`)
-		var told struct{ ServiceInfo struct{ LastRefTime float64 } }
-		if err := json.Unmarshal([]byte(first), &told); err != nil {
+		_, first := p.call(typeSubscribe, `{`+orders+`,"subscribe":true}`)
+		var resp struct{ ServiceInfo struct{ LastRefTime float64 } }
+		if err := json.Unmarshal([]byte(first), &resp); err != nil {
 			t.Fatal(err)
 		}
-		last := told.ServiceInfo.LastRefTime
+		last := resp.ServiceInfo.LastRefTime
 		register := func(ip string) {
 			t.Helper()
-			if _, got := publisher.ask(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON(ip)+`}`); !strings.Contains(got, `"success":true`) {
+			if _, got := publisher.call(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON(ip)+`}`); !strings.Contains(got, `"success":true`) {
 				t.Fatal(got)
 			}
 		}
 		state := func() (id, ip string) {
 			t.Helper()
-			kind, body := p.pushed()
+			kind, body := p.awaitPush()
 			info, _ := body["serviceInfo"].(map[string]any)
 			if kind != typeNotify || info == nil {
-				t.Fatalf("pushed is %s %v", kind, body)
+				t.Fatalf("pushed %s %v", kind, body)
 			}
 			if at := info["lastRefTime"].(float64); at <= last {
-				t.Errorf("told at %v, before at %v: clients pass it over", at, last)
+				t.Errorf("lastRefTime is %v after %v: clients would ignore the push", at, last)
 			} else {
 				last = at
 			}
@@ -191,7 +191,7 @@ func TestPush(t *testing.T) {
 		register("10.0.0.1")
 		id, ip := state()
 		if ip != "10.0.0.1" {
-			t.Errorf("pushed is %s", ip)
+			t.Errorf("pushed %s", ip)
 		}
 		for i := 2; i < 20; i++ {
 			register(fmt.Sprintf("10.0.0.%d", i))
@@ -206,9 +206,10 @@ func TestPush(t *testing.T) {
 		if ip != "10.0.0.19" {
 			t.Errorf("pushed after the acknowledgement is %s", ip)
 		}
-		// Who stays connected at a downgrade is pushed on: readers of 1.x change the service.
+		// A client that stays connected through a downgrade still gets pushes when 1.x clients
+		// change the service.
 		p.send("NotifySubscriberResponse", `{"requestId":"`+id+`","resultCode":200}`)
-		r.by1X.Store(true)
+		r.in1XMode.Store(true)
 		key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
 		if _, err := r.Do(t.Context(), key, naming.Deregister{Addr: naming.Addr{IP: "10.0.0.19", Port: 8080, Cluster: "c"}, Ephemeral: true}); err != nil {
 			t.Fatal(err)
@@ -216,86 +217,86 @@ func TestPush(t *testing.T) {
 		if _, err := r.Do(t.Context(), key, naming.Register{Instance: &naming.Instance{IP: "10.0.0.20", Port: 8080, Cluster: "c", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}}); err != nil {
 			t.Fatal(err)
 		}
-		r.tell(key)
+		r.notify(key)
 		if _, ip := state(); ip != "10.0.0.20" {
 			t.Errorf("pushed in mode v1 is %s", ip)
 		}
 	})
 }
 
-// A push that is not acknowledged is repeated with the newest state.
-func TestDue(t *testing.T) {
+// An unacknowledged push is retried with the latest state.
+func TestPushRetry(t *testing.T) {
 	r := newRig(t, nil)
 	p := r.dial()
 	p.setup()
-	p.ask(typeHealthCheck, `{}`)
+	p.call(typeHealthCheck, `{}`)
 	c := newClient(r.server, &transport{id: "x"}, identity{})
-	defer c.end()
+	defer c.close()
 	key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
-	c.begin(key, "", "")
+	c.addSubscription(key, "", "")
 	now := time.Now()
-	c.changed(key)
-	if push, _ := c.due(now); push == nil {
+	c.serviceChanged(key)
+	if push, _ := c.nextPush(now); push == nil {
 		t.Fatal("nothing is due")
 	}
-	c.changed(key)
-	if push, again := c.due(now.Add(time.Second)); push != nil || again > ackTime {
-		t.Fatalf("pushed twice, or looked at again in %v", again)
+	c.serviceChanged(key)
+	if push, delay := c.nextPush(now.Add(time.Second)); push != nil || delay > ackTimeout {
+		t.Fatalf("pushed twice, or next check in %v", delay)
 	}
-	if push, again := c.due(now.Add(ackTime + time.Second)); push != nil || again > retryTime {
-		t.Fatalf("repeated at once, or looked at again in %v", again)
+	if push, delay := c.nextPush(now.Add(ackTimeout + time.Second)); push != nil || delay > retryDelay {
+		t.Fatalf("repeated at once, or next check in %v", delay)
 	}
-	if push, _ := c.due(now.Add(ackTime + time.Second + retryTime)); push == nil {
+	if push, _ := c.nextPush(now.Add(ackTimeout + time.Second + retryDelay)); push == nil {
 		t.Fatal("not repeated")
 	}
 	if len(c.acks) != 1 {
-		t.Errorf("%d acknowledgements are waited for", len(c.acks))
+		t.Errorf("%d pending acks", len(c.acks))
 	}
 	for _, stop := range []func(){
 		func() { sw := *r.switches.Load(); sw.PushEnabled = false; r.switches.Store(&sw) },
 	} {
 		stop()
-		if push, _ := c.due(now.Add(time.Hour)); push != nil {
-			t.Error("pushed though nobody is to be pushed")
+		if push, _ := c.nextPush(now.Add(time.Hour)); push != nil {
+			t.Error("pushed although pushes are disabled")
 		}
 	}
-	c.finish(key)
+	c.removeSubscription(key)
 	if len(c.acks)+len(c.subs) != 0 {
 		t.Errorf("%d, %d are left", len(c.acks), len(c.subs))
 	}
 }
 
-// The end of a stream is the end of its client; one too many is sent away.
+// A client over the limit is reset, and closing the stream removes a client.
 func TestClientEnds(t *testing.T) {
 	r := newRig(t, func(cfg *Config) { cfg.Limits = func() *Limits { return &Limits{Total: 1} } })
 	p, second := r.dial(), r.dial()
 	p.setup()
-	p.ask(typeHealthCheck, `{}`)
+	p.call(typeHealthCheck, `{}`)
 	second.setup()
-	if kind, _ := second.pushed(); kind != typeReset {
-		t.Errorf("one too many is told %s", kind)
+	if kind, _ := second.awaitPush(); kind != typeReset {
+		t.Errorf("the client over the limit got %s", kind)
 	}
-	second.ended()
+	second.awaitStreamEnd()
 	if err := p.stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the first client is gone", func() bool { return r.server.Len() == 0 && r.open() == 0 })
 }
 
-// A server that stops sends its clients away first.
+// On shutdown the server first asks its clients to reconnect.
 func TestShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		p := r.dial()
 		p.setup()
-		p.ask(typeHealthCheck, `{}`)
-		over := make(chan error, 1)
-		go func() { over <- r.server.Shutdown(context.Background()) }()
-		if kind, _ := p.pushed(); kind != typeReset {
-			t.Errorf("told is %s", kind)
+		p.call(typeHealthCheck, `{}`)
+		done := make(chan error, 1)
+		go func() { done <- r.server.Shutdown(context.Background()) }()
+		if kind, _ := p.awaitPush(); kind != typeReset {
+			t.Errorf("pushed %s", kind)
 		}
 		p.conn.Close()
-		if err := <-over; err != nil {
+		if err := <-done; err != nil {
 			t.Error(err)
 		}
 	})

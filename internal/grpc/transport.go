@@ -15,26 +15,25 @@ import (
 	"nactor/internal/budget"
 )
 
-// transport is one TCP connection. Its id, "<unix ms>_<ip>_<port>", is that of the client that
-// sets itself up on it: all requests of a client travel over the same one.
+// transport is one TCP connection. Its ID, "<unix ms>_<ip>_<port>", also identifies the client
+// registered on it, because a client sends all its requests over one connection.
 type transport struct {
 	id     string
 	remote netip.AddrPort
-	conn   net.Conn // nil: not known; nothing can be closed then
+	conn   net.Conn // nil if unknown; close is then a no-op
 
 	once       sync.Once
-	registered chan struct{} // closed when a client has set itself up
+	registered chan struct{} // closed when a client has registered
 	client     atomic.Pointer[client]
-	active     atomic.Int64 // when the client was last heard of, ns
+	lastActive atomic.Int64 // when the client last sent a message, in Unix ns
 }
 
-func (t *transport) heard() { t.active.Store(time.Now().UnixNano()) }
+func (t *transport) touch() { t.lastActive.Store(time.Now().UnixNano()) }
 
 func (t *transport) idle(now time.Time) time.Duration {
-	return now.Sub(time.Unix(0, t.active.Load()))
+	return now.Sub(time.Unix(0, t.lastActive.Load()))
 }
 
-// close ends the TCP connection.
 func (t *transport) close() {
 	if t.conn != nil {
 		t.conn.Close()
@@ -48,47 +47,48 @@ func transportOf(ctx context.Context) *transport {
 	return t
 }
 
-// connections finds the TCP connection of a remote address: gRPC does not tell.
-type connections struct {
+// trackingListener indexes open TCP connections by remote address, because gRPC does not expose
+// them.
+type trackingListener struct {
 	net.Listener
-	memory *budget.Budget
-	most   int      // bytes of a message
-	open   sync.Map // remote address, connection
+	memory     *budget.Budget
+	maxMessage int      // in bytes
+	open       sync.Map // remote address to *trackedConn
 }
 
 // Accept implements [net.Listener].
-func (c *connections) Accept() (net.Conn, error) {
+func (c *trackingListener) Accept() (net.Conn, error) {
 	conn, err := c.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	tracked := &tracked{Conn: conn, of: c, key: conn.RemoteAddr().String(), intake: intake{memory: c.memory, most: c.most}}
+	tracked := &trackedConn{Conn: conn, listener: c, key: conn.RemoteAddr().String(), inbound: inboundTracker{memory: c.memory, maxMessage: c.maxMessage}}
 	c.open.Store(tracked.key, tracked)
 	return tracked, nil
 }
 
-type tracked struct {
+type trackedConn struct {
 	net.Conn
-	of     *connections
-	key    string
-	intake intake
+	listener *trackingListener
+	key      string
+	inbound  inboundTracker
 }
 
-var errNoMemory = errors.New("a message does not fit into the memory that is left for large requests")
+var errNoMemory = errors.New("message exceeds the memory available for large requests")
 
 // Read implements [net.Conn].
-func (t *tracked) Read(b []byte) (int, error) {
+func (t *trackedConn) Read(b []byte) (int, error) {
 	n, err := t.Conn.Read(b)
-	if !t.intake.pass(b[:n]) {
+	if !t.inbound.scan(b[:n]) {
 		return 0, errNoMemory
 	}
 	return n, err
 }
 
-// endStalled ends connections on which a message has begun and does not go on.
-func (c *connections) endStalled(now time.Time) {
+// closeStalled closes connections whose incomplete messages are making no progress.
+func (c *trackingListener) closeStalled(now time.Time) {
 	c.open.Range(func(_, conn any) bool {
-		if t := conn.(*tracked); t.intake.stalled(now) {
+		if t := conn.(*trackedConn); t.inbound.stalled(now) {
 			t.Close()
 		}
 		return true
@@ -96,13 +96,13 @@ func (c *connections) endStalled(now time.Time) {
 }
 
 // Close implements [net.Conn].
-func (t *tracked) Close() error {
-	t.of.open.CompareAndDelete(t.key, t)
-	t.intake.close()
+func (t *trackedConn) Close() error {
+	t.listener.open.CompareAndDelete(t.key, t)
+	t.inbound.close()
 	return t.Conn.Close()
 }
 
-// TagConn implements [stats.Handler]: a TCP connection begins.
+// TagConn implements [stats.Handler]. It attaches a transport to a new TCP connection.
 func (s *Server) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
 	remote, _ := netip.ParseAddrPort(info.RemoteAddr.String())
 	remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
@@ -114,18 +114,18 @@ func (s *Server) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.C
 	if conn, ok := s.conns.open.Load(info.RemoteAddr.String()); ok {
 		t.conn = conn.(net.Conn)
 	}
-	t.heard()
+	t.touch()
 	return context.WithValue(ctx, transportKey{}, t)
 }
 
-// HandleConn implements [stats.Handler]: a TCP connection ends, and the client on it.
+// HandleConn implements [stats.Handler]. It removes the client when its TCP connection ends.
 func (s *Server) HandleConn(ctx context.Context, event stats.ConnStats) {
 	if _, ended := event.(*stats.ConnEnd); !ended {
 		return
 	}
 	if t := transportOf(ctx); t != nil {
 		if c := t.client.Load(); c != nil {
-			s.leave(c)
+			s.removeClient(c)
 		}
 	}
 }

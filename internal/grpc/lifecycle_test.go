@@ -14,33 +14,33 @@ import (
 	"nactor/internal/naming"
 )
 
-// Who is silent, whatever it did before, is asked once and then ejected; so is who opens
-// a stream or a connection and does nothing with it. Who answers, or asks, stays.
-func TestSilence(t *testing.T) {
+// An idle client is probed once and then ejected, whatever it did before. Unused streams and
+// connections are closed too. A client that responds to probes or sends requests stays connected.
+func TestIdleClients(t *testing.T) {
 	for name, tt := range map[string]struct {
-		do   func(t *testing.T, p *peer)
-		keep bool
-		ends time.Duration // at the latest
+		do     func(t *testing.T, p *peer)
+		keep   bool
+		within time.Duration
 	}{
 		"a subscriber": {func(t *testing.T, p *peer) {
 			p.setup()
-			p.ask(typeSubscribe, `{`+orders+`,"subscribe":true}`)
-			p.ask(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`)
-		}, false, idleTime + detectTime + 2*checkEvery},
-		"a stream that is not set up":     {func(t *testing.T, p *peer) { p.open() }, false, idleTime + checkEvery},
-		"a connection that is only there": {func(t *testing.T, p *peer) { p.ask(typeServerCheck, `{}`) }, false, loneTime + time.Second},
-		"who answers": {func(t *testing.T, p *peer) {
+			p.call(typeSubscribe, `{`+orders+`,"subscribe":true}`)
+			p.call(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`)
+		}, false, idleTimeout + detectTimeout + 2*monitorInterval},
+		"a stream that is not set up":   {func(t *testing.T, p *peer) { p.open() }, false, idleTimeout + monitorInterval},
+		"a connection without a stream": {func(t *testing.T, p *peer) { p.call(typeServerCheck, `{}`) }, false, maxConnectionIdle + time.Second},
+		"a client that responds to probes": {func(t *testing.T, p *peer) {
 			p.setup()
 			go func() {
 				for in := range p.pushes {
 					if in.GetMetadata().GetType() == typeDetection {
-						// As the Go SDK does it: success is false.
-						_ = p.stream.SendMsg(frame("ClientDetectionResponse", []byte(`{"resultCode":0,"success":false}`)))
+						// Like the Go SDK, send success=false.
+						_ = p.stream.SendMsg(newPayload("ClientDetectionResponse", []byte(`{"resultCode":0,"success":false}`)))
 					}
 				}
 			}()
 		}, true, 0},
-		"who asks": {func(t *testing.T, p *peer) {
+		"a client that sends requests": {func(t *testing.T, p *peer) {
 			p.setup()
 			go func() {
 				tick := time.NewTicker(5 * time.Second)
@@ -49,7 +49,7 @@ func TestSilence(t *testing.T) {
 					select {
 					case <-tick.C:
 						out := &grpcpb.Payload{}
-						_ = p.conn.Invoke(t.Context(), "/Request/request", frame(typeHealthCheck, []byte(`{}`)), out)
+						_ = p.conn.Invoke(t.Context(), "/Request/request", newPayload(typeHealthCheck, []byte(`{}`)), out)
 					case <-t.Context().Done():
 						return
 					}
@@ -71,28 +71,28 @@ func TestSilence(t *testing.T) {
 				if open() != 1 {
 					t.Fatalf("%d connections", open())
 				}
-				began := time.Now()
-				for open() > 0 && time.Since(began) < 2*time.Minute {
+				start := time.Now()
+				for open() > 0 && time.Since(start) < 2*time.Minute {
 					time.Sleep(100 * time.Millisecond)
 				}
-				synctest.Wait() // the client goes after its connection, at the same instant
-				took := time.Since(began)
+				synctest.Wait() // the client is removed just after its connection closes
+				took := time.Since(start)
 				if tt.keep {
 					if open() != 1 || r.server.Len() != 1 {
 						t.Errorf("ejected after %v", took)
 					}
 					return
 				}
-				if took > tt.ends || took < idleTime-time.Second || r.server.Len() != 0 || r.open() != 0 {
-					t.Errorf("ended after %v, wanted within %v; %d clients", took, tt.ends, r.server.Len())
+				if took > tt.within || took < idleTimeout-time.Second || r.server.Len() != 0 || r.open() != 0 {
+					t.Errorf("ended after %v, wanted within %v; %d clients", took, tt.within, r.server.Len())
 				}
 			})
 		})
 	}
 }
 
-// many registers n instances in a service, so that its state is large.
-func (r *rig) many(key naming.Key, n int) {
+// registerMany registers n instances in a service to make its pushes large.
+func (r *rig) registerMany(key naming.Key, n int) {
 	r.t.Helper()
 	for i := range n {
 		in := &naming.Instance{IP: fmt.Sprintf("10.2.%d.%d", i/250, i%250), Port: 80, Cluster: "c", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
@@ -102,9 +102,9 @@ func (r *rig) many(key naming.Key, n int) {
 	}
 }
 
-// deaf connects a subscriber of a large service that does not read its stream. It returns when
-// the server is stuck in sending to it.
-func (r *rig) deaf(key naming.Key) (*peer, *client) {
+// blockedSubscriber connects a subscriber that never reads its stream. It returns once the server
+// is blocked sending to it.
+func (r *rig) blockedSubscriber(key naming.Key) (*peer, *client) {
 	r.t.Helper()
 	p := r.dial(grpc.WithInitialWindowSize(64<<10), grpc.WithInitialConnWindowSize(64<<10))
 	var err error
@@ -115,61 +115,62 @@ func (r *rig) deaf(key naming.Key) (*peer, *client) {
 	p.send(typeSetup, `{"clientVersion":"deaf"}`)
 	eventually(r.t, "set up", func() bool { return r.server.Len() == before+1 })
 	var c *client
-	for _, x := range r.server.all() {
+	for _, x := range r.server.allClients() {
 		if x.version == "deaf" {
 			c = x
 		}
 	}
-	c.begin(key, "", "")
+	c.addSubscription(key, "", "")
 	eventually(r.t, "the server is stuck", func() bool {
-		r.tell(key)
-		p.send("NotifySubscriberResponse", fmt.Sprintf(`{"requestId":"%d"}`, r.server.requests.Load())) // the newest push, unseen
-		since := c.sending.Load()
+		r.notify(key)
+		p.send("NotifySubscriberResponse", fmt.Sprintf(`{"requestId":"%d"}`, r.server.lastRequestID.Load())) // ack the latest push without reading it
+		since := c.sendingSince.Load()
 		return since != 0 && time.Since(time.Unix(0, since)) > 200*time.Millisecond
 	})
 	return p, c
 }
 
-// A subscriber that does not read delays nobody, has one state waiting, and is ejected.
-func TestDeafSubscriber(t *testing.T) {
+// A subscriber that does not read delays no other client, has at most one pending push, and is
+// ejected.
+func TestBlockedSubscriber(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		key := naming.Key{Namespace: "public", Group: "g", Name: "large"}
-		r.many(key, 1000)
-		w := r.witness()
-		_, c := r.deaf(key)
+		r.registerMany(key, 1000)
+		w := r.newCanary()
+		_, c := r.blockedSubscriber(key)
 		for range 1000 {
-			r.tell(key)
+			r.notify(key)
 		}
 		for range 20 {
-			began := time.Now()
-			if w.wellServed(); time.Since(began) >= ackTime {
-				t.Errorf("another subscriber is pushed after %v", time.Since(began))
+			start := time.Now()
+			if w.assertServed(); time.Since(start) >= ackTimeout {
+				t.Errorf("another subscriber is pushed after %v", time.Since(start))
 			}
 		}
 		c.mu.Lock()
 		if len(c.subs) != 1 || len(c.acks) > 1 || !c.subs[key].dirty {
-			t.Errorf("%d subscriptions, %d acknowledgements are waited for", len(c.subs), len(c.acks))
+			t.Errorf("%d subscriptions, %d pending acks", len(c.subs), len(c.acks))
 		}
 		c.mu.Unlock()
-		c.watch(time.Now().Add(idleTime / 2))
+		c.checkLiveness(time.Now().Add(idleTimeout / 2))
 		if r.server.Len() != 2 {
 			t.Fatal("ejected at once")
 		}
-		c.watch(time.Now().Add(idleTime + time.Second))
-		eventually(t, "the deaf client is gone", func() bool { return r.server.Len() == 1 && r.open() == 1 })
+		c.checkLiveness(time.Now().Add(idleTimeout + time.Second))
+		eventually(t, "the blocked client is gone", func() bool { return r.server.Len() == 1 && r.open() == 1 })
 		<-c.done
-		w.wellServed()
+		w.assertServed()
 	})
 }
 
-// A stream that is half closed while the server is stuck in sending ends with its connection.
+// If a stream is half-closed while the server is blocked sending, its connection is closed.
 func TestHalfClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		key := naming.Key{Namespace: "public", Group: "g", Name: "large"}
-		r.many(key, 1000)
-		p, c := r.deaf(key)
+		r.registerMany(key, 1000)
+		p, c := r.blockedSubscriber(key)
 		if err := p.stream.CloseSend(); err != nil {
 			t.Fatal(err)
 		}
@@ -179,33 +180,33 @@ func TestHalfClosed(t *testing.T) {
 			t.Fatal("the server is still stuck")
 		}
 		if r.server.Len() != 0 || r.open() != 0 {
-			t.Error("the client is still here")
+			t.Error("the client was not removed")
 		}
 	})
 }
 
-// A subscriber that reads and never acknowledges is pushed once, and again only when the time
-// for an answer is over; the others are pushed each state.
+// A subscriber that reads but never acks gets one push and no more until the ack timeout. Other
+// subscribers get every change.
 func TestNeverAcknowledges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
-		w, p := r.witness(), r.dial()
+		w, p := r.newCanary(), r.dial()
 		p.setup()
-		p.ask(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
+		p.call(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
 		const states = 20
 		for range states {
-			w.wellServed()
+			w.assertServed()
 		}
-		if kind, _ := p.pushed(); kind != typeNotify {
-			t.Errorf("pushed is %s", kind)
+		if kind, _ := p.awaitPush(); kind != typeNotify {
+			t.Errorf("pushed %s", kind)
 		}
 		if n := len(p.pushes); n != 0 {
 			t.Errorf("%d more pushes", n)
 		}
-		for _, c := range r.server.all() {
+		for _, c := range r.server.allClients() {
 			c.mu.Lock()
 			if len(c.acks) > 1 {
-				t.Errorf("%d acknowledgements are waited for", len(c.acks))
+				t.Errorf("%d pending acks", len(c.acks))
 			}
 			c.mu.Unlock()
 		}
@@ -216,52 +217,52 @@ func TestNeverAcknowledges(t *testing.T) {
 	})
 }
 
-// A client that ends in several ways at once ends once.
-func TestEndsTwice(t *testing.T) {
+// A client that is closed in several ways concurrently is cleaned up once.
+func TestConcurrentClose(t *testing.T) {
 	r := newRig(t, nil)
-	w := r.witness()
+	w := r.newCanary()
 	for range 30 {
 		p := r.dial()
 		p.setup()
-		p.ask(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
+		p.call(typeSubscribe, `{"serviceName":"witnessed","groupName":"g","subscribe":true}`)
 		var c *client
-		for _, x := range r.server.all() {
-			if x.transport.id != "" && x.version == "Test:v1" && c == nil || c != nil && x.since.After(c.since) {
+		for _, x := range r.server.allClients() {
+			if x.transport.id != "" && x.version == "Test:v1" && c == nil || c != nil && x.connectedAt.After(c.connectedAt) {
 				c = x
 			}
 		}
 		var wg sync.WaitGroup
 		for _, end := range []func(){
 			func() { c.eject("test", time.Now()) },
-			func() { r.server.leave(c) },
+			func() { r.server.removeClient(c) },
 			func() { p.conn.Close() },
 			func() { _ = p.stream.CloseSend() },
-			func() { r.tell(naming.Key{Namespace: "public", Group: "g", Name: "witnessed"}) },
-			c.end, c.end,
+			func() { r.notify(naming.Key{Namespace: "public", Group: "g", Name: "witnessed"}) },
+			c.close, c.close,
 		} {
 			wg.Go(end)
 		}
 		wg.Wait()
-		r.server.leave(c)
-		c.watch(time.Now().Add(time.Hour))
+		r.server.removeClient(c)
+		c.checkLiveness(time.Now().Add(time.Hour))
 	}
 	eventually(t, "one client", func() bool { return r.server.Len() == 1 && r.open() == 1 })
-	w.wellServed()
+	w.assertServed()
 }
 
-// Limits hold back who is too many, and send away who has become too many.
+// Limits reject new clients, and reset existing ones when the limits are lowered.
 func TestLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &Limits{Total: 3, PerAddress: 2, Addresses: map[string]int{"10.0.0.1": 0, "10.0.0.2": 5, "10.0.0.3": -1}, Apps: map[string]int{"batch": 1}}
 		for _, tt := range []struct {
-			all, here int
-			ip, app   string
-			refused   bool
+			all, fromIP int
+			ip, app     string
+			rejected    bool
 		}{
 			{0, 0, "10.0.0.9", "", false}, {2, 1, "10.0.0.9", "", false}, {2, 2, "10.0.0.9", "", true}, {3, 0, "10.0.0.9", "", true},
 			{0, 0, "10.0.0.1", "", true}, {2, 2, "10.0.0.2", "batch", false}, {2, 2, "10.0.0.3", "", true}, {1, 1, "10.0.0.9", "batch", true}, {1, 1, "10.0.0.3", "batch", true},
 		} {
-			if err := l.admit(tt.all, tt.here, tt.ip, tt.app); (err != nil) != tt.refused {
+			if err := l.admit(tt.all, tt.fromIP, tt.ip, tt.app); (err != nil) != tt.rejected {
 				t.Errorf("%+v: %v", tt, err)
 			}
 		}
@@ -278,7 +279,7 @@ func TestLimits(t *testing.T) {
 		for range 5 {
 			p := r.dial()
 			p.setup()
-			p.ask(typeHealthCheck, `{}`)
+			p.call(typeHealthCheck, `{}`)
 			peers = append(peers, p)
 		}
 		count := func(l *Limits) int {
@@ -296,86 +297,86 @@ func TestLimits(t *testing.T) {
 			}
 		}
 		count(&Limits{Total: 4})
-		told := func() (n int) {
+		reset := func() (n int) {
 			for _, p := range peers {
 				n += len(p.pushes)
 			}
 			return n
 		}
-		eventually(t, "one is told to go", func() bool { return told() == 1 })
+		eventually(t, "one client is reset", func() bool { return reset() == 1 })
 		if n := count(&Limits{Total: 4}); n != 0 {
-			t.Errorf("%d more are told to go before the first has gone", n)
+			t.Errorf("%d more are reset before the first has gone", n)
 		}
 	})
 }
 
-// Operators are shown who is connected, and send them elsewhere.
-func TestRoster(t *testing.T) {
+// Operators can list the clients and redirect them.
+func TestListAndResetClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		a, b := r.dial(), r.dial()
 		a.setup()
-		a.ask(typeHealthCheck, `{}`)
+		a.call(typeHealthCheck, `{}`)
 		time.Sleep(time.Millisecond) // b is the newer one
 		b.setup()
-		b.ask(typeHealthCheck, `{}`)
+		b.call(typeHealthCheck, `{}`)
 		list := r.server.Clients()
 		if len(list) != 2 || list[0].ID == list[1].ID || list[0].App != "app" || list[0].Version != "Test:v1" || list[0].Labels["module"] != "naming" || list[0].Since.IsZero() || list[0].LastActive.Before(list[0].Since.Add(-time.Second)) {
 			t.Fatalf("%+v", list)
 		}
 		if n := r.server.Shrink(1, "10.0.0.7:8848"); n != 1 {
-			t.Errorf("%d were told", n)
+			t.Errorf("%d clients were reset", n)
 		}
-		kind, body := b.pushed() // who came last goes first
+		kind, body := b.awaitPush() // the newest client goes first
 		if kind != typeReset || body["serverIp"] != "10.0.0.7" || body["serverPort"] != "8848" {
-			t.Errorf("told is %s %v", kind, body)
+			t.Errorf("pushed %s %v", kind, body)
 		}
 		for _, to := range []Redirect{"", "nowhere"} {
 			r.server.Reset(list[0].ID, to)
 			r.server.Reset(list[1].ID, to)
-			if kind, body := a.pushed(); kind != typeReset || body["serverIp"] != nil || body["requestId"] == "" {
-				t.Errorf("told is %s %v", kind, body)
+			if kind, body := a.awaitPush(); kind != typeReset || body["serverIp"] != nil || body["requestId"] == "" {
+				t.Errorf("pushed %s %v", kind, body)
 			}
 		}
 		r.server.Reset("nobody", "")
 		if n := r.server.Shrink(-1, ""); n != 2 {
-			t.Errorf("%d were told", n)
+			t.Errorf("%d clients were reset", n)
 		}
 		if strings.Contains(string(r.server.resetMessage("", "").GetBody().GetValue()), "serverIp") {
-			t.Error("a server is named that is none")
+			t.Error("a reset without a target has a serverIp")
 		}
 	})
 }
 
-// What a client has published goes with it; that of one that was told to go on elsewhere stays. Who does
-// not go is disconnected.
-func TestToldToGo(t *testing.T) {
+// A client's instances are removed when it disconnects, unless it was asked to reconnect elsewhere.
+// A client that ignores that request is disconnected.
+func TestResetKeepsInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemRig(t, nil)
 		key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
-		for _, tt := range []struct{ told, stays bool }{{}, {told: true}, {told: true, stays: true}} {
+		for _, tt := range []struct{ reset, stays bool }{{}, {reset: true}, {reset: true, stays: true}} {
 			p := r.dial()
 			p.setup()
-			if _, got := p.ask(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`); !strings.Contains(got, `"success":true`) {
+			if _, got := p.call(typeInstance, `{`+orders+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`); !strings.Contains(got, `"success":true`) {
 				t.Fatal(got)
 			}
-			c := r.server.all()[0]
-			if tt.told {
+			c := r.server.allClients()[0]
+			if tt.reset {
 				r.server.Shrink(0, "")
-				p.pushed()
+				p.awaitPush()
 			}
 			if tt.stays {
-				c.watch(time.Now().Add(moveTime / 2))
-				r.server.Shrink(0, "") // it is told again, which gives it no more time
-				if p.pushed(); r.server.Len() != 1 {
-					t.Fatal("it had no time to go")
+				c.checkLiveness(time.Now().Add(reconnectTimeout / 2))
+				r.server.Shrink(0, "") // a second reset does not extend the deadline
+				if p.awaitPush(); r.server.Len() != 1 {
+					t.Fatal("ejected before the reconnect timeout")
 				}
-				c.watch(time.Now().Add(moveTime))
+				c.checkLiveness(time.Now().Add(reconnectTimeout))
 			} else {
 				p.conn.Close()
 			}
 			eventually(t, "the client is gone", func() bool { return r.server.Len() == 0 && r.open() == 0 })
-			if listed := r.View(key) != nil && len(r.View(key).Instances) == 1; listed != tt.told {
+			if listed := r.View(key) != nil && len(r.View(key).Instances) == 1; listed != tt.reset {
 				t.Errorf("%+v: listed %v", tt, listed)
 			}
 		}

@@ -1,4 +1,4 @@
-// Package grpctest has clients that no SDK is.
+// Package grpctest provides misbehaving gRPC clients for tests.
 package grpctest
 
 import (
@@ -17,26 +17,26 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Unfinished is one connection with messages that all lack their last byte.
+// PartialConn is a connection whose messages are all missing their last byte.
 type Unfinished struct {
 	net.Conn
 
-	mu      sync.Mutex // guards what follows, and what is written
-	refused int
-	framer  *http2.Framer
-	window  int // bytes that the connection may send
-	initial int // that of a new stream
-	streams map[uint32]*stream
-	changed chan struct{} // capacity 1
+	mu       sync.Mutex // guards the fields below and writes to the connection
+	rejected int
+	framer   *http2.Framer
+	window   int // the connection's remaining send window
+	initial  int // initial send window of a stream
+	streams  map[uint32]*stream
+	changed  chan struct{} // capacity 1
 }
 
 type stream struct{ left, window int }
 
-// frameSize is what every server takes.
+// frameSize is the frame size that every HTTP/2 server must accept.
 const frameSize = 16 << 10
 
-// Unfinish connects to a server and begins n messages of so many bytes at once. It returns when each is refused, or there
-// but for its last byte.
+// SendPartial connects to a server and starts n concurrent messages of size bytes. It returns once
+// each has been rejected or sent except for its last byte.
 func Unfinish(addr string, n, size int) (*Unfinished, error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -57,7 +57,7 @@ func Unfinish(addr string, n, size int) (*Unfinished, error) {
 			return u, err
 		}
 	}
-	late := time.After(time.Minute)
+	timeout := time.After(time.Minute)
 	for {
 		more, done, err := u.send()
 		if err != nil || done {
@@ -68,17 +68,17 @@ func Unfinish(addr string, n, size int) (*Unfinished, error) {
 		}
 		select {
 		case <-u.changed:
-		case <-late:
-			return u, errors.New("the server neither takes nor refuses a message")
+		case <-timeout:
+			return u, errors.New("timed out waiting for the server to accept or reject the messages")
 		}
 	}
 }
 
-// Refused returns how many messages were refused with RESOURCE_EXHAUSTED.
+// Rejected returns how many messages were rejected with RESOURCE_EXHAUSTED.
 func (u *Unfinished) Refused() int {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.refused
+	return u.rejected
 }
 
 func (u *Unfinished) begin(id uint32, size int) error {
@@ -100,7 +100,8 @@ func (u *Unfinished) begin(id uint32, size int) error {
 	return u.framer.WriteData(id, false, length)
 }
 
-// send sends a frame of each message that may go on. It reports whether there was one, and whether nothing is left to send.
+// send sends one frame of each message that flow control allows. It reports whether it sent any,
+// and whether nothing is left to send.
 func (u *Unfinished) send() (more, done bool, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -117,7 +118,7 @@ func (u *Unfinished) send() (more, done bool, err error) {
 	return more, done, nil
 }
 
-// read follows what the server answers until the connection ends.
+// read processes the server's frames until the connection ends.
 func (u *Unfinished) read() {
 	for {
 		frame, err := u.framer.ReadFrame()
@@ -149,7 +150,7 @@ func (u *Unfinished) read() {
 			}
 		case *http2.MetaHeadersFrame:
 			if s != nil && slices.Contains(f.Fields, hpack.HeaderField{Name: "grpc-status", Value: fmt.Sprint(int(codes.ResourceExhausted))}) {
-				u.refused++
+				u.rejected++
 			}
 			delete(u.streams, f.StreamID)
 		}

@@ -1,0 +1,112 @@
+package grpc
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// ClientInfo describes a connected client, for operators.
+type ClientInfo struct {
+	ID         string         // connection ID
+	Addr       netip.AddrPort // remote address
+	Version    string         // such as Nacos-Java-Client:v2.0.4
+	App        string
+	Tenant     string
+	Labels     map[string]string // as sent by the client; do not modify
+	Since      time.Time
+	LastActive time.Time // when it last sent a message
+}
+
+// Clients returns the connected clients, sorted by ID.
+func (s *Server) Clients() []ClientInfo {
+	var out []ClientInfo
+	for _, c := range s.allClients() {
+		t := c.transport
+		out = append(out, ClientInfo{
+			ID: t.id, Addr: t.remote, Version: c.version, App: c.app, Tenant: c.tenant, Labels: c.labels,
+			Since: c.connectedAt, LastActive: time.Unix(0, t.lastActive.Load()),
+		})
+	}
+	slices.SortFunc(out, func(a, b ClientInfo) int { return cmp.Compare(a.ID, b.ID) })
+	return out
+}
+
+// Count returns the number of connected clients, and how many of them have the label source=sdk.
+func (s *Server) Count() (all, sdk int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.clients {
+		if strings.EqualFold(c.labels["source"], "sdk") {
+			sdk++
+		}
+	}
+	return len(s.clients), sdk
+}
+
+// Reset asks one client to reconnect to another server. An unknown ID is ignored, as in Nacos.
+func (s *Server) Reset(id string, to Redirect) {
+	s.mu.Lock()
+	c := s.clients[id]
+	s.mu.Unlock()
+	if c != nil {
+		ip, port := to.split()
+		c.reset(ip, port)
+	}
+}
+
+// Shrink asks all but keep clients to reconnect to another server, and returns how many it asked.
+// The oldest connections are kept.
+func (s *Server) Shrink(keep int, to Redirect) int {
+	all := s.allClients()
+	slices.SortFunc(all, func(a, b *client) int { return a.connectedAt.Compare(b.connectedAt) })
+	ip, port := to.split()
+	moved := all[min(max(keep, 0), len(all)):]
+	for _, c := range moved {
+		c.reset(ip, port)
+	}
+	return len(moved)
+}
+
+// identity is a client's self-description, truncated to the limits below.
+type identity struct {
+	version, app, tenant string
+	labels               map[string]string
+}
+
+// Limits on a client's identity, which stays in memory while the client is connected.
+const (
+	maxFieldLen = 256 // bytes
+	maxLabels   = 64
+)
+
+// newIdentity extracts the identity from a setup request. app is the request's "app" header.
+func newIdentity(setup setupRequest, app string) identity {
+	out := identity{version: truncate(setup.ClientVersion), tenant: truncate(setup.Tenant), labels: map[string]string{}}
+	for _, a := range []string{app, setup.Labels["AppName"], "unknown"} {
+		if out.app = truncate(a); out.app != "" {
+			break
+		}
+	}
+	for _, k := range []string{"source", "module", "AppName"} { // always kept
+		if v, ok := setup.Labels[k]; ok {
+			out.labels[k] = truncate(v)
+		}
+	}
+	for k, v := range setup.Labels {
+		if len(out.labels) >= maxLabels {
+			break
+		}
+		if k = truncate(k); out.labels[k] == "" {
+			out.labels[k] = truncate(v)
+		}
+	}
+	return out
+}
+
+// truncate returns a copy of s, cut to maxFieldLen bytes of valid UTF-8.
+func truncate(s string) string {
+	return strings.Clone(strings.ToValidUTF8(s[:min(len(s), maxFieldLen)], ""))
+}

@@ -1,0 +1,94 @@
+package grpc
+
+import (
+	"container/heap"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+const (
+	ackTimeout = 5 * time.Second // for a push (Nacos: nacos.naming.push.pushTaskTimeout)
+	retryDelay = time.Second     // after an ack timeout (Nacos: pushTaskRetryDelay)
+
+	// The first change after a quiet period is pushed immediately. Changes that follow a push are
+	// coalesced for as long as that push would take to transmit at pushRate, but at least
+	// minCoalesceDelay and at most the push window. (Nacos always waits for the whole window.)
+	// Small services are thus pushed quickly, and a large service that changes constantly does not
+	// saturate the network.
+	minCoalesceDelay  = 10 * time.Millisecond
+	pushRate          = 1 << 20 // bytes per second, per subscription
+	defaultPushWindow = 500 * time.Millisecond
+)
+
+// coalesceDelay returns how long to coalesce changes to a service after a push of size bytes.
+func coalesceDelay(size int, window time.Duration) time.Duration {
+	return min(max(minCoalesceDelay, time.Duration(size)*time.Second/pushRate), window)
+}
+
+// subscription is a client's push state for one service or config. Only the latest state is pushed,
+// however many changes there were.
+type subscription struct {
+	config      *listenedConfig // nil for a service
+	key         naming.Key
+	clusters    string
+	user        string        // the subscriber; empty if authentication is off
+	dirty       bool          // changed since the last push
+	pendingID   string        // request ID of the unacknowledged push, if any
+	sentAt      time.Time     // when that push was sent
+	ackDeadline time.Time     // when that push times out
+	notBefore   time.Time     // earliest time of the next push
+	forceAt     time.Time     // when to push even without a change; zero if not scheduled
+	backoff     time.Duration // delay before a config change is notified again
+	lastRefTime int64         // last lastRefTime sent to the client, in ms
+	index       int           // in the pushQueue; -1 if not queued
+}
+
+// dueAt returns when the subscription next needs attention.
+func (s *subscription) dueAt() time.Time {
+	if s.pendingID != "" {
+		return s.ackDeadline
+	}
+	if !s.dirty {
+		return s.forceAt
+	}
+	return s.notBefore
+}
+
+// pushQueue holds a client's subscriptions that have a push or an ack timeout pending, earliest
+// first. It is a heap because a client may have thousands. It implements [heap.Interface].
+type pushQueue []*subscription
+
+func (a pushQueue) Len() int           { return len(a) }
+func (a pushQueue) Less(i, j int) bool { return a[i].dueAt().Before(a[j].dueAt()) }
+func (a pushQueue) Swap(i, j int) {
+	a[i], a[j] = a[j], a[i]
+	a[i].index, a[j].index = i, j
+}
+
+func (a *pushQueue) Push(s any) {
+	sub := s.(*subscription)
+	sub.index = len(*a)
+	*a = append(*a, sub)
+}
+
+func (a *pushQueue) Pop() any {
+	last := len(*a) - 1
+	sub := (*a)[last]
+	(*a)[last] = nil
+	*a = (*a)[:last]
+	sub.index = -1
+	return sub
+}
+
+// update inserts, moves or removes s according to its current state.
+func (a *pushQueue) update(s *subscription) {
+	switch queued := s.pendingID != "" || s.dirty || !s.forceAt.IsZero(); {
+	case queued && s.index < 0:
+		heap.Push(a, s)
+	case queued:
+		heap.Fix(a, s.index)
+	case s.index >= 0:
+		heap.Remove(a, s.index)
+	}
+}
