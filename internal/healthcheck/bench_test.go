@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming"
 )
 
-func many(n int, ephemeral bool) *naming.View {
+func largeView(n int, ephemeral bool) *naming.View {
 	v := view(nil)
 	for i := range n {
 		in := persistent(fmt.Sprintf("10.%03d.%03d.1", i/1000, i%1000), true)
@@ -19,12 +19,12 @@ func many(n int, ephemeral bool) *naming.View {
 	return v
 }
 
-// A view of 10,000 instances is shown again.
+// Measures Watch with an unchanged view of 10,000 instances.
 func BenchmarkWatch(b *testing.B) {
 	for _, ephemeral := range []bool{false, true} {
 		b.Run(fmt.Sprintf("ephemeral=%v", ephemeral), func(b *testing.B) {
 			w := start(b, Config{})
-			v := many(10000, ephemeral)
+			v := largeView(10000, ephemeral)
 			w.Watch(v)
 			b.ReportAllocs()
 			for b.Loop() {
@@ -34,15 +34,15 @@ func BenchmarkWatch(b *testing.B) {
 	}
 }
 
-// One check among 10,000 watched instances, the network aside: what the prober itself costs.
+// Measures the prober's overhead per check with 10,000 watched instances, without the network.
 func BenchmarkCheck(b *testing.B) {
 	p := New(Config{
 		Switches: naming.DefaultSwitches,
 		Report:   func(context.Context, naming.Key, naming.SetHealth) error { return nil },
-		Dial:     func(context.Context, string, string) (net.Conn, error) { return nobody{}, nil },
+		Dial:     func(context.Context, string, string) (net.Conn, error) { return eofConn{}, nil },
 	})
 	defer p.Stop()
-	p.Watch(many(10000, false))
+	p.Watch(largeView(10000, false))
 	b.ReportAllocs()
 	for b.Loop() {
 		p.mu.Lock()
@@ -53,7 +53,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// One check over loopback, both ends' work included.
+// Measures one check over loopback, including the server side.
 func BenchmarkNetwork(b *testing.B) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -75,7 +75,7 @@ func BenchmarkNetwork(b *testing.B) {
 	a := addrOf(l.Addr())
 	b.ReportAllocs()
 	for b.Loop() {
-		if out := p.probe(plain, a); out.finding != passed {
+		if out := p.probe(defaultPlan, a); out.result != passed {
 			b.Fatal(out)
 		}
 	}

@@ -18,34 +18,34 @@ import (
 	"nactor/internal/naming"
 )
 
-// Time-outs of Nacos's processors.
+// Timeouts, as in Nacos's health check processors.
 const (
-	connectTimeout = 500 * time.Millisecond
-	answerTimeout  = 500 * time.Millisecond
+	connectTimeout  = 500 * time.Millisecond
+	responseTimeout = 500 * time.Millisecond
 )
 
 const (
-	maxAnswer  = 16 << 10 // bytes of status line and headers
-	maxInterim = 5        // answers 1xx before the answer
+	maxResponseHeader = 16 << 10 // bytes of status line and headers
+	maxInterim        = 5        // 1xx responses before the final one
 )
 
-// finding is what a check found out about an instance.
-type finding uint8
+// result classifies a single check.
+type result uint8
 
 const (
-	nothing   finding = iota // the check could not be made, or must not
-	passed                   //
-	failed                   // counts; the instance may be busy
-	failedNow                // nobody is there, or the wrong one
+	inconclusive result = iota // could not be run, or is not allowed
+	passed
+	failed            // counts toward the threshold; the instance may only be busy
+	failedImmediately // connection refused or wrong response
 )
 
-// outcome is what came of one check.
+// outcome is the result of one check, with details.
 type outcome struct {
-	finding finding
-	busy    bool // ask later: twice the interval, not the longest
-	kind    kind
-	status  int   // of an HTTP answer; 0: none
-	err     error // nil: there was an answer
+	result result
+	busy   bool // back off toward twice the interval instead of the maximum
+	kind   kind
+	status int   // HTTP status; 0 if none
+	err    error // nil if there was a response
 }
 
 func (o outcome) String() string {
@@ -67,17 +67,17 @@ func (o outcome) String() string {
 
 var (
 	errForbidden = errors.New("link-local, multicast and cloud metadata addresses are never checked")
-	errThisHost  = errors.New("instances on the machine of this server are only checked with nactor.check.this-host=true")
+	errThisHost  = errors.New("instances on this server's host are checked only with nactor.check.this-host=true")
 	errPort      = errors.New("no port to check")
 	errPath      = errors.New("no path to check")
 )
 
-// probe makes one check.
+// probe runs one check.
 func (p *Prober) probe(plan *plan, addr naming.Addr) outcome {
 	out := outcome{kind: plan.kind}
 	port := plan.portOf(addr.Port)
 	if port <= 0 || port > 65535 {
-		out.finding, out.err = failed, errPort
+		out.result, out.err = failed, errPort
 		return out
 	}
 	host := strings.TrimSuffix(strings.TrimPrefix(addr.IP, "["), "]")
@@ -99,11 +99,11 @@ func (p *Prober) probe(plan *plan, addr naming.Addr) outcome {
 func (p *Prober) probeTCP(out *outcome, address string) {
 	conn, err := p.dial(address)
 	if err != nil {
-		out.lost(err)
+		out.classify(err)
 		return
 	}
 	conn.Close()
-	out.finding = passed
+	out.result = passed
 }
 
 func (p *Prober) dial(address string) (net.Conn, error) {
@@ -114,50 +114,50 @@ func (p *Prober) dial(address string) (net.Conn, error) {
 
 func (p *Prober) probeHTTP(out *outcome, plan *plan, address string) {
 	if plan.url == nil {
-		out.finding, out.err = failed, errPath
+		out.result, out.err = failed, errPath
 		return
 	}
 	conn, err := p.dial(address)
 	if err != nil {
-		out.lost(err)
+		out.classify(err)
 		return
 	}
 	defer conn.Close()
 	defer context.AfterFunc(p.ctx, func() { conn.Close() })()
-	deadline := time.Now().Add(answerTimeout)
+	deadline := time.Now().Add(responseTimeout)
 	if err := conn.SetDeadline(deadline); err != nil {
-		out.lost(err)
+		out.classify(err)
 		return
 	}
-	if out.status, err = ask(conn, plan, address); err != nil {
+	if out.status, err = httpStatus(conn, plan, address); err != nil {
 		if !time.Now().Before(deadline) {
-			err = os.ErrDeadlineExceeded // half an answer reads as nonsense
+			err = os.ErrDeadlineExceeded // a response cut short by the timeout fails as a parse error
 		}
-		out.lost(err)
+		out.classify(err)
 		return
 	}
 	switch out.status {
 	case plan.expected:
-		out.finding = passed
+		out.result = passed
 	case http.StatusServiceUnavailable, http.StatusFound:
-		out.finding, out.busy = failed, true
+		out.result, out.busy = failed, true
 	default:
-		out.finding = failedNow
+		out.result = failedImmediately
 	}
 }
 
-// ask sends the request and returns the status of the answer. There is no http.Client in
-// between: one connection for one question, no redirect, no proxy, nothing kept.
-func ask(conn net.Conn, plan *plan, address string) (status int, err error) {
+// httpStatus sends the request and returns the response status. It bypasses http.Client so that
+// there is one request per connection and no redirects, proxies or pooling.
+func httpStatus(conn net.Conn, plan *plan, address string) (status int, err error) {
 	u := *plan.url
 	u.Host = address
 	req := &http.Request{Method: http.MethodGet, URL: &u, Host: plan.host, Header: plan.header, Close: true}
 	if err := req.Write(conn); err != nil {
 		return 0, err
 	}
-	in := bufio.NewReaderSize(io.LimitReader(conn, maxAnswer), 1<<10)
+	in := bufio.NewReaderSize(io.LimitReader(conn, maxResponseHeader), 1<<10)
 	for range maxInterim {
-		// The body is not closed: that would read it.
+		// Do not close the body, because that would read it.
 		resp, err := http.ReadResponse(in, req)
 		if err != nil {
 			return 0, err
@@ -166,27 +166,27 @@ func ask(conn net.Conn, plan *plan, address string) (status int, err error) {
 			return resp.StatusCode, nil
 		}
 	}
-	return 0, errors.New("no final answer")
+	return 0, errors.New("too many 1xx responses")
 }
 
-// lost judges a check that got no answer.
-func (o *outcome) lost(err error) {
+// classify records the error of a check that got no valid response, and sets the result.
+func (o *outcome) classify(err error) {
 	o.err = err
 	var timeout net.Error
 	switch {
-	case errors.Is(err, errForbidden) || errors.Is(err, errThisHost) || ours(err):
-		o.finding = nothing
+	case errors.Is(err, errForbidden) || errors.Is(err, errThisHost) || isLocalError(err):
+		o.result = inconclusive
 	case errors.Is(err, syscall.ECONNREFUSED):
-		o.finding = failedNow
+		o.result = failedImmediately
 	case errors.As(err, &timeout) && timeout.Timeout():
-		o.finding, o.busy = failed, true
+		o.result, o.busy = failed, true
 	default:
-		o.finding = failed
+		o.result = failed
 	}
 }
 
-// ours reports whether an error is about this node, not about the instance.
-func ours(err error) bool {
+// isLocalError reports whether an error is this node's fault rather than the instance's.
+func isLocalError(err error) bool {
 	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL} {
 		if errors.Is(err, e) {
 			return true
@@ -195,10 +195,10 @@ func ours(err error) bool {
 	return false
 }
 
-// dialer returns what opens connections over the network. Whoever may register an instance names
-// an address and learns what a check of it finds: so nothing is asked that only this server
-// reaches. The rule sees the address that is connected to, which for a name nobody knows before.
-func dialer(thisHost bool) func(context.Context, string, string) (net.Conn, error) {
+// dialer returns the default dial function. Anyone who can register an instance chooses the address
+// and learns the result of the check, so the dialer rejects addresses that only this server can
+// reach (SSRF). The rule is applied in Control, after DNS resolution, so it covers host names too.
+func dialer(allowThisHost bool) func(context.Context, string, string) (net.Conn, error) {
 	d := &net.Dialer{KeepAlive: -1, Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		switch {
@@ -206,7 +206,7 @@ func dialer(thisHost bool) func(context.Context, string, string) (net.Conn, erro
 			return fmt.Errorf("%w: %w", errForbidden, err)
 		case forbidden(to.Addr()):
 			return errForbidden
-		case !thisHost && onThisHost(to):
+		case !allowThisHost && onThisHost(to):
 			return errThisHost
 		}
 		return nil
@@ -214,18 +214,19 @@ func dialer(thisHost bool) func(context.Context, string, string) (net.Conn, erro
 	return d.DialContext
 }
 
-// Clouds answer questions about the machine and its credentials at link-local addresses
-// (169.254.169.254 and others) and at these.
+// Cloud metadata services, which expose the machine's credentials, listen on link-local addresses
+// (such as 169.254.169.254) and on these.
 var (
 	awsMetadata6    = netip.MustParseAddr("fd00:ec2::254")
 	alibabaMetadata = netip.MustParseAddr("100.100.100.200")
 	oracleMetadata  = netip.MustParseAddr("192.0.0.192")
 )
 
-// nat64 holds the IPv4 addresses as IPv6 hosts reach them, in the last four bytes (RFC 6052).
+// nat64 is the prefix through which IPv6 hosts reach IPv4 addresses, which are embedded in the last
+// four bytes (RFC 6052).
 var nat64 = netip.MustParsePrefix("64:ff9b::/96")
 
-func plainAddr(ip netip.Addr) netip.Addr {
+func normalizeAddr(ip netip.Addr) netip.Addr {
 	ip = ip.Unmap().WithZone("")
 	if nat64.Contains(ip) {
 		b := ip.As16()
@@ -234,21 +235,22 @@ func plainAddr(ip netip.Addr) netip.Addr {
 	return ip
 }
 
-// forbidden reports whether an address must never be asked.
+// forbidden reports whether an address must never be checked.
 func forbidden(ip netip.Addr) bool {
-	ip = plainAddr(ip)
+	ip = normalizeAddr(ip)
 	return ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip == awsMetadata6 || ip == alibabaMetadata || ip == oracleMetadata
 }
 
-// onThisHost reports whether a connection to an address would not leave this machine.
+// onThisHost reports whether an address belongs to this machine.
 func onThisHost(to netip.AddrPort) bool {
-	if ip := plainAddr(to.Addr()); ip.IsLoopback() || ip.IsUnspecified() {
+	if ip := normalizeAddr(to.Addr()); ip.IsLoopback() || ip.IsUnspecified() {
 		return true
 	}
-	// Whoever speaks to an address of its own speaks from it. Connecting UDP sends nothing.
+	// For a local destination the kernel picks that same address as the source. Connecting a UDP
+	// socket sends nothing.
 	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
 	if err != nil {
-		return false // nor will a connection be made
+		return false // the TCP dial will fail too
 	}
 	defer c.Close()
 	return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap() == to.Addr().Unmap()

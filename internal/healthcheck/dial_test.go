@@ -19,8 +19,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// real returns a prober that uses the network; tests make its checks one by one.
-func real(t *testing.T) *Prober {
+// networkProber returns a prober that uses the real network. Tests run its checks directly.
+func networkProber(t *testing.T) *Prober {
 	p := New(Config{ThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	t.Cleanup(p.Stop)
 	return p
@@ -31,8 +31,8 @@ func addrOf(a net.Addr) naming.Addr {
 	return naming.Addr{IP: tcp.IP.String(), Port: tcp.Port, Cluster: naming.DefaultCluster}
 }
 
-// closed returns an address where nobody listens.
-func closed(t *testing.T) naming.Addr {
+// closedAddr returns an address that nothing listens on.
+func closedAddr(t *testing.T) naming.Addr {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -41,8 +41,8 @@ func closed(t *testing.T) naming.Addr {
 	return addrOf(l.Addr())
 }
 
-// once makes one check, again if a busy machine did not answer in time.
-func (p *Prober) once(plan *plan, addr naming.Addr) (out outcome) {
+// probeRetrying runs one check, and retries on a timeout because the machine may be overloaded.
+func (p *Prober) probeRetrying(plan *plan, addr naming.Addr) (out outcome) {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		if out = p.probe(plan, addr); !out.busy || out.status != 0 {
 			break
@@ -52,39 +52,39 @@ func (p *Prober) once(plan *plan, addr naming.Addr) (out outcome) {
 }
 
 func TestTCP(t *testing.T) {
-	p := real(t)
+	p := networkProber(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close() // nobody accepts: that the kernel does is enough
+	defer l.Close() // no Accept needed: the kernel completes the handshake
 	a := addrOf(l.Addr())
-	if out := p.once(plain, a); out.finding != passed || out.String() != "tcp:ok" {
+	if out := p.probeRetrying(defaultPlan, a); out.result != passed || out.String() != "tcp:ok" {
 		t.Errorf("%+v", out)
 	}
 	named := a
 	named.IP = "localhost"
-	if out := p.once(plain, named); out.finding != passed {
+	if out := p.probeRetrying(defaultPlan, named); out.result != passed {
 		t.Errorf("by name: %+v", out)
 	}
-	if out := p.once(plain, closed(t)); out.finding != failedNow {
-		t.Errorf("nobody listens: %+v", out)
+	if out := p.probeRetrying(defaultPlan, closedAddr(t)); out.result != failedImmediately {
+		t.Errorf("closed port: %+v", out)
 	}
-	if out := p.once(newPlan(spec{fixedPort: true, port: a.Port}), closed(t)); out.finding != passed {
+	if out := p.probeRetrying(newPlan(spec{fixedPort: true, port: a.Port}), closedAddr(t)); out.result != passed {
 		t.Errorf("check port: %+v", out)
 	}
 	for _, port := range []int{0, -1, 70000} {
-		if out := p.once(plain, naming.Addr{IP: "127.0.0.1", Port: port}); out.finding != failed {
+		if out := p.probeRetrying(defaultPlan, naming.Addr{IP: "127.0.0.1", Port: port}); out.result != failed {
 			t.Errorf("port %d: %+v", port, out)
 		}
 	}
-	if out := p.probe(plain, naming.Addr{IP: "no such name", Port: 80}); out.finding != failed {
+	if out := p.probe(defaultPlan, naming.Addr{IP: "no such name", Port: 80}); out.result != failed {
 		t.Errorf("%+v", out)
 	}
 	if l6, err := net.Listen("tcp", "[::1]:0"); err == nil {
 		defer l6.Close()
 		for _, ip := range []string{"::1", "[::1]"} {
-			if out := p.once(plain, naming.Addr{IP: ip, Port: addrOf(l6.Addr()).Port}); out.finding != passed {
+			if out := p.probeRetrying(defaultPlan, naming.Addr{IP: ip, Port: addrOf(l6.Addr()).Port}); out.result != passed {
 				t.Errorf("%s: %+v", ip, out)
 			}
 		}
@@ -92,13 +92,13 @@ func TestTCP(t *testing.T) {
 }
 
 func TestHTTP(t *testing.T) {
-	p := real(t)
+	p := networkProber(t)
 	var elsewhere atomic.Int64
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { elsewhere.Add(1) }))
 	defer other.Close()
-	var asked *http.Request
+	var lastReq *http.Request
 	mux := http.NewServeMux()
-	mux.HandleFunc("/ok", func(w http.ResponseWriter, r *http.Request) { asked = r })
+	mux.HandleFunc("/ok", func(w http.ResponseWriter, r *http.Request) { lastReq = r })
 	mux.HandleFunc("/code/{code}", func(w http.ResponseWriter, r *http.Request) {
 		var code int
 		fmt.Sscan(r.PathValue("code"), &code)
@@ -117,7 +117,7 @@ func TestHTTP(t *testing.T) {
 		}
 	})
 	mux.HandleFunc("/headers", func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Long", strings.Repeat("x", 2*maxAnswer))
+		w.Header().Set("Long", strings.Repeat("x", 2*maxResponseHeader))
 	})
 	srv := httptest.NewServer(mux)
 	defer srv.Close()
@@ -125,66 +125,67 @@ func TestHTTP(t *testing.T) {
 	for _, c := range []struct {
 		path     string
 		expected int
-		want     finding
+		want     result
 		busy     bool
 	}{
 		{"/ok", 0, passed, false},
 		{"ok", 200, passed, false},
 		{"/ok?a=b%20c", 200, passed, false},
-		{"/ok", 204, failedNow, false},
+		{"/ok", 204, failedImmediately, false},
 		{"/code/204", 204, passed, false},
-		{"/code/204", 200, failedNow, false},
-		{"/code/404", 0, failedNow, false},
-		{"/code/500", 0, failedNow, false},
+		{"/code/204", 200, failedImmediately, false},
+		{"/code/404", 0, failedImmediately, false},
+		{"/code/500", 0, failedImmediately, false},
 		{"/code/503", 0, failed, true},
 		{"/code/503", 503, passed, false},
 		{"/code/302", 0, failed, true},
-		{"/code/301", 0, failedNow, false},
-		{"/code/307", 0, failedNow, false},
+		{"/code/301", 0, failedImmediately, false},
+		{"/code/307", 0, failedImmediately, false},
 		{"/hints", 0, passed, false},
 		{"/endless", 0, passed, false},
 		{"/headers", 0, failed, false},
-		{other.URL, 0, failedNow, false},                           // a path at our address
-		{"/" + other.URL[len("http:"):], 0, failedNow, false},      // "///host:port"
-		{other.URL[len("http:"):], 0, failedNow, false},            // "//host:port"
-		{"/%zz", 0, failed, false},                                 // no path
-		{"/ok HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false},   // nor this
-		{"/ok?a HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false}, // nor this
+		{other.URL, 0, failedImmediately, false},                      // a path at our address
+		{"/" + other.URL[len("http:"):], 0, failedImmediately, false}, // "///host:port"
+		{other.URL[len("http:"):], 0, failedImmediately, false},       // "//host:port"
+		{"/%zz", 0, failed, false},                                    // invalid path
+		{"/ok HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false},      // invalid path
+		{"/ok?a HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false},    // invalid path
 	} {
-		out := p.once(newPlan(spec{kind: kindHTTP, path: c.path, expected: c.expected}), a)
-		if out.finding != c.want || out.busy != c.busy {
+		out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: c.path, expected: c.expected}), a)
+		if out.result != c.want || out.busy != c.busy {
 			t.Errorf("%q, expected %d: %v %+v", c.path, c.expected, out, out)
 		}
 	}
 	if elsewhere.Load() != 0 {
-		t.Error("another address was asked")
+		t.Error("another address was requested")
 	}
-	out := p.once(newPlan(spec{kind: kindHTTP, path: "/ok?q=1", headers: "X-A:1|bad|Host:example.org|y: z |c:d:e|User-Agent:me"}), a)
-	if out.finding != passed || asked.Host != "example.org" || asked.Header.Get("X-A") != "1" || asked.Header.Get("Y") != "z" ||
-		asked.Header.Get("C") != "" || asked.UserAgent() != "me" || asked.RequestURI != "/ok?q=1" || asked.Method != "GET" {
-		t.Errorf("%+v %+v", out, asked)
+	out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/ok?q=1", headers: "X-A:1|bad|Host:example.org|y: z |c:d:e|User-Agent:me"}), a)
+	if out.result != passed || lastReq.Host != "example.org" || lastReq.Header.Get("X-A") != "1" || lastReq.Header.Get("Y") != "z" ||
+		lastReq.Header.Get("C") != "" || lastReq.UserAgent() != "me" || lastReq.RequestURI != "/ok?q=1" || lastReq.Method != "GET" {
+		t.Errorf("%+v %+v", out, lastReq)
 	}
-	if p.once(newPlan(spec{kind: kindHTTP, path: "/ok"}), a); asked.UserAgent() != "VIPServer" {
-		t.Errorf("%+v", asked.Header)
+	if p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/ok"}), a); lastReq.UserAgent() != "VIPServer" {
+		t.Errorf("%+v", lastReq.Header)
 	}
-	if out := p.once(newPlan(spec{kind: kindHTTP, path: "/"}), closed(t)); out.finding != failedNow {
-		t.Errorf("nobody listens: %+v", out)
+	if out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/"}), closedAddr(t)); out.result != failedImmediately {
+		t.Errorf("closed port: %+v", out)
 	}
 }
 
-// One who accepts and says nothing, or nonsense, fails; the first one is busy.
-func TestHTTPSilence(t *testing.T) {
+// A server that accepts and then sends nothing, or garbage, fails the check. A timeout counts as
+// busy.
+func TestHTTPBadServers(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		serve func(net.Conn)
 		want  outcome
 		after time.Duration
 	}{
-		{"silence", func(c net.Conn) { io.Copy(io.Discard, c) }, outcome{finding: failed, busy: true}, answerTimeout},
+		{"silence", func(c net.Conn) { io.Copy(io.Discard, c) }, outcome{result: failed, busy: true}, responseTimeout},
 		{"nonsense", func(c net.Conn) {
 			go io.Copy(io.Discard, c)
 			io.WriteString(c, "SSH-2.0-OpenSSH\r\n\r\n")
-		}, outcome{finding: failed}, 0},
+		}, outcome{result: failed}, 0},
 		{"hints for ever", func(c net.Conn) {
 			go io.Copy(io.Discard, c)
 			for {
@@ -192,7 +193,7 @@ func TestHTTPSilence(t *testing.T) {
 					return
 				}
 			}
-		}, outcome{finding: failed}, 0},
+		}, outcome{result: failed}, 0},
 		{"a byte at a time", func(c net.Conn) {
 			go io.Copy(io.Discard, c)
 			for {
@@ -201,14 +202,14 @@ func TestHTTPSilence(t *testing.T) {
 				}
 				time.Sleep(100 * time.Millisecond)
 			}
-		}, outcome{finding: failed, busy: true}, answerTimeout},
-		{"closes", func(c net.Conn) { c.Close() }, outcome{finding: failed}, 0},
+		}, outcome{result: failed, busy: true}, responseTimeout},
+		{"closes", func(c net.Conn) { c.Close() }, outcome{result: failed}, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
 				var served sync.WaitGroup
-				w.answer = func(context.Context, string) (net.Conn, error) {
+				w.dialFn = func(context.Context, string) (net.Conn, error) {
 					ours, theirs := net.Pipe()
 					served.Go(func() {
 						c.serve(theirs)
@@ -218,7 +219,7 @@ func TestHTTPSilence(t *testing.T) {
 				}
 				begin := time.Now()
 				out := w.probe(newPlan(spec{kind: kindHTTP, path: "/"}), naming.Addr{IP: "10.0.0.1", Port: 80})
-				if took := time.Since(begin); out.finding != c.want.finding || out.busy != c.want.busy || took != c.after {
+				if took := time.Since(begin); out.result != c.want.result || out.busy != c.want.busy || took != c.after {
 					t.Errorf("after %v %+v", took, out)
 				}
 				served.Wait()
@@ -227,18 +228,18 @@ func TestHTTPSilence(t *testing.T) {
 	}
 }
 
-// Stop ends a check whose answer is awaited.
+// Stop cancels a check that is waiting for a response.
 func TestStopEndsHTTP(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
-		w.answer = func(context.Context, string) (net.Conn, error) {
+		w.dialFn = func(context.Context, string) (net.Conn, error) {
 			ours, theirs := net.Pipe()
 			go io.Copy(io.Discard, theirs)
 			return ours, nil
 		}
-		w.show(view(withChecker(naming.HealthChecker{Type: "HTTP", Path: "/"}), persistent("10.0.0.1", true)))
+		w.publish(view(withChecker(naming.HealthChecker{Type: "HTTP", Path: "/"}), persistent("10.0.0.1", true)))
 		for w.Stats().HTTP == 0 {
-			pass(grain)
+			advance(timerResolution)
 		}
 		begin := time.Now()
 		w.Stop()
@@ -261,7 +262,7 @@ func TestForbidden(t *testing.T) {
 	}
 }
 
-// An address of this machine that is not loopback, if it has one.
+// ownAddress returns a non-loopback address of this machine, if it has one.
 func ownAddress() string {
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {
@@ -272,9 +273,9 @@ func ownAddress() string {
 	return "127.0.0.2"
 }
 
-// Whatever the check: what must not be asked is not connected to, and no verdict comes of it.
-func TestForbiddenIsNotAsked(t *testing.T) {
-	asked := make(chan string, 1)
+// For every kind of check, a forbidden address is not dialed and the result is inconclusive.
+func TestForbiddenIsNotDialed(t *testing.T) {
+	connected := make(chan string, 1)
 	l, err := net.Listen("tcp", ":0")
 	if err != nil {
 		t.Fatal(err)
@@ -282,7 +283,7 @@ func TestForbiddenIsNotAsked(t *testing.T) {
 	defer l.Close()
 	go func() {
 		if c, err := l.Accept(); err == nil {
-			asked <- c.RemoteAddr().String()
+			connected <- c.RemoteAddr().String()
 			c.Close()
 		}
 	}()
@@ -290,14 +291,14 @@ func TestForbiddenIsNotAsked(t *testing.T) {
 	p := New(Config{Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	defer p.Stop()
 	for _, ip := range []string{"169.254.169.254", "[fe80::1]", "::ffff:a9fe:a9fe", "64:ff9b::a9fe:a9fe", "127.0.0.1", "127.1.2.3", "0.0.0.0", "::", "::1", "64:ff9b::7f00:1", "localhost", ownAddress()} {
-		for _, plan := range []*plan{plain, newPlan(spec{kind: kindHTTP, path: "/latest/meta-data"}), newPlan(spec{kind: kindMySQL, command: "select 1"})} {
-			if out := p.probe(plan, naming.Addr{IP: ip, Port: port}); out.finding != nothing {
+		for _, plan := range []*plan{defaultPlan, newPlan(spec{kind: kindHTTP, path: "/latest/meta-data"}), newPlan(spec{kind: kindMySQL, command: "select 1"})} {
+			if out := p.probe(plan, naming.Addr{IP: ip, Port: port}); out.result != inconclusive {
 				t.Errorf("%s: %+v", ip, out)
 			}
 		}
 	}
 	select {
-	case from := <-asked:
+	case from := <-connected:
 		t.Errorf("connected from %s", from)
 	default:
 	}
@@ -309,7 +310,7 @@ func TestSpecOf(t *testing.T) {
 		{Name: "b", CheckPort: 81, Checker: naming.HealthChecker{Type: "http", Path: "/p", Headers: "k:v", ExpectedResponseCode: 204}},
 		{Name: "c", UseInstancePort: true},
 		{Name: "d", CheckPort: 82, Checker: naming.HealthChecker{Type: "NONE"}},
-		{Name: "e", CheckPort: 83, Checker: naming.HealthChecker{Type: "MYSQL", User: "u", Password: "p", Command: "select 1"}}, // the port does not count
+		{Name: "e", CheckPort: 83, Checker: naming.HealthChecker{Type: "MYSQL", User: "u", Password: "p", Command: "select 1"}}, // the port is ignored
 	}}
 	for cluster, want := range map[string]spec{
 		"a": {}, "b": {kind: kindHTTP, fixedPort: true, port: 81, path: "/p", headers: "k:v", expected: 204}, "c": {},
@@ -324,8 +325,8 @@ func TestSpecOf(t *testing.T) {
 	}
 }
 
-// hurry makes every check due at once.
-func (p *Prober) hurry() {
+// makeAllDue makes every check due now.
+func (p *Prober) makeAllDue() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, t := range slices.Clone(p.due.heap) {
@@ -334,7 +335,7 @@ func (p *Prober) hurry() {
 	}
 }
 
-// The whole of it over the network: an HTTP service goes down and comes back.
+// End to end over the network: an HTTP service goes down and comes back.
 func TestNetwork(t *testing.T) {
 	var down atomic.Bool
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -354,18 +355,18 @@ func TestNetwork(t *testing.T) {
 	meta := withChecker(naming.HealthChecker{Type: "HTTP", Path: "/health"})
 	for _, healthy := range []bool{false, true} {
 		down.Store(!healthy)
-		shown := *in
-		shown.Healthy = !healthy
-		p.Watch(view(meta, &shown))
+		current := *in
+		current.Healthy = !healthy
+		p.Watch(view(meta, &current))
 		tick := time.NewTicker(5 * time.Millisecond)
 		for deadline := time.After(time.Minute); ; {
-			p.hurry()
+			p.makeAllDue()
 			select {
 			case <-tick.C:
 				continue
 			case r := <-reports:
 				if r != (naming.SetHealth{Addr: a, Healthy: healthy, Probe: true}) {
-					continue // of before the view
+					continue // left over from the previous view
 				}
 			case <-deadline:
 				t.Fatalf("not reported: healthy %v", healthy)

@@ -1,42 +1,42 @@
-// Package healthcheck checks persistent instances from the server's side. Their clients send no
-// heartbeats; their health is what a check of their own address finds. The owner of a
-// service shows each view to the [Prober], which reports changes of health as commands.
+// Package healthcheck runs server-side health checks of persistent instances, which send no
+// heartbeats. The owner of a service passes each new view to the [Prober], which probes the
+// instances and reports health changes as commands.
 //
-// What is checked how is told by the cluster of the instance (naming.ClusterMeta); one
-// without settings is checked as in Nacos: by TCP on the instance's own port.
+// The instance's cluster (naming.ClusterMeta) selects the check. As in Nacos, the default is a TCP
+// check of the instance's own port.
 //
-//   - TCP: a connection within 500 ms is a success, a refused one an immediate failure,
-//     anything else a failure.
-//   - HTTP: GET of the path with the headers "k:v|k2:v2". The expected status (200 if not
-//     given) is a success; 503 and 302 are failures, any other status and a refused
-//     connection immediate ones. 500 ms for the connection, 500 ms for the answer.
-//   - NONE: not checked, an operator sets the health.
-//   - MYSQL: log in on the instance's own port as user with pwd, run cmd, close. An answer is
-//     a success; "show global variables where variable_name='read_only'" answered with ON, a
-//     slave, is a failure. So is a time-out: 500 ms for the connection and for each answer,
-//     1 s for the login and for the command. Errors of the server, a refused connection, a
-//     reset and what is not MySQL are immediate failures.
+//   - TCP: connecting within 500 ms is a success, a refused connection is an immediate failure, and
+//     anything else is a failure.
+//   - HTTP: a GET of the path, with the headers "k:v|k2:v2". The expected status (default 200) is a
+//     success; 503 and 302 are failures; any other status or a refused connection is an immediate
+//     failure. The connect and response timeouts are 500 ms each.
+//   - NONE: no checks; an operator sets the health.
+//   - MYSQL: log in as user with pwd on the instance's own port, run cmd, and close. Any result set
+//     is a success, except that "show global variables where variable_name='read_only'" returning
+//     ON (a replica) is a failure. A timeout is a failure too: 500 ms to connect and for each read
+//     or write, 1 s each for the login and the command. A server error, a refused or reset
+//     connection, and a protocol error are immediate failures.
 //
-// Switch checkTimes (3) successes or failures in a row change the health, an immediate
-// failure at once. Nothing is checked while switch healthCheckEnabled is off, except the
-// services in healthCheckWhiteList. The first check comes 2 s and up to another
-// tcpHealthParams.max after an instance is seen; the next ones follow at an interval that
-// adapts to how long answers take, within tcpHealthParams, httpHealthParams or
-// mysqlHealthParams. These are the rules of Nacos 2.0.3 (HealthCheckTaskV2,
-// HealthCheckCommonV2 and the processors for TCP, HTTP and MYSQL). Other than there:
+// The health changes after checkTimes (a switch, default 3) consecutive successes or failures, or
+// after one immediate failure. While the healthCheckEnabled switch is off, only the services in
+// healthCheckWhiteList are checked. The first check runs 2 s after an instance appears, plus a
+// jitter of up to tcpHealthParams.max. After that the interval adapts to the response time, within
+// the bounds of tcpHealthParams, httpHealthParams or mysqlHealthParams. These are the rules of
+// Nacos 2.0.3 (HealthCheckTaskV2, HealthCheckCommonV2 and the TCP, HTTP and MYSQL processors). The
+// differences from Nacos are:
 //
-//   - the expected status is obeyed; Nacos stores it and always wants 200.
-//   - an instance has its own interval; in Nacos all instances of one ip:port share one.
-//   - disabled instances are not checked; their health stays as it is.
-//   - a check by MYSQL makes a connection. Nacos keeps one an instance for ever, which hides a
-//     changed password and takes a restart of the server for a failure. One time-out is no
-//     immediate failure, which it is in Nacos, although its code counts to three.
-//   - with more instances than can be checked at the adapted interval at a moderate rate,
-//     intervals grow up to the maximum.
-//   - a failure of this node (no file descriptor, no local port) says nothing about the
-//     instance.
-//   - link-local, multicast and cloud metadata addresses are not checked, nor, unless a property
-//     allows it, those of this machine; also when a name resolves to one. Redirects are never
-//     followed and bodies never read. Who may register an instance could else make the server ask
-//     for secrets, or itself for what it grants to its own machine.
+//   - The expected status is honored. Nacos stores it but always requires 200.
+//   - Each instance has its own interval. In Nacos all instances at one ip:port share one.
+//   - Disabled instances are not checked, and keep their health.
+//   - Each MYSQL check opens a new connection. Nacos keeps one per instance forever, which hides a
+//     changed password and mistakes a server restart for a failure. A single timeout is not an
+//     immediate failure; in Nacos it is, although its code counts to three.
+//   - If the adapted intervals would exceed a moderate total check rate, they grow, up to the
+//     maximum.
+//   - A local error (out of file descriptors or ports) does not count against the instance.
+//   - Link-local, multicast and cloud metadata addresses are never checked, and this machine's
+//     addresses only if a setting allows it. That includes host names that resolve to them.
+//     Redirects are not followed and bodies are not read. Otherwise anyone who can register an
+//     instance could make the server request secrets, or its own endpoints that trust local callers
+//     (SSRF).
 package healthcheck

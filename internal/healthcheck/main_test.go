@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var key = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
-// view shows a service with these instances, which must be in the order of their addresses.
+// view returns a view with these instances, which must be sorted by address.
 func view(meta *naming.ServiceMeta, instances ...*naming.Instance) *naming.View {
 	return &naming.View{Key: key, Meta: meta, Instances: instances}
 }
@@ -28,56 +28,55 @@ func persistent(ip string, healthy bool) *naming.Instance {
 	return &naming.Instance{IP: ip, Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: healthy}
 }
 
-// withChecker is the metadata of a service whose cluster DEFAULT is checked so.
+// withChecker returns service metadata whose DEFAULT cluster uses checker c.
 func withChecker(c naming.HealthChecker) *naming.ServiceMeta {
 	return &naming.ServiceMeta{Clusters: []naming.ClusterMeta{{Name: naming.DefaultCluster, CheckPort: 80, UseInstancePort: true, Checker: c}}}
 }
 
-// world is what a prober under test checks and reports to: addresses answer as told, and
-// an owner shows the changes that are reported.
-type world struct {
+// rig is a prober with a fake network, and a fake owner that turns reports into new views.
+type rig struct {
 	*Prober
 
 	switches atomic.Pointer[naming.Switches]
 
-	mu      sync.Mutex
-	answer  func(ctx context.Context, address string) (net.Conn, error)
-	dialled []string
-	reports []naming.SetHealth
-	refuse  error        // of reports
-	shown   *naming.View // nil: reports are not shown
+	mu        sync.Mutex
+	dialFn    func(ctx context.Context, address string) (net.Conn, error)
+	dialed    []string
+	reports   []naming.SetHealth
+	reportErr error        // returned by report
+	current   *naming.View // nil if reports do not update the view
 }
 
-// start starts a prober on a world where every address accepts connections.
-func start(t testing.TB, cfg Config) *world {
-	w := &world{answer: accept}
+// start starts a prober for which every address accepts connections.
+func start(t testing.TB, cfg Config) *rig {
+	w := &rig{dialFn: accept}
 	w.switches.Store(naming.DefaultSwitches())
 	cfg.Switches = w.switches.Load
 	cfg.Report = w.report
 	cfg.Dial = func(ctx context.Context, _, address string) (net.Conn, error) {
 		w.mu.Lock()
-		w.dialled = append(w.dialled, address)
-		answer := w.answer
+		w.dialed = append(w.dialed, address)
+		dialFn := w.dialFn
 		w.mu.Unlock()
-		return answer(ctx, address)
+		return dialFn(ctx, address)
 	}
 	w.Prober = New(cfg)
 	t.Cleanup(w.Stop)
 	return w
 }
 
-func accept(context.Context, string) (net.Conn, error) { return nobody{}, nil }
+func accept(context.Context, string) (net.Conn, error) { return eofConn{}, nil }
 
-// nobody is a connection whose other end says nothing and goes away.
-type nobody struct{ net.Conn }
+// eofConn is a connection whose peer closes without sending anything.
+type eofConn struct{ net.Conn }
 
-func (nobody) Close() error                    { return nil }
-func (nobody) Read([]byte) (int, error)        { return 0, io.EOF }
-func (nobody) Write(b []byte) (int, error)     { return len(b), nil }
-func (nobody) SetDeadline(time.Time) error     { return nil }
-func (nobody) SetReadDeadline(time.Time) error { return nil }
+func (eofConn) Close() error                    { return nil }
+func (eofConn) Read([]byte) (int, error)        { return 0, io.EOF }
+func (eofConn) Write(b []byte) (int, error)     { return len(b), nil }
+func (eofConn) SetDeadline(time.Time) error     { return nil }
+func (eofConn) SetReadDeadline(time.Time) error { return nil }
 
-// fails is an answer.
+// fails returns a dial function that always fails with err.
 func fails(err error) func(context.Context, string) (net.Conn, error) {
 	return func(context.Context, string) (net.Conn, error) { return nil, err }
 }
@@ -87,18 +86,18 @@ func hangs(ctx context.Context, _ string) (net.Conn, error) {
 	return nil, ctx.Err()
 }
 
-func (w *world) report(_ context.Context, k naming.Key, c naming.SetHealth) error {
+func (w *rig) report(_ context.Context, k naming.Key, c naming.SetHealth) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if k != key || !c.Probe {
-		return errors.New("a report that nobody asked for")
+		return errors.New("unexpected report")
 	}
 	w.reports = append(w.reports, c)
-	if w.refuse != nil || w.shown == nil {
-		return w.refuse
+	if w.reportErr != nil || w.current == nil {
+		return w.reportErr
 	}
-	next := view(w.shown.Meta)
-	for _, in := range w.shown.Instances {
+	next := view(w.current.Meta)
+	for _, in := range w.current.Instances {
 		if in.Addr() == c.Addr {
 			changed := *in
 			changed.Healthy = c.Healthy
@@ -106,30 +105,30 @@ func (w *world) report(_ context.Context, k naming.Key, c naming.SetHealth) erro
 		}
 		next.Instances = append(next.Instances, in)
 	}
-	w.shown = next
+	w.current = next
 	w.Watch(next)
 	return nil
 }
 
-// show shows a view, upon which reports are shown too.
-func (w *world) show(v *naming.View) {
+// publish passes a view to the prober. Later reports are applied to it.
+func (w *rig) publish(v *naming.View) {
 	w.mu.Lock()
-	w.shown = v
+	w.current = v
 	w.mu.Unlock()
 	w.Watch(v)
 }
 
-func (w *world) set(change func()) {
+func (w *rig) set(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change()
 }
 
-// taken returns what was dialled and reported since the last call.
-func (w *world) taken() (dialled []string, reports []naming.SetHealth) {
+// drain returns the dials and reports since the last call.
+func (w *rig) drain() (dialed []string, reports []naming.SetHealth) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	dialled, reports = w.dialled, w.reports
-	w.dialled, w.reports = nil, nil
-	return dialled, reports
+	dialed, reports = w.dialed, w.reports
+	w.dialed, w.reports = nil, nil
+	return dialed, reports
 }

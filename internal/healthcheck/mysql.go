@@ -13,54 +13,52 @@ import (
 	"unicode"
 )
 
-// Time-outs of Nacos's processor; the connection and each answer have connectTimeout and
-// answerTimeout.
+// Timeouts, as in Nacos's MySQL processor. connectTimeout and responseTimeout apply as well.
 const (
 	loginTimeout = time.Second
 	queryTimeout = time.Second
 )
 
-// readOnlyCommand is the one command whose answer counts: a read-only server is no master.
+// readOnlyCommand is the only command whose result is inspected: a read-only server is not the
+// primary and fails the check.
 const readOnlyCommand = "show global variables where variable_name='read_only'"
 
 var (
-	errSlave     = errors.New("the server is a slave")
-	errNoCommand = errors.New("no command to run")
-	errChanges   = errors.New("commands that change data are not run")
-	errNoRow     = errors.New("the answer has no row")
+	errReadOnly     = errors.New("the server is read-only")
+	errNoCommand    = errors.New("no command to run")
+	errWriteCommand = errors.New("commands that change data are not run")
+	errNoRow        = errors.New("the result has no rows")
 )
 
-// probeMySQL logs in and runs the command. The connection is closed after the check:
-// nothing is held that could leak, go stale while the server restarts, or hide that the
-// password has changed.
+// probeMySQL logs in and runs the command. It uses a new connection for each check, so nothing can
+// leak, go stale when the server restarts, or hide a changed password.
 func (p *Prober) probeMySQL(out *outcome, plan *plan, address string) {
 	if err := checkCommand(plan.command); err != nil {
-		out.finding, out.err = failedNow, err
+		out.result, out.err = failedImmediately, err
 		return
 	}
 	conn, err := p.dial(address)
 	if err != nil {
-		out.lost(fmt.Errorf("connect: %w", err))
+		out.classify(fmt.Errorf("connect: %w", err))
 		return
 	}
 	defer conn.Close()
 	defer context.AfterFunc(p.ctx, func() { conn.Close() })()
 	if err := runMySQL(conn, plan); err != nil {
-		out.lost(err)
-		// Whoever answers something else is not the server that is wanted; a time-out or the
-		// wrong role may pass.
-		if out.finding == failed && !out.busy && !errors.Is(err, errSlave) {
-			out.finding = failedNow
+		out.classify(err)
+		// A timeout or a read-only server may be temporary. Any other error fails immediately.
+		if out.result == failed && !out.busy && !errors.Is(err, errReadOnly) {
+			out.result = failedImmediately
 		}
 		return
 	}
-	out.finding = passed
+	out.result = passed
 }
 
-// runMySQL talks to a server over conn. nil: it is healthy.
+// runMySQL runs the check over conn. It returns nil if the server is healthy.
 func runMySQL(conn net.Conn, plan *plan) error {
 	timed := &timedConn{Conn: conn, end: time.Now().Add(loginTimeout)}
-	c := &sqlConn{conn: timed, left: maxSQLAnswer}
+	c := &sqlConn{conn: timed, remaining: maxSQLResponse}
 	if err := c.login(plan.user, plan.password); err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
@@ -75,43 +73,43 @@ func runMySQL(conn net.Conn, plan *plan) error {
 		role, err = row.column(1)
 		return err
 	})
-	var said *sqlError
-	if err == nil || errors.Is(err, errNoResult) || errors.As(err, &said) {
+	var serverErr *sqlError
+	if err == nil || errors.Is(err, errNoResult) || errors.As(err, &serverErr) {
 		c.quit()
 	}
 	switch {
-	case errors.Is(err, errLargeAnswer) && rows > 0:
-		return nil // it works; how much it says does not matter
+	case errors.Is(err, errResponseTooLarge) && rows > 0:
+		return nil // the server works; the size of the result is irrelevant
 	case err != nil:
 		return fmt.Errorf("run the command: %w", err)
 	case plan.command != readOnlyCommand:
 	case rows == 0:
 		return errNoRow
 	case role == "ON":
-		return errSlave
+		return errReadOnly
 	}
 	return nil
 }
 
-// checkCommand refuses what Nacos's driver does not run as a query.
+// checkCommand rejects the commands that Nacos's JDBC driver refuses to run as a query.
 func checkCommand(command string) error {
 	if strings.TrimSpace(command) == "" {
 		return errNoCommand
 	}
 	switch strings.ToUpper(firstWord(command)) {
 	case "INSERT", "UPDATE", "DELETE", "DROP", "CREATE", "ALTER", "TRUNCATE", "RENAME":
-		return errChanges
+		return errWriteCommand
 	}
 	return nil
 }
 
-// firstWord returns the first word after space and comments.
+// firstWord returns the first word of a statement, skipping whitespace and comments.
 func firstWord(s string) string {
 	for {
 		s = strings.TrimLeft(s, " \t\r\n(")
 		end := ""
 		switch {
-		case strings.HasPrefix(s, "/*!"): // no comment: MySQL runs it, from some version on
+		case strings.HasPrefix(s, "/*!"): // a version comment, which MySQL executes
 			s = strings.TrimLeft(s[3:], "0123456789")
 			continue
 		case strings.HasPrefix(s, "/*"):
@@ -129,7 +127,7 @@ func firstWord(s string) string {
 	}
 }
 
-// timedConn gives each read and write answerTimeout, and all of them until end.
+// timedConn limits each read and write to responseTimeout, with an overall deadline of end.
 type timedConn struct {
 	net.Conn
 	end time.Time
@@ -140,7 +138,7 @@ func (c *timedConn) deadline() (time.Time, error) {
 	if !now.Before(c.end) {
 		return now, os.ErrDeadlineExceeded
 	}
-	if d := now.Add(answerTimeout); d.Before(c.end) {
+	if d := now.Add(responseTimeout); d.Before(c.end) {
 		return d, nil
 	}
 	return c.end, nil
@@ -170,9 +168,9 @@ func (c *timedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// opportunistic is for servers that offer TLS. As in Nacos nobody looks at the
-// certificate, and an old cipher is better than none.
-var opportunistic = &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS10, CipherSuites: allCiphers()}
+// opportunisticTLS is used if the server offers TLS. As in Nacos the certificate is not verified,
+// and old ciphers are accepted as better than plaintext.
+var opportunisticTLS = &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS10, CipherSuites: allCiphers()}
 
 func allCiphers() (ids []uint16) {
 	for _, s := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {

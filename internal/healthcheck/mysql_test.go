@@ -34,74 +34,74 @@ func mysqlPlan(user, password, command string) *plan {
 }
 
 func TestMySQL(t *testing.T) {
-	p := real(t)
+	p := networkProber(t)
 	secured := mysqltest.Certificate(t)
 	old := secured.Clone()
 	old.MaxVersion, old.MinVersion = tls.VersionTLS11, tls.VersionTLS10
-	answers := mysqltest.ReadOnly("OFF")
-	answers["select 1"] = mysqltest.Result{Columns: []string{"1"}, Rows: [][]string{{"1"}}}
-	answers["select 2"] = mysqltest.Result{Columns: []string{"1"}}
-	answers["do 1"] = mysqltest.Result{}
-	answers["broken"] = mysqltest.Result{Err: "disk full\n\x00 of \x1b[31m"}
-	answers["many"] = mysqltest.Result{Columns: []string{"a", "b"}, Rows: slices.Repeat([][]string{{"NULL", strings.Repeat("x", 1<<10)}}, 2<<10)}
-	answers["wide"] = mysqltest.Result{Columns: slices.Repeat([]string{"a"}, 200), Rows: [][]string{slices.Repeat([]string{"v"}, 200)}}
-	answers["delete from t"] = mysqltest.Result{}
-	good := mysqltest.Server{User: "u", Password: "p", Answers: answers}
+	results := mysqltest.ReadOnly("OFF")
+	results["select 1"] = mysqltest.Result{Columns: []string{"1"}, Rows: [][]string{{"1"}}}
+	results["select 2"] = mysqltest.Result{Columns: []string{"1"}}
+	results["do 1"] = mysqltest.Result{}
+	results["broken"] = mysqltest.Result{Err: "disk full\n\x00 of \x1b[31m"}
+	results["many"] = mysqltest.Result{Columns: []string{"a", "b"}, Rows: slices.Repeat([][]string{{"NULL", strings.Repeat("x", 1<<10)}}, 2<<10)}
+	results["wide"] = mysqltest.Result{Columns: slices.Repeat([]string{"a"}, 200), Rows: [][]string{slices.Repeat([]string{"v"}, 200)}}
+	results["delete from t"] = mysqltest.Result{}
+	good := mysqltest.Server{User: "u", Password: "p", Answers: results}
 	for _, c := range []struct {
 		name                    string
 		change                  func(*mysqltest.Server)
 		user, password, command string
-		finding                 finding
+		result                  result
 		err                     string
 	}{
 		{"master", nil, "u", "p", readOnlyCommand, passed, ""},
-		{"slave", func(s *mysqltest.Server) { s.Answers = mysqltest.ReadOnly("ON") }, "u", "p", readOnlyCommand, failed, "the server is a slave"},
+		{"slave", func(s *mysqltest.Server) { s.Answers = mysqltest.ReadOnly("ON") }, "u", "p", readOnlyCommand, failed, "the server is read-only"},
 		{"role unknown", func(s *mysqltest.Server) { s.Answers = mysqltest.ReadOnly("NULL") }, "u", "p", readOnlyCommand, passed, ""},
 		{"no role", func(s *mysqltest.Server) {
 			s.Answers = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a", "b"}}}
-		}, "u", "p", readOnlyCommand, failedNow, "the answer has no row"},
+		}, "u", "p", readOnlyCommand, failedImmediately, "the result has no rows"},
 		{"narrow role", func(s *mysqltest.Server) {
 			s.Answers = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a"}, Rows: [][]string{{"ON"}}}}
-		}, "u", "p", readOnlyCommand, failedNow, "run the command: the answer has too few columns"},
+		}, "u", "p", readOnlyCommand, failedImmediately, "run the command: the result has too few columns"},
 		{"row", nil, "u", "p", "select 1", passed, ""},
 		{"no row", nil, "u", "p", "select 2", passed, ""},
-		{"no result", nil, "u", "p", "do 1", failedNow, "run the command: the command has no result"},
+		{"no result", nil, "u", "p", "do 1", failedImmediately, "run the command: the command has no result"},
 		{"large result", nil, "u", "p", "many", passed, ""},
 		{"wide result", nil, "u", "p", "wide", passed, ""},
-		{"wrong command", nil, "u", "p", "selekt", failedNow, "run the command: 1064 You have an error in your SQL syntax"},
-		{"error", nil, "u", "p", "broken", failedNow, "run the command: 1105 disk full?? of ?[31m"},
-		{"no command", nil, "u", "p", " ", failedNow, "no command to run"},
-		{"change", nil, "u", "p", "/* x */ Delete from t", failedNow, "commands that change data are not run"},
-		{"bad password", nil, "u", "q", "select 1", failedNow, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
-		{"no password", nil, "u", "", "select 1", failedNow, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
-		{"other user", nil, "v", "p", "select 1", failedNow, "log in: 1045 Access denied for user 'v'@'127.0.0.1' (using password: YES)"},
-		{"zero byte", nil, "u\x00", "p", "select 1", failedNow, "log in: the user name or the password has a zero byte"},
+		{"wrong command", nil, "u", "p", "selekt", failedImmediately, "run the command: 1064 You have an error in your SQL syntax"},
+		{"error", nil, "u", "p", "broken", failedImmediately, "run the command: 1105 disk full?? of ?[31m"},
+		{"no command", nil, "u", "p", " ", failedImmediately, "no command to run"},
+		{"change", nil, "u", "p", "/* x */ Delete from t", failedImmediately, "commands that change data are not run"},
+		{"bad password", nil, "u", "q", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
+		{"no password", nil, "u", "", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
+		{"other user", nil, "v", "p", "select 1", failedImmediately, "log in: 1045 Access denied for user 'v'@'127.0.0.1' (using password: YES)"},
+		{"zero byte", nil, "u\x00", "p", "select 1", failedImmediately, "log in: the user name or password contains a NUL byte"},
 		{"open to all", func(s *mysqltest.Server) { s.User, s.Password = "", "" }, "", "", "select 1", passed, ""},
 		{"other default", func(s *mysqltest.Server) { s.Default = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
 		{"unknown default", func(s *mysqltest.Server) { s.Default = "auth_gssapi_client" }, "u", "p", "select 1", passed, ""},
-		{"unknown login", func(s *mysqltest.Server) { s.Plugin = "dialog" }, "u", "p", "select 1", failedNow, "log in: the server wants a login by dialog, which is not known here"},
+		{"unknown login", func(s *mysqltest.Server) { s.Plugin = "dialog" }, "u", "p", "select 1", failedImmediately, "log in: unsupported authentication plugin dialog"},
 		{"sha2", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
-		{"sha2, bad password", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "q", "select 1", failedNow, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
-		{"sha2, long", func(s *mysqltest.Server) { s.Plugin, s.Forgetful = mysqltest.Caching, true }, "u", "p", "select 1", failedNow, "log in: the server wants the password itself, but has no TLS"},
+		{"sha2, bad password", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "q", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
+		{"sha2, long", func(s *mysqltest.Server) { s.Plugin, s.Forgetful = mysqltest.Caching, true }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
 		{"sha2, long, TLS", func(s *mysqltest.Server) { s.Plugin, s.Forgetful, s.TLS = mysqltest.Caching, true, secured }, "u", "p", "select 1", passed, ""},
-		{"sha256", func(s *mysqltest.Server) { s.Plugin = mysqltest.SHA256 }, "u", "p", "select 1", failedNow, "log in: the server wants the password itself, but has no TLS"},
+		{"sha256", func(s *mysqltest.Server) { s.Plugin = mysqltest.SHA256 }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
 		{"sha256, TLS", func(s *mysqltest.Server) { s.Plugin, s.TLS = mysqltest.SHA256, secured }, "u", "p", "select 1", passed, ""},
 		{"TLS", func(s *mysqltest.Server) { s.TLS, s.NeedTLS = secured, true }, "u", "p", "select 1", passed, ""},
 		{"old TLS", func(s *mysqltest.Server) { s.TLS, s.NeedTLS = old, true }, "u", "p", "select 1", passed, ""},
-		{"needs TLS, has none", func(s *mysqltest.Server) { s.NeedTLS = true }, "u", "p", "select 1", failedNow, "log in: 3159 Connections using insecure transport are prohibited while --require_secure_transport=ON."},
+		{"needs TLS, has none", func(s *mysqltest.Server) { s.NeedTLS = true }, "u", "p", "select 1", failedImmediately, "log in: 3159 Connections using insecure transport are prohibited while --require_secure_transport=ON."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := mysqltest.Server{User: good.User, Password: good.Password, Answers: good.Answers}
 			if c.change != nil {
 				c.change(&s)
 			}
-			out := p.once(mysqlPlan(c.user, c.password, c.command), addrOf(s.Listen(t)))
+			out := p.probeRetrying(mysqlPlan(c.user, c.password, c.command), addrOf(s.Listen(t)))
 			text := ""
 			if out.err != nil {
 				text = out.err.Error()
 			}
-			if out.finding != c.finding || text != c.err {
-				t.Errorf("%v %q, want %v %q", out.finding, text, c.finding, c.err)
+			if out.result != c.result || text != c.err {
+				t.Errorf("%v %q, want %v %q", out.result, text, c.result, c.err)
 			}
 			if strings.HasPrefix(strings.ToLower(strings.Join(s.Queries(), "")), "delete") {
 				t.Error("the command was run")
@@ -109,15 +109,15 @@ func TestMySQL(t *testing.T) {
 			proctest.Eventually(t, time.Minute, "the connection is closed", func() bool { open, _ := s.Connections(); return open == 0 })
 		})
 	}
-	if out := p.once(mysqlPlan("u", "p", "select 1"), closed(t)); out.finding != failedNow || out.String()[:6] != "mysql:" {
-		t.Errorf("nobody listens: %+v", out)
+	if out := p.probeRetrying(mysqlPlan("u", "p", "select 1"), closedAddr(t)); out.result != failedImmediately || out.String()[:6] != "mysql:" {
+		t.Errorf("closed port: %+v", out)
 	}
-	s := mysqltest.Server{User: "u", Password: "p", Answers: answers}
-	p.once(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
+	s := mysqltest.Server{User: "u", Password: "p", Answers: results}
+	p.probeRetrying(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
 	proctest.Eventually(t, time.Minute, "the client quits, or the server counts it as aborted", func() bool { _, quits := s.Connections(); return quits > 0 })
 }
 
-// The fake server is one for others too.
+// The fake server also works with a real driver.
 func TestFakeMySQL(t *testing.T) {
 	for _, plugin := range []string{mysqltest.Native, mysqltest.Caching, mysqltest.SHA256} {
 		s := mysqltest.Server{User: "u", Password: "p", Plugin: plugin, TLS: mysqltest.Certificate(t), Answers: mysqltest.ReadOnly("OFF")}
@@ -146,22 +146,22 @@ func TestFakeMySQL(t *testing.T) {
 	}
 }
 
-// talks is a connection whose other end does what f says and is closed after it.
-func talks(f func(net.Conn)) func(context.Context, string) (net.Conn, error) {
+// pipeTo returns a dial function whose server side runs f and then closes.
+func pipeTo(f func(net.Conn)) func(context.Context, string) (net.Conn, error) {
 	return func(context.Context, string) (net.Conn, error) {
-		here, there := net.Pipe()
+		client, server := net.Pipe()
 		go func() {
-			defer there.Close()
-			f(there)
+			defer server.Close()
+			f(server)
 		}()
-		return here, nil
+		return client, nil
 	}
 }
 
-// resets is a connection that is reset while something is read.
-type resets struct{ nobody }
+// resetConn is a connection whose reads fail with ECONNRESET.
+type resetConn struct{ eofConn }
 
-func (resets) Read([]byte) (int, error) {
+func (resetConn) Read([]byte) (int, error) {
 	return 0, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
@@ -170,11 +170,11 @@ func packet(seq byte, b string) []byte {
 	return append([]byte{byte(n), byte(n >> 8), byte(n >> 16), seq}, b...)
 }
 
-// Servers that hang, break off or talk nonsense: how long a check takes, what is found.
+// Checks the result and duration for servers that hang, disconnect or send garbage.
 func TestMySQLFaults(t *testing.T) {
-	served := func(answer func(net.Conn)) func(context.Context, string) (net.Conn, error) {
-		return talks(func(conn net.Conn) {
-			s := mysqltest.Server{User: "u", Password: "p", Answers: map[string]mysqltest.Result{"select 1": {Columns: []string{"a"}, Before: answer}}}
+	served := func(respond func(net.Conn)) func(context.Context, string) (net.Conn, error) {
+		return pipeTo(func(conn net.Conn) {
+			s := mysqltest.Server{User: "u", Password: "p", Answers: map[string]mysqltest.Result{"select 1": {Columns: []string{"a"}, Before: respond}}}
 			s.Serve(conn)
 		})
 	}
@@ -191,41 +191,41 @@ func TestMySQLFaults(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name    string
-		answer  func(context.Context, string) (net.Conn, error)
-		finding finding
+		respond func(context.Context, string) (net.Conn, error)
+		result  result
 		busy    bool
 		took    time.Duration
 	}{
 		{"no connection", hangs, failed, true, connectTimeout},
-		{"refused", fails(syscall.ECONNREFUSED), failedNow, false, 0},
+		{"refused", fails(syscall.ECONNREFUSED), failedImmediately, false, 0},
 		{"no route", fails(syscall.EHOSTUNREACH), failed, false, 0},
-		{"no descriptor", fails(syscall.EMFILE), nothing, false, 0},
-		{"silent", talks(sleep), failed, true, answerTimeout},
-		{"slow greeting", talks(trickle(packet(0, strings.Repeat("\x0a", 80)))), failed, true, loginTimeout},
-		{"hangs in the query", served(sleep), failed, true, answerTimeout},
-		{"slow answer", served(trickle(packet(1, strings.Repeat("\x01", 80)))), failed, true, queryTimeout},
-		{"closed at once", talks(func(net.Conn) {}), failedNow, false, 0},
-		{"closed in the query", served(func(conn net.Conn) { conn.Close() }), failedNow, false, 0},
-		{"reset", func(context.Context, string) (net.Conn, error) { return resets{}, nil }, failedNow, false, 0},
-		{"too many connections", talks(func(conn net.Conn) { conn.Write(packet(0, "\xff\x10\x04Too many connections")) }), failedNow, false, 0},
-		{"HTTP", talks(func(conn net.Conn) { io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }), failedNow, false, 0},
-		{"SSH", talks(func(conn net.Conn) { io.WriteString(conn, "SSH-2.0-OpenSSH_9.2\r\n") }), failedNow, false, 0},
-		{"large packet", talks(func(conn net.Conn) { conn.Write([]byte{0xff, 0xff, 0xff, 0}) }), failedNow, false, 0},
+		{"no descriptor", fails(syscall.EMFILE), inconclusive, false, 0},
+		{"silent", pipeTo(sleep), failed, true, responseTimeout},
+		{"slow greeting", pipeTo(trickle(packet(0, strings.Repeat("\x0a", 80)))), failed, true, loginTimeout},
+		{"hangs in the query", served(sleep), failed, true, responseTimeout},
+		{"slow response", served(trickle(packet(1, strings.Repeat("\x01", 80)))), failed, true, queryTimeout},
+		{"closed at once", pipeTo(func(net.Conn) {}), failedImmediately, false, 0},
+		{"closed in the query", served(func(conn net.Conn) { conn.Close() }), failedImmediately, false, 0},
+		{"reset", func(context.Context, string) (net.Conn, error) { return resetConn{}, nil }, failedImmediately, false, 0},
+		{"too many connections", pipeTo(func(conn net.Conn) { conn.Write(packet(0, "\xff\x10\x04Too many connections")) }), failedImmediately, false, 0},
+		{"HTTP", pipeTo(func(conn net.Conn) { io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") }), failedImmediately, false, 0},
+		{"SSH", pipeTo(func(conn net.Conn) { io.WriteString(conn, "SSH-2.0-OpenSSH_9.2\r\n") }), failedImmediately, false, 0},
+		{"large packet", pipeTo(func(conn net.Conn) { conn.Write([]byte{0xff, 0xff, 0xff, 0}) }), failedImmediately, false, 0},
 		{"many columns", served(func(conn net.Conn) {
 			conn.Write(packet(1, "\xfe"+string(binary.LittleEndian.AppendUint64(nil, 1<<40))))
-		}), failedNow, false, 0},
-		{"wish for a file", served(func(conn net.Conn) { conn.Write(packet(1, "\xfb/etc/passwd")) }), failedNow, false, 0},
+		}), failedImmediately, false, 0},
+		{"LOCAL INFILE request", served(func(conn net.Conn) { conn.Write(packet(1, "\xfb/etc/passwd")) }), failedImmediately, false, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
-				w.answer = c.answer
+				w.dialFn = c.respond
 				begin := time.Now()
 				out := w.probe(mysqlPlan("u", "p", "select 1"), naming.Addr{IP: "10.0.0.1", Port: 3306})
 				took := time.Since(begin)
-				pass(time.Second) // the server notices
-				if out.finding != c.finding || out.busy != c.busy || took != c.took {
-					t.Errorf("%+v after %v, want %v after %v", out, took, c.finding, c.took)
+				advance(time.Second) // the server notices
+				if out.result != c.result || out.busy != c.busy || took != c.took {
+					t.Errorf("%+v after %v, want %v after %v", out, took, c.result, c.took)
 				}
 			})
 		})
@@ -236,33 +236,33 @@ func TestMySQLFaults(t *testing.T) {
 func TestMySQLStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
-		w.answer = talks(func(conn net.Conn) { io.Copy(io.Discard, conn) })
-		w.show(view(withChecker(naming.HealthChecker{Type: "MYSQL", Command: "select 1"}), persistent("10.0.0.1", true)))
+		w.dialFn = pipeTo(func(conn net.Conn) { io.Copy(io.Discard, conn) })
+		w.publish(view(withChecker(naming.HealthChecker{Type: "MYSQL", Command: "select 1"}), persistent("10.0.0.1", true)))
 		for w.Stats().MySQL == 0 {
-			pass(grain)
+			advance(timerResolution)
 		}
 		begin := time.Now()
 		w.Stop()
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("stopped after %v", took)
 		}
-		if _, r := w.taken(); len(r) != 0 {
+		if _, r := w.drain(); len(r) != 0 {
 			t.Errorf("reported %v", r)
 		}
 	})
 }
 
-// Checks of servers that hang are bounded, so that the others go on.
+// Checks of hanging MySQL servers are limited, so that other checks continue.
 func TestMySQLConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Concurrency: 8, MySQL: 3})
-		var now, most, tcp atomic.Int64
-		w.answer = func(ctx context.Context, a string) (net.Conn, error) {
+		var now, peak, tcp atomic.Int64
+		w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
 			if strings.HasSuffix(a, ":80") {
 				tcp.Add(1)
-				return nobody{}, nil
+				return eofConn{}, nil
 			}
-			most.Store(max(most.Load(), now.Add(1)))
+			peak.Store(max(peak.Load(), now.Add(1)))
 			defer now.Add(-1)
 			return hangs(ctx, a)
 		}
@@ -275,26 +275,26 @@ func TestMySQLConcurrency(t *testing.T) {
 			}
 			in = append(in, s)
 		}
-		w.show(view(meta, in...))
-		pass(time.Minute)
+		w.publish(view(meta, in...))
+		advance(time.Minute)
 		tcp.Store(0)
-		pass(time.Minute)
-		if most.Load() != 3 {
-			t.Errorf("%d checks at once", most.Load())
+		advance(time.Minute)
+		if peak.Load() != 3 {
+			t.Errorf("%d checks at once", peak.Load())
 		}
 		if n := tcp.Load(); n < 55 {
 			t.Errorf("%d checks by TCP in a minute, want 60", n)
 		}
-		if d, _ := w.taken(); len(d) < 500 {
-			t.Errorf("%d checks in two minutes: there are turns left", len(d))
+		if d, _ := w.drain(); len(d) < 500 {
+			t.Errorf("%d checks in two minutes: slots are left unused", len(d))
 		}
-		w.show(view(meta, in[:50]...))
-		w.show(view(withChecker(naming.HealthChecker{Type: "TCP"}), in[:40]...))
-		pass(time.Minute)
+		w.publish(view(meta, in[:50]...))
+		w.publish(view(withChecker(naming.HealthChecker{Type: "TCP"}), in[:40]...))
+		advance(time.Minute)
 		w.Prober.mu.Lock()
 		defer w.Prober.mu.Unlock()
-		if w.bySQL != 0 || len(w.waiting) != 0 || len(w.due.heap)+int(now.Load()) != 40 {
-			t.Errorf("%d under way, %d wait, %d in the queue", w.bySQL, len(w.waiting), len(w.due.heap))
+		if w.mysqlRunning != 0 || len(w.mysqlWaiting) != 0 || len(w.due.heap)+int(now.Load()) != 40 {
+			t.Errorf("%d running, %d waiting, %d in the queue", w.mysqlRunning, len(w.mysqlWaiting), len(w.due.heap))
 		}
 	})
 }
@@ -304,8 +304,8 @@ func TestCheckCommand(t *testing.T) {
 		"select 1": nil, "(select 1)": nil, "show slave status": nil, "call p()": nil, "updated()": nil, "delete_all()": nil,
 		"/* delete */ select 1": nil, "-- delete\nselect 1": nil, "# a\n# b\nselect 1": nil, "é": nil,
 		"": errNoCommand, " \n": errNoCommand,
-		"update t set a=1": errChanges, " (DELETE from t": errChanges, "/*a*//*b*/drop table t": errChanges, "-- x\nInsert into t": errChanges,
-		"create/**/table t(a int)": errChanges, "/*!50000 delete from t*/": errChanges, "/*! select 1*/": nil, "ALTER\ttable t": errChanges, "truncate t": errChanges, "rename table a to b": errChanges,
+		"update t set a=1": errWriteCommand, " (DELETE from t": errWriteCommand, "/*a*//*b*/drop table t": errWriteCommand, "-- x\nInsert into t": errWriteCommand,
+		"create/**/table t(a int)": errWriteCommand, "/*!50000 delete from t*/": errWriteCommand, "/*! select 1*/": nil, "ALTER\ttable t": errWriteCommand, "truncate t": errWriteCommand, "rename table a to b": errWriteCommand,
 		"/* open": nil, "#": nil,
 	} {
 		if err := checkCommand(command); !errors.Is(err, want) || want == nil && err != nil {
@@ -314,19 +314,19 @@ func TestCheckCommand(t *testing.T) {
 	}
 }
 
-// Whatever a server says, a check ends, and takes little memory.
+// Whatever a server sends, a check terminates and uses little memory.
 func FuzzMySQLServer(f *testing.F) {
 	var log []byte
 	s := mysqltest.Server{User: "u", Password: "p", Answers: mysqltest.ReadOnly("ON")}
-	here, there := net.Pipe()
-	go s.Serve(there)
-	runMySQL(recorder{here, &log}, mysqlPlan("u", "p", readOnlyCommand))
-	here.Close()
+	client, server := net.Pipe()
+	go s.Serve(server)
+	runMySQL(recorder{client, &log}, mysqlPlan("u", "p", readOnlyCommand))
+	client.Close()
 	f.Add(log)
 	f.Add(packet(0, "\xff\x10\x04#HY000Too many connections"))
 	f.Add(slices.Concat(log[:82], packet(2, "\xfecaching_sha2_password\x00abcdefghijklmnopqrst\x00"), packet(4, "\x01\x04")))
-	f.Fuzz(func(t *testing.T, said []byte) {
-		c := &sqlConn{conn: script{rest: &said}, left: maxSQLAnswer}
+	f.Fuzz(func(t *testing.T, input []byte) {
+		c := &sqlConn{conn: scriptedConn{rest: &input}, remaining: maxSQLResponse}
 		if err := c.login("u", "p"); err != nil {
 			return
 		}
@@ -337,13 +337,13 @@ func FuzzMySQLServer(f *testing.F) {
 	})
 }
 
-// script is a server that has said all before it hears anything.
-type script struct {
+// scriptedConn replays fixed bytes and discards writes.
+type scriptedConn struct {
 	net.Conn
 	rest *[]byte
 }
 
-func (s script) Read(b []byte) (int, error) {
+func (s scriptedConn) Read(b []byte) (int, error) {
 	if len(*s.rest) == 0 {
 		return 0, io.EOF
 	}
@@ -351,9 +351,9 @@ func (s script) Read(b []byte) (int, error) {
 	*s.rest = (*s.rest)[n:]
 	return n, nil
 }
-func (script) Write(b []byte) (int, error) { return len(b), nil }
+func (scriptedConn) Write(b []byte) (int, error) { return len(b), nil }
 
-// recorder keeps what is read.
+// recorder records the bytes read.
 type recorder struct {
 	net.Conn
 	log *[]byte
@@ -365,13 +365,13 @@ func (r recorder) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// A real server, where the machine has one.
+// Runs against a real MySQL server, if one is installed.
 func TestRealMySQL(t *testing.T) {
 	addr := realMySQL(t)
-	p := real(t)
+	p := networkProber(t)
 	for _, c := range []struct {
 		user, password, command string
-		finding                 finding
+		result                  result
 		err                     string
 	}{
 		{"u", "pässword", readOnlyCommand, passed, ""},
@@ -380,32 +380,32 @@ func TestRealMySQL(t *testing.T) {
 		{"u", "pässword", "select repeat('x', 1000) from information_schema.collations", passed, ""},
 		{"u", "pässword", "call mysql.two()", passed, ""},
 		{"empty", "", "select null, 1", passed, ""},
-		{"u", "p", "select 1", failedNow, "1045"},
-		{"empty", "p", "select 1", failedNow, "1045"},
-		{"nobody", "p", "select 1", failedNow, "1045"},
-		{"u", "pässword", "selekt", failedNow, "1064"},
-		{"u", "pässword", "do 1", failedNow, "no result"},
+		{"u", "p", "select 1", failedImmediately, "1045"},
+		{"empty", "p", "select 1", failedImmediately, "1045"},
+		{"nobody", "p", "select 1", failedImmediately, "1045"},
+		{"u", "pässword", "selekt", failedImmediately, "1064"},
+		{"u", "pässword", "do 1", failedImmediately, "no result"},
 		{"u", "pässword", "select sleep(5)", failed, "timeout"},
-		{"u", "pässword", "load data local infile '/etc/hostname' into table mysql.user", failedNow, "run the command"},
+		{"u", "pässword", "load data local infile '/etc/hostname' into table mysql.user", failedImmediately, "run the command"},
 		{"tls", "p", "select 1", passed, ""},
 	} {
-		check := p.once
+		check := p.probeRetrying
 		if c.err == "timeout" {
-			check = p.probe // once would repeat it
+			check = p.probe // probeRetrying would retry it
 		}
 		out := check(mysqlPlan(c.user, c.password, c.command), addr)
 		text := ""
 		if out.err != nil {
 			text = out.err.Error()
 		}
-		if out.finding != c.finding || !strings.Contains(text, c.err) || c.err == "" && text != "" {
-			t.Errorf("%s %s: %v %q, want %v %q", c.user, c.command, out.finding, text, c.finding, c.err)
+		if out.result != c.result || !strings.Contains(text, c.err) || c.err == "" && text != "" {
+			t.Errorf("%s %s: %v %q, want %v %q", c.user, c.command, out.result, text, c.result, c.err)
 		}
 	}
-	if out := p.once(mysqlPlan("root", "", "set global read_only=1"), addr); !errors.Is(out.err, errNoResult) {
+	if out := p.probeRetrying(mysqlPlan("root", "", "set global read_only=1"), addr); !errors.Is(out.err, errNoResult) {
 		t.Fatal(out)
 	}
-	if out := p.once(mysqlPlan("u", "pässword", readOnlyCommand), addr); out.finding != failed || !errors.Is(out.err, errSlave) {
+	if out := p.probeRetrying(mysqlPlan("u", "pässword", readOnlyCommand), addr); out.result != failed || !errors.Is(out.err, errReadOnly) {
 		t.Errorf("read-only: %+v", out)
 	}
 }
@@ -475,17 +475,17 @@ func realMySQL(t *testing.T) naming.Addr {
 			t.Log(log.String())
 		}
 	})
-	p := real(t)
-	proctest.Eventually(t, time.Minute, "the server starts", func() bool { return p.probe(mysqlPlan("u", "pässword", "select 1"), addr).finding == passed })
+	p := networkProber(t)
+	proctest.Eventually(t, time.Minute, "the server starts", func() bool { return p.probe(mysqlPlan("u", "pässword", "select 1"), addr).result == passed })
 	return addr
 }
 
-// Of a server that is a slave for a while, three checks in a row must say so; an error is
-// enough. The intervals are those of mysqlHealthParams.
+// It takes three consecutive read-only results to change the health, but only one error. The
+// intervals come from mysqlHealthParams.
 func TestMySQLHealth(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		answers map[string]mysqltest.Result
+		results map[string]mysqltest.Result
 		checks  int
 	}{
 		{"slave", mysqltest.ReadOnly("ON"), 3},
@@ -494,24 +494,24 @@ func TestMySQLHealth(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
-				answers := mysqltest.ReadOnly("OFF")
-				w.answer = func(ctx context.Context, a string) (net.Conn, error) {
-					s := mysqltest.Server{User: "u", Password: "p", Answers: answers}
-					return talks(func(conn net.Conn) { s.Serve(conn) })(ctx, a)
+				results := mysqltest.ReadOnly("OFF")
+				w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
+					s := mysqltest.Server{User: "u", Password: "p", Answers: results}
+					return pipeTo(func(conn net.Conn) { s.Serve(conn) })(ctx, a)
 				}
-				w.show(view(withChecker(naming.HealthChecker{Type: "MYSQL", User: "u", Password: "p", Command: readOnlyCommand}), persistent("10.0.0.1", true)))
-				pass(30 * time.Second)
-				w.taken()
-				pass(20 * time.Second)
-				if d, r := w.taken(); len(d) < 9 || len(d) > 11 || len(r) != 0 {
+				w.publish(view(withChecker(naming.HealthChecker{Type: "MYSQL", User: "u", Password: "p", Command: readOnlyCommand}), persistent("10.0.0.1", true)))
+				advance(30 * time.Second)
+				w.drain()
+				advance(20 * time.Second)
+				if d, r := w.drain(); len(d) < 9 || len(d) > 11 || len(r) != 0 {
 					t.Errorf("%d checks in 20 s at an interval of 2 s, reports %v", len(d), r)
 				}
 				flip := func(healthy bool, now map[string]mysqltest.Result, checks int) {
 					t.Helper()
-					w.set(func() { answers = now })
+					w.set(func() { results = now })
 					for n := 0; ; {
-						pass(grain)
-						d, r := w.taken()
+						advance(timerResolution)
+						d, r := w.drain()
 						n += len(d)
 						if len(r) == 0 && n <= checks {
 							continue
@@ -522,7 +522,7 @@ func TestMySQLHealth(t *testing.T) {
 						return
 					}
 				}
-				flip(false, c.answers, c.checks)
+				flip(false, c.results, c.checks)
 				flip(true, mysqltest.ReadOnly("OFF"), 3)
 			})
 		})

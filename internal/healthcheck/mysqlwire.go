@@ -15,20 +15,21 @@ import (
 	"unicode"
 )
 
-// As much of MySQL's protocol as a check needs: log in, one query, quit. Common drivers trust
-// the server: one packet of a hostile one can have them allocate what the machine does not
-// have. Who may register an instance names the server here, so every length is checked.
+// This file implements the part of the MySQL protocol that a check needs: log in, run one query,
+// quit. The common drivers trust the server, and one malicious packet can make them allocate more
+// memory than the machine has. Here anyone who can register an instance chooses the server, so
+// every length is checked.
 
-// maxSQLAnswer bounds the bytes of all packets that are read of one server.
-const maxSQLAnswer = 1 << 20
+// maxSQLResponse limits the total bytes read from a server in one check.
+const maxSQLResponse = 1 << 20
 
 const (
-	maxSQLColumns = 4096 // MySQL's own bound
-	maxSQLError   = 256  // bytes of its text that are kept
-	maxAuthSteps  = 8    // packets of the server until it knows who asks
+	maxSQLColumns = 4096 // MySQL's own limit
+	maxSQLError   = 256  // bytes kept of an error message
+	maxAuthSteps  = 8    // server packets during authentication
 )
 
-// Capabilities (CLIENT_… in MySQL).
+// Capability flags (CLIENT_* in MySQL).
 const (
 	sqlLongPassword = 1 << 0
 	sqlProtocol41   = 1 << 9
@@ -40,18 +41,18 @@ const (
 
 // First bytes of packets.
 const (
-	sqlOK        = 0x00
-	sqlMore      = 0x01
-	sqlNull      = 0xfb // in a row; else the wish for a local file
-	sqlEnd       = 0xfe // of rows; else another way to log in
-	sqlErr       = 0xff
-	sqlQuit      = 0x01
-	sqlQuery     = 0x03
-	sqlFastLogin = 3
-	sqlFullLogin = 4
+	sqlOK           = 0x00
+	sqlAuthMoreData = 0x01
+	sqlNull         = 0xfb // NULL in a row; otherwise a LOCAL INFILE request
+	sqlEOF          = 0xfe // end of rows; during login, an auth switch request
+	sqlErr          = 0xff
+	sqlQuit         = 0x01
+	sqlQuery        = 0x03
+	sqlFastAuthOK   = 3
+	sqlFullAuth     = 4
 )
 
-// Ways to log in.
+// Authentication plugins.
 const (
 	nativePassword  = "mysql_native_password"
 	cachingPassword = "caching_sha2_password"
@@ -60,27 +61,27 @@ const (
 )
 
 var (
-	errLargeAnswer = fmt.Errorf("the answer is larger than %d bytes", maxSQLAnswer)
-	errProtocol    = errors.New("this is not MySQL's protocol")
-	errInsecure    = errors.New("the server wants the password itself, but has no TLS")
-	errNoResult    = errors.New("the command has no result")
-	errUser        = errors.New("the user name or the password has a zero byte")
+	errResponseTooLarge = fmt.Errorf("the response is larger than %d bytes", maxSQLResponse)
+	errProtocol         = errors.New("MySQL protocol error")
+	errInsecure         = errors.New("the server requires a cleartext password but does not offer TLS")
+	errNoResult         = errors.New("the command has no result")
+	errUser             = errors.New("the user name or password contains a NUL byte")
 )
 
-// sqlError is an error that the server tells.
+// sqlError is an error returned by the server.
 type sqlError struct {
-	code uint16
-	text string
+	code    uint16
+	message string
 }
 
-func (e *sqlError) Error() string { return fmt.Sprintf("%d %s", e.code, e.text) }
+func (e *sqlError) Error() string { return fmt.Sprintf("%d %s", e.code, e.message) }
 
 // sqlConn is a connection to a MySQL server.
 type sqlConn struct {
-	conn   net.Conn
-	secure bool // by TLS
-	seq    byte
-	left   int // bytes that may still be read
+	conn      net.Conn
+	secure    bool // TLS is in use
+	seq       byte
+	remaining int // bytes that may still be read
 }
 
 // read returns the next packet, which has at least one byte.
@@ -93,17 +94,17 @@ func (c *sqlConn) read() ([]byte, error) {
 	switch {
 	case n == 0 || head[3] != c.seq:
 		return nil, errProtocol
-	case n > c.left:
-		return nil, errLargeAnswer
+	case n > c.remaining:
+		return nil, errResponseTooLarge
 	}
 	c.seq++
-	c.left -= n
+	c.remaining -= n
 	b := make([]byte, n)
 	_, err := io.ReadFull(c.conn, b)
 	return b, err
 }
 
-// write sends a packet. None here is as long as one that would have to be split.
+// write sends a packet. Ours are never long enough to need splitting.
 func (c *sqlConn) write(b []byte) error {
 	n := len(b)
 	_, err := c.conn.Write(append([]byte{byte(n), byte(n >> 8), byte(n >> 16), c.seq}, b...))
@@ -111,7 +112,7 @@ func (c *sqlConn) write(b []byte) error {
 	return err
 }
 
-// login introduces itself and answers what the server asks until it is content.
+// login performs the handshake and authenticates.
 func (c *sqlConn) login(user, password string) error {
 	if strings.Contains(user+password, "\x00") {
 		return errUser
@@ -129,22 +130,22 @@ func (c *sqlConn) login(user, password string) error {
 		caps |= sqlTLS
 	}
 	hello := binary.LittleEndian.AppendUint32(nil, caps)
-	hello = binary.LittleEndian.AppendUint32(hello, maxSQLAnswer)
-	hello = append(hello, 33) // utf8_general_ci, which all versions know
+	hello = binary.LittleEndian.AppendUint32(hello, maxSQLResponse)
+	hello = append(hello, 33) // utf8_general_ci, supported by all versions
 	hello = append(hello, make([]byte, 23)...)
 	if caps&sqlTLS != 0 {
 		if err := c.write(hello); err != nil {
 			return err
 		}
-		secured := tls.Client(c.conn, opportunistic)
+		secured := tls.Client(c.conn, opportunisticTLS)
 		if err := secured.Handshake(); err != nil {
 			return fmt.Errorf("TLS: %w", err)
 		}
 		c.conn, c.secure = secured, true
 	}
-	proof, err := c.proof(g.plugin, password, g.nonce)
+	proof, err := c.authResponse(g.plugin, password, g.nonce)
 	if err != nil || len(proof) > 250 {
-		// The server names the right way, and what it needs, if this is not it.
+		// Fall back to native; the server sends an auth switch request if it needs another plugin.
 		g.plugin, proof = nativePassword, scrambleNative(password, g.nonce)
 	}
 	hello = append(append(hello, user...), 0)
@@ -169,24 +170,24 @@ func (c *sqlConn) authenticate(plugin, password string) error {
 			return nil
 		case b[0] == sqlErr:
 			return parseError(b)
-		case b[0] == sqlEnd:
+		case b[0] == sqlEOF:
 			name, nonce, ok := bytes.Cut(b[1:], []byte{0})
 			if !ok {
-				return fmt.Errorf("%w: it asks for passwords as before 4.1", errProtocol)
+				return fmt.Errorf("%w: the server requests pre-4.1 authentication", errProtocol)
 			}
 			plugin = string(name)
-			proof, err := c.proof(plugin, password, bytes.TrimSuffix(nonce, []byte{0}))
+			proof, err := c.authResponse(plugin, password, bytes.TrimSuffix(nonce, []byte{0}))
 			if err != nil {
 				return err
 			}
 			if err := c.write(proof); err != nil {
 				return err
 			}
-		case b[0] == sqlMore && plugin == cachingPassword && len(b) == 2 && b[1] == sqlFastLogin:
-		case b[0] == sqlMore && plugin == cachingPassword && len(b) == 2 && b[1] == sqlFullLogin:
-			// A key that the server sends without TLS may be anybody's; Nacos's driver does
-			// not take it either.
-			proof, err := c.plain(password)
+		case b[0] == sqlAuthMoreData && plugin == cachingPassword && len(b) == 2 && b[1] == sqlFastAuthOK:
+		case b[0] == sqlAuthMoreData && plugin == cachingPassword && len(b) == 2 && b[1] == sqlFullAuth:
+			// Do not request the server's RSA key: without TLS it could be forged. Nacos's driver
+			// does not accept it either.
+			proof, err := c.cleartext(password)
 			if err != nil {
 				return err
 			}
@@ -200,21 +201,21 @@ func (c *sqlConn) authenticate(plugin, password string) error {
 	return errProtocol
 }
 
-// proof returns what shows that password is known.
-func (c *sqlConn) proof(plugin, password string, nonce []byte) ([]byte, error) {
+// authResponse returns the authentication data for a plugin.
+func (c *sqlConn) authResponse(plugin, password string, nonce []byte) ([]byte, error) {
 	switch plugin {
 	case "", nativePassword:
 		return scrambleNative(password, nonce), nil
 	case cachingPassword:
 		return scrambleCaching(password, nonce), nil
 	case sha256Password, clearPassword:
-		return c.plain(password)
+		return c.cleartext(password)
 	}
-	return nil, fmt.Errorf("the server wants a login by %s, which is not known here", printable([]byte(plugin)))
+	return nil, fmt.Errorf("unsupported authentication plugin %s", printable([]byte(plugin)))
 }
 
-// plain returns the password itself, which only TLS hides.
-func (c *sqlConn) plain(password string) ([]byte, error) {
+// cleartext returns the NUL-terminated password. A non-empty one is sent only over TLS.
+func (c *sqlConn) cleartext(password string) ([]byte, error) {
 	if !c.secure && password != "" {
 		return nil, errInsecure
 	}
@@ -243,7 +244,7 @@ func scrambleCaching(password string, nonce []byte) []byte {
 	return mask[:]
 }
 
-// greeting is what a server says first.
+// greeting is the server's initial handshake packet.
 type greeting struct {
 	capabilities uint32
 	nonce        []byte
@@ -265,7 +266,7 @@ func parseGreeting(b []byte) (g greeting, err error) {
 	g.nonce = bytes.Clone(b[:8])
 	g.capabilities = uint32(binary.LittleEndian.Uint16(b[9:]))
 	b = b[11:]
-	// character set, state, further capabilities, length of the nonce, ten bytes of nothing
+	// character set, status flags, upper capability flags, nonce length, 10 reserved bytes
 	if len(b) >= 1+2+2+1+10 {
 		g.capabilities |= uint32(binary.LittleEndian.Uint16(b[3:])) << 16
 		rest := max(13, int(b[5])-8)
@@ -289,13 +290,13 @@ func parseError(b []byte) error {
 	}
 	e, text := &sqlError{code: binary.LittleEndian.Uint16(b[1:])}, b[3:]
 	if len(text) >= 6 && text[0] == '#' {
-		text = text[6:] // the state, which the code says too
+		text = text[6:] // skip the SQLSTATE, which the code implies
 	}
-	e.text = printable(text)
+	e.message = printable(text)
 	return e
 }
 
-// printable makes text of a server fit for a log.
+// printable truncates and sanitizes text from a server for logging.
 func printable(b []byte) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -305,14 +306,14 @@ func printable(b []byte) string {
 	}, string(b[:min(len(b), maxSQLError)]))
 }
 
-// sqlRow is a row of a result, as sent.
+// sqlRow is a result row in wire format.
 type sqlRow []byte
 
-// column returns column i, counted from 0; NULL is empty.
+// column returns the zero-based column i. NULL is returned as "".
 func (r sqlRow) column(i int) (string, error) {
 	for ; ; i-- {
 		if len(r) == 0 {
-			return "", errors.New("the answer has too few columns")
+			return "", errors.New("the result has too few columns")
 		}
 		if r[0] == sqlNull {
 			if i == 0 {
@@ -321,7 +322,7 @@ func (r sqlRow) column(i int) (string, error) {
 			r = r[1:]
 			continue
 		}
-		n, size, ok := lengthOf(r)
+		n, size, ok := readLenEncInt(r)
 		if !ok || n > uint64(len(r)-size) {
 			return "", errProtocol
 		}
@@ -332,8 +333,8 @@ func (r sqlRow) column(i int) (string, error) {
 	}
 }
 
-// lengthOf reads an integer of one to nine bytes and tells how many they were.
-func lengthOf(b []byte) (n uint64, size int, ok bool) {
+// readLenEncInt decodes a length-encoded integer and returns its size, 1 to 9 bytes.
+func readLenEncInt(b []byte) (n uint64, size int, ok bool) {
 	var wide [8]byte
 	switch {
 	case len(b) == 0:
@@ -354,7 +355,7 @@ func lengthOf(b []byte) (n uint64, size int, ok bool) {
 	return binary.LittleEndian.Uint64(wide[:]), size, true
 }
 
-// query runs a command and shows each row of its first result.
+// query runs a command and calls each for every row of its first result set.
 func (c *sqlConn) query(command string, each func(sqlRow) error) error {
 	c.seq = 0
 	if err := c.write(append([]byte{sqlQuery}, command...)); err != nil {
@@ -370,7 +371,7 @@ func (c *sqlConn) query(command string, each func(sqlRow) error) error {
 	case sqlOK:
 		return errNoResult
 	}
-	columns, _, ok := lengthOf(b)
+	columns, _, ok := readLenEncInt(b)
 	if !ok || columns == 0 || columns > maxSQLColumns {
 		return errProtocol
 	}
@@ -382,7 +383,7 @@ func (c *sqlConn) query(command string, each func(sqlRow) error) error {
 	switch b, err = c.read(); {
 	case err != nil:
 		return err
-	case !isEnd(b):
+	case !isEOF(b):
 		return errProtocol
 	}
 	for {
@@ -390,7 +391,7 @@ func (c *sqlConn) query(command string, each func(sqlRow) error) error {
 		switch {
 		case err != nil:
 			return err
-		case isEnd(b):
+		case isEOF(b):
 			return nil
 		case b[0] == sqlErr:
 			return parseError(b)
@@ -401,10 +402,10 @@ func (c *sqlConn) query(command string, each func(sqlRow) error) error {
 	}
 }
 
-func isEnd(b []byte) bool { return b[0] == sqlEnd && len(b) < 9 }
+func isEOF(b []byte) bool { return b[0] == sqlEOF && len(b) < 9 }
 
-// quit takes leave, which keeps the server from counting an aborted client.
+// quit sends COM_QUIT, so that the server does not count an aborted client.
 func (c *sqlConn) quit() {
 	c.seq = 0
-	c.write([]byte{sqlQuit}) // nobody needs to hear it
+	c.write([]byte{sqlQuit}) // best effort
 }

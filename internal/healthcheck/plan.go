@@ -18,28 +18,28 @@ const (
 	kindNone
 )
 
-// spec says how the instances of a cluster are checked. The zero value is the default: TCP
-// on the instance's own port (Nacos, ClusterMetadata).
+// spec describes how the instances of a cluster are checked. The zero value is Nacos's default
+// (ClusterMetadata): TCP on the instance's own port.
 type spec struct {
 	kind      kind
-	fixedPort bool // check port, not the instance's
+	fixedPort bool // use port instead of the instance's port
 	port      int
 
 	path, headers string // HTTP
-	expected      int    // HTTP status; 0: 200
+	expected      int    // HTTP status; 0 means 200
 
 	user, password, command string // MYSQL
 }
 
-// plan is a spec made ready. Immutable; the targets of a cluster share one.
+// plan is a parsed spec. It is immutable and shared by the targets of a cluster.
 type plan struct {
 	spec
-	url    *url.URL // path and query; nil: the path is none
-	host   string   // Host header; "": the address
+	url    *url.URL // path and query; nil if the path is invalid
+	host   string   // Host header; empty to use the address
 	header http.Header
 }
 
-var plain = &plan{}
+var defaultPlan = &plan{}
 
 func specOf(meta *naming.ServiceMeta, cluster string) spec {
 	if meta == nil {
@@ -61,7 +61,7 @@ func specOf(meta *naming.ServiceMeta, cluster string) spec {
 	case "HTTP":
 		s.kind, s.path, s.headers, s.expected = kindHTTP, m.Checker.Path, m.Checker.Headers, m.Checker.ExpectedResponseCode
 	case "MYSQL":
-		// On the instance's own port whatever the cluster says, as in Nacos.
+		// As in Nacos, MYSQL ignores the cluster's check port.
 		s = spec{kind: kindMySQL, user: m.Checker.User, password: m.Checker.Password, command: m.Checker.Command}
 	default:
 		s.kind = kindNone // an unknown type counts as NONE in Nacos
@@ -81,18 +81,18 @@ func newPlan(s spec) *plan {
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
 	}
-	// Only a path with a query: an absolute URL would name another host, which Nacos asks
-	// then.
+	// Accept only a path and query. An absolute URL could name another host, which Nacos would then
+	// request.
 	if u, err := url.ParseRequestURI(path); err == nil {
 		p.url = &url.URL{Scheme: "http", Path: u.Path, RawPath: u.RawPath, RawQuery: u.RawQuery}
 	}
-	p.header, p.host = headers(s.headers)
+	p.header, p.host = parseHeaders(s.headers)
 	return p
 }
 
-// headers reads "k:v|k2:v2"; what is no such pair is passed over (Nacos, Http.getCustomHeaders).
-// Headers that belong to the connection are left out.
-func headers(s string) (h http.Header, host string) {
+// parseHeaders parses "k:v|k2:v2" and skips malformed pairs, like Nacos's Http.getCustomHeaders.
+// Connection-level headers are dropped.
+func parseHeaders(s string) (h http.Header, host string) {
 	h = http.Header{"User-Agent": {"VIPServer"}}
 	for pair := range strings.SplitSeq(s, "|") {
 		k, v, ok := strings.Cut(pair, ":")
@@ -108,11 +108,11 @@ func headers(s string) (h http.Header, host string) {
 			h[k] = []string{v}
 		}
 	}
-	h["Nactor-Health-Check"] = []string{"true"} // else this server would take its own check for somebody on its machine
+	h["Nactor-Health-Check"] = []string{"true"} // so that this server does not trust its own check as a local caller
 	return h, host
 }
 
-// params returns the bounds of the interval.
+// params returns the interval parameters for this kind of check.
 func (p *plan) params(s *naming.Switches) naming.HealthParams {
 	switch p.kind {
 	case kindHTTP:
@@ -123,7 +123,7 @@ func (p *plan) params(s *naming.Switches) naming.HealthParams {
 	return s.TCPHealthParams
 }
 
-// portOf returns the port to check of an instance that has port.
+// portOf returns the port to check for an instance with the given port.
 func (p *plan) portOf(port int) int {
 	if p.fixedPort {
 		return p.port

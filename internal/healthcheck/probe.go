@@ -16,83 +16,82 @@ import (
 	"nactor/internal/wake"
 )
 
-// Config is what a prober needs of its node. Switches and Report must be set.
+// Config holds the dependencies and settings of a [Prober]. Switches and Report are required.
 type Config struct {
-	Logger   *slog.Logger // nil: silent
+	Logger   *slog.Logger // nil disables logging
 	Switches func() *naming.Switches
 
-	// Report carries out a change of health, and returns once it is carried out or has
-	// failed. A change whose report failed is reported again after the next check that finds
-	// it; so may be one whose view has not been shown yet. Called by several goroutines.
+	// Report applies a health change, and returns when it has been applied or has failed. After a
+	// failure the change is reported again by the next check that finds it. The same may happen if
+	// the resulting view has not reached Watch yet. Report is called concurrently.
 	Report func(context.Context, naming.Key, naming.SetHealth) error
 
-	Concurrency int // checks under way at once; 0: 64 for each core
-	MySQL       int // of these, checks by MYSQL, which take long where a server hangs; 0: a quarter
-	Rate        int // checks a second beyond which intervals grow; 0: 1000 for each core
+	Concurrency int // concurrent checks; default 64 per core
+	MySQL       int // how many of those may be MYSQL checks, which can hang longer; default 1/4
+	Rate        int // checks per second above which intervals grow; default 1000 per core
 
-	// ThisHost has instances checked that are on the machine of this server.
+	// AllowThisHost allows checking instances on this server's own machine.
 	ThisHost bool
-	// Dial opens connections; nil: over the network, to addresses that may be asked.
+	// Dial opens connections. The default dials the network and rejects forbidden addresses.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// reportTimeout bounds a report: an owner that does not answer holds up the checks that
-// share its slot.
+// reportTimeout limits a Report call, because an unresponsive owner would otherwise tie up a check
+// slot.
 const reportTimeout = 5 * time.Second
 
-// Prober checks the persistent instances of the services it watches and reports changes of
-// their health. Its methods may be called by several goroutines; those for one service
-// must be called in the order of its views.
+// Prober checks the persistent instances of the services it watches and reports health changes. It
+// is safe for concurrent use, but the calls for one service must be made in the order of its views.
 type Prober struct {
-	cfg   Config
-	began time.Time
+	cfg     Config
+	started time.Time
 
-	ctx     context.Context // ends with Stop
-	cancel  context.CancelFunc
-	running sync.WaitGroup // the scheduler
-	checks  sync.WaitGroup // started by the scheduler only
-	slots   chan struct{}
-	wake    wake.Signal // the first target in due has changed
+	ctx       context.Context // canceled by Stop
+	cancel    context.CancelFunc
+	scheduler sync.WaitGroup
+	checks    sync.WaitGroup // started only by the scheduler
+	slots     chan struct{}
+	wake      wake.Signal // signals that the head of due has changed
 
-	mu       sync.Mutex
-	services map[naming.Key]*service
-	targets  int // of all services
-	due      queue
-	bySQL    int       // checks by MYSQL under way
-	waiting  []*target // due, until there are fewer of these; some may be gone
-	bounds   bounds    // as last seen by Retune
-	stopped  bool
+	mu           sync.Mutex
+	services     map[naming.Key]*service
+	targets      int // total over all services
+	due          queue
+	mysqlRunning int            // MYSQL checks in progress
+	mysqlWaiting []*target      // due, but over the MYSQL limit; may include removed targets
+	params       intervalParams // as last seen by Retune
+	stopped      bool
 
-	watched atomic.Int64 // len(services), for those who have nothing to be watched
+	watched atomic.Int64 // len(services); lets Forget skip the lock when nothing is watched
 	tcp     atomic.Int64
 	http    atomic.Int64
 	mysql   atomic.Int64
 
-	unreported, unlearnt complaint
+	reportFailedLog, inconclusiveLog throttledLog
 }
 
-// service is what is watched of one service.
+// service is the check state of one watched service.
 type service struct {
-	targets []*target        // in the order of the view
-	plans   map[string]*plan // of clusters with settings of their own
+	targets []*target        // in view order
+	plans   map[string]*plan // by cluster, for clusters with non-default settings
 }
 
-// target is one instance to check. Guarded by Prober.mu, except what never changes.
+// target is one instance to check. Its mutable fields are guarded by Prober.mu.
 type target struct {
-	key  naming.Key  // never changes
-	addr naming.Addr // never changes
+	key  naming.Key  // immutable
+	addr naming.Addr // immutable
 
-	plan       *plan
-	healthy    bool // as last shown
-	gone       bool // not watched any more
-	ok, failed int  // in a row, against what is shown
+	plan                *plan
+	healthy             bool // as of the latest view
+	removed             bool // no longer watched
+	successes, failures int  // consecutive results that contradict healthy
 
-	interval time.Duration // the adapted one; Nacos's checkRtNormalized
-	due      time.Duration // since Prober.began
-	index    int           // in Prober.due; -1: not in it
+	interval time.Duration // adaptive; Nacos's checkRtNormalized
+	due      time.Duration // relative to Prober.started
+	index    int           // in Prober.due; -1 if not queued
 }
 
-// New starts a prober that watches nothing. It must be stopped.
+// New starts a prober that watches nothing yet. The caller must call Stop.
 func New(cfg Config) *Prober {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -110,30 +109,29 @@ func New(cfg Config) *Prober {
 		cfg.Dial = dialer(cfg.ThisHost)
 	}
 	p := &Prober{
-		cfg: cfg, began: time.Now(),
+		cfg: cfg, started: time.Now(),
 		slots: make(chan struct{}, cfg.Concurrency), wake: wake.New(),
-		services: make(map[naming.Key]*service), bounds: boundsOf(cfg.Switches()),
+		services: make(map[naming.Key]*service), params: intervalParamsOf(cfg.Switches()),
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	p.running.Go(p.schedule)
+	p.scheduler.Go(p.schedule)
 	return p
 }
 
-// Stop ends all checks and waits for those under way, reports included. It returns within
-// a second unless a report ignores its context. Whatever is shown later is not watched.
+// Stop cancels all checks and waits for those in progress, including their reports. It returns
+// within a second unless a report ignores its context. Later calls to Watch are ignored.
 func (p *Prober) Stop() {
 	p.mu.Lock()
 	p.stopped = true
 	p.mu.Unlock()
 	p.cancel()
-	p.running.Wait()
+	p.scheduler.Wait()
 	p.checks.Wait()
 }
 
-// Watch takes v as the state of its service, in place of what was shown before: instances
-// that are new are checked from now on, those that are gone no longer. It never waits for a
-// check, keeps nothing of v, and returns at once when there is nothing to check: no
-// persistent instance that is enabled, or only in clusters that are not checked.
+// Watch replaces the watched state of a service with v: new instances are scheduled and removed
+// ones are dropped. It never waits for a check and does not retain v. Only enabled persistent
+// instances in clusters with a health check are watched; if there are none, Watch returns quickly.
 func (p *Prober) Watch(v *naming.View) {
 	n := 0
 	for _, in := range v.Instances {
@@ -155,15 +153,15 @@ func (p *Prober) Watch(v *naming.View) {
 
 func checkable(in *naming.Instance) bool { return !in.Ephemeral && in.Enabled }
 
-// watch merges the n instances to check of v with the targets there are. Both are sorted by
-// address. p.mu is held.
+// watch merges the n checkable instances of v into the existing targets. Both lists are sorted by
+// address. p.mu must be held.
 func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 	s := p.services[v.Key]
 	if s == nil {
 		s = &service{}
 		p.services[v.Key] = s
 	}
-	now := time.Since(p.began)
+	now := time.Since(p.started)
 	old, targets, plans := s.targets, make([]*target, 0, n), map[string]*plan(nil)
 	cluster, pl, known := "", (*plan)(nil), false
 	for _, in := range v.Instances {
@@ -175,7 +173,7 @@ func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 			sp := specOf(v.Meta, cluster)
 			switch {
 			case sp == spec{}:
-				pl = plain
+				pl = defaultPlan
 			case sp.kind != kindNone:
 				if pl = plans[cluster]; pl == nil {
 					if pl = s.plans[cluster]; pl == nil || pl.spec != sp {
@@ -202,13 +200,13 @@ func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 			old = old[1:]
 		}
 		if len(old) > 0 && c == 0 {
-			old[0].show(pl, in.Healthy)
+			old[0].update(pl, in.Healthy)
 			targets = append(targets, old[0])
 			old = old[1:]
 			continue
 		}
 		t := &target{key: v.Key, addr: in.Addr(), plan: pl, healthy: in.Healthy, index: -1}
-		t.interval = firstCheck + rand.N(rand.N(max(jitter, 1))+1)
+		t.interval = firstCheckDelay + rand.N(rand.N(max(jitter, 1))+1)
 		p.targets++
 		targets = append(targets, t)
 		p.enqueue(t, now+t.interval)
@@ -223,16 +221,16 @@ func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 	p.watched.Store(int64(len(p.services)))
 }
 
-// show takes what a view says of the instance. A streak counts towards a change from what
-// is shown, by one kind of check.
-func (t *target) show(pl *plan, healthy bool) {
+// update applies the instance's state from a new view. The streak is reset if the health or the
+// check plan has changed.
+func (t *target) update(pl *plan, healthy bool) {
 	if t.plan != pl || t.healthy != healthy {
-		t.ok, t.failed = 0, 0
+		t.successes, t.failures = 0, 0
 	}
 	t.plan, t.healthy = pl, healthy
 }
 
-// compare orders addresses as a view's instances are ordered.
+// compare orders addresses the same way as the instances in a view.
 func compare(a naming.Addr, in *naming.Instance) int {
 	if c := strings.Compare(a.IP, in.IP); c != 0 {
 		return c
@@ -243,8 +241,8 @@ func compare(a naming.Addr, in *naming.Instance) int {
 	return strings.Compare(a.Cluster, in.Cluster)
 }
 
-// Forget ends the checks of a service. What a check under way finds is not reported, unless
-// its report has begun.
+// Forget stops checking a service. The result of a check in progress is discarded, unless it is
+// already being reported.
 func (p *Prober) Forget(key naming.Key) {
 	if p.watched.Load() == 0 {
 		return
@@ -262,22 +260,22 @@ func (p *Prober) Forget(key naming.Key) {
 	p.watched.Store(int64(len(p.services)))
 }
 
-// drop ends the checks of one instance. p.mu is held.
+// drop stops checking one instance. p.mu must be held.
 func (p *Prober) drop(t *target) {
-	t.gone = true
+	t.removed = true
 	p.targets--
 	p.due.remove(t)
 }
 
-// Stats are the work of a prober, for metrics.
+// Stats holds a prober's counters, for metrics.
 type Stats struct {
-	Services, Instances int // watched now
+	Services, Instances int // currently watched
 
-	// Checks since the start; Nacos's tcpHealthCheck, httpHealthCheck, mysqlHealthCheck.
+	// Cumulative checks by type: Nacos's tcpHealthCheck, httpHealthCheck and mysqlHealthCheck.
 	TCP, HTTP, MySQL int64
 }
 
-// Stats returns the numbers of now.
+// Stats returns the current counters.
 func (p *Prober) Stats() Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,32 +18,32 @@ import (
 	"nactor/test/randtest"
 )
 
-// pass lets time go by in a bubble.
-func pass(d time.Duration) {
+// advance advances virtual time in a synctest bubble.
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// first is when the first check of an instance has been made at the latest.
-const first = 7*time.Second + 2*grain
+// firstCheckBy is the latest time at which an instance gets its first check.
+const firstCheckBy = 7*time.Second + 2*timerResolution
 
 func TestFirstCheckAndInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
-		w.show(view(nil, persistent("10.0.0.1", true)))
-		pass(firstCheck - grain)
-		if d, _ := w.taken(); len(d) != 0 {
+		w.publish(view(nil, persistent("10.0.0.1", true)))
+		advance(firstCheckDelay - timerResolution)
+		if d, _ := w.drain(); len(d) != 0 {
 			t.Errorf("checked before 2 s: %v", d)
 		}
-		pass(first - firstCheck)
-		d, _ := w.taken()
+		advance(firstCheckBy - firstCheckDelay)
+		d, _ := w.drain()
 		if len(d) == 0 || d[0] != "10.0.0.1:80" {
 			t.Fatalf("not checked within 7 s: %v", d)
 		}
-		pass(30 * time.Second) // answers without delay bring the interval down to the least
-		w.taken()
-		pass(10 * time.Second)
-		if d, r := w.taken(); len(d) < 9 || len(d) > 11 || len(r) != 0 {
+		advance(30 * time.Second) // instant responses bring the interval down to the minimum
+		w.drain()
+		advance(10 * time.Second)
+		if d, r := w.drain(); len(d) < 9 || len(d) > 11 || len(r) != 0 {
 			t.Errorf("%d checks in 10 s at an interval of 1 s, reports %v", len(d), r)
 		}
 		if s := w.Stats(); s.Services != 1 || s.Instances != 1 || s.TCP < 10 || s.HTTP != 0 {
@@ -52,16 +52,16 @@ func TestFirstCheckAndInterval(t *testing.T) {
 	})
 }
 
-// A time-out has to happen as often in a row as the switch says, and so has a success; a refused connection
-// is enough.
-func TestChangesOfHealth(t *testing.T) {
+// It takes checkTimes consecutive timeouts or successes to change the health, but only one refused
+// connection.
+func TestHealthThresholds(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		answer        func(context.Context, string) (net.Conn, error)
+		dialFn        func(context.Context, string) (net.Conn, error)
 		times, checks int
 	}{
-		{"time-out", hangs, 3, 3},
-		{"time-out, another switch", hangs, 6, 6},
+		{"timeout", hangs, 3, 3},
+		{"timeout, another switch", hangs, 6, 6},
 		{"error", fails(errors.New("no route to host")), 3, 3},
 		{"refused", fails(&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}), 3, 1},
 	} {
@@ -71,14 +71,14 @@ func TestChangesOfHealth(t *testing.T) {
 				switches := *naming.DefaultSwitches()
 				switches.CheckTimes = c.times
 				w.switches.Store(&switches)
-				w.answer = c.answer
-				w.show(view(nil, persistent("10.0.0.1", true)))
+				w.dialFn = c.dialFn
+				w.publish(view(nil, persistent("10.0.0.1", true)))
 				await := func(healthy bool, checks int) {
 					t.Helper()
 					n := 0
 					for range 10000 {
-						pass(grain)
-						d, r := w.taken()
+						advance(timerResolution)
+						d, r := w.drain()
 						n += len(d)
 						if len(r) == 0 {
 							continue
@@ -92,65 +92,65 @@ func TestChangesOfHealth(t *testing.T) {
 					t.Fatalf("no report after %d checks", n)
 				}
 				await(false, c.checks)
-				pass(time.Minute)
-				if _, r := w.taken(); len(r) != 0 {
+				advance(time.Minute)
+				if _, r := w.drain(); len(r) != 0 {
 					t.Errorf("reported again: %v", r)
 				}
-				w.set(func() { w.answer = accept })
+				w.set(func() { w.dialFn = accept })
 				await(true, c.times)
 			})
 		})
 	}
 }
 
-// Only failures in a row count.
+// Only consecutive failures count.
 func TestStreak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
 		n := 0
-		w.answer = func(context.Context, string) (net.Conn, error) {
+		w.dialFn = func(context.Context, string) (net.Conn, error) {
 			if n++; n%3 == 0 {
-				return nobody{}, nil
+				return eofConn{}, nil
 			}
 			return nil, errors.New("reset")
 		}
-		w.show(view(nil, persistent("10.0.0.1", true)))
-		pass(5 * time.Minute)
-		if d, r := w.taken(); len(d) < 30 || len(r) != 0 {
+		w.publish(view(nil, persistent("10.0.0.1", true)))
+		advance(5 * time.Minute)
+		if d, r := w.drain(); len(d) < 30 || len(r) != 0 {
 			t.Errorf("%d checks, reports %v", len(d), r)
 		}
 	})
 }
 
-// Errors of this node are no verdict.
-func TestOwnErrors(t *testing.T) {
+// Local errors do not affect the health.
+func TestLocalErrors(t *testing.T) {
 	for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.EADDRNOTAVAIL, syscall.ENOBUFS} {
 		synctest.Test(t, func(t *testing.T) {
 			w := start(t, Config{})
-			w.answer = fails(&net.OpError{Op: "dial", Err: err})
-			w.show(view(nil, persistent("10.0.0.1", true), persistent("10.0.0.2", false)))
-			pass(5 * time.Minute)
-			if d, r := w.taken(); len(d) < 30 || len(r) != 0 {
+			w.dialFn = fails(&net.OpError{Op: "dial", Err: err})
+			w.publish(view(nil, persistent("10.0.0.1", true), persistent("10.0.0.2", false)))
+			advance(5 * time.Minute)
+			if d, r := w.drain(); len(d) < 30 || len(r) != 0 {
 				t.Errorf("%v: %d checks, reports %v", err, len(d), r)
 			}
 		})
 	}
 }
 
-func TestFailedReportIsRepeated(t *testing.T) {
+func TestFailedReportIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
-		w.answer = fails(syscall.ECONNREFUSED)
-		w.refuse = errors.New("the owner is moving")
-		w.show(view(nil, persistent("10.0.0.1", true)))
-		pass(30 * time.Second)
-		d, r := w.taken()
+		w.dialFn = fails(syscall.ECONNREFUSED)
+		w.reportErr = errors.New("the owner is moving")
+		w.publish(view(nil, persistent("10.0.0.1", true)))
+		advance(30 * time.Second)
+		d, r := w.drain()
 		if len(r) < 3 || len(r) != len(d) {
 			t.Errorf("%d checks, %d reports", len(d), len(r))
 		}
-		w.set(func() { w.refuse = nil })
-		pass(10 * time.Second)
-		if _, r := w.taken(); len(r) != 1 {
+		w.set(func() { w.reportErr = nil })
+		advance(10 * time.Second)
+		if _, r := w.drain(); len(r) != 1 {
 			t.Errorf("reports after the owner is back: %v", r)
 		}
 	})
@@ -159,38 +159,38 @@ func TestFailedReportIsRepeated(t *testing.T) {
 func TestSwitchedOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
-		w.answer = fails(syscall.ECONNREFUSED)
+		w.dialFn = fails(syscall.ECONNREFUSED)
 		off := *naming.DefaultSwitches()
 		off.HealthCheckEnabled = false
 		w.switches.Store(&off)
-		w.show(view(nil, persistent("10.0.0.1", true)))
-		pass(time.Minute)
-		if d, r := w.taken(); len(d)+len(r) != 0 {
+		w.publish(view(nil, persistent("10.0.0.1", true)))
+		advance(time.Minute)
+		if d, r := w.drain(); len(d)+len(r) != 0 {
 			t.Errorf("switched off: %v %v", d, r)
 		}
 		white := off
 		white.HealthCheckWhiteList = []string{"DEFAULT_GROUP@@s"}
 		w.switches.Store(&white)
-		pass(first)
-		if _, r := w.taken(); len(r) != 1 {
+		advance(firstCheckBy)
+		if _, r := w.drain(); len(r) != 1 {
 			t.Errorf("on the white list: %v", r)
 		}
 	})
 }
 
-// What was found is not reported when the switch went off meanwhile.
+// A result is not reported if checks were disabled while it ran.
 func TestSwitchedOffDuringCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
 		off := *naming.DefaultSwitches()
 		off.HealthCheckEnabled = false
-		w.answer = func(context.Context, string) (net.Conn, error) {
+		w.dialFn = func(context.Context, string) (net.Conn, error) {
 			w.switches.Store(&off)
 			return nil, syscall.ECONNREFUSED
 		}
-		w.show(view(nil, persistent("10.0.0.1", true)))
-		pass(time.Minute)
-		if d, r := w.taken(); len(d) != 1 || len(r) != 0 {
+		w.publish(view(nil, persistent("10.0.0.1", true)))
+		advance(time.Minute)
+		if d, r := w.drain(); len(d) != 1 || len(r) != 0 {
 			t.Errorf("%v %v", d, r)
 		}
 	})
@@ -218,9 +218,9 @@ func TestWhatIsWatched(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
-				w.show(view(c.meta, all...))
-				pass(first)
-				d, _ := w.taken()
+				w.publish(view(c.meta, all...))
+				advance(firstCheckBy)
+				d, _ := w.drain()
 				slices.Sort(d)
 				if d = slices.Compact(d); !slices.Equal(d, c.want) {
 					t.Errorf("checked %v, want %v", d, c.want)
@@ -238,16 +238,16 @@ func TestWhatIsWatched(t *testing.T) {
 	})
 }
 
-// A view takes the place of the one before; what is still there keeps its turn.
+// A view replaces the previous one. Instances in both keep their schedule.
 func TestViewsReplaceEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{})
 		check := func(want ...string) {
 			t.Helper()
-			pass(500 * time.Millisecond) // what was under way
-			w.taken()
-			pass(first)
-			d, _ := w.taken()
+			advance(500 * time.Millisecond) // let checks in progress finish
+			w.drain()
+			advance(firstCheckBy)
+			d, _ := w.drain()
 			slices.Sort(d)
 			if d = slices.Compact(d); !slices.Equal(d, want) {
 				t.Errorf("checked %v, want %v", d, want)
@@ -257,19 +257,19 @@ func TestViewsReplaceEachOther(t *testing.T) {
 			}
 		}
 		a, b, c, e := persistent("10.0.0.1", true), persistent("10.0.0.2", true), persistent("10.0.0.3", true), persistent("10.0.0.4", true)
-		w.show(view(nil, a, c))
+		w.publish(view(nil, a, c))
 		check("10.0.0.1:80", "10.0.0.3:80")
 		kept := w.services[key].targets[1]
-		w.show(view(nil, b, c, e))
+		w.publish(view(nil, b, c, e))
 		if w.services[key].targets[1] != kept {
-			t.Error("an instance that stayed began anew")
+			t.Error("an unchanged instance lost its state")
 		}
 		check("10.0.0.2:80", "10.0.0.3:80", "10.0.0.4:80")
-		w.show(view(nil, a))
+		w.publish(view(nil, a))
 		check("10.0.0.1:80")
-		w.show(view(nil))
+		w.publish(view(nil))
 		check()
-		w.show(view(nil, a, b))
+		w.publish(view(nil, a, b))
 		check("10.0.0.1:80", "10.0.0.2:80")
 		w.Forget(key)
 		w.Forget(key)
@@ -277,38 +277,38 @@ func TestViewsReplaceEachOther(t *testing.T) {
 	})
 }
 
-// What a check finds about something that has changed meanwhile is not reported.
+// A result is not reported if the target changed during the check.
 func TestChangeDuringCheck(t *testing.T) {
 	fixed := &naming.ServiceMeta{Clusters: []naming.ClusterMeta{{Name: "DEFAULT", CheckPort: 8081}}}
 	for _, c := range []struct {
 		name   string
-		change func(w *world)
+		change func(w *rig)
 	}{
-		{"forgotten", func(w *world) { w.Forget(key) }},
-		{"gone", func(w *world) { w.show(view(nil, persistent("10.0.0.9", false))) }},
-		{"other port", func(w *world) { w.show(view(fixed, persistent("10.0.0.1", true))) }},
-		{"stopped", func(w *world) { w.cancel() }},
+		{"forgotten", func(w *rig) { w.Forget(key) }},
+		{"gone", func(w *rig) { w.publish(view(nil, persistent("10.0.0.9", false))) }},
+		{"other port", func(w *rig) { w.publish(view(fixed, persistent("10.0.0.1", true))) }},
+		{"stopped", func(w *rig) { w.cancel() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
-				asked, answer := make(chan bool, 1), make(chan bool)
-				w.answer = func(context.Context, string) (net.Conn, error) {
+				dialing, release := make(chan bool, 1), make(chan bool)
+				w.dialFn = func(context.Context, string) (net.Conn, error) {
 					select {
-					case asked <- true:
-						<-answer
+					case dialing <- true:
+						<-release
 						return nil, syscall.ECONNREFUSED
 					default:
-						return nobody{}, nil
+						return eofConn{}, nil
 					}
 				}
-				w.show(view(nil, persistent("10.0.0.1", true)))
-				pass(first)
+				w.publish(view(nil, persistent("10.0.0.1", true)))
+				advance(firstCheckBy)
 				c.change(w)
-				close(answer)
+				close(release)
 				synctest.Wait()
-				pass(time.Second)
-				if _, r := w.taken(); len(r) != 0 {
+				advance(time.Second)
+				if _, r := w.drain(); len(r) != 0 {
 					t.Errorf("reported %v", r)
 				}
 				w.Prober.mu.Lock()
@@ -321,8 +321,7 @@ func TestChangeDuringCheck(t *testing.T) {
 	}
 }
 
-// Failures before a change of what is shown, or by another kind of check, do not count
-// after it.
+// The failure streak is reset when the health in the view or the kind of check changes.
 func TestStreakEndsWithView(t *testing.T) {
 	meta := &naming.ServiceMeta{Clusters: []naming.ClusterMeta{{Name: "DEFAULT", CheckPort: 8081}}}
 	for _, c := range []struct {
@@ -339,7 +338,7 @@ func TestStreakEndsWithView(t *testing.T) {
 			w.Watch(view(nil, persistent("10.0.0.1", true)))
 			g := w.services[key].targets[0]
 			fail := func() bool {
-				_, changed := w.judge(g, g.plan, outcome{finding: failed}, naming.DefaultSwitches())
+				_, changed := w.record(g, g.plan, outcome{result: failed}, naming.DefaultSwitches())
 				return changed
 			}
 			for range 2 {
@@ -356,45 +355,45 @@ func TestStreakEndsWithView(t *testing.T) {
 	}
 }
 
-// What an answer does to the interval: refusals lengthen it at once, time-outs and busy
-// answers by and by.
+// Checks how results change the interval: refused connections pull it toward the maximum, timeouts
+// and busy responses only toward twice its length.
 func TestIntervals(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		answer func(context.Context, string) (net.Conn, error)
-		want   time.Duration // after 2 s, by the factor 0.75
+		dialFn func(context.Context, string) (net.Conn, error)
+		want   time.Duration // starting from 2 s, with factor 0.75
 	}{
 		{"at once", accept, 1500 * time.Millisecond},
-		{"time-out", hangs, 2500 * time.Millisecond},
+		{"timeout", hangs, 2500 * time.Millisecond},
 		{"refused", fails(syscall.ECONNREFUSED), 2750 * time.Millisecond},
-		{"ours", fails(syscall.EMFILE), 2750 * time.Millisecond},
+		{"local error", fails(syscall.EMFILE), 2750 * time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := start(t, Config{})
-				w.answer = c.answer
-				w.show(view(nil, persistent("10.0.0.1", true)))
+				w.dialFn = c.dialFn
+				w.publish(view(nil, persistent("10.0.0.1", true)))
 				w.Prober.mu.Lock()
 				g := w.due.first()
 				w.due.remove(g)
 				g.interval = 2 * time.Second
 				w.Prober.mu.Unlock()
 				w.check(g)
-				if g.interval != c.want || g.due != time.Since(w.began)+c.want || g.index < 0 {
-					t.Errorf("interval %v, due in %v; want %v", g.interval, g.due-time.Since(w.began), c.want)
+				if g.interval != c.want || g.due != time.Since(w.started)+c.want || g.index < 0 {
+					t.Errorf("interval %v, due in %v; want %v", g.interval, g.due-time.Since(w.started), c.want)
 				}
 			})
 		})
 	}
 }
 
-// However many checks are due, only so many are under way; the rest wait their turn.
+// Concurrency is limited however many checks are due.
 func TestConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Concurrency: 3})
-		var now, most atomic.Int64
-		w.answer = func(ctx context.Context, a string) (net.Conn, error) {
-			most.Store(max(most.Load(), now.Add(1)))
+		var now, peak atomic.Int64
+		w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
+			peak.Store(max(peak.Load(), now.Add(1)))
 			defer now.Add(-1)
 			return hangs(ctx, a)
 		}
@@ -402,18 +401,18 @@ func TestConcurrency(t *testing.T) {
 		for i := range 100 {
 			in = append(in, persistent(fmt.Sprintf("10.0.0.%03d", i), true))
 		}
-		w.show(view(nil, in...))
-		pass(5 * time.Minute)
-		if most.Load() != 3 {
-			t.Errorf("%d checks at once", most.Load())
+		w.publish(view(nil, in...))
+		advance(5 * time.Minute)
+		if peak.Load() != 3 {
+			t.Errorf("%d checks at once", peak.Load())
 		}
-		if _, r := w.taken(); len(r) != 100 {
+		if _, r := w.drain(); len(r) != 100 {
 			t.Errorf("%d reports", len(r))
 		}
 	})
 }
 
-// Above the rate intervals grow, up to the longest.
+// Above the rate limit intervals grow, up to the maximum.
 func TestRate(t *testing.T) {
 	for _, c := range []struct{ rate, perMinute int }{{1000, 60}, {50, 30}, {1, 12}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -422,11 +421,11 @@ func TestRate(t *testing.T) {
 			for i := range 100 {
 				in = append(in, persistent(fmt.Sprintf("10.0.0.%03d", i), true))
 			}
-			w.show(view(nil, in...))
-			pass(time.Minute)
-			w.taken()
-			pass(time.Minute)
-			d, _ := w.taken()
+			w.publish(view(nil, in...))
+			advance(time.Minute)
+			w.drain()
+			advance(time.Minute)
+			d, _ := w.drain()
 			if got, want := len(d), 100*c.perMinute; got < want*9/10 || got > want*11/10 {
 				t.Errorf("rate %d: %d checks a minute, want about %d", c.rate, got, want)
 			}
@@ -434,24 +433,24 @@ func TestRate(t *testing.T) {
 	}
 }
 
-// Stop does not wait for answers, and nothing happens after it.
+// Stop does not wait for responses, and no checks run after it.
 func TestStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Concurrency: 1})
-		w.answer = hangs
-		w.show(view(nil, persistent("10.0.0.1", true), persistent("10.0.0.2", true)))
+		w.dialFn = hangs
+		w.publish(view(nil, persistent("10.0.0.1", true), persistent("10.0.0.2", true)))
 		for w.Stats().TCP == 0 {
-			pass(grain)
+			advance(timerResolution)
 		}
 		begin := time.Now()
 		w.Stop()
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("stopped after %v", took)
 		}
-		w.taken()
+		w.drain()
 		w.Watch(view(nil, persistent("10.0.0.3", true)))
-		pass(time.Minute)
-		if d, r := w.taken(); len(d)+len(r) != 0 {
+		advance(time.Minute)
+		if d, r := w.drain(); len(d)+len(r) != 0 {
 			t.Errorf("after Stop: %v %v", d, r)
 		}
 		if s := w.Stats(); s.Instances != 2 {
@@ -488,7 +487,7 @@ func TestAdapt(t *testing.T) {
 	}
 }
 
-// Whatever the switches say, checks neither run all the time nor cease.
+// For any switch values the interval stays between minInterval and a day.
 func TestAdaptBounds(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		params := naming.HealthParams{Max: rapid.Int().Draw(t, "max"), Min: rapid.Int().Draw(t, "min"), Factor: rapid.Float64().Draw(t, "factor")}
@@ -498,13 +497,13 @@ func TestAdaptBounds(t *testing.T) {
 		if g.interval < minInterval || g.interval > 24*time.Hour {
 			t.Errorf("%v", g.interval)
 		}
-		if least, most := millis(params.Min), millis(params.Max); least >= minInterval && least <= most && (g.interval < least || g.interval > most) {
-			t.Errorf("%v is not between %v and %v", g.interval, least, most)
+		if lo, peak := millis(params.Min), millis(params.Max); lo >= minInterval && lo <= peak && (g.interval < lo || g.interval > peak) {
+			t.Errorf("%v is not between %v and %v", g.interval, lo, peak)
 		}
 	})
 }
 
-// New bounds of the intervals hold at once, for each kind of check.
+// New interval bounds take effect immediately, for every kind of check.
 func TestRetune(t *testing.T) {
 	for _, c := range []struct {
 		kind   string
@@ -524,16 +523,16 @@ func TestRetune(t *testing.T) {
 					w.Retune()
 				}
 				count := func(d time.Duration) int {
-					pass(d)
-					dialled, _ := w.taken()
-					return len(dialled)
+					advance(d)
+					dialed, _ := w.drain()
+					return len(dialed)
 				}
 				set(naming.HealthParams{Max: 600_000, Min: 600_000, Factor: 0.5})
 				var in []*naming.Instance
 				for i := range 50 {
 					in = append(in, persistent(fmt.Sprintf("10.0.0.%03d", i), false))
 				}
-				w.show(view(withChecker(naming.HealthChecker{Type: c.kind, Path: "/", Command: "select 1"}), in...))
+				w.publish(view(withChecker(naming.HealthChecker{Type: c.kind, Path: "/", Command: "select 1"}), in...))
 				if n := count(time.Minute); n == 0 || n > 200 {
 					t.Errorf("%d checks in the first minute", n)
 				}
@@ -542,7 +541,7 @@ func TestRetune(t *testing.T) {
 					t.Errorf("%d checks in two intervals of ten minutes, want 100", n)
 				}
 				w.switches.Store(w.switches.Load())
-				w.Retune() // nothing is new
+				w.Retune() // nothing changed
 				if n := count(time.Second); n > 25 {
 					t.Errorf("%d checks at once", n)
 				}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// queue holds the targets that wait for their next check, the earliest first. Its length is
-// bounded by what is watched.
+// queue holds the targets waiting for their next check, earliest first. It has at most one entry
+// per watched instance.
 type queue struct{ heap dueHeap }
 
 func (q *queue) push(t *target, due time.Duration) {
@@ -22,7 +22,7 @@ func (q *queue) first() *target {
 	return q.heap[0]
 }
 
-// remove takes t out; it need not be in.
+// remove removes t if it is queued.
 func (q *queue) remove(t *target) {
 	if t.index >= 0 {
 		heap.Remove(&q.heap, t.index)

@@ -13,24 +13,24 @@ import (
 )
 
 const (
-	// firstCheck is the least delay of the first check (Nacos, HealthCheckTaskV2).
-	firstCheck = 2 * time.Second
+	// firstCheckDelay is the minimum delay before the first check (Nacos: HealthCheckTaskV2).
+	firstCheckDelay = 2 * time.Second
 
-	// grain lets checks that fall due close together share one wake-up.
-	grain = 10 * time.Millisecond
+	// timerResolution lets checks that are due close together share one wakeup.
+	timerResolution = 10 * time.Millisecond
 
-	// minInterval holds whatever the switches say.
+	// minInterval is the shortest check interval, regardless of the switches.
 	minInterval = 100 * time.Millisecond
 
-	idle = time.Hour // nothing to check; wake ends it
+	idleWait = time.Hour // when the queue is empty; wake cuts it short
 )
 
-// schedule starts the checks that fall due, as many at once as there are slots, until Stop.
+// schedule starts checks as they become due, limited by the slots, until Stop.
 func (p *Prober) schedule() {
-	timer := time.NewTimer(idle)
+	timer := time.NewTimer(idleWait)
 	defer timer.Stop()
 	for {
-		t, bySQL, wait := p.next()
+		t, isMySQL, wait := p.next()
 		if t == nil {
 			timer.Reset(wait)
 			select {
@@ -49,104 +49,104 @@ func (p *Prober) schedule() {
 		p.checks.Go(func() {
 			defer func() { <-p.slots }()
 			p.check(t)
-			if bySQL {
-				p.doneBySQL()
+			if isMySQL {
+				p.mysqlDone()
 			}
 		})
 	}
 }
 
-// next takes the next target whose check is due; if none is, it says how long that stays so.
-// bySQL: doneBySQL is to be called after the check.
-func (p *Prober) next() (_ *target, bySQL bool, wait time.Duration) {
+// next dequeues the next target that is due, or returns nil and how long to wait. If isMySQL is
+// true, the caller must call mysqlDone after the check.
+func (p *Prober) next() (_ *target, isMySQL bool, wait time.Duration) {
 	switches := p.cfg.Switches()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := time.Since(p.began)
+	now := time.Since(p.started)
 	for {
 		t := p.due.first()
 		if t == nil {
-			return nil, false, idle
+			return nil, false, idleWait
 		}
 		if t.due > now {
-			return nil, false, max(t.due-now, grain)
+			return nil, false, max(t.due-now, timerResolution)
 		}
 		p.due.remove(t)
-		bySQL := t.plan.kind == kindMySQL
+		isMySQL := t.plan.kind == kindMySQL
 		switch {
 		case !enabled(switches, t.key):
-		case bySQL && p.bySQL >= p.cfg.MySQL:
-			p.waiting = append(p.waiting, t)
+		case isMySQL && p.mysqlRunning >= p.cfg.MySQL:
+			p.mysqlWaiting = append(p.mysqlWaiting, t)
 			continue
-		case bySQL:
-			p.bySQL++
+		case isMySQL:
+			p.mysqlRunning++
 			return t, true, 0
 		default:
 			return t, false, 0
 		}
-		// As in Nacos the turn is skipped, so that checks go on by themselves once they are
-		// enabled again.
-		p.enqueue(t, now+p.pause(t, t.plan.params(switches)))
+		// As in Nacos, skip this check but reschedule, so that checks resume when they are
+		// re-enabled.
+		p.enqueue(t, now+p.nextDelay(t, t.plan.params(switches)))
 	}
 }
 
-// doneBySQL lets the next target have a check by MYSQL. With none under way nobody waits:
-// the next one may be checked otherwise by now, and not call this.
-func (p *Prober) doneBySQL() {
+// mysqlDone releases a MYSQL slot and requeues the next waiting target. If no MYSQL check is left
+// running it requeues all of them, because the next target may have changed to another kind of
+// check and would then never call mysqlDone.
+func (p *Prober) mysqlDone() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bySQL--
-	for len(p.waiting) > 0 {
-		t := p.waiting[0]
-		p.waiting[0] = nil
-		p.waiting = p.waiting[1:]
-		if t.gone {
+	p.mysqlRunning--
+	for len(p.mysqlWaiting) > 0 {
+		t := p.mysqlWaiting[0]
+		p.mysqlWaiting[0] = nil
+		p.mysqlWaiting = p.mysqlWaiting[1:]
+		if t.removed {
 			continue
 		}
-		p.enqueue(t, time.Since(p.began))
-		if p.bySQL > 0 {
+		p.enqueue(t, time.Since(p.started))
+		if p.mysqlRunning > 0 {
 			return
 		}
 	}
 }
 
-// bounds are the switches that Retune looks at.
-type bounds [3]naming.HealthParams
+// intervalParams holds the switches that Retune reacts to.
+type intervalParams [3]naming.HealthParams
 
-func boundsOf(s *naming.Switches) bounds {
-	return bounds{s.TCPHealthParams, s.HTTPHealthParams, s.MySQLHealthParams}
+func intervalParamsOf(s *naming.Switches) intervalParams {
+	return intervalParams{s.TCPHealthParams, s.HTTPHealthParams, s.MySQLHealthParams}
 }
 
-// Retune is to be called when the switches have changed: targets that wait longer than they
-// may now are checked earlier. Without it they keep the turn that they have.
+// Retune must be called when the switches change. It moves up the checks that are scheduled later
+// than the new maximum interval allows; without it they would keep their old schedule.
 func (p *Prober) Retune() {
 	switches := p.cfg.Switches()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if b := boundsOf(switches); b == p.bounds {
+	if b := intervalParamsOf(switches); b == p.params {
 		return
 	} else {
-		p.bounds = b
+		p.params = b
 	}
-	now := time.Since(p.began)
+	now := time.Since(p.started)
 	for _, t := range p.due.heap {
 		limit := max(millis(t.plan.params(switches).Max), minInterval)
 		t.interval = min(t.interval, limit)
 		if t.due-now > limit {
-			t.due = now + rand.N(limit) // not all at once
+			t.due = now + rand.N(limit) // jitter
 		}
 	}
 	heap.Init(&p.due.heap)
 	p.wake.Send()
 }
 
-// enabled reports whether the switches let the instances of a service be checked (Nacos,
-// SwitchDomain).
+// enabled reports whether the switches allow health checks for a service (Nacos: SwitchDomain).
 func enabled(s *naming.Switches, key naming.Key) bool {
 	return s.HealthCheckEnabled || slices.Contains(s.HealthCheckWhiteList, key.Grouped())
 }
 
-// enqueue schedules a check. p.mu is held.
+// enqueue schedules a check. p.mu must be held.
 func (p *Prober) enqueue(t *target, due time.Duration) {
 	p.due.push(t, due)
 	if t.index == 0 {
@@ -154,10 +154,10 @@ func (p *Prober) enqueue(t *target, due time.Duration) {
 	}
 }
 
-// pause returns the time from one check to the next: the adapted interval, longer if
-// else there were more checks a second than the prober may make, but never longer than the
-// switches allow. p.mu is held.
-func (p *Prober) pause(t *target, params naming.HealthParams) time.Duration {
+// nextDelay returns the delay until a target's next check. That is its adaptive interval, stretched
+// if necessary to stay within Config.Rate, but not stretched beyond the maximum in the switches.
+// p.mu must be held.
+func (p *Prober) nextDelay(t *target, params naming.HealthParams) time.Duration {
 	pace := time.Duration(p.targets) * time.Second / time.Duration(p.cfg.Rate)
 	d := max(t.interval, pace)
 	if limit := millis(params.Max); d > limit {
@@ -166,22 +166,23 @@ func (p *Prober) pause(t *target, params naming.HealthParams) time.Duration {
 	return max(d, t.interval, minInterval)
 }
 
-// adapt moves the interval towards took, which is how long the answer took or what it is
-// counted as (Nacos, reEvaluateCheckRt).
+// adapt moves the interval toward took, which is the response time or the penalty for a failure
+// (Nacos: reEvaluateCheckRt).
 func (t *target) adapt(took time.Duration, params naming.HealthParams) {
 	d := time.Duration(params.Factor*float64(t.interval) + (1-params.Factor)*float64(took))
 	t.interval = max(min(d, millis(params.Max)), millis(params.Min), minInterval)
 }
 
-// millis returns n ms, from 0 to a day: operators set it.
+// millis converts n milliseconds to a duration. n comes from operators, so it is clamped to between
+// zero and a day.
 func millis(n int) time.Duration {
 	return time.Duration(min(max(n, 0), 24*60*60*1000)) * time.Millisecond
 }
 
-// check makes one check, reports what follows from it, and schedules the next.
+// check runs one check, reports any health change, and schedules the next check.
 func (p *Prober) check(t *target) {
 	p.mu.Lock()
-	plan, gone := t.plan, t.gone
+	plan, gone := t.plan, t.removed
 	p.mu.Unlock()
 	if gone {
 		return
@@ -192,87 +193,87 @@ func (p *Prober) check(t *target) {
 	if p.ctx.Err() != nil {
 		return
 	}
-	if out.finding == nothing {
-		p.unlearnt.log(p.cfg.Logger.Warn, "a check could not be made; the health stays as it is", "service", t.key.String(), "instance", place(t.addr), "check", out.String())
+	if out.result == inconclusive {
+		p.inconclusiveLog.log(p.cfg.Logger.Warn, "could not run a health check; the instance's health is unchanged", "service", t.key.String(), "instance", formatAddr(t.addr), "check", out.String())
 	}
 	switches := p.cfg.Switches()
-	if healthy, changed := p.judge(t, plan, out, switches); changed {
+	if healthy, changed := p.record(t, plan, out, switches); changed {
 		p.report(t, healthy, out)
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if t.gone {
+	if t.removed {
 		return
 	}
 	params := plan.params(switches)
 	switch {
-	case out.finding == passed:
+	case out.result == passed:
 	case out.busy:
 		took = 2 * t.interval
 	default:
 		took = millis(params.Max)
 	}
 	t.adapt(took, params)
-	p.enqueue(t, time.Since(p.began)+p.pause(t, params))
+	p.enqueue(t, time.Since(p.started)+p.nextDelay(t, params))
 }
 
-// judge counts what a check found and tells whether the health has to change, and to what
-// (Nacos, HealthCheckCommonV2).
-func (p *Prober) judge(t *target, by *plan, out outcome, switches *naming.Switches) (healthy, changed bool) {
+// record counts the result of a check and reports whether the health must change, and to what
+// (Nacos: HealthCheckCommonV2).
+func (p *Prober) record(t *target, plan *plan, out outcome, switches *naming.Switches) (healthy, changed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if t.gone || t.plan != by || !enabled(switches, t.key) {
-		return false, false // what was found is about something else by now, or not asked for
+	if t.removed || t.plan != plan || !enabled(switches, t.key) {
+		return false, false // the result is stale, or checks were disabled meanwhile
 	}
-	switch out.finding {
+	switch out.result {
 	case passed:
-		t.failed = 0
+		t.failures = 0
 		if t.healthy {
 			return false, false
 		}
-		t.ok++
-		return true, t.ok >= switches.CheckTimes
+		t.successes++
+		return true, t.successes >= switches.CheckTimes
 	case failed:
-		t.ok = 0
+		t.successes = 0
 		if !t.healthy {
 			return false, false
 		}
-		t.failed++
-		return false, t.failed >= switches.CheckTimes
-	case failedNow:
-		t.ok = 0
+		t.failures++
+		return false, t.failures >= switches.CheckTimes
+	case failedImmediately:
+		t.successes = 0
 		return false, t.healthy
 	}
 	return false, false
 }
 
-// report has the change carried out. The counters stay until a view shows it, so that the
-// next check reports it again should this fail.
+// report applies a health change. The streak is kept until a view reflects the change, so if this
+// fails the next check reports it again.
 func (p *Prober) report(t *target, healthy bool, out outcome) {
 	ctx, cancel := context.WithTimeout(p.ctx, reportTimeout)
 	defer cancel()
 	if err := p.cfg.Report(ctx, t.key, naming.SetHealth{Addr: t.addr, Healthy: healthy, Probe: true}); err != nil {
 		if p.ctx.Err() == nil {
-			p.unreported.log(p.cfg.Logger.Warn, "a change of health could not be carried out; it is tried again", "service", t.key.String(), "instance", place(t.addr), "err", err)
+			p.reportFailedLog.log(p.cfg.Logger.Warn, "failed to apply a health change; will retry", "service", t.key.String(), "instance", formatAddr(t.addr), "err", err)
 		}
 		return
 	}
-	p.cfg.Logger.Info("health changed by a check", "service", t.key.String(), "instance", place(t.addr), "healthy", healthy, "check", out.String())
+	p.cfg.Logger.Info("health check changed an instance's health", "service", t.key.String(), "instance", formatAddr(t.addr), "healthy", healthy, "check", out.String())
 }
 
-// place renders an address as Nacos logs it.
-func place(a naming.Addr) string { return fmt.Sprintf("%s:%d@%s", a.IP, a.Port, a.Cluster) }
+// formatAddr formats an address as Nacos logs it.
+func formatAddr(a naming.Addr) string { return fmt.Sprintf("%s:%d@%s", a.IP, a.Port, a.Cluster) }
 
-// complaint logs something that may happen to thousands of instances a second, at most once
-// a minute.
-type complaint struct {
+// throttledLog logs at most once a minute. It is for events that may hit thousands of instances per
+// second.
+type throttledLog struct {
 	mu      sync.Mutex
 	last    time.Time
 	skipped int
 }
 
-func (c *complaint) log(write func(string, ...any), msg string, args ...any) {
+func (c *throttledLog) log(write func(string, ...any), msg string, args ...any) {
 	c.mu.Lock()
 	if !c.last.IsZero() && time.Since(c.last) < time.Minute {
 		c.skipped++

@@ -1,5 +1,5 @@
-// Package mysqltest is a MySQL server for tests: it lets one user log in and answers queries
-// from a table. It knows as much of the protocol as clients use for that.
+// Package mysqltest provides a fake MySQL server for tests. It authenticates one user and responds
+// to queries from a table, and implements only as much of the protocol as that takes.
 package mysqltest
 
 import (
@@ -27,23 +27,23 @@ import (
 	"time"
 )
 
-// Ways to log in that a Server knows.
+// Authentication plugins that a Server supports.
 const (
 	Native  = "mysql_native_password"
 	Caching = "caching_sha2_password"
 	SHA256  = "sha256_password"
 )
 
-// Server is a MySQL server. Its fields must not change while it serves.
+// Server is a fake MySQL server. Its fields must not change while it is serving.
 type Server struct {
 	User, Password string
-	Plugin         string      // how the user logs in; "": Native
-	Default        string      // what the greeting names; "": Plugin
-	TLS            *tls.Config // nil: without
-	NeedTLS        bool        // logins without TLS are refused
-	Forgetful      bool        // has Caching log in the long way
+	Plugin         string      // the user's auth plugin; default Native
+	Default        string      // the plugin named in the greeting; default Plugin
+	TLS            *tls.Config // nil disables TLS
+	NeedTLS        bool        // reject logins without TLS
+	Forgetful      bool        // force full authentication for Caching
 
-	// Answers are results by command. A command that is not there is a syntax error.
+	// Results maps commands to their results. Any other command gets a syntax error.
 	Answers map[string]Result
 
 	mu      sync.Mutex
@@ -52,36 +52,36 @@ type Server struct {
 	open    int
 }
 
-// Result is the answer to a command.
+// Result is the response to a command.
 type Result struct {
-	Columns []string   // none: the command changes something
+	Columns []string   // empty for a command without a result set
 	Rows    [][]string // "NULL" is NULL
 	Err     string
-	Before  func(net.Conn) // called before the answer
+	Before  func(net.Conn) // called before responding
 }
 
-// ReadOnly answers the command by which masters are told from slaves.
+// ReadOnly returns the Results for the query that distinguishes a primary from a replica.
 func ReadOnly(value string) map[string]Result {
 	return map[string]Result{"show global variables where variable_name='read_only'": {
 		Columns: []string{"Variable_name", "Value"}, Rows: [][]string{{"read_only", value}},
 	}}
 }
 
-// Queries returns the commands so far.
+// Queries returns the commands received so far.
 func (s *Server) Queries() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.queries)
 }
 
-// Connections returns how many are open, and how many were ended by a word of farewell.
+// Connections returns how many connections are open, and how many ended with COM_QUIT.
 func (s *Server) Connections() (open, quits int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.open, s.quits
 }
 
-// Listen serves on a free port of the loopback interface until the test ends.
+// Listen serves on a free loopback port until the test ends.
 func (s *Server) Listen(t testing.TB) *net.TCPAddr {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -118,8 +118,8 @@ func (s *Server) Listen(t testing.TB) *net.TCPAddr {
 	return l.Addr().(*net.TCPAddr)
 }
 
-// Serve serves one connection until its end and closes it. The error says what the client
-// did wrong, or that the connection broke.
+// Serve serves one connection and closes it. It returns an error if the client violates the
+// protocol or the connection breaks.
 func (s *Server) Serve(conn net.Conn) error {
 	s.mu.Lock()
 	s.open++
@@ -147,7 +147,7 @@ func (s *Server) Serve(conn net.Conn) error {
 			s.mu.Unlock()
 			return nil
 		case len(b) > 0 && b[0] == 3:
-			err = c.answer(string(b[1:]))
+			err = c.query(string(b[1:]))
 		default:
 			err = c.fail(1047, "08S01", "Unknown command")
 		}
@@ -190,7 +190,7 @@ func (c *session) fail(code uint16, state, text string) error {
 	return c.write(append(binary.LittleEndian.AppendUint16([]byte{0xff}, code), "#"+state+text...))
 }
 
-// Capabilities.
+// Capability flags.
 const (
 	longPassword = 1 << 0
 	protocol41   = 1 << 9
@@ -200,16 +200,16 @@ const (
 	lenencAuth   = 1 << 21
 )
 
-var errRefused = errors.New("the login was refused")
+var errLoginRejected = errors.New("the login was rejected")
 
 func (c *session) login() error {
 	plugin := c.s.Plugin
 	if plugin == "" {
 		plugin = Native
 	}
-	named := c.s.Default
-	if named == "" {
-		named = plugin
+	advertised := c.s.Default
+	if advertised == "" {
+		advertised = plugin
 	}
 	nonce := make([]byte, 20)
 	rand.Read(nonce)
@@ -226,7 +226,7 @@ func (c *session) login() error {
 	g = append(g, 33, 2, 0)
 	g = binary.LittleEndian.AppendUint16(g, uint16(caps>>16))
 	g = append(append(g, 21), make([]byte, 10)...)
-	g = append(append(append(g, nonce[8:]...), 0), named+"\x00"...)
+	g = append(append(append(g, nonce[8:]...), 0), advertised+"\x00"...)
 	if err := c.write(g); err != nil {
 		return err
 	}
@@ -235,12 +235,12 @@ func (c *session) login() error {
 		return err
 	}
 	if len(b) < 32 {
-		return fmt.Errorf("an answer of %d bytes to the greeting", len(b))
+		return fmt.Errorf("handshake response of only %d bytes", len(b))
 	}
 	got := binary.LittleEndian.Uint32(b)
 	if got&withTLS != 0 {
 		if c.s.TLS == nil || len(b) != 32 {
-			return errors.New("the client wants TLS in a wrong way")
+			return errors.New("invalid TLS request")
 		}
 		t := tls.Server(c.conn, c.s.TLS)
 		if err := t.Handshake(); err != nil {
@@ -256,7 +256,7 @@ func (c *session) login() error {
 	}
 	user, rest, found := strings.Cut(string(b[32:]), "\x00")
 	if !found || rest == "" || int(rest[0]) > len(rest)-1 || got&lenencAuth != 0 && rest[0] > 250 {
-		return errors.New("the login is cut short")
+		return errors.New("truncated handshake response")
 	}
 	proof, rest := rest[1:1+rest[0]], rest[1+rest[0]:]
 	if client, _, _ := strings.Cut(rest, "\x00"); got&pluginAuth != 0 && client != plugin {
@@ -275,15 +275,15 @@ func (c *session) login() error {
 	_, encrypted := c.conn.(*tls.Conn)
 	switch {
 	case c.s.NeedTLS && !encrypted:
-		return errors.Join(errRefused, c.fail(3159, "08004", "Connections using insecure transport are prohibited while --require_secure_transport=ON."))
+		return errors.Join(errLoginRejected, c.fail(3159, "08004", "Connections using insecure transport are prohibited while --require_secure_transport=ON."))
 	case user != c.s.User || !known:
-		return errors.Join(errRefused, c.fail(1045, "28000", "Access denied for user '"+user+"'@'127.0.0.1' (using password: YES)"))
+		return errors.Join(errLoginRejected, c.fail(1045, "28000", "Access denied for user '"+user+"'@'127.0.0.1' (using password: YES)"))
 	}
 	return c.ok()
 }
 
-// check tells whether proof shows that the client knows the password, as servers do, which
-// know only a hash of it.
+// check reports whether proof matches the password. Like a real server, it verifies against the
+// stored hash.
 func (c *session) check(plugin string, proof, nonce []byte) (bool, error) {
 	password := []byte(c.s.Password)
 	if len(password) == 0 {
@@ -327,7 +327,7 @@ func (c *session) check(plugin string, proof, nonce []byte) (bool, error) {
 	return string(proof) == c.s.Password+"\x00", nil
 }
 
-func (c *session) answer(command string) error {
+func (c *session) query(command string) error {
 	c.s.mu.Lock()
 	c.s.queries = append(c.s.queries, command)
 	c.s.mu.Unlock()
@@ -347,7 +347,7 @@ func (c *session) answer(command string) error {
 		return err
 	}
 	for _, name := range r.Columns {
-		b := text(nil, "def", "", "", "", name, name)
+		b := appendStrings(nil, "def", "", "", "", name, name)
 		b = append(b, 12, 33, 0, 0xff, 0, 0, 0, 253, 0, 0, 0, 0, 0)
 		if err := c.write(b); err != nil {
 			return err
@@ -358,14 +358,14 @@ func (c *session) answer(command string) error {
 		return err
 	}
 	for _, row := range r.Rows {
-		if err := c.write(text(nil, row...)); err != nil {
+		if err := c.write(appendStrings(nil, row...)); err != nil {
 			return err
 		}
 	}
 	return c.write(end)
 }
 
-func text(b []byte, values ...string) []byte {
+func appendStrings(b []byte, values ...string) []byte {
 	for _, v := range values {
 		switch {
 		case v == "NULL":
@@ -379,7 +379,7 @@ func text(b []byte, values ...string) []byte {
 	return b
 }
 
-// Certificate returns the TLS of a server that made its certificate itself, as MySQL does.
+// Certificate returns a server TLS config with a self-signed certificate, like MySQL's default.
 func Certificate(t testing.TB) *tls.Config {
 	t.Helper()
 	cert, key := CertificateFiles(t)
@@ -390,7 +390,7 @@ func Certificate(t testing.TB) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{pair}}
 }
 
-// CertificateFiles returns a certificate and its key in files.
+// CertificateFiles writes a self-signed certificate and its key, and returns their paths.
 func CertificateFiles(t testing.TB) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
