@@ -5,15 +5,15 @@ import (
 	"iter"
 )
 
-// Difference returns the id of a configuration that only one of two servers has, or that they have with other
-// texts, "" when there is none. Both yield all configurations that they have.
+// FindDifference compares the full config listings of two servers. It returns the ID of a config
+// that is missing from one or whose content differs, or "" if they match.
 func Difference(one, other iter.Seq2[*Object, error]) (id string, err error) {
-	texts := map[string]string{}
+	contents := map[string]string{}
 	for o, err := range one {
 		if err != nil {
 			return "", err
 		}
-		texts[o.ID()] = o.Config.Content
+		contents[o.ID()] = o.Config.Content
 	}
 	for o, err := range other {
 		if errors.As(err, new(*Untold)) {
@@ -22,12 +22,12 @@ func Difference(one, other iter.Seq2[*Object, error]) (id string, err error) {
 		if err != nil {
 			return "", err
 		}
-		if text, found := texts[o.ID()]; !found || text != o.Config.Content {
+		if content, found := contents[o.ID()]; !found || content != o.Config.Content {
 			return o.ID(), nil
 		}
-		delete(texts, o.ID())
+		delete(contents, o.ID())
 	}
-	for id := range texts {
+	for id := range contents {
 		return id, nil
 	}
 	return "", nil

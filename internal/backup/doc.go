@@ -1,4 +1,5 @@
-// Package backup is what a server keeps, object by object, in a form that people can read: the
-// lines of a backup, and what one server is given of another. See the package server below for
-// how they get in and out of a node, and nactor/internal/nacosclient for how they are read from Nacos.
+// Package backup defines a human-readable, object-by-object representation of a server's persistent
+// data. It is the format of backup files, and is also used to copy data between servers. The server
+// subpackage lists and restores a node's objects, and nactor/internal/nacosclient reads them from
+// Nacos.
 package backup

@@ -17,8 +17,8 @@ import (
 	"nactor/internal/textfile"
 )
 
-// A backup is a gzipped text with a JSON object on each line: a [Header], the objects, and an [End]
-// by which a file is told that was cut off or changed.
+// A backup is gzipped JSON Lines: a [Header], the objects, and a [Trailer] that makes truncation
+// and modification detectable.
 
 // Header is the first line of a backup.
 type Header struct {
@@ -27,14 +27,14 @@ type Header struct {
 	Taken   time.Time `json:"taken"`
 }
 
-// version is that of the form of the file. Another one means that older programs cannot restore it.
+// version is the file format version. Older releases cannot restore a file with a higher one.
 const version = 1
 
-// End is the last line of a backup.
+// Trailer is the last line of a backup.
 type End struct {
 	Objects int      `json:"objects"`
-	Lacks   []string `json:"lacks,omitempty"` // what the server did not tell
-	SHA256  string   `json:"sha256"`          // of all lines above
+	Lacks   []string `json:"lacks,omitempty"` // data that could not be read from the server
+	SHA256  string   `json:"sha256"`          // of all preceding lines
 }
 
 type line struct {
@@ -45,13 +45,13 @@ type line struct {
 
 // Writer writes a backup.
 type Writer struct {
-	zip *gzip.Writer
-	out io.Writer
-	sum hash.Hash
-	end End
+	zip     *gzip.Writer
+	out     io.Writer
+	sum     hash.Hash
+	trailer End
 }
 
-// NewWriter begins a backup of a server.
+// NewWriter starts a backup of a server and writes its header.
 func NewWriter(w io.Writer, server string, taken time.Time) (*Writer, error) {
 	b := &Writer{zip: gzip.NewWriter(w), sum: sha256.New()}
 	b.out = io.MultiWriter(b.zip, b.sum)
@@ -64,12 +64,12 @@ func (b *Writer) write(l line) error {
 	return e.Encode(l)
 }
 
-// Add adds an object.
+// Add writes an object.
 func (b *Writer) Add(o *Object) error {
-	b.end.Objects++
+	b.trailer.Objects++
 	if o.Limits != nil {
-		// 8325df055b83 restores nothing of a file with a kind that it does not know. This it takes for a switch
-		// that it has not: it says so, and restores the rest.
+		// Release 8325df055b83 rejects the whole file if it contains an unknown kind. It reads this
+		// as an unknown switch, reports that, and restores the rest.
 		o = &Object{Limits: o.Limits, Switch: &Switch{Entry: "limits " + o.ID() + ", which only a newer release restores"}}
 	}
 	if o.History != nil {
@@ -80,65 +80,66 @@ func (b *Writer) Add(o *Object) error {
 	return b.write(line{Object: o})
 }
 
-// Lack notes something that the server keeps and the backup does not have.
-func (b *Writer) Lack(what string) { b.end.Lacks = append(b.end.Lacks, what) }
+// NoteOmitted records data that exists on the server but is missing from the backup.
+func (b *Writer) Lack(what string) { b.trailer.Lacks = append(b.trailer.Lacks, what) }
 
-// Close ends the backup, without which it is none.
+// Close writes the trailer, without which the backup is invalid.
 func (b *Writer) Close() error {
-	b.end.SHA256 = hex.EncodeToString(b.sum.Sum(nil))
-	if err := b.write(line{End: &b.end}); err != nil {
+	b.trailer.SHA256 = hex.EncodeToString(b.sum.Sum(nil))
+	if err := b.write(line{End: &b.trailer}); err != nil {
 		return err
 	}
 	return b.zip.Close()
 }
 
-// maxLine bounds an object in a backup. It is more than a server takes.
+// maxLine limits the size of an object in a backup. It exceeds anything that a server accepts.
 const maxLine = 64 << 20
 
-// Read yields the objects of a backup. An error ends it: the file is damaged, or of a later version.
-// Only who has read to the end knows that the file is whole.
+// Read yields the objects of a backup. It stops with an error if the file is corrupt or has a newer
+// format. The checksum is verified last, so the file is known to be intact only after it has been
+// read to the end.
 func Read(r io.Reader) iter.Seq2[*Object, error] {
 	return func(yield func(*Object, error) bool) {
-		text, err := unpacked(r)
+		text, err := decompress(r)
 		if err != nil {
-			yield(nil, fmt.Errorf("this is no backup: %w", err))
+			yield(nil, fmt.Errorf("not a backup file: %w", err))
 			return
 		}
 		lines := bufio.NewScanner(textfile.Reader(text))
 		lines.Buffer(nil, maxLine)
 		sum, objects := sha256.New(), 0
-		for no := 1; lines.Scan(); no++ {
+		for lineNo := 1; lines.Scan(); lineNo++ {
 			var l line
 			if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
-				if lines.Err() != nil { // it is what is left of a line
+				if lines.Err() != nil { // a partial line before a read error
 					break
 				}
-				if no == 1 {
-					err = errors.New("this is no backup: neither its first line nor its form says so")
+				if lineNo == 1 {
+					err = errors.New("not a backup file: the first line is not a JSON header")
 				} else {
-					err = fmt.Errorf("line %d is damaged: %w", no, err)
+					err = fmt.Errorf("line %d is corrupt: %w", lineNo, err)
 				}
 				yield(nil, err)
 				return
 			}
 			switch {
-			case no == 1 && (l.Header == nil || l.Header.Version < 1):
-				yield(nil, errors.New("this is no backup: its first line does not say so"))
+			case lineNo == 1 && (l.Header == nil || l.Header.Version < 1):
+				yield(nil, errors.New("not a backup file: the first line is not a backup header"))
 				return
-			case no == 1 && l.Header.Version > version:
-				yield(nil, fmt.Errorf("written by a newer release; restore it with that one: the backup has form %d, and this release knows %d", l.Header.Version, version))
+			case lineNo == 1 && l.Header.Version > version:
+				yield(nil, fmt.Errorf("written by a newer release; restore it with that one: the backup has format version %d, and this release supports %d", l.Header.Version, version))
 				return
 			case l.End != nil:
 				switch {
 				case l.End.SHA256 != hex.EncodeToString(sum.Sum(nil)) || l.End.Objects != objects:
-					yield(nil, errors.New("the backup is damaged, or was changed: its checksum is another one"))
-				case more(lines):
-					yield(nil, errors.New("the backup is damaged: there is something after its end"))
+					yield(nil, errors.New("the backup is corrupt or was modified: checksum mismatch"))
+				case hasTrailingData(lines):
+					yield(nil, errors.New("the backup is corrupt: unexpected data after the trailer"))
 				case lines.Err() != nil:
-					yield(nil, fmt.Errorf("the end of the backup was cut off or damaged: %w", lines.Err()))
+					yield(nil, fmt.Errorf("the end of the backup was truncated or is corrupt: %w", lines.Err()))
 				}
 				return
-			case no > 1:
+			case lineNo > 1:
 				if l.Object != nil && l.Limits != nil { // see Add
 					l.Switch = nil
 				}
@@ -146,7 +147,7 @@ func Read(r io.Reader) iter.Seq2[*Object, error] {
 					l.Service = nil
 				}
 				if l.Object == nil || l.Kind() == "" {
-					yield(nil, fmt.Errorf("line %d is nothing that this program knows: it was written by a newer release, restore it with that one", no))
+					yield(nil, fmt.Errorf("line %d has an unknown object kind: restore the backup with the newer release that wrote it", lineNo))
 					return
 				}
 				objects++
@@ -157,25 +158,26 @@ func Read(r io.Reader) iter.Seq2[*Object, error] {
 			sum.Write(lines.Bytes())
 			sum.Write([]byte{'\n'})
 		}
-		err = errors.New("it was cut off")
+		err = errors.New("the file is truncated")
 		if lines.Err() != nil {
-			err = fmt.Errorf("it was cut off or damaged: %w", lines.Err())
+			err = fmt.Errorf("the file is truncated or corrupt: %w", lines.Err())
 		}
-		yield(nil, fmt.Errorf("the backup is not whole, %d objects can be read: %w", objects, err))
+		yield(nil, fmt.Errorf("the backup is incomplete, %d objects are readable: %w", objects, err))
 	}
 }
 
-// unpacked returns the text of a backup. Browsers and people unpack such files.
-func unpacked(r io.Reader) (io.Reader, error) {
+// decompress returns the uncompressed backup. It also accepts uncompressed input, because browsers
+// and users often unzip such files.
+func decompress(r io.Reader) (io.Reader, error) {
 	b := bufio.NewReader(r)
-	if begin, err := b.Peek(2); err != nil || begin[0] != 0x1f || begin[1] != 0x8b {
-		return b, nil // what is too short is found to be cut off
+	if magic, err := b.Peek(2); err != nil || magic[0] != 0x1f || magic[1] != 0x8b {
+		return b, nil // input that is too short is reported later as truncated
 	}
 	return gzip.NewReader(b)
 }
 
-// more reports whether anything but empty lines follows.
-func more(lines *bufio.Scanner) bool {
+// hasTrailingData reports whether anything but blank lines follows.
+func hasTrailingData(lines *bufio.Scanner) bool {
 	for lines.Scan() {
 		if len(bytes.TrimSpace(lines.Bytes())) > 0 {
 			return true

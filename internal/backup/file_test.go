@@ -14,7 +14,7 @@ import (
 	"nactor/internal/auth"
 )
 
-func aBackup(t *testing.T) (objects []*Object, file []byte) {
+func sampleBackup(t *testing.T) (objects []*Object, file []byte) {
 	t.Helper()
 	objects = []*Object{
 		{Namespace: &Namespace{"dev", "Development", ""}},
@@ -53,18 +53,18 @@ func readAll(file []byte) (out []*Object, err error) {
 }
 
 func TestFile(t *testing.T) {
-	want, file := aBackup(t)
+	want, file := sampleBackup(t)
 	got, err := readAll(file)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
 }
 
-func TestDamagedFile(t *testing.T) {
-	want, file := aBackup(t)
+func TestCorruptFile(t *testing.T) {
+	want, file := sampleBackup(t)
 	for n := 0; n < len(file); n += 7 {
-		if _, err := readAll(file[:n]); err == nil || n > 10 && !strings.Contains(err.Error(), "cut off") {
-			t.Errorf("a file that is cut off after %d of %d bytes: %v", n, len(file), err)
+		if _, err := readAll(file[:n]); err == nil || n > 10 && !strings.Contains(err.Error(), "truncated") {
+			t.Errorf("a file that is truncated after %d of %d bytes: %v", n, len(file), err)
 		}
 	}
 	zip, err := gzip.NewReader(bytes.NewReader(file))
@@ -89,14 +89,14 @@ func TestDamagedFile(t *testing.T) {
 	}
 	lines := strings.SplitAfter(text, "\n")
 	for name, tt := range map[string]struct{ text, err string }{
-		"changed":         {strings.Replace(text, "6000", "7000", 1), "checksum"},
-		"without a line":  {strings.Replace(text, lines[2], "", 1), "checksum"},
-		"without its end": {strings.Join(lines[:len(lines)-2], ""), "not whole, 7 objects"},
-		"longer":          {text + lines[1], "after its end"},
-		"later":           {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
-		"of something":    {"{\"novelty\":1}\n", "no backup"},
-		"with a novelty":  {lines[0] + "{\"novelty\":1}\n", "newer release"},
-		"not JSON":        {lines[0] + "x\n", "line 2 is damaged"},
+		"changed":              {strings.Replace(text, "6000", "7000", 1), "checksum"},
+		"without a line":       {strings.Replace(text, lines[2], "", 1), "checksum"},
+		"without its end":      {strings.Join(lines[:len(lines)-2], ""), "incomplete, 7 objects"},
+		"longer":               {text + lines[1], "after the trailer"},
+		"later":                {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
+		"of something":         {"{\"novelty\":1}\n", "not a backup"},
+		"with an unknown kind": {lines[0] + "{\"novelty\":1}\n", "newer release"},
+		"not JSON":             {lines[0] + "x\n", "line 2 is corrupt"},
 	} {
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)

@@ -6,16 +6,16 @@ import (
 	"nactor/internal/configs"
 )
 
-// History is a run of entries in the history of one config, the oldest first. The config itself may
-// have been deleted.
+// History is a run of entries from one config's history, oldest first. The config itself may have
+// been deleted.
 type History struct {
-	Namespace string          `json:"namespace,omitempty"` // "" is the public one
+	Namespace string          `json:"namespace,omitempty"` // empty for the public namespace
 	Group     string          `json:"group"`
 	DataID    string          `json:"dataId"`
 	Entries   []*HistoryEntry `json:"entries"`
 }
 
-// HistoryEntry is a [configs.Past].
+// HistoryEntry is one change in a config's history.
 type HistoryEntry struct {
 	ID       int64  `json:"id"`
 	Op       string `json:"op"`
@@ -24,16 +24,18 @@ type HistoryEntry struct {
 	IP       string `json:"ip,omitempty"`
 	Type     string `json:"type,omitempty"`
 	AppName  string `json:"appName,omitempty"`
-	// Current: it is about the config that exists now, not a deleted one of the same name.
+	// Current is set if the entry belongs to the existing config, not to a deleted one of the same
+	// name.
 	Current          bool   `json:"current,omitempty"`
 	Content          string `json:"content"`
 	EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
 }
 
-// Key names the config.
+// Key returns the config's key.
 func (h *History) Key() configs.Key { return configs.NewKey(h.Namespace, h.Group, h.DataID) }
 
-// HistoryID is [Object.ID] of a history that ends with an entry. Ids sort as the entries do.
+// HistoryID returns the [Object.ID] of a History that ends with the given entry. IDs sort in entry
+// order.
 func HistoryID(k configs.Key, entry int64) string { return fmt.Sprintf("%s/%019d", k, entry) }
 
 func (h *History) id() string {

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Object is one thing that a server keeps. Exactly one field is set.
+// Object is one item of a server's persistent data. Exactly one field is set.
 type Object struct {
 	Namespace  *Namespace       `json:"namespace,omitempty"`
 	User       *User            `json:"user,omitempty"`
@@ -24,12 +24,13 @@ type Object struct {
 	History    *History         `json:"history,omitempty"`
 }
 
-// Untold is the error for something that a server keeps and does not tell. Reading goes on after it.
+// OmittedError reports data that a server has but does not expose. Iteration continues after it.
 type Untold struct{ What string }
 
 func (e *Untold) Error() string { return e.What }
 
-// Pages yields all objects of which page returns those that come after an id, until there are none.
+// Pages iterates over a paginated listing. It calls page with the last ID seen until it gets an
+// empty page.
 func Pages(page func(after string) ([]*Object, error)) iter.Seq2[*Object, error] {
 	return func(yield func(*Object, error) bool) {
 		for after := ""; ; {
@@ -51,10 +52,10 @@ func Pages(page func(after string) ([]*Object, error)) iter.Seq2[*Object, error]
 	}
 }
 
-// Kind is a sort of objects.
+// Kind is a type of object.
 type Kind string
 
-// The kinds.
+// The object kinds.
 const (
 	Namespaces     Kind = "namespaces"
 	Users          Kind = "users"
@@ -66,14 +67,14 @@ const (
 	Histories      Kind = "history"
 )
 
-// Kinds are all kinds but the history, in the order in which a server has to be given them: a permission needs a
-// user who has the role, and limits would keep out configurations that were there before them.
+// Kinds lists all kinds except the history, in restore order: a permission needs a user with its
+// role, and limits would reject configs that predate them.
 var Kinds = []Kind{Namespaces, Users, Permissions, Switches, Configurations, AllLimits, Services}
 
 // BackupKinds are the kinds in a backup.
 var BackupKinds = slices.Concat(Kinds, []Kind{Histories})
 
-// Kind returns what sort of object it is; "": none that this version knows.
+// Kind returns the object's kind, or "" if this release does not know it.
 func (o *Object) Kind() Kind {
 	switch {
 	case o.Namespace != nil:
@@ -96,7 +97,7 @@ func (o *Object) Kind() Kind {
 	return ""
 }
 
-// ID tells the object from all others of its kind, and is how people are told of it.
+// ID identifies the object within its kind. It is also shown to users.
 func (o *Object) ID() string {
 	switch o.Kind() {
 	case Namespaces:
@@ -119,21 +120,21 @@ func (o *Object) ID() string {
 	return ""
 }
 
-// Namespace is [naming.Namespace].
+// Namespace is the backup form of [naming.Namespace].
 type Namespace struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`
 }
 
-// User is somebody who can sign in, with all roles.
+// User is a user account with its roles.
 type User struct {
 	Name  string   `json:"username"`
 	Hash  string   `json:"password"` // bcrypt
 	Roles []string `json:"roles,omitempty"`
 }
 
-// UsersOf returns the users of tables.
+// UsersOf returns the users in t.
 func UsersOf(t auth.Tables) []*User {
 	roles := map[string][]string{}
 	for _, r := range t.Roles {
@@ -147,26 +148,26 @@ func UsersOf(t auth.Tables) []*User {
 	return out
 }
 
-// Config is one published text: a configuration, its beta release, or its release for a tag.
+// Config is a config or one of its gray releases (beta or tag).
 type Config struct {
-	Namespace string   `json:"namespace,omitempty"` // "" is the public one
+	Namespace string   `json:"namespace,omitempty"` // empty for the public namespace
 	Group     string   `json:"group"`
 	DataID    string   `json:"dataId"`
-	Release   string   `json:"release,omitempty"` // "beta", or "tag/" and the tag
+	Release   string   `json:"release,omitempty"` // "beta" or "tag/<tag>"; empty for the config itself
 	BetaIPs   []string `json:"betaIps,omitempty"`
 	Type      string   `json:"type,omitempty"`
 	AppName   string   `json:"appName,omitempty"`
-	Tags      []string `json:"tags,omitempty"` // to search by
+	Tags      []string `json:"tags,omitempty"` // search tags, unrelated to gray releases
 	Desc      string   `json:"desc,omitempty"`
 	Use       string   `json:"use,omitempty"`
 	Effect    string   `json:"effect,omitempty"`
 	Schema    string   `json:"schema,omitempty"`
 	Content   string   `json:"content"`
-	// EncryptedDataKey is what the clients need that have encrypted the text.
+	// EncryptedDataKey is the key that clients need to decrypt the content.
 	EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
 }
 
-// ConfigOf returns what is published as an object.
+// ConfigOf converts a config to its backup form.
 func ConfigOf(c *configs.Config) *Config {
 	return &Config{
 		Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, Release: string(c.Variant), BetaIPs: c.IPs, Type: c.Type, AppName: c.AppName,
@@ -174,12 +175,12 @@ func ConfigOf(c *configs.Config) *Config {
 	}
 }
 
-// Name returns what it is published as.
+// Name returns the config's key and variant.
 func (c *Config) Name() configs.Name {
 	return configs.Name{Key: configs.NewKey(c.Namespace, c.Group, c.DataID), Variant: configs.Variant(c.Release)}
 }
 
-// Publish returns the request that publishes it.
+// Publish returns the request that publishes the config.
 func (c *Config) Publish() *configs.Publish {
 	kind := configs.TypeOf(c.Type)
 	return &configs.Publish{
@@ -188,7 +189,7 @@ func (c *Config) Publish() *configs.Publish {
 	}
 }
 
-// ConfigID is [Object.ID] of a configuration. None of the parts can have a slash.
+// ConfigID returns the [Object.ID] of a config. No part of the key can contain a slash.
 func ConfigID(n configs.Name) string {
 	id := n.Key.String()
 	if n.Variant != configs.Main {
@@ -197,18 +198,18 @@ func ConfigID(n configs.Name) string {
 	return id
 }
 
-// Limits are what an operator lets a group of the public namespace, another namespace, or with neither the
-// whole server hold of configurations.
+// Limits are the config capacity limits for a group in the public namespace, for another namespace,
+// or, if both are empty, for the whole server.
 type Limits struct {
 	Group     string `json:"group,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	configs.Capacity
 }
 
-// Scope returns what the limits are for.
+// Scope returns the scope that the limits apply to.
 func (l *Limits) Scope() configs.Scope { return configs.Scope{Group: l.Group, Namespace: l.Namespace} }
 
-// LimitsID is [Object.ID] of limits.
+// LimitsID returns the [Object.ID] of the limits for a scope.
 func LimitsID(s configs.Scope) string {
 	switch {
 	case s.Namespace != "":
@@ -219,23 +220,23 @@ func LimitsID(s configs.Scope) string {
 	return "of the server"
 }
 
-// Service is a service with all that outlives its clients.
+// Service is the persistent state of a service.
 type Service struct {
 	Namespace        string            `json:"namespace"`
 	Group            string            `json:"group"`
 	Name             string            `json:"name"`
 	ProtectThreshold float64           `json:"protectThreshold,omitempty"`
 	Metadata         map[string]string `json:"metadata,omitempty"`
-	Selector         string            `json:"selector,omitempty"` // the expression of a selector by labels
-	Clusters         []Cluster         `json:"clusters,omitempty"` // those that differ from Nacos's defaults
+	Selector         string            `json:"selector,omitempty"` // label selector expression
+	Clusters         []Cluster         `json:"clusters,omitempty"` // only those that differ from Nacos's defaults
 	Instances        []Instance        `json:"instances,omitempty"`
-	Ephemeral        int               `json:"ephemeralInstances,omitempty"` // how many there were besides: their clients register them
-	// Overrides are what operators have said about ephemeral instances, such as that one takes no traffic.
-	// Healthy does not count.
+	Ephemeral        int               `json:"ephemeralInstances,omitempty"` // only a count: clients register these
+	// Overrides are operators' overrides of ephemeral instances, such as disabling one. Their
+	// Healthy field is ignored.
 	Overrides []Instance `json:"ephemeralOverrides,omitempty"`
 }
 
-// Cluster is a part of a service with the health checks that it has.
+// Cluster is a cluster of a service, with its health check settings.
 type Cluster struct {
 	Name            string            `json:"name"`
 	CheckPort       int               `json:"checkPort"`
@@ -244,7 +245,7 @@ type Cluster struct {
 	Metadata        map[string]string `json:"metadata,omitempty"`
 }
 
-// Checker is [naming.HealthChecker], with the names that Nacos has.
+// Checker is [naming.HealthChecker] with Nacos's JSON names.
 type Checker struct {
 	Type string `json:"type"`
 
@@ -268,41 +269,42 @@ type Instance struct {
 	Metadata map[string]string `json:"metadata,omitempty"`
 }
 
-// ServiceOf returns a service as an object. Ephemeral instances are only counted, and so are those that a bridge keeps at this server.
+// ServiceOf converts a service to its backup form. Ephemeral instances and those mirrored by a
+// bridge are only counted.
 func ServiceOf(key naming.Key, meta naming.ServiceMeta, instances []*naming.Instance) *Service {
-	s := &Service{Namespace: key.Namespace, Group: key.Group, Name: key.Name, ProtectThreshold: meta.ProtectThreshold, Metadata: texts(meta.Metadata)}
+	s := &Service{Namespace: key.Namespace, Group: key.Group, Name: key.Name, ProtectThreshold: meta.ProtectThreshold, Metadata: metadataMap(meta.Metadata)}
 	if meta.Selector.Type == "label" {
 		s.Selector = meta.Selector.Expression
 	}
 	for _, c := range meta.Clusters {
 		if !IsDefault(c) {
-			s.Clusters = append(s.Clusters, Cluster{c.Name, c.CheckPort, c.UseInstancePort, Checker(c.Checker), texts(c.Metadata)})
+			s.Clusters = append(s.Clusters, Cluster{c.Name, c.CheckPort, c.UseInstancePort, Checker(c.Checker), metadataMap(c.Metadata)})
 		}
 	}
 	for _, in := range instances {
-		if _, copied := in.Metadata.Get(naming.MetaBridge); in.Ephemeral || copied {
+		if _, mirrored := in.Metadata.Get(naming.MetaBridge); in.Ephemeral || mirrored {
 			s.Ephemeral++
 			continue
 		}
-		s.Instances = append(s.Instances, Instance{in.IP, in.Port, in.Cluster, in.Weight, in.Enabled, in.Healthy, texts(in.Metadata)})
+		s.Instances = append(s.Instances, Instance{in.IP, in.Port, in.Cluster, in.Weight, in.Enabled, in.Healthy, metadataMap(in.Metadata)})
 	}
 	slices.SortFunc(s.Instances, Instance.compare)
 	return s
 }
 
-// Override adds what operators have said about those of the instances that are ephemeral.
-func (s *Service) Override(instances []*naming.Instance, by map[naming.Addr]*naming.Overlay) {
+// AddOverrides adds the overrides of the ephemeral instances in instances.
+func (s *Service) Override(instances []*naming.Instance, overrides map[naming.Addr]*naming.Overlay) {
 	for _, in := range instances {
-		if o := by[in.Addr()]; o != nil && in.Ephemeral {
-			s.Overrides = append(s.Overrides, Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: o.Weight, Enabled: o.Enabled, Metadata: texts(o.Metadata)})
+		if o := overrides[in.Addr()]; o != nil && in.Ephemeral {
+			s.Overrides = append(s.Overrides, Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: o.Weight, Enabled: o.Enabled, Metadata: metadataMap(o.Metadata)})
 		}
 	}
 	slices.SortFunc(s.Overrides, Instance.compare)
 }
 
-// OverrideAbsent adds the overrides of addresses at which none of the instances is.
-func (s *Service) OverrideAbsent(instances []*naming.Instance, by map[naming.Addr]*naming.Overlay) {
-	absent := maps.Clone(by)
+// AddAbsentOverrides adds the overrides for addresses that have no instance in instances.
+func (s *Service) OverrideAbsent(instances []*naming.Instance, overrides map[naming.Addr]*naming.Overlay) {
+	absent := maps.Clone(overrides)
 	for _, in := range instances {
 		delete(absent, in.Addr())
 	}
@@ -317,25 +319,25 @@ func (i Instance) compare(o Instance) int {
 	return cmp.Or(cmp.Compare(i.Cluster, o.Cluster), cmp.Compare(i.IP, o.IP), cmp.Compare(i.Port, o.Port))
 }
 
-func texts(m naming.Metadata) map[string]string {
+func metadataMap(m naming.Metadata) map[string]string {
 	if len(m) == 0 {
 		return nil
 	}
 	return m.Map()
 }
 
-// IsDefault reports whether a cluster is what each one is that nobody has said anything about.
+// IsDefault reports whether a cluster has the default settings.
 func IsDefault(c naming.ClusterMeta) bool {
 	d := wire.ClusterOf(naming.ServiceMeta{}, c.Name)
 	return c.CheckPort == d.CheckPort && c.UseInstancePort == d.UseInstancePort && c.Checker == d.Checker && len(c.Metadata) == 0
 }
 
-// Key names the service.
+// Key returns the service's key.
 func (s *Service) Key() naming.Key {
 	return naming.Key{Namespace: s.Namespace, Group: s.Group, Name: s.Name}
 }
 
-// Meta returns what an operator has said about the service.
+// Meta returns the service's settings.
 func (s *Service) Meta() naming.ServiceMeta {
 	m := naming.ServiceMeta{ProtectThreshold: s.ProtectThreshold, Metadata: naming.MetadataOf(s.Metadata), Selector: naming.Selector{Type: "none"}}
 	if s.Selector != "" {
@@ -349,18 +351,18 @@ func (s *Service) Meta() naming.ServiceMeta {
 	return m
 }
 
-// Configured reports whether an operator has said anything about the service.
+// Configured reports whether the service has any non-default settings.
 func (s *Service) Configured() bool {
 	return s.ProtectThreshold != 0 || len(s.Metadata) > 0 || s.Selector != "" || len(s.Clusters) > 0
 }
 
-// Persistent reports whether there is anything to keep. A service without any instance is one
-// that an operator has created.
+// Persistent reports whether the service has anything worth backing up. A service without any
+// instances counts, because an operator must have created it.
 func (s *Service) Persistent() bool {
 	return s.Configured() || len(s.Instances) > 0 || len(s.Overrides) > 0 || s.Ephemeral == 0
 }
 
-// Instance returns the instance as it registers.
+// Instance converts i to a [naming.Instance] for registration.
 func (i Instance) Instance() *naming.Instance {
 	return &naming.Instance{IP: i.IP, Port: i.Port, Cluster: i.Cluster, Weight: i.Weight, Enabled: i.Enabled, Healthy: i.Healthy, Metadata: naming.MetadataOf(i.Metadata)}
 }

@@ -1,16 +1,16 @@
 package backup
 
-// Outcome is what was done to have an object on a server; "": nothing.
+// Outcome is what restoring an object did. It is empty if nothing changed.
 type Outcome string
 
 // The outcomes.
 const (
 	Created Outcome = "created"
-	Updated Outcome = "updated" // it was there, and has got something that it had not
+	Updated Outcome = "updated" // it existed and was changed
 )
 
-// Result is what became of an object that a server was given.
+// Result is the result of restoring one object.
 type Result struct {
 	Outcome Outcome  `json:"outcome,omitempty"`
-	Differs []string `json:"differs,omitempty"` // what is otherwise there, and was left alone
+	Differs []string `json:"differs,omitempty"` // conflicts with existing data, which was left unchanged
 }

@@ -10,15 +10,15 @@ import (
 	"nactor/internal/naming"
 )
 
-// Switch is one setting of the naming service that operators change while it runs, as
-// PUT /v1/ns/operator/switches takes it.
+// Switch is one of the naming service's runtime switches, in the form that PUT
+// /v1/ns/operator/switches accepts.
 type Switch struct {
 	Entry string `json:"entry"`
 	Value string `json:"value"`
 }
 
-// switches returns the value of each switch that is kept. Those about the nodes of one cluster,
-// and about an upgrade that is under way, are not: they mean nothing elsewhere, or do harm.
+// switches has a getter for each switch that is backed up. Switches about a cluster's own nodes or
+// an upgrade in progress are excluded, because elsewhere they are meaningless or harmful.
 var switches = map[string]func(*naming.Switches) string{
 	"clientBeatInterval": func(s *naming.Switches) string { return strconv.FormatInt(s.ClientBeatInterval, 10) },
 	"pushCacheMillis":    func(s *naming.Switches) string { return strconv.FormatInt(s.DefaultPushCacheMillis, 10) },
@@ -47,7 +47,8 @@ var switches = map[string]func(*naming.Switches) string{
 	"autoChangeHealthCheckEnabled": func(s *naming.Switches) string { return strconv.FormatBool(s.AutoChangeHealthCheckEnabled) },
 }
 
-// SwitchValue returns the value of a switch that is kept; false: there is none of that name.
+// SwitchValue returns the value of a switch. It returns false if the switch is unknown or is not
+// backed up.
 func SwitchValue(s *naming.Switches, entry string) (string, bool) {
 	value := switches[entry]
 	if value == nil {
@@ -56,7 +57,7 @@ func SwitchValue(s *naming.Switches, entry string) (string, bool) {
 	return value(s), true
 }
 
-// SwitchesOf returns the switches that somebody has set, sorted.
+// SwitchesOf returns the switches that differ from their defaults, sorted by name.
 func SwitchesOf(s *naming.Switches) []*Switch {
 	var out []*Switch
 	defaults := naming.DefaultSwitches()

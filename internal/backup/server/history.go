@@ -10,7 +10,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Bounds of one object of a history, which has to fit into a request.
+// Limits on one History object, which must fit in a request.
 const (
 	maxHistoryBytes   = 512 << 10 // unless one entry alone is larger
 	maxHistoryEntries = 100
@@ -22,7 +22,7 @@ func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
 		return nil, err
 	}
 	entries, bytes := 0, 0
-	for key := range following(slices.Values(keys), func(k configs.Key) string { return backup.HistoryID(k, math.MaxInt64) }, after) {
+	for key := range sortedAfter(slices.Values(keys), func(k configs.Key) string { return backup.HistoryID(k, math.MaxInt64) }, after) {
 		list, _, err := s.Configs.History(key, 0, math.MaxInt32)
 		if err != nil {
 			return nil, err
@@ -57,14 +57,14 @@ func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
 	return out, nil
 }
 
-// history adds the entries that the server lacks.
-func (p *put) history(h *backup.History) error {
+// history adds the entries that the server does not have.
+func (p *restorer) history(h *backup.History) error {
 	key := h.Key()
 	if err := key.Check(); err != nil {
 		return err
 	}
 	if len(h.Entries) > maxHistoryEntries {
-		return naming.Invalid("it has %d entries, and at most %d are accepted at once", len(h.Entries), maxHistoryEntries)
+		return naming.Invalid("%d history entries exceed the limit of %d per request", len(h.Entries), maxHistoryEntries)
 	}
 	have, _, err := p.Configs.History(key, 0, math.MaxInt32)
 	if err != nil {
@@ -73,11 +73,11 @@ func (p *put) history(h *backup.History) error {
 	have = slices.Clone(have)
 	var missing []*configs.Past
 	for _, e := range h.Entries {
-		want, err := p.pastOf(key, e)
+		want, err := p.toEntry(key, e)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(have, func(h *configs.Past) bool { return samePast(h, want) }); i >= 0 {
+		if i := slices.IndexFunc(have, func(h *configs.Past) bool { return sameEntry(h, want) }); i >= 0 {
 			have = slices.Delete(have, i, i+1)
 		} else {
 			missing = append(missing, want)
@@ -89,26 +89,27 @@ func (p *put) history(h *backup.History) error {
 	return p.write(backup.Created, func() error { return p.Configs.AddHistory(p.ctx, key, missing) })
 }
 
-func (p *put) pastOf(key configs.Key, e *backup.HistoryEntry) (*configs.Past, error) {
+func (p *restorer) toEntry(key configs.Key, e *backup.HistoryEntry) (*configs.Past, error) {
 	if e == nil || !slices.Contains([]configs.Op{configs.Inserted, configs.Updated, configs.Deleted}, configs.Op(e.Op)) {
 		return nil, naming.Invalid("an entry's op is not I, U or D")
 	}
 	if e.ID <= 0 || e.Modified <= 0 || e.Modified > time.Now().Add(24*time.Hour).UnixMilli() {
 		return nil, naming.Invalid("entry %d has no id or time, or its time is in the future", e.ID)
 	}
-	past := &configs.Past{
+	entry := &configs.Past{
 		ID: e.ID, Key: key, Op: configs.Op(e.Op), AppName: e.AppName, MD5: configs.MD5(e.Content), Type: e.Type, Content: e.Content,
 		EncryptedDataKey: e.EncryptedDataKey, Modified: e.Modified, By: configs.Author{User: e.User, IP: e.IP},
 	}
-	if now := p.Configs.Entry(key); e.Current && now != nil && now.Main != nil {
-		past.ConfigID = now.Main.ID
+	if current := p.Configs.Entry(key); e.Current && current != nil && current.Main != nil {
+		entry.ConfigID = current.Main.ID
 	}
-	return past, nil
+	return entry, nil
 }
 
-// samePast compares entries without their ids. A database assigns its own, and rounds times to seconds.
-func samePast(have, want *configs.Past) bool {
-	apart := max(have.Modified-want.Modified, want.Modified-have.Modified)
+// sameEntry compares entries without their IDs, because a database assigns its own. It also allows
+// for a database rounding times to seconds.
+func sameEntry(have, want *configs.Past) bool {
+	diff := max(have.Modified-want.Modified, want.Modified-have.Modified)
 	rounded := have.Modified%1000 == 0 || want.Modified%1000 == 0
-	return have.Op == want.Op && have.MD5 == want.MD5 && (apart == 0 || rounded && apart < 1000)
+	return have.Op == want.Op && have.MD5 == want.MD5 && (diff == 0 || rounded && diff < 1000)
 }

@@ -40,7 +40,8 @@ func listAll(t *testing.T, s *Server) (all []*backup.Object) {
 	return all
 }
 
-// A history that takes several pages, and that of a deleted config, are restored as they were, once.
+// A multi-page history and the history of a deleted config are restored exactly, and restoring
+// again changes nothing.
 func TestHistoryIsRestored(t *testing.T) {
 	from, to := withConfigs(t), withConfigs(t)
 	large, deleted := configs.Name{Key: configs.NewKey("", "G", "a")}, configs.Name{Key: configs.NewKey("", "G", "a.b")}

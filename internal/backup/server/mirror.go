@@ -11,65 +11,65 @@ import (
 	"nactor/internal/naming"
 )
 
-// Source tells what another server keeps.
+// Source reads the data of another server.
 type Source interface {
 	// Contents yields the objects of a kind.
 	Contents(context.Context, backup.Kind) iter.Seq2[*backup.Object, error]
-	// Revision differs when a namespace or configuration has changed.
+	// Revision returns a value that changes whenever a namespace or config changes.
 	Revision(context.Context) (string, error)
 }
 
-// Mirror makes the namespaces and configurations here exactly those of a source, and returns which
-// revision this was. Left are objects that cannot be here. After an error something may be missing
-// here, but nothing was removed that the source has.
-func (s *Server) Mirror(ctx context.Context, from Source) (revision string, left []error, err error) {
-	if err := s.Configs.Sync(ctx); err != nil { // what this node shows decides what is written
+// Mirror makes the local namespaces and configs identical to those of the source, and returns the
+// source's revision. skipped has an error for each object that could not be copied. After an error
+// some objects may be missing locally, but nothing that the source has was removed.
+func (s *Server) Mirror(ctx context.Context, from Source) (revision string, skipped []error, err error) {
+	if err := s.Configs.Sync(ctx); err != nil { // the local state decides what is written, so it must be current
 		return "", nil, err
 	}
 	if revision, err = from.Revision(ctx); err != nil {
 		return "", nil, err
 	}
 	complete := true
-	there := map[string]bool{} // namespaces, and configurations, whose ids have slashes
+	inSource := map[string]bool{} // namespace and config IDs; they cannot collide, as only the latter have slashes
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configurations} {
 		for o, err := range from.Contents(ctx, kind) {
 			if errors.As(err, new(*backup.Untold)) {
-				left, complete = append(left, err), false
+				skipped, complete = append(skipped, err), false
 				continue
 			}
 			if err != nil {
-				return "", left, err
+				return "", skipped, err
 			}
-			there[o.ID()] = true
+			inSource[o.ID()] = true
 			_, err = s.Put(ctx, o, Rules{Overwrite: true})
 			if k := naming.KindOf(err); err != nil && k != naming.KindInvalid && k != naming.KindRejected {
-				return "", left, fmt.Errorf("copy %s: %w", o.ID(), err)
+				return "", skipped, fmt.Errorf("copy %s: %w", o.ID(), err)
 			}
 			if err != nil {
-				left = append(left, fmt.Errorf("%s: %w", o.ID(), err))
+				skipped = append(skipped, fmt.Errorf("%s: %w", o.ID(), err))
 			}
 		}
 	}
-	// A list that has changed while it was read may lack something.
+	// A listing that changed while it was read may be incomplete.
 	if now, err := from.Revision(ctx); err != nil || now != revision {
-		return "", left, errors.Join(err, errors.New("the configurations have changed while they were read"))
+		return "", skipped, errors.Join(err, errors.New("the source's configs changed while they were being read"))
 	}
-	if !complete { // what it does not tell may be here
-		return revision, left, nil
+	if !complete { // an omitted object may exist locally, so remove nothing
+		return revision, skipped, nil
 	}
 	for _, name := range s.Configs.Names() {
-		if !there[backup.ConfigID(name)] {
+		if !inSource[backup.ConfigID(name)] {
 			if err := s.Configs.Remove(ctx, name, configs.Author{}); err != nil {
-				return "", left, fmt.Errorf("remove %s: %w", backup.ConfigID(name), err)
+				return "", skipped, fmt.Errorf("remove %s: %w", backup.ConfigID(name), err)
 			}
 		}
 	}
 	for _, ns := range s.Settings.Namespaces() {
-		if !there[ns.ID] {
+		if !inSource[ns.ID] {
 			if err := s.Settings.RemoveNamespace(ctx, ns.ID); err != nil {
-				return "", left, fmt.Errorf("remove namespace %s: %w", ns.ID, err)
+				return "", skipped, fmt.Errorf("remove namespace %s: %w", ns.ID, err)
 			}
 		}
 	}
-	return revision, left, nil
+	return revision, skipped, nil
 }

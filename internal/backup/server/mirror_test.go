@@ -16,21 +16,21 @@ import (
 	"nactor/internal/naming/namingtest"
 )
 
-// other is a server that has configurations, each with its own text, in a namespace of its own.
-type other struct {
-	texts    []string
+// fakeSource is a server with one config per entry in contents, each in its own namespace.
+type fakeSource struct {
+	contents []string
 	revision int
-	changes  bool  // while it is read
-	err      error // after the first configuration
+	changes  bool  // the revision changes during the read
+	err      error // returned after the first config
 }
 
-func (o *other) Revision(context.Context) (string, error) { return strconv.Itoa(o.revision), nil }
+func (o *fakeSource) Revision(context.Context) (string, error) { return strconv.Itoa(o.revision), nil }
 
-func (o *other) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+func (o *fakeSource) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		if kind == backup.Namespaces {
-			for _, text := range o.texts {
-				if !yield(&backup.Object{Namespace: &backup.Namespace{ID: "ns-" + text, Name: text}}, nil) {
+			for _, content := range o.contents {
+				if !yield(&backup.Object{Namespace: &backup.Namespace{ID: "ns-" + content, Name: content}}, nil) {
 					return
 				}
 			}
@@ -39,19 +39,19 @@ func (o *other) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*backup.
 		if o.changes {
 			o.revision++
 		}
-		for i, text := range o.texts {
+		for i, content := range o.contents {
 			if i == 1 && o.err != nil {
 				yield(nil, o.err)
 				return
 			}
-			if !yield(&backup.Object{Config: &backup.Config{Namespace: "ns-" + text, Group: "G", DataID: "d", Content: text}}, nil) {
+			if !yield(&backup.Object{Config: &backup.Config{Namespace: "ns-" + content, Group: "G", DataID: "d", Content: content}}, nil) {
 				return
 			}
 		}
 	}
 }
 
-// What the other server has is here afterwards, and nothing else. Nothing is removed unless all was read.
+// Mirror leaves exactly the source's objects, and removes nothing unless it has read them all.
 func TestMirror(t *testing.T) {
 	store, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
@@ -60,38 +60,38 @@ func TestMirror(t *testing.T) {
 	s := &Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: store}
 	broken := errors.New("it has stopped")
 	for _, c := range []struct {
-		name string
-		from other
-		want string // texts that are here afterwards
-		fail bool
-		left int
+		name    string
+		from    fakeSource
+		want    string // local contents afterwards
+		fail    bool
+		skipped int
 	}{
-		{"new ones", other{texts: []string{"a", "b"}}, "a b", false, 0},
-		{"one that cannot be here", other{texts: []string{"a", "b", "?"}}, "a b", false, 2},
-		{"changed while it was read", other{texts: []string{"c"}, changes: true}, "a b c", true, 0},
-		{"stopped while it was read", other{texts: []string{"c", "d"}, err: broken}, "a b c", true, 0},
-		{"some are gone", other{texts: []string{"b"}}, "b", false, 0},
+		{"new ones", fakeSource{contents: []string{"a", "b"}}, "a b", false, 0},
+		{"an invalid one", fakeSource{contents: []string{"a", "b", "?"}}, "a b", false, 2},
+		{"changed while it was read", fakeSource{contents: []string{"c"}, changes: true}, "a b c", true, 0},
+		{"stopped while it was read", fakeSource{contents: []string{"c", "d"}, err: broken}, "a b c", true, 0},
+		{"some are gone", fakeSource{contents: []string{"b"}}, "b", false, 0},
 	} {
-		_, left, err := s.Mirror(t.Context(), &c.from)
-		if (err != nil) != c.fail || len(left) != c.left {
-			t.Errorf("%s: %v; left: %v", c.name, err, left)
+		_, skipped, err := s.Mirror(t.Context(), &c.from)
+		if (err != nil) != c.fail || len(skipped) != c.skipped {
+			t.Errorf("%s: %v; skipped: %v", c.name, err, skipped)
 		}
-		var got, spaces []string
+		var got, namespaces []string
 		for _, name := range store.Names() {
-			text, err := store.Read(configs.Name{Key: name.Key})
+			content, err := store.Read(configs.Name{Key: name.Key})
 			if err != nil {
 				t.Fatal(err)
 			}
-			got = append(got, text.Content)
+			got = append(got, content.Content)
 		}
 		for _, ns := range s.Settings.Namespaces() {
-			spaces = append(spaces, ns.Name)
+			namespaces = append(namespaces, ns.Name)
 		}
 		if slices.Sort(got); strings.Join(got, " ") != c.want {
-			t.Errorf("%s: here are %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
-		if !c.fail && strings.Join(spaces, " ") != c.want {
-			t.Errorf("%s: here are the namespaces %q, want %q", c.name, spaces, c.want)
+		if !c.fail && strings.Join(namespaces, " ") != c.want {
+			t.Errorf("%s: got namespaces %q, want %q", c.name, namespaces, c.want)
 		}
 	}
 }

@@ -13,20 +13,21 @@ import (
 	"nactor/internal/naming"
 )
 
-// Rules say what becomes of an object that is here already, with other content.
+// PutOptions control how [Server.Put] restores an object.
 type Rules struct {
-	Overwrite bool // it takes the content that is given; else it stays
-	DryRun    bool // nothing is written
-	// WithHistory means that the history follows, so that creating a config must not begin one.
+	Overwrite bool // replace an existing object that differs; by default it is kept
+	DryRun    bool // write nothing
+	// WithHistory means that the history will be restored too, so creating a config must not add a
+	// history entry.
 	WithHistory bool
 	By          configs.Author
 }
 
-// Put sees to it that an object is here. What an interrupted call has left undone, the next one
-// does. It never removes anything. Errors: kinds [naming.KindInvalid] and [naming.KindRejected]
-// when the object cannot be here; [naming.KindUnavailable] when it may be possible later.
-func (s *Server) Put(ctx context.Context, o *backup.Object, rules Rules) (backup.Result, error) {
-	p := put{Server: s, ctx: ctx, Rules: rules}
+// Put restores an object. It is idempotent, so a retry completes an interrupted call, and it never
+// removes anything. An error of kind [naming.KindInvalid] or [naming.KindRejected] is permanent;
+// one of kind [naming.KindUnavailable] may be retried.
+func (s *Server) Put(ctx context.Context, o *backup.Object, opts Rules) (backup.Result, error) {
+	p := restorer{Server: s, ctx: ctx, Rules: opts}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -36,7 +37,7 @@ func (s *Server) Put(ctx context.Context, o *backup.Object, rules Rules) (backup
 	case backup.Permissions:
 		err = p.permission(*o.Permission)
 	case backup.Switches:
-		err = p.toggle(o.Switch)
+		err = p.setSwitch(o.Switch)
 	case backup.Configurations:
 		err = p.config(o.Config)
 	case backup.AllLimits:
@@ -46,23 +47,23 @@ func (s *Server) Put(ctx context.Context, o *backup.Object, rules Rules) (backup
 	case backup.Histories:
 		err = p.history(o.History)
 	default:
-		err = naming.Invalid("this is nothing that this version knows: the backup may be of a later one")
+		err = naming.Invalid("unknown object kind: the backup may be from a newer release")
 	}
 	return p.result, err
 }
 
-// put is one call of [Server.Put].
-type put struct {
+// restorer holds the state of one call to [Server.Put].
+type restorer struct {
 	*Server
 	ctx context.Context
 	Rules
 	result backup.Result
 }
 
-// write does something, unless this is a dry run. It reports what is being done.
-func (p *put) write(done backup.Outcome, do func() error) error {
+// write records the outcome and runs do, unless this is a dry run.
+func (p *restorer) write(outcome backup.Outcome, do func() error) error {
 	if p.result.Outcome == "" {
-		p.result.Outcome = done
+		p.result.Outcome = outcome
 	}
 	if p.DryRun {
 		return nil
@@ -70,15 +71,16 @@ func (p *put) write(done backup.Outcome, do func() error) error {
 	return do()
 }
 
-// differs notes that something is here with other content, and reports whether to replace it.
-func (p *put) differs(format string, args ...any) bool {
+// conflict handles an existing object that differs. It returns true if the object should be
+// overwritten, and otherwise records the conflict in the result.
+func (p *restorer) conflict(format string, args ...any) bool {
 	if !p.Overwrite {
 		p.result.Differs = append(p.result.Differs, fmt.Sprintf(format, args...))
 	}
 	return p.Overwrite
 }
 
-func (p *put) namespace(ns naming.Namespace) error {
+func (p *restorer) namespace(ns naming.Namespace) error {
 	if err := ns.Check(); err != nil {
 		return err
 	}
@@ -87,32 +89,32 @@ func (p *put) namespace(ns naming.Namespace) error {
 	switch {
 	case i < 0:
 		return p.write(backup.Created, func() error {
-			// false: somebody else was faster, and the next call tells whether it is the same
+			// If a concurrent request created it first, the next call compares the two.
 			_, err := p.Settings.CreateNamespace(p.ctx, ns)
 			return err
 		})
-	case all[i] != ns && p.differs("its name or description is another one"):
+	case all[i] != ns && p.conflict("the name or description differs"):
 		return p.write(backup.Updated, func() error { return p.Settings.UpdateNamespace(p.ctx, ns) })
 	}
 	return nil
 }
 
-func (p *put) user(u *backup.User) error {
+func (p *restorer) user(u *backup.User) error {
 	isAdmin := slices.Contains(u.Roles, auth.AdminRole)
 	if !access.IsHash(u.Hash) {
-		return naming.Invalid("its password is not a hash of bcrypt")
+		return naming.Invalid("the password is not a bcrypt hash")
 	}
 	if u.Name == p.By.User {
-		p.Overwrite = false // whoever does this goes on being signed in
+		p.Overwrite = false // do not lock out the caller
 	}
 	accounts := p.Access.Accounts()
 	have, found := accounts.User(u.Name)
 	switch {
-	case found && have.Hash == u.Hash: // the same, perhaps without the roles that follow
-	case found && !p.differs("its password is another one, and its roles may be"):
+	case found && have.Hash == u.Hash: // the same user, but roles may be missing
+	case found && !p.conflict("the password differs, and the roles may too"):
 		return nil
 	case isAdmin && access.HasPassword(u.Hash, u.Name):
-		return naming.Rejected("its password is its name, which everybody would try first: change it there, or create this administrator here with nactor user create %s --admin", u.Name)
+		return naming.Rejected("the password is the same as the user name: change it on the source server, or create this administrator on the target with nactor user create %s --admin", u.Name)
 	case found:
 		err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, auth.SetPassword{User: p.Access.WithHash(u.Name, u.Hash)}) })
 		if err != nil {
@@ -143,39 +145,39 @@ func (p *put) user(u *backup.User) error {
 	return nil
 }
 
-func (p *put) permission(want auth.Permission) error {
+func (p *restorer) permission(want auth.Permission) error {
 	if slices.Contains(p.Access.Accounts().Tables().Permissions, want) {
 		return nil
 	}
 	return p.write(backup.Created, func() error { return p.Access.Change(p.ctx, auth.AddPermission{Permission: want}) })
 }
 
-// toggle sets a switch. One that nobody has set here yet takes the value.
-func (p *put) toggle(want *backup.Switch) error {
+// setSwitch restores a switch. A local switch at its default value is not a conflict.
+func (p *restorer) setSwitch(want *backup.Switch) error {
 	now := p.Settings.Switches()
 	have, ok := backup.SwitchValue(now, want.Entry)
 	if !ok {
-		return naming.Invalid("there is no such switch here, or it is not one to be taken from elsewhere")
+		return naming.Invalid("this switch is unknown or cannot be restored")
 	}
 	changed, err := now.Set(want.Entry, want.Value)
 	if err != nil {
 		return err
 	}
 	to, _ := backup.SwitchValue(changed, want.Entry)
-	initial, _ := backup.SwitchValue(naming.DefaultSwitches(), want.Entry)
-	if have == to || have != initial && !p.differs("it is %s here and %s there", have, want.Value) {
+	defaultValue, _ := backup.SwitchValue(naming.DefaultSwitches(), want.Entry)
+	if have == to || have != defaultValue && !p.conflict("the value is %s on the target and %s in the source", have, want.Value) {
 		return nil
 	}
 	return p.write(backup.Updated, func() error { return p.Settings.SetSwitch(p.ctx, want.Entry, want.Value, false) })
 }
 
-func (p *put) config(c *backup.Config) error {
+func (p *restorer) config(c *backup.Config) error {
 	want := c.Publish()
 	if err := want.Check(); err != nil {
 		return err
 	}
 	if v := want.Variant; v != configs.Main && v != configs.Beta && v.Tag() == "" {
-		return naming.Invalid("a release is beta, or tag/ and its tag")
+		return naming.Invalid("release must be beta or tag/<tag>")
 	}
 	want.By = p.By
 	now, err := p.Configs.Read(want.Name)
@@ -183,7 +185,7 @@ func (p *put) config(c *backup.Config) error {
 		return err
 	}
 	if now == nil {
-		if p.WithHistory { // an existing history ends with the deletion, and has to show the return
+		if p.WithHistory { // an existing history ends with the deletion, so it must record the re-creation
 			_, entries, err := p.Configs.History(want.Key, 0, 1)
 			if err != nil {
 				return err
@@ -196,36 +198,36 @@ func (p *put) config(c *backup.Config) error {
 	if err != nil || len(changes.Write) == 0 {
 		return err
 	}
-	what := "its text is another one"
+	what := "the content differs"
 	if now.Content == want.Content {
-		what = "its text is the same, its description, type, application or tags are not"
+		what = "the content is the same, but the description, type, application or tags differ"
 	}
-	if !p.differs("%s", what) {
+	if !p.conflict("%s", what) {
 		return nil
 	}
 	return p.write(backup.Updated, func() error { return p.Configs.Publish(p.ctx, want) })
 }
 
-func (p *put) limits(want *backup.Limits) error {
+func (p *restorer) limits(want *backup.Limits) error {
 	c := want.Capacity
 	if want.Group != "" && want.Namespace != "" || min(c.Quota, c.MaxSize, c.MaxAggrCount, c.MaxAggrSize) < 0 {
-		return naming.Invalid("limits are for a group or a namespace, and not negative")
+		return naming.Invalid("limits must not be negative or name both a group and a namespace")
 	}
 	have, _, err := p.Configs.Capacity(want.Scope())
-	if err != nil || have == c || have != (configs.Capacity{}) && !p.differs("other limits are set here") {
+	if err != nil || have == c || have != (configs.Capacity{}) && !p.conflict("the limits differ") {
 		return err
 	}
 	return p.write(backup.Updated, func() error { return p.Configs.SetCapacity(p.ctx, want.Scope(), c) })
 }
 
-func (p *put) service(s *backup.Service) error {
+func (p *restorer) service(s *backup.Service) error {
 	key, meta := s.Key(), s.Meta()
-	if err := check(key, meta, slices.Concat(s.Instances, s.Overrides)); err != nil {
+	if err := validateService(key, meta, slices.Concat(s.Instances, s.Overrides)); err != nil {
 		return err
 	}
 	v := p.Reader.View(key)
-	do := func(done backup.Outcome, cmd naming.Command) error {
-		return p.write(done, func() error {
+	do := func(outcome backup.Outcome, cmd naming.Command) error {
+		return p.write(outcome, func() error {
 			_, err := p.Registry.Do(p.ctx, key, cmd)
 			return err
 		})
@@ -239,73 +241,73 @@ func (p *put) service(s *backup.Service) error {
 			return err
 		}
 	}
-	done := backup.Updated
+	outcome := backup.Updated
 	if v == nil {
-		done = backup.Created
+		outcome = backup.Created
 	}
 	for _, in := range s.Instances {
 		want := in.Instance()
-		have, elsewhere := find(v, want)
+		have, otherCluster := find(v, want)
 		switch {
-		case elsewhere:
-			p.differs("instance %s:%d is in cluster %s here: Nacos 2.0 has an address in one cluster only", want.IP, want.Port, have.Cluster)
+		case otherCluster:
+			p.conflict("instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster", want.IP, want.Port, have.Cluster)
 			continue
 		case have == nil:
 		case have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
 			continue
-		case !p.differs("instance %s:%d has another weight, state or metadata", want.IP, want.Port):
+		case !p.conflict("instance %s:%d has a different weight, state or metadata", want.IP, want.Port):
 			continue
 		}
-		if err := do(done, naming.Register{Instance: want}); err != nil {
+		if err := do(outcome, naming.Register{Instance: want}); err != nil {
 			return fmt.Errorf("register instance %s:%d: %w", want.IP, want.Port, err)
 		}
 	}
-	return p.overrides(v, s.Overrides, done, do)
+	return p.overrides(v, s.Overrides, outcome, do)
 }
 
-// overrides says again what operators have said about ephemeral instances.
-func (p *put) overrides(v *naming.View, list []backup.Instance, done backup.Outcome, do func(backup.Outcome, naming.Command) error) error {
+// overrides restores operators' overrides of ephemeral instances.
+func (p *restorer) overrides(v *naming.View, list []backup.Instance, outcome backup.Outcome, do func(backup.Outcome, naming.Command) error) error {
 	for _, o := range list {
 		in := o.Instance()
 		want, addr := &naming.Overlay{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}, in.Addr()
 		if v != nil {
 			have := v.Overlays[addr]
-			if have.Same(want) || have != nil && !p.differs("an operator has said something else about ephemeral instance %s:%d", in.IP, in.Port) {
+			if have.Same(want) || have != nil && !p.conflict("ephemeral instance %s:%d has a different override", in.IP, in.Port) {
 				continue
 			}
 		}
-		err := do(done, naming.Update{Addr: addr, Ephemeral: true, Overlay: *want})
-		if naming.KindOf(err) == naming.KindNotFound { // by the rules of 1.X
+		err := do(outcome, naming.Update{Addr: addr, Ephemeral: true, Overlay: *want})
+		if naming.KindOf(err) == naming.KindNotFound { // in 1.X mode an override needs a registered instance
 			p.result.Differs = append(p.result.Differs, fmt.Sprintf("ephemeral instance %s:%d is not registered: try again when it is", in.IP, in.Port))
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("what an operator has said about ephemeral instance %s:%d: %w", in.IP, in.Port, err)
+			return fmt.Errorf("override ephemeral instance %s:%d: %w", in.IP, in.Port, err)
 		}
 	}
 	return nil
 }
 
-// settings gives a service that is here what an operator has said about it elsewhere.
-func (p *put) settings(v *naming.View, want naming.ServiceMeta, do func(backup.Outcome, naming.Command) error) error {
+// settings restores the settings of an existing service and its clusters.
+func (p *restorer) settings(v *naming.View, want naming.ServiceMeta, do func(backup.Outcome, naming.Command) error) error {
 	have := backup.ServiceOf(v.Key, naming.ServiceMeta{}, nil)
 	if v.Meta != nil {
 		have = backup.ServiceOf(v.Key, *v.Meta, nil)
 	}
 	now := have.Meta()
-	plain := now.ProtectThreshold == 0 && len(now.Metadata) == 0 && now.Selector.Type == "none"
+	isDefault := now.ProtectThreshold == 0 && len(now.Metadata) == 0 && now.Selector.Type == "none"
 	clusters := now.Clusters
 	now.Clusters, want.Clusters = nil, slices.Clone(want.Clusters)
 	wanted := want.Clusters
 	want.Clusters = nil
-	if !reflect.DeepEqual(now, want) && (plain || p.differs("its threshold, metadata or selector is another one")) {
+	if !reflect.DeepEqual(now, want) && (isDefault || p.conflict("the protect threshold, metadata or selector differs")) {
 		if err := do(backup.Updated, naming.UpdateService{Meta: want}); err != nil {
 			return err
 		}
 	}
 	for _, c := range wanted {
 		i := slices.IndexFunc(clusters, func(have naming.ClusterMeta) bool { return have.Name == c.Name })
-		if i >= 0 && (reflect.DeepEqual(clusters[i], c) || !p.differs("cluster %s has other health checks or metadata", c.Name)) {
+		if i >= 0 && (reflect.DeepEqual(clusters[i], c) || !p.conflict("cluster %s has different health checks or metadata", c.Name)) {
 			continue
 		}
 		if err := do(backup.Updated, naming.UpdateCluster{Cluster: c}); err != nil {
@@ -315,9 +317,9 @@ func (p *put) settings(v *naming.View, want naming.ServiceMeta, do func(backup.O
 	return nil
 }
 
-// find returns the persistent instance at an address. The structure of 2.0 has an address once:
-// elsewhere reports that it is in another cluster.
-func find(v *naming.View, want *naming.Instance) (have *naming.Instance, elsewhere bool) {
+// find returns the persistent instance at an address. The 2.0 data model allows an address in only
+// one cluster; otherCluster reports that it is registered in a different one.
+func find(v *naming.View, want *naming.Instance) (have *naming.Instance, otherCluster bool) {
 	if v == nil {
 		return nil, false
 	}
@@ -327,23 +329,23 @@ func find(v *naming.View, want *naming.Instance) (have *naming.Instance, elsewhe
 		case in.Cluster == want.Cluster:
 			return in, false
 		case v.Structure != naming.V1:
-			have, elsewhere = in, true
+			have, otherCluster = in, true
 		}
 	}
-	return have, elsewhere
+	return have, otherCluster
 }
 
-// check refuses what clients could not say either.
-func check(key naming.Key, meta naming.ServiceMeta, instances []backup.Instance) error {
+// validateService applies the same validation as client requests get.
+func validateService(key naming.Key, meta naming.ServiceMeta, instances []backup.Instance) error {
 	same, err := naming.NewKey(key.Namespace, key.Group, key.Name)
 	if err != nil {
 		return err
 	}
 	if same != key {
-		return naming.Invalid("%q is not the name of a service", key.String())
+		return naming.Invalid("%q is not a valid service name", key.String())
 	}
 	if !(meta.ProtectThreshold >= 0 && meta.ProtectThreshold <= 1) {
-		return naming.Invalid("its protect threshold is not between 0 and 1")
+		return naming.Invalid("the protect threshold must be between 0 and 1")
 	}
 	metadata := []naming.Metadata{meta.Metadata}
 	for _, c := range meta.Clusters {

@@ -12,33 +12,33 @@ import (
 	"nactor/internal/naming"
 )
 
-// A user is taken over with its password as a hash and its roles. One that is here already stays,
-// unless the caller says otherwise, and whoever calls always does.
+// A user is restored with its password hash and roles. An existing user is kept unless Overwrite is
+// set, and the caller's own account is always kept.
 func TestPutUser(t *testing.T) {
 	hash := func(password string) string { return authtest.User(t, "", password).Hash }
 	control, _ := accesstest.Control(t, nil)
-	here, _ := control.Accounts().User(accesstest.Reader)
+	existing, _ := control.Accounts().User(accesstest.Reader)
 	for _, c := range []struct {
 		name    string
 		user    backup.User
-		rules   Rules
-		kind    naming.Kind // 0: no error
+		opts    Rules
+		kind    naming.Kind // 0 for no error
 		outcome backup.Outcome
 		differs bool
-		roles   []string // afterwards; R is the one that the reader has
+		roles   []string // afterwards; the reader starts with R
 	}{
 		{"no hash", backup.User{Name: "new", Hash: "secret"}, Rules{}, naming.KindInvalid, "", false, nil},
 		{"dry run", backup.User{Name: "new", Hash: hash("p")}, Rules{DryRun: true}, 0, backup.Created, false, nil},
 		{"new", backup.User{Name: "new", Hash: hash("p"), Roles: []string{"W"}}, Rules{}, 0, backup.Created, false, []string{"W"}},
-		{"the same, with a role more", backup.User{Name: accesstest.Reader, Hash: here.Hash, Roles: []string{"R", "W"}}, Rules{}, 0, backup.Updated, false, []string{"R", "W"}},
+		{"the same, with an extra role", backup.User{Name: accesstest.Reader, Hash: existing.Hash, Roles: []string{"R", "W"}}, Rules{}, 0, backup.Updated, false, []string{"R", "W"}},
 		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{}, 0, "", true, []string{"R", "W"}},
 		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
 		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, Rules{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
-		{"an administrator with the password of Nacos", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, Rules{}, naming.KindRejected, "", false, nil},
+		{"an administrator whose password is its name", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, Rules{}, naming.KindRejected, "", false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := &Server{Access: control}
-			result, err := s.Put(t.Context(), &backup.Object{User: &c.user}, c.rules)
+			result, err := s.Put(t.Context(), &backup.Object{User: &c.user}, c.opts)
 			if naming.KindOf(err) != c.kind || (err != nil) != (c.kind != 0) {
 				t.Fatalf("%v, want kind %v", err, c.kind)
 			}
@@ -56,7 +56,7 @@ func TestPutUser(t *testing.T) {
 			}
 		})
 	}
-	if u, _ := control.Accounts().User(accesstest.Reader); u.Hash == here.Hash {
+	if u, _ := control.Accounts().User(accesstest.Reader); u.Hash == existing.Hash {
 		t.Error("the password was not overwritten")
 	}
 }

@@ -1,5 +1,5 @@
-// Package server gets [contents] out of a node and into it. Writing goes through the same doors
-// as requests of clients do: what they may not write cannot be restored either.
+// Package server lists and restores a node's [backup.Object]s. Restores use the same write paths as
+// client requests, so anything that a client cannot write cannot be restored either.
 package server
 
 import (
@@ -14,7 +14,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Server is what a node keeps things in.
+// Server gives access to the stores of one node.
 type Server struct {
 	Registry naming.Registry
 	Reader   naming.Reader
@@ -26,14 +26,14 @@ type Server struct {
 	NoClients bool
 }
 
-// Bounds of a page.
+// Page size limits.
 const (
 	maxObjects = 1000
-	maxBytes   = 4 << 20 // of texts, without the last one
+	maxBytes   = 4 << 20 // of content, not counting the last object
 )
 
-// List returns the objects of a kind that come after an id, in the order of their ids: at least
-// one if there is any, and not all if they are many. Each object is as it was at one moment.
+// List returns a page of the objects of a kind with IDs greater than after, sorted by ID. The page
+// is empty only if there are no more. Each object is a consistent snapshot, but the page is not.
 func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) {
 	switch kind {
 	case backup.Configurations:
@@ -96,18 +96,18 @@ func (s *Server) Contents(kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return backup.Pages(func(after string) ([]*backup.Object, error) { return s.List(kind, after) })
 }
 
-// named is something with its id.
-type named[T any] struct {
-	id string
-	of T
+// withID pairs a value with its ID.
+type withID[T any] struct {
+	id    string
+	value T
 }
 
-// following yields what comes after an id, in order.
-func following[T any](list iter.Seq[T], id func(T) string, after string) iter.Seq[T] {
+// sortedAfter yields the items with IDs greater than after, in ID order.
+func sortedAfter[T any](list iter.Seq[T], id func(T) string, after string) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		for some := next(list, id, after); len(some) > 0; some = next(list, id, some[len(some)-1].id) {
-			for _, n := range some {
-				if !yield(n.of) {
+		for batch := nextBatch(list, id, after); len(batch) > 0; batch = nextBatch(list, id, batch[len(batch)-1].id) {
+			for _, n := range batch {
+				if !yield(n.value) {
 					return
 				}
 			}
@@ -115,32 +115,32 @@ func following[T any](list iter.Seq[T], id func(T) string, after string) iter.Se
 	}
 }
 
-// next returns the first that come after an id, in order: as many as a page may have, so that of a million services not all
-// are sorted for each page.
-func next[T any](list iter.Seq[T], id func(T) string, after string) []named[T] {
-	var out []named[T]
-	last := "" // of those that are in order already, if they are enough
-	order := func() {
-		slices.SortFunc(out, func(a, b named[T]) int { return strings.Compare(a.id, b.id) })
+// nextBatch returns up to maxObjects items with the smallest IDs greater than after, in order. It
+// avoids sorting a million services for every page.
+func nextBatch[T any](list iter.Seq[T], id func(T) string, after string) []withID[T] {
+	var out []withID[T]
+	cutoff := "" // the largest ID in the batch, once it is full
+	sortAndTrim := func() {
+		slices.SortFunc(out, func(a, b withID[T]) int { return strings.Compare(a.id, b.id) })
 		if len(out) >= maxObjects {
 			out = out[:maxObjects]
-			last = out[maxObjects-1].id
+			cutoff = out[maxObjects-1].id
 		}
 	}
 	for x := range list {
-		if n := (named[T]{id(x), x}); n.id > after && (last == "" || n.id < last) {
+		if n := (withID[T]{id(x), x}); n.id > after && (cutoff == "" || n.id < cutoff) {
 			if out = append(out, n); len(out) == 2*maxObjects {
-				order()
+				sortAndTrim()
 			}
 		}
 	}
-	order()
+	sortAndTrim()
 	return out
 }
 
 func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 	bytes := 0
-	for name := range following(slices.Values(s.Configs.Names()), backup.ConfigID, after) {
+	for name := range sortedAfter(slices.Values(s.Configs.Names()), backup.ConfigID, after) {
 		c, err := s.Configs.Read(name)
 		if err != nil {
 			return nil, err
@@ -158,7 +158,7 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 
 func (s *Server) listServices(after string) (out []*backup.Object) {
 	instances := 0
-	for key := range following(s.Reader.Services(""), naming.Key.String, after) {
+	for key := range sortedAfter(s.Reader.Services(""), naming.Key.String, after) {
 		v := s.Reader.View(key)
 		if v == nil {
 			continue

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestFollowing(t *testing.T) {
+func TestSortedAfter(t *testing.T) {
 	for _, count := range []int{0, 1, maxObjects, 5*maxObjects + 7} {
 		ids := make([]string, count)
 		for i := range ids {
@@ -20,9 +20,9 @@ func TestFollowing(t *testing.T) {
 			if from > 0 {
 				after = sorted[from-1]
 			}
-			got := slices.Collect(following(slices.Values(ids), func(id string) string { return id }, after))
+			got := slices.Collect(sortedAfter(slices.Values(ids), func(id string) string { return id }, after))
 			if !slices.Equal(got, sorted[from:]) {
-				t.Errorf("%d of %d follow on %q, want %d", len(got), count, after, count-from)
+				t.Errorf("%d of %d come after %q, want %d", len(got), count, after, count-from)
 			}
 		}
 	}
