@@ -9,9 +9,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// ServeBare answers every request with size bytes until the listener is closed: the
-// ceiling that the server is measured against. Only the handler is bare; the time-outs are
-// the server's, without which nobody could run either.
+// ServeBare responds to every request with size bytes until the listener is closed. It is the
+// baseline that the server is measured against. It uses the same timeouts as the server, because no
+// production server could do without them.
 func ServeBare(ln net.Listener, size int) error {
 	body := bytes.Repeat([]byte{'x'}, size)
 	s := &fasthttp.Server{

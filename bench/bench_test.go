@@ -11,9 +11,9 @@ import (
 	"nactor/internal/settings"
 )
 
-// The whole path, from a socket on loopback to the grain and back, beside a bare handler.
-// Server and client share the process, so these are for profiles; nactor-bench compares
-// processes.
+// These benchmarks cover the whole path from a loopback socket to the grain and back, compared with
+// a bare handler. Server and client share a process, so use them for profiling, and nactor-bench
+// for comparisons.
 
 func startNode(b *testing.B) string {
 	b.Helper()
@@ -57,13 +57,13 @@ func run(b *testing.B, addr string, request func(int) []byte) {
 	}
 }
 
-func contest(b *testing.B, size int, request func(bench.Fleet) func(int) []byte) {
+func compareWithBare(b *testing.B, size int, request func(bench.Fleet) func(int) []byte) {
 	fleet := bench.Fleet{Services: 1000, Instances: 10, Prefix: "b"}
-	kept := make([][]byte, fleet.Size())
-	for i := range kept {
-		kept[i] = request(fleet)(i)
+	requests := make([][]byte, fleet.Size())
+	for i := range requests {
+		requests[i] = request(fleet)(i)
 	}
-	next := func(i int) []byte { return kept[i%len(kept)] }
+	next := func(i int) []byte { return requests[i%len(requests)] }
 	b.Run("bare", func(b *testing.B) { run(b, startBare(b, size), next) })
 	b.Run("server", func(b *testing.B) {
 		addr := startNode(b)
@@ -75,17 +75,17 @@ func contest(b *testing.B, size int, request func(bench.Fleet) func(int) []byte)
 }
 
 func BenchmarkBeat(b *testing.B) {
-	contest(b, 63, func(f bench.Fleet) func(int) []byte { return f.Beat })
+	compareWithBare(b, 63, func(f bench.Fleet) func(int) []byte { return f.Beat })
 }
 
 func BenchmarkLightBeat(b *testing.B) {
-	contest(b, 63, func(f bench.Fleet) func(int) []byte { return f.LightBeat })
+	compareWithBare(b, 63, func(f bench.Fleet) func(int) []byte { return f.LightBeat })
 }
 
 func BenchmarkRegister(b *testing.B) {
-	contest(b, 2, func(f bench.Fleet) func(int) []byte { return f.Register })
+	compareWithBare(b, 2, func(f bench.Fleet) func(int) []byte { return f.Register })
 }
 
 func BenchmarkList(b *testing.B) {
-	contest(b, 4000, func(f bench.Fleet) func(int) []byte { return f.List })
+	compareWithBare(b, 4000, func(f bench.Fleet) func(int) []byte { return f.List })
 }

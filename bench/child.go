@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// child is a process that the benchmark started and ends.
+// child is a subprocess managed by the benchmark.
 type child struct {
 	cmd  *exec.Cmd
 	addr string
@@ -22,7 +22,7 @@ type child struct {
 	done chan error
 }
 
-// freePort returns a TCP port on loopback that nobody listens on at the moment.
+// freePort returns a loopback TCP port that is currently unused.
 func freePort() (int, error) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -35,7 +35,7 @@ func freePort() (int, error) {
 func startChild(addr, program string, args ...string) (*child, error) {
 	c := &child{cmd: exec.Command(program, args...), addr: addr, done: make(chan error, 1)}
 	c.cmd.Stdout, c.cmd.Stderr = &c.out, &c.out
-	c.cmd.SysProcAttr = endWithParent()
+	c.cmd.SysProcAttr = killWithParent()
 	if err := c.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", c.cmd, err)
 	}
@@ -43,8 +43,8 @@ func startChild(addr, program string, args ...string) (*child, error) {
 	return c, nil
 }
 
-// ready waits until a server can be used.
-func (c *child) ready(ctx context.Context) error {
+// awaitReady waits until the server passes its readiness check.
+func (c *child) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -63,7 +63,7 @@ func (c *child) ready(ctx context.Context) error {
 		select {
 		case err := <-c.done:
 			c.done <- err
-			return fmt.Errorf("%s ended before it was ready: %v\n%s", c.cmd.Args[1], err, c.out.String())
+			return fmt.Errorf("%s exited before it was ready: %v\n%s", c.cmd.Args[1], err, c.out.String())
 		case <-ctx.Done():
 			return fmt.Errorf("%s was not ready in time:\n%s", c.cmd.Args[1], c.out.String())
 		case <-tick.C:
@@ -71,7 +71,7 @@ func (c *child) ready(ctx context.Context) error {
 	}
 }
 
-// stop ends the child, by force if it does not go.
+// stop terminates the child, and kills it if it does not exit in time.
 func (c *child) stop() {
 	c.cmd.Process.Signal(syscall.SIGTERM)
 	select {
@@ -82,14 +82,14 @@ func (c *child) stop() {
 	}
 }
 
-// kill ends the child at once.
+// kill kills the child immediately.
 func (c *child) kill() {
 	c.cmd.Process.Kill()
 	<-c.done
 }
 
-// memory returns the resident memory of a process in bytes, 0 when it cannot be read.
-func memory(pid int) int64 {
+// residentMemory returns the RSS of a process in bytes, or 0 if it cannot be read.
+func residentMemory(pid int) int64 {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
 		return 0
@@ -101,14 +101,14 @@ func memory(pid int) int64 {
 	return resident * int64(os.Getpagesize())
 }
 
-// cpuTime returns the processor time that a process has used, 0 when it cannot be read.
+// cpuTime returns the CPU time that a process has used, or 0 if it cannot be read.
 func cpuTime(pid int) time.Duration {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0
 	}
-	// The name in parentheses may hold anything; user and system time are the 12th and
-	// 13th fields behind it, in ticks of 10 ms.
+	// The command name in parentheses may contain anything. User and system time are the 12th and
+	// 13th fields after it, in ticks of 10 ms.
 	f := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:]))
 	if len(f) < 13 {
 		return 0
@@ -126,13 +126,13 @@ func startBare(ctx context.Context, size int) (*child, error) {
 	addr := fmt.Sprintf("127.0.0.1:%d", port)
 	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find the program of this process: %w", err)
+		return nil, fmt.Errorf("find this executable: %w", err)
 	}
 	c, err := startChild(addr, self, "bare", "--listen", addr, "--size", fmt.Sprint(size))
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ready(ctx); err != nil {
+	if err := c.awaitReady(ctx); err != nil {
 		c.stop()
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func startServer(ctx context.Context, home string) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ready(ctx); err != nil {
+	if err := c.awaitReady(ctx); err != nil {
 		c.stop()
 		return nil, err
 	}

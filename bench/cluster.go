@@ -18,10 +18,10 @@ func clusterCommand() *cobra.Command {
 	o := Options{}
 	c := &cobra.Command{
 		Use:   "cluster",
-		Short: "Measure a cluster of three: forwarding to the owner, double write, and how soon other nodes list an instance",
-		Long: "Starts clusters of three nodes on loopback in temporary homes and compares two rates at a time, in turns:\n" +
-			"requests at the node that owns the service with requests at another node, and a cluster with double write\n" +
-			"with one that never had it. Then measures how soon another node lists what was registered.",
+		Short: "Benchmark a three-node cluster: forwarding to the owner, double write, and replication lag",
+		Long: "Starts three-node clusters on loopback in temporary directories and compares throughput in alternating rounds:\n" +
+			"requests to the service's owner with requests to another node, and a cluster with double write\n" +
+			"with one that never had it. Then measures how long a registration takes to become visible on another node.",
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return RunCluster(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
@@ -29,113 +29,114 @@ func clusterCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.IntVar(&o.Services, "services", 1000, "number of services")
-	f.IntVar(&o.Instances, "instances", 10, "instances a service")
+	f.IntVar(&o.Instances, "instances", 10, "instances per service")
 	f.IntVar(&o.Connections, "connections", 64, "keep-alive connections")
-	f.IntVar(&o.Rounds, "rounds", 3, "turns; the median ratio counts")
-	f.DurationVar(&o.Time, "time", 3*time.Second, "length of one measurement")
+	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds; the median ratio is reported")
+	f.DurationVar(&o.Time, "time", 3*time.Second, "duration of each measurement")
 	return c
 }
 
-// without1X are arguments of nodes that never had double write.
+// without1X are the arguments for nodes that never had double write.
 var without1X = []string{"--set", "nacos.core.support.upgrade.from.1x=false"}
 
-// RunCluster carries out the benchmark of a cluster.
+// RunCluster runs the cluster benchmark.
 func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 	home, err := os.MkdirTemp("", "nactor-bench-")
 	if err != nil {
-		return fmt.Errorf("make homes for the servers: %w", err)
+		return fmt.Errorf("create home directories for the servers: %w", err)
 	}
 	defer os.RemoveAll(home)
-	double, err := newGroup("double", home, "--set", "nactor.upgrade.check-interval=500")
+	double, err := newLocalCluster("double", home, "--set", "nactor.upgrade.check-interval=500")
 	if err != nil {
 		return err
 	}
-	defer double.end()
-	single, err := newGroup("single", home, without1X...)
+	defer double.killAll()
+	single, err := newLocalCluster("single", home, without1X...)
 	if err != nil {
 		return err
 	}
-	defer single.end()
+	defer single.killAll()
 	fleet := Fleet{Services: o.Services, Instances: o.Instances, Prefix: "bench", Patient: true}
-	t := track{Options: o, fleet: fleet, out: out, progress: progress}
-	for _, g := range []*group{double, single} {
+	t := runner{Options: o, fleet: fleet, out: out, progress: progress}
+	for _, g := range []*localCluster{double, single} {
 		begin := time.Now()
 		if err := g.start(ctx); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "%d nodes ready after %v\n", nodes, time.Since(begin).Round(time.Millisecond))
-		if err := g.serves2(ctx, g == double); err != nil {
+		fmt.Fprintf(out, "%d nodes ready after %v\n", clusterSize, time.Since(begin).Round(time.Millisecond))
+		if err := g.awaitV2(ctx, g == double); err != nil {
 			return err
 		}
 		if err := t.registerAll(ctx, g.members[0].addr); err != nil {
 			return err
 		}
 	}
-	own, err := owned(ctx, single.members[0].addr, fleet)
+	own, err := ownedServices(ctx, single.members[0].addr, fleet)
 	if err != nil {
 		return err
 	}
 	if len(own) == 0 || len(own) == fleet.Services {
 		return fmt.Errorf("node 1 owns %d of %d services: use more services", len(own), fleet.Services)
 	}
-	var here, elsewhere []int
-	for i := range min(fleet.Size(), requestsKept) {
+	var local, forwarded []int
+	for i := range min(fleet.Size(), maxPrebuilt) {
 		if service, _, _ := fleet.address(i); own[service] {
-			here = append(here, i)
+			local = append(local, i)
 		} else {
-			elsewhere = append(elsewhere, i)
+			forwarded = append(forwarded, i)
 		}
 	}
 	all := func(request func(int) []byte) func(int) []byte {
-		return prebuilt(min(fleet.Size(), requestsKept), request)
+		return prebuilt(min(fleet.Size(), maxPrebuilt), request)
 	}
-	fmt.Fprintf(out, contrastRow, "", "first/s", "second/s", "ratio", "CPU µs", "second")
+	fmt.Fprintf(out, comparisonRow, "", "first/s", "second/s", "ratio", "CPU µs", "second")
 	for _, c := range []struct {
 		name          string
-		first, second side
+		first, second variant
 	}{
-		{"owner, other node: beat with instance", side{single, pick(here, fleet.Beat)}, side{single, pick(elsewhere, fleet.Beat)}},
-		{"owner, other node: light beat", side{single, pick(here, fleet.LightBeat)}, side{single, pick(elsewhere, fleet.LightBeat)}},
-		{"owner, other node: register", side{single, pick(here, fleet.Register)}, side{single, pick(elsewhere, fleet.Register)}},
-		{"without, with double write: light beat", side{single, all(fleet.LightBeat)}, side{double, all(fleet.LightBeat)}},
-		{"without, with double write: register", side{single, all(fleet.Register)}, side{double, all(fleet.Register)}},
+		{"owner, other node: beat with instance", variant{single, pick(local, fleet.Beat)}, variant{single, pick(forwarded, fleet.Beat)}},
+		{"owner, other node: light beat", variant{single, pick(local, fleet.LightBeat)}, variant{single, pick(forwarded, fleet.LightBeat)}},
+		{"owner, other node: register", variant{single, pick(local, fleet.Register)}, variant{single, pick(forwarded, fleet.Register)}},
+		{"without, with double write: light beat", variant{single, all(fleet.LightBeat)}, variant{double, all(fleet.LightBeat)}},
+		{"without, with double write: register", variant{single, all(fleet.Register)}, variant{double, all(fleet.Register)}},
 	} {
-		if err := t.contrast(ctx, c.name, c.first, c.second); err != nil {
+		if err := t.compareLoads(ctx, c.name, c.first, c.second); err != nil {
 			return err
 		}
 	}
-	seen, err := visibility(ctx, single.members[0].addr, single.members[1].addr, 500)
+	lag, err := replicationLag(ctx, single.members[0].addr, single.members[1].addr, 500)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "registered on node 1, listed by node 2: p50 %d µs, p99 %d µs, max %d µs, after the answer\n",
-		seen.ValueAtQuantile(50), seen.ValueAtQuantile(99), seen.Max())
+	fmt.Fprintf(out, "registered on node 1, listed by node 2: p50 %d µs, p99 %d µs, max %d µs, after the response\n",
+		lag.ValueAtQuantile(50), lag.ValueAtQuantile(99), lag.Max())
 	if t.failed > 0 {
-		return fmt.Errorf("%d requests failed, the first with: %w", t.failed, t.first)
+		return fmt.Errorf("%d requests failed; first error: %w", t.failed, t.firstErr)
 	}
 	return nil
 }
 
-// pick returns a request maker over some instances.
+// pick prebuilds the requests for the given instances and returns a function that cycles through
+// them.
 func pick(instances []int, request func(int) []byte) func(int) []byte {
-	made := make([][]byte, len(instances))
+	requests := make([][]byte, len(instances))
 	for i, n := range instances {
-		made[i] = request(n)
+		requests[i] = request(n)
 	}
-	return func(i int) []byte { return made[i%len(made)] }
+	return func(i int) []byte { return requests[i%len(requests)] }
 }
 
-// side is one of two loads that are compared, sent to the first node of a cluster.
-type side struct {
-	*group
+// variant is one of two loads being compared. It is sent to the first node of its cluster.
+type variant struct {
+	*localCluster
 	request func(int) []byte
 }
 
-const contrastRow = "%-46s %10s %10s %7s %9s %9s\n"
+const comparisonRow = "%-46s %10s %10s %7s %9s %9s\n"
 
-// contrast measures two loads in turns and prints the ratio of the second to the first, and the processor time that a
-// request costs all nodes.
-func (t *track) contrast(ctx context.Context, name string, sides ...side) error {
+// compareLoads alternates between two loads, and prints the ratio of the second's throughput to the
+// first's and the CPU time per request, summed over all nodes.
+func (t *runner) compareLoads(ctx context.Context, name string, sides ...variant) error {
 	scores := make([]score, len(sides))
 	for i := range scores {
 		scores[i].total.Latency = histogram()
@@ -153,12 +154,12 @@ func (t *track) contrast(ctx context.Context, name string, sides ...side) error 
 	}
 	first, second := scores[0], scores[1]
 	whole := func(v []float64) string { return fmt.Sprintf("%.0f", median(v)) }
-	fmt.Fprintf(t.out, contrastRow, name, whole(first.rates), whole(second.rates), fmt.Sprintf("%.2f", median(second.beside(first))), whole(first.cpu), whole(second.cpu))
+	fmt.Fprintf(t.out, comparisonRow, name, whole(first.rates), whole(second.rates), fmt.Sprintf("%.2f", median(second.relativeTo(first))), whole(first.cpu), whole(second.cpu))
 	return nil
 }
 
-// owned returns the services of the fleet that a node owns.
-func owned(ctx context.Context, addr string, fleet Fleet) (map[string]bool, error) {
+// ownedServices returns the fleet's services that a node owns.
+func ownedServices(ctx context.Context, addr string, fleet Fleet) (map[string]bool, error) {
 	out := map[string]bool{}
 	const size = 1000
 	for page := 1; ; page++ {
@@ -168,7 +169,7 @@ func owned(ctx context.Context, addr string, fleet Fleet) (map[string]bool, erro
 				Actors []struct{ Identity string }
 			}
 		}
-		if err := ask(ctx, addr, "/v1/core/ops/actors?"+query.Encode(), &body); err != nil {
+		if err := getJSON(ctx, addr, "/v1/core/ops/actors?"+query.Encode(), &body); err != nil {
 			return nil, err
 		}
 		for _, a := range body.Data.Actors {
@@ -180,35 +181,35 @@ func owned(ctx context.Context, addr string, fleet Fleet) (map[string]bool, erro
 	}
 }
 
-// visibility registers instances on one node and measures how long after each answer
-// another node lists it.
-func visibility(ctx context.Context, on, at string, count int) (*hdrhistogram.Histogram, error) {
+// replicationLag registers instances on one node and measures the time from each response until
+// another node lists the instance.
+func replicationLag(ctx context.Context, writeAddr, readAddr string, count int) (*hdrhistogram.Histogram, error) {
 	fleet := Fleet{Services: count, Instances: 1, Prefix: fmt.Sprintf("seen-%d", time.Now().UnixMilli())}
-	seen := histogram()
+	lag := histogram()
 	for i := range count {
-		if o, err := (Load{Addr: on, Connections: 1, Count: 1, Request: func(int) []byte { return fleet.Register(i) }}).Run(ctx); err != nil || o.FirstError != nil {
-			return nil, fmt.Errorf("register on %s: %w", on, first(err, o.FirstError))
+		if o, err := (Load{Addr: writeAddr, Connections: 1, Count: 1, Request: func(int) []byte { return fleet.Register(i) }}).Run(ctx); err != nil || o.FirstError != nil {
+			return nil, fmt.Errorf("register on %s: %w", writeAddr, firstError(err, o.FirstError))
 		}
 		begin := time.Now()
 		for listed := false; !listed; {
-			o, err := Load{Addr: at, Connections: 1, Count: 1, Request: func(int) []byte { return fleet.List(i) },
+			o, err := Load{Addr: readAddr, Connections: 1, Count: 1, Request: func(int) []byte { return fleet.List(i) },
 				Check: func(r *fasthttp.Response) error {
 					listed = strings.Contains(string(r.Body()), `"10.0.0.0"`)
 					return nil
 				}}.Run(ctx)
 			if err != nil || o.FirstError != nil {
-				return nil, fmt.Errorf("list on %s: %w", at, first(err, o.FirstError))
+				return nil, fmt.Errorf("list on %s: %w", readAddr, firstError(err, o.FirstError))
 			}
 			if time.Since(begin) > 10*time.Second {
-				return nil, fmt.Errorf("%s does not list what was registered on %s", at, on)
+				return nil, fmt.Errorf("%s does not list the instance registered on %s", readAddr, writeAddr)
 			}
 		}
-		seen.RecordValue(max(1, time.Since(begin).Microseconds()))
+		lag.RecordValue(max(1, time.Since(begin).Microseconds()))
 	}
-	return seen, nil
+	return lag, nil
 }
 
-func first(errs ...error) error {
+func firstError(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {
 			return err

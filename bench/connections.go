@@ -14,77 +14,78 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ConnectionsOptions are the knobs of the benchmark of connections.
+// ConnectionsOptions are the settings of the connections benchmark.
 type ConnectionsOptions struct {
-	Connections int           // clients of 2.x on one node, each with a service of its own
-	Subscribers int           // more clients there, each with a service that it subscribes to
-	Changes     int           // that each measurement of pushes takes
-	Rate        int           // changes a second
-	Limit       time.Duration // of the whole run
+	Connections int           // 2.x clients on one node, each with its own service
+	Subscribers int           // additional clients on that node, each subscribed to its own service
+	Changes     int           // registrations per push measurement
+	Rate        int           // registrations per second
+	Limit       time.Duration // timeout for the whole run
 }
 
 func connectionsCommand() *cobra.Command {
 	o := ConnectionsOptions{}
 	c := &cobra.Command{
 		Use:   "connections",
-		Short: "Measure what thousands of clients of 2.x cost a node, and how soon subscribers are pushed",
-		Long: "Starts three nodes on loopback in temporary homes, connects clients of 2.x to one of them, measures the\n" +
-			"memory that it takes for each, and the time from a registration on another node to the subscriber; then\n" +
-			"all go, half of them without a word, and what is left is compared with what was before.",
+		Short: "Benchmark the memory use of thousands of 2.x clients, and push latency",
+		Long: "Starts three nodes on loopback in temporary directories and connects 2.x clients to one of them. Measures the\n" +
+			"memory per client and the latency from a registration on another node to the push. Then disconnects all\n" +
+			"clients, half of them abruptly, and checks for leaks.",
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return RunConnections(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
 	}
 	f := c.Flags()
-	f.IntVar(&o.Connections, "connections", 5000, "clients on one node, each with an instance of a service of its own")
-	f.IntVar(&o.Subscribers, "subscribers", 500, "more clients on the same node, each with a service that it is subscribed to")
-	f.IntVar(&o.Changes, "changes", 2000, "registrations in each measurement of pushes")
-	f.IntVar(&o.Rate, "rate", 200, "registrations a second in these")
-	f.DurationVar(&o.Limit, "limit", 3*time.Minute, "end after this time, come what may")
+	f.IntVar(&o.Connections, "connections", 5000, "clients on one node, each registering an instance of its own service")
+	f.IntVar(&o.Subscribers, "subscribers", 500, "additional clients on the same node, each subscribed to its own service")
+	f.IntVar(&o.Changes, "changes", 2000, "registrations per push measurement")
+	f.IntVar(&o.Rate, "rate", 200, "registrations per second during a push measurement")
+	f.DurationVar(&o.Limit, "limit", 3*time.Minute, "timeout for the whole run")
 	return c
 }
 
 const (
-	workers     = 64              // clients that connect or register at the same time
-	publishers  = 20              // clients on another node whose registrations are pushed
-	healthEvery = 5 * time.Second // SDKs say that they are there when they were silent for so long
-	askedPush   = 50 * time.Millisecond
+	workers           = 64              // clients that connect or register concurrently
+	publishers        = 20              // clients on another node whose registrations are pushed
+	keepAliveInterval = 5 * time.Second // an SDK sends a health check after being idle this long
+	targetPushLatency = 50 * time.Millisecond
 
-	// What may be left of each client that came and went a second time, bytes: the feed of changes
-	// and the table of actors' names have not reached their full size. (An actor that is left takes
-	// 4.5 KiB.) And of goroutines and files, which nodes also need for each other.
-	allowedHeap   = 2048
-	unevenHeap    = 1 << 20 // what a node does anyway
-	allowedOthers = 20
+	// Leak tolerances. allowedHeap is the bytes that may remain per client after a second connect
+	// and disconnect cycle, because the change feed and the actor name table are still growing. (A
+	// leaked actor takes 4.5 KiB.) allowedLeaks is for goroutines and file descriptors, which nodes
+	// also use to talk to each other.
+	allowedHeap  = 2048
+	heapNoise    = 1 << 20 // normal fluctuation of a node's heap
+	allowedLeaks = 20
 )
 
-// emptyTime makes services without instances go after this time, not after Nacos's minute.
-const emptyTime = 2 * time.Second
+// emptyServiceTTL is how soon empty services are removed, instead of Nacos's one minute.
+const emptyServiceTTL = 2 * time.Second
 
-// RunConnections carries out the benchmark of connections.
+// RunConnections runs the connections benchmark.
 func RunConnections(ctx context.Context, o ConnectionsOptions, out, progress io.Writer) error {
 	if o.Connections < 1 || o.Subscribers < 1 || o.Changes < 1 || o.Rate < 1 || o.Limit <= 0 {
 		return errors.New("connections, subscribers, changes, rate and limit must be positive")
 	}
-	if err := descriptors(o.Connections + o.Subscribers); err != nil {
+	if err := checkFileLimit(o.Connections + o.Subscribers); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, o.Limit, fmt.Errorf("the limit of %v is over", o.Limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, o.Limit, fmt.Errorf("timed out after %v (--limit)", o.Limit))
 	defer cancel()
 	home, err := os.MkdirTemp("", "nactor-bench-")
 	if err != nil {
-		return fmt.Errorf("make homes for the servers: %w", err)
+		return fmt.Errorf("create home directories for the servers: %w", err)
 	}
 	defer os.RemoveAll(home)
-	g, err := newGroup("connections", home, append([]string{
-		"--set", "nacos.naming.clean.empty-service.expired-time=" + strconv.FormatInt(emptyTime.Milliseconds(), 10)}, without1X...)...)
+	g, err := newLocalCluster("connections", home, append([]string{
+		"--set", "nacos.naming.clean.empty-service.expired-time=" + strconv.FormatInt(emptyServiceTTL.Milliseconds(), 10)}, without1X...)...)
 	if err != nil {
 		return err
 	}
-	defer g.end()
-	b := &connectionsBench{ConnectionsOptions: o, group: g, out: out, progress: progress, pushes: &pushes{}}
-	defer b.dismiss()
+	defer g.killAll()
+	b := &connectionsBench{ConnectionsOptions: o, cluster: g, out: out, progress: progress, pushes: &pushMeter{}}
+	defer b.closeClients()
 	if err := b.run(ctx); err != nil {
 		if ctx.Err() != nil {
 			err = errors.Join(context.Cause(ctx), err)
@@ -94,42 +95,42 @@ func RunConnections(ctx context.Context, o ConnectionsOptions, out, progress io.
 	return nil
 }
 
-// connectionsBench is one run of the benchmark of connections. The first node registers, the
-// second has the clients.
+// connectionsBench is one run of the connections benchmark. Publishers connect to the first node,
+// and the measured clients to the second.
 type connectionsBench struct {
 	ConnectionsOptions
-	group         *group
+	cluster       *localCluster
 	out, progress io.Writer
-	pushes        *pushes
+	pushes        *pushMeter
 	publishers    []*Client
 
 	mu      sync.Mutex
-	clients []*Client // all that are open
-	missed  []string  // what was asked for and is not there
+	clients []*Client // all open clients
+	missed  []string  // targets that were missed
 }
 
-func (b *connectionsBench) say(format string, args ...any) {
+func (b *connectionsBench) status(format string, args ...any) {
 	fmt.Fprintf(b.progress, "\r\033[K"+format, args...)
 }
 
-// node returns where a node takes requests, and where clients of 2.x connect.
+// node returns a node's HTTP and gRPC addresses.
 func (b *connectionsBench) node(i int) (http, grpc string) {
-	http = b.group.members[i].addr
+	http = b.cluster.members[i].addr
 	host, port, _ := net.SplitHostPort(http)
 	n, _ := strconv.Atoi(port)
 	return http, net.JoinHostPort(host, strconv.Itoa(n+1000))
 }
 
 func (b *connectionsBench) run(ctx context.Context) error {
-	b.say("starting a cluster")
-	if err := b.group.start(ctx); err != nil {
+	b.status("starting a cluster")
+	if err := b.cluster.start(ctx); err != nil {
 		return err
 	}
-	if err := b.group.serves2(ctx, false); err != nil {
+	if err := b.cluster.awaitV2(ctx, false); err != nil {
 		return err
 	}
-	there, _ := b.node(1)
-	before, err := SettledUsage(ctx, there)
+	addr, _ := b.node(1)
+	before, err := SettledUsage(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	}
 	table := &usageTable{}
 	table.add("at the start", before)
-	subscribed, err := SettledUsage(ctx, there)
+	subscribed, err := SettledUsage(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -152,22 +153,22 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	if err := b.measure(ctx, "no other clients"); err != nil {
 		return err
 	}
-	base, err := SettledUsage(ctx, there)
+	base, err := SettledUsage(ctx, addr)
 	if err != nil {
 		return err
 	}
 	begin := time.Now()
-	many, err := b.connect(ctx, 1, b.Connections, "connecting")
+	clients, err := b.connect(ctx, 1, b.Connections, "connecting")
 	if err != nil {
 		return err
 	}
 	connectTime := time.Since(begin)
 	var alive sync.WaitGroup
-	living, die := context.WithCancel(ctx)
+	keepAliveCtx, stopKeepAlive := context.WithCancel(ctx)
 	defer alive.Wait()
-	defer die()
-	alive.Go(func() { b.live(living, many) })
-	connected, err := SettledUsage(ctx, there)
+	defer stopKeepAlive()
+	alive.Go(func() { b.keepAlive(keepAliveCtx, clients) })
+	connected, err := SettledUsage(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -176,11 +177,11 @@ func (b *connectionsBench) run(ctx context.Context) error {
 		return err
 	}
 	begin = time.Now()
-	if err := b.register(ctx, many); err != nil {
+	if err := b.register(ctx, clients); err != nil {
 		return err
 	}
 	registerTime := time.Since(begin)
-	registered, err := SettledUsage(ctx, there)
+	registered, err := SettledUsage(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -194,20 +195,20 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	if err := b.overUDP(ctx); err != nil {
 		return err
 	}
-	die()
+	stopKeepAlive()
 	alive.Wait()
-	left, err := b.leave(ctx, there, before)
+	left, err := b.disconnectAll(ctx, addr, before)
 	if err != nil {
 		return err
 	}
-	table.add("all gone", left)
-	again, err := b.again(ctx, there, before)
+	table.add("all disconnected", left)
+	secondCycle, err := b.runSecondCycle(ctx, addr, before)
 	if err != nil {
 		return err
 	}
-	table.add("come and gone again", again)
-	b.say("")
-	fmt.Fprintf(b.out, "%d nodes; %d clients connected in %v (%.0f/s), registered in %v (%.0f/s)\n\n", nodes,
+	table.add("after a second cycle", secondCycle)
+	b.status("")
+	fmt.Fprintf(b.out, "%d nodes; %d clients connected in %v (%.0f/s), registered in %v (%.0f/s)\n\n", clusterSize,
 		b.Connections, connectTime.Round(time.Millisecond), float64(b.Connections)/connectTime.Seconds(),
 		registerTime.Round(time.Millisecond), float64(b.Connections)/registerTime.Seconds())
 	if err := table.print(b.out, base, connected, registered, b.Connections); err != nil {
@@ -216,40 +217,40 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	if err := b.pushes.print(b.out); err != nil {
 		return err
 	}
-	b.judge(before, left, again)
+	b.checkTargets(before, left, secondCycle)
 	return nil
 }
 
-// judge compares with what was asked for. Maps, pools and the runtime's records of goroutines
-// stay as large as they were needed once; what is left by clients that come and go a second time
-// would go on growing.
-func (b *connectionsBench) judge(before, left, again Usage) {
-	for _, p := range b.pushes.done {
+// checkTargets compares the results with the latency and leak targets. Maps, pools and the
+// runtime's goroutine records keep their peak size, so only heap growth in the second cycle
+// indicates a leak.
+func (b *connectionsBench) checkTargets(before, left, secondCycle Usage) {
+	for _, p := range b.pushes.results {
 		p99 := time.Duration(p.latency.ValueAtQuantile(99)) * time.Microsecond
-		if !p.asked {
+		if !p.hasTarget {
 			continue
 		}
 		if p.lost > 0 {
 			b.miss("%d pushes were lost with %s", p.lost, p.name)
 		}
-		if p99 > askedPush {
-			b.miss("push p99 of %v with %s: %v are asked for", p99.Round(100*time.Microsecond), p.name, askedPush)
+		if p99 > targetPushLatency {
+			b.miss("push p99 of %v with %s: the target is %v", p99.Round(100*time.Microsecond), p.name, targetPushLatency)
 		}
 	}
 	clients := int64(b.Connections + b.Subscribers)
-	if more := (again.Heap - left.Heap - unevenHeap) / clients; more > allowedHeap {
-		b.miss("%d bytes of heap are left for each client that came and went a second time: %d are allowed", more, allowedHeap)
+	if growth := (secondCycle.Heap - left.Heap - heapNoise) / clients; growth > allowedHeap {
+		b.miss("%d bytes of heap leaked per client in the second cycle: the limit is %d", growth, allowedHeap)
 	}
-	if more := again.Goroutines - before.Goroutines; more > allowedOthers {
-		b.miss("%d goroutines are left", more)
+	if growth := secondCycle.Goroutines - before.Goroutines; growth > allowedLeaks {
+		b.miss("%d goroutines leaked", growth)
 	}
-	if more := again.Files - before.Files; more > allowedOthers {
-		b.miss("%d file descriptors are left", more)
+	if growth := secondCycle.Files - before.Files; growth > allowedLeaks {
+		b.miss("%d file descriptors leaked", growth)
 	}
 	for _, m := range b.missed {
 		fmt.Fprintln(b.out, "MISSED:", m)
 	}
 	if len(b.missed) == 0 {
-		fmt.Fprintf(b.out, "met: pushed within %v (p99), nothing left\n", askedPush)
+		fmt.Fprintf(b.out, "met: pushed within %v (p99), no leaks\n", targetPushLatency)
 	}
 }

@@ -9,35 +9,35 @@ import (
 	"time"
 )
 
-// register has each client publish an instance of a service of its own.
+// register has each client register an instance of its own service.
 func (b *connectionsBench) register(ctx context.Context, clients []*Client) error {
-	return each(ctx, len(clients), func(ctx context.Context, i int) error {
+	return forEachParallel(ctx, len(clients), func(ctx context.Context, i int) error {
 		return clients[i].Register(ctx, fmt.Sprintf("own-%d", i), fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255), 80, "n", "1")
 	})
 }
 
-// again has as many clients come, register, subscribe and go as before.
-func (b *connectionsBench) again(ctx context.Context, addr string, before Usage) (Usage, error) {
+// runSecondCycle connects, registers, subscribes and disconnects the same number of clients again.
+func (b *connectionsBench) runSecondCycle(ctx context.Context, addr string, before Usage) (Usage, error) {
 	if err := b.subscribe(ctx); err != nil {
 		return Usage{}, err
 	}
-	many, err := b.connect(ctx, 1, b.Connections, "connecting again")
+	clients, err := b.connect(ctx, 1, b.Connections, "connecting again")
 	if err == nil {
-		err = b.register(ctx, many)
+		err = b.register(ctx, clients)
 	}
 	if err != nil {
 		return Usage{}, err
 	}
-	return b.leave(ctx, addr, before)
+	return b.disconnectAll(ctx, addr, before)
 }
 
-// connect connects clients to a node.
+// connect connects count clients to a node.
 func (b *connectionsBench) connect(ctx context.Context, node, count int, what string) ([]*Client, error) {
 	_, addr := b.node(node)
 	out := make([]*Client, count)
 	var done atomic.Int64
-	err := each(ctx, count, func(ctx context.Context, i int) error {
-		c, err := Connect(ctx, addr, b.pushes.told)
+	err := forEachParallel(ctx, count, func(ctx context.Context, i int) error {
+		c, err := Connect(ctx, addr, b.pushes.record)
 		if err != nil {
 			return err
 		}
@@ -46,21 +46,21 @@ func (b *connectionsBench) connect(ctx context.Context, node, count int, what st
 		b.clients = append(b.clients, c)
 		b.mu.Unlock()
 		if n := done.Add(1); n%500 == 0 {
-			b.say("%s: %d of %d", what, n, count)
+			b.status("%s: %d of %d", what, n, count)
 		}
 		return nil
 	})
 	return out, err
 }
 
-// subscribe connects those who are pushed and those whose registrations are.
+// subscribe connects the subscribers and the publishers.
 func (b *connectionsBench) subscribe(ctx context.Context) error {
 	subscribers, err := b.connect(ctx, 1, b.Subscribers, "connecting subscribers")
 	if err != nil {
 		return err
 	}
-	err = each(ctx, b.Subscribers, func(ctx context.Context, i int) error {
-		return errors.Join(subscribers[i].Subscribe(ctx, watched(i)), subscribers[i].Subscribe(ctx, common))
+	err = forEachParallel(ctx, b.Subscribers, func(ctx context.Context, i int) error {
+		return errors.Join(subscribers[i].Subscribe(ctx, watchedService(i)), subscribers[i].Subscribe(ctx, commonService))
 	})
 	if err != nil {
 		return err
@@ -69,32 +69,32 @@ func (b *connectionsBench) subscribe(ctx context.Context) error {
 	return err
 }
 
-// measure measures how soon single subscribers are pushed.
+// measure measures push latency with one subscriber per service.
 func (b *connectionsBench) measure(ctx context.Context, name string) error {
-	b.say("pushes: %s", name)
+	b.status("pushes: %s", name)
 	services := make([]string, b.Subscribers)
 	for i := range services {
-		services[i] = watched(i)
+		services[i] = watchedService(i)
 	}
-	return b.pushes.take(ctx, measurement{name: name, count: b.Changes, rate: b.Rate, each: 1, from: b.publishers, services: services, asked: true})
+	return b.pushes.measure(ctx, measurement{name: name, count: b.Changes, rate: b.Rate, fanOut: 1, publishers: b.publishers, services: services, hasTarget: true})
 }
 
-// fanOut measures how soon the last of many subscribers of one service are pushed.
+// fanOut measures push latency with all subscribers on one service.
 func (b *connectionsBench) fanOut(ctx context.Context) error {
 	const count, rate = 20, 2
-	b.say("pushes: all subscribers of one service")
-	return b.pushes.take(ctx, measurement{name: fmt.Sprintf("%d subscribers of one service", b.Subscribers), count: count, rate: rate,
-		each: b.Subscribers, from: b.publishers[:1], services: []string{common}})
+	b.status("pushes: all subscribers of one service")
+	return b.pushes.measure(ctx, measurement{name: fmt.Sprintf("%d subscribers of one service", b.Subscribers), count: count, rate: rate,
+		fanOut: b.Subscribers, publishers: b.publishers[:1], services: []string{commonService}})
 }
 
-// overUDP measures how soon as many subscribers of 1.x are pushed, on the same node.
+// overUDP measures push latency for the same number of 1.x subscribers on the same node.
 func (b *connectionsBench) overUDP(ctx context.Context) error {
-	b.say("pushes: over UDP")
-	seen := map[int64]bool{} // a new subscriber is told once more some time after it subscribed
-	d, err := receive(func(service []byte) {
-		if sent := sentIn(service); !seen[sent] {
+	b.status("pushes: over UDP")
+	seen := map[int64]bool{} // deduplicates the extra push that a new subscriber gets later
+	d, err := listenUDP(func(service []byte) {
+		if sent := sentTime(service); !seen[sent] {
 			seen[sent] = true
-			b.pushes.told(service)
+			b.pushes.record(service)
 		}
 	})
 	if err != nil {
@@ -103,22 +103,22 @@ func (b *connectionsBench) overUDP(ctx context.Context) error {
 	defer d.close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	there, _ := b.node(1)
+	addr, _ := b.node(1)
 	fleet := Fleet{Services: b.Subscribers, Instances: 1, Prefix: "over-udp"}
-	if err := d.subscribe(ctx, there, fleet); err != nil {
+	if err := d.subscribe(ctx, addr, fleet); err != nil {
 		return err
 	}
 	services := make([]string, fleet.Services)
 	for i := range services {
 		services[i] = fleet.Name(i)
 	}
-	return b.pushes.take(ctx, measurement{name: fmt.Sprintf("%d subscribers of 1.x, over UDP", b.Subscribers), count: b.Changes, rate: b.Rate, each: 1,
-		from: b.publishers, services: services, asked: true})
+	return b.pushes.measure(ctx, measurement{name: fmt.Sprintf("%d subscribers of 1.x, over UDP", b.Subscribers), count: b.Changes, rate: b.Rate, fanOut: 1,
+		publishers: b.publishers, services: services, hasTarget: true})
 }
 
-// live says for clients that they are there, as often as an idle SDK does, until ctx ends.
-func (b *connectionsBench) live(ctx context.Context, clients []*Client) {
-	t := time.NewTicker(healthEvery / 100)
+// keepAlive sends health checks for the clients as often as an idle SDK does, until ctx ends.
+func (b *connectionsBench) keepAlive(ctx context.Context, clients []*Client) {
+	t := time.NewTicker(keepAliveInterval / 100)
 	defer t.Stop()
 	for part := 0; ; part++ {
 		select {
@@ -128,7 +128,7 @@ func (b *connectionsBench) live(ctx context.Context, clients []*Client) {
 		}
 		for i := part % 100; i < len(clients); i += 100 {
 			if clients[i].CheckHealth(ctx) != nil && ctx.Err() == nil {
-				b.miss("a client that is alive was disconnected")
+				b.miss("a live client was disconnected")
 				return
 			}
 		}
@@ -141,13 +141,13 @@ func (b *connectionsBench) miss(format string, args ...any) {
 	b.missed = append(b.missed, fmt.Sprintf(format, args...))
 }
 
-// dismiss ends all clients, every second one without a word.
-func (b *connectionsBench) dismiss() {
+// closeClients closes all clients, half of them abruptly.
+func (b *connectionsBench) closeClients() {
 	b.mu.Lock()
 	clients := b.clients
 	b.clients = nil
 	b.mu.Unlock()
-	_ = each(context.Background(), len(clients), func(_ context.Context, i int) error {
+	_ = forEachParallel(context.Background(), len(clients), func(_ context.Context, i int) error {
 		if i%2 == 0 {
 			clients[i].Abort()
 		} else {
@@ -157,10 +157,10 @@ func (b *connectionsBench) dismiss() {
 	})
 }
 
-// leave ends all clients and returns what a node holds when their services are gone.
-func (b *connectionsBench) leave(ctx context.Context, addr string, before Usage) (Usage, error) {
-	b.say("all go")
-	b.dismiss()
+// disconnectAll closes all clients and returns the node's usage once their services are removed.
+func (b *connectionsBench) disconnectAll(ctx context.Context, addr string, before Usage) (Usage, error) {
+	b.status("disconnecting")
+	b.closeClients()
 	err := await(ctx, func() error {
 		u, err := ReadUsage(ctx, addr)
 		if err == nil && (u.Connections > 0 || u.Services > before.Services) {
@@ -174,8 +174,8 @@ func (b *connectionsBench) leave(ctx context.Context, addr string, before Usage)
 	return SettledUsage(ctx, addr)
 }
 
-// each does something count times, several at once. The first error ends it.
-func each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
+// forEachParallel calls do count times on a pool of workers. It stops at the first error.
+func forEachParallel(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64

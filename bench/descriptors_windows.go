@@ -1,4 +1,4 @@
 package bench
 
-// descriptors has nothing to check: Windows sets no limit.
-func descriptors(int) error { return nil }
+// checkFileLimit does nothing, because Windows has no such limit.
+func checkFileLimit(int) error { return nil }

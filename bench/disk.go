@@ -13,50 +13,51 @@ import (
 	"nactor/persistence/file"
 )
 
-// syncsEach is how often a transaction waits for the disk: for its pages, then for the page that makes them count.
-const syncsEach = 2
+// fsyncsPerTx is the number of fsyncs in a bbolt transaction: one for its data pages and one for
+// the meta page.
+const fsyncsPerTx = 2
 
-// disk compares how often a server of our own waits for its disk with how often anybody could.
-type disk struct {
-	home                 string // "": nothing is compared
-	begin                time.Time
-	before               uint64
-	syncs, limit, shared []float64 // round by round: a second, a second, publications a write
+// diskStats compares the fsync rate of a server that the benchmark started with the disk's maximum.
+type diskStats struct {
+	home                    string // empty to disable the comparison
+	begin                   time.Time
+	before                  uint64
+	syncs, limit, batchSize []float64 // per round: fsyncs/s, maximum fsyncs/s, publishes per transaction
 }
 
-func (d *disk) transactions() (n uint64, err error) {
+func (d *diskStats) transactions() (n uint64, err error) {
 	if d.home != "" {
 		n, err = file.Transactions(filepath.Join(d.home, "data"))
 	}
 	return n, err
 }
 
-// start begins a round. An error is told by end.
-func (d *disk) start() {
+// start starts a round. Errors are left for end to report.
+func (d *diskStats) start() {
 	d.begin = time.Now()
 	d.before, _ = d.transactions()
 }
 
-// end ends a round in which there were some publications.
-func (d *disk) end(publications int64) error {
+// end ends a round with the given number of publishes.
+func (d *diskStats) end(publishes int64) error {
 	took := time.Since(d.begin)
 	after, err := d.transactions()
 	if err != nil || d.home == "" {
 		return err
 	}
 	written := float64(after - d.before)
-	alone, err := fastest(d.home, took/4)
-	d.syncs, d.shared, d.limit = append(d.syncs, syncsEach*written/took.Seconds()), append(d.shared, float64(publications)/max(written, 1)), append(d.limit, syncsEach*alone)
+	rawRate, err := rawTxRate(d.home, took/4)
+	d.syncs, d.batchSize, d.limit = append(d.syncs, fsyncsPerTx*written/took.Seconds()), append(d.batchSize, float64(publishes)/max(written, 1)), append(d.limit, fsyncsPerTx*rawRate)
 	return err
 }
 
-func (d *disk) String() string {
-	return fmt.Sprintf("  on the disk before the answer: %.0f publications share a write, with %d fsyncs; %.0f fsyncs a second, the disk alone does %.0f",
-		median(d.shared), syncsEach, median(d.syncs), median(d.limit))
+func (d *diskStats) String() string {
+	return fmt.Sprintf("  durable before the response: %.0f publishes per transaction of %d fsyncs; %.0f fsyncs/s, disk maximum %.0f",
+		median(d.batchSize), fsyncsPerTx, median(d.syncs), median(d.limit))
 }
 
-// fastest returns how many transactions a second a database in dir takes that has nothing else to do.
-func fastest(dir string, atLeast time.Duration) (rate float64, err error) {
+// rawTxRate returns the transactions per second of an otherwise idle database in dir.
+func rawTxRate(dir string, atLeast time.Duration) (rate float64, err error) {
 	path := filepath.Join(dir, "disk.db")
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{NoFreelistSync: true})
 	if err != nil {

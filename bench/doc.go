@@ -1,5 +1,5 @@
-// Package bench measures servers: a load generator, clients of 2.x, and the benchmarks of
-// cmd/nactor-bench. Speed is given as a ratio: the same client sends the same requests to a
-// bare fasthttp handler that answers the same number of bytes, in turns with the server under
-// test, in one run on one machine.
+// Package bench contains an HTTP load generator, a minimal 2.x client, and the benchmarks of
+// cmd/nactor-bench. Throughput is reported as a ratio to a baseline: in one run on one machine, the
+// same client alternates between the server under test and a bare fasthttp handler whose responses
+// have the same size.
 package bench

@@ -17,14 +17,14 @@ import (
 	"nactor/test/proctest"
 )
 
-// A node that had clients of 2.x, some of which are still there when it ends, and the clients
-// themselves, leave no goroutine behind.
-func TestNothingRunsOn(t *testing.T) {
+// Neither a node nor its 2.x clients leak goroutines, even if some clients are still connected when
+// it stops.
+func TestNoGoroutineLeaks(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent(),
-		// fasthttp's clock and the pools of its servers live as long as the process.
+		// fasthttp's date updater and worker pools live as long as the process.
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.updateServerDate.func1"),
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*workerPool).Start.func2"),
-		// Ends by itself, within a minute of a gossip of Proto.Actor's with nobody.
+		// Proto.Actor's gossip log throttle exits by itself within a minute.
 		goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/cluster.(*Gossiper).StartGossiping.NewThrottle.func3.1"))
 	port := proctest.FreePort(t)
 	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port)}})
@@ -35,15 +35,15 @@ func TestNothingRunsOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(port+1000))
+	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port+1000))
 	var wg sync.WaitGroup
 	stay := make([]*bench.Client, 300)
-	few := make(chan struct{}, 32) // connect at a time
+	sem := make(chan struct{}, 32) // limits concurrent connects
 	for i := range stay {
-		few <- struct{}{}
+		sem <- struct{}{}
 		wg.Go(func() {
-			defer func() { <-few }()
-			c, err := bench.Connect(t.Context(), at, nil)
+			defer func() { <-sem }()
+			c, err := bench.Connect(t.Context(), addr, nil)
 			if err != nil {
 				t.Error(err)
 				return

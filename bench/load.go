@@ -17,21 +17,21 @@ import (
 // Load is one kind of request, sent over a number of connections.
 type Load struct {
 	Addr        string
-	Also        []string // further nodes: each has its share of the connections
+	Also        []string // more nodes; the connections are spread evenly
 	Connections int
-	// Request returns the i-th request as it goes over the wire. It must be safe for
-	// concurrent use; the bytes are not modified.
+	// Request returns the i-th request in wire format. It must be safe for concurrent use. The
+	// returned bytes are not modified.
 	Request func(i int) []byte
-	// Count bounds the number of requests, Time the time; at least one must be set.
+	// Count limits the number of requests and Time the duration. At least one must be set.
 	Count int
 	Time  time.Duration
-	// Check tells whether an answer is a success; nil: status 200.
+	// Check returns an error for a failed response. By default any status other than 200 fails.
 	Check func(*fasthttp.Response) error
-	// Progress, if set, is told about twice a second how many requests are done.
+	// Progress, if set, is called about twice a second with the number of completed requests.
 	Progress func(done int64, elapsed time.Duration)
 }
 
-// Outcome is what a load measured.
+// Outcome is the result of running a Load.
 type Outcome struct {
 	Requests, Errors int64
 	FirstError       error
@@ -39,14 +39,14 @@ type Outcome struct {
 	Latency          *hdrhistogram.Histogram // in microseconds
 }
 
-// Rate returns the successful requests a second.
+// Rate returns the successful requests per second.
 func (o Outcome) Rate() float64 { return float64(o.Requests-o.Errors) / o.Elapsed.Seconds() }
 
-// histogram spans 1 µs to a minute with three digits.
+// histogram returns a histogram from 1 µs to one minute, with three significant digits.
 func histogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
-// Run sends the load and waits until it is done or ctx ends. The error is about the
-// connections; a request that fails is counted in the outcome.
+// Run sends the load until it is done or ctx ends. It returns an error only if it cannot connect;
+// failed requests are counted in the outcome.
 func (l Load) Run(ctx context.Context) (Outcome, error) {
 	if l.Time > 0 {
 		var cancel context.CancelFunc
@@ -60,7 +60,7 @@ func (l Load) Run(ctx context.Context) (Outcome, error) {
 		if n := i % (1 + len(l.Also)); n > 0 {
 			addr = l.Also[n-1]
 		}
-		c, err := net.DialTimeout("tcp", addr, dialTime)
+		c, err := net.DialTimeout("tcp", addr, dialTimeout)
 		if err != nil {
 			return Outcome{}, fmt.Errorf("connect to %s: %w", addr, err)
 		}
@@ -80,7 +80,7 @@ func (l Load) Run(ctx context.Context) (Outcome, error) {
 	return r.out, nil
 }
 
-const dialTime = 5 * time.Second
+const dialTimeout = 5 * time.Second
 
 type run struct {
 	Load
@@ -93,7 +93,7 @@ type run struct {
 
 func (r *run) end() { r.once.Do(func() { close(r.stop) }) }
 
-// watch reports progress and ends the run with its context.
+// watch reports progress, and stops the run when ctx ends.
 func (r *run) watch(ctx context.Context, begin time.Time) {
 	t := time.NewTicker(500 * time.Millisecond)
 	defer t.Stop()
@@ -112,14 +112,14 @@ func (r *run) watch(ctx context.Context, begin time.Time) {
 	}
 }
 
-// work is one connection: one request after the other.
+// work sends requests sequentially on one connection.
 func (r *run) work(c net.Conn) {
-	defer func() { c.Close() }() // it may be another one by then
+	defer func() { c.Close() }() // c changes on reconnect
 	in := bufio.NewReaderSize(c, 64<<10)
 	var resp fasthttp.Response
 	hist := histogram()
 	var requests, errs int64
-	var first error
+	var firstErr error
 	for {
 		select {
 		case <-r.stop:
@@ -133,21 +133,21 @@ func (r *run) work(c net.Conn) {
 			hist.RecordValue(max(1, time.Since(begin).Microseconds()))
 			requests++
 			r.done.Add(1)
-			if _, broken := err.(*net.OpError); !broken && resp.ConnectionClose() { // as Nacos says after 100 requests
+			if _, broken := err.(*net.OpError); !broken && resp.ConnectionClose() { // Nacos closes after 100 requests
 				c.Close()
-				next, refused := net.DialTimeout("tcp", c.RemoteAddr().String(), dialTime)
-				if refused == nil {
+				next, dialErr := net.DialTimeout("tcp", c.RemoteAddr().String(), dialTimeout)
+				if dialErr == nil {
 					c = next
 					in.Reset(c)
 				}
-				err = cmp.Or(refused, err)
+				err = cmp.Or(dialErr, err)
 			}
 			if err == nil {
 				continue
 			}
 			errs++
-			if first == nil {
-				first = err
+			if firstErr == nil {
+				firstErr = err
 			}
 			if _, broken := err.(*net.OpError); !broken {
 				continue
@@ -160,7 +160,7 @@ func (r *run) work(c net.Conn) {
 	r.out.Requests += requests
 	r.out.Errors += errs
 	if r.out.FirstError == nil {
-		r.out.FirstError = first
+		r.out.FirstError = firstErr
 	}
 	r.out.Latency.Merge(hist)
 }

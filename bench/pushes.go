@@ -16,52 +16,52 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// pushes measures the time from a registration to the subscribers. Each registration bears the
-// moment at which it was sent, in the metadata of the instance: sender and receiver are one
+// pushMeter measures the latency from a registration to its push. Each registration carries its
+// send time in the instance's metadata, which works because sender and receiver are the same
 // process.
-type pushes struct {
+type pushMeter struct {
 	bare string // address of a bare handler
 
-	mu      sync.Mutex
-	latency *hdrhistogram.Histogram // of what is measured now; nil: nothing is
-	since   int64                   // only what was sent from then on counts, ns
-	want    int
-	have    chan struct{} // closed when all are there
+	mu          sync.Mutex
+	latency     *hdrhistogram.Histogram // of the current measurement; nil if there is none
+	since       int64                   // ignore registrations sent before this, in Unix ns
+	want        int
+	allReceived chan struct{} // closed when all pushes have arrived
 
-	done []pushed
+	results []pushResult
 }
 
-// pushed is the outcome of one measurement.
-type pushed struct {
+// pushResult is the result of one measurement.
+type pushResult struct {
 	measurement
-	latency, bare *hdrhistogram.Histogram // µs; bare: of the bare handler at the same time
-	achieved      float64                 // registrations a second
+	latency, bare *hdrhistogram.Histogram // in µs; bare is the bare handler's over the same period
+	achieved      float64                 // registrations per second
 	lost          int
 }
 
-// common is the service that all subscribers subscribe to; watched is that of one.
-const common = "common"
+// commonService is the service that every subscriber subscribes to. Each also has its own
+// watchedService.
+const commonService = "common"
 
-func watched(i int) string { return "watched-" + strconv.Itoa(i) }
+func watchedService(i int) string { return "watched-" + strconv.Itoa(i) }
 
-// patienceForPushes is how long a push may take until it counts as lost.
-const patienceForPushes = 5 * time.Second
+// pushTimeout is how long to wait for a push before counting it as lost.
+const pushTimeout = 5 * time.Second
 
-var sentAt = []byte(`"sent":"`)
+var sentMarker = []byte(`"sent":"`)
 
-// sentIn returns when the registration was sent that a subscriber is told of, in ns; 0: it is
-// not one of these.
-func sentIn(serviceInfo []byte) int64 {
-	_, rest, _ := bytes.Cut(serviceInfo, sentAt)
+// sentTime returns the send time embedded in a pushed service, in Unix ns, or 0 if it has none.
+func sentTime(serviceInfo []byte) int64 {
+	_, rest, _ := bytes.Cut(serviceInfo, sentMarker)
 	digits, _, _ := bytes.Cut(rest, []byte(`"`))
 	sent, _ := strconv.ParseInt(string(digits), 10, 64)
 	return sent
 }
 
-// told notes what a subscriber is told.
-func (p *pushes) told(serviceInfo []byte) {
+// record records the latency of a received push.
+func (p *pushMeter) record(serviceInfo []byte) {
 	now := time.Now().UnixNano()
-	sent := sentIn(serviceInfo)
+	sent := sentTime(serviceInfo)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.latency == nil || sent < p.since || p.want == 0 {
@@ -69,55 +69,55 @@ func (p *pushes) told(serviceInfo []byte) {
 	}
 	p.latency.RecordValue(max(1, (now-sent)/1000))
 	if p.want--; p.want == 0 {
-		close(p.have)
+		close(p.allReceived)
 	}
 }
 
-// measurement is what is to be measured.
+// measurement describes one push latency measurement.
 type measurement struct {
 	name        string
-	count, rate int // registrations; a second
-	each        int // pushes that each brings
-	from        []*Client
-	services    []string // in turns; a service is registered by the same client always
-	asked       bool     // the time that is asked for holds
+	count, rate int // registrations in total, and per second
+	fanOut      int // pushes per registration
+	publishers  []*Client
+	services    []string // used round robin; each is always registered by the same client
+	hasTarget   bool     // targetPushLatency applies
 }
 
-// take sends registrations and waits for the pushes.
-func (p *pushes) take(ctx context.Context, m measurement) error {
-	have := make(chan struct{})
+// measure sends the registrations and waits for the pushes.
+func (p *pushMeter) measure(ctx context.Context, m measurement) error {
+	allReceived := make(chan struct{})
 	begin := time.Now()
 	p.mu.Lock()
-	p.latency, p.since, p.want, p.have = histogram(), begin.UnixNano(), m.count*m.each, have
+	p.latency, p.since, p.want, p.allReceived = histogram(), begin.UnixNano(), m.count*m.fanOut, allReceived
 	p.mu.Unlock()
-	probing, enough := context.WithCancel(ctx)
-	defer enough()
+	probeCtx, stopProbe := context.WithCancel(ctx)
+	defer stopProbe()
 	bare := make(chan *hdrhistogram.Histogram, 1)
-	go func() { bare <- probe(probing, p.bare, time.Second/time.Duration(m.rate)) }()
+	go func() { bare <- probe(probeCtx, p.bare, time.Second/time.Duration(m.rate)) }()
 	err := m.send(ctx, begin)
 	took := time.Since(begin)
-	enough()
-	idle := <-bare
+	stopProbe()
+	baseline := <-bare
 	if err != nil {
 		return fmt.Errorf("register for %q: %w", m.name, err)
 	}
-	late := time.NewTimer(patienceForPushes)
-	defer late.Stop()
+	timeout := time.NewTimer(pushTimeout)
+	defer timeout.Stop()
 	select {
-	case <-have:
-	case <-late.C:
+	case <-allReceived:
+	case <-timeout.C:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.done = append(p.done, pushed{m, p.latency, idle, float64(m.count) / took.Seconds(), p.want})
+	p.results = append(p.results, pushResult{m, p.latency, baseline, float64(m.count) / took.Seconds(), p.want})
 	p.latency = nil
 	return nil
 }
 
-// probe asks a bare handler now and then until ctx ends: what is slow here too is the machine's
-// doing.
+// probe measures the bare handler's latency at intervals until ctx ends. Any slowness that shows up
+// there too is caused by the machine.
 func probe(ctx context.Context, addr string, every time.Duration) *hdrhistogram.Histogram {
 	out := histogram()
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
@@ -125,7 +125,7 @@ func probe(ctx context.Context, addr string, every time.Duration) *hdrhistogram.
 		return out
 	}
 	defer conn.Close()
-	ask := run{Load: Load{Request: func(int) []byte { return []byte("GET / HTTP/1.1\r\nHost: bench\r\n\r\n") }}}
+	prober := run{Load: Load{Request: func(int) []byte { return []byte("GET / HTTP/1.1\r\nHost: bench\r\n\r\n") }}}
 	in, resp := bufio.NewReader(conn), fasthttp.Response{}
 	t := time.NewTicker(every)
 	defer t.Stop()
@@ -136,22 +136,22 @@ func probe(ctx context.Context, addr string, every time.Duration) *hdrhistogram.
 			return out
 		}
 		begin := time.Now()
-		if ask.exchange(conn, in, &resp, 0) != nil {
+		if prober.exchange(conn, in, &resp, 0) != nil {
 			return out
 		}
 		out.RecordValue(max(1, time.Since(begin).Microseconds()))
 	}
 }
 
-// send sends the registrations, each at its time. A client that has to wait for an answer delays
-// its own only.
+// send sends the registrations on schedule. A slow response delays only that client's
+// registrations.
 func (m *measurement) send(ctx context.Context, begin time.Time) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	clients := min(len(m.from), len(m.services))
+	clients := min(len(m.publishers), len(m.services))
 	services := m.services[:len(m.services)-len(m.services)%clients]
 	var wg sync.WaitGroup
-	for n, c := range m.from[:clients] {
+	for n, c := range m.publishers[:clients] {
 		wg.Go(func() {
 			t := time.NewTimer(0)
 			defer t.Stop()
@@ -174,10 +174,10 @@ func (m *measurement) send(ctx context.Context, begin time.Time) error {
 	return context.Cause(ctx)
 }
 
-func (p *pushes) print(out io.Writer) error {
+func (p *pushMeter) print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "\nregistered on one node → pushed by another\tchanges/s\tpushes\tnot pushed\tp50 ms\tp99 ms\tmax ms\tbare p99 ms\tmax ms\t")
-	for _, d := range p.done {
+	for _, d := range p.results {
 		ms := func(µs int64) float64 { return float64(µs) / 1000 }
 		fmt.Fprintf(w, "%s\t%.0f\t%d\t%d\t%.1f\t%.1f\t%.1f\t%.1f\t%.1f\t\n", d.name, d.achieved, d.latency.TotalCount(), d.lost,
 			ms(d.latency.ValueAtQuantile(50)), ms(d.latency.ValueAtQuantile(99)), ms(d.latency.Max()),
@@ -186,7 +186,7 @@ func (p *pushes) print(out io.Writer) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "not pushed: lost, or replaced by a newer state of the service before it was sent")
-	fmt.Fprintln(out, "bare: a handler that does nothing, asked as often at the same time; a push passes at least three processes")
+	fmt.Fprintln(out, "not pushed: lost, or coalesced with a newer state of the service")
+	fmt.Fprintln(out, "bare: a no-op handler, requested at the same rate and time; a push passes through at least three processes")
 	return nil
 }

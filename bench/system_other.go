@@ -4,5 +4,5 @@ package bench
 
 import "syscall"
 
-// endWithParent asks for nothing: only Linux ends the children of a process that is killed.
-func endWithParent() *syscall.SysProcAttr { return nil }
+// killWithParent returns nil, because only Linux can kill a child when its parent dies.
+func killWithParent() *syscall.SysProcAttr { return nil }

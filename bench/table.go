@@ -7,13 +7,13 @@ import (
 
 const row = "%-*s %18s %8s %8s %18s %6s %8s %8s %8s %7s\n"
 
-// printHeader begins the table in which each contest has a line for each server.
-func (t *track) printHeader() {
-	fmt.Fprintf(t.out, row, t.width(), "", "rate beside bare", "server/s", "bare/s", "CPU µs", "bare", "p50 µs", "p99 µs", "p999 µs", "errors")
+// printHeader prints the header of the results table, which has a row per scenario and server.
+func (t *runner) printHeader() {
+	fmt.Fprintf(t.out, row, t.width(), "", "ratio to bare", "server/s", "bare/s", "CPU µs", "bare", "p50 µs", "p99 µs", "p999 µs", "errors")
 }
 
-// width is that of the first column.
-func (t *track) width() int {
+// width returns the width of the first column.
+func (t *runner) width() int {
 	longest := 0
 	for _, s := range t.servers {
 		longest = max(longest, len(s.name))
@@ -21,8 +21,9 @@ func (t *track) width() int {
 	return 28 + longest
 }
 
-// printScores prints the lines of a contest: medians and quartiles of its rounds. The last score is that of the bare handler.
-func (t *track) printScores(c contest, scores []score) {
+// printScores prints a scenario's rows, with the medians and quartiles of its rounds. The last
+// score is the bare handler's.
+func (t *runner) printScores(c scenario, scores []score) {
 	bare := scores[len(scores)-1]
 	for i, s := range t.servers {
 		label, score := c.name, scores[i]
@@ -35,10 +36,10 @@ func (t *track) printScores(c contest, scores []score) {
 		}
 		cpu := "-"
 		if s.pid != 0 {
-			cpu = spread(score.cpu, 1)
+			cpu = formatQuartiles(score.cpu, 1)
 		}
 		h := score.total.Latency
-		fmt.Fprintf(t.out, row, t.width(), label, spread(score.beside(bare), 2), fmt.Sprintf("%.0f", median(score.rates)), fmt.Sprintf("%.0f", median(bare.rates)),
+		fmt.Fprintf(t.out, row, t.width(), label, formatQuartiles(score.relativeTo(bare), 2), fmt.Sprintf("%.0f", median(score.rates)), fmt.Sprintf("%.0f", median(bare.rates)),
 			cpu, fmt.Sprintf("%.1f", median(bare.cpu)),
 			fmt.Sprint(h.ValueAtQuantile(50)), fmt.Sprint(h.ValueAtQuantile(99)), fmt.Sprint(h.ValueAtQuantile(99.9)), fmt.Sprint(score.total.Errors))
 		if score.disk.home != "" {
@@ -47,10 +48,10 @@ func (t *track) printScores(c contest, scores []score) {
 	}
 }
 
-// printSummary prints a column for each server: the medians of its rates beside the bare handler's.
-func (t *track) printSummary(contests []contest, scores [][]score) error {
+// printSummary prints a column per server with its median ratios to the bare handler.
+func (t *runner) printSummary(contests []scenario, scores [][]score) error {
 	w := tabwriter.NewWriter(t.out, 0, 0, 3, ' ', tabwriter.AlignRight)
-	fmt.Fprint(w, "\nrate beside bare\t")
+	fmt.Fprint(w, "\nratio to bare\t")
 	for _, s := range t.servers {
 		fmt.Fprint(w, s.name, "\t")
 	}
@@ -64,13 +65,13 @@ func (t *track) printSummary(contests []contest, scores [][]score) error {
 	return w.Flush()
 }
 
-// cell tells in a word how fast a server was beside the bare handler.
+// cell formats a server's ratio to the bare handler for the summary.
 func (s *score) cell(bare score) string {
 	switch {
 	case s.failed != nil:
 		return "failed"
 	case s.total.Errors > 0:
-		return fmt.Sprintf("%.2f, %.1f %% errors", median(s.beside(bare)), 100*float64(s.total.Errors)/float64(s.total.Requests))
+		return fmt.Sprintf("%.2f, %.1f %% errors", median(s.relativeTo(bare)), 100*float64(s.total.Errors)/float64(s.total.Requests))
 	}
-	return fmt.Sprintf("%.2f", median(s.beside(bare)))
+	return fmt.Sprintf("%.2f", median(s.relativeTo(bare)))
 }

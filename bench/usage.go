@@ -11,18 +11,18 @@ import (
 	"text/tabwriter"
 )
 
-// Usage is what a node holds.
+// Usage is a node's resource usage.
 type Usage struct {
 	Heap, Stacks, Resident int64 // bytes
 	Goroutines             int64
 	Files                  int64 // open file descriptors
-	Services               int64 // that it shows
-	Connections            int64 // clients of 2.x
+	Services               int64 // visible services
+	Connections            int64 // 2.x clients
 }
 
-// Metrics of a node in Prometheus's format. Files and Resident are known on Linux only.
+// Prometheus metrics of a node. The file and resident memory metrics exist only on Linux.
 const (
-	metricHeap        = "go_gc_heap_live_bytes" // what the last collection found in use
+	metricHeap        = "go_gc_heap_live_bytes" // live heap as of the last GC
 	metricStacks      = "go_memstats_stack_inuse_bytes"
 	metricResident    = "process_resident_memory_bytes"
 	metricGoroutines  = "go_goroutines"
@@ -32,19 +32,17 @@ const (
 	metricServices    = `nacos_monitor{module="naming",name="serviceCount"}`
 )
 
-// collected is how many garbage collections it takes until what is gone is not counted any
-// more: it may have been in a pool.
-const collected = 3
+// settleGCs is how many GC cycles it takes to free all garbage, including objects in a sync.Pool.
+const settleGCs = 3
 
-// ReadUsage asks the node at addr what it holds at the moment; Heap is that of its last garbage
-// collection.
+// ReadUsage returns the current usage of the node at addr. Heap is as of its last GC.
 func ReadUsage(ctx context.Context, addr string) (Usage, error) {
 	m, err := readMetrics(ctx, addr)
 	return usageOf(m), err
 }
 
-// SettledUsage asks the node at addr until it has collected its garbage a few times, and tells
-// what it holds then. The answers are the garbage that makes it collect.
+// SettledUsage polls the node at addr until it has run a few GC cycles, and returns its usage.
+// Serving the polls creates the garbage that triggers them.
 func SettledUsage(ctx context.Context, addr string) (Usage, error) {
 	for begin := int64(-1); ; {
 		m, err := readMetrics(ctx, addr)
@@ -54,7 +52,7 @@ func SettledUsage(ctx context.Context, addr string) (Usage, error) {
 		if begin < 0 {
 			begin = m[metricCollections]
 		}
-		if m[metricCollections] >= begin+collected {
+		if m[metricCollections] >= begin+settleGCs {
 			return usageOf(m), nil
 		}
 	}
@@ -67,7 +65,7 @@ func usageOf(m map[string]int64) Usage {
 	}
 }
 
-// readMetrics asks a node for its metrics.
+// readMetrics fetches a node's metrics.
 func readMetrics(ctx context.Context, addr string) (map[string]int64, error) {
 	body, err := get(ctx, addr, "/actuator/prometheus")
 	if err == nil {
@@ -76,11 +74,11 @@ func readMetrics(ctx context.Context, addr string) (map[string]int64, error) {
 			return m, nil
 		}
 	}
-	return nil, fmt.Errorf("ask %s for its metrics: %w", addr, err)
+	return nil, fmt.Errorf("read the metrics of %s: %w", addr, err)
 }
 
-// parseMetrics reads metrics in Prometheus's format, by name and labels as they are written. It
-// is an error if one of those that are needed is missing.
+// parseMetrics parses the Prometheus text format into a map keyed by name and labels, as written.
+// It fails if a required metric is missing.
 func parseMetrics(body []byte) (map[string]int64, error) {
 	out := map[string]int64{}
 	for lines := bufio.NewScanner(bytes.NewReader(body)); lines.Scan(); {
@@ -91,13 +89,13 @@ func parseMetrics(body []byte) (map[string]int64, error) {
 	}
 	for _, name := range []string{metricHeap, metricStacks, metricGoroutines, metricCollections, metricConnections, metricServices} {
 		if _, ok := out[name]; !ok {
-			return nil, fmt.Errorf("there is no metric %s", name)
+			return nil, fmt.Errorf("metric %s is missing", name)
 		}
 	}
 	return out, nil
 }
 
-// usageTable is what a node held at some moments.
+// usageTable records a node's usage at several points in a run.
 type usageTable struct {
 	names []string
 	rows  []Usage
@@ -107,14 +105,14 @@ func (t *usageTable) add(name string, u Usage) {
 	t.names, t.rows = append(t.names, name), append(t.rows, u)
 }
 
-// print shows the table, and what each of count connections takes.
+// print prints the table, and the usage per connection for count connections.
 func (t *usageTable) print(out io.Writer, base, connected, registered Usage, count int) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "the node with the clients\theap MiB\tstacks MiB\tresident MiB\tgoroutines\tfiles\t")
 	for i, u := range t.rows {
 		fmt.Fprintf(w, "%s\t%.1f\t%.1f\t%.1f\t%d\t%d\t\n", t.names[i], mib(u.Heap), mib(u.Stacks), mib(u.Resident), u.Goroutines, u.Files)
 	}
-	fmt.Fprintln(w, "for each of them\theap KiB\tstacks KiB\tresident KiB\tgoroutines\tfiles\t")
+	fmt.Fprintln(w, "per client\theap KiB\tstacks KiB\tresident KiB\tgoroutines\tfiles\t")
 	share := func(name string, from, to Usage) {
 		n := float64(count)
 		kib := func(from, to int64) float64 { return float64(to-from) / 1024 / n }
@@ -126,7 +124,7 @@ func (t *usageTable) print(out io.Writer, base, connected, registered Usage, cou
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "heap and stacks: in use after collections; resident: with what the collector has not given back yet")
+	fmt.Fprintln(out, "heap and stacks: in use after GC; resident: includes memory not yet returned to the OS")
 	return nil
 }
 

@@ -1,5 +1,5 @@
-// Command nactor-bench measures a Nactor server: load beside a bare HTTP handler, clusters,
-// and thousands of 2.x clients.
+// Command nactor-bench benchmarks Nactor: throughput relative to a bare HTTP handler, clusters, and
+// thousands of 2.x clients.
 package main
 
 import (

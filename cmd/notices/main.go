@@ -1,5 +1,6 @@
-// Command notices prints the licences of everything that is linked into the programs of this module, as their
-// authors ask for. It fails when one has no licence that it knows: somebody has to read that one first.
+// Command notices prints the licenses of all code linked into this module's binaries, as those
+// licenses require. It fails if a module has no recognized license, so that someone reviews it
+// first.
 //
 //	go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench
 package main
@@ -24,23 +25,23 @@ func main() {
 	}
 }
 
-// module is one that is linked.
+// module is a linked Go module.
 type module struct{ path, version, dir string }
 
-// systems are those that packages are made for: each links other modules.
-var systems = []string{"linux", "darwin", "windows"}
+// platforms are the operating systems that releases are built for. Each links different modules.
+var platforms = []string{"linux", "darwin", "windows"}
 
-// linked returns the modules that the programs need on any system, sorted.
-func linked(programs []string) ([]module, error) {
+// linkedModules returns the modules that the packages link on any platform, sorted.
+func linkedModules(pkgs []string) ([]module, error) {
 	var all []module
-	for _, system := range systems {
-		c := exec.Command("go", append([]string{"list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Dir}}{{end}}{{end}}"}, programs...)...)
-		c.Env = append(os.Environ(), "GOOS="+system, "CGO_ENABLED=0")
-		var complaint bytes.Buffer
-		c.Stderr = &complaint
+	for _, goos := range platforms {
+		c := exec.Command("go", append([]string{"list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Dir}}{{end}}{{end}}"}, pkgs...)...)
+		c.Env = append(os.Environ(), "GOOS="+goos, "CGO_ENABLED=0")
+		var stderr bytes.Buffer
+		c.Stderr = &stderr
 		out, err := c.Output()
 		if err != nil {
-			return nil, fmt.Errorf("list the modules that are linked on %s: %w: %s", system, err, complaint.String())
+			return nil, fmt.Errorf("list the modules that are linked on %s: %w: %s", goos, err, stderr.String())
 		}
 		for line := range strings.Lines(string(out)) {
 			if f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); len(f) == 3 {
@@ -52,18 +53,18 @@ func linked(programs []string) ([]module, error) {
 	return slices.Compact(all), nil
 }
 
-// terms are what the known licences say, by their short names.
-var terms = []struct{ name, phrase string }{
+// knownLicenses has an identifying phrase for each accepted license.
+var knownLicenses = []struct{ name, phrase string }{
 	{"Apache-2.0", "Apache License Version 2.0"},
 	{"MPL-2.0", "Mozilla Public License"},
 	{"MIT", "Permission is hereby granted, free of charge"},
 	{"BSD", "Redistribution and use in source and binary forms"},
 }
 
-// kind returns the short name of a licence; "": it is not known.
-func kind(text string) string {
+// licenseName returns the short name of a license, or "" if it is not recognized.
+func licenseName(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
-	for _, t := range terms {
+	for _, t := range knownLicenses {
 		if strings.Contains(text, t.phrase) {
 			return t.name
 		}
@@ -71,18 +72,18 @@ func kind(text string) string {
 	return ""
 }
 
-// legal are the names of files that have to go along.
-var legal = regexp.MustCompile(`(?i)^(licen[cs]e|notice|patents|copying|copyright)(\.(txt|md))?$`)
+// legalFile matches the names of the files that must be redistributed.
+var legalFile = regexp.MustCompile(`(?i)^(licen[cs]e|notice|patents|copying|copyright)(\.(txt|md))?$`)
 
-// write prints the notices of the programs.
-func write(w io.Writer, programs []string) error {
-	modules, err := linked(programs)
+// write prints the notices for the given main packages.
+func write(w io.Writer, pkgs []string) error {
+	modules, err := linkedModules(pkgs)
 	if err != nil {
 		return err
 	}
 	out, err := exec.Command("go", "env", "GOVERSION", "GOROOT").Output()
 	if err != nil {
-		return fmt.Errorf("find the licence of Go: %w", err)
+		return fmt.Errorf("find the license of Go: %w", err)
 	}
 	version, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	modules = append([]module{{"the Go programming language", version, root}}, modules...)
@@ -92,29 +93,29 @@ func write(w io.Writer, programs []string) error {
 	for _, m := range modules {
 		files, err := os.ReadDir(m.dir)
 		if err != nil {
-			return fmt.Errorf("read the licence of %s: %w", m.path, err)
+			return fmt.Errorf("read the license of %s: %w", m.path, err)
 		}
 		var texts bytes.Buffer
-		licence := ""
+		license := ""
 		for _, f := range files {
-			if f.IsDir() || !legal.MatchString(f.Name()) {
+			if f.IsDir() || !legalFile.MatchString(f.Name()) {
 				continue
 			}
 			text, err := os.ReadFile(filepath.Join(m.dir, f.Name()))
 			if err != nil {
-				return fmt.Errorf("read the licence of %s: %w", m.path, err)
+				return fmt.Errorf("read the license of %s: %w", m.path, err)
 			}
-			if k := kind(string(text)); k != "" && licence == "" {
-				licence = k
+			if k := licenseName(string(text)); k != "" && license == "" {
+				license = k
 			}
 			fmt.Fprintf(&texts, "\n%s\n", bytes.TrimRight(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), "\n"))
 		}
-		if licence == "" {
-			errs = append(errs, fmt.Errorf("%s %s has no licence that is known here: read it, then add it to terms or do without the module", m.path, m.version))
+		if license == "" {
+			errs = append(errs, fmt.Errorf("%s %s has no recognized license: review it, then add it to knownLicenses or drop the module", m.path, m.version))
 			continue
 		}
-		fmt.Fprintf(&b, "\n%s\n%s %s: %s\n", strings.Repeat("=", 80), m.path, m.version, licence)
-		if licence == "MPL-2.0" {
+		fmt.Fprintf(&b, "\n%s\n%s %s: %s\n", strings.Repeat("=", 80), m.path, m.version, license)
+		if license == "MPL-2.0" {
 			fmt.Fprintf(&b, "Its source code, which was not changed, is at https://%s\n", m.path)
 		}
 		b.Write(texts.Bytes())

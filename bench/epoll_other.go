@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// lean is a load that only Linux can make at so little cost.
-type lean struct {
+// epollLoad is a stub: the load generator needs Linux's epoll.
+type epollLoad struct {
 	addr        string
 	connections int
 	requests    [][]byte
@@ -18,6 +18,6 @@ type lean struct {
 	success     []byte
 }
 
-func (lean) run(context.Context) (Outcome, error) {
+func (epollLoad) run(context.Context) (Outcome, error) {
 	return Outcome{}, errors.New("the load generator works on Linux only: run it there, with --server for a server on this machine")
 }

@@ -9,21 +9,21 @@ import (
 	"time"
 )
 
-// track runs the contests of one benchmark and prints them.
-type track struct {
+// runner runs the scenarios of one benchmark and prints the results.
+type runner struct {
 	Options
-	servers       []entrant // none: the benchmark has servers of its own
+	servers       []target // empty if the benchmark starts its own clusters
 	fleet         Fleet
 	out, progress io.Writer
 	failed        int64
-	first         error
+	firstErr      error
 }
 
-// requestsKept bounds how many requests are rendered before a measurement.
-const requestsKept = 20_000
+// maxPrebuilt limits how many requests are built before a measurement.
+const maxPrebuilt = 20_000
 
-// registerAll fills the registry of a server.
-func (t *track) registerAll(ctx context.Context, addr string) error {
+// registerAll registers the whole fleet on a server.
+func (t *runner) registerAll(ctx context.Context, addr string) error {
 	o, err := Load{
 		Addr: addr, Connections: t.Connections, Count: t.fleet.Size(), Request: t.fleet.Register,
 		Progress: func(done int64, elapsed time.Duration) {
@@ -32,7 +32,7 @@ func (t *track) registerAll(ctx context.Context, addr string) error {
 	}.Run(ctx)
 	fmt.Fprintf(t.progress, "\r\033[K")
 	if err == nil && o.Errors == o.Requests {
-		err = o.FirstError // it is no such server, or lets nobody in
+		err = o.FirstError // not a Nacos-compatible server, or it denies access
 	}
 	if err != nil {
 		return err
@@ -42,44 +42,44 @@ func (t *track) registerAll(ctx context.Context, addr string) error {
 	return nil
 }
 
-// publishAll publishes the configurations.
-func (t *track) publishAll(ctx context.Context, addr string) error {
+// publishAll publishes the benchmark's configs.
+func (t *runner) publishAll(ctx context.Context, addr string) error {
 	o, err := Load{Addr: addr, Connections: t.Connections, Count: configsPublished, Request: t.publish}.Run(ctx)
 	t.count(o)
 	return err
 }
 
-func (t *track) count(o Outcome) {
+func (t *runner) count(o Outcome) {
 	t.failed += o.Errors
-	if t.first == nil {
-		t.first = o.FirstError
+	if t.firstErr == nil {
+		t.firstErr = o.FirstError
 	}
 }
 
-// turnMark is where the turn stands in requests for something new.
-const turnMark = "turn000"
+// roundMarker is the placeholder for the round number in requests that must create something new.
+const roundMarker = "turn000"
 
-// turn puts the number of a turn into requests, in place of the one before.
-func turn(requests [][]byte, round int) {
+// stampRound overwrites the round number in requests in place.
+func stampRound(requests [][]byte, round int) {
 	for _, r := range requests {
 		for rest := r; ; {
-			i := bytes.Index(rest, []byte(turnMark[:4]))
+			i := bytes.Index(rest, []byte(roundMarker[:4]))
 			if i < 0 {
 				break
 			}
 			copy(rest[i:], fmt.Sprintf("turn%03d", round+1))
-			rest = rest[i+len(turnMark):]
+			rest = rest[i+len(roundMarker):]
 		}
 	}
 }
 
-// spread prints the median, and the quartiles around it.
-func spread(v []float64, digits int) string {
+// formatQuartiles formats the median with the lower and upper quartiles.
+func formatQuartiles(v []float64, digits int) string {
 	v = slices.Sorted(slices.Values(v))
 	return fmt.Sprintf("%.*f (%.*f–%.*f)", digits, median(v), digits, v[(len(v)-1)/4], digits, v[len(v)-1-(len(v)-1)/4])
 }
 
-// median returns the value in the middle, or the mean of the two that are there.
+// median returns the middle value, or the mean of the two middle values.
 func median(v []float64) float64 {
 	v = slices.Sorted(slices.Values(v))
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2

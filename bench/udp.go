@@ -13,31 +13,30 @@ import (
 	"time"
 )
 
-// datagrams are subscribers of 1.x that share a socket: they query services again and again, and
-// are pushed over UDP.
-type datagrams struct {
-	conn  *net.UDPConn
-	told  func(service []byte)
-	reads sync.WaitGroup
+// udpSubscribers simulates 1.x subscribers that share one socket. They poll their services and
+// receive pushes over UDP.
+type udpSubscribers struct {
+	conn   *net.UDPConn
+	onPush func(service []byte)
+	reads  sync.WaitGroup
 }
 
-// renewEvery is how often 1.x clients query what they are subscribed to (a subscription lasts
-// for 10 s).
-const renewEvery = 5 * time.Second
+// renewInterval is how often a 1.x client polls its services. A subscription expires after 10 s.
+const renewInterval = 5 * time.Second
 
-// receive begins to take pushes; told is called with the JSON of each service.
-func receive(told func(service []byte)) (*datagrams, error) {
+// listenUDP starts receiving pushes, and calls onPush with the JSON of each service.
+func listenUDP(onPush func(service []byte)) (*udpSubscribers, error) {
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return nil, fmt.Errorf("listen for pushes over UDP: %w", err)
 	}
-	_ = conn.SetReadBuffer(4 << 20) // what the system allows of it is enough
-	d := &datagrams{conn: conn, told: told}
+	_ = conn.SetReadBuffer(4 << 20) // best effort; the system may cap it
+	d := &udpSubscribers{conn: conn, onPush: onPush}
 	d.reads.Go(d.read)
 	return d, nil
 }
 
-func (d *datagrams) read() {
+func (d *udpSubscribers) read() {
 	buf := make([]byte, 64<<10)
 	for {
 		n, from, err := d.conn.ReadFromUDPAddrPort(buf)
@@ -57,26 +56,27 @@ func (d *datagrams) read() {
 		if json.Unmarshal(packet, &push) != nil {
 			continue
 		}
-		d.told([]byte(push.Data))
+		d.onPush([]byte(push.Data))
 		_, _ = d.conn.WriteToUDPAddrPort(fmt.Appendf(nil, `{"type":"push-ack","lastRefTime":"%s","data":""}`, push.LastRefTime), from)
 	}
 }
 
-// subscribe queries services at a node, and does so again until ctx ends, a part after the other.
-func (d *datagrams) subscribe(ctx context.Context, addr string, fleet Fleet) error {
+// subscribe queries the fleet's services on a node, then renews them in staggered batches until ctx
+// ends.
+func (d *udpSubscribers) subscribe(ctx context.Context, addr string, fleet Fleet) error {
 	const parts = 100
 	port := fmt.Sprintf("udpPort=%d", d.conn.LocalAddr().(*net.UDPAddr).Port)
 	query := func(from, to int) error {
 		o, err := Load{Addr: addr, Connections: 1, Count: to - from, Request: func(i int) []byte {
 			return []byte(strings.Replace(string(fleet.List(from+i)), "udpPort=0", port, 1))
 		}}.Run(ctx)
-		return first(err, o.FirstError)
+		return firstError(err, o.FirstError)
 	}
 	if err := query(0, fleet.Services); err != nil {
 		return fmt.Errorf("subscribe at %s over HTTP: %w", addr, err)
 	}
 	d.reads.Go(func() {
-		t := time.NewTicker(renewEvery / parts)
+		t := time.NewTicker(renewInterval / parts)
 		defer t.Stop()
 		for part := 0; ; part = (part + 1) % parts {
 			select {
@@ -86,15 +86,15 @@ func (d *datagrams) subscribe(ctx context.Context, addr string, fleet Fleet) err
 			}
 			from, to := part*fleet.Services/parts, (part+1)*fleet.Services/parts
 			if to > from && query(from, to) != nil {
-				return // what is not pushed any more counts as lost
+				return // the missing pushes will be counted as lost
 			}
 		}
 	})
 	return nil
 }
 
-// close ends all. The context of subscribe must have ended.
-func (d *datagrams) close() {
+// close stops the subscribers. The context passed to subscribe must already be canceled.
+func (d *udpSubscribers) close() {
 	d.conn.Close()
 	d.reads.Wait()
 }

@@ -14,38 +14,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lean is a load whose generator costs so little that it hides nothing of the server: one thread for all
-// connections, requests that were made before, and of an answer only what tells its end and success.
-type lean struct {
+// epollLoad is a load generator cheap enough not to mask the server's cost. It uses one thread for
+// all connections and prebuilt requests, and parses only enough of a response to find its end and
+// whether it succeeded.
+type epollLoad struct {
 	addr        string
 	connections int
 	requests    [][]byte
-	once        bool // each request is sent once at most
+	once        bool // send each request at most once
 	time        time.Duration
-	success     []byte // is in each answer that is none of a refusal
+	success     []byte // substring of every successful response
 }
 
-// leanConn is a connection with one request on its way.
-type leanConn struct {
+// epollConn is a connection with one request in flight.
+type epollConn struct {
 	fd   int
 	sent time.Time
 	in   []byte
 	got  int
 }
 
-func (l lean) run(ctx context.Context) (out Outcome, err error) {
+func (l epollLoad) run(ctx context.Context) (out Outcome, err error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	to, err := net.ResolveTCPAddr("tcp4", l.addr)
 	if err != nil {
-		return out, fmt.Errorf("find %s: %w", l.addr, err)
+		return out, fmt.Errorf("resolve %s: %w", l.addr, err)
 	}
 	poll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return out, fmt.Errorf("poll connections: %w", err)
 	}
 	defer unix.Close(poll)
-	conns := make([]leanConn, l.connections)
+	conns := make([]epollConn, l.connections)
 	defer func() {
 		for _, c := range conns {
 			if c.fd > 0 {
@@ -54,7 +55,7 @@ func (l lean) run(ctx context.Context) (out Outcome, err error) {
 		}
 	}()
 	next := 0
-	// send sends the next request; a connection that was closed is opened anew.
+	// send sends the next request, reconnecting if the connection was closed.
 	send := func(i int) error {
 		c := &conns[i]
 		if c.fd == 0 {
@@ -85,18 +86,18 @@ func (l lean) run(ctx context.Context) (out Outcome, err error) {
 	}
 	events := make([]unix.EpollEvent, len(conns))
 	for open > 0 {
-		n, err := unix.EpollWait(poll, events, int(leanTimeout.Milliseconds()))
+		n, err := unix.EpollWait(poll, events, int(responseTimeout.Milliseconds()))
 		switch {
 		case errors.Is(err, unix.EINTR):
 			continue
 		case err != nil:
 			return out, fmt.Errorf("poll connections: %w", err)
 		case n == 0:
-			return out, fmt.Errorf("%s does not answer: %d requests wait for longer than %v", l.addr, open, leanTimeout)
+			return out, fmt.Errorf("%s is not responding: %d requests have waited longer than %v", l.addr, open, responseTimeout)
 		}
 		for _, e := range events[:n] {
 			c := &conns[e.Fd]
-			done, last, err := c.read(l.success)
+			done, closing, err := c.read(l.success)
 			if !done {
 				continue
 			}
@@ -106,13 +107,13 @@ func (l lean) run(ctx context.Context) (out Outcome, err error) {
 			if err != nil {
 				out.Errors++
 				if out.FirstError == nil {
-					out.FirstError = fmt.Errorf("%s answers: %w", l.addr, err)
+					out.FirstError = fmt.Errorf("response from %s: %w", l.addr, err)
 				}
 				if out.Errors == out.Requests && out.Errors > 10 {
 					return out, out.FirstError
 				}
 			}
-			if last {
+			if closing {
 				unix.Close(c.fd)
 				c.fd = 0
 			}
@@ -131,8 +132,8 @@ func (l lean) run(ctx context.Context) (out Outcome, err error) {
 	return out, ctx.Err()
 }
 
-// leanTimeout is how long an answer is waited for.
-const leanTimeout = 10 * time.Second
+// responseTimeout is how long to wait for a response.
+const responseTimeout = 10 * time.Second
 
 func connect(to *net.TCPAddr) (fd int, err error) {
 	if fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0); err != nil {
@@ -149,8 +150,9 @@ func connect(to *net.TCPAddr) (fd int, err error) {
 	return fd, nil
 }
 
-// read reads what has come. done: the answer is whole, or there will be none; last: the connection ends.
-func (c *leanConn) read(success []byte) (done, last bool, err error) {
+// read reads the available bytes. done is true if the response is complete or has failed, and
+// closing is true if the connection cannot be reused.
+func (c *epollConn) read(success []byte) (done, closing bool, err error) {
 	if c.got == len(c.in) {
 		c.in = append(c.in, make([]byte, len(c.in))...)
 	}
@@ -159,9 +161,9 @@ func (c *leanConn) read(success []byte) (done, last bool, err error) {
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EINTR):
 		return false, false, nil
 	case err != nil:
-		return true, true, fmt.Errorf("read an answer: %w", err)
+		return true, true, fmt.Errorf("read a response: %w", err)
 	case n == 0:
-		return true, true, errors.New("the server closed the connection and did not answer")
+		return true, true, errors.New("the server closed the connection without responding")
 	}
 	c.got += n
 	head, body, whole := bytes.Cut(c.in[:c.got], []byte("\r\n\r\n"))
@@ -173,22 +175,22 @@ func (c *leanConn) read(success []byte) (done, last bool, err error) {
 		var line []byte
 		line, rest, _ = bytes.Cut(rest, []byte("\r\n"))
 		switch {
-		case len(line) == 0 || line[0]|0x20 != 'c': // all that matters begins with it
+		case len(line) == 0 || line[0]|0x20 != 'c': // both relevant headers start with C
 		case hasPrefixFold(line, "Content-Length:"):
 			if length, err = strconv.Atoi(string(bytes.TrimSpace(line[len("Content-Length:"):]))); err != nil {
-				return true, true, fmt.Errorf("read an answer: %w", err)
+				return true, true, fmt.Errorf("read a response: %w", err)
 			}
 		case hasPrefixFold(line, "Connection: close"):
-			last = true
+			closing = true
 		}
 	}
-	if length >= 0 && len(body) < length || length < 0 && !bytes.HasSuffix(body, []byte("0\r\n\r\n")) { // sent in chunks
+	if length >= 0 && len(body) < length || length < 0 && !bytes.HasSuffix(body, []byte("0\r\n\r\n")) { // no length means chunked encoding
 		return false, false, nil
 	}
 	if !bytes.HasPrefix(head[min(len(head), len("HTTP/1.1")):], []byte(" 200")) || !bytes.Contains(body, success) {
 		err = fmt.Errorf("%.300s", c.in[:c.got])
 	}
-	return true, last, err
+	return true, closing, err
 }
 
 func hasPrefixFold(b []byte, prefix string) bool {

@@ -15,7 +15,7 @@ import (
 
 func TestServers(t *testing.T) {
 	got, err := Options{Servers: []string{"new=127.0.0.1:8848", "127.0.0.1:8858"}, PIDs: []int{7}}.servers()
-	if want := []entrant{{"new", "127.0.0.1:8848", 7, ""}, {"127.0.0.1:8858", "127.0.0.1:8858", 0, ""}}; err != nil || !slices.Equal(got, want) {
+	if want := []target{{"new", "127.0.0.1:8848", 7, ""}, {"127.0.0.1:8858", "127.0.0.1:8858", 0, ""}}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
 	for _, bad := range []Options{{Servers: []string{"new"}}, {Servers: []string{"=127.0.0.1:8848"}}, {PIDs: []int{7}}} {
@@ -25,7 +25,7 @@ func TestServers(t *testing.T) {
 	}
 }
 
-// A name that no request has is told before anything is sent.
+// An --only filter that matches nothing fails before any request is sent.
 func TestNothingToMeasure(t *testing.T) {
 	o := Options{Servers: []string{"nowhere:1"}, Services: 1, Instances: 1, Connections: 1, Rounds: 1, Time: 1, Only: "hartbeat"}
 	if err := Run(t.Context(), o, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "hartbeat") {
@@ -33,7 +33,7 @@ func TestNothingToMeasure(t *testing.T) {
 	}
 }
 
-// Who lets nobody register is not measured.
+// A server that rejects all registrations is not measured.
 func TestNothingIsRegistered(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
@@ -44,14 +44,14 @@ func TestNothingIsRegistered(t *testing.T) {
 	}
 }
 
-// Who refuses requests is not taken for a fast server, also if it says so with status 200.
-func TestRefusalsAreSeen(t *testing.T) {
+// Rejected requests do not count as throughput, even if they have status 200.
+func TestRejectionsAreCounted(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the load generator works on Linux only")
 	}
-	var asked atomic.Int32
+	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if n := asked.Add(1); strings.HasPrefix(r.URL.Path, "/some") && n%2 == 0 {
+		if n := requests.Add(1); strings.HasPrefix(r.URL.Path, "/some") && n%2 == 0 {
 			fmt.Fprint(w, "ok")
 		} else {
 			fmt.Fprint(w, "no")
@@ -59,13 +59,13 @@ func TestRefusalsAreSeen(t *testing.T) {
 	}))
 	defer server.Close()
 	for path, want := range map[string]string{"/some": "% errors", "/none": "failed"} {
-		load := lean{addr: server.Listener.Addr().String(), connections: 1, time: 20 * time.Millisecond, success: []byte("ok"),
+		load := epollLoad{addr: server.Listener.Addr().String(), connections: 1, time: 20 * time.Millisecond, success: []byte("ok"),
 			requests: [][]byte{fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: test\r\n\r\n", path)}}
 		var o Outcome
 		var err error
 		// Three requests mean that two responses were read. A busy machine needs longer for that.
-		for asked.Store(0); asked.Load() < 3 && load.time < time.Minute; load.time *= 2 {
-			asked.Store(0)
+		for requests.Store(0); requests.Load() < 3 && load.time < time.Minute; load.time *= 2 {
+			requests.Store(0)
 			o, err = load.run(t.Context())
 		}
 		s := score{total: Outcome{Latency: histogram()}}
@@ -76,8 +76,8 @@ func TestRefusalsAreSeen(t *testing.T) {
 	}
 }
 
-// Nacos ends a connection after 100 requests.
-func TestLoadGoesOnWhenAConnectionEnds(t *testing.T) {
+// Nacos closes a connection after 100 requests.
+func TestLoadReconnects(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") }))
 	defer server.Close()
 	o, err := Load{Addr: server.Listener.Addr().String(), Connections: 2, Count: 10, Request: Fleet{Services: 1, Instances: 1}.List}.Run(t.Context())
