@@ -151,7 +151,7 @@ func TestMoveSaysWhatToDo(t *testing.T) {
 		{"import --from " + old + " --only everything", "is none of", exitUsage},
 		{"import", "--from is missing", exitUsage},
 		{"restore " + file + "x", "no such file", exitFailure},
-		{"restore move_test.go --server " + here, "this is no backup", exitFailure},
+		{"restore move_test.go --server " + here, "not a backup file", exitFailure},
 		{"backup " + file + "/x --server " + here, "no backup was made", exitFailure},
 	} {
 		if code, out, errs := runHere(strings.Fields(tt.args)...); code != tt.code || !strings.Contains(errs, tt.err) {

@@ -253,7 +253,7 @@ func TestImportFromNacos(t *testing.T) {
 
 			// The administrator that every Nacos begins with is refused for its password.
 			out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr)
-			if !strings.Contains(out, "its password is its name") || !strings.Contains(out, "1 ephemeral instances") {
+			if !strings.Contains(out, "the password is the same as the user name") || !strings.Contains(out, "1 ephemeral instances") {
 				t.Error(out)
 			}
 			if got, want := kept(t, here.Addr, backup.Kinds...), kept(t, same.Addr, backup.Kinds...); got != want {

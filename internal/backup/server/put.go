@@ -177,7 +177,7 @@ func (p *restorer) config(c *backup.Config) error {
 		return err
 	}
 	if v := want.Variant; v != configs.Main && v != configs.Beta && v.Tag() == "" {
-		return naming.Invalid("release must be beta or tag/<tag>")
+		return naming.Invalid("release must be beta or tag/TAG")
 	}
 	want.By = p.By
 	now, err := p.Configs.Read(want.Name)
