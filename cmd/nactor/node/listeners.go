@@ -68,8 +68,9 @@ func (l *listeners) start(context.Context) error {
 func (l *listeners) stop(ctx context.Context) (err error) {
 	if l.front != nil {
 		err = l.front.Shutdown(ctx)
-	} else if l.listener != nil {
-		err = l.listener.Close()
+	}
+	if l.listener != nil {
+		_ = l.listener.Close() // Shutdown closes it only if Serve has begun
 	}
 	l.tasks.stop()
 	return err

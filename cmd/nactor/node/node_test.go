@@ -1,0 +1,52 @@
+package node
+
+import (
+	"errors"
+	"net"
+	"strconv"
+	"testing"
+
+	"nactor/internal/logging"
+	"nactor/internal/settings"
+	"nactor/test/proctest"
+)
+
+// A start that fails at any step releases the ports and the store, so the next one works.
+func TestFailedStartStopsAllParts(t *testing.T) {
+	port := proctest.FreePort(t)
+	address := func(offset int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)) }
+	for mode, offsets := range map[string][]int{
+		"standalone": {0, 1000},                    // HTTP, gRPC
+		"cluster":    {0, 1000, -1000, 1001, 1002}, // and raft, actors, gossip
+	} {
+		cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: mode, Storage: "embedded", Environ: []string{}, Set: []string{
+			"server.address=127.0.0.1", "nacos.inetutils.ip-address=127.0.0.1", "server.port=" + strconv.Itoa(port), "nacos.member.list=" + address(0),
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		last := errors.New("the last step fails")
+		o := Options{Config: cfg, Logs: logging.Discard(), Serving: func(string) error { return last }}
+		for _, offset := range offsets {
+			taken, err := net.Listen("tcp", address(offset))
+			if err != nil {
+				t.Fatalf("%s: an earlier start has kept a port: %v", mode, err)
+			}
+			if _, err := Start(t.Context(), o); err == nil || errors.Is(err, last) {
+				t.Errorf("%s, %s taken: %v", mode, address(offset), err)
+			}
+			taken.Close()
+		}
+		if _, err := Start(t.Context(), o); !errors.Is(err, last) {
+			t.Fatalf("%s: %v", mode, err)
+		}
+		o.Serving = nil
+		n, err := Start(t.Context(), o)
+		if err != nil {
+			t.Fatalf("%s: %v", mode, err)
+		}
+		if err := n.Stop(t.Context()); err != nil {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+}
