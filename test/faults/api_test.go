@@ -34,8 +34,8 @@ func (e api) members() ([]member, error) {
 }
 
 type actor struct {
-	Identity, Node, PID string
-	V2Instances         int
+	Identity, Node       string
+	V2Instances, Handled int
 }
 
 // actor returns what the grain of a service says of itself.

@@ -48,8 +48,9 @@ func TestPause(t *testing.T) {
 				over.Wait()
 				t.Logf("stall %d, of %v: writes to its services: %v", i, victim, durations(took, lap.wall))
 				times = append(times, took...)
-				for s, life := range r.activations(owned) {
-					if before[s] != life {
+				for s, now := range r.activations(owned) {
+					// Passivation changes the PID. The count starts again when a service moves, also there and back.
+					if now.Node != before[s].Node || now.Handled < before[s].Handled {
 						changed++
 					}
 				}
@@ -66,15 +67,15 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// activations returns which process each service is, and where.
-func (r *run) activations(services []int) map[int]string {
+// activations returns the grain of each service.
+func (r *run) activations(services []int) map[int]actor {
 	r.t.Helper()
-	out := map[int]string{}
+	out := map[int]actor{}
 	for _, s := range services {
 		proctest.Eventually(r.t, proctest.Timeout, loadtest.ServiceName(s)+" is active", func() error { // it may be on its way to its owner
 			a, err := r.alive()[0].api.actor(s)
 			if err == nil {
-				out[s] = a.Node + " " + a.PID
+				out[s] = a
 			}
 			return err
 		})
