@@ -11,20 +11,20 @@ type Checkpoint struct {
 	private *private // nil for most services
 }
 
-// private is the part of a [State] that no view shows.
+// private is the part of a [State] that is not in its view.
 type private struct {
-	overlays map[naming.Addr]overlay
-	waiting  map[naming.Addr]waiters
+	overlays map[naming.Addr]override
+	waiting  map[naming.Addr]standbys
 	left     map[naming.Addr]naming.Version
 }
 
-// Checkpoint syncs the state with the replica's view, as [State.Follow] does, and returns what is
+// Checkpoint syncs the state with the replica's view, as [State.Sync] does, and returns what is
 // needed to restore it. The state must not be used afterwards.
 func (s *State) Checkpoint(now naming.Instant, view *naming.View) Checkpoint {
 	s.Follow(now, view)
-	c := Checkpoint{view: view, touched: s.touched}
-	if len(s.overlays)+len(s.waiting)+len(s.left) > 0 {
-		c.private = &private{s.overlays, s.waiting, s.left}
+	c := Checkpoint{view: view, touched: s.lastChange}
+	if len(s.overrides)+len(s.standbys)+len(s.deregistered) > 0 {
+		c.private = &private{s.overrides, s.standbys, s.deregistered}
 	}
 	return c
 }
@@ -38,16 +38,16 @@ func (c Checkpoint) Sync(now naming.Instant, view *naming.View) Checkpoint {
 	return s.Checkpoint(now, view)
 }
 
-// Restore returns the service as it was. [Service.Follow] must be called before its first step:
-// until then it shares memory with the view.
+// Restore rebuilds the service. [Service.Sync] must be called before its first step: until then it
+// shares memory with the view.
 func (c Checkpoint) Restore(key naming.Key) Service {
 	s := Service{State: c.state()}
 	s.key = key
 	return s
 }
 
-// Deadline returns when a tick may next change the service; false: not before another command.
-// If that is env.Now, a tick has work to do.
+// Deadline returns when a tick may next change the service, or false if no tick is needed before
+// the next command. A result of env.Now means that a tick is due.
 func (c Checkpoint) Deadline(env naming.Env) (naming.Instant, bool) {
 	s := c.state()
 	t := step{State: &s, env: env}
@@ -60,10 +60,10 @@ func (c Checkpoint) Deadline(env naming.Env) (naming.Instant, bool) {
 func (c Checkpoint) state() State {
 	var s State
 	if v := c.view; v != nil {
-		s = State{key: v.Key, structure: v.Structure, born: true, meta: v.Meta, instances: v.Instances, touched: c.touched}
+		s = State{key: v.Key, model: v.Structure, exists: true, meta: v.Meta, instances: v.Instances, lastChange: c.touched}
 	}
 	if p := c.private; p != nil {
-		s.overlays, s.waiting, s.left = p.overlays, p.waiting, p.left
+		s.overrides, s.standbys, s.deregistered = p.overlays, p.waiting, p.left
 	}
 	return s
 }

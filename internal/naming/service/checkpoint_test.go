@@ -17,8 +17,8 @@ func TestCheckpointIsInvisible(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		model := rapid.SampledFrom(both).Draw(t, "model")
 		active, passivated := Service{State: *New(model, key)}, Checkpoint{}
-		rules, present := naming.DefaultRules(), true
-		env := naming.Env{Now: naming.Instant(time.Hour), Rules: &rules, Present: func(string) bool { return present }}
+		rules, alive := naming.DefaultRules(), true
+		env := naming.Env{Now: naming.Instant(time.Hour), Rules: &rules, Present: func(string) bool { return alive }}
 		stepPassivated := func(cmd naming.Command) {
 			s := passivated.Restore(key)
 			s.Follow(env.Now, model, passivated.View())
@@ -54,7 +54,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 				c := naming.Update{Addr: inst(ip.Draw(t, "ip"), true).Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 2}}
 				apply(func() naming.Command { return c })
 			},
-			"connections come or go": func(*rapid.T) { present = !present },
+			"connections come or go": func(*rapid.T) { alive = !alive },
 			"wait": func(t *rapid.T) {
 				for range rapid.IntRange(1, 70).Draw(t, "seconds") {
 					env.Now = env.Now.Add(time.Second)
@@ -80,7 +80,7 @@ func describe(v *naming.View) string {
 	if v == nil {
 		return "no service"
 	}
-	text := fmt.Sprint(len(v.Overlays), " overlays")
+	text := fmt.Sprint(len(v.Overlays), " overrides")
 	for _, in := range v.Instances {
 		text += fmt.Sprint("; ", in.IP, in.Ephemeral, in.Healthy, in.Weight, in.Client)
 	}

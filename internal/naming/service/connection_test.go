@@ -7,34 +7,34 @@ import (
 	"nactor/internal/naming"
 )
 
-// An application changes its library: for a moment a client that sends heartbeats and a connection publish the
-// same address. What the connection has published stays listed until it withdraws it, whatever the other
-// one does, and the other way round.
-func TestAddressOfTwoClients(t *testing.T) {
+// When an application switches client libraries, a heartbeat client and a connection briefly
+// register the same address. Each registration lasts until its own client ends it, whatever the
+// other does.
+func TestAddressWithSeveralClients(t *testing.T) {
 	connection := &naming.Client{ID: "c", Node: "here"}
 	addr := inst("1.1.1.1", true).Addr()
-	by := func(client *naming.Client, note string) naming.Command {
+	register := func(client *naming.Client, note string) naming.Command {
 		in := inst("1.1.1.1", true)
 		in.Client, in.Metadata = client, md("note", note)
 		return naming.Register{Instance: in}
 	}
-	connects, registers := by(connection, "connection"), by(nil, "heartbeats")
+	connects, registers := register(connection, "connection"), register(nil, "heartbeats")
 	leaves := naming.Deregister{Addr: addr, Ephemeral: true}
 	hangsUp := naming.Deregister{Addr: addr, Ephemeral: true, Client: connection.ID}
 	beats := naming.Beat{Addr: addr}
 	second := &naming.Client{ID: "d", Node: "here"}
-	connectsToo, hangsUpToo := by(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
+	connectsToo, hangsUpToo := register(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
 	bridge := naming.StandIn("here")
-	bridges, bridgeEnds, tick := by(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
+	bridges, bridgeEnds, tick := register(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
 	for _, tt := range []struct {
 		name  string
 		steps []naming.Command // 7 s apart
-		want  string           // whose instance is listed; "": none
+		want  string           // whose instance is listed, or ""
 	}{
-		{"it moves to 2.x", []naming.Command{registers, connects, leaves}, "connection"},
-		{"it moves to 2.x, and registers once more", []naming.Command{registers, connects, registers, leaves}, "connection"},
-		{"it moves back", []naming.Command{connects, registers, beats, hangsUp}, "heartbeats"},
-		{"it moves back and has sent no heartbeat since long ago", []naming.Command{connects, registers, naming.Tick{}, naming.Tick{}, hangsUp}, ""},
+		{"upgrade to 2.x", []naming.Command{registers, connects, leaves}, "connection"},
+		{"upgrade to 2.x, and the old client registers again", []naming.Command{registers, connects, registers, leaves}, "connection"},
+		{"downgrade to 1.x", []naming.Command{connects, registers, beats, hangsUp}, "heartbeats"},
+		{"downgrade to 1.x, but heartbeats have timed out", []naming.Command{connects, registers, naming.Tick{}, naming.Tick{}, hangsUp}, ""},
 		{"both stay", []naming.Command{registers, connects, beats}, "connection"},
 		{"both leave", []naming.Command{registers, connects, leaves, hangsUp}, ""},
 		{"both leave, the connection first", []naming.Command{registers, connects, hangsUp, leaves}, ""},
@@ -42,22 +42,22 @@ func TestAddressOfTwoClients(t *testing.T) {
 		{"of two connections the second ends", []naming.Command{connects, connectsToo, hangsUpToo}, "connection"},
 		{"both connections end", []naming.Command{connects, connectsToo, hangsUp, hangsUpToo}, ""},
 		{"both connections end, the second first", []naming.Command{connects, connectsToo, hangsUpToo, hangsUp}, ""},
-		{"it moves here from another registry", []naming.Command{bridges, registers}, "heartbeats"},
-		{"it has moved here", []naming.Command{bridges, registers, bridgeEnds}, "heartbeats"},
-		{"it moves here with a connection", []naming.Command{bridges, connects, bridges}, "connection"},
-		{"it moves to another registry", []naming.Command{registers, bridges, leaves}, "bridge"},
-		{"it moves there with a connection", []naming.Command{connects, bridges, hangsUp}, "bridge"},
-		{"it moves there, and nobody deregisters it here", []naming.Command{registers, bridges, tick, tick, tick, tick, tick}, "bridge"},
-		{"it is deregistered here, and lives there", []naming.Command{bridges, leaves}, "bridge"},
-		{"it moves there, is silent here, and the bridge says that it lives there", []naming.Command{registers, bridges, tick, tick, bridges}, "bridge"},
+		{"migration from another registry", []naming.Command{bridges, registers}, "heartbeats"},
+		{"finished migration", []naming.Command{bridges, registers, bridgeEnds}, "heartbeats"},
+		{"migration with a connection", []naming.Command{bridges, connects, bridges}, "connection"},
+		{"rollback to another registry", []naming.Command{registers, bridges, leaves}, "bridge"},
+		{"rollback with a connection", []naming.Command{connects, bridges, hangsUp}, "bridge"},
+		{"rollback without a local deregistration", []naming.Command{registers, bridges, tick, tick, tick, tick, tick}, "bridge"},
+		{"deregistered locally, alive remotely", []naming.Command{bridges, leaves}, "bridge"},
+		{"unhealthy locally, and the bridge reports it alive remotely", []naming.Command{registers, bridges, tick, tick, bridges}, "bridge"},
 		{"it is registered three times, and leaves twice", []naming.Command{registers, connects, bridges, hangsUp, leaves}, "bridge"},
-		{"it has left both", []naming.Command{registers, bridges, leaves, bridgeEnds}, ""},
-		{"it has left the other one first", []naming.Command{registers, bridges, bridgeEnds, leaves}, ""},
+		{"deregistered on both sides", []naming.Command{registers, bridges, leaves, bridgeEnds}, ""},
+		{"deregistered remotely first", []naming.Command{registers, bridges, bridgeEnds, leaves}, ""},
 	} {
-		for _, rules := range both {
-			s, got := New(rules, key), ""
+		for _, model := range both {
+			s, got := New(model, key), ""
 			for i, cmd := range tt.steps {
-				if c, ok := cmd.(naming.Register); ok { // the state owns what it gets
+				if c, ok := cmd.(naming.Register); ok { // the state takes ownership
 					in := *c.Instance
 					cmd = naming.Register{Instance: &in}
 				}
@@ -71,25 +71,25 @@ func TestAddressOfTwoClients(t *testing.T) {
 				got, _ = in.Metadata.Get("note")
 			}
 			if got != tt.want || s.Len() > 1 {
-				t.Errorf("%s, by the rules of %v: %q is listed, want %q", tt.name, rules, got, tt.want)
+				t.Errorf("%s, %v: %q is listed, want %q", tt.name, model, got, tt.want)
 			}
 		}
 	}
 }
 
-// The process that holds the connection is gone, and what it published is still listed. A client that sends
-// heartbeats for the same address is as good as alone there.
+// The connection's process is gone, but its instance is still listed. A heartbeat client at the
+// same address acts as if it were the only one.
 func TestAddressOfALostConnection(t *testing.T) {
 	connected := inst("1.1.1.1", true)
 	connected.Client = &naming.Client{ID: "c", Node: "gone"}
 	addr := connected.Addr()
-	for _, rules := range both {
+	for _, model := range both {
 		begin := func() (*State, func(time.Duration, naming.Command)) {
-			s := New(rules, key)
-			present := true
+			s := New(model, key)
+			alive := true
 			do := func(d time.Duration, cmd naming.Command) {
 				env := at(d)
-				env.Present = func(string) bool { return present }
+				env.Present = func(string) bool { return alive }
 				if e := s.Step(env, cmd); e.Err != nil {
 					t.Fatal(e.Err)
 				}
@@ -97,88 +97,89 @@ func TestAddressOfALostConnection(t *testing.T) {
 			own := *connected
 			do(0, naming.Register{Instance: &own})
 			do(0, naming.Register{Instance: inst("1.1.1.1", true)})
-			present = false
+			alive = false
 			return s, do
 		}
 		s, do := begin()
 		do(time.Second, naming.Deregister{Addr: addr, Ephemeral: true})
 		if s.Len() != 0 {
-			t.Errorf("by the rules of %v it stays listed when its client deregisters it", rules)
+			t.Errorf("%v: it stays listed when its client deregisters it", model)
 		}
 		s, do = begin()
-		s.waiting = nil // another owner took over
+		s.standbys = nil // another owner took over
 		for d := time.Second; d < 2*naming.ConnectionGrace; d += 5 * time.Second {
 			do(d, naming.Beat{Addr: addr, Instance: inst("1.1.1.1", true)})
 			if do(d+4*time.Second, naming.Tick{}); s.Len() != 1 {
-				t.Errorf("by the rules of %v it is not listed after %v, although heartbeats come", rules, d+4*time.Second)
+				t.Errorf("%v: it is not listed after %v, although heartbeats come", model, d+4*time.Second)
 			}
 		}
 	}
 }
 
-// An instance of another registry is not registered here: its client is told so.
-func TestHeartbeatForAnInstanceOfAnotherRegistry(t *testing.T) {
-	for _, rules := range both {
-		s := New(rules, key)
+// A mirrored instance does not count as a local registration: a heartbeat for it gets "unknown".
+func TestHeartbeatForMirroredInstance(t *testing.T) {
+	for _, model := range both {
+		s := New(model, key)
 		in := inst("1.1.1.1", true)
 		in.Client = naming.StandIn("here")
 		s.Step(at(0), naming.Register{Instance: in})
 		if e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr()}); e.Result.Known {
-			t.Errorf("by the rules of %v its heartbeats are known", rules)
+			t.Errorf("%v: its heartbeats are known", model)
 		}
 		if e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr(), Instance: inst("1.1.1.1", true)}); !e.Result.Known || s.Instances()[0].Client != nil {
-			t.Errorf("by the rules of %v a heartbeat does not register it: %+v", rules, s.Instances()[0])
+			t.Errorf("%v: a heartbeat does not register it: %+v", model, s.Instances()[0])
 		}
 	}
 }
 
-// A registration counts although the bridge has registered the address again while it was on its way.
-func TestRegistrationOvertakenByABridge(t *testing.T) {
-	for _, rules := range both {
-		s, drawn := New(rules, key), uint64(10)
+// A registration applies even if the bridge registered the address again while it was in flight.
+func TestRegistrationOlderThanMirror(t *testing.T) {
+	for _, model := range both {
+		s, version := New(model, key), uint64(10)
 		for i, client := range []*naming.Client{naming.StandIn("here"), nil} {
 			in := inst("1.1.1.1", true)
 			in.Client = client
 			env := at(0)
-			env.Version, env.Draw = naming.Version{Time: uint64(9 - i)}, func() naming.Version { drawn++; return naming.Version{Time: drawn} }
+			env.Version, env.Draw = naming.Version{Time: uint64(9 - i)}, func() naming.Version { version++; return naming.Version{Time: version} }
 			s.Step(env, naming.Register{Instance: in})
 		}
 		if in := s.Instances()[0]; in.Client != nil || in.Version.Time <= 9 {
-			t.Errorf("by the rules of %v %+v is listed, of version %v", rules, in.Client, in.Version)
+			t.Errorf("%v: %+v is listed, of version %v", model, in.Client, in.Version)
 		}
 	}
 }
 
-// What the bridge says of an address counts although the application there has registered again meanwhile.
-func TestBridgeOvertakenByARegistration(t *testing.T) {
+// The bridge's commands apply even if the application has registered locally again meanwhile.
+func TestMirrorOlderThanRegistration(t *testing.T) {
 	bridge, addr := naming.StandIn("here"), inst("1.1.1.1", true).Addr()
 	register := func(by *naming.Client) naming.Command {
 		in := inst("1.1.1.1", true)
 		in.Client = by
 		return naming.Register{Instance: in}
 	}
-	for _, rules := range both {
-		s := New(rules, key)
-		do := func(drawn uint64, cmd naming.Command) {
+	for _, model := range both {
+		s := New(model, key)
+		do := func(version uint64, cmd naming.Command) {
 			env := at(0)
-			env.Version = naming.Version{Time: drawn}
+			env.Version = naming.Version{Time: version}
 			s.Step(env, cmd)
 		}
 		do(2, register(nil))
 		do(1, register(bridge))
 		if do(3, naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
-			t.Errorf("by the rules of %v, it does not take over: listed is %+v", rules, s.Instances())
+			t.Errorf("%v: the mirrored instance did not take over: %+v", model, s.Instances())
 		}
 		do(6, register(nil))
 		do(5, naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID})
 		if do(7, naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 0 {
-			t.Errorf("by the rules of %v, it takes over what it has withdrawn", rules)
+			t.Errorf("%v: a deregistered mirrored instance took over", model)
 		}
 	}
 }
 
-// Who waited behind an instance that another node has ended does not wait for the next one there.
-func TestWhoWaitsForWhatAnotherNodeHasEnded(t *testing.T) {
+// The standby of an instance that another node removed does not become the standby of the next
+// instance at that address.
+func TestSyncDropsStandbysOfRemovedInstance(t *testing.T) {
 	s := New(naming.V2, key)
 	for _, client := range []*naming.Client{nil, naming.StandIn("here")} {
 		in := inst("1.1.1.1", true)
@@ -190,12 +191,12 @@ func TestWhoWaitsForWhatAnotherNodeHasEnded(t *testing.T) {
 	s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: naming.StandIn("here").ID})
 	s.Step(at(time.Second), naming.Register{Instance: inst("1.1.1.1", true)})
 	if s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 0 {
-		t.Errorf("listed is %+v", s.Instances()[0])
+		t.Errorf("still listed: %+v", s.Instances()[0])
 	}
 }
 
-// An operator has given an instance another time-out. It counts, too, when the instance takes over from a connection.
-func TestTimeoutOfWhoWaits(t *testing.T) {
+// A timeout in an operator's override also applies when a standby takes over from a connection.
+func TestStandbyUsesOverriddenTimeout(t *testing.T) {
 	s := New(naming.V2, key)
 	connected := inst("1.1.1.1", true)
 	connected.Client = &naming.Client{ID: "c", Node: "here"}
@@ -204,14 +205,15 @@ func TestTimeoutOfWhoWaits(t *testing.T) {
 	s.Step(at(0), naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 1, Enabled: true, Metadata: md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")}})
 	s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 	if s.Step(at(40*time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: "c"}); s.Len() != 1 {
-		t.Error("it is gone 40 s after its last heartbeat; it may be silent for 60 s")
+		t.Error("removed 40 s after its last heartbeat, but its timeout is 60 s")
 	}
 }
 
-// A registration may arrive once more after the application has deregistered, when a bridge has taken its place.
-func TestRegistrationRepeatedAfterItsEnd(t *testing.T) {
-	for _, rules := range both {
-		s, bridge := New(rules, key), inst("1.1.1.1", true)
+// A retried registration can arrive after the application has deregistered and a mirrored instance
+// has taken over.
+func TestRetriedRegistrationAfterDeregistration(t *testing.T) {
+	for _, model := range both {
+		s, bridge := New(model, key), inst("1.1.1.1", true)
 		bridge.Client = naming.StandIn("here")
 		for _, step := range []struct {
 			version uint64
@@ -227,12 +229,13 @@ func TestRegistrationRepeatedAfterItsEnd(t *testing.T) {
 			s.Step(env, step.Command)
 		}
 		if s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
-			t.Errorf("by the rules of %v listed is %+v", rules, s.Instances())
+			t.Errorf("%v: listed %+v", model, s.Instances())
 		}
 	}
 }
 
-// A registration that waits for an ephemeral instance does not replace the persistent one beside it.
+// The standby of an ephemeral instance does not replace the persistent instance at the same
+// address.
 func TestPersistentTwinIsDeregistered(t *testing.T) {
 	s := New(naming.V2, key)
 	mirrored := inst("1.1.1.1", true)

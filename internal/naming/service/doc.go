@@ -1,26 +1,28 @@
-// Package service is the state machine of one service. It has the rules of Nacos 1.x and those of
-// 2.0; a [State] goes by one of them. (These are ways to keep a service, never versions of the HTTP API.)
+// Package service is the state machine of one service. It implements the data models of Nacos 1.x
+// and 2.0, and each [State] uses one of them. (They have nothing to do with the versions of the
+// HTTP API.)
 //
-// There is no clock, goroutine or I/O: [State.Step] takes a command and returns its effects, and
-// [naming.Tick] lets time pass.
+// It has no clock, goroutines or I/O: [State.Step] takes a command and returns its effects, and
+// [naming.Tick] applies timeouts.
 //
-// The rules differ in this:
+// The data models differ as follows:
 //
-//	                            1.x                                   2.0
-//	an instance is              ip:port in a cluster                  ip:port
-//	an operator's change        is the record, until the next         lies over what is registered
-//	                            registration                          (an overlay), and survives it
-//	names                       are checked                           may have any characters
-//	a service with instances    can be removed: they come back with   cannot be removed
-//	                            their next heartbeats
-//	a weight below 0.01         is raised                             stays
-//	heartbeats                  name a cluster; a persistent          name an ip:port
-//	                            instance answers them too
-//	a persistent instance that  keeps its health                      is as healthy as it says
-//	registers again
-//	the protect threshold       is for every service                  needs metadata (see [naming.View])
-//	errors                      have the words of 1.4.2               have the words of 2.0.3
+//	                            1.x                               2.0
+//	instance identity           ip:port:cluster                   ip:port
+//	operator's change           edits the registration; lost      is a separate override;
+//	                            on re-registration                survives re-registration
+//	names                       are validated                     may have any characters
+//	removing a service that     allowed; instances return with    rejected
+//	has instances               their next heartbeat
+//	weight below 0.01           raised to 0.01                    unchanged
+//	heartbeats                  name a cluster; also match a      name an ip:port
+//	                            persistent instance
+//	re-registering a            keeps its health                  takes the health in the request
+//	persistent instance
+//	protect threshold           applies to every service          needs metadata (see [naming.View])
+//	error messages              as in 1.4.2                       as in 2.0.3
 //
-// Where Nacos 1.4.2 differs, on purpose: operators name an instance by ip:port:cluster, their changes are no
-// sign of life, and a service that an operator created stays although it is empty.
+// Deliberate differences from Nacos 1.4.2: operators identify an instance by ip:port:cluster, their
+// changes do not count as heartbeats, and a service that an operator created is kept when it is
+// empty.
 package service

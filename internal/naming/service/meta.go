@@ -8,24 +8,24 @@ import (
 )
 
 func (t *step) createService(c naming.CreateService) {
-	old := t.structure == naming.V1
+	v1 := t.model == naming.V1
 	switch {
-	case t.born && old:
+	case t.exists && v1:
 		t.Err = naming.Invalid("specified service already exists, serviceName : %s", t.key.Grouped())
-	case t.born:
+	case t.exists:
 		t.Err = naming.Rejected("specified service %s already exists!", t.key.Grouped())
-	case old:
-		t.Err = t.admitName()
+	case v1:
+		t.Err = t.checkServiceName()
 	}
 	if t.Err == nil {
-		t.born = true
+		t.exists = true
 		t.setMeta(c.Meta)
 	}
 }
 
-// updateService replaces what an operator said about the service, and keeps its clusters.
+// updateService replaces the service's metadata but keeps its clusters.
 func (t *step) updateService(c naming.UpdateService) {
-	if !t.born {
+	if !t.exists {
 		t.Err = naming.Rejected("service %s not found!", t.key.Grouped())
 		return
 	}
@@ -37,13 +37,13 @@ func (t *step) updateService(c naming.UpdateService) {
 	t.setMeta(meta)
 }
 
-// updateCluster creates or replaces what an operator said about a cluster.
+// updateCluster creates or replaces a cluster's metadata.
 func (t *step) updateCluster(c naming.UpdateCluster) {
-	if !t.born {
+	if !t.exists {
 		t.Err = naming.Rejected("service not found:%s", t.key.Grouped())
 		return
 	}
-	if t.Err = t.admit(c.Cluster.Name); t.Err != nil {
+	if t.Err = t.checkNames(c.Cluster.Name); t.Err != nil {
 		return
 	}
 	var meta naming.ServiceMeta
@@ -67,51 +67,52 @@ func (t *step) setMeta(meta naming.ServiceMeta) {
 		meta.Selector.Type = "none"
 	}
 	t.meta = &meta
-	t.judged = true
-	t.write(naming.Record{Kind: naming.RecordService, Service: &meta})
-	t.tell(naming.ServiceMetadataChanged, nil)
+	t.metaChanged = true
+	t.persist(naming.Record{Kind: naming.RecordService, Service: &meta})
+	t.emit(naming.ServiceMetadataChanged, nil)
 }
 
-// removeService deletes a service with all that is remembered of it. In 1.x its instances go too: those that
-// live come back with their next heartbeats. In 2.0 it has to be empty, and one that does not exist is fine.
+// removeService deletes a service with its metadata and overrides. In 1.x its instances are removed
+// too; live ones return with their next heartbeat. In 2.0 the service must be empty, and removing
+// an unknown service succeeds.
 func (t *step) removeService() {
-	old := t.structure == naming.V1
+	v1 := t.model == naming.V1
 	switch {
-	case !t.born && old:
+	case !t.exists && v1:
 		t.Err = naming.Invalid("specified service not exist, serviceName : %s", t.key.Grouped())
-	case len(t.instances) > 0 && !old:
+	case len(t.instances) > 0 && !v1:
 		t.Err = naming.Rejected("Service %s is not empty, can't be delete. Please unregister instance first", t.key.Grouped())
-	case t.born:
+	case t.exists:
 		for len(t.instances) > 0 {
 			last := len(t.instances) - 1
 			in := t.instances[last]
-			t.take(last)
-			t.tell(naming.InstanceDeregistered, in)
+			t.remove(last)
+			t.emit(naming.InstanceDeregistered, in)
 		}
-		t.vanish()
+		t.destroy()
 	}
 }
 
-// vanish ends a service without instances.
-func (t *step) vanish() {
-	for addr := range t.overlays {
-		t.drop(addr)
+// destroy removes a service that has no instances.
+func (t *step) destroy() {
+	for addr := range t.overrides {
+		t.deleteOverride(addr)
 	}
-	if t.meta != nil || len(t.Records) > 0 { // who reads the store sees that the service goes with them
-		t.write(naming.Record{Kind: naming.RecordService, Delete: true})
+	if t.meta != nil || len(t.Records) > 0 { // lets readers of the store see that the service is gone too
+		t.persist(naming.Record{Kind: naming.RecordService, Delete: true})
 	}
-	t.meta, t.born, t.ticks, t.waiting, t.left = nil, false, false, nil, nil
-	t.tell(naming.ServiceRemoved, nil)
+	t.meta, t.exists, t.hasDeadline, t.standbys, t.deregistered = nil, false, false, nil, nil
+	t.emit(naming.ServiceRemoved, nil)
 }
 
-// admit checks what 1.x checks of a service and a cluster when it makes one. What exists already is not
-// looked at again, wherever it came from.
-func (t *step) admit(cluster string) error {
-	if t.structure != naming.V1 {
+// checkNames validates the service and cluster names as 1.x does on creation. Existing names are
+// not checked again, wherever they came from.
+func (t *step) checkNames(cluster string) error {
+	if t.model != naming.V1 {
 		return nil
 	}
-	if !t.born {
-		if err := t.admitName(); err != nil {
+	if !t.exists {
+		if err := t.checkServiceName(); err != nil {
 			return err
 		}
 	}
@@ -122,14 +123,15 @@ func (t *step) admit(cluster string) error {
 	return nil
 }
 
-func (t *step) admitName() error {
+func (t *step) checkServiceName() error {
 	if name := t.key.Grouped(); !allAllowed(name, "@.:_-") {
 		return naming.Invalid("dom name can only have these characters: 0-9a-zA-Z-._:, current: %s", name)
 	}
 	return nil
 }
 
-// allAllowed reports whether s is made of ASCII letters, digits and extra, and not empty.
+// allAllowed reports whether s is non-empty and has only ASCII letters, digits and characters in
+// extra.
 func allAllowed(s, extra string) bool {
 	for i := range len(s) {
 		switch c := s[i]; {

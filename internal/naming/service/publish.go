@@ -2,101 +2,103 @@ package service
 
 import "nactor/internal/naming"
 
-// register publishes an instance, in place of what its client published before. The clock starts anew.
+// register adds an instance or replaces its earlier registration, and restarts its timeout.
 func (t *step) register(in *naming.Instance) {
-	if t.Err = t.admit(in.Cluster); t.Err != nil {
+	if t.Err = t.checkNames(in.Cluster); t.Err != nil {
 		return
 	}
 	var old *naming.Instance
 	i := t.find(in.Addr(), in.Ephemeral)
 	if i >= 0 {
-		if old = t.instances[i]; t.late(old) {
-			if old.Client.StandsIn() == in.Client.StandsIn() || t.left[in.Addr()].Compare(t.env.Version) > 0 {
+		if old = t.instances[i]; t.stale(old) {
+			if old.Client.StandsIn() == in.Client.StandsIn() || t.deregistered[in.Addr()].Compare(t.env.Version) > 0 {
 				return
 			}
-			t.env.Version = naming.Version{} // between an application and a bridge it does not matter who came last
+			t.env.Version = naming.Version{} // order does not matter between a client and a bridge
 		}
 	} else if t.Err = t.env.Rules.Admit(t.key, len(t.instances)); t.Err != nil {
 		return
 	}
-	if t.structure == naming.V1 {
+	if t.model == naming.V1 {
 		in.Weight = weight1X(in.Weight)
 		if old != nil && !in.Ephemeral {
-			in.Healthy = old.Healthy // whoever checks it knows better
+			in.Healthy = old.Healthy // the health check knows better
 		}
 	}
-	t.stamp(in)
-	if in.Ephemeral && t.shares(old, in) {
+	t.setVersion(in)
+	if in.Ephemeral && t.arbitrate(old, in) {
 		return
 	}
-	delete(t.left, in.Addr())
-	shown := in
-	if t.structure != naming.V1 {
-		shown = t.overlays[in.Addr()].Cover(in)
+	delete(t.deregistered, in.Addr())
+	visible := in
+	if t.model != naming.V1 {
+		visible = t.overrides[in.Addr()].Cover(in)
 	}
-	t.await(shown, t.env.Now)
-	if old != nil && old.Same(shown) {
+	t.scheduleCheck(visible, t.env.Now)
+	if old != nil && old.Same(visible) {
 		if in.Ephemeral {
-			t.instances[i] = shown
-			t.renew(shown)
+			t.instances[i] = visible
+			t.emitRenewed(visible)
 		}
 		return
 	}
-	t.born = true
+	t.exists = true
 	switch {
 	case old != nil && old.Cluster == in.Cluster:
-		t.instances[i] = shown
+		t.instances[i] = visible
 	case old != nil:
-		t.take(i)
+		t.remove(i)
 		fallthrough
 	default:
-		t.insert(shown)
+		t.insert(visible)
 	}
-	t.save(shown)
-	t.tell(naming.InstanceRegistered, shown)
-	if t.structure == naming.V1 {
-		t.overwritten(in.Addr())
+	t.persistInstance(visible)
+	t.emit(naming.InstanceRegistered, visible)
+	if t.model == naming.V1 {
+		t.flattenOverride(in.Addr())
 	} else {
-		t.recall(in.Addr())
+		t.adoptOverride(in.Addr())
 	}
 }
 
-// Several clients may publish the same address: an application changes its library, and both of its processes
-// run for a moment, or it moves here from another registry, to which there is a bridge. The nodes share one
-// record of it. That is the connection's while there is one, then that of the client that sends heartbeats, then
-// the bridge's. One of each of the others waits at the owner.
+// Several clients may register the same address. For example, an application switches client
+// libraries and both processes briefly run, or it migrates from another registry that is bridged to
+// this one. Only one registration is listed and replicated: a connection's wins over a heartbeat
+// client's, which wins over a mirrored one. The owner keeps one registration of each other rank as
+// a standby.
 
-// Clients by whose record of an address counts.
+// Client ranks. The highest-ranking registration of an address is listed.
 const (
-	aBridge = iota
-	heartbeats
-	aConnection
+	rankMirror = iota
+	rankHeartbeat
+	rankConnection
 )
 
 func rank(c *naming.Client) int {
 	switch {
 	case c.StandsIn():
-		return aBridge
+		return rankMirror
 	case c == nil:
-		return heartbeats
+		return rankHeartbeat
 	}
-	return aConnection
+	return rankConnection
 }
 
-// follows reports whether what c has registered is listed again when that of listed ends: it counts less, or both are connections.
-func follows(c, listed *naming.Client) bool {
-	return rank(c) < rank(listed) || rank(c) == rank(listed) && rank(c) == aConnection && c.ID != listed.ID
+// isStandbyFor reports whether c's registration takes over when that of listed ends: c has a lower
+// rank, or they are different connections.
+func isStandbyFor(c, listed *naming.Client) bool {
+	return rank(c) < rank(listed) || rank(c) == rank(listed) && rank(c) == rankConnection && c.ID != listed.ID
 }
 
-// shares gives a registration its clock. It reports whether the address is somebody else's, and in has to
-// wait. old: what is listed there; nil: nothing.
-func (t *step) shares(old, in *naming.Instance) (waits bool) {
+// arbitrate decides between a new registration and old, the one listed at its address (nil if
+// none), and gives the new one its clock. It reports whether the new one became a standby.
+func (t *step) arbitrate(old, in *naming.Instance) (standby bool) {
 	switch {
 	case old == nil || rank(in.Client) >= rank(old.Client):
-	case in.Client.StandsIn(): // a bridge says it once more when an application has fallen silent here and lives there
-		waits = old.Client != nil || old.Healthy || !in.Healthy
+	case in.Client.StandsIn(): // a bridge registers again if the instance is unhealthy locally but alive remotely
+		standby = old.Client != nil || old.Healthy || !in.Healthy
 	default:
-		waits = t.connected(old)
+		standby = t.connected(old)
 	}
 	if old != nil && (old.Client == nil) == (in.Client == nil) {
 		in.Clock = old.Clock
@@ -104,133 +106,137 @@ func (t *step) shares(old, in *naming.Instance) (waits bool) {
 		in.Clock = &naming.BeatClock{}
 	}
 	in.Clock.Hear(t.env.Now)
-	if waits {
-		t.wait(old.Addr(), in)
-	} else if old != nil && follows(old.Client, in.Client) {
-		t.wait(in.Addr(), old)
+	if standby {
+		t.addStandby(old.Addr(), in)
+	} else if old != nil && isStandbyFor(old.Client, in.Client) {
+		t.addStandby(in.Addr(), old)
 	}
-	return waits
+	return standby
 }
 
-// waiters are the instances that wait at an address, by the rank of their clients.
-type waiters [aConnection + 1]*naming.Instance
+// standbys are the unlisted registrations of an address, indexed by client rank.
+type standbys [rankConnection + 1]*naming.Instance
 
-// wait has an instance wait, in place of one that counts the same.
-func (t *step) wait(addr naming.Addr, in *naming.Instance) { t.setWaiter(addr, rank(in.Client), in) }
+// addStandby makes in a standby, replacing any of the same rank.
+func (t *step) addStandby(addr naming.Addr, in *naming.Instance) {
+	t.setStandby(addr, rank(in.Client), in)
+}
 
-func (t *step) setWaiter(addr naming.Addr, rank int, in *naming.Instance) {
-	w := t.waiting[addr]
-	if w[rank] = in; w == (waiters{}) {
-		delete(t.waiting, addr)
+func (t *step) setStandby(addr naming.Addr, rank int, in *naming.Instance) {
+	w := t.standbys[addr]
+	if w[rank] = in; w == (standbys{}) {
+		delete(t.standbys, addr)
 		return
 	}
-	if t.waiting == nil {
-		t.waiting = map[naming.Addr]waiters{}
+	if t.standbys == nil {
+		t.standbys = map[naming.Addr]standbys{}
 	}
-	t.waiting[addr] = w
+	t.standbys[addr] = w
 }
 
-// connected reports whether an instance is a connection's, and the process is here that holds it.
+// connected reports whether an instance was registered over a connection whose process is alive.
 func (t *step) connected(in *naming.Instance) bool {
 	return in.Client != nil && (t.env.Present == nil || t.env.Present(in.Client.Node))
 }
 
-// succeed lists an instance that waits for the end of another in the place of that.
-func (t *step) succeed(i int) bool {
+// promoteStandby replaces instance i with its highest-ranking live standby. It returns false if
+// there is none.
+func (t *step) promoteStandby(i int) bool {
 	listed := t.instances[i]
 	addr := listed.Addr()
-	for rank := aConnection; rank >= aBridge; rank-- {
-		next := t.waiting[addr][rank]
+	for rank := rankConnection; rank >= rankMirror; rank-- {
+		next := t.standbys[addr][rank]
 		if next == nil {
 			continue
 		}
-		t.setWaiter(addr, rank, nil)
-		if follows(next.Client, listed.Client) && t.takeOver(i, addr, next) {
+		t.setStandby(addr, rank, nil)
+		if isStandbyFor(next.Client, listed.Client) && t.promote(i, addr, next) {
 			return true
 		}
 	}
 	return false
 }
 
-// takeOver lists next in the place of another instance, if its client still sends heartbeats, or its process is here.
-func (t *step) takeOver(i int, addr naming.Addr, next *naming.Instance) bool {
+// promote replaces instance i with next, provided that next still sends heartbeats or its
+// connection's process is alive.
+func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 	in := *next.Base()
 	in.Clock, in.Cluster, in.Healthy = next.Clock, addr.Cluster, next.Client == nil || next.Healthy
-	shown := &in
-	if t.structure != naming.V1 {
-		shown = t.overlays[addr].Cover(shown)
+	visible := &in
+	if t.model != naming.V1 {
+		visible = t.overrides[addr].Cover(visible)
 	}
 	if next.Client != nil && !t.connected(next) ||
-		next.Client == nil && t.env.Now.Since(in.Clock.Last()) >= min(naming.BeatTimeout(shown.Metadata), naming.DeleteTimeout(shown.Metadata)) {
+		next.Client == nil && t.env.Now.Since(in.Clock.Last()) >= min(naming.BeatTimeout(visible.Metadata), naming.DeleteTimeout(visible.Metadata)) {
 		return false
 	}
-	if next.Client != nil { // its process is here
+	if next.Client != nil { // its process is alive
 		in.Clock = &naming.BeatClock{}
 		in.Clock.Hear(t.env.Now)
 	}
-	t.stamp(&in)
-	shown.Version, shown.Judged = in.Version, in.Judged
-	t.instances[i] = shown
-	t.await(shown, in.Clock.Last())
-	t.tell(naming.InstanceRegistered, shown)
+	t.setVersion(&in)
+	visible.Version, visible.Judged = in.Version, in.Judged
+	t.instances[i] = visible
+	t.scheduleCheck(visible, in.Clock.Last())
+	t.emit(naming.InstanceRegistered, visible)
 	return true
 }
 
-// deregister withdraws what a client published; nothing there is fine.
+// deregister removes a client's registration. It is idempotent.
 func (t *step) deregister(c naming.Deregister) {
 	i := t.find(c.Addr, c.Ephemeral)
 	if i < 0 {
 		return
 	}
 	in := t.instances[i]
-	if !in.Ephemeral { // those that wait at its address wait for its ephemeral twin
-		if in.Client.Is(c.Client) && !t.late(in) {
-			t.take(i)
-			t.tell(naming.InstanceDeregistered, in)
+	if !in.Ephemeral { // standbys at this address belong to the ephemeral twin
+		if in.Client.Is(c.Client) && !t.stale(in) {
+			t.remove(i)
+			t.emit(naming.InstanceDeregistered, in)
 		}
 		return
 	}
-	for rank, next := range t.waiting[in.Addr()] {
-		if next != nil && !t.late(next) && (next.Client == nil) == (c.Client == "") && next.Client.Is(c.Client) {
-			t.setWaiter(in.Addr(), rank, nil)
+	for rank, next := range t.standbys[in.Addr()] {
+		if next != nil && !t.stale(next) && (next.Client == nil) == (c.Client == "") && next.Client.Is(c.Client) {
+			t.setStandby(in.Addr(), rank, nil)
 		}
 	}
-	if t.late(in) || c.Client == "" && t.connected(in) {
+	if t.stale(in) || c.Client == "" && t.connected(in) {
 		return
 	}
 	switch {
 	case !in.Client.Is(c.Client):
-	case !t.succeed(i):
-		t.take(i)
-		t.tell(naming.InstanceDeregistered, in)
+	case !t.promoteStandby(i):
+		t.remove(i)
+		t.emit(naming.InstanceDeregistered, in)
 	case t.instances[i].Client.StandsIn():
-		if t.left == nil {
-			t.left = map[naming.Addr]naming.Version{}
+		if t.deregistered == nil {
+			t.deregistered = map[naming.Addr]naming.Version{}
 		}
-		t.left[in.Addr()] = t.env.Version
+		t.deregistered[in.Addr()] = t.env.Version
 	}
 }
 
-// take takes an instance out; its overlay is remembered.
-func (t *step) take(i int) {
+// remove deletes instance i. Its override is kept until the TTL ends.
+func (t *step) remove(i int) {
 	in := t.instances[i]
 	t.instances = append(t.instances[:i], t.instances[i+1:]...)
-	delete(t.left, in.Addr())
-	t.gone(in.Addr())
+	delete(t.deregistered, in.Addr())
+	t.orphanOverride(in.Addr())
 	if !in.Ephemeral {
-		t.write(naming.Record{Kind: naming.RecordInstance, Addr: in.Addr(), Delete: true})
+		t.persist(naming.Record{Kind: naming.RecordInstance, Addr: in.Addr(), Delete: true})
 	}
 }
 
-// beat credits a heartbeat. An unknown instance is registered when the client sent it along; else the
-// answer is "not known", upon which clients register again.
+// beat records a heartbeat. A full heartbeat registers an unknown instance. For a light one the
+// result is "unknown", which makes the client register again.
 func (t *step) beat(c naming.Beat) {
 	i := t.find(c.Addr, true)
 	if i >= 0 && t.instances[i].Client.StandsIn() {
-		i = -1 // its client has to register here
+		i = -1 // the client must register locally
 	}
-	if i < 0 && (t.structure == naming.V1 || c.Instance != nil && !c.Instance.Ephemeral) {
-		i = t.find(c.Addr, false) // it is known, but lives without heartbeats
+	if i < 0 && (t.model == naming.V1 || c.Instance != nil && !c.Instance.Ephemeral) {
+		i = t.find(c.Addr, false) // a persistent instance is known, but needs no heartbeats
 	}
 	if i < 0 {
 		if c.Instance == nil {
@@ -249,11 +255,11 @@ func (t *step) beat(c naming.Beat) {
 	}
 	at := t.env.Now.Add(-c.Ago)
 	if in.Client != nil {
-		next := t.waiting[in.Addr()][heartbeats]
+		next := t.standbys[in.Addr()][rankHeartbeat]
 		if next == nil && c.Instance != nil && c.Instance.Ephemeral {
 			next = c.Instance
 			next.Clock = &naming.BeatClock{}
-			t.wait(in.Addr(), next)
+			t.addStandby(in.Addr(), next)
 		}
 		if next != nil {
 			next.Clock.Hear(at)
@@ -262,16 +268,16 @@ func (t *step) beat(c naming.Beat) {
 	}
 	in.Clock.Hear(at)
 	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
-		t.flip(i)
-		t.await(t.instances[i], in.Clock.Last())
+		t.toggleHealth(i)
+		t.scheduleCheck(t.instances[i], in.Clock.Last())
 	}
 }
 
-// setHealth changes a persistent instance's health; an unknown one is passed over.
+// setHealth changes a persistent instance's health. An unknown instance is ignored.
 func (t *step) setHealth(c naming.SetHealth) {
 	unchecked := t.meta.Unchecked(c.Cluster)
 	if !c.Probe && !unchecked {
-		if t.structure == naming.V1 {
+		if t.model == naming.V1 {
 			t.Err = naming.Invalid("health check is still working, service: %s", t.key.Grouped())
 		} else {
 			t.Err = naming.Rejected("health check is still working, service: %s, cluster: %s", t.key.Grouped(), c.Cluster)
@@ -284,20 +290,20 @@ func (t *step) setHealth(c naming.SetHealth) {
 	}
 	switch in := t.instances[i]; {
 	case in.Healthy != c.Healthy:
-		t.flip(i)
+		t.toggleHealth(i)
 	case c.Probe || in.Judged == 0: // unchanged, unless the health came from a probe and was never stored
 		return
 	}
-	if unchecked { // else it is found out anew by whoever checks next
-		t.save(t.instances[i])
+	if unchecked { // otherwise the next health check determines it again
+		t.persistInstance(t.instances[i])
 	}
 }
 
-// weight1X is what 1.x makes of a weight: one too small to be drawn is raised.
+// weight1X raises a tiny positive weight as 1.x does, so that the instance can still be selected.
 func weight1X(w float64) float64 {
-	const least = 0.01
-	if w > 0 && w < least {
-		return least
+	const minWeight = 0.01
+	if w > 0 && w < minWeight {
+		return minWeight
 	}
 	return w
 }

@@ -9,122 +9,124 @@ import (
 	"nactor/internal/naming"
 )
 
-// State is one service by the rules of 1.x or of 2.0. Not safe for concurrent use.
+// State is one service in one data model. It is not safe for concurrent use.
 type State struct {
-	key       naming.Key
-	structure naming.Structure    // whose rules it goes by
-	born      bool                // readers know the service
-	ticks     bool                // due is set
-	meta      *naming.ServiceMeta // what an operator said; nil: nothing
-	instances []*naming.Instance  // as readers see them, sorted by address
-	overlays  map[naming.Addr]overlay
-	laid      map[naming.Addr]*naming.Overlay // overlays as views show them; nil: to be made anew
+	key           naming.Key
+	model         naming.Structure
+	exists        bool                // the service is visible to readers
+	hasDeadline   bool                // deadline is set
+	meta          *naming.ServiceMeta // nil unless set by an operator
+	instances     []*naming.Instance  // as readers see them, sorted by address
+	overrides     map[naming.Addr]override
+	viewOverrides map[naming.Addr]*naming.Overlay // cache for View; nil if stale
 
-	// waiting are the instances of others at addresses that are listed. publish.go says who waits for whom. Only the
-	// owner knows them.
-	waiting map[naming.Addr]waiters
-	// left has when an application has deregistered an address at which a bridge has taken over.
-	left map[naming.Addr]naming.Version
+	// standbys are the unlisted registrations of listed addresses; see publish.go for the ranking.
+	// They are not replicated.
+	standbys map[naming.Addr]standbys
+	// deregistered has the version of each deregistration after which a mirrored instance took
+	// over.
+	deregistered map[naming.Addr]naming.Version
 
-	touched naming.Instant // last change
-	due     naming.Instant // when a tick may next change something
+	lastChange naming.Instant
+	deadline   naming.Instant // when a tick may next change something
 }
 
-// overlay is an operator's change of one address. Of an instance that is gone it is remembered for a
-// while, so that a quick registration finds it.
-type overlay struct {
+// override is an operator's change to one address. It outlives its instance for a while, so that it
+// still applies after a quick re-registration.
+type override struct {
 	*naming.Overlay
-	gone  bool
-	since naming.Instant // when it was gone
+	orphaned bool
+	since    naming.Instant // when it was orphaned
 }
 
-// New returns a service that does not exist yet; its first command may bring it to life.
-func New(structure naming.Structure, key naming.Key) *State {
-	return &State{key: key, structure: structure}
+// New returns the state of a service that does not exist yet. Its first command may create it.
+func New(model naming.Structure, key naming.Key) *State {
+	return &State{key: key, model: model}
 }
 
-// Structure tells whose rules the state goes by.
-func (s *State) Structure() naming.Structure { return s.structure }
+// DataModel returns the state's data model.
+func (s *State) Structure() naming.Structure { return s.model }
 
-// Exists reports whether readers know the service.
-func (s *State) Exists() bool { return s.born }
+// Exists reports whether the service is visible to readers.
+func (s *State) Exists() bool { return s.exists }
 
 // Len returns the number of instances.
 func (s *State) Len() int { return len(s.instances) }
 
-// Deadline returns when a tick may next change something; false: not before another command.
-func (s *State) Deadline() (naming.Instant, bool) { return s.due, s.ticks }
+// Deadline returns when a tick may next change the service, or false if no tick is needed before
+// the next command.
+func (s *State) Deadline() (naming.Instant, bool) { return s.deadline, s.hasDeadline }
 
-// Instances returns the instances, sorted by address. The slice is good until the next step.
+// Instances returns the instances, sorted by address. The slice is valid until the next step.
 func (s *State) Instances() []*naming.Instance { return s.instances }
 
-// View returns the picture that readers are shown; nil: there is no such service.
+// View returns a snapshot for readers, or nil if the service does not exist.
 func (s *State) View() *naming.View {
-	if !s.born {
+	if !s.exists {
 		return nil
 	}
-	if s.laid == nil && len(s.overlays) > 0 {
-		s.laid = make(map[naming.Addr]*naming.Overlay, len(s.overlays))
-		for addr, o := range s.overlays {
-			s.laid[addr] = o.Overlay
+	if s.viewOverrides == nil && len(s.overrides) > 0 {
+		s.viewOverrides = make(map[naming.Addr]*naming.Overlay, len(s.overrides))
+		for addr, o := range s.overrides {
+			s.viewOverrides[addr] = o.Overlay
 		}
 	}
-	return &naming.View{Key: s.key, Structure: s.structure, Meta: s.meta, Instances: slices.Clone(s.instances), Overlays: s.laid}
+	return &naming.View{Key: s.key, Structure: s.model, Meta: s.meta, Instances: slices.Clone(s.instances), Overlays: s.viewOverrides}
 }
 
-// Follow makes the state what a view shows, by the view's rules; nil: the service has ended. An
-// instance whose registration is the same keeps its clock; any other one is granted a full time-out
-// from now on, or half of it if it is unhealthy. Nothing has to be written down.
+// Sync replaces the state, including its data model, with that of view. A nil view removes the
+// service. An instance whose registration is unchanged keeps its clock; any other gets a full
+// timeout from now, or half of one if it is unhealthy. Nothing needs to be persisted.
 func (s *State) Follow(now naming.Instant, view *naming.View) {
 	old := *s
-	*s = State{key: s.key, structure: s.structure, waiting: s.waiting, left: s.left}
+	*s = State{key: s.key, model: s.model, standbys: s.standbys, deregistered: s.deregistered}
 	if view == nil {
-		s.waiting, s.left = nil, nil
+		s.standbys, s.deregistered = nil, nil
 		return
 	}
-	s.structure, s.born, s.meta, s.touched = view.Structure, true, view.Meta, now
-	if old.born && len(old.instances)+len(view.Instances) == 0 {
-		s.touched = old.touched // an empty service keeps its age
+	s.model, s.exists, s.meta, s.lastChange = view.Structure, true, view.Meta, now
+	if old.exists && len(old.instances)+len(view.Instances) == 0 {
+		s.lastChange = old.lastChange // an empty service keeps its age
 	}
 	s.instances = append(old.instances[:0:0], view.Instances...)
-	held := old.instances
+	previous := old.instances
 	for i, in := range s.instances {
-		for len(held) > 0 && held[0].Compare(in) < 0 {
-			held = held[1:]
+		for len(previous) > 0 && previous[0].Compare(in) < 0 {
+			previous = previous[1:]
 		}
 		if in.Ephemeral {
 			var before *naming.Instance
-			if len(held) > 0 && held[0].Compare(in) == 0 {
-				before = held[0]
+			if len(previous) > 0 && previous[0].Compare(in) == 0 {
+				before = previous[0]
 			}
-			s.instances[i] = clocked(in, before, now)
+			s.instances[i] = withClock(in, before, now)
 		}
 	}
 	for addr, o := range view.Overlays {
 		since := now
-		if was, ok := old.overlays[addr]; ok && was.gone {
+		if was, ok := old.overrides[addr]; ok && was.orphaned {
 			since = was.since
 		}
-		if s.overlays == nil {
-			s.overlays = make(map[naming.Addr]overlay, len(view.Overlays))
+		if s.overrides == nil {
+			s.overrides = make(map[naming.Addr]override, len(view.Overlays))
 		}
-		s.overlays[addr] = overlay{Overlay: o, gone: len(s.at(addr)) == 0, since: since}
+		s.overrides[addr] = override{Overlay: o, orphaned: len(s.at(addr)) == 0, since: since}
 	}
-	maps.DeleteFunc(s.waiting, func(a naming.Addr, _ waiters) bool { return !s.Has(a) })
-	maps.DeleteFunc(s.left, func(a naming.Addr, _ naming.Version) bool { return !s.Has(a) })
-	s.wake(now)
+	maps.DeleteFunc(s.standbys, func(a naming.Addr, _ standbys) bool { return !s.Has(a) })
+	maps.DeleteFunc(s.deregistered, func(a naming.Addr, _ naming.Version) bool { return !s.Has(a) })
+	s.scheduleTick(now)
 }
 
-// clocked returns an instance that another node may have registered, with a clock.
-func clocked(in, before *naming.Instance, now naming.Instant) *naming.Instance {
+// withClock gives a heartbeat clock to an instance that another node may have registered.
+func withClock(in, before *naming.Instance, now naming.Instant) *naming.Instance {
 	if in.Clock == nil {
 		own := *in
 		own.Clock = &naming.BeatClock{}
 		in = &own
 	}
-	// The version before is the later one if a standalone node did not publish a renewal.
+	// before has the later version if a standalone node did not publish a renewal.
 	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.Judged != in.Judged {
-		if !in.Healthy && in.Client == nil { // nobody has heard of it for long; one that lives sends several heartbeats in half of the time-out
+		if !in.Healthy && in.Client == nil { // long unresponsive; if alive, it beats several times in half the timeout
 			now = now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 		}
 		in.Clock.Grant(now)
@@ -134,8 +136,8 @@ func clocked(in, before *naming.Instance, now naming.Instant) *naming.Instance {
 	return in
 }
 
-// Listen has each instance that a view lists, too, share what is known of its heartbeats: both may have a clock
-// of their own when two nodes have changed the service at once.
+// MergeClocks merges the heartbeat clocks of the instances that are in both the state and view.
+// They can have separate clocks when two nodes changed the service concurrently.
 func (s *State) Listen(view *naming.View) {
 	if view == nil {
 		return
@@ -155,14 +157,14 @@ func (s *State) Listen(view *naming.View) {
 	}
 }
 
-// wake makes sure that a tick comes at t at the latest.
-func (s *State) wake(t naming.Instant) {
-	if !s.ticks || t < s.due {
-		s.due, s.ticks = t, true
+// scheduleTick makes sure that a tick is due at t or earlier.
+func (s *State) scheduleTick(t naming.Instant) {
+	if !s.hasDeadline || t < s.deadline {
+		s.deadline, s.hasDeadline = t, true
 	}
 }
 
-// search returns where the first instance at an address is, or would be.
+// search returns the index of the first instance at an address, or where it would be inserted.
 func (s *State) search(a naming.Addr) int {
 	i, _ := slices.BinarySearchFunc(s.instances, a, func(in *naming.Instance, a naming.Addr) int {
 		return cmp.Or(strings.Compare(in.IP, a.IP), cmp.Compare(in.Port, a.Port), strings.Compare(in.Cluster, a.Cluster))
@@ -170,15 +172,15 @@ func (s *State) search(a naming.Addr) int {
 	return i
 }
 
-// find returns the place of the instance that a client means by an address, or -1. In 2.0 the
-// cluster is none of it.
+// find returns the index of the instance that a client's address refers to, or -1. In 2.0 the
+// cluster is ignored.
 func (s *State) find(a naming.Addr, ephemeral bool) int {
-	if s.structure != naming.V1 {
+	if s.model != naming.V1 {
 		a.Cluster = ""
 	}
 	for i := s.search(a); i < len(s.instances); i++ {
 		in := s.instances[i]
-		if in.IP != a.IP || in.Port != a.Port || s.structure == naming.V1 && in.Cluster != a.Cluster {
+		if in.IP != a.IP || in.Port != a.Port || s.model == naming.V1 && in.Cluster != a.Cluster {
 			break
 		}
 		if in.Ephemeral == ephemeral {
@@ -188,8 +190,8 @@ func (s *State) find(a naming.Addr, ephemeral bool) int {
 	return -1
 }
 
-// at returns what is at the very address: an ephemeral and a persistent instance at most. Elements may be
-// replaced.
+// at returns the instances at exactly this address: at most one ephemeral and one persistent. The
+// caller may replace elements of the result.
 func (s *State) at(a naming.Addr) []*naming.Instance {
 	first := s.search(a)
 	end := first
@@ -199,11 +201,11 @@ func (s *State) at(a naming.Addr) []*naming.Instance {
 	return s.instances[first:end]
 }
 
-// insert adds an instance that is not there.
+// insert adds a new instance in sort order.
 func (s *State) insert(in *naming.Instance) {
 	i, _ := slices.BinarySearchFunc(s.instances, in, (*naming.Instance).Compare)
 	s.instances = slices.Insert(s.instances, i, in)
 }
 
-// Has reports whether a client's ephemeral instance is at an address.
+// Has reports whether an ephemeral instance is registered at an address.
 func (s *State) Has(a naming.Addr) bool { return s.find(a, true) >= 0 }

@@ -43,8 +43,8 @@ func kinds(e naming.Effects) (ks []naming.EventKind) {
 }
 
 func TestExpiry(t *testing.T) {
-	for _, rules := range both {
-		s := New(rules, key)
+	for _, model := range both {
+		s := New(model, key)
 		s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 		s.Step(at(0), naming.Register{Instance: inst("2.2.2.2", false)})
 		for _, want := range []struct {
@@ -68,9 +68,9 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-func TestEmptyServiceGoes(t *testing.T) {
-	for _, rules := range both {
-		s := New(rules, key)
+func TestEmptyServiceExpires(t *testing.T) {
+	for _, model := range both {
+		s := New(model, key)
 		s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 		s.Step(at(0), naming.Deregister{Addr: inst("1.1.1.1", true).Addr(), Ephemeral: true})
 		if e := s.Step(at(59*time.Second), naming.Tick{}); e.Empty {
@@ -83,7 +83,7 @@ func TestEmptyServiceGoes(t *testing.T) {
 			t.Fatalf("still there: %+v", e)
 		}
 		if _, ok := s.Deadline(); ok {
-			t.Fatal("a service that is gone waits for something")
+			t.Fatal("a removed service has a deadline")
 		}
 		s.Step(at(100*time.Second), naming.CreateService{})
 		if e := s.Step(at(1000*time.Second), naming.Tick{}); e.Empty {
@@ -93,8 +93,8 @@ func TestEmptyServiceGoes(t *testing.T) {
 }
 
 func TestEnableClientBeatSkipsExpiry(t *testing.T) {
-	for _, rules := range both {
-		s := New(rules, key)
+	for _, model := range both {
+		s := New(model, key)
 		i := inst("1.1.1.1", true)
 		i.Metadata = md(naming.MetaClientBeat, "true")
 		s.Step(at(0), naming.Register{Instance: i})
@@ -107,9 +107,9 @@ func TestEnableClientBeatSkipsExpiry(t *testing.T) {
 	}
 }
 
-func TestMostInstances(t *testing.T) {
-	for _, rules := range both {
-		s, env := New(rules, key), at(0)
+func TestMaxInstances(t *testing.T) {
+	for _, model := range both {
+		s, env := New(model, key), at(0)
 		env.Rules.MaxInstances = 2
 		for _, ip := range []string{"1.1.1.1", "2.2.2.2", "2.2.2.2"} {
 			if e := s.Step(env, naming.Register{Instance: inst(ip, true)}); e.Err != nil {
@@ -124,35 +124,35 @@ func TestMostInstances(t *testing.T) {
 				t.Errorf("%T: %+v", cmd, e)
 			}
 		}
-		env.Rules.MaxInstances = 1 // those that are there stay
+		env.Rules.MaxInstances = 1 // existing instances stay
 		if e := s.Step(env, naming.Beat{Addr: inst("2.2.2.2", true).Addr()}); !e.Result.Known || s.Len() != 2 {
 			t.Errorf("%+v", e)
 		}
 	}
 }
 
-// Somebody else has received the heartbeats until now: every instance gets its full time-out again.
-func TestSilenceBeforeDoesNotCount(t *testing.T) {
-	for _, rules := range both {
-		s := New(rules, key)
+// Another node has received the heartbeats until now, so every instance gets a full timeout.
+func TestTimeoutStartsAtCheckSince(t *testing.T) {
+	for _, model := range both {
+		s := New(model, key)
 		s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 		env := at(time.Hour)
 		env.Rules.Since = naming.Instant(time.Hour)
 		if e := s.Step(env, naming.Tick{}); e.Changed {
-			t.Fatalf("judged by silence that was no fault of its own: %v", e.Events)
+			t.Fatalf("timed out while another node received the heartbeats: %v", e.Events)
 		}
 		if due, ok := s.Deadline(); !ok || due != naming.Instant(time.Hour+naming.DefaultBeatTimeout) {
-			t.Errorf("looks again at %v %t", time.Duration(due), ok)
+			t.Errorf("next check at %v %t", time.Duration(due), ok)
 		}
 		env.Now = naming.Instant(time.Hour + naming.DefaultBeatTimeout)
 		if e := s.Step(env, naming.Tick{}); len(e.Events) != 1 || e.Events[0].Kind != naming.HealthChanged {
-			t.Errorf("after a full time-out: %v", e.Events)
+			t.Errorf("after a full timeout: %v", e.Events)
 		}
 	}
 }
 
-// Whoever takes a service over gives its instances time to be heard of, and less to those that were silent already.
-func TestTakenOver(t *testing.T) {
+// A new owner gives instances a full timeout, or half of one if they are already unhealthy.
+func TestTimeoutAfterTakeover(t *testing.T) {
 	const moved = time.Hour
 	for healthy, want := range map[bool]time.Duration{true: 30 * time.Second, false: 15 * time.Second} {
 		s, in := New(naming.V2, key), inst("1.1.1.1", true)
@@ -167,8 +167,8 @@ func TestTakenOver(t *testing.T) {
 	}
 }
 
-// Heartbeats count that were noted on the clock which a view has, when the state has another.
-func TestListen(t *testing.T) {
+// Heartbeats recorded on the view's clock count even if the state has a different clock.
+func TestMergeClocks(t *testing.T) {
 	s := New(naming.V2, key)
 	s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 	s.Step(at(0), naming.Register{Instance: inst("2.2.2.2", true)})

@@ -6,15 +6,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// step is one step under way: the effects so far.
+// step accumulates the effects of one command.
 type step struct {
 	naming.Effects
 	*State
-	env    naming.Env
-	judged bool // what an operator said may decide whether heartbeats are judged
+	env         naming.Env
+	metaChanged bool // service metadata can turn heartbeat checks on or off
 }
 
-// Step carries out one command and returns what it did. A step with Effects.Err set changed nothing.
+// Step executes one command and returns its effects. A step that sets Effects.Err has changed
+// nothing.
 func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 	t := step{State: s, env: env}
 	t.Events = env.Events[:0]
@@ -51,20 +52,20 @@ func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 
 func (t *step) end() naming.Effects {
 	if t.Changed {
-		t.touched = t.env.Now
+		t.lastChange = t.env.Now
 		switch {
-		case t.born && len(t.instances) == 0:
-			t.wake(t.env.Now.Add(t.env.Rules.EmptyService))
-		case t.judged:
-			t.wake(t.env.Now)
+		case t.exists && len(t.instances) == 0:
+			t.scheduleTick(t.env.Now.Add(t.env.Rules.EmptyService))
+		case t.metaChanged:
+			t.scheduleTick(t.env.Now)
 		}
 	}
-	t.Empty = !t.born
+	t.Empty = !t.exists
 	return t.Effects
 }
 
-// tell notes an event that readers can see.
-func (t *step) tell(kind naming.EventKind, in *naming.Instance) {
+// emit records an event that is visible to readers.
+func (t *step) emit(kind naming.EventKind, in *naming.Instance) {
 	t.Changed = true
 	e := naming.Event{Kind: kind, Instance: in}
 	switch kind {
@@ -74,32 +75,33 @@ func (t *step) tell(kind naming.EventKind, in *naming.Instance) {
 	t.Events = append(t.Events, e)
 }
 
-// renew notes that an instance was registered again with the same values.
-func (t *step) renew(in *naming.Instance) {
+// emitRenewed records that an instance was registered again with the same values.
+func (t *step) emitRenewed(in *naming.Instance) {
 	t.Events = append(t.Events, naming.Event{Kind: naming.InstanceRenewed, Instance: in})
 }
 
-// stamp dates a registration of an ephemeral instance.
-func (t *step) stamp(in *naming.Instance) {
+// setVersion gives an ephemeral instance the version of this step.
+func (t *step) setVersion(in *naming.Instance) {
 	if in.Ephemeral {
 		in.Version = t.env.Next()
 		in.Judged = in.Version.Time
 	}
 }
 
-// late reports whether a command of a client comes after a later one about the same instance.
-func (t *step) late(held *naming.Instance) bool {
-	return t.env.Version != (naming.Version{}) && held.Version.Compare(t.env.Version) > 0
+// stale reports whether the command is older than the current registration of its instance.
+func (t *step) stale(current *naming.Instance) bool {
+	return t.env.Version != (naming.Version{}) && current.Version.Compare(t.env.Version) > 0
 }
 
-// write has something written down.
-func (t *step) write(r naming.Record) {
+// persist adds a record to be written to the store.
+func (t *step) persist(r naming.Record) {
 	r.Key = t.key
 	t.Records = append(t.Records, r)
 }
 
-// save writes down a persistent instance, as registered but for its health.
-func (t *step) save(in *naming.Instance) {
+// persistInstance adds the record of a persistent instance: its registration, with its current
+// health.
+func (t *step) persistInstance(in *naming.Instance) {
 	if in.Ephemeral {
 		return
 	}
@@ -109,13 +111,13 @@ func (t *step) save(in *naming.Instance) {
 		b.Healthy = in.Healthy
 		base = &b
 	}
-	t.write(naming.Record{Kind: naming.RecordInstance, Addr: in.Addr(), Instance: base})
+	t.persist(naming.Record{Kind: naming.RecordInstance, Addr: in.Addr(), Instance: base})
 }
 
-// flip gives an instance the other health.
-func (t *step) flip(i int) {
+// toggleHealth inverts the health of instance i.
+func (t *step) toggleHealth(i int) {
 	in := *t.instances[i]
 	in.Healthy, in.Judged = !in.Healthy, t.env.Date()
 	t.instances[i] = &in
-	t.tell(naming.HealthChanged, &in)
+	t.emit(naming.HealthChanged, &in)
 }

@@ -7,64 +7,63 @@ import (
 	"nactor/internal/naming"
 )
 
-// recheck is how long an owner waits before it looks again at instances whose heartbeats are not
-// judged at the moment (health checks switched off).
-const recheck = 5 * time.Second
+// recheckInterval is how often the owner revisits instances whose heartbeat checks are turned off.
+const recheckInterval = 5 * time.Second
 
-// verdict is what a pass over the instances finds about one.
-type verdict uint8
+// healthAction is the outcome of checking one instance's health.
+type healthAction uint8
 
 const (
-	fine    verdict = iota
-	silent          // it turns unhealthy
-	overdue         // it is removed
+	noChange      healthAction = iota
+	markUnhealthy              // the heartbeat timeout has passed
+	evict                      // the delete timeout has passed
 )
 
-// tick lets time pass: one pass over the instances turns the overdue unhealthy and removes the long
-// overdue, and finds when to look again.
+// tick applies timeouts in one pass: it marks instances unhealthy or removes them, drops expired
+// overrides, and sets the next deadline.
 func (t *step) tick() {
-	t.ticks = false
+	t.hasDeadline = false
 	t.expire()
-	for addr, o := range t.overlays {
-		if t.overlayExpired(o) {
-			t.drop(addr)
-			t.tell(naming.InstanceMetadataChanged, nil)
+	for addr, o := range t.overrides {
+		if t.overrideExpired(o) {
+			t.deleteOverride(addr)
+			t.emit(naming.InstanceMetadataChanged, nil)
 		}
 	}
 	if !t.Changed && t.serviceExpired() {
-		t.vanish()
+		t.destroy()
 	}
 }
 
 // tickWouldChange is a dry run of tick. If it returns false, it has set the next deadline.
 func (t *step) tickWouldChange() bool {
 	for _, in := range t.instances {
-		if in.Ephemeral && t.judge(in) != fine {
+		if in.Ephemeral && t.checkHealth(in) != noChange {
 			return true
 		}
 	}
-	for _, o := range t.overlays {
-		if t.overlayExpired(o) {
+	for _, o := range t.overrides {
+		if t.overrideExpired(o) {
 			return true
 		}
 	}
 	return t.serviceExpired()
 }
 
-// overlayExpired reports whether an overlay has outlived its instance for long enough.
-func (t *step) overlayExpired(o overlay) bool {
-	return o.gone && t.reached(max(o.since, t.env.Away).Add(t.env.Rules.Remember))
+// overrideExpired reports whether an orphaned override has reached its TTL.
+func (t *step) overrideExpired(o override) bool {
+	return o.orphaned && t.reached(max(o.since, t.env.Away).Add(t.env.Rules.Remember))
 }
 
 // serviceExpired reports whether a service without metadata has been empty for long enough.
 func (t *step) serviceExpired() bool {
-	return t.born && t.meta == nil && len(t.instances)+len(t.overlays) == 0 && t.reached(t.touched.Add(t.env.Rules.EmptyService))
+	return t.exists && t.meta == nil && len(t.instances)+len(t.overrides) == 0 && t.reached(t.lastChange.Add(t.env.Rules.EmptyService))
 }
 
 // reached reports whether a deadline has passed. If not, it schedules a tick for it.
 func (t *step) reached(deadline naming.Instant) bool {
 	if deadline > t.env.Now {
-		t.wake(deadline)
+		t.scheduleTick(deadline)
 	}
 	return deadline <= t.env.Now
 }
@@ -74,14 +73,14 @@ func (t *step) expire() {
 	kept := t.instances[:0]
 	for i, in := range t.instances {
 		if in.Ephemeral {
-			switch t.judge(in) {
-			case overdue:
-				if !t.succeed(i) {
+			switch t.checkHealth(in) {
+			case evict:
+				if !t.promoteStandby(i) {
 					expired = append(expired, in)
 					continue
 				}
-			case silent:
-				t.flip(i)
+			case markUnhealthy:
+				t.toggleHealth(i)
 			}
 		}
 		kept = append(kept, t.instances[i])
@@ -89,43 +88,43 @@ func (t *step) expire() {
 	clear(t.instances[len(kept):])
 	t.instances = kept
 	for _, in := range expired {
-		t.gone(in.Addr())
-		t.tell(naming.InstanceExpired, in)
+		t.orphanOverride(in.Addr())
+		t.emit(naming.InstanceExpired, in)
 	}
 }
 
-// judge holds the silence of an ephemeral instance against its time-outs, and makes sure that the next
-// one is seen.
-func (t *step) judge(in *naming.Instance) verdict {
+// checkHealth compares an ephemeral instance's last heartbeat with its timeouts, and schedules a
+// tick for the next one.
+func (t *step) checkHealth(in *naming.Instance) healthAction {
 	now, rules := t.env.Now, t.env.Rules
 	if in.Client != nil {
 		gone, next := in.Client.Judge(in.Clock, t.env)
-		t.wake(next)
+		t.scheduleTick(next)
 		if gone && rules.Expire {
-			return overdue
+			return evict
 		}
-		return fine
+		return noChange
 	}
-	if !rules.HealthCheck || t.beatless(in) {
-		t.wake(now.Add(recheck))
-		return fine
+	if !rules.HealthCheck || t.skipsBeatCheck(in) {
+		t.scheduleTick(now.Add(recheckInterval))
+		return noChange
 	}
 	last := max(in.Clock.Last(), rules.Since)
-	quiet := now.Since(last)
-	if rules.Expire && quiet >= naming.DeleteTimeout(in.Metadata) {
-		return overdue
+	elapsed := now.Since(last)
+	if rules.Expire && elapsed >= naming.DeleteTimeout(in.Metadata) {
+		return evict
 	}
-	found := fine
-	if in.Healthy && quiet >= naming.BeatTimeout(in.Metadata) {
-		found = silent
+	action := noChange
+	if in.Healthy && elapsed >= naming.BeatTimeout(in.Metadata) {
+		action = markUnhealthy
 	}
-	t.expect(in, last, in.Healthy && found == fine)
-	return found
+	t.scheduleTimeouts(in, last, in.Healthy && action == noChange)
+	return action
 }
 
-// beatless reports whether heartbeats of the instance are not judged: metadata enableClientBeat=true of
-// the instance or the service skips the check in Nacos 2.0.3, whatever its name says.
-func (t *step) beatless(in *naming.Instance) bool {
+// skipsBeatCheck reports whether the instance is exempt from heartbeat checks. In Nacos 2.0.3 the
+// metadata enableClientBeat=true on the instance or service skips the check, despite its name.
+func (t *step) skipsBeatCheck(in *naming.Instance) bool {
 	v, ok := in.Metadata.Get(naming.MetaClientBeat)
 	if !ok && t.meta != nil {
 		v, ok = t.meta.Metadata.Get(naming.MetaClientBeat)
@@ -133,21 +132,24 @@ func (t *step) beatless(in *naming.Instance) bool {
 	return ok && strings.EqualFold(v, "true")
 }
 
-// await makes sure that a tick sees the next time-out of an instance, last heard of at from.
-func (t *step) await(in *naming.Instance, from naming.Instant) { t.expect(in, from, in.Healthy) }
+// scheduleCheck schedules a tick for the next timeout of an instance whose last heartbeat was at
+// from.
+func (t *step) scheduleCheck(in *naming.Instance, from naming.Instant) {
+	t.scheduleTimeouts(in, from, in.Healthy)
+}
 
-func (t *step) expect(in *naming.Instance, from naming.Instant, healthy bool) {
+func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, healthy bool) {
 	if !in.Ephemeral {
 		return
 	}
 	if in.Client != nil {
-		t.wake(in.Client.Look(t.env.Now, from))
+		t.scheduleTick(in.Client.Look(t.env.Now, from))
 		return
 	}
 	if healthy {
-		t.wake(from.Add(naming.BeatTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(naming.BeatTimeout(in.Metadata)))
 	}
 	if t.env.Rules.Expire {
-		t.wake(from.Add(naming.DeleteTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(naming.DeleteTimeout(in.Metadata)))
 	}
 }

@@ -30,7 +30,7 @@ func TestBeatKeepsAliveAndRevives(t *testing.T) {
 	}
 }
 
-func TestOverlaySurvivesReRegistration(t *testing.T) {
+func TestOverrideSurvivesReRegistration(t *testing.T) {
 	s := New(naming.V2, key)
 	in := inst("1.1.1.1", true)
 	in.Metadata = naming.MetadataOf(map[string]string{"a": "1", "b": "1"})
@@ -48,12 +48,12 @@ func TestOverlaySurvivesReRegistration(t *testing.T) {
 	check("after re-registration")
 	s.Step(at(2*time.Second), naming.Deregister{Addr: in.Addr(), Ephemeral: true})
 	s.Step(at(60*time.Second), naming.Register{Instance: in})
-	check("back within the time it is remembered")
+	check("back within the TTL")
 	s.Step(at(61*time.Second), naming.Deregister{Addr: in.Addr(), Ephemeral: true})
 	s.Step(at(122*time.Second), naming.Tick{})
 	s.Step(at(123*time.Second), naming.Register{Instance: in})
 	if got := s.View().Instances[0]; got.Weight != 1 || got.Registered != nil {
-		t.Fatalf("the overlay was remembered for too long: %+v", got)
+		t.Fatalf("the override outlived its TTL: %+v", got)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestServiceMetadata(t *testing.T) {
 	}
 }
 
-// A heartbeat that the owner's grain carries out costs no memory.
+// A heartbeat that the owner's grain executes does not allocate.
 func TestBeatDoesNotAllocate(t *testing.T) {
 	s := New(naming.V2, key)
 	for i := range 1000 {

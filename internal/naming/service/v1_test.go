@@ -47,7 +47,7 @@ func TestReRegistrationOverwrites(t *testing.T) {
 		t.Fatalf("after registering again: %+v", got)
 	}
 	if e := s.Step(at(30*time.Second), naming.Tick{}); e.Changed {
-		t.Fatalf("the clock did not start anew: %v", e.Events)
+		t.Fatalf("the timeout was not reset: %v", e.Events)
 	}
 	s.Step(at(30*time.Second), naming.Beat{Addr: got.Addr()})
 	if got := s.View().Instances[0]; !got.Healthy {
@@ -75,7 +75,7 @@ func TestBeats(t *testing.T) {
 	}
 }
 
-func TestOperatorsChangeTheRecord(t *testing.T) {
+func TestOperatorsEditTheRegistration(t *testing.T) {
 	s := New(naming.V1, key)
 	a, two := inst("1.1.1.1", false), 2.0
 	a.Metadata = md("k", "1", "l", "1")
@@ -94,27 +94,27 @@ func TestOperatorsChangeTheRecord(t *testing.T) {
 	}
 }
 
-// An operator's word on health is stored for a persistent instance, and holds for a time-out
-// for an ephemeral one.
+// Health set by an operator is stored for a persistent instance, and lasts one timeout for an
+// ephemeral one.
 func TestPatchedHealth(t *testing.T) {
 	s := New(naming.V1, key)
-	sick, well := false, true
+	unhealthy, healthy := false, true
 	persistent, ephemeral := inst("1.1.1.1", false), inst("2.2.2.2", true)
 	s.Step(at(0), naming.Register{Instance: persistent})
 	s.Step(at(0), naming.Register{Instance: ephemeral})
-	e := s.Step(at(0), naming.Patch{Addr: persistent.Addr(), Healthy: &sick})
+	e := s.Step(at(0), naming.Patch{Addr: persistent.Addr(), Healthy: &unhealthy})
 	if len(e.Records) != 1 || e.Records[0].Instance.Healthy {
 		t.Fatalf("stored: %+v", e.Records)
 	}
 	s.Step(at(20*time.Second), naming.Tick{})
-	s.Step(at(20*time.Second), naming.Patch{Addr: ephemeral.Addr(), Healthy: &well})
+	s.Step(at(20*time.Second), naming.Patch{Addr: ephemeral.Addr(), Healthy: &healthy})
 	s.Step(at(34*time.Second), naming.Tick{})
 	if got := s.View().Instances; got[0].Healthy || !got[1].Healthy {
-		t.Fatalf("before the time-out: %+v, %+v", got[0], got[1])
+		t.Fatalf("before the timeout: %+v, %+v", got[0], got[1])
 	}
 	s.Step(at(36*time.Second), naming.Tick{})
 	if got := s.View().Instances; got[1].Healthy {
-		t.Fatal("nobody beats, and yet it is healthy")
+		t.Fatal("still healthy without heartbeats")
 	}
 }
 
@@ -159,8 +159,8 @@ func TestProtectionIsAlwaysOn(t *testing.T) {
 	}
 }
 
-// A service goes with what it has, in memory and in the store: those who beat come back by
-// themselves, as the ones of a new service.
+// Removing a service removes its contents from memory and from the store. Instances that send
+// heartbeats then register in a new service.
 func TestRemoveService(t *testing.T) {
 	s := New(naming.V1, key)
 	s.Step(at(0), naming.CreateService{Meta: naming.ServiceMeta{ProtectThreshold: 0.5}})
@@ -189,8 +189,8 @@ func TestRemoveService(t *testing.T) {
 	}
 }
 
-// Overlays come from the 2.0 structure; 1.x carries them until somebody writes.
-func TestCarriedOverlays(t *testing.T) {
+// 1.x keeps the overrides from the 2.0 data model until the instance is written to.
+func TestOverridesLeftFromV2(t *testing.T) {
 	base, o := inst("1.1.1.1", false), &naming.Overlay{Weight: 7, Enabled: true, Metadata: md("a", "2")}
 	twin := inst("1.1.1.1", true)
 	other := inst("2.2.2.2", false)
@@ -203,12 +203,12 @@ func TestCarriedOverlays(t *testing.T) {
 	s, env := New(naming.V1, key), at(time.Second)
 	s.Follow(env.Now, view)
 	if e := s.Step(env, naming.Tick{}); e.Changed {
-		t.Fatalf("forgotten at once, though the instance may still be on its way: %+v", e)
+		t.Fatalf("dropped at once, although the registration may still be in flight: %+v", e)
 	}
 	env.Rules.Remember = 0
 	e := s.Step(env, naming.Tick{})
 	if len(e.Records) != 1 || e.Records[0].Addr != lost || !e.Records[0].Delete || len(s.View().Overlays) != 2 {
-		t.Fatalf("the overlay of an instance that is not there: %+v", e)
+		t.Fatalf("the override of an absent instance: %+v", e)
 	}
 	e = s.Step(env, naming.Register{Instance: twin})
 	got := s.View()
@@ -216,12 +216,12 @@ func TestCarriedOverlays(t *testing.T) {
 		t.Fatalf("after a registration: %+v", got.Instances)
 	}
 	if len(e.Records) != 2 || e.Records[0].Kind != naming.RecordOverlay || !e.Records[0].Delete || e.Records[1].Instance.Weight != 7 {
-		t.Fatalf("the twin was not written down: %+v", e.Records)
+		t.Fatalf("the twin was not persisted: %+v", e.Records)
 	}
 	s.Step(env, naming.Deregister{Addr: other.Addr()})
 	e = s.Step(env, naming.Tick{})
 	if len(e.Records) != 1 || e.Records[0].Addr != other.Addr() || e.Records[0].Kind != naming.RecordOverlay || s.View().Overlays != nil {
-		t.Fatalf("the overlay of a deregistered instance: %+v", e.Records)
+		t.Fatalf("the override of a deregistered instance: %+v", e.Records)
 	}
 	if len(view.Overlays) != 3 {
 		t.Error("a view was changed")
