@@ -6,16 +6,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// Explanation tells people where the upgrade stands, and why.
+// Explanation describes the status of the upgrade for operators.
 type Explanation struct {
 	State
-	Lead     *Lead               `json:"lead,omitempty"` // nil: there have never been Java nodes
+	Lead     *Lead               `json:"lead,omitempty"` // nil if there have never been Java nodes
 	Phase    Phase               `json:"phase"`
 	WaitsFor []string            `json:"waitsFor"`
 	Members  []MemberExplanation `json:"members"`
 }
 
-// Lead tells who decides about naming data in a cluster that has, or had, Java nodes.
+// Lead says which side is authoritative for naming data in a cluster that has, or had, Java nodes.
 type Lead struct {
 	By    string    `json:"by"` // java or nactor
 	Since time.Time `json:"since"`
@@ -28,18 +28,18 @@ type MemberExplanation struct {
 	Address   string      `json:"address"`
 	Version   string      `json:"version"`
 	Status    string      `json:"status"`
-	Ready     *bool       `json:"ready"` // null: it does not vote, or has not yet
-	Mode      string      `json:"mode"`  // that it goes by; "" not known
-	Epoch     uint64      `json:"epoch"` // of the last decision that it has followed
+	Ready     *bool       `json:"ready"` // null if it does not vote, or has not voted yet
+	Mode      string      `json:"mode"`  // its applied mode; "" if unknown
+	Epoch     uint64      `json:"epoch"` // of the last decision that it applied
 	ReportAge string      `json:"reportAge"`
 	Reasons   []string    `json:"reasons"`
-	Services  int         `json:"services"` // that it owns
-	Pending   int         `json:"pending"`  // of them, that differ between the structures
+	Services  int         `json:"services"` // number of services that it owns
+	Pending   int         `json:"pending"`  // how many of them differ between the data models
 	Oldest    string      `json:"oldestPending"`
 	Differing []Differing `json:"differing"`
 }
 
-// Explain tells where the upgrade stands.
+// Explain returns the status of the upgrade.
 func (c *Coordinator) Explain(now naming.Instant) Explanation {
 	e := Explanation{State: c.state, Phase: c.Phase(), WaitsFor: c.WaitsFor(now), Members: []MemberExplanation{}}
 	if e.WaitsFor == nil {
@@ -48,9 +48,9 @@ func (c *Coordinator) Explain(now naming.Instant) Explanation {
 	if e.Phase == Committing {
 		e.WaitsFor = append(e.WaitsFor, "the store has not confirmed the last decision yet: "+c.cause)
 	}
-	if e.Phase == Switching && e.Mode == V2 { // the way to 2.0 waits for all that follow to 1.X
-		for _, s := range c.behind() {
-			e.WaitsFor = append(e.WaitsFor, s.Address+" has not followed the last decision yet")
+	if e.Phase == Switching && e.Mode == V2 { // in V1 mode, WaitsFor already lists lagging members
+		for _, s := range c.lagging() {
+			e.WaitsFor = append(e.WaitsFor, s.Address+" has not applied the last decision yet")
 		}
 	}
 	for _, s := range c.sorted() {
@@ -58,7 +58,7 @@ func (c *Coordinator) Explain(now naming.Instant) Explanation {
 		if r := s.report; r != nil {
 			ready := r.Ready
 			m.Ready, m.Mode, m.Epoch = &ready, r.Applied.Mode.String(), r.Applied.Epoch
-			m.ReportAge, m.Oldest = short(now.Since(s.heard)), short(r.OldestPending)
+			m.ReportAge, m.Oldest = formatAge(now.Since(s.reportedAt)), formatAge(r.OldestPending)
 			m.Reasons, m.Differing = append(m.Reasons, r.Reasons...), append(m.Differing, r.Differing...)
 			m.Services, m.Pending = r.Services, r.Pending
 		}
@@ -67,4 +67,4 @@ func (c *Coordinator) Explain(now naming.Instant) Explanation {
 	return e
 }
 
-func short(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
+func formatAge(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }

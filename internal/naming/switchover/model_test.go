@@ -15,79 +15,79 @@ import (
 	"nactor/test/randtest"
 )
 
-// node is a process, or the place of one that has died.
+// node is a cluster member, whose process may have died.
 type node struct {
 	id, version string
 	process     int
 	up, ready   bool
-	without     bool // 1.X: its property
+	without     bool // its from.1x property is false
 	applied     switchover.State
 	checked     naming.Instant
-	// said is, by question, the epoch that it went by when it answered yes.
-	said     map[uint64]uint64
-	services int
+	// confirmed has, for each poll, the epoch that the node had applied when it responded as ready.
+	confirmed map[uint64]uint64
+	services  int
 }
 
 func (n *node) member() switchover.Member {
-	return switchover.Member{ID: n.id, Address: n.id, Process: n.life(), Version: n.version, Up: n.up}
+	return switchover.Member{ID: n.id, Address: n.id, Process: n.processID(), Version: n.version, Up: n.up}
 }
 
-func (n *node) life() string { return strconv.Itoa(n.process) }
+func (n *node) processID() string { return strconv.Itoa(n.process) }
 
 func (n *node) votes() bool { return n.up && !switchover.Old(n.version) }
 
-// clerk is a coordinator with its own view of the world.
-type clerk struct {
+// coordinator is a Coordinator with its own view of the world.
+type coordinator struct {
 	*switchover.Coordinator
-	diary   diary
-	version uint64 // of the store, as it was told
-	settled uint64 // epoch+1 that all were said to follow
+	log     eventLog
+	version uint64 // the store version that it last read
+	settled uint64 // epoch+1 of the last Actions.Settled
 }
 
-// letter is a report on its way.
-type letter struct {
+// message is a report in flight.
+type message struct {
 	to     int
 	report switchover.Report
 }
 
-// write is a decision on its way to the store.
+// write is a decision in flight to the store.
 type write struct {
-	by      *clerk
-	version uint64
-	state   switchover.State
-	tried   bool // the store has seen it
-	written bool
-	told    bool // what became of it
+	by        *coordinator
+	version   uint64
+	state     switchover.State
+	tried     bool // the store has received it
+	written   bool
+	responded bool // its outcome has been reported
 }
 
-// world is a cluster: nodes, a store, two places for coordinators, and what is under way.
+// world is a simulated cluster: nodes, a store, up to two coordinators, and messages in flight.
 type world struct {
-	t       *rapid.T
-	now     naming.Instant
-	nodes   []*node
-	history []switchover.State // of the store; its version is the last index
-	clerks  [2]*clerk          // nil: there is none
-	mail    []letter
-	writes  []*write
-	first   uint64 // questions are counted from
-	lives   int    // of nodes, but their first
-	without bool   // 1.X: what the operator wants
-	seen    *sights
+	t            *rapid.T
+	now          naming.Instant
+	nodes        []*node
+	history      []switchover.State // of the store; the last index is its version
+	coordinators [2]*coordinator    // either may be nil
+	inFlight     []message
+	writes       []*write
+	first        uint64 // base of the next coordinator's poll rounds
+	restarts     int    // last process ID handed out
+	without      bool   // the operator intends from.1x=false
+	seen         *coverage
 }
 
-// sights counts what was seen in all runs together: a check of what never happens is none.
-type sights struct{ switches, downgrades, closes, without, divided, refused, lies, late, rivals, live int }
+// coverage counts events over all runs, to make sure that each checked situation actually occurs.
+type coverage struct{ switches, downgrades, closes, without, divided, rejected, falseFailures, late, rivals, live int }
 
 const (
-	names    = "abcd"
-	mostMail = 12
+	names       = "abcd"
+	maxInFlight = 12
 )
 
-func newWorld(t *rapid.T, seen *sights) *world {
+func newWorld(t *rapid.T, seen *coverage) *world {
 	w := &world{t: t, history: []switchover.State{switchover.Initial()}, seen: seen, without: rapid.IntRange(0, 5).Draw(t, "without") == 5}
 	services := rapid.IntRange(0, 1).Draw(t, "services")
 	for _, c := range names[:rapid.IntRange(1, 3).Draw(t, "nodes")] {
-		w.nodes = append(w.nodes, &node{id: string(c), version: "2.0.3", up: true, ready: true, without: w.without, applied: w.store(), said: map[uint64]uint64{}, services: services})
+		w.nodes = append(w.nodes, &node{id: string(c), version: "2.0.3", up: true, ready: true, without: w.without, applied: w.store(), confirmed: map[uint64]uint64{}, services: services})
 	}
 	w.elect(0)
 	return w
@@ -97,47 +97,47 @@ func (w *world) store() switchover.State { return w.history[len(w.history)-1] }
 
 func (w *world) at() time.Time { return time.Unix(1_600_000_000, 0).Add(time.Duration(w.now)) }
 
-// any draws one of n.
+// any draws a number below n.
 func (w *world) any(n int, label string) int { return rapid.IntRange(0, n-1).Draw(w.t, label) }
 
 func (w *world) flip(label string) bool { return rapid.Bool().Draw(w.t, label) }
 
 func (w *world) anyNode() *node { return w.nodes[w.any(len(w.nodes), "node")] }
 
-// anyClerk skips the action when there is none.
-func (w *world) anyClerk() *clerk {
-	c := w.clerks[w.any(len(w.clerks), "coordinator")]
+// anyCoordinator draws a coordinator, and skips the action if that slot is empty.
+func (w *world) anyCoordinator() *coordinator {
+	c := w.coordinators[w.any(len(w.coordinators), "coordinator")]
 	if c == nil {
 		w.t.Skip("no coordinator")
 	}
 	return c
 }
 
-// elect begins a coordinator, beside the one that is there or in its place.
+// elect starts a coordinator in slot i, replacing any that is there.
 func (w *world) elect(i int) {
 	w.first += 1 << 32
-	w.clerks[i] = &clerk{Coordinator: switchover.New(switchover.DefaultRules(), w.first)}
-	if w.clerks[1-i] != nil {
+	w.coordinators[i] = &coordinator{Coordinator: switchover.New(switchover.DefaultRules(), w.first)}
+	if w.coordinators[1-i] != nil {
 		w.seen.rivals++
 	}
 }
 
-// start begins another life of a node. What it goes by may be old: its copy of the store is.
+// start starts a new process for a node. Its copy of the store may be back versions behind.
 func (w *world) start(n *node, version string, back int) {
-	w.lives++
-	n.process = w.lives
+	w.restarts++
+	n.process = w.restarts
 	n.version, n.up, n.ready, n.checked = version, true, true, w.now
 	n.without = w.without != (w.any(8, "mistaken") == 7)
-	n.applied, n.said = w.history[max(0, len(w.history)-1-back)], map[uint64]uint64{}
+	n.applied, n.confirmed = w.history[max(0, len(w.history)-1-back)], map[uint64]uint64{}
 }
 
-// tell lets a coordinator know who is here.
-func (w *world) tell(c *clerk, members []switchover.Member) {
-	c.diary = append(c.diary, entry{at: w.now, members: members})
+// setMembers gives a coordinator a member list.
+func (w *world) setMembers(c *coordinator, members []switchover.Member) {
+	c.log = append(c.log, entry{at: w.now, members: members})
 	c.Members(w.now, members)
 }
 
-func (w *world) truth() []switchover.Member {
+func (w *world) actualMembers() []switchover.Member {
 	out := make([]switchover.Member, len(w.nodes))
 	for i, n := range w.nodes {
 		out[i] = n.member()
@@ -145,12 +145,12 @@ func (w *world) truth() []switchover.Member {
 	return out
 }
 
-// read lets a coordinator know what the store holds, or held back versions ago.
-func (w *world) read(c *clerk, back int) {
+// read gives a coordinator the stored state of back versions ago.
+func (w *world) read(c *coordinator, back int) {
 	version := max(0, len(w.history)-1-back)
 	s := w.history[version]
 	c.version = max(c.version, uint64(version))
-	c.diary = append(c.diary, entry{at: w.now, store: &s})
+	c.log = append(c.log, entry{at: w.now, store: &s})
 	before, known := c.State()
 	c.Committed(w.now, s)
 	if after, _ := c.State(); known && after.Epoch < before.Epoch {
@@ -158,107 +158,107 @@ func (w *world) read(c *clerk, back int) {
 	}
 }
 
-// report has a node check whether it is ready.
+// report returns a node's readiness report.
 func (w *world) report(n *node, round uint64) switchover.Report {
 	if n.ready && round != 0 {
-		n.said[round] = n.applied.Epoch
+		n.confirmed[round] = n.applied.Epoch
 	}
-	return switchover.Report{Node: n.id, Process: n.life(), Applied: n.applied, Round: round, Ready: n.ready, Without1X: n.without, Services: n.services}
+	return switchover.Report{Node: n.id, Process: n.processID(), Applied: n.applied, Round: round, Ready: n.ready, Without1X: n.without, Services: n.services}
 }
 
-func (w *world) deliver(c *clerk, r switchover.Report) {
-	c.diary = append(c.diary, entry{at: w.now, report: &r})
+func (w *world) deliver(c *coordinator, r switchover.Report) {
+	c.log = append(c.log, entry{at: w.now, report: &r})
 	c.Report(w.now, r)
 }
 
-func (w *world) post(to int, r switchover.Report) {
-	if len(w.mail) == mostMail {
-		w.mail = w.mail[1:]
+func (w *world) send(to int, r switchover.Report) {
+	if len(w.inFlight) == maxInFlight {
+		w.inFlight = w.inFlight[1:]
 	}
-	w.mail = append(w.mail, letter{to, r})
+	w.inFlight = append(w.inFlight, message{to, r})
 }
 
-// step lets a coordinator act, and returns its question.
-func (w *world) step(c *clerk) (ask uint64) {
+// step runs one step of a coordinator and returns the round of its poll, if any.
+func (w *world) step(c *coordinator) (ask uint64) {
 	a := c.Step(w.now, w.at())
-	state, known := c.diary.state()
+	state, known := c.log.state()
 	if !known && a != (switchover.Actions{}) {
 		w.t.Fatalf("a coordinator that knows nothing wants %+v", a)
 	}
 	behind := ""
-	for _, m := range c.diary.members() {
-		if m.Up && !switchover.Old(m.Version) && !c.diary.follows(m, state.Epoch) {
+	for _, m := range c.log.members() {
+		if m.Up && !switchover.Old(m.Version) && !c.log.hasApplied(m, state.Epoch) {
 			behind = m.ID
 		}
 	}
 	switch {
 	case a.Settled != nil && (behind != "" || c.settled > state.Epoch):
-		w.t.Fatalf("all are said to follow epoch %d, and %q does not; said before: %v", state.Epoch, behind, c.settled > state.Epoch)
+		w.t.Fatalf("epoch %d is settled, but %q has not applied it; settled before: %v", state.Epoch, behind, c.settled > state.Epoch)
 	case a.Settled != nil:
 		c.settled = state.Epoch + 1
 	case a.Follow && behind == "":
-		w.t.Fatalf("all follow epoch %d and are reminded", state.Epoch)
+		w.t.Fatalf("reminder although all have applied epoch %d", state.Epoch)
 	}
 	if a.Ask != 0 {
-		c.diary = append(c.diary, entry{at: w.now, ask: a.Ask})
+		c.log = append(c.log, entry{at: w.now, poll: a.Ask})
 	}
 	w.decided(c, a.Commit, false)
 	return a.Ask
 }
 
-// follows reports whether a member has ever said that it follows a decision.
-func (d diary) follows(m switchover.Member, epoch uint64) bool {
-	here, follows := false, false
+// hasApplied reports whether a member's latest report says that it has applied a decision.
+func (d eventLog) hasApplied(m switchover.Member, epoch uint64) bool {
+	present, hasApplied := false, false
 	for _, e := range d {
 		switch {
 		case e.members != nil:
 			is := find(e.members, m.ID)
-			if here = is != nil && is.Process == m.Process; !here {
-				follows = false
+			if present = is != nil && is.Process == m.Process; !present {
+				hasApplied = false
 			}
-		case e.report != nil && here && e.report.Node == m.ID && e.report.Process == m.Process:
-			follows = e.report.Applied.Epoch >= epoch // the last word counts
+		case e.report != nil && present && e.report.Node == m.ID && e.report.Process == m.Process:
+			hasApplied = e.report.Applied.Epoch >= epoch // the latest report counts
 		}
 	}
-	return follows
+	return hasApplied
 }
 
-// decided checks a decision against what the coordinator was told, and a switch against
-// what the nodes did.
-func (w *world) decided(c *clerk, s *switchover.State, operator bool) {
+// decided checks a decision against the coordinator's inputs, and a switch against the nodes'
+// actual responses.
+func (w *world) decided(c *coordinator, s *switchover.State, operator bool) {
 	if s == nil {
 		return
 	}
-	if why := c.diary.mayDecide(w.now, *s, operator); why != "" {
+	if why := c.log.mayDecide(w.now, *s, operator); why != "" {
 		w.t.Fatalf("decided %+v, but %s", *s, why)
 	}
-	before, _ := c.diary.state()
+	before, _ := c.log.state()
 	if s.Mode == switchover.V2 && before.Mode == switchover.V1 {
-		for _, m := range c.diary.members() {
-			i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.id == m.ID && n.life() == m.Process })
+		for _, m := range c.log.members() {
+			i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.id == m.ID && n.processID() == m.Process })
 			if i < 0 {
-				continue // it has died since; what it said cannot be looked up
+				continue // it has died since, so its response is lost
 			}
-			if epoch, ok := w.nodes[i].said[c.diary.question()]; !ok || epoch != before.Epoch {
+			if epoch, ok := w.nodes[i].confirmed[c.log.lastPoll()]; !ok || epoch != before.Epoch {
 				w.t.Fatalf("decided %+v, but %s has not said it is ready at epoch %d", *s, m.ID, before.Epoch)
 			}
 		}
 	}
-	c.diary = append(c.diary, entry{at: w.now, decided: s})
+	c.log = append(c.log, entry{at: w.now, decided: s})
 	w.writes = append(w.writes, &write{by: c, version: c.version, state: *s})
 }
 
-// try has the store take a decision, if it holds the one before it.
+// try writes a decision if the store has the preceding version.
 func (w *world) try(x *write) {
 	x.tried = true
 	if x.version != uint64(len(w.history)-1) {
-		w.seen.refused++
+		w.seen.rejected++
 		return
 	}
 	x.written = true
 	before := w.store()
 	w.history = append(w.history, x.state)
-	if x.told {
+	if x.responded {
 		w.seen.late++
 	}
 	switch {
@@ -267,7 +267,7 @@ func (w *world) try(x *write) {
 	case before.Closed() && (!x.state.Closed() || x.state.Mode != switchover.V2):
 		w.t.Fatalf("%+v was opened again: %+v", before, x.state)
 	case x.state.Mode == switchover.V1 && x.state.Closed():
-		w.t.Fatalf("%+v cannot be", x.state)
+		w.t.Fatalf("%+v is invalid", x.state)
 	case x.state.Closed() && before.Mode == switchover.V1:
 		w.seen.without++
 	case x.state.Closed():
@@ -279,36 +279,36 @@ func (w *world) try(x *write) {
 	}
 }
 
-// answer tells a coordinator that its write failed, true or not. Of one that was written
-// it is told nothing: it reads it.
-func (w *world) answer(x *write, lie bool) {
-	x.told = true
-	if x.written && !lie || !slices.Contains(w.clerks[:], x.by) {
+// respond reports to a coordinator that its write failed; with lie, even if it succeeded. A success
+// is not reported: the coordinator reads it from the store.
+func (w *world) respond(x *write, lie bool) {
+	x.responded = true
+	if x.written && !lie || !slices.Contains(w.coordinators[:], x.by) {
 		return
 	}
 	if x.written {
-		w.seen.lies++
+		w.seen.falseFailures++
 	}
-	x.by.diary = append(x.by.diary, entry{at: w.now, failed: true})
+	x.by.log = append(x.by.log, entry{at: w.now, failed: true})
 	x.by.Failed(w.now)
 }
 
-func (w *world) forget() {
-	w.writes = slices.DeleteFunc(w.writes, func(x *write) bool { return x.told && x.tried })
+func (w *world) dropFinished() {
+	w.writes = slices.DeleteFunc(w.writes, func(x *write) bool { return x.responded && x.tried })
 }
 
-// ask puts a coordinator's question to nodes, and its answers in the mail.
-func (w *world) ask(c *clerk, round uint64) {
+// poll sends a coordinator's poll to the nodes and puts their responses in flight.
+func (w *world) poll(c *coordinator, round uint64) {
 	for _, n := range w.nodes {
 		if round != 0 && n.votes() {
-			w.post(slices.Index(w.clerks[:], c), w.report(n, round))
+			w.send(slices.Index(w.coordinators[:], c), w.report(n, round))
 		}
 	}
 }
 
 var passes = []time.Duration{time.Millisecond, 200 * time.Millisecond, time.Second, 2 * time.Second, 2500 * time.Millisecond, 5 * time.Second, 13 * time.Second}
 
-// actions are all that may happen, in any order.
+// actions returns the events that can happen, in any order.
 func (w *world) actions() map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"pass": func(*rapid.T) { w.now = w.now.Add(passes[w.any(len(passes), "time")]) },
@@ -326,7 +326,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 		},
 		"die":     func(*rapid.T) { w.anyNode().up = false },
-		"return":  func(*rapid.T) { w.anyNode().up = true }, // the same process: it was cut off
+		"return":  func(*rapid.T) { w.anyNode().up = true }, // the same process, after a partition
 		"restart": func(*rapid.T) { w.start(w.anyNode(), w.version(), w.any(2, "back")) },
 		"leave": func(*rapid.T) {
 			if len(w.nodes) > 1 {
@@ -338,43 +338,43 @@ func (w *world) actions() map[string]func(*rapid.T) {
 		"follow": func(*rapid.T) { w.anyNode().applied = w.store() },
 		"check": func(*rapid.T) {
 			if n := w.anyNode(); n.votes() {
-				w.post(w.any(len(w.clerks), "coordinator"), w.report(n, 0))
+				w.send(w.any(len(w.coordinators), "coordinator"), w.report(n, 0))
 			}
 		},
 		"deliver": func(*rapid.T) {
-			if len(w.mail) == 0 {
+			if len(w.inFlight) == 0 {
 				w.t.Skip("no mail")
 			}
-			i := w.any(len(w.mail), "letter")
-			l := w.mail[i]
+			i := w.any(len(w.inFlight), "letter")
+			l := w.inFlight[i]
 			if !w.flip("again") {
-				w.mail = slices.Delete(w.mail, i, i+1)
+				w.inFlight = slices.Delete(w.inFlight, i, i+1)
 			}
-			if c := w.clerks[l.to]; c != nil {
+			if c := w.coordinators[l.to]; c != nil {
 				w.deliver(c, l.report)
-				w.ask(c, w.step(c))
+				w.poll(c, w.step(c))
 			}
 		},
-		"flush": func(*rapid.T) { // all that is on its way to one arrives
-			i := w.any(len(w.clerks), "coordinator")
-			mail, c := w.mail, w.clerks[i]
-			w.mail = slices.DeleteFunc(slices.Clone(mail), func(l letter) bool { return l.to == i })
-			for _, l := range mail {
+		"flush": func(*rapid.T) { // deliver all messages for one coordinator
+			i := w.any(len(w.coordinators), "coordinator")
+			inFlight, c := w.inFlight, w.coordinators[i]
+			w.inFlight = slices.DeleteFunc(slices.Clone(inFlight), func(l message) bool { return l.to == i })
+			for _, l := range inFlight {
 				if l.to == i && c != nil {
 					w.deliver(c, l.report)
 				}
 			}
 			if c != nil {
-				w.ask(c, w.step(c))
+				w.poll(c, w.step(c))
 			}
 		},
-		"brink":  func(*rapid.T) { w.brink(w.anyClerk()) },
-		"elect":  func(*rapid.T) { w.elect(w.any(len(w.clerks), "coordinator")) },
-		"retire": func(*rapid.T) { w.clerks[w.any(len(w.clerks), "coordinator")] = nil },
-		"tell":   func(*rapid.T) { c := w.anyClerk(); w.tell(c, w.truth()); w.ask(c, w.step(c)) },
-		"mislead": func(*rapid.T) { // an older list, with one more, less, not known, or down
-			c := w.anyClerk()
-			list := slices.Clone(c.diary.members())
+		"brink":  func(*rapid.T) { w.reachConfirming(w.anyCoordinator()) },
+		"elect":  func(*rapid.T) { w.elect(w.any(len(w.coordinators), "coordinator")) },
+		"retire": func(*rapid.T) { w.coordinators[w.any(len(w.coordinators), "coordinator")] = nil },
+		"tell":   func(*rapid.T) { c := w.anyCoordinator(); w.setMembers(c, w.actualMembers()); w.poll(c, w.step(c)) },
+		"mislead": func(*rapid.T) { // a stale list, with a member added, removed, of unknown version, or down
+			c := w.anyCoordinator()
+			list := slices.Clone(c.log.members())
 			switch i, n := w.any(5, "how"), w.anyNode().member(); {
 			case i == 0:
 				n.Version = ""
@@ -390,12 +390,12 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			if list == nil {
 				list = []switchover.Member{}
 			}
-			w.tell(c, list)
+			w.setMembers(c, list)
 		},
-		"read": func(*rapid.T) { c := w.anyClerk(); w.read(c, w.any(3, "back")); w.ask(c, w.step(c)) },
-		"step": func(*rapid.T) { c := w.anyClerk(); w.ask(c, w.step(c)) },
+		"read": func(*rapid.T) { c := w.anyCoordinator(); w.read(c, w.any(3, "back")); w.poll(c, w.step(c)) },
+		"step": func(*rapid.T) { c := w.anyCoordinator(); w.poll(c, w.step(c)) },
 		"close": func(*rapid.T) {
-			c := w.anyClerk()
+			c := w.anyCoordinator()
 			s, err := c.Close(w.now, w.at())
 			if known, _ := c.State(); err == nil && s == nil && !known.Closed() {
 				w.t.Fatalf("closed already, it says: %+v", known)
@@ -407,22 +407,22 @@ func (w *world) actions() map[string]func(*rapid.T) {
 				w.t.Skip("no write")
 			}
 			x := w.writes[w.any(len(w.writes), "write")]
-			if how := w.any(3, "how"); how == 0 && !x.told {
-				w.answer(x, true)
+			if how := w.any(3, "how"); how == 0 && !x.responded {
+				w.respond(x, true)
 			} else if !x.tried {
 				w.try(x)
-			} else if !x.told {
-				w.answer(x, how == 1)
+			} else if !x.responded {
+				w.respond(x, how == 1)
 			}
-			w.forget()
+			w.dropFinished()
 		},
-		"calm": func(*rapid.T) { w.calm(rapid.IntRange(1, 12).Draw(w.t, "seconds")) },
+		"calm": func(*rapid.T) { w.runHealthy(rapid.IntRange(1, 12).Draw(w.t, "seconds")) },
 	}
 }
 
-// brink takes a coordinator to where all have voted and are asked once more: most that can
-// go wrong does so from here.
-func (w *world) brink(c *clerk) {
+// reachConfirming drives a coordinator to the phase in which all members are polled again. Most of
+// what can go wrong starts there.
+func (w *world) reachConfirming(c *coordinator) {
 	for _, n := range w.nodes {
 		if !n.votes() {
 			w.start(n, "2.0.3", 0)
@@ -435,14 +435,14 @@ func (w *world) brink(c *clerk) {
 	w.read(c, 0)
 	for range 2 {
 		w.now = w.now.Add(switchover.DefaultRules().Check)
-		if c.diary.members() == nil || w.flip("news") {
-			w.tell(c, w.truth())
+		if c.log.members() == nil || w.flip("news") {
+			w.setMembers(c, w.actualMembers())
 		}
 		for _, n := range w.nodes {
 			w.deliver(c, w.report(n, 0))
 		}
 	}
-	w.ask(c, w.step(c))
+	w.poll(c, w.step(c))
 }
 
 func (w *world) version() string {
@@ -452,8 +452,8 @@ func (w *world) version() string {
 	return "2.0.3"
 }
 
-// calm lets time pass without a fault, a second at a time.
-func (w *world) calm(seconds int) {
+// runHealthy lets time pass without faults, one second at a time.
+func (w *world) runHealthy(seconds int) {
 	for range seconds {
 		w.now = w.now.Add(time.Second)
 		for _, n := range w.nodes {
@@ -461,15 +461,15 @@ func (w *world) calm(seconds int) {
 				n.applied, n.checked = w.store(), 0
 			}
 		}
-		var here []*clerk
-		for _, c := range w.clerks {
+		var present []*coordinator
+		for _, c := range w.coordinators {
 			if c != nil {
-				w.tell(c, w.truth())
+				w.setMembers(c, w.actualMembers())
 				w.read(c, 0)
-				here = append(here, c)
+				present = append(present, c)
 			}
 		}
-		w.second(here)
+		w.healthySecond(present)
 		for _, n := range w.nodes {
 			if n.votes() && w.now.Since(n.checked) >= switchover.DefaultRules().Check {
 				n.checked = w.now
@@ -478,9 +478,9 @@ func (w *world) calm(seconds int) {
 	}
 }
 
-// second is what happens to coordinators in a second without faults.
-func (w *world) second(clerks []*clerk) {
-	for _, c := range clerks {
+// healthySecond runs the coordinators for one second without faults.
+func (w *world) healthySecond(coordinators []*coordinator) {
+	for _, c := range coordinators {
 		for _, n := range w.nodes {
 			if n.votes() && w.now.Since(n.checked) >= switchover.DefaultRules().Check {
 				w.deliver(c, w.report(n, 0))
@@ -499,25 +499,25 @@ func (w *world) second(clerks []*clerk) {
 	for _, x := range w.writes {
 		if !x.tried {
 			w.try(x)
-			w.answer(x, false)
+			w.respond(x, false)
 		}
 	}
-	w.forget()
+	w.dropFinished()
 }
 
-// patience is how many seconds without faults a cluster may take to get where it belongs:
-// as long as a store may be silent about a decision, two checks, and the questions.
-const patience = 15 + 1 + 2*5 + 4
+// convergeSeconds is how long a cluster without faults may take to converge: the commit timeout,
+// two checks and the polls.
+const convergeSeconds = 15 + 1 + 2*5 + 4
 
-// live checks that a cluster gets where it belongs once the faults stop.
-func (w *world) live() {
+// checkConverges checks that the cluster reaches the right mode once the faults stop.
+func (w *world) checkConverges() {
 	if w.flip("lost") {
-		w.writes = nil // the store never answers
+		w.writes = nil // the store never responds
 	}
-	if w.clerks[0] == nil && w.clerks[1] == nil {
+	if w.coordinators[0] == nil && w.coordinators[1] == nil {
 		w.elect(0)
-	} else if w.flip("alone") && w.clerks[0] != nil {
-		w.clerks[1] = nil
+	} else if w.flip("alone") && w.coordinators[0] != nil {
+		w.coordinators[1] = nil
 	}
 	old := -1
 	if w.flip("1.X stays") {
@@ -535,30 +535,30 @@ func (w *world) live() {
 		n.ready = true
 	}
 	first := old < 0 && w.store().Epoch == 0 && len(w.writes) == 0
-	if first && w.flip("divided") && w.divided() {
+	if first && w.flip("divided") && w.checkConflict() {
 		return
 	}
-	for _, n := range w.nodes { // that operators get told to
+	for _, n := range w.nodes { // the operator fixes the property, as the status asks
 		if n.without != w.without && w.store().Epoch == 0 && n.votes() {
 			w.start(n, n.version, 0)
 			n.without = w.without
 		}
 	}
-	w.calm(patience)
+	w.runHealthy(convergeSeconds)
 	if first && w.store().Epoch == 1 && w.store().Closed() != w.without {
-		w.t.Fatalf("without 1.X: %v, and the cluster goes by %+v", w.without, w.store())
+		w.t.Fatalf("without 1.X: %v, and the cluster is at %+v", w.without, w.store())
 	}
 	reached := w.store()
-	w.calm(8)
+	w.runHealthy(8)
 	want := switchover.V2
 	if old >= 0 && !reached.Closed() {
 		want = switchover.V1
 	}
 	w.seen.live++
 	if reached.Mode != want || !reached.Same(w.store()) {
-		w.t.Fatalf("after %d s without faults the cluster goes by %+v, and then %+v; want %s", patience, reached, w.store(), want)
+		w.t.Fatalf("after %d s without faults the cluster is at %+v, and then %+v; want %s", convergeSeconds, reached, w.store(), want)
 	}
-	for _, c := range w.clerks {
+	for _, c := range w.coordinators {
 		if c == nil {
 			continue
 		}
@@ -568,19 +568,19 @@ func (w *world) live() {
 	}
 }
 
-// divided checks that members that differ in whether they expect 1.X decide nothing. False
-// if they do not differ.
-func (w *world) divided() bool {
+// checkConflict checks that nothing is decided while members disagree on the from.1x property. It
+// returns false if they agree.
+func (w *world) checkConflict() bool {
 	isOn := func(n *node) bool { return n.without }
 	isOff := func(n *node) bool { return !n.without }
 	if !slices.ContainsFunc(w.nodes, isOn) || !slices.ContainsFunc(w.nodes, isOff) {
 		return false
 	}
-	w.calm(patience)
+	w.runHealthy(convergeSeconds)
 	if w.store().Epoch != 0 {
-		w.t.Fatalf("members differ, and the cluster goes by %+v", w.store())
+		w.t.Fatalf("members differ, and the cluster is at %+v", w.store())
 	}
-	for _, c := range w.clerks {
+	for _, c := range w.coordinators {
 		if c == nil {
 			continue
 		}
@@ -592,8 +592,8 @@ func (w *world) divided() bool {
 	return true
 }
 
-// Whatever happens to nodes, reports, coordinators and writes: no decision is made that must
-// not be, and once the faults stop the right one is.
+// Whatever happens to nodes, reports, coordinators and writes, no forbidden decision is made
+// (safety), and the right one is made once the faults stop (liveness).
 func TestModel(t *testing.T) {
 	checks := flag.Lookup("rapid.checks")
 	if n, err := strconv.Atoi(checks.Value.String()); err != nil || n < runs {
@@ -602,18 +602,17 @@ func TestModel(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	seen := &sights{}
+	seen := &coverage{}
 	randtest.Check(t, func(t *rapid.T) {
 		w := newWorld(t, seen)
 		t.Repeat(w.actions())
-		w.live()
+		w.checkConverges()
 	})
 	t.Logf("%+v", *seen)
-	if !t.Failed() && slices.Contains([]int{seen.switches, seen.downgrades, seen.closes, seen.without, seen.divided, seen.refused, seen.lies, seen.late, seen.rivals, seen.live}, 0) {
-		t.Errorf("not all was seen that is to be checked: %+v", *seen)
+	if !t.Failed() && slices.Contains([]int{seen.switches, seen.downgrades, seen.closes, seen.without, seen.divided, seen.rejected, seen.falseFailures, seen.late, seen.rivals, seen.live}, 0) {
+		t.Errorf("some situations never occurred: %+v", *seen)
 	}
 }
 
-// runs is how many a check takes at least. -rapid.checks asks for more, -rapid.seed for
-// one run again.
+// runs is the minimum number of runs. Use -rapid.checks for more, and -rapid.seed to repeat one.
 const runs = 10_000

@@ -17,18 +17,18 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-var update = flag.Bool("update", false, "write what the scenarios do now into testdata")
+var update = flag.Bool("update", false, "rewrite the expected output in testdata")
 
-// Scenarios are text: commands, a line of dashes, what they print, an empty line. A file is
-// the life of one coordinator, which "coordinator" begins anew. Run with -update to accept
-// new output. The commands:
+// A scenario file is a series of blocks: commands, a line of dashes, their output, and an empty
+// line. Each file drives one coordinator; "coordinator" replaces it with a new one. Run with
+// -update to accept new output. The commands are:
 //
-//	members a=2.0.3 b#2=1.4.2:down c=?   who is here; #2: its second process; ?: no version
-//	ready a b [epoch=1] [services=0]     regular reports that say ready
-//	without a b                          from now on these expect no 1.X; nobody: all do
-//	answer a b [round=7]                 answers to the last question, or to another
-//	refuse a [epoch=1] [round=7] why     a report that says not ready
-//	store 1 v2 on                        what the store holds
+//	members a=2.0.3 b#2=1.4.2:down c=?   the member list; #2 is a second process, ? no version
+//	ready a b [epoch=1] [services=0]     periodic reports that say ready
+//	without a b                          from now on exactly these have from.1x=false
+//	confirm a b [round=7]                responses to the last poll, or to another
+//	unready a [epoch=1] [round=7] why    a report that says not ready
+//	store 1 v2 on                        the stored state
 //	failed, close, step, pass 5s, explain
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
@@ -66,7 +66,7 @@ func firstDifference(got, want string) string {
 }
 
 func play(t *testing.T, text string) string {
-	s := &stage{t: t, c: switchover.New(switchover.DefaultRules(), 0)}
+	s := &scenario{t: t, c: switchover.New(switchover.DefaultRules(), 0)}
 	var out []string
 	for block := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
 		input, _, _ := strings.Cut(block, "\n----")
@@ -86,40 +86,40 @@ func play(t *testing.T, text string) string {
 	return strings.Join(out, "\n\n") + "\n"
 }
 
-// stage has one coordinator and its clock.
-type stage struct {
+// scenario has one coordinator and its clock.
+type scenario struct {
 	t       *testing.T
 	out     bytes.Buffer
 	c       *switchover.Coordinator
 	now     naming.Instant
-	asked   uint64
-	without []string // ids of members that expect no 1.X
+	round   uint64
+	without []string // IDs of the members with from.1x=false
 }
 
-// at is the time for people.
-func (s *stage) at() time.Time { return time.Unix(1_600_000_000, 0).Add(time.Duration(s.now)) }
+// at returns the wall-clock time.
+func (s *scenario) at() time.Time { return time.Unix(1_600_000_000, 0).Add(time.Duration(s.now)) }
 
-func (s *stage) line(line string) {
+func (s *scenario) line(line string) {
 	f := strings.Fields(line)
 	switch verb, rest := f[0], f[1:]; verb {
 	case "coordinator":
-		s.c = switchover.New(switchover.DefaultRules(), s.asked)
+		s.c = switchover.New(switchover.DefaultRules(), s.round)
 	case "members":
 		s.c.Members(s.now, s.members(rest))
 	case "ready":
 		s.report(rest, 0, true)
 	case "without":
 		s.without = rest
-	case "answer":
-		s.report(rest, s.asked, true)
-	case "refuse":
+	case "confirm":
+		s.report(rest, s.round, true)
+	case "unready":
 		s.report(rest, 0, false)
 	case "store":
 		epoch, mode := s.number(rest[0]), switchover.Mode(0)
 		if err := mode.UnmarshalText([]byte(rest[1])); err != nil {
 			s.t.Fatal(err)
 		}
-		s.c.Committed(s.now, switchover.State{Epoch: epoch, Mode: mode, DoubleWrite: rest[2] == "on", Cause: "as told", DecidedAt: s.at()})
+		s.c.Committed(s.now, switchover.State{Epoch: epoch, Mode: mode, DoubleWrite: rest[2] == "on", Cause: "as stored", DecidedAt: s.at()})
 	case "failed":
 		s.c.Failed(s.now)
 	case "pass":
@@ -151,7 +151,7 @@ func (s *stage) line(line string) {
 	}
 }
 
-func (s *stage) number(text string) uint64 {
+func (s *scenario) number(text string) uint64 {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		s.t.Fatal(err)
@@ -159,8 +159,8 @@ func (s *stage) number(text string) uint64 {
 	return n
 }
 
-// who reads "b#2": the second process of b.
-func who(text string) (id, process string) {
+// parseNode parses "b#2", the second process of b.
+func parseNode(text string) (id, process string) {
 	id, process, ok := strings.Cut(text, "#")
 	if !ok {
 		process = "1"
@@ -168,11 +168,11 @@ func who(text string) (id, process string) {
 	return id, process
 }
 
-func (s *stage) members(words []string) (out []switchover.Member) {
+func (s *scenario) members(words []string) (out []switchover.Member) {
 	for _, w := range words {
 		name, version, _ := strings.Cut(w, "=")
 		version, status, down := strings.Cut(version, ":")
-		id, process := who(name)
+		id, process := parseNode(name)
 		if version == "?" {
 			version = ""
 		}
@@ -181,7 +181,7 @@ func (s *stage) members(words []string) (out []switchover.Member) {
 	return out
 }
 
-func (s *stage) report(words []string, round uint64, ready bool) {
+func (s *scenario) report(words []string, round uint64, ready bool) {
 	st, _ := s.c.State()
 	epoch := st.Epoch
 	var from, why []string
@@ -203,7 +203,7 @@ func (s *stage) report(words []string, round uint64, ready bool) {
 	}
 	for _, f := range from {
 		r := switchover.Report{Applied: switchover.Initial(), Round: round, Ready: ready, Services: services}
-		r.Node, r.Process = who(f)
+		r.Node, r.Process = parseNode(f)
 		r.Without1X = slices.Contains(s.without, r.Node)
 		r.Applied.Epoch = epoch
 		if epoch > 0 {
@@ -217,19 +217,19 @@ func (s *stage) report(words []string, round uint64, ready bool) {
 	}
 }
 
-// step prints what is to be done, and where the cluster stands.
-func (s *stage) step() {
+// step prints the coordinator's actions and phase.
+func (s *scenario) step() {
 	a := s.c.Step(s.now, s.at())
 	if a.Ask != 0 {
-		s.asked = a.Ask
-		fmt.Fprintln(&s.out, "ask", a.Ask)
+		s.round = a.Ask
+		fmt.Fprintln(&s.out, "poll", a.Ask)
 	}
 	s.commit(a.Commit)
 	if a.Follow {
-		fmt.Fprintln(&s.out, "remind those who have not followed")
+		fmt.Fprintln(&s.out, "remind lagging members")
 	}
 	if a.Settled != nil {
-		fmt.Fprintf(&s.out, "all follow epoch %d after %v\n", a.Settled.Epoch, a.Took)
+		fmt.Fprintf(&s.out, "all applied epoch %d after %v\n", a.Settled.Epoch, a.Took)
 	}
 	fmt.Fprintln(&s.out, s.c.Phase())
 	for _, w := range s.c.WaitsFor(s.now) {
@@ -237,7 +237,7 @@ func (s *stage) step() {
 	}
 }
 
-func (s *stage) commit(st *switchover.State) {
+func (s *scenario) commit(st *switchover.State) {
 	if st != nil {
 		on := map[bool]string{true: "on", false: "off"}[st.DoubleWrite]
 		fmt.Fprintf(&s.out, "commit %d %s %s: %s\n", st.Epoch, st.Mode, on, st.Cause)

@@ -9,23 +9,22 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// diary is all that one coordinator was told and has asked, oldest first. Whether it may
-// decide something is read from there, slowly and without memory.
-type diary []entry
+// eventLog has all inputs and outputs of one coordinator, oldest first. The specification below
+// derives from it, naively and statelessly, whether a decision is allowed.
+type eventLog []entry
 
-// entry is one of: who is here, a report, what the store holds, a question, a failure, a
-// decision.
+// entry is a member list, a report, a stored state, a poll, a failure or a decision.
 type entry struct {
 	at      naming.Instant
 	members []switchover.Member
 	report  *switchover.Report
 	store   *switchover.State
-	ask     uint64
+	poll    uint64
 	failed  bool
 	decided *switchover.State
 }
 
-// find returns a member of a list, nil if it is not on it.
+// find returns the member with an ID, or nil.
 func find(members []switchover.Member, id string) *switchover.Member {
 	i := slices.IndexFunc(members, func(m switchover.Member) bool { return m.ID == id })
 	if i < 0 {
@@ -34,8 +33,8 @@ func find(members []switchover.Member, id string) *switchover.Member {
 	return &members[i]
 }
 
-// state returns the newest state that it was told of.
-func (d diary) state() (s switchover.State, ok bool) {
+// state returns the newest stored state in the log.
+func (d eventLog) state() (s switchover.State, ok bool) {
 	for _, e := range d {
 		if e.store != nil && (!ok || e.store.Epoch > s.Epoch) {
 			s, ok = *e.store, true
@@ -44,8 +43,8 @@ func (d diary) state() (s switchover.State, ok bool) {
 	return s, ok
 }
 
-// members returns who is here, as last told.
-func (d diary) members() (members []switchover.Member) {
+// members returns the latest member list.
+func (d eventLog) members() (members []switchover.Member) {
 	for _, e := range d {
 		if e.members != nil {
 			members = e.members
@@ -54,8 +53,8 @@ func (d diary) members() (members []switchover.Member) {
 	return members
 }
 
-// busy reports whether a decision is on its way at now.
-func (d diary) busy(now naming.Instant) bool {
+// busy reports whether a commit is in flight at now.
+func (d eventLog) busy(now naming.Instant) bool {
 	busy, epoch, known, since := false, uint64(0), false, naming.Instant(0)
 	for _, e := range d {
 		switch {
@@ -70,18 +69,18 @@ func (d diary) busy(now naming.Instant) bool {
 	return busy && now.Since(since) < 15*time.Second
 }
 
-// question returns the last one that was asked.
-func (d diary) question() (round uint64) {
+// lastPoll returns the round of the last poll.
+func (d eventLog) lastPoll() (round uint64) {
 	for _, e := range d {
-		if e.ask != 0 {
-			round = e.ask
+		if e.poll != 0 {
+			round = e.poll
 		}
 	}
 	return round
 }
 
-// mayDecide tells why a decision must not be made, "" if it may.
-func (d diary) mayDecide(now naming.Instant, next switchover.State, operator bool) string {
+// mayDecide returns why a decision is forbidden, or "" if it is allowed.
+func (d eventLog) mayDecide(now naming.Instant, next switchover.State, operator bool) string {
 	state, known := d.state()
 	switch {
 	case !known:
@@ -89,13 +88,13 @@ func (d diary) mayDecide(now naming.Instant, next switchover.State, operator boo
 	case next.Epoch != state.Epoch+1:
 		return fmt.Sprintf("epoch %d comes after %d", next.Epoch, state.Epoch)
 	case state.Closed():
-		return "double write is closed for good"
+		return "double write is closed"
 	case d.busy(now):
-		return "another decision is on its way"
+		return "another decision is in flight"
 	}
 	switch {
 	case next.Mode == switchover.V1 && !next.Closed() && state.Mode == switchover.V2 && !operator:
-		return d.mayGoBack()
+		return d.mayDowngrade()
 	case next.Mode == switchover.V2 && next.Closed() && state.Mode == switchover.V2 && operator:
 		return d.mayClose()
 	case next.Mode == switchover.V2 && state.Mode == switchover.V1 && !operator:
@@ -104,8 +103,8 @@ func (d diary) mayDecide(now naming.Instant, next switchover.State, operator boo
 	return fmt.Sprintf("nothing leads from %+v to %+v", state, next)
 }
 
-// mayClose: with no member of 1.X in view, here or not.
-func (d diary) mayClose() string {
+// mayClose requires that no member is 1.X, whether up or down.
+func (d eventLog) mayClose() string {
 	members := d.members()
 	for _, m := range members {
 		if switchover.Old(m.Version) || m.Up && m.Version == "" {
@@ -118,36 +117,37 @@ func (d diary) mayClose() string {
 	return ""
 }
 
-// mayGoBack: for a process of 1.X that was up each time when it was told who is here, for
-// at least Steady, with no longer silence than that.
-func (d diary) mayGoBack() string {
+// mayDowngrade requires a 1.X process that was up in every member list for at least Steady, with no
+// longer gap between two lists.
+func (d eventLog) mayDowngrade() string {
 	steady := switchover.DefaultRules().Steady
 	for _, now := range d.members() {
 		if !now.Up || !switchover.Old(now.Version) {
 			continue
 		}
-		here, since, last := false, naming.Instant(0), naming.Instant(0)
+		present, since, last := false, naming.Instant(0), naming.Instant(0)
 		for _, e := range d {
 			if e.members == nil {
 				continue
 			}
 			m := find(e.members, now.ID)
 			same := m != nil && m.Process == now.Process && m.Up
-			if same && (!here || e.at.Since(last) > steady) {
+			if same && (!present || e.at.Since(last) > steady) {
 				since = e.at
 			}
-			here, last = same, e.at
+			present, last = same, e.at
 		}
 		if last.Since(since) >= steady {
 			return ""
 		}
 	}
-	return "no member of 1.X has come to stay"
+	return "no member of 1.X has been up for long enough"
 }
 
-// maySwitch: all members are here, run 2.X, and have said so in answer to the last question. It is for good if it is the first decision and
-// all expect no 1.X, and only then; they must not differ in that.
-func (d diary) maySwitch(now naming.Instant, first, closed bool) string {
+// maySwitch requires that all members are up, run 2.X and have confirmed the last poll. The switch
+// closes double write if and only if it is the first decision and all members have from.1x=false.
+// They must agree on that property.
+func (d eventLog) maySwitch(now naming.Instant, first, closed bool) string {
 	members := d.members()
 	for _, m := range members {
 		if !m.Up || m.Version == "" || switchover.Old(m.Version) {
@@ -166,51 +166,51 @@ func (d diary) maySwitch(now naming.Instant, first, closed bool) string {
 	return ""
 }
 
-// without1X reports whether a member said that it expects no 1.X.
-func (d diary) without1X(who switchover.Member) (without bool) {
+// without1X reports whether a member's latest report has from.1x=false.
+func (d eventLog) without1X(member switchover.Member) (without bool) {
 	for _, e := range d {
-		if r := e.report; r != nil && r.Node == who.ID && r.Process == who.Process {
+		if r := e.report; r != nil && r.Node == member.ID && r.Process == member.Process {
 			without = r.Without1X
 		}
 	}
 	return without
 }
 
-// isReady reads a member's way through the diary.
-func (d diary) isReady(now naming.Instant, who switchover.Member) string {
+// isReady replays the log for one member. It returns why the member is not ready, or "".
+func (d eventLog) isReady(now naming.Instant, member switchover.Member) string {
 	rules := switchover.DefaultRules()
-	fresh := rules.Check * 5 / 2
+	maxAge := rules.Check * 5 / 2
 	var (
-		here, known, ready, answered bool
-		epoch, question              uint64
-		heard, asked                 naming.Instant
+		present, known, ready, confirmed bool
+		epoch, question                  uint64
+		reportedAt, polledAt             naming.Instant
 	)
 	for _, e := range d {
 		switch {
 		case e.members != nil:
-			m := find(e.members, who.ID)
-			here = m != nil && m.Process == who.Process
-			ready = ready && here
-			answered = answered && here && m.Up
+			m := find(e.members, member.ID)
+			present = m != nil && m.Process == member.Process
+			ready = ready && present
+			confirmed = confirmed && present && m.Up
 		case e.store != nil && (!known || e.store.Epoch > epoch):
-			known, epoch, question, ready, answered = true, e.store.Epoch, 0, false, false
-		case e.ask != 0:
-			question, asked, answered = e.ask, e.at, false
+			known, epoch, question, ready, confirmed = true, e.store.Epoch, 0, false, false
+		case e.poll != 0:
+			question, polledAt, confirmed = e.poll, e.at, false
 		case e.failed:
-			question, answered = 0, false
-		case e.report == nil || !here || e.report.Node != who.ID || e.report.Process != who.Process:
+			question, confirmed = 0, false
+		case e.report == nil || !present || e.report.Node != member.ID || e.report.Process != member.Process:
 		default:
-			heard, ready = e.at, e.report.Ready && e.report.Applied.Epoch == epoch
-			answered = ready && (answered || e.report.Round == question && question != 0 && e.at.Since(asked) <= rules.Confirm)
+			reportedAt, ready = e.at, e.report.Ready && e.report.Applied.Epoch == epoch
+			confirmed = ready && (confirmed || e.report.Round == question && question != 0 && e.at.Since(polledAt) <= rules.Confirm)
 		}
 	}
 	switch {
 	case !ready:
 		return "has not said that it is ready"
-	case now.Since(heard) > fresh:
-		return fmt.Sprintf("was heard of %v ago", now.Since(heard))
-	case !answered:
-		return fmt.Sprintf("has not answered question %d", question)
+	case now.Since(reportedAt) > maxAge:
+		return fmt.Sprintf("last reported %v ago", now.Since(reportedAt))
+	case !confirmed:
+		return fmt.Sprintf("has not confirmed poll %d", question)
 	}
 	return ""
 }

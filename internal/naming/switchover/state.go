@@ -10,16 +10,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// Mode is the logic that a cluster goes by.
+// Mode is the data model that a cluster serves from.
 type Mode uint8
 
 // The modes.
 const (
-	V1 Mode = 1 // the 1.x structure serves
-	V2 Mode = 2 // the 2.0 structure serves
+	V1 Mode = 1 // the 1.x data model serves
+	V2 Mode = 2 // the 2.0 data model serves
 )
 
-// String returns "v1" or "v2", or "" for the zero mode, which is not known.
+// String returns "v1" or "v2", or "" for the zero value (unknown).
 func (m Mode) String() string {
 	if m == 0 {
 		return ""
@@ -45,21 +45,21 @@ func (m *Mode) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// State is what a cluster has decided. The store holds it; each change is a new epoch.
+// State is the cluster's upgrade decision, as kept in the store. Each change starts a new epoch.
 type State struct {
 	Epoch       uint64    `json:"epoch"`
 	Mode        Mode      `json:"mode"`
 	DoubleWrite bool      `json:"doubleWrite"`
-	DecidedAt   time.Time `json:"decidedAt,omitzero"` // zero: nothing was decided yet
+	DecidedAt   time.Time `json:"decidedAt,omitzero"` // zero before the first decision
 	Cause       string    `json:"cause"`
 }
 
 // Initial is the state of a cluster that has not decided anything yet.
 func Initial() State {
-	return State{Mode: V1, DoubleWrite: true, Cause: "a new cluster begins with the logic of 1.X"}
+	return State{Mode: V1, DoubleWrite: true, Cause: "a new cluster starts in 1.X mode"}
 }
 
-// Closed reports whether double write has been closed, which is for good.
+// Closed reports whether double write has been closed, which is irreversible.
 func (s State) Closed() bool { return !s.DoubleWrite }
 
 // Same reports whether both are the same decision.
@@ -72,43 +72,43 @@ func (s State) next(mode Mode, doubleWrite bool, at time.Time, cause string) Sta
 	return State{Epoch: s.Epoch + 1, Mode: mode, DoubleWrite: doubleWrite, DecidedAt: at.UTC().Truncate(time.Millisecond), Cause: cause}
 }
 
-// Encode returns the state as the store holds it.
+// Encode serializes the state for the store.
 func (s State) Encode() []byte {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // the type has nothing that could fail
+		panic(err) // no field can fail to marshal
 	}
 	return b
 }
 
-// Decode is the inverse of Encode. Nothing at all is the initial state. What is missing or
-// cannot be is an error: half a state would close double write, which is for good.
+// Decode is the inverse of Encode. Empty input is the initial state. Missing fields and impossible
+// combinations are errors: a partial state would close double write, which is irreversible.
 func Decode(b []byte) (State, error) {
 	if len(b) == 0 {
 		return Initial(), nil
 	}
 	var s State
-	must := struct {
+	required := struct {
 		*State
 		Epoch       *uint64 `json:"epoch"`
 		DoubleWrite *bool   `json:"doubleWrite"`
 	}{State: &s}
-	if err := json.Unmarshal(b, &must); err != nil {
-		return State{}, fmt.Errorf("read the state of the upgrade: %w", err)
+	if err := json.Unmarshal(b, &required); err != nil {
+		return State{}, fmt.Errorf("read the upgrade state: %w", err)
 	}
-	if must.Epoch == nil || s.Mode == 0 || must.DoubleWrite == nil {
-		return State{}, errors.New("read the state of the upgrade: epoch, mode or doubleWrite is missing")
+	if required.Epoch == nil || s.Mode == 0 || required.DoubleWrite == nil {
+		return State{}, errors.New("read the upgrade state: epoch, mode or doubleWrite is missing")
 	}
-	s.Epoch, s.DoubleWrite = *must.Epoch, *must.DoubleWrite
+	s.Epoch, s.DoubleWrite = *required.Epoch, *required.DoubleWrite
 	if first := Initial(); s.Mode == V1 && s.Closed() || s.Epoch == 0 && (s.Mode != first.Mode || s.Closed()) {
-		return State{}, fmt.Errorf("read the state of the upgrade: mode %s with double write %v at epoch %d cannot be", s.Mode, s.DoubleWrite, s.Epoch)
+		return State{}, fmt.Errorf("read the upgrade state: mode %s with double write %v at epoch %d is invalid", s.Mode, s.DoubleWrite, s.Epoch)
 	}
 	return s, nil
 }
 
-// Old reports whether a Nacos version is below 2.0. One that is not known is not: Nacos
-// downgrades by it, and so whenever it has not heard of a member yet.
+// Is1X reports whether a Nacos version is below 2.0. An unknown version is not. (Nacos treats it as
+// 1.X, and so downgrades whenever a member has not reported yet.)
 func Old(version string) bool { return naming.ParseNacosVersion(version).Before(2, 0) }
 
-// known reports whether a version tells 1.X from 2.X.
-func known(version string) bool { return naming.ParseNacosVersion(version).Known }
+// versionKnown reports whether a version can be classified as 1.X or 2.X.
+func versionKnown(version string) bool { return naming.ParseNacosVersion(version).Known }

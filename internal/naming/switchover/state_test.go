@@ -12,7 +12,7 @@ import (
 	"nactor/test/randtest"
 )
 
-func TestOld(t *testing.T) {
+func TestIs1X(t *testing.T) {
 	for version, want := range map[string]bool{
 		"1.4.2": true, "1.4.2-SNAPSHOT": true, "1": true, "0.8.0": true,
 		"2.0.0": false, "2": false, "2.0.3-nactor": false, "3.1.0": false, "10.0.0": false,
@@ -31,8 +31,8 @@ func TestInitial(t *testing.T) {
 	}
 }
 
-// A state that cannot be told from half of one would close double write, which is for good.
-func TestDecodeRefuses(t *testing.T) {
+// A partial state must be rejected: it would close double write, which is irreversible.
+func TestDecodeRejects(t *testing.T) {
 	for text, why := range map[string]string{
 		`{}`:                               "missing",
 		`null`:                             "missing",
@@ -45,9 +45,9 @@ func TestDecodeRefuses(t *testing.T) {
 		`{"epoch":1,"mode":"v2","doubleWrite":null}`:                     "missing",
 		`{"epoch":1,"mode":"v3","doubleWrite":true}`:                     "neither",
 		`{"epoch":-1,"mode":"v2","doubleWrite":true}`:                    "cannot unmarshal",
-		`{"epoch":1,"mode":"v1","doubleWrite":false}`:                    "cannot be",
-		`{"epoch":0,"mode":"v2","doubleWrite":true}`:                     "cannot be",
-		`{"epoch":0,"mode":"v1","doubleWrite":false}`:                    "cannot be",
+		`{"epoch":1,"mode":"v1","doubleWrite":false}`:                    "is invalid",
+		`{"epoch":0,"mode":"v2","doubleWrite":true}`:                     "is invalid",
+		`{"epoch":0,"mode":"v1","doubleWrite":false}`:                    "is invalid",
 		`{"epoch":1,"mode":"v2","doubleWrite":true,"decidedAt":"today"}`: "parsing time",
 		`{"epoch":1,"mode":"v2","doubleWrite":true} {}`:                  "after top-level value",
 	} {
@@ -75,8 +75,7 @@ func TestEncodeDecode(t *testing.T) {
 	})
 }
 
-// Whatever is in the store: an error, or a state that can be written again, and that is safe
-// to go by.
+// Any input yields either an error or a valid state that survives a round trip.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(nil))
 	f.Add(switchover.Initial().Encode())
@@ -118,10 +117,10 @@ func TestMode(t *testing.T) {
 
 func TestSame(t *testing.T) {
 	s := switchover.State{Epoch: 3, Mode: switchover.V2, DoubleWrite: true}
-	told := s
-	told.Cause, told.DecidedAt = "another word", time.Unix(1, 0)
-	if !s.Same(told) {
-		t.Error("the words make no difference")
+	other := s
+	other.Cause, other.DecidedAt = "another word", time.Unix(1, 0)
+	if !s.Same(other) {
+		t.Error("cause and time must not matter")
 	}
 	for _, o := range []switchover.State{{Epoch: 4, Mode: switchover.V2, DoubleWrite: true}, {Epoch: 3, Mode: switchover.V1, DoubleWrite: true}, {Epoch: 3, Mode: switchover.V2}} {
 		if s.Same(o) {
@@ -130,8 +129,8 @@ func TestSame(t *testing.T) {
 	}
 }
 
-// What the coordinator explains is the caller's: it may be changed, and does not change.
-func TestExplanationIsTheCallers(t *testing.T) {
+// The caller may modify an explanation without affecting the coordinator.
+func TestExplanationIsACopy(t *testing.T) {
 	c := switchover.New(switchover.DefaultRules(), 0)
 	c.Members(0, []switchover.Member{{ID: "a", Process: "1", Version: "2.0.3", Up: true}})
 	c.Report(0, switchover.Report{Node: "a", Process: "1", Reasons: []string{"one"}, Differing: []switchover.Differing{{Service: "s"}}})

@@ -6,62 +6,63 @@ import (
 	"nactor/internal/naming"
 )
 
-// Member is a node that takes part, as the one who decides sees it.
+// Member is a cluster member as the coordinator sees it.
 type Member struct {
 	ID, Address string
-	Process     string // tells lives of a node apart
-	Version     string // of Nacos, as it presents itself
-	Status      string // for people
+	Process     string // changes when the node restarts
+	Version     string // the Nacos version that it advertises
+	Status      string // for display
 	Up          bool
 }
 
-// Report is what a member says of itself; its vote.
+// Report is a member's status and vote.
 type Report struct {
 	Node, Process string
-	Applied       State  // what it goes by
-	Round         uint64 // the question that it answers; 0: its own regular check
+	Applied       State  // the decision that it has applied
+	Round         uint64 // the poll that it responds to; 0 for a periodic report
 	Ready         bool
 	Reasons       []string // why it is not ready
-	Without1X     bool     // its property from.1x is false: it expects a new cluster without 1.X
+	Without1X     bool     // its from.1x property is false: it expects a new cluster without 1.X
 
-	Services      int           // that it owns
-	Pending       int           // of them, that differ between the structures
-	OldestPending time.Duration // its age
-	Differing     []Differing   // services whose structures differ; not all of them
+	Services      int           // number of services that it owns
+	Pending       int           // how many of them differ between the data models
+	OldestPending time.Duration // age of the oldest difference
+	Differing     []Differing   // a sample of the services that differ
 }
 
-// Differing is a service whose structures differ.
+// Differing is a service that differs between the two data models.
 type Differing struct {
 	Service     string   `json:"service"` // namespace##group@@name
 	Differences []string `json:"differences"`
 }
 
-// Rules are the times that decisions go by.
+// Rules are the coordinator's timings.
 type Rules struct {
-	Check   time.Duration // between two regular reports of a member
-	Steady  time.Duration // how long a 1.X member must be here before the cluster goes back for it
-	Confirm time.Duration // how long the answers to a question may take
+	Check   time.Duration // interval between a member's periodic reports
+	Steady  time.Duration // how long a 1.X member must be up before the cluster downgrades
+	Confirm time.Duration // timeout of a poll
 }
 
-// DefaultRules are those of Nacos for the check; the others have none there.
+// DefaultRules returns the default timings. Check is as in Nacos, which has no equivalent of the
+// others.
 func DefaultRules() Rules {
 	return Rules{Check: 5 * time.Second, Steady: 2 * time.Second, Confirm: time.Second}
 }
 
-// fresh is how old the last report of a member may be.
-func (r Rules) fresh() time.Duration { return 2*r.Check + r.Check/2 }
+// maxReportAge is how long a member's report stays valid.
+func (r Rules) maxReportAge() time.Duration { return 2*r.Check + r.Check/2 }
 
-// seat is what is known of a member.
-type seat struct {
+// memberState is the coordinator's record of a member.
+type memberState struct {
 	Member
-	old      bool           // a 1.X member that is up
-	oldSince naming.Instant // since when
-	report   *Report
-	heard    naming.Instant // when the report came
-	answered uint64         // last question it said ready to
+	up1X           bool // a 1.X member that is up
+	up1XSince      naming.Instant
+	report         *Report
+	reportedAt     naming.Instant
+	confirmedRound uint64 // the last poll to which it responded as ready
 }
 
-func (s *seat) status() string {
+func (s *memberState) status() string {
 	switch {
 	case s.Status != "":
 		return s.Status
