@@ -1,13 +1,13 @@
 package wire
 
-// Codes in the answer to a heartbeat.
+// Codes in a heartbeat response.
 const (
 	BeatOK      = 10200
-	BeatUnknown = 20404 // the client shall register again
+	BeatUnknown = 20404 // the client must register again
 )
 
-// AppendBeat appends the answer to a heartbeat: whether the instance is known, when to
-// beat next, and whether the next beat may leave out the instance.
+// AppendBeat appends a heartbeat response: whether the instance is known, the heartbeat interval,
+// and whether the next heartbeat may omit the instance.
 func AppendBeat(dst []byte, known bool, intervalMillis int64, light bool) []byte {
 	code := int64(BeatOK)
 	if !known {
@@ -19,7 +19,7 @@ func AppendBeat(dst []byte, known bool, intervalMillis int64, light bool) []byte
 	return append(dst, '}')
 }
 
-// AppendBeatUnknown142 appends what Nacos 1.4.2 answers a heartbeat of an unknown instance.
+// AppendBeatUnknown142 appends Nacos 1.4.2's response to a heartbeat for an unknown instance.
 func AppendBeatUnknown142(dst []byte, intervalMillis int64) []byte {
 	dst = appendIntField(dst, `{"clientBeatInterval":`, intervalMillis)
 	return append(appendIntField(dst, `,"code":`, BeatUnknown), '}')

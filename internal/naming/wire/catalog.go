@@ -6,15 +6,15 @@ import (
 	"nactor/internal/naming"
 )
 
-// AppendCatalogService appends the answer of GET /catalog/service. by1X: as the 1.x structure
-// has it, whose clusters tell more.
-func AppendCatalogService(dst []byte, v *naming.View, by1X bool) []byte {
+// AppendCatalogService appends the response to GET /catalog/service. v1 selects the format of the
+// 1.x data model, whose clusters have more fields.
+func AppendCatalogService(dst []byte, v *naming.View, v1 bool) []byte {
 	meta := metaOf(v)
 	dst = appendStringField(dst, `{"service":{"name":`, v.Key.Name)
 	dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
 	dst = appendMeta(dst, meta)
 	dst = append(dst, `},"clusters":[`...)
-	for i, name := range clustersOf(v, by1X) {
+	for i, name := range clustersOf(v, v1) {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
@@ -28,8 +28,8 @@ func AppendCatalogService(dst []byte, v *naming.View, by1X bool) []byte {
 		dst = appendBoolField(dst, `,"useIPPort4Check":`, c.UseInstancePort)
 		dst = append(dst, `,"metadata":`...)
 		dst = AppendMetadata(dst, c.Metadata)
-		if by1X {
-			// One port has two names: nothing sets the second.
+		if v1 {
+			// Both fields report the check port: nothing sets the second one.
 			dst = appendIntField(dst, `,"sitegroup":"","defCkport":`, int64(c.CheckPort))
 			dst = appendIntField(dst, `,"defIPPort":`, int64(c.CheckPort))
 			occupied := slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Cluster == name })
@@ -40,12 +40,12 @@ func AppendCatalogService(dst []byte, v *naming.View, by1X bool) []byte {
 	return append(dst, `]}`...)
 }
 
-// AppendCatalogInstances appends the answer of GET /catalog/instances: a page of the
-// instances of one cluster with their real health, under the name that list gives it, and how many
-// there are in all. by1X: as the 1.x structure has them.
-func AppendCatalogInstances(dst []byte, list string, key naming.Key, page []*naming.Instance, count int, by1X bool) []byte {
-	dst = append(AppendString(append(dst, '{'), list), ':')
-	if by1X {
+// AppendCatalogInstances appends the response to GET /catalog/instances: a page of one cluster's
+// instances with their actual health, in the JSON field listField, and the total count. v1 selects
+// the format of the 1.x data model.
+func AppendCatalogInstances(dst []byte, listField string, key naming.Key, page []*naming.Instance, count int, v1 bool) []byte {
+	dst = append(AppendString(append(dst, '{'), listField), ':')
+	if v1 {
 		dst = appendCoreHosts(dst, key, page)
 	} else {
 		dst = appendHosts(dst, key, page, false)
@@ -54,9 +54,9 @@ func AppendCatalogInstances(dst []byte, list string, key naming.Key, page []*nam
 	return append(dst, '}')
 }
 
-// AppendCatalogServices appends the answer of GET /catalog/services: a page, and how many
-// services match in all. by1X: as the 1.x structure has them.
-func AppendCatalogServices(dst []byte, page []*naming.View, count int, by1X bool) []byte {
+// AppendCatalogServices appends the response to GET /catalog/services: a page of services and the
+// total count. v1 selects the format of the 1.x data model.
+func AppendCatalogServices(dst []byte, page []*naming.View, count int, v1 bool) []byte {
 	dst = appendIntField(dst, `{"count":`, int64(count))
 	dst = append(dst, `,"serviceList":[`...)
 	for i, v := range page {
@@ -66,10 +66,11 @@ func AppendCatalogServices(dst []byte, page []*naming.View, count int, by1X bool
 		healthy, total := v.Count()
 		dst = appendStringField(dst, `{"name":`, v.Key.Name)
 		dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
-		dst = appendIntField(dst, `,"clusterCount":`, int64(len(clustersOf(v, by1X))))
+		dst = appendIntField(dst, `,"clusterCount":`, int64(len(clustersOf(v, v1))))
 		dst = appendIntField(dst, `,"ipCount":`, int64(total))
 		dst = appendIntField(dst, `,"healthyInstanceCount":`, int64(healthy))
-		// A string in Nacos. Unlike lists it does not ask whether the service has metadata.
+		// Nacos sends this as a string. Unlike instance lists, it ignores whether the service has
+		// metadata.
 		triggered := total > 0 && float32(healthy)/float32(total) <= float32(metaOf(v).ProtectThreshold)
 		dst = appendBoolField(dst, `,"triggerFlag":"`, triggered)
 		dst = append(dst, `"}`...)
@@ -77,8 +78,8 @@ func AppendCatalogServices(dst []byte, page []*naming.View, count int, by1X bool
 	return append(dst, `]}`...)
 }
 
-// AppendCatalogDetails appends the answer of GET /catalog/services with instances.
-func AppendCatalogDetails(dst []byte, page []*naming.View, by1X bool) []byte {
+// AppendCatalogDetails appends the response to GET /catalog/services with instances.
+func AppendCatalogDetails(dst []byte, page []*naming.View, v1 bool) []byte {
 	dst = append(dst, '[')
 	for i, v := range page {
 		if i > 0 {
@@ -87,7 +88,7 @@ func AppendCatalogDetails(dst []byte, page []*naming.View, by1X bool) []byte {
 		dst = appendStringField(dst, `{"serviceName":`, v.Key.Name)
 		dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
 		dst = append(dst, `,"clusterMap":{`...)
-		for j, name := range clustersOf(v, by1X) {
+		for j, name := range clustersOf(v, v1) {
 			if j > 0 {
 				dst = append(dst, ',')
 			}

@@ -26,8 +26,8 @@ func AppendChecker(dst []byte, c naming.HealthChecker) []byte {
 	return append(dst, `{"type":"TCP"}`...)
 }
 
-// ParseChecker reads the healthChecker parameter of PUT /cluster. A type that Nacos does
-// not know counts as NONE, as there.
+// ParseChecker parses the healthChecker parameter of PUT /cluster. As in Nacos, an unknown type
+// means NONE.
 func ParseChecker(s string) (naming.HealthChecker, error) {
 	in := struct {
 		Type                 *string

@@ -6,9 +6,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// AppendInstance appends an instance as Nacos lists it, the derived members of its
-// Instance class included. healthy is what is shown as its health: true for all of a
-// protected service.
+// AppendInstance appends an instance as Nacos lists it, including the derived properties of its
+// Instance class. healthy is the health to report, which is true for all instances of a protected
+// service.
 func AppendInstance(dst []byte, key naming.Key, in *naming.Instance, healthy bool) []byte {
 	dst = append(dst, `{"instanceId":`...)
 	dst = appendInstanceID(dst, key, in)
@@ -24,9 +24,9 @@ func AppendInstance(dst []byte, key naming.Key, in *naming.Instance, healthy boo
 	dst = appendGrouped(dst, key)
 	dst = append(dst, `","metadata":`...)
 	dst = AppendMetadata(dst, in.Metadata)
-	dst = appendIntField(dst, `,"instanceHeartBeatInterval":`, derived(in.Metadata, naming.MetaBeatInterval, naming.DefaultBeatInterval.Milliseconds()))
-	dst = appendIntField(dst, `,"instanceHeartBeatTimeOut":`, derived(in.Metadata, naming.MetaBeatTimeout, naming.DefaultBeatTimeout.Milliseconds()))
-	dst = appendIntField(dst, `,"ipDeleteTimeout":`, derived(in.Metadata, naming.MetaDeleteTimeout, naming.DefaultDeleteTimeout.Milliseconds()))
+	dst = appendIntField(dst, `,"instanceHeartBeatInterval":`, metadataInt(in.Metadata, naming.MetaBeatInterval, naming.DefaultBeatInterval.Milliseconds()))
+	dst = appendIntField(dst, `,"instanceHeartBeatTimeOut":`, metadataInt(in.Metadata, naming.MetaBeatTimeout, naming.DefaultBeatTimeout.Milliseconds()))
+	dst = appendIntField(dst, `,"ipDeleteTimeout":`, metadataInt(in.Metadata, naming.MetaDeleteTimeout, naming.DefaultDeleteTimeout.Milliseconds()))
 	if len(in.Metadata) == 0 {
 		dst = append(dst, `,"instanceIdGenerator":"simple"`...)
 	} else if g, ok := in.Metadata.Get(naming.MetaIDGenerator); ok {
@@ -35,8 +35,8 @@ func AppendInstance(dst []byte, key naming.Key, in *naming.Instance, healthy boo
 	return append(dst, '}')
 }
 
-// appendInstanceID appends "ip#port#cluster#group@@service". It must not depend on
-// anything that changes: clients take another id for another instance.
+// appendInstanceID appends "ip#port#cluster#group@@service". The ID must be stable: clients treat a
+// different ID as a different instance.
 func appendInstanceID(dst []byte, key naming.Key, in *naming.Instance) []byte {
 	dst = append(dst, '"')
 	dst = appendEscaped(dst, in.IP)
@@ -56,9 +56,9 @@ func appendGrouped(dst []byte, key naming.Key) []byte {
 	return appendEscaped(dst, key.Name)
 }
 
-// derived returns a setting as Nacos's Instance shows it: the metadata value if that is
-// all digits, else the default.
-func derived(m naming.Metadata, key string, def int64) int64 {
+// metadataInt reads a setting as Nacos's Instance class does: the metadata value if it is all
+// digits, and def otherwise.
+func metadataInt(m naming.Metadata, key string, def int64) int64 {
 	if len(m) == 0 {
 		return def
 	}
@@ -70,9 +70,10 @@ func derived(m naming.Metadata, key string, def int64) int64 {
 	return int64(n)
 }
 
-// AppendDetail appends the answer of GET /instance, in which service is what the name of the service is called.
-func AppendDetail(dst []byte, service string, key naming.Key, in *naming.Instance) []byte {
-	dst = append(AppendString(append(dst, '{'), service), `:"`...)
+// AppendDetail appends the response to GET /instance. serviceField is the JSON field for the
+// service name.
+func AppendDetail(dst []byte, serviceField string, key naming.Key, in *naming.Instance) []byte {
+	dst = append(AppendString(append(dst, '{'), serviceField), `:"`...)
 	dst = appendGrouped(dst, key)
 	dst = appendStringField(dst, `","ip":`, in.IP)
 	dst = appendIntField(dst, `,"port":`, int64(in.Port))
@@ -87,7 +88,7 @@ func AppendDetail(dst []byte, service string, key naming.Key, in *naming.Instanc
 	return append(dst, '}')
 }
 
-// AppendStatuses appends the answer of GET /instance/statuses; v may be nil.
+// AppendStatuses appends the response to GET /instance/statuses. v may be nil.
 func AppendStatuses(dst []byte, v *naming.View) []byte {
 	dst = append(dst, `{"ips":[`...)
 	if v != nil {
@@ -107,7 +108,7 @@ func AppendStatuses(dst []byte, v *naming.View) []byte {
 	return append(dst, `]}`...)
 }
 
-// AppendUpdated appends the answer of /instance/metadata/batch: the instances touched.
+// AppendUpdated appends the response to /instance/metadata/batch: the affected instances.
 func AppendUpdated(dst []byte, updated []*naming.Instance) []byte {
 	dst = append(dst, `{"updated":[`...)
 	for i, in := range updated {

@@ -16,8 +16,8 @@ func AppendString(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// plain tells which bytes stand for themselves in a JSON string; those from 0x80 on are
-// looked at as runes.
+// plain marks the ASCII bytes that need no escaping in a JSON string. Bytes from 0x80 up are
+// decoded as runes.
 var plain = func() (t [256]bool) {
 	for c := 0x20; c < utf8.RuneSelf; c++ {
 		t[c] = c != '"' && c != '\\'
@@ -25,7 +25,7 @@ var plain = func() (t [256]bool) {
 	return t
 }()
 
-// appendEscaped appends s as it stands between the quotes of a JSON string.
+// appendEscaped appends s escaped for a JSON string, without the quotes.
 func appendEscaped(dst []byte, s string) []byte {
 	start := 0
 	for i := 0; i < len(s); {
@@ -122,7 +122,8 @@ func AppendStrings(dst []byte, list []string) []byte {
 	return append(dst, ']')
 }
 
-// The members of objects, with the comma before them.
+// The append…Field helpers append one field of an object. prefix has its name and the punctuation
+// before it.
 
 func appendStringField(dst []byte, prefix, s string) []byte {
 	return AppendString(append(dst, prefix...), s)

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Query is what a client asks of a service's instances.
+// Query has the parameters of an instance list request.
 type Query struct {
 	Clusters    string // comma list, echoed verbatim
 	HealthyOnly bool
@@ -16,17 +16,17 @@ type Query struct {
 	Now         time.Time
 }
 
-// What is kept beside a view ([naming.View.KeepRendering]).
+// Slots of a view's rendering cache; see [naming.View.CacheRendering].
 const (
-	keptHosts    = iota // the unfiltered list
-	keptBy1X            // the same by the logic of 1.X
-	kept142             // the same of Nacos 1.4.2
-	kept142Short        // for clients that it shows no groups
-	keptChecksum
+	slotHosts             = iota // the unfiltered list
+	slotHostsV1                  // the same in 1.X mode
+	slotHosts142                 // the same for Nacos 1.4.2
+	slotHosts142Ungrouped        // the same with service names that omit the group
+	slotChecksum
 )
 
-// AppendList appends the answer of GET /instance/list. v is nil for a service that is not
-// known: that is an empty list, not an error.
+// AppendList appends the response to GET /instance/list. v is nil for an unknown service, which
+// yields an empty list rather than an error.
 func AppendList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = append(dst, `{"name":"`...)
 	dst = appendGrouped(dst, key)
@@ -41,8 +41,8 @@ func AppendList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	return appendRest(dst, q, protected)
 }
 
-// AppendServiceInfo appends what clients of 2.x are told of a service, asked or pushed: a list
-// whose name is without the group.
+// AppendServiceInfo appends the ServiceInfo that 2.x clients get in query responses and pushes: a
+// list whose name omits the group.
 func AppendServiceInfo(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = appendStringField(dst, `{"name":`, key.Name)
 	dst = appendStringField(dst, `,"groupName":`, key.Group)
@@ -56,7 +56,7 @@ func AppendServiceInfo(dst []byte, key naming.Key, v *naming.View, q Query) []by
 	return appendRest(dst, q, protected)
 }
 
-// appendInfo appends the members that lists and pushes share, up to the hosts.
+// appendInfo appends the fields that lists and pushes share, up to the hosts.
 func appendInfo(dst []byte, q Query) []byte {
 	dst = appendStringField(dst, `,"clusters":`, q.Clusters)
 	dst = appendIntField(dst, `,"cacheMillis":`, q.CacheMillis)
@@ -70,27 +70,27 @@ func appendRest(dst []byte, q Query, protected bool) []byte {
 	return append(dst, `,"valid":true}`...)
 }
 
-// appendSelected appends the hosts that a query shows. What most queries ask for, the
-// unfiltered list, is rendered once a revision and kept beside the view.
+// appendSelected appends the hosts that match a query. The unfiltered list, which most queries
+// want, is rendered once per revision and cached on the view.
 func appendSelected(dst []byte, v *naming.View, q Query) ([]byte, bool) {
 	clusters := SplitClusters(q.Clusters)
 	unfiltered := len(clusters) == 0 && !q.HealthyOnly
 	if unfiltered {
-		if b := v.Rendering(keptHosts); b != nil {
+		if b := v.Rendering(slotHosts); b != nil {
 			return append(dst, b...), false
 		}
 	}
 	sel := v.Select(clusters, q.HealthyOnly)
 	if sel.All {
 		// The filters left everything in, so this is the unfiltered list.
-		if b := v.Rendering(keptHosts); b != nil {
+		if b := v.Rendering(slotHosts); b != nil {
 			return append(dst, b...), false
 		}
 	}
 	begin := len(dst)
 	dst = appendHosts(dst, v.Key, sel.Instances, sel.Protected)
 	if !sel.Protected && (unfiltered || sel.All) {
-		v.KeepRendering(keptHosts, slices.Clone(dst[begin:]))
+		v.KeepRendering(slotHosts, slices.Clone(dst[begin:]))
 	}
 	return dst, sel.Protected
 }

@@ -10,9 +10,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// AppendListBy1X appends the answer of GET /instance/list by a Nacos 2.0.3 in which the logic
-// of 1.X is in force: a list without groupName, with a checksum, its hosts as the 1.x
-// structure has them. v is nil for a service that is not known.
+// AppendListV1 appends the response to GET /instance/list of Nacos 2.0.3 in 1.X mode: no groupName,
+// a checksum, and hosts in the format of the 1.x data model. v is nil for an unknown service.
 func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = append(dst, `{"name":"`...)
 	dst = appendGrouped(dst, key)
@@ -24,10 +23,10 @@ func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte 
 	}
 	clusters := SplitClusters(q.Clusters)
 	unfiltered := len(clusters) == 0 && !q.HealthyOnly
-	kept := v.Rendering(keptBy1X)
+	cached := v.Rendering(slotHostsV1)
 	protected := false
-	if unfiltered && kept != nil {
-		dst = append(dst, kept...)
+	if unfiltered && cached != nil {
+		dst = append(dst, cached...)
 	} else {
 		sel := v.Select(clusters, q.HealthyOnly)
 		protected = sel.Protected
@@ -38,7 +37,7 @@ func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte 
 			dst = appendCoreHosts(dst, key, sel.Instances)
 		}
 		if unfiltered && !protected {
-			v.KeepRendering(keptBy1X, slices.Clone(dst[begin:]))
+			v.KeepRendering(slotHostsV1, slices.Clone(dst[begin:]))
 		}
 	}
 	dst = appendIntField(dst, `,"lastRefTime":`, q.Now.UnixMilli())
@@ -47,8 +46,9 @@ func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte 
 	return append(dst, `,"valid":true}`...)
 }
 
-// appendCoreHosts appends instances as the 1.x structure has them, the time of the last beat
-// apart: Nacos's naming.core.Instance adds what follows to what clients know as Instance.
+// appendCoreHosts appends instances in the format of the 1.x data model, except for the last
+// heartbeat time. Nacos's naming.core.Instance extends the client's Instance class with these
+// fields.
 func appendCoreHosts(dst []byte, key naming.Key, list []*naming.Instance) []byte {
 	dst = append(dst, '[')
 	for i, in := range list {
@@ -66,15 +66,15 @@ func appendCoreHosts(dst []byte, key naming.Key, list []*naming.Instance) []byte
 	return append(dst, ']')
 }
 
-// Query142 is what a client asks of a Nacos 1.4.2.
+// Query142 has the parameters of an instance list request to Nacos 1.4.2.
 type Query142 struct {
 	Query
-	Grouped bool   // the client is shown services with their groups (Java from 1.0.0 on)
+	Grouped bool   // service names include the group (Java clients since 1.0.0)
 	Env     string // echoed
 }
 
-// AppendList142 appends the answer of GET /instance/list by Nacos 1.4.2. v is nil for a
-// service that is not known.
+// AppendList142 appends Nacos 1.4.2's response to GET /instance/list. v is nil for an unknown
+// service.
 func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byte {
 	if v == nil {
 		dst = append(dst, `{"name":"`...)
@@ -97,20 +97,20 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 	return append(dst, '}')
 }
 
-// append142Hosts appends the hosts that a query shows. The unfiltered list is kept.
+// append142Hosts appends the hosts that match a query. The unfiltered list is cached.
 func append142Hosts(dst []byte, key naming.Key, v *naming.View, q Query142) []byte {
 	clusters := SplitClusters(q.Clusters)
-	number := kept142Short
+	slot := slotHosts142Ungrouped
 	if q.Grouped {
-		number = kept142
+		slot = slotHosts142
 	}
 	unfiltered := len(clusters) == 0 && !q.HealthyOnly
-	if kept := v.Rendering(number); unfiltered && kept != nil {
-		return append(dst, kept...)
+	if cached := v.Rendering(slot); unfiltered && cached != nil {
+		return append(dst, cached...)
 	}
 	begin := len(dst)
-	// 1.4.2 judges the threshold with the disabled instances, which it leaves out afterwards, and
-	// 2.0.3 without: here nodes of one cluster do not differ.
+	// 1.4.2 counts disabled instances toward the protect threshold and filters them out afterwards;
+	// 2.0.3 does not count them. Nactor does as 2.0.3, so that all nodes of a cluster agree.
 	sel := v.Select(clusters, q.HealthyOnly)
 	dst = append(dst, '[')
 	for i, in := range sel.Instances {
@@ -135,7 +135,7 @@ func append142Hosts(dst []byte, key naming.Key, v *naming.View, q Query142) []by
 	}
 	dst = append(dst, ']')
 	if unfiltered {
-		v.KeepRendering(number, slices.Clone(dst[begin:]))
+		v.KeepRendering(slot, slices.Clone(dst[begin:]))
 	}
 	return dst
 }
@@ -147,12 +147,12 @@ func append142Name(dst []byte, key naming.Key, grouped bool) []byte {
 	return appendEscaped(dst, key.Name)
 }
 
-// checksum returns the MD5 of what makes up a 1.x service, in hexadecimal digits. It differs
-// when a service does, as Nacos's; the digits are others, for those depend on the order of a
-// hash map there. No client does more than compare them.
+// checksum returns the hex MD5 of a 1.x service. Like Nacos's, it changes when the service does.
+// The value differs from Nacos's, which depends on hash map order, but clients only compare
+// checksums with each other.
 func checksum(v *naming.View) []byte {
-	if kept := v.Rendering(keptChecksum); kept != nil {
-		return kept
+	if cached := v.Rendering(slotChecksum); cached != nil {
+		return cached
 	}
 	b := AppendService(nil, v.Key, v, true)
 	for _, in := range v.Instances {
@@ -164,6 +164,6 @@ func checksum(v *naming.View) []byte {
 	}
 	sum := md5.Sum(b)
 	digits := hex.AppendEncode(nil, sum[:])
-	v.KeepRendering(keptChecksum, digits)
+	v.KeepRendering(slotChecksum, digits)
 	return digits
 }

@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming"
 )
 
-func TestListBy1X(t *testing.T) {
+func TestListV1(t *testing.T) {
 	golden(t, "list_1x_unknown", AppendListBy1X(nil, key, nil, query("a,b")))
 	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Metadata{{Key: "app", Value: "shop"}}), instance("2.2.2.2", "other", false, nil))
 	v.Meta = &naming.ServiceMeta{}
@@ -21,30 +21,31 @@ func TestListBy1X(t *testing.T) {
 }
 
 func TestList142(t *testing.T) {
-	ask := func(clusters string) Query142 { return Query142{Query: query(clusters), Env: "e"} }
-	golden(t, "list_142_unknown", AppendList142(nil, key, nil, ask("a,b")))
+	query142 := func(clusters string) Query142 { return Query142{Query: query(clusters), Env: "e"} }
+	golden(t, "list_142_unknown", AppendList142(nil, key, nil, query142("a,b")))
 	disabled := instance("3.3.3.3", "other", true, nil)
 	disabled.Enabled = false
 	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil), disabled)
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.4, Metadata: naming.Metadata{{Key: "k", Value: "v"}}}
-	golden(t, "list_142", AppendList142(nil, key, v, ask("")))
-	q := ask("DEFAULT")
+	golden(t, "list_142", AppendList142(nil, key, v, query142("")))
+	q := query142("DEFAULT")
 	q.Grouped = true
 	golden(t, "list_142_grouped", AppendList142(nil, key, v, q))
-	q = ask("")
+	q = query142("")
 	q.HealthyOnly = true
 	golden(t, "list_142_healthy", AppendList142(nil, key, v, q))
-	golden(t, "list_142_empty", AppendList142(nil, key, v, ask("none")))
-	// One of two is healthy when the disabled one counts, above 0.4 and at 0.5; else none is.
-	golden(t, "list_142_disabled", AppendList142(nil, key, v, ask("other")))
+	golden(t, "list_142_empty", AppendList142(nil, key, v, query142("none")))
+	// Counting the disabled instance, one of two is healthy, which is above 0.4. Without it, none
+	// is.
+	golden(t, "list_142_disabled", AppendList142(nil, key, v, query142("other")))
 	v = view(v.Instances...)
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.5}
 	q.Clusters = "other"
 	golden(t, "list_142_protected", AppendList142(nil, key, v, q))
 }
 
-// What is kept beside a view is what would be made anew, whoever asked before.
-func TestKeptBy1X(t *testing.T) {
+// The cached rendering equals a fresh one, whatever was queried before.
+func TestListCacheV1(t *testing.T) {
 	disabled := instance("3.3.3.3", "a", true, nil)
 	disabled.Enabled = false
 	for _, list := range [][]*naming.Instance{
@@ -53,20 +54,20 @@ func TestKeptBy1X(t *testing.T) {
 		{instance("2.2.2.2", "b", false, nil)},
 		{disabled},
 	} {
-		kept := view(list...)
-		kept.Meta = &naming.ServiceMeta{ProtectThreshold: 0.5}
+		cached := view(list...)
+		cached.Meta = &naming.ServiceMeta{ProtectThreshold: 0.5}
 		for range 2 {
 			for _, clusters := range []string{"", "a", "b", "c"} {
 				for _, healthy := range []bool{false, true} {
 					for _, grouped := range []bool{false, true} {
 						fresh := view(list...)
-						fresh.Meta = kept.Meta
+						fresh.Meta = cached.Meta
 						q := Query142{Query: query(clusters), Grouped: grouped}
 						q.HealthyOnly = healthy
-						if got, want := AppendList142(nil, key, kept, q), AppendList142(nil, key, fresh, q); !bytes.Equal(got, want) || !json.Valid(got) {
+						if got, want := AppendList142(nil, key, cached, q), AppendList142(nil, key, fresh, q); !bytes.Equal(got, want) || !json.Valid(got) {
 							t.Errorf("1.4.2, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
-						if got, want := AppendListBy1X(nil, key, kept, q.Query), AppendListBy1X(nil, key, fresh, q.Query); !bytes.Equal(got, want) || !json.Valid(got) {
+						if got, want := AppendListBy1X(nil, key, cached, q.Query), AppendListBy1X(nil, key, fresh, q.Query); !bytes.Equal(got, want) || !json.Valid(got) {
 							t.Errorf("by 1.X, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
 					}
@@ -136,7 +137,7 @@ func TestFilter(t *testing.T) {
 	}
 }
 
-func BenchmarkListBy1X(b *testing.B) {
+func BenchmarkListV1(b *testing.B) {
 	v := ten()
 	v.Meta = &naming.ServiceMeta{}
 	var dst []byte

@@ -2,8 +2,8 @@ package wire
 
 import "nactor/internal/naming"
 
-// AppendListOfOps appends the answer of GET /upgrade/ops/instance/list: [AppendList]'s, and
-// the members of 1.0 that the description of these operations shows besides.
+// AppendOpsList appends the response to GET /upgrade/ops/instance/list: that of [AppendList], plus
+// the 1.0 fields that the documentation of these endpoints shows.
 func AppendListOfOps(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = appendStringField(dst, `{"dom":`, key.Name)
 	dst = append(dst, `,"useSpecifiedURL":false,"env":"","name":"`...)

@@ -8,9 +8,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// AppendPushData appends the state of a service as 1.x subscribers are told: a list
-// without groupName. Protection is judged over all clusters, then the subscriber's are
-// picked, as Nacos does; a push never leaves out unhealthy instances.
+// AppendPushData appends a service as it is pushed to 1.x subscribers: a list without groupName. As
+// in Nacos, the protect threshold is evaluated over all clusters before the subscriber's filter is
+// applied, and unhealthy instances are always included.
 func AppendPushData(dst []byte, v *naming.View, q Query) []byte {
 	dst = append(dst, `{"name":"`...)
 	dst = appendGrouped(dst, v.Key)
@@ -31,8 +31,8 @@ func AppendPushData(dst []byte, v *naming.View, q Query) []byte {
 
 var pushData = sync.Pool{New: func() any { return new([]byte) }}
 
-// AppendPush appends a push packet. ref numbers it; clients acknowledge it by that number.
-// Some read it as a double: keep it below 2^53.
+// AppendPush appends a push packet. Clients acknowledge it by ref. Some parse ref as a double, so
+// keep it below 2^53.
 func AppendPush(dst []byte, v *naming.View, q Query, ref int64) []byte {
 	buf := pushData.Get().(*[]byte)
 	data := AppendPushData((*buf)[:0], v, q)

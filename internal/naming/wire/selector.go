@@ -20,7 +20,7 @@ func AppendSelector(dst []byte, s naming.Selector) []byte {
 	return append(dst, '}')
 }
 
-// ParseSelector reads the selector parameter. Blank is no selector.
+// ParseSelector parses the selector parameter. A blank string means no selector.
 func ParseSelector(s string) (naming.Selector, error) {
 	if strings.TrimSpace(s) == "" {
 		return naming.Selector{Type: "none"}, nil
@@ -58,9 +58,9 @@ func unknownSelector(name string) error {
 	return naming.Invalid("No enum constant com.alibaba.nacos.api.selector.SelectorType.%s", name)
 }
 
-// ParseFilter reads the selector of GET /service/list in 1.x, {"type":"label","expression":"E"},
-// where E is INSTANCE.metadata.k = 'v' (some instance has it) or SERVICE.metadata.k = 'v'. Blank
-// and all else that it can read let every service pass. Errors are those of [ParseSelector].
+// ParseFilter parses the 1.x selector of GET /service/list, {"type":"label","expression":"E"},
+// where E is INSTANCE.metadata.k = 'v' (any instance matches) or SERVICE.metadata.k = 'v'. A blank
+// selector, or any other valid one, matches every service. Errors are those of [ParseSelector].
 func ParseFilter(s string) (func(*naming.View) bool, error) {
 	all := func(*naming.View) bool { return true }
 	if strings.TrimSpace(s) == "" {
@@ -90,7 +90,7 @@ func ParseFilter(s string) (func(*naming.View) bool, error) {
 		v, ok := m.Get(key)
 		return ok && v == value
 	}
-	switch whose, _, _ := strings.Cut(path, "."); whose {
+	switch subject, _, _ := strings.Cut(path, "."); subject {
 	case "INSTANCE":
 		return func(v *naming.View) bool {
 			return slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return has(in.Metadata) })

@@ -10,8 +10,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// FuzzSelector reads anything as a selector. What is taken is written as JSON that reads as
-// the same selector, and names the labels that its expression does.
+// FuzzSelector checks that an accepted selector survives a round trip through JSON, and that its
+// labels match its expression.
 func FuzzSelector(f *testing.F) {
 	for _, s := range []string{
 		"", " ", `{"type":"none"}`, `{"type":"none","contextType":"NONE"}`, `{"type":"label"}`, `{"type":"label","expression":null}`,
@@ -36,28 +36,28 @@ func FuzzSelector(f *testing.F) {
 			return
 		}
 		written := AppendSelector(nil, sel)
-		var shown struct {
+		var parsed struct {
 			Type, Expression string
 			Labels           []string
 		}
-		if err := json.Unmarshal(written, &shown); err != nil || shown.Type != sel.Type || shown.Expression != sel.Expression {
+		if err := json.Unmarshal(written, &parsed); err != nil || parsed.Type != sel.Type || parsed.Expression != sel.Expression {
 			t.Fatalf("%q is %+v, written %s: %v", s, sel, written, err)
 		}
 		if again, err := ParseSelector(string(written)); err != nil || again != sel {
 			t.Fatalf("%q is %+v, written %s, which reads as %+v, %v", s, sel, written, again, err)
 		}
 		var terms []string
-		for i, label := range shown.Labels {
-			if label == "" || strings.ContainsAny(label, "&=") || slices.Contains(shown.Labels[:i], label) {
-				t.Fatalf("%q: labels %q", s, shown.Labels)
+		for i, label := range parsed.Labels {
+			if label == "" || strings.ContainsAny(label, "&=") || slices.Contains(parsed.Labels[:i], label) {
+				t.Fatalf("%q: labels %q", s, parsed.Labels)
 			}
 			terms = append(terms, "CONSUMER.label."+label+" = PROVIDER.label."+label)
 		}
-		if same, ok := parseLabels(strings.Join(terms, " & ")); !ok || !slices.Equal(same, shown.Labels) {
-			t.Fatalf("%q: labels %q, as terms: %q, %v", s, shown.Labels, same, ok)
+		if same, ok := parseLabels(strings.Join(terms, " & ")); !ok || !slices.Equal(same, parsed.Labels) {
+			t.Fatalf("%q: labels %q, as terms: %q, %v", s, parsed.Labels, same, ok)
 		}
-		if n := strings.Count(sel.Expression, "PROVIDER.label."); len(shown.Labels) > n || n > 0 && len(shown.Labels) == 0 {
-			t.Fatalf("%q: %d labels for %d terms", s, len(shown.Labels), n)
+		if n := strings.Count(sel.Expression, "PROVIDER.label."); len(parsed.Labels) > n || n > 0 && len(parsed.Labels) == 0 {
+			t.Fatalf("%q: %d labels for %d terms", s, len(parsed.Labels), n)
 		}
 	})
 }

@@ -6,16 +6,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// AppendService appends the answer of GET /service; v is nil for a service that is not
-// known, which Nacos 2.0.3 describes by its defaults. by1X: as the 1.x structure has it.
-func AppendService(dst []byte, key naming.Key, v *naming.View, by1X bool) []byte {
+// AppendService appends the response to GET /service. v is nil for an unknown service, for which
+// Nacos 2.0.3 returns defaults. v1 selects the format of the 1.x data model.
+func AppendService(dst []byte, key naming.Key, v *naming.View, v1 bool) []byte {
 	dst = appendStringField(dst, `{"namespaceId":`, key.Namespace)
 	dst = appendStringField(dst, `,"groupName":`, key.Group)
 	dst = appendStringField(dst, `,"name":`, key.Name)
 	var meta naming.ServiceMeta
 	var names []string
 	if v != nil {
-		meta, names = metaOf(v), clustersOf(v, by1X)
+		meta, names = metaOf(v), clustersOf(v, v1)
 	}
 	dst = appendMeta(dst, meta)
 	dst = append(dst, `,"clusters":[`...)
@@ -34,7 +34,7 @@ func AppendService(dst []byte, key naming.Key, v *naming.View, by1X bool) []byte
 	return append(dst, `]}`...)
 }
 
-// AppendServiceV2 appends the answer of the API v2 to the same question.
+// AppendServiceV2 is [AppendService] for the v2 HTTP API.
 func AppendServiceV2(dst []byte, v *naming.View) []byte {
 	dst = appendStringField(dst, `{"namespace":`, v.Key.Namespace)
 	dst = appendStringField(dst, `,"serviceName":`, v.Key.Name)
@@ -74,11 +74,11 @@ func metaOf(v *naming.View) naming.ServiceMeta {
 	return *v.Meta
 }
 
-// clustersOf returns the clusters of a service: those that have instances, in the 1.x
-// structure also those that an operator described.
-func clustersOf(v *naming.View, by1X bool) []string {
+// clustersOf returns the clusters that have instances. In the 1.x data model it also returns those
+// that only have metadata.
+func clustersOf(v *naming.View, v1 bool) []string {
 	names := v.Clusters()
-	if !by1X || v.Meta == nil {
+	if !v1 || v.Meta == nil {
 		return names
 	}
 	for _, c := range v.Meta.Clusters {
@@ -89,7 +89,7 @@ func clustersOf(v *naming.View, by1X bool) []string {
 	return names
 }
 
-// ClusterOf returns what an operator said about a cluster, or Nacos's defaults.
+// ClusterOf returns a cluster's metadata, or Nacos's defaults if it has none.
 func ClusterOf(meta naming.ServiceMeta, name string) naming.ClusterMeta {
 	for _, c := range meta.Clusters {
 		if c.Name == name {
@@ -99,7 +99,7 @@ func ClusterOf(meta naming.ServiceMeta, name string) naming.ClusterMeta {
 	return naming.ClusterMeta{Name: name, CheckPort: 80, UseInstancePort: true, Checker: naming.HealthChecker{Type: "TCP"}}
 }
 
-// AppendServiceList appends the answer of GET /service/list.
+// AppendServiceList appends the response to GET /service/list.
 func AppendServiceList(dst []byte, names []string, count int) []byte {
 	dst = append(dst, `{"doms":`...)
 	dst = AppendStrings(dst, names)
@@ -107,8 +107,8 @@ func AppendServiceList(dst []byte, names []string, count int) []byte {
 	return append(dst, '}')
 }
 
-// AppendSubscribers appends the answer of GET /service/subscribers. Nacos 1.4.2 (as142) tells
-// neither port nor clusters.
+// AppendSubscribers appends the response to GET /service/subscribers. as142 selects the format of
+// Nacos 1.4.2, which omits port and clusters.
 func AppendSubscribers(dst []byte, list []naming.Subscription, count int, as142 bool) []byte {
 	dst = append(dst, `{"subscribers":[`...)
 	for i, s := range list {

@@ -93,12 +93,12 @@ func TestList(t *testing.T) {
 	v = view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "DEFAULT", false, nil))
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.8}
 	golden(t, "list_protected", AppendList(nil, key, v, q))
-	if v.Rendering(keptHosts) != nil {
-		t.Error("a protected list was kept")
+	if v.Rendering(slotHosts) != nil {
+		t.Error("a protected list was cached")
 	}
 }
 
-// The kept rendering must be the one that would be made anew, whatever the query.
+// The cached rendering must equal a fresh one for every query.
 func TestListCache(t *testing.T) {
 	disabled := instance("3.3.3.3", "DEFAULT", true, nil)
 	disabled.Enabled = false
