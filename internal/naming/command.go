@@ -2,42 +2,42 @@ package naming
 
 import "time"
 
-// Command is one change asked of one service, whichever front or timer it came from. The
-// concrete types are the ones in this file.
+// Command is a request to change one service, from any API or from a timer. The concrete types are
+// in this file and in data_model.go.
 type Command interface{ isCommand() }
 
-// Register publishes an instance (POST /instance). The structure owns the values from
-// here on. Instance.Registered must be nil.
+// Register registers an instance (POST /instance). The service takes ownership of Instance, whose
+// Registered field must be nil.
 type Register struct{ Instance *Instance }
 
-// Deregister withdraws the instance of ip:port; idempotent. Cluster matters in v1 only. With
-// a Client it is withdrawn only while that connection publishes it: the end of a connection
-// does not touch what its client has published over the next one.
+// Deregister removes the instance at ip:port. It is idempotent. Cluster matters in v1 only. If
+// Client is set, the instance is removed only if it still belongs to that connection, so that
+// closing an old connection does not undo a registration made over a new one.
 type Deregister struct {
 	Addr
 	Ephemeral bool
 	Client    string
 }
 
-// Beat is a heartbeat. Full tells whether the client sent the instance with it, in which
-// case an unknown instance is registered from Instance; Instance is nil for a light beat.
-// Ago is how long ago it came, when another node answered it.
+// Beat is a heartbeat. A full heartbeat carries the Instance, which is registered if it is unknown;
+// Instance is nil for a light beat. Ago is the age of a heartbeat that another node has already
+// responded to.
 type Beat struct {
 	Addr
 	Instance *Instance
 	Ago      time.Duration
 }
 
-// Update lays {Weight, Enabled, Metadata} over an instance, replacing an earlier overlay
-// (PUT /instance). The instance need not exist in v2.
+// Update sets an instance's override (weight, enabled, metadata), replacing any earlier one (PUT
+// /instance). In v2 the instance need not exist.
 type Update struct {
 	Addr
 	Ephemeral bool
 	Overlay   Overlay
 }
 
-// Patch changes the given fields of an instance's overlay (PATCH /instance); nil leaves a
-// field as it is. Metadata, when given, replaces the overlay's. Healthy counts in v1 only.
+// Patch changes some fields of an instance's override (PATCH /instance); nil fields are left
+// unchanged. Metadata replaces the override's metadata as a whole. Healthy applies in v1 only.
 type Patch struct {
 	Addr
 	Weight   *float64
@@ -46,11 +46,11 @@ type Patch struct {
 	Metadata *Metadata
 }
 
-// EditMetadata puts or removes overlay keys of the named instances, or of all when
-// Targets is empty (PUT and DELETE /instance/metadata/batch).
+// EditMetadata sets or removes metadata keys in the overrides of the target instances, or of all
+// instances if Targets is empty (PUT and DELETE /instance/metadata/batch).
 type EditMetadata struct {
 	Remove   bool
-	Metadata Metadata // for Remove only the keys count
+	Metadata Metadata // Remove uses only the keys
 	Targets  []Addr
 }
 
@@ -67,17 +67,17 @@ type RemoveService struct{}
 // UpdateCluster creates or replaces the metadata of one cluster (PUT /cluster).
 type UpdateCluster struct{ Cluster ClusterMeta }
 
-// SetHealth sets the health of a persistent instance. Operators (PUT /health) may do so
-// only in a cluster whose checker is NONE; Probe marks the result of a server-side check,
-// which is not durable: written late, it would bring back what was deregistered meanwhile.
+// SetHealth sets the health of a persistent instance. Operators (PUT /health) may do so only in a
+// cluster whose checker is NONE. Probe marks the result of a server-side health check, which is not
+// persisted: a late write would bring back an instance that was deregistered meanwhile.
 type SetHealth struct {
 	Addr
 	Healthy bool
 	Probe   bool
 }
 
-// Tick lets time pass: beats that are overdue, overlays that need no longer be
-// remembered, empty services. Send it when [Deadline] says so.
+// Tick applies timeouts: missed heartbeats, expired overrides and empty services. Send it at the
+// service's deadline.
 type Tick struct{}
 
 func (Register) isCommand()      {}
@@ -93,26 +93,28 @@ func (UpdateCluster) isCommand() {}
 func (SetHealth) isCommand()     {}
 func (Tick) isCommand()          {}
 
-// Env is what a structure needs to know of the world when it takes a step.
+// Env is the context in which a command is executed.
 type Env struct {
 	Now   Instant
 	Rules *Rules
-	// Version is that of the command: the node that took it has drawn it. Zero: the step draws
-	// one itself if it needs one.
+	// Version is the command's version, assigned by the node that received it. If it is zero, the
+	// step calls NewVersion when it needs one.
 	Version Version
 	Draw    func() Version
-	// Present reports whether a process that holds connections is here. nil: all are.
+	// ProcessAlive reports whether a process that holds client connections is in the cluster. If it
+	// is nil, all processes count as alive.
 	Present func(process string) bool
-	// Away is when a member of the cluster was last seen to be unreachable; 0: never. Instances
-	// that seem gone may live on there.
+	// LastUnreachable is when a cluster member was last seen to be unreachable, or 0 if never.
+	// Instances that seem to be gone may still be alive on that member.
 	Away Instant
-	// DoubleWrite: the state that does not serve may be looked at and repaired.
+	// DoubleWrite allows inspecting and repairing the data model that is not serving.
 	DoubleWrite bool
-	// Events has room for those of the step. nil: it is made.
+	// Events is an optional buffer for the events of the step.
 	Events []Event
 }
 
-// Next returns the version of the step, for what it registers, removes or judges.
+// StepVersion returns the version for whatever the step registers or removes, assigning one on
+// first use.
 func (e *Env) Next() Version {
 	if e.Version == (Version{}) && e.Draw != nil {
 		e.Version = e.Draw()
@@ -120,7 +122,8 @@ func (e *Env) Next() Version {
 	return e.Version
 }
 
-// Date returns a cluster time that is later than all that the owner has seen, for a verdict.
+// NewHealthTime returns the timestamp for a health change: a cluster time later than any that the
+// owner has seen.
 func (e *Env) Date() uint64 {
 	if e.Draw != nil {
 		return e.Draw().Time
@@ -128,34 +131,34 @@ func (e *Env) Date() uint64 {
 	return e.Version.Time
 }
 
-// Result is the answer to a command.
+// Result is the response to a command.
 type Result struct {
-	Known    bool          // Beat: the instance is registered (also when this beat registered it)
-	Interval time.Duration // Beat: how often the instance asks its client to beat; 0: as the switch of the answering node says
-	Updated  []*Instance   // EditMetadata: the instances touched
-	Shown    *View         // Show
-	Unstored bool          // of another node's command: it changed nothing that is stored
+	Known    bool          // Beat: the instance is registered, possibly by this beat
+	Interval time.Duration // Beat: the instance's own heartbeat interval; 0 means the responding node's switch
+	Updated  []*Instance   // EditMetadata: the affected instances
+	Shown    *View         // Inspect: the service in the requested data model
+	Unstored bool          // forwarded commands: nothing was persisted
 }
 
-// Effects is everything that a step did: what to answer, what to write down before
-// anybody may see it, and what happened, in order. A step with Err set changed nothing.
+// Effects is the outcome of a step: the response, the records to persist, and the events in order.
+// A step that sets Err has changed nothing.
 type Effects struct {
 	Err     error
 	Result  Result
-	Changed bool     // readers are shown something else than before
-	Records []Record // to be durable before the change is shown or answered
+	Changed bool     // the change is visible to readers
+	Records []Record // must be durable before the change is published or acknowledged
 	Events  []Event
-	Empty   bool // the service holds nothing any more
+	Empty   bool // the service no longer exists
 }
 
 // EventKind names what happened to a service.
 type EventKind uint8
 
 const (
-	InstanceRegistered   EventKind = iota + 1 // new, or registered with other values
+	InstanceRegistered   EventKind = iota + 1 // new, or registered with different values
 	InstanceRenewed                           // registered again with the same values
 	InstanceDeregistered                      // by its client or an operator
-	InstanceExpired                           // its beats stayed away for the delete time-out
+	InstanceExpired                           // no heartbeat within the delete timeout
 	HealthChanged
 	InstanceMetadataChanged // by an operator
 	ServiceMetadataChanged
@@ -166,18 +169,17 @@ var eventNames = [...]string{"", "registered", "renewed", "deregistered", "expir
 
 func (k EventKind) String() string { return eventNames[k] }
 
-// Event is one thing that happened. Instance is nil for events of the service as a whole
-// and for overlays of instances that are not there; otherwise it is the instance as it is
-// now, or was last for the ones that are gone. From events replication knows what other nodes
-// have to know.
+// Event describes one change to a service. Replication derives its updates from events. Instance is
+// the instance's current state, or its last state if it was removed. It is nil for events about the
+// whole service and for overrides of absent instances.
 type Event struct {
 	Kind     EventKind
 	Instance *Instance
-	Version  Version // of the step, where something has ended
+	Version  Version // of the step; set for removals only
 }
 
-// Registration returns what other nodes have to know of the event; false: nothing, or the store
-// tells them.
+// Registration returns the update to replicate for the event. It returns false if there is none, or
+// if other nodes learn of the change from the store.
 func (e Event) Registration() (Registration, bool) {
 	in := e.Instance
 	switch {

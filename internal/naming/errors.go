@@ -5,19 +5,19 @@ import (
 	"fmt"
 )
 
-// Kind says what sort of failure an [Error] is; each front maps it to its own codes once.
+// Kind classifies an [Error]. Each API maps it to its own status codes in one place.
 type Kind uint8
 
 const (
-	// KindInternal is everything that is not the caller's doing.
+	// KindInternal is a failure that is not the caller's fault.
 	KindInternal Kind = iota
 	// KindInvalid is a malformed argument (Java's IllegalArgumentException in Nacos).
 	KindInvalid
-	// KindRejected is a well-formed request that the rules refuse (NacosException in Nacos).
+	// KindRejected is a well-formed request that breaks a rule (NacosException in Nacos).
 	KindRejected
-	// KindNotFound is a request for something that is not there (NacosException 404).
+	// KindNotFound is a request for something that does not exist (NacosException 404).
 	KindNotFound
-	// KindUnavailable is a request that may succeed later: overload, a time-out, a full disk.
+	// KindUnavailable is a request that may succeed on retry: overload, a timeout, a full disk.
 	KindUnavailable
 )
 

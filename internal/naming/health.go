@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Instant is a reading of a node's monotonic clock in nanoseconds. Only differences mean
-// anything; a wall clock that jumps never expires an instance.
+// Instant is a reading of a node's monotonic clock in nanoseconds. Only differences are meaningful.
+// A jump of the wall clock therefore never expires an instance.
 type Instant int64
 
 // Add returns the instant d later.
@@ -16,39 +16,39 @@ func (i Instant) Add(d time.Duration) Instant { return i + Instant(d) }
 // Since returns the time from earlier to i.
 func (i Instant) Since(earlier Instant) time.Duration { return time.Duration(i - earlier) }
 
-// BeatClock tells from when on the silence of an instance counts. The copies of an instance
-// that an owner makes share it; the owner reads it when it judges.
+// BeatClock tracks the start of an instance's heartbeat timeout. All copies of an instance on the
+// owner share one clock, which the owner reads when it checks health.
 type BeatClock struct {
-	heard   atomic.Int64 // last heartbeat that this owner received; 0: none
-	granted atomic.Int64 // silence before does not count: this owner took the instance over then
+	lastBeat atomic.Int64 // last heartbeat that this owner received, or 0
+	reset    atomic.Int64 // when this owner took the instance over; no timeout starts earlier
 }
 
-// Hear notes a heartbeat, or a registration. It may have been on its way for a while.
+// RecordBeat records a heartbeat or a registration. One that arrives out of order is ignored.
 func (c *BeatClock) Hear(at Instant) {
 	for {
-		heard := c.heard.Load()
-		if heard >= int64(at) || c.heard.CompareAndSwap(heard, int64(at)) {
+		last := c.lastBeat.Load()
+		if last >= int64(at) || c.lastBeat.CompareAndSwap(last, int64(at)) {
 			return
 		}
 	}
 }
 
-// Grant gives the instance a full time-out from now on.
-func (c *BeatClock) Grant(now Instant) { c.granted.Store(int64(now)) }
+// ResetTimeout gives the instance a full timeout from now.
+func (c *BeatClock) Grant(now Instant) { c.reset.Store(int64(now)) }
 
-// Heard returns when the last heartbeat came that this owner received; 0: none did.
-func (c *BeatClock) Heard() Instant { return Instant(c.heard.Load()) }
+// LastBeat returns the time of the last heartbeat that this owner received, or 0 if there was none.
+func (c *BeatClock) Heard() Instant { return Instant(c.lastBeat.Load()) }
 
-// Last returns from when on silence counts.
-func (c *BeatClock) Last() Instant { return Instant(max(c.heard.Load(), c.granted.Load())) }
+// TimeoutStart returns the later of the last heartbeat and the last reset.
+func (c *BeatClock) Last() Instant { return Instant(max(c.lastBeat.Load(), c.reset.Load())) }
 
-// Join takes over what another clock of the same instance knows.
+// Merge advances c with the times of another clock of the same instance.
 func (c *BeatClock) Join(o *BeatClock) {
 	c.Hear(o.Heard())
-	c.granted.Store(max(c.granted.Load(), o.granted.Load()))
+	c.reset.Store(max(c.reset.Load(), o.reset.Load()))
 }
 
-// Heartbeat rules of Nacos (PreservedMetadataKeys and Constants there).
+// Heartbeat defaults and metadata keys, from Nacos's Constants and PreservedMetadataKeys.
 const (
 	DefaultBeatInterval  = 5 * time.Second
 	DefaultBeatTimeout   = 15 * time.Second
@@ -61,12 +61,13 @@ const (
 	MetaClientBeat    = "enableClientBeat"
 )
 
-// MetaBridge is in the metadata of a persistent instance that a bridge has registered at another server. Its value tells bridges apart.
+// MetaBridge is the metadata key that marks a persistent instance registered by a bridge on another
+// server. Its value identifies the bridge.
 const MetaBridge = "nactor.bridge"
 
-// Bounds of what metadata may override. Nacos takes any number, but looks at heartbeats only every
-// 5 s, so that even settings of some milliseconds work there. Here a time-out is kept to the
-// moment: it must leave room for three heartbeats at the shortest interval.
+// Bounds for heartbeat settings in metadata. Nacos accepts any value, but checks heartbeats only
+// every 5 s, so even a few milliseconds work there. Nactor's timeouts are exact, so they must leave
+// room for three heartbeats at the shortest interval.
 const (
 	minBeatInterval = time.Second
 	minBeatTimeout  = 3 * minBeatInterval
@@ -83,15 +84,15 @@ func DeleteTimeout(md Metadata) time.Duration {
 	return beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout)
 }
 
-// BeatInterval returns the interval that the instance asks for itself; 0: its client is told
-// the switch clientBeatInterval of the node that answers it.
+// BeatInterval returns the heartbeat interval set in the instance's metadata. If it returns 0, the
+// client gets the clientBeatInterval switch of the responding node.
 func BeatInterval(md Metadata) time.Duration {
 	return beatSetting(md, MetaBeatInterval, 0, minBeatInterval)
 }
 
-// beatSetting reads a preserved.* entry in milliseconds. An unreadable value counts as
-// absent; a readable one is clamped to least … 24 h.
-func beatSetting(md Metadata, key string, def, least time.Duration) time.Duration {
+// beatSetting reads a preserved.* entry in milliseconds and clamps it between minimum and 24 h. It
+// returns def if the entry is missing or malformed.
+func beatSetting(md Metadata, key string, def, minimum time.Duration) time.Duration {
 	if len(md) == 0 {
 		return def
 	}
@@ -106,21 +107,20 @@ func beatSetting(md Metadata, key string, def, least time.Duration) time.Duratio
 	if ms > int64(maxBeatSetting/time.Millisecond) {
 		return maxBeatSetting
 	}
-	return max(time.Duration(ms)*time.Millisecond, least)
+	return max(time.Duration(ms)*time.Millisecond, minimum)
 }
 
-// Rules are the settings that the structures obey; they come from switches and
-// properties. Immutable.
+// Rules are the settings that govern a service, derived from switches and properties. Immutable.
 type Rules struct {
-	HealthCheck  bool          // false: nothing turns unhealthy or is removed for missing beats
-	Since        Instant       // silence before does not count: somebody else received the heartbeats
-	Expire       bool          // false: unhealthy instances are kept (nacos.naming.expireInstance)
-	EmptyService time.Duration // age at which an empty service without metadata is dropped
-	Remember     time.Duration // how long the overlay of a removed instance is kept
-	MaxInstances int           // of a service; more are not registered, those that are there stay; 0: no limit
+	HealthCheck  bool          // if false, missed heartbeats have no effect
+	Since        Instant       // no timeout starts earlier: another node received the heartbeats until then
+	Expire       bool          // if false, unhealthy instances are kept (nacos.naming.expireInstance)
+	EmptyService time.Duration // how long an empty service without metadata is kept
+	Remember     time.Duration // how long the override of a removed instance is kept
+	MaxInstances int           // per service, or 0 for no limit; existing instances are never evicted
 }
 
-// Admit refuses one more instance (kind [KindRejected]) to a service that has n.
+// Admit returns a [KindRejected] error if a service with n instances has no room for another.
 func (r *Rules) Admit(key Key, n int) error {
 	if r.MaxInstances > 0 && n >= r.MaxInstances {
 		return Rejected("service %s has %d instances, the most that nactor.limit.instances-per-service allows", key.Grouped(), n)

@@ -5,16 +5,16 @@ import "strings"
 // MaxWeight is the largest weight that Nacos accepts.
 const MaxWeight = 10000.0
 
-// Addr identifies an instance inside a service as operators name it: Nacos keys instance
-// metadata by "ip:port:cluster".
+// Addr identifies an instance within a service. Nacos keys instance metadata the same way, by
+// "ip:port:cluster".
 type Addr struct {
 	IP      string
 	Port    int
 	Cluster string
 }
 
-// Instance is one instance as readers see it: what its client registered, with the
-// operator's metadata (the [Overlay]) put over it. Immutable.
+// Instance is an instance as readers see it: the client's registration with the operator's
+// [Override] applied. Immutable.
 type Instance struct {
 	IP        string
 	Port      int
@@ -25,19 +25,21 @@ type Instance struct {
 	Ephemeral bool
 	Metadata  Metadata
 
-	// Registered is the instance as its client registered it when an overlay covers it,
-	// else nil: the instance is then as registered. Its Healthy field means nothing.
+	// Registered is the client's original registration if an override is applied, and nil
+	// otherwise. Its Healthy field is meaningless.
 	Registered *Instance
 
-	// Client is the connection that published an ephemeral instance; nil: its client sends
-	// heartbeats, or it is persistent.
+	// Client is the connection that registered an ephemeral instance. It is nil if the instance
+	// sends heartbeats or is persistent.
 	Client *Client
 
-	// Clock takes the heartbeats of an ephemeral instance. It changes, and all copies share it.
+	// Clock records the heartbeats of an ephemeral instance. It is mutable and shared by all
+	// copies.
 	Clock *BeatClock
 
-	// Version is that of the registration of an ephemeral instance, and Judged the cluster time
-	// of the owner's verdict on the health of any. Readers are not shown them.
+	// Version is the version of an ephemeral instance's registration. HealthTime is the cluster
+	// time at which the owner last set the health of the instance, ephemeral or not. Clients see
+	// neither.
 	Version Version
 	Judged  uint64
 }
@@ -53,16 +55,16 @@ func (i *Instance) Base() *Instance {
 	return i
 }
 
-// Overlay is the metadata that an operator laid over one instance (PUT and PATCH
-// /instance, metadata/batch). It never changes the registered record and outlives a
-// re-registration, as Nacos 2.0's InstanceMetadata. Immutable.
+// Override is an operator's change to one instance (PUT and PATCH /instance, metadata/batch). Like
+// Nacos 2.0's InstanceMetadata, it leaves the registration untouched and survives a
+// re-registration. Immutable.
 type Overlay struct {
 	Weight   float64
 	Enabled  bool
 	Metadata Metadata
 }
 
-// Cover returns base with o laid over it; base itself when o is nil.
+// Apply returns a copy of base with o applied, or base itself if o is nil.
 func (o *Overlay) Cover(base *Instance) *Instance {
 	if o == nil {
 		return base
@@ -74,8 +76,8 @@ func (o *Overlay) Cover(base *Instance) *Instance {
 	return &out
 }
 
-// ServiceMeta is what an operator said about a service (POST and PUT /service, PUT
-// /cluster). A service that came into being by a registration has none. Immutable.
+// ServiceMeta is the operator's metadata for a service (POST and PUT /service, PUT /cluster). A
+// service that was created implicitly by a registration has none. Immutable.
 type ServiceMeta struct {
 	ProtectThreshold float64
 	Metadata         Metadata
@@ -83,8 +85,8 @@ type ServiceMeta struct {
 	Clusters         []ClusterMeta // sorted by name
 }
 
-// Unchecked reports whether a cluster was explicitly given the checker NONE: its health is
-// what operators say. nil has no cluster.
+// Unchecked reports whether a cluster's health checker was explicitly set to NONE, so that
+// operators set the health of its instances. m may be nil.
 func (m *ServiceMeta) Unchecked(cluster string) bool {
 	if m == nil {
 		return false
@@ -97,14 +99,14 @@ func (m *ServiceMeta) Unchecked(cluster string) bool {
 	return false
 }
 
-// Selector narrows the instances that a consumer is shown. Type is "none" or "label";
-// the zero value means none.
+// Selector filters the instances that a consumer gets. Type is "none" or "label"; the zero value
+// means none.
 type Selector struct {
 	Type       string
 	Expression string
 }
 
-// ClusterMeta is what an operator said about one cluster of a service.
+// ClusterMeta is the operator's metadata for one cluster of a service.
 type ClusterMeta struct {
 	Name            string
 	CheckPort       int

@@ -29,10 +29,10 @@ func (k Key) AppendGrouped(b []byte) []byte {
 // String returns "namespace@@group@@name", the identity of the service's grain.
 func (k Key) String() string { return k.Namespace + groupSeparator + k.Group + groupSeparator + k.Name }
 
-// Hash returns the hash of the identity. All nodes agree on it.
+// Hash returns the hash of the identity. It is the same on all nodes.
 func (k Key) Hash() uint64 { return Hash(k.Namespace, groupSeparator, k.Group, groupSeparator, k.Name) }
 
-// Partition returns the share that the service belongs to, the same on all nodes.
+// Partition returns the service's partition. It is the same on all nodes.
 func (k Key) Partition() int { return int(Mix(k.Hash()) % Partitions) }
 
 // Like reports whether k is in the namespace of pattern and its group and name contain those of
@@ -62,13 +62,13 @@ func ParseIdentity(identity string) (Key, bool) {
 	return Key{Namespace: ns, Group: group, Name: name}, ok
 }
 
-// NewKey builds a key from request parameters as Nacos's service-name filter does: group
-// and name are joined by "@@" unless the serviceName has one already, then split again, so
-// that a serviceName with a group brings its own and parts after the second are dropped.
-// Blank namespace and group take their defaults. serviceName must not be blank.
+// NewKey builds a key from request parameters as Nacos's service-name filter does. It joins group
+// and name with "@@", unless serviceName already contains that, and splits them again. So a group
+// in serviceName wins, and parts after the second are dropped. A blank namespace or group gets its
+// default; serviceName must not be blank.
 //
-// Errors (kind [KindInvalid]) carry Nacos's texts for "g@@" and "@@s". Names whose identity
-// could be read in two ways are refused too, and so is what [CheckName] and [Key.Check] refuse.
+// Errors have kind [KindInvalid], with Nacos's messages for "g@@" and "@@s". NewKey also rejects
+// names with an ambiguous identity, and those that fail [CheckName] or [Key.Check].
 func NewKey(namespace, group, serviceName string) (Key, error) {
 	for _, p := range [...]struct{ param, name string }{{"namespaceId", namespace}, {"groupName", group}, {"serviceName", serviceName}} {
 		if err := CheckName(p.param, p.name); err != nil {
@@ -87,7 +87,7 @@ func NewKey(namespace, group, serviceName string) (Key, error) {
 		if !strings.Contains(k.Name, groupSeparator) {
 			joined = k.Grouped()
 		}
-		// As Java's split: trailing empty parts do not count.
+		// Like Java's split, drop trailing empty parts.
 		parts := strings.Split(joined, groupSeparator)
 		for len(parts) > 0 && parts[len(parts)-1] == "" {
 			parts = parts[:len(parts)-1]

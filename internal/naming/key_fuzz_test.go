@@ -2,8 +2,8 @@ package naming
 
 import "testing"
 
-// FuzzIdentity checks that what reads as an identity is one: it is written the same way
-// again, so no two identities name one service.
+// FuzzIdentity checks that a parsed identity formats to the same string, so that no two identities
+// name the same service.
 func FuzzIdentity(f *testing.F) {
 	for _, s := range []string{"public@@DEFAULT_GROUP@@s", "@@@@", "a@@b", "a@@@b@@@c", "@@@", "a@@b@@c@@d", "é@@\x00@@\xff"} {
 		f.Add(s)
@@ -16,8 +16,7 @@ func FuzzIdentity(f *testing.F) {
 	})
 }
 
-// FuzzKeyIsStable checks that a key goes through the parameters of a request unharmed,
-// grouped or not.
+// FuzzKeyIsStable checks that a key survives a round trip through request parameters.
 func FuzzKeyIsStable(f *testing.F) {
 	f.Add("", "", "s")
 	f.Add("ns", "g", "h@@s")

@@ -5,13 +5,13 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of one set of metadata. Later versions of Nacos warn from 1 KiB on.
+// Limits for one set of metadata. Later versions of Nacos warn at 1 KiB.
 const (
 	MaxMetadataKeys  = 64
 	MaxMetadataBytes = 8 << 10
 )
 
-// CheckMetadata refuses metadata that is too large (kind [KindInvalid]).
+// CheckMetadata returns a [KindInvalid] error if the metadata is too large.
 func CheckMetadata(md Metadata) error {
 	size := 0
 	for _, p := range md {
@@ -26,7 +26,7 @@ func CheckMetadata(md Metadata) error {
 	return nil
 }
 
-// CheckWeight refuses weights outside Nacos's range; NaN too, which Nacos lets pass.
+// CheckWeight rejects weights outside Nacos's range. Unlike Nacos, it also rejects NaN.
 func CheckWeight(w float64) error {
 	if !(w >= 0 && w <= MaxWeight) {
 		return Rejected("instance format invalid: The weights range from 0.0 to 10000.0")
@@ -34,11 +34,11 @@ func CheckWeight(w float64) error {
 	return nil
 }
 
-// MaxName bounds any one word that a client sends: a name, a list or a pattern of names, in bytes.
+// MaxName is the maximum length in bytes of a name, a list of names or a pattern in a request.
 const MaxName = 1024
 
-// CheckName refuses what cannot be a name (kind [KindInvalid]): names end up in logs, keys and
-// other people's answers.
+// CheckName returns a [KindInvalid] error if name is too long, has control characters or is not
+// UTF-8. Names end up in logs, in keys and in responses to other clients.
 func CheckName[T string | []byte](param string, name T) error {
 	if len(name) > MaxName {
 		return tooLong(param, MaxName)
@@ -56,7 +56,7 @@ func CheckName[T string | []byte](param string, name T) error {
 	return nil
 }
 
-// Bounds of names in bytes, as later versions of Nacos check them (ParamCheckRule).
+// Maximum name lengths in bytes, as in later versions of Nacos (ParamCheckRule).
 const (
 	maxNamespace = 128
 	maxGroup     = 128
@@ -65,7 +65,7 @@ const (
 	maxIP        = 128
 )
 
-// Check refuses a key that is too long (kind [KindInvalid]).
+// Check returns a [KindInvalid] error if a part of the key is too long.
 func (k Key) Check() error {
 	switch {
 	case len(k.Namespace) > maxNamespace:
@@ -78,7 +78,8 @@ func (k Key) Check() error {
 	return nil
 }
 
-// Bounds of what the console says of a namespace in characters: the columns of Nacos's tables.
+// Maximum lengths of a namespace's name and description in characters: the column sizes of Nacos's
+// tables.
 const (
 	maxNamespaceName = 128
 	maxNamespaceDesc = 256
@@ -86,23 +87,23 @@ const (
 
 var namespaceID = regexp.MustCompile(`^[\w-]+$`)
 
-// Check refuses a namespace that cannot be created (kind [KindInvalid]).
+// Check returns a [KindInvalid] error if the namespace's ID, name or description is invalid.
 func (ns Namespace) Check() error {
 	switch {
 	case !namespaceID.MatchString(ns.ID):
-		return Invalid("the id of a namespace consists of letters, digits, _ and -")
+		return Invalid("a namespace ID may contain only letters, digits, _ and -")
 	case len(ns.ID) > maxNamespace:
 		return tooLong("namespaceId", maxNamespace)
 	case utf8.RuneCountInString(ns.Name) > maxNamespaceName:
-		return Invalid("the name of a namespace has %d characters at most", maxNamespaceName)
+		return Invalid("the namespace name is longer than %d characters", maxNamespaceName)
 	case utf8.RuneCountInString(ns.Description) > maxNamespaceDesc:
-		return Invalid("the description of a namespace has %d characters at most", maxNamespaceDesc)
+		return Invalid("the namespace description is longer than %d characters", maxNamespaceDesc)
 	}
 	return nil
 }
 
-// Check refuses an address that no instance can have (kind [KindInvalid]). Host names are
-// fine, as in Nacos.
+// Check returns a [KindInvalid] error if the address is invalid. Host names are allowed, as in
+// Nacos.
 func (a Addr) Check() error {
 	switch {
 	case len(a.IP) > maxIP:

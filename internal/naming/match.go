@@ -2,7 +2,7 @@ package naming
 
 import "strings"
 
-// Match reports whether s is pattern, with any text for each * of it.
+// Match reports whether s matches pattern, in which * matches any sequence of characters.
 func Match(pattern, s string) bool {
 	if pattern == "*" {
 		return true

@@ -10,7 +10,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// A pattern means what the regular expression means that has .* for each * of it.
+// Match agrees with the regular expression in which each * is replaced by .*.
 func TestMatch(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		pattern, s := rapid.StringMatching(`[ab*]{0,6}`).Draw(t, "pattern"), rapid.StringMatching(`[ab]{0,8}`).Draw(t, "s")

@@ -28,7 +28,7 @@ func MetadataOf(m map[string]string) Metadata {
 
 func comparePairs(a, b Pair) int { return strings.Compare(a.Key, b.Key) }
 
-// Get returns the value of key and whether it is there.
+// Get returns the value of key and whether it is present.
 func (m Metadata) Get(key string) (string, bool) {
 	// Linear: metadata is small, and this is on the heartbeat path.
 	for i := range m {
@@ -48,7 +48,7 @@ func (m Metadata) Map() map[string]string {
 	return out
 }
 
-// Merge returns m with over's entries put over it.
+// Merge returns the union of m and over. On a conflict, over wins.
 func (m Metadata) Merge(over Metadata) Metadata {
 	if len(over) == 0 {
 		return m

@@ -8,7 +8,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// Metadata does what a map does.
+// Metadata behaves like a map.
 func TestMetadataAgainstMaps(t *testing.T) {
 	rng := randtest.New(t)
 	random := func() map[string]string {
@@ -72,14 +72,14 @@ func TestBeatSettings(t *testing.T) {
 	} {
 		md := MetadataOf(map[string]string{MetaBeatTimeout: tt.value, MetaDeleteTimeout: tt.value, MetaBeatInterval: tt.value})
 		if got := BeatTimeout(md); got != tt.want {
-			t.Errorf("beat time-out %q: %v, want %v", tt.value, got, tt.want)
+			t.Errorf("beat timeout %q: %v, want %v", tt.value, got, tt.want)
 		}
 		want := tt.want
 		if want == DefaultBeatTimeout {
 			want = DefaultDeleteTimeout
 		}
 		if got := DeleteTimeout(md); got != want {
-			t.Errorf("delete time-out %q: %v, want %v", tt.value, got, want)
+			t.Errorf("delete timeout %q: %v, want %v", tt.value, got, want)
 		}
 		if want == DefaultDeleteTimeout {
 			want = 0
@@ -88,24 +88,25 @@ func TestBeatSettings(t *testing.T) {
 			t.Errorf("interval %q: %v, want %v", tt.value, got, want)
 		}
 	}
-	// Nacos's own test of these settings: whoever beats as it is told to stays listed.
+	// The values from Nacos's own test: a client that beats at the interval it is given stays
+	// listed.
 	short := MetadataOf(map[string]string{MetaBeatInterval: "3", MetaBeatTimeout: "6", MetaDeleteTimeout: "9"})
-	if told := BeatInterval(short); told != time.Second || BeatTimeout(short) < 3*told || DeleteTimeout(short) < 3*told {
-		t.Errorf("interval %v, time-outs %v and %v", told, BeatTimeout(short), DeleteTimeout(short))
+	if interval := BeatInterval(short); interval != time.Second || BeatTimeout(short) < 3*interval || DeleteTimeout(short) < 3*interval {
+		t.Errorf("interval %v, timeouts %v and %v", interval, BeatTimeout(short), DeleteTimeout(short))
 	}
 	if BeatTimeout(nil) != 15*time.Second || DeleteTimeout(nil) != 30*time.Second || BeatInterval(nil) != 0 {
 		t.Error("defaults")
 	}
 }
 
-func TestCover(t *testing.T) {
+func TestOverrideApply(t *testing.T) {
 	base := &Instance{IP: "1.1.1.1", Weight: 1, Enabled: true, Healthy: true, Metadata: MetadataOf(map[string]string{"a": "1", "b": "1"})}
 	if got := (*Overlay)(nil).Cover(base); got != base || got.Base() != base {
-		t.Errorf("without an overlay: %+v", got)
+		t.Errorf("without an override: %+v", got)
 	}
 	got := (&Overlay{Weight: 2, Metadata: MetadataOf(map[string]string{"b": "2"})}).Cover(base)
 	if got.Weight != 2 || got.Enabled || !got.Healthy || !got.Metadata.Equal(MetadataOf(map[string]string{"a": "1", "b": "2"})) || got.Base() != base {
-		t.Errorf("covered: %+v", got)
+		t.Errorf("with an override: %+v", got)
 	}
 	if base.Weight != 1 || !base.Enabled {
 		t.Errorf("the base was changed: %+v", base)

@@ -8,7 +8,7 @@ import (
 // NacosVersion is the version of a Nacos server or client.
 type NacosVersion struct {
 	Major, Minor, Patch int
-	Known               bool // there is a number, and nothing else, before the first dot
+	Known               bool // the major version is a plain number
 }
 
 // ParseNacosVersion reads up to three leading numbers, as in "2.0.3-SNAPSHOT". Missing ones are 0.

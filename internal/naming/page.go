@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// PageBounds returns where page no (from 1) of a list begins and ends, as Nacos counts: what comes
-// before the first page is the first, and beyond the last one there is nothing.
+// PageBounds returns the index range of page no (1-based). As in Nacos, a page number below 1 means
+// the first page, and pages past the end are empty.
 func PageBounds(total, no, size int) (begin, end int) {
 	size = min(max(size, 0), total)
 	no = max(no, 1)
@@ -17,7 +17,7 @@ func PageBounds(total, no, size int) (begin, end int) {
 	return begin, min(begin+size, total)
 }
 
-// PageOf returns page no (from 1) of what list yields, and how many that is: so it looks at all of it.
+// PageOf returns page no (1-based) of list and the total length. It iterates over the whole list.
 func PageOf[T any](list iter.Seq[T], no, size int) (page []T, total int) {
 	begin, end := PageBounds(math.MaxInt, no, size)
 	for x := range list {

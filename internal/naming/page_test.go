@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A page of what is yielded is that of a list.
+// PageOf on an iterator agrees with PageBounds on a slice.
 func TestPageOf(t *testing.T) {
 	numbers := []int{math.MinInt, -1, 0, 1, 2, 3, 4, 10, 11, 12, math.MaxInt}
 	for _, length := range []int{0, 1, 10, 11} {

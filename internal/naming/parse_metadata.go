@@ -11,11 +11,13 @@ import (
 // maxEcho bounds how much of a bad value an error repeats.
 const maxEcho = 256
 
-// ParseMetadata reads metadata as Nacos takes it in a request parameter: a JSON object of
-// strings, or else k1=v1,k2=v2. Blank is empty, and so is null, which the Java client of 1.x
-// sends for an instance without metadata. JSON scalars count as their text, null as
-// absent; nested values are no metadata. In the second form nothing is trimmed and neither
-// key nor value may hold "=" or ","; commas at the end are passed over.
+// ParseMetadata parses a metadata parameter as Nacos does: as a JSON object, or else as
+// k1=v1,k2=v2. A blank string is empty metadata, and so is "null", which the 1.x Java client sends
+// for an instance without metadata.
+//
+// In JSON, scalars are converted to strings, null values are skipped and nested values are not
+// allowed. In the second form nothing is trimmed, keys and values cannot contain "=" or ",", and
+// trailing commas are ignored.
 func ParseMetadata(s string) (Metadata, error) {
 	if trimmed := strings.TrimSpace(s); trimmed == "" || trimmed == "{}" {
 		return nil, nil
@@ -27,15 +29,15 @@ func ParseMetadata(s string) (Metadata, error) {
 	for _, piece := range javaSplit(s, ",") {
 		kv := javaSplit(piece, "=")
 		if len(kv) != 2 {
-			return nil, Rejected("metadata format incorrect:%s", cut(s))
+			return nil, Rejected("metadata format incorrect:%s", truncate(s))
 		}
 		pairs = append(pairs, Pair{kv[0], kv[1]})
 	}
 	return NewMetadata(pairs), nil
 }
 
-// NewMetadata returns pairs as Metadata; of two pairs with one key the later counts. It
-// takes pairs over.
+// NewMetadata converts pairs to Metadata, taking ownership of the slice. If a key is repeated, the
+// last value wins.
 func NewMetadata(pairs []Pair) Metadata {
 	if len(pairs) == 0 {
 		return nil
@@ -65,8 +67,8 @@ func javaSplit(s, sep string) []string {
 	return parts
 }
 
-// cut shortens s for an error message, at a rune.
-func cut(s string) string {
+// truncate shortens s for an error message, at a rune boundary.
+func truncate(s string) string {
 	if len(s) <= maxEcho {
 		return s
 	}
@@ -77,7 +79,7 @@ func cut(s string) string {
 	return s[:n] + "…"
 }
 
-// parseFlatObject reads a JSON object of scalars; null is an empty one.
+// parseFlatObject parses a JSON object of scalars. It treats null as an empty object.
 func parseFlatObject(s string) (Metadata, bool) {
 	if pairs, ok := plainObject(s); ok {
 		return NewMetadata(pairs), true
@@ -108,7 +110,7 @@ func (s *scalar) UnmarshalJSON(b []byte) error {
 	case '"':
 		return json.Unmarshal(b, (*string)(s))
 	case '{', '[':
-		return errors.New("a nested value is no metadata")
+		return errors.New("metadata values cannot be nested")
 	}
 	*s = scalar(b)
 	return nil

@@ -62,16 +62,16 @@ func TestParseMetadata(t *testing.T) {
 	}
 }
 
-// The short way for plain objects reads what encoding/json reads, or nothing.
+// The fast path either agrees with encoding/json or declines the input.
 func TestPlainObject(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	texts := []string{`"a"`, `"b"`, `"1"`, `""`, `"é"`, `" "`, `"{"`}
+	literals := []string{`"a"`, `"b"`, `"1"`, `""`, `"é"`, `" "`, `"{"`}
 	odd := []string{"", "", " ", "\n", "{", "}", `"`, `\`, `\n`, "\x01", "\xff", ":", ",", "1", "null", `{"a":"1"}`}
-	short := 0
+	fast := 0
 	for range 10_000 {
-		s := `{` + texts[random.IntN(len(texts))] + `:` + texts[random.IntN(len(texts))]
+		s := `{` + literals[random.IntN(len(literals))] + `:` + literals[random.IntN(len(literals))]
 		for range random.IntN(4) {
-			s += `,` + texts[random.IntN(len(texts))] + `:` + texts[random.IntN(len(texts))]
+			s += `,` + literals[random.IntN(len(literals))] + `:` + literals[random.IntN(len(literals))]
 		}
 		s += `}`
 		at := random.IntN(len(s) + 1)
@@ -80,17 +80,17 @@ func TestPlainObject(t *testing.T) {
 		if !ok {
 			continue
 		}
-		short++
+		fast++
 		if want, valid := parseAnyObject(s); !valid || !NewMetadata(pairs).Equal(want) {
 			t.Fatalf("%q: %v, by encoding/json %v, %v", s, pairs, want, valid)
 		}
 	}
-	if short < 1000 {
-		t.Errorf("only %d plain objects: the test shows nothing", short)
+	if fast < 1000 {
+		t.Errorf("only %d plain objects: the test proves nothing", fast)
 	}
 	for _, s := range []string{`{"preserved.register.source":"SPRING_CLOUD"}`, ` { "a" : "1", "é" : "中" } `} {
 		if _, ok := plainObject(s); !ok {
-			t.Errorf("%s takes the long way", s)
+			t.Errorf("%s missed the fast path", s)
 		}
 	}
 }

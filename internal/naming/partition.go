@@ -1,20 +1,21 @@
 package naming
 
-// Partitions is how many shares the services are divided into. A share has one owner and
-// moves as a whole.
+// Partitions is the number of partitions that services are divided into. A partition has one owner
+// and moves as a whole.
 const Partitions = 1024
 
-// PartitionOf returns the share that the grain of an identity belongs to. All that are no services belong to one.
+// PartitionOf returns the partition of a grain identity. All identities that are not services share
+// one partition.
 func PartitionOf(identity string) int {
 	key, _ := ParseIdentity(identity)
 	return key.Partition()
 }
 
-// Hash returns the FNV-1a hash, 64 bits, of some texts behind each other. Nodes tell each other what
-// follows from it.
-func Hash(texts ...string) uint64 {
+// Hash returns the 64-bit FNV-1a hash of the concatenated parts. It must not change: nodes exchange
+// values derived from it.
+func Hash(parts ...string) uint64 {
 	h := uint64(14695981039346656037)
-	for _, s := range texts {
+	for _, s := range parts {
 		for i := range len(s) {
 			h = (h ^ uint64(s[i])) * 1099511628211
 		}
@@ -22,7 +23,8 @@ func Hash(texts ...string) uint64 {
 	return h
 }
 
-// Mix spreads the bits of a number (the finalizer of splitmix64): [Hash] spreads its low bits badly.
+// Mix scrambles the bits of x with the splitmix64 finalizer. The low bits of [Hash] are poorly
+// distributed.
 func Mix(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9

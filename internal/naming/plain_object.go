@@ -5,9 +5,9 @@ import (
 	"unicode/utf8"
 )
 
-// plainObject reads the metadata of nearly all registrations: a JSON object of strings without
-// escapes. encoding/json would take a tenth of a registration's time for it. false: it is
-// something else, or broken. The pairs share the memory of s.
+// plainObject is the fast path for the metadata of nearly all registrations: a JSON object of
+// strings without escapes. With encoding/json, parsing takes a tenth of a registration's time. It
+// returns false for any other input, valid or not. The pairs share memory with s.
 func plainObject(s string) ([]Pair, bool) {
 	rest, ok := After(s, '{')
 	if !ok || !utf8.ValidString(s) {
@@ -35,10 +35,10 @@ func plainObject(s string) ([]Pair, bool) {
 	}
 }
 
-// text is how the readers below take JSON.
+// text is the input type of the scanning functions below.
 type text interface{ string | []byte }
 
-// PlainString reads a JSON string that stands for itself, and returns what follows it.
+// PlainString scans a JSON string without escapes, and returns its value and the remaining input.
 func PlainString[T text](s T) (value, rest T, ok bool) {
 	if s, ok = After(s, '"'); !ok {
 		return value, rest, false
@@ -54,15 +54,16 @@ func PlainString[T text](s T) (value, rest T, ok bool) {
 	return value, rest, false
 }
 
-// After returns what follows a sign that comes next but for blanks.
-func After[T text](s T, sign byte) (rest T, ok bool) {
-	if s = SkipBlanks(s); len(s) == 0 || s[0] != sign {
+// ConsumeByte skips white space and the byte want, and returns the remaining input. It returns
+// false if another byte comes next.
+func After[T text](s T, want byte) (rest T, ok bool) {
+	if s = SkipBlanks(s); len(s) == 0 || s[0] != want {
 		return rest, false
 	}
 	return s[1:], true
 }
 
-// SkipBlanks returns s from the first sign on that is none of JSON's blanks.
+// SkipSpace returns s without leading JSON white space.
 func SkipBlanks[T text](s T) T {
 	for len(s) > 0 && (s[0] == ' ' || s[0] == '\t' || s[0] == '\n' || s[0] == '\r') {
 		s = s[1:]

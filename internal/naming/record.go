@@ -2,30 +2,30 @@ package naming
 
 import "slices"
 
-// Record is one durable fact about a service: exactly one of Service, Instance, Overlay and
-// Revision is meant, told by Kind. Delete removes the fact; then only the identifying fields count.
+// Record is one durable write for a service. Kind selects which of Service, Instance, Override and
+// Revision is set. If Delete is set, only the identifying fields are used.
 type Record struct {
 	Kind   RecordKind
 	Key    Key
-	Addr   Addr // of an instance or overlay
+	Addr   Addr // of an instance or override
 	Delete bool
 
 	Service  *ServiceMeta // RecordService
-	Instance *Instance    // RecordInstance: persistent instances, as registered, with health
-	Overlay  *Overlay     // RecordOverlay
+	Instance *Instance    // RecordInstance: a persistent instance as registered, with its health
+	Overlay  *Overlay     // RecordOverride
 	Revision *Revision    // RecordRevision, which is the last record of its batch
-	Basis    *Basis       // RecordRevision on its way to the store: the condition of the batch
+	Basis    *Basis       // RecordRevision, when writing: the batch applies only if this holds
 }
 
-// Basis is the stored state that a batch of records was computed from.
+// Precondition is the stored state that a batch of records was computed from.
 type Basis struct {
 	Revision Version
-	// Read are the addresses that the commands were about. Nodes of the previous release write
+	// ReadSet has the addresses that the commands touched. Nodes of the previous release write
 	// without changing the revision, so the records at these addresses are compared too.
 	Read []Addr
 }
 
-// RecordKind says what a [Record] is about.
+// RecordKind is the type of a [Record].
 type RecordKind uint8
 
 const (
@@ -35,7 +35,7 @@ const (
 	RecordRevision
 )
 
-// Saved is everything durable about one service, as read back at start.
+// Saved is the durable state of one service, as loaded at startup.
 type Saved struct {
 	Key       Key
 	Meta      *ServiceMeta
@@ -43,9 +43,9 @@ type Saved struct {
 	Overlays  map[Addr]*Overlay
 }
 
-// View returns what readers are shown of a service that has nothing but what is saved.
-func (s Saved) View(structure Structure) *View {
-	v := &View{Key: s.Key, Structure: structure, Meta: s.Meta, Instances: make([]*Instance, 0, len(s.Instances))}
+// View returns the view of a service that has only its durable state.
+func (s Saved) View(model Structure) *View {
+	v := &View{Key: s.Key, Structure: model, Meta: s.Meta, Instances: make([]*Instance, 0, len(s.Instances))}
 	if len(s.Overlays) > 0 {
 		v.Overlays = s.Overlays
 	}
@@ -53,6 +53,6 @@ func (s Saved) View(structure Structure) *View {
 		v.Instances = append(v.Instances, s.Overlays[in.Addr()].Cover(in))
 	}
 	slices.SortFunc(v.Instances, (*Instance).Compare)
-	v.Instances, v.Surplus = structure.Hold(v.Instances)
+	v.Instances, v.Surplus = model.Hold(v.Instances)
 	return v
 }

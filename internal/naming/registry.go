@@ -7,56 +7,58 @@ import (
 	"time"
 )
 
-// Registry is the one way to change a service. Fronts hold it; they never decide which
-// structure serves.
+// Registry is the only way to change a service. The API servers use it without knowing which data
+// model is serving.
 type Registry interface {
-	// Do carries cmd to the owner of the service and returns its answer. When Do returns
-	// without error the change is durable (if it is of a durable kind) and the [Reader] of
-	// this node shows it. The registry keeps cmd: the caller must not reuse what it points to.
+	// Do sends cmd to the owner of the service and returns the response. On success the change is
+	// visible through this node's [Reader], and persisted if it is of a durable kind. The registry
+	// takes ownership of cmd and everything it points to.
 	//
-	// Errors: kinds [KindInvalid], [KindRejected], [KindNotFound] when the rules refuse;
-	// nothing was changed. [KindUnavailable] when the owner is overloaded, did not answer in
-	// time (the command may still be applied), or the disk is full. [KindInternal] when the
-	// owner failed while it was at work on the command.
+	// Errors of kind [KindInvalid], [KindRejected] or [KindNotFound] mean that the command was
+	// rejected and changed nothing. [KindUnavailable] means that the owner is overloaded, the disk
+	// is full, or the request timed out (the command may still be applied). [KindInternal] means
+	// that the owner failed while executing the command.
 	Do(ctx context.Context, key Key, cmd Command) (Result, error)
 }
 
-// Reader shows what this node knows. It never asks the owner and never blocks.
+// Reader reads this node's replica. It never contacts the owner and never blocks.
 type Reader interface {
-	// View returns the newest view of a service, or nil when the service is not known.
+	// View returns the latest view of a service, or nil if the service is unknown.
 	View(key Key) *View
-	// Services yields the services of a namespace, of all for "", sorted. Nothing is locked meanwhile: one
-	// that comes or goes may be among them or not, and be gone when View is called.
+	// Services yields the services of a namespace in order, or of all namespaces if it is "". It
+	// holds no lock: a service added or removed concurrently may or may not be included, and may be
+	// gone when View is called.
 	Services(namespace string) iter.Seq[Key]
-	// ServicePage returns page no (from 1) of the services of a group, or of all groups if group is "",
-	// and how many there are in all; if occupied, of those that have instances. It costs what the page costs.
-	ServicePage(namespace, group string, occupied bool, no, size int) (page []Key, total int)
+	// ServicePage returns page no (1-based) of the services in a group, or in all groups if group
+	// is "", and the total count. nonEmpty skips services without instances. The cost depends only
+	// on the page size.
+	ServicePage(namespace, group string, nonEmpty bool, no, size int) (page []Key, total int)
 	// Namespaces returns the namespaces that have services, sorted.
 	Namespaces() []string
 	// Counts returns totals over all services.
 	Counts() Counts
 }
 
-// Counts are totals over all services of a node's view.
+// Counts are totals over all services in a node's replica.
 type Counts struct{ Services, Instances, Subscribers int }
 
-// Subscriptions is where a front announces a client that wants to be pushed.
+// Subscriptions tracks the clients that want pushes.
 type Subscriptions interface {
-	// Subscribe records or refreshes a subscription: one per (address, service), the later
-	// one wins. It lapses when it is not repeated ([Switches.SubscriptionTTL]).
+	// Subscribe adds or refreshes a subscription. There is one per address and service, and the
+	// latest wins. It expires unless refreshed within [Switches.SubscriptionTTL].
 	Subscribe(key Key, s Subscriber)
 	// Subscribers returns the live subscriptions of a service, in no particular order.
 	Subscribers(key Key) []Subscriber
 }
 
-// Subscriber is a client that is pushed: over UDP, or over the connection that it names.
+// Subscriber is a client that receives pushes, over UDP or over its connection.
 type Subscriber struct {
 	Addr     netip.AddrPort
-	Agent    string // User-Agent of its list call
+	Agent    string // User-Agent of its list request
 	App      string
-	Clusters string // as given in the list call; echoed in the push
+	Clusters string // from the list request; echoed in pushes
 
-	Connection string // id; "": it is pushed over UDP
+	Connection string // connection ID, or "" for UDP
 }
 
 // Subscription is a subscriber and what it subscribes to.
@@ -65,42 +67,42 @@ type Subscription struct {
 	Subscriber
 }
 
-// Audience tells who is subscribed (SubscribeManager of Nacos).
+// SubscriberFinder looks up subscribers, like Nacos's SubscribeManager.
 type Audience interface {
-	// SubscribersLike returns the subscriptions to the services of a namespace whose group and
-	// name contain those of like, which need not exist: with all nodes that answer, or with this
-	// one alone. In no particular order; the same one may be there twice.
-	SubscribersLike(ctx context.Context, like Key, everywhere bool) []Subscription
+	// SubscribersLike returns the subscriptions to services whose key matches like (see
+	// [Key.Like]), which need not exist. It queries all nodes that respond if clusterWide is set,
+	// and only this node otherwise. The result is unordered and may contain duplicates.
+	SubscribersLike(ctx context.Context, like Key, clusterWide bool) []Subscription
 }
 
-// Settings are the durable, node-independent settings: switches and namespaces.
+// Settings are the durable, cluster-wide settings: switches and namespaces.
 type Settings interface {
-	// Switches returns the switches in force. Do not modify.
+	// Switches returns the current switches. The caller must not modify them.
 	Switches() *Switches
-	// SetSwitch changes one entry. With debug it changes this node only and is not written
-	// down; otherwise it is durable when SetSwitch returns.
+	// SetSwitch changes one entry and persists it before returning. With debug set, the change
+	// applies to this node only and is not persisted.
 	SetSwitch(ctx context.Context, entry, value string, debug bool) error
 
 	Namespaces
 }
 
-// Namespaces are the namespaces that somebody has created.
+// Namespaces manages the explicitly created namespaces.
 type Namespaces interface {
 	// Namespaces returns the created namespaces, without "public", sorted by id.
 	Namespaces() []Namespace
-	// CreateNamespace reports false when the id is taken or [Namespace.Check] refuses it. An empty id
-	// becomes a random one.
+	// CreateNamespace returns false if the ID is taken or [Namespace.Check] fails. An empty ID is
+	// replaced with a random one.
 	CreateNamespace(ctx context.Context, ns Namespace) (bool, error)
 	// UpdateNamespace changes name and description; an unknown id is not an error.
 	UpdateNamespace(ctx context.Context, ns Namespace) error
-	// RemoveNamespace forgets a namespace; services in it are not touched.
+	// RemoveNamespace deletes a namespace but leaves its services untouched.
 	RemoveNamespace(ctx context.Context, id string) error
 }
 
-// Namespace is a namespace as the console knows it. "public" is implied.
+// Namespace is a namespace as listed in the console. "public" always exists implicitly.
 type Namespace struct {
 	ID, Name, Description string
 }
 
-// MaxRequestTime bounds every command: after it the caller gets KindUnavailable.
+// MaxRequestTime is the timeout of every command. After it, the caller gets [KindUnavailable].
 const MaxRequestTime = 5 * time.Second

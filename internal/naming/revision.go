@@ -20,7 +20,7 @@ type Revision struct {
 // Receipt records that a command was executed.
 type Receipt struct {
 	Command Version
-	OK      bool // its response was a plain success, which can be given again
+	OK      bool // the response was a plain success and can be replayed
 }
 
 // RevisionSlots bounds the number of revisions. A revision has to outlive its service, so services
@@ -59,7 +59,7 @@ func (r *Revision) Receipt(command Version) (Receipt, bool) {
 	return r.Receipts[i], true
 }
 
-// Forgot reports whether a command without a receipt may have had one.
+// MayHaveDropped reports whether a command is old enough for its receipt to have been dropped.
 func (r *Revision) Forgot(command Version) bool { return r != nil && command.Time <= r.Floor }
 
 // Next returns the revision that follows r after a write to a service, with more receipts.

@@ -7,7 +7,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Every executed command has a receipt or counts as forgotten, and receipts stay bounded.
+// Every executed command has a receipt or is at or below the floor, and the receipts stay bounded.
 func TestReceipts(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: "g", Name: "s"}
 	at := func(d time.Duration) naming.Version { return naming.Version{Time: uint64(time.Hour + d)} }
@@ -18,7 +18,7 @@ func TestReceipts(t *testing.T) {
 	}
 	for i := range time.Duration(commands) {
 		if _, found := r.Receipt(at(i)); found == r.Forgot(at(i)) {
-			t.Fatalf("command %d: receipt %v, forgotten %v", i, found, r.Forgot(at(i)))
+			t.Fatalf("command %d: receipt %v, dropped %v", i, found, r.Forgot(at(i)))
 		}
 	}
 	if n := len(r.Receipts); n == 0 || n > commands/4 || r.Forgot(at(commands)) {

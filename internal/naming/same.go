@@ -2,8 +2,8 @@ package naming
 
 import "slices"
 
-// Same reports whether readers and the store cannot tell two instances apart. Their versions
-// may differ.
+// Same reports whether two instances look the same to readers and to the store. Their versions may
+// differ.
 func (i *Instance) Same(o *Instance) bool {
 	return i == o || i.Healthy == o.Healthy && i.sameFields(o) &&
 		(i.Registered == nil) == (o.Registered == nil) && i.Base().sameFields(o.Base())
@@ -14,7 +14,7 @@ func (i *Instance) sameFields(o *Instance) bool {
 		i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata) && i.Client.Same(o.Client)
 }
 
-// Same reports whether two overlays say the same; nil is no overlay.
+// Same reports whether two overrides are equal. Either may be nil.
 func (o *Overlay) Same(p *Overlay) bool {
 	if o == nil || p == nil {
 		return o == p
@@ -22,7 +22,7 @@ func (o *Overlay) Same(p *Overlay) bool {
 	return o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
 }
 
-// Same reports whether operators said the same about two services; nil: nothing was said.
+// Same reports whether two sets of service metadata are equal. Either may be nil.
 func (m *ServiceMeta) Same(o *ServiceMeta) bool {
 	if m == nil || o == nil {
 		return m == o

@@ -12,7 +12,7 @@ type HealthParams struct {
 	Factor float64 `json:"factor"`
 }
 
-// String returns the parameters as [Switches.Set] takes them.
+// String formats the parameters as [Switches.Set] accepts them.
 func (p HealthParams) String() string {
 	return fmt.Sprintf(`{"max":%d,"min":%d,"factor":%v}`, p.Max, p.Min, p.Factor)
 }
@@ -57,9 +57,9 @@ type Switches struct {
 	Checksum                                 *string        `json:"checksum"`
 }
 
-// SubscriptionTTL returns how long a subscription lives without being repeated. Clients
-// repeat it at defaultPushCacheMillis; one may be lost. Nacos 2.0 drops an idle client after
-// 30 s, but not before that time.
+// SubscriptionTTL returns how long a subscription lasts without a refresh. Clients refresh it every
+// defaultPushCacheMillis, and one refresh may be lost. Nacos 2.0 drops an idle client after 30 s,
+// so the TTL is never shorter than that.
 func (s *Switches) SubscriptionTTL() time.Duration {
 	const day = 24 * 60 * 60 * 1000
 	return max(30*time.Second, 2*time.Duration(min(s.DefaultPushCacheMillis, day))*time.Millisecond)

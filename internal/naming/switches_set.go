@@ -12,11 +12,13 @@ import (
 	"unicode/utf8"
 )
 
-// Set returns a copy of the switches with one entry changed (PUT /operator/switches of
-// Nacos 2.0.3, SwitchManager.update); s stays as it is. For an entry that does not exist it
-// returns s itself: that changes nothing, as there. Errors: kind [KindInvalid], with Nacos's texts where Nacos has
-// one; values that Nacos takes and then breaks at (beat intervals that are not positive,
-// unknown server states, infinite numbers) are refused too.
+// Set returns a copy of the switches with one entry changed (PUT /operator/switches,
+// SwitchManager.update in Nacos 2.0.3). As in Nacos, an unknown entry is ignored: Set returns s
+// itself.
+//
+// Errors have kind [KindInvalid], with Nacos's message where it has one. Set also rejects values
+// that Nacos accepts and later fails on: non-positive heartbeat intervals, unknown server states
+// and infinite numbers.
 func (s *Switches) Set(entry, value string) (*Switches, error) {
 	set := switchEntries[entry]
 	if set == nil {
@@ -32,7 +34,7 @@ func (s *Switches) Set(entry, value string) (*Switches, error) {
 	return c, nil
 }
 
-// Hides reports whether setting an entry over now would hide what has changed from s to now.
+// Masks reports whether setting entry would overwrite a field that changed between s and now.
 func (s *Switches) Hides(now *Switches, entry, value string) (bool, error) {
 	if s == nil || s == now {
 		return false, nil
@@ -76,7 +78,7 @@ var switchEntries = map[string]func(*Switches, string) error{
 		return setInt(&s.ClientBeatInterval, v, 1, "clientBeatInterval must be positive")
 	},
 	"pushVersion": setPushVersion,
-	// In Nacos these can be set only with all others at once.
+	// Nacos can set these only as part of a batch.
 	"httpHealthParams":  healthParams(func(s *Switches) *HealthParams { return &s.HTTPHealthParams }),
 	"mysqlHealthParams": healthParams(func(s *Switches) *HealthParams { return &s.MySQLHealthParams }),
 	"tcpHealthParams":   healthParams(func(s *Switches) *HealthParams { return &s.TCPHealthParams }),
@@ -96,7 +98,7 @@ var switchEntries = map[string]func(*Switches, string) error{
 	"serviceStatusSynchronizationPeriodMillis": func(s *Switches, v string) error {
 		return setInt(&s.ServiceStatusSynchronizationPeriodMillis, v, 5000, "serviceStatusSynchronizationPeriodMillis is too small(<5000)")
 	},
-	// Nacos's text names 15000 and its check 1000.
+	// Nacos's message says 15000, but it checks for 1000.
 	"serverStatusSynchronizationPeriodMillis": func(s *Switches, v string) error {
 		return setInt(&s.ServerStatusSynchronizationPeriodMillis, v, 1000, "serverStatusSynchronizationPeriodMillis is too small(<15000)")
 	},
@@ -111,7 +113,7 @@ var switchEntries = map[string]func(*Switches, string) error{
 	"disableAddIP":             strictSwitch(func(s *Switches) *bool { return &s.DisableAddIP }),
 	"sendBeatOnly":             strictSwitch(func(s *Switches) *bool { return &s.SendBeatOnly }),
 	"limitedUrlMap":            setLimitedURLs,
-	"enableStandalone":         func(*Switches, string) error { return nil }, // in Nacos, too, no value changes it
+	"enableStandalone":         func(*Switches, string) error { return nil }, // cannot be changed in Nacos either
 	"overriddenServerStatus":   setServerStatus,
 	"defaultInstanceEphemeral": strictSwitch(func(s *Switches) *bool { return &s.DefaultInstanceEphemeral }),
 	"distroServerExpiredMillis": func(s *Switches, v string) error {
@@ -122,7 +124,7 @@ var switchEntries = map[string]func(*Switches, string) error{
 	"doubleWriteEnabled":           looseSwitch(func(s *Switches) *bool { return &s.DoubleWriteEnabled }),
 }
 
-// strictSwitch takes "true" in any case for true and all else for false.
+// strictSwitch parses a boolean: "true" in any letter case is true, anything else is false.
 func strictSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	return func(s *Switches, v string) error {
 		*field(s) = strings.EqualFold(v, "true")
@@ -130,7 +132,7 @@ func strictSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	}
 }
 
-// looseSwitch knows more words for true.
+// looseSwitch is like strictSwitch, but also accepts y, yes, on and t.
 func looseSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	return func(s *Switches, v string) error {
 		*field(s) = slices.Contains([]string{"y", "yes", "on", "true", "t"}, strings.ToLower(v))
@@ -138,7 +140,7 @@ func looseSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	}
 }
 
-// healthParams takes a JSON object; what it does not name stays.
+// healthParams parses a JSON object. Omitted fields keep their values.
 func healthParams(field func(*Switches) *HealthParams) func(*Switches, string) error {
 	return func(s *Switches, v string) error {
 		if err := json.Unmarshal([]byte(v), field(s)); err != nil {
@@ -148,16 +150,16 @@ func healthParams(field func(*Switches) *HealthParams) func(*Switches, string) e
 	}
 }
 
-// notNumber is what Java says to text that is no number.
-func notNumber(v string) error { return Invalid("For input string: %q", cut(v)) }
+// notNumber returns the message of Java's NumberFormatException.
+func notNumber(v string) error { return Invalid("For input string: %q", truncate(v)) }
 
-// setInt sets a number of at least least; tooSmall is what to say to a smaller one.
-func setInt(field *int64, v string, least int64, tooSmall string) error {
+// setInt parses v into field. A value below minimum fails with the message tooSmall.
+func setInt(field *int64, v string, minimum int64, tooSmall string) error {
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil {
 		return notNumber(v)
 	}
-	if n < least {
+	if n < minimum {
 		return Invalid("%s", tooSmall)
 	}
 	*field = n
@@ -166,7 +168,7 @@ func setInt(field *int64, v string, least int64, tooSmall string) error {
 
 func setDistroThreshold(s *Switches, v string) error {
 	if v == "" {
-		return Invalid("empty String") // for floats Java has another text
+		return Invalid("empty String") // Java's message differs for floats
 	}
 	f, err := strconv.ParseFloat(v, 32)
 	if err != nil || math.IsInf(f, 0) || math.IsNaN(f) {
@@ -179,13 +181,13 @@ func setDistroThreshold(s *Switches, v string) error {
 		}
 		return Invalid("distroThreshold can not be zero or negative: %s", text)
 	}
-	s.DistroThreshold, _ = strconv.ParseFloat(v, 64) // 0.6, not the 0.6000000238 nearest to it
+	s.DistroThreshold, _ = strconv.ParseFloat(v, 64) // 0.6, not the nearest float32, 0.6000000238
 	return nil
 }
 
 var versionPattern = regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+$`)
 
-// setPushVersion takes one version as Nacos does, and several with commas between.
+// setPushVersion accepts one version, as Nacos does, or a comma-separated list.
 func setPushVersion(s *Switches, v string) error {
 	for one := range strings.SplitSeq(v, ",") {
 		if err := setOnePushVersion(s, one); err != nil {
@@ -210,14 +212,14 @@ func setOnePushVersion(s *Switches, v string) error {
 	case "go":
 		s.PushGoVersion = version
 	default:
-		return Invalid("unsupported client type: %s", cut(kind))
+		return Invalid("unsupported client type: %s", truncate(kind))
 	}
 	return nil
 }
 
 func setLimitedURLs(s *Switches, v string) error {
 	limits := map[string]int{}
-	if v == "" { // in Nacos the old ones stay, and nothing can lift the last one
+	if v == "" { // Nacos ignores an empty value, so its last limit cannot be removed
 		s.LimitedURLMap = limits
 		return nil
 	}
@@ -234,7 +236,7 @@ func setLimitedURLs(s *Switches, v string) error {
 		if err != nil {
 			return notNumber(status)
 		}
-		// Nacos takes what is more than 999 too; it is no status that can be answered.
+		// Nacos also accepts values above 999, which are not valid HTTP status codes.
 		if n <= 0 || n > 999 {
 			return Invalid("illegal normal status code: %d", n)
 		}
@@ -244,8 +246,8 @@ func setLimitedURLs(s *Switches, v string) error {
 	return nil
 }
 
-// serverStates are the states that the server may be forced to be in. Nacos takes any
-// text and fails at the next refresh.
+// serverStates are the valid values of overriddenServerStatus. Nacos accepts any string and fails
+// at the next refresh.
 var serverStates = []string{"UP", "DOWN", "STARTING", "PAUSED", "WRITE_ONLY", "READ_ONLY"}
 
 func setServerStatus(s *Switches, v string) error {
@@ -254,7 +256,7 @@ func setServerStatus(s *Switches, v string) error {
 		return nil
 	}
 	if !slices.Contains(serverStates, v) {
-		return Invalid("overriddenServerStatus must be one of %s, or null to lift it", strings.Join(serverStates, ", "))
+		return Invalid("overriddenServerStatus must be one of %s, or null to clear it", strings.Join(serverStates, ", "))
 	}
 	s.OverriddenServerStatus = &v
 	return nil

@@ -8,19 +8,20 @@ const (
 	minCheckMax = 3000
 )
 
-// minCache keeps clients from asking all the time, or at all: some read no negative number.
+// minCache keeps clients from polling constantly, or from failing: some cannot parse a negative
+// number.
 const minCache = 1000
 
-// setBatch replaces all switches by those of a JSON object; what it does not name gets its
-// default. As in Nacos it leaves out enableStandalone, healthCheckWhiteList and
-// pushCSharpVersion, and here name and checksum, which are no switches.
+// setBatch replaces all switches with those in a JSON object; omitted ones get their defaults. As
+// in Nacos, enableStandalone, healthCheckWhiteList and pushCSharpVersion are not changed. Nactor
+// also keeps name and checksum, which are not switches.
 func setBatch(s *Switches, v string) error {
 	n := DefaultSwitches()
 	if err := json.Unmarshal([]byte(v), &n); err != nil {
-		return Invalid("the switches are no JSON object of the right shape: %w", err)
+		return Invalid("the switches are not a valid JSON object: %w", err)
 	}
 	if n == nil { // "null"
-		return Invalid("the switches are no JSON object: null")
+		return Invalid("the switches are not a JSON object: null")
 	}
 	if err := n.checkBatch(); err != nil {
 		return err
@@ -40,8 +41,8 @@ func setBatch(s *Switches, v string) error {
 	return nil
 }
 
-// checkBatch refuses what Nacos refuses in a batch, in its order, and what would make the
-// server useless whichever way it comes in.
+// checkBatch applies Nacos's checks for a batch, in the same order. It also rejects values that
+// would make the server unusable, however they were set.
 func (s *Switches) checkBatch() error {
 	http, tcp := s.HTTPHealthParams, s.TCPHealthParams
 	switch {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestSetSwitch(t *testing.T) {
-	// field reads back what an entry sets, as GET /operator/switches shows it.
+	// Each case reads the entry back as GET /operator/switches returns it.
 	for _, c := range []struct {
 		entry, value string
 		field, want  string // JSON name and value afterwards
@@ -79,7 +79,7 @@ func TestSetSwitch(t *testing.T) {
 
 		{"overriddenServerStatus", "READ_ONLY", "overriddenServerStatus", `"READ_ONLY"`, ""},
 		{"overriddenServerStatus", "null", "overriddenServerStatus", "null", ""},
-		{"overriddenServerStatus", "up", "", "", "overriddenServerStatus must be one of UP, DOWN, STARTING, PAUSED, WRITE_ONLY, READ_ONLY, or null to lift it"},
+		{"overriddenServerStatus", "up", "", "", "overriddenServerStatus must be one of UP, DOWN, STARTING, PAUSED, WRITE_ONLY, READ_ONLY, or null to clear it"},
 
 		{"nonsense", "1", "checkTimes", "3", ""},
 		{"masters", "\xff", "", "", "the value of switch masters is not valid UTF-8"},
@@ -138,7 +138,7 @@ func TestSetBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := DefaultSwitches() // what is not named gets its default: checkTimes too
+	want := DefaultSwitches() // omitted switches get their defaults, including checkTimes
 	want.EnableStandalone, want.PushCSharpVersion, want.HealthCheckWhiteList = false, "1.1.1", []string{"w"}
 	want.TCPHealthParams, want.PushEnabled, want.MySQLHealthParams = HealthParams{4000, 600, 0.5}, false, HealthParams{1, 1, 7}
 	if !reflect.DeepEqual(got, want) {
@@ -155,9 +155,9 @@ func TestSetBatch(t *testing.T) {
 		`{"defaultPushCacheMillis":-1}`:                                                                             "min default cache time  is too small(<1000)",
 		`{"limitedUrlMap":{"/":0}}`:                                                                                 "illegal normal status code: 0",
 		`{"overriddenServerStatus":"SIDEWAYS"}`:                                                                     "overriddenServerStatus must be one of",
-		`null`:                                                                                                      "no JSON object",
-		`{`:                                                                                                         "no JSON object",
-		`{"checkTimes":"many"}`:                                                                                     "no JSON object",
+		`null`:                                                                                                      "not a JSON object",
+		`{`:                                                                                                         "not a valid JSON object",
+		`{"checkTimes":"many"}`:                                                                                     "not a valid JSON object",
 	} {
 		if _, err := s.Set("batch", value); err == nil || !strings.Contains(err.Error(), message) || KindOf(err) != KindInvalid {
 			t.Errorf("%s: %v, want %s", value, err, message)
@@ -165,7 +165,7 @@ func TestSetBatch(t *testing.T) {
 	}
 }
 
-// A copy shares nothing with its original: whoever holds one of them sees no change.
+// Set returns a deep copy.
 func TestSetCopies(t *testing.T) {
 	s := DefaultSwitches()
 	s.Masters, s.IncrementalList, s.HealthCheckWhiteList = []string{"m"}, []string{"i"}, []string{"h"}
@@ -191,11 +191,11 @@ func TestSubscriptionTTL(t *testing.T) {
 	}
 }
 
-// An entry over switches that change hides the change exactly when it sets the same.
-func TestHides(t *testing.T) {
+// Setting an entry masks a change exactly when both affect the same field.
+func TestMasks(t *testing.T) {
 	for _, c := range []struct {
-		changed, over [2]string
-		want          bool
+		changed, setting [2]string
+		want             bool
 	}{
 		{[2]string{"check", "false"}, [2]string{"check", "true"}, true},
 		{[2]string{"check", "false"}, [2]string{"check", "false"}, true},
@@ -206,19 +206,19 @@ func TestHides(t *testing.T) {
 		{[2]string{"limitedUrlMap", "/a:1"}, [2]string{"limitedUrlMap", ""}, true},
 		{[2]string{"masters", "a"}, [2]string{"nonsense", ""}, false},
 	} {
-		was := DefaultSwitches()
-		is, err := was.Set(c.changed[0], c.changed[1])
+		before := DefaultSwitches()
+		after, err := before.Set(c.changed[0], c.changed[1])
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := was.Hides(is, c.over[0], c.over[1]); got != c.want || err != nil {
-			t.Errorf("%v over %v: %v %v", c.over, c.changed, got, err)
+		if got, err := before.Hides(after, c.setting[0], c.setting[1]); got != c.want || err != nil {
+			t.Errorf("%v over %v: %v %v", c.setting, c.changed, got, err)
 		}
 	}
 	if _, err := DefaultSwitches().Hides(DefaultSwitches(), "healthCheckTimes", "x"); err == nil {
-		t.Error("a wrong value hides nothing?")
+		t.Error("no error for an invalid value")
 	}
 	if got, err := (*Switches)(nil).Hides(DefaultSwitches(), "check", "x"); got || err != nil {
-		t.Error("something was hidden before there was anything")
+		t.Error("nil switches have no change to mask")
 	}
 }

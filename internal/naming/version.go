@@ -2,12 +2,11 @@ package naming
 
 import "cmp"
 
-// Version orders what was said about one ephemeral instance: the greater one counts, on every
-// node alike. The node that takes a request draws it, also for a registration that repeats what
-// is there.
+// Version orders the writes to one ephemeral instance; the last writer wins on every node. The node
+// that receives a request assigns the version, even if the registration changes nothing.
 type Version struct {
-	Time uint64 // cluster time in ns: close to the wall clock, and greater than all that the node has seen
-	Node uint32 // tells nodes apart that drew the same time
+	Time uint64 // cluster time in ns: near the wall clock, and later than any the node has seen
+	Node uint32 // breaks ties between nodes
 }
 
 // Compare orders versions.
@@ -15,34 +14,34 @@ func (v Version) Compare(o Version) int {
 	return cmp.Or(cmp.Compare(v.Time, o.Time), cmp.Compare(v.Node, o.Node))
 }
 
-// Health is the verdict of a service's owner on an instance. The smaller one is the better one.
+// Health is the health state of an instance, as determined by the service's owner. Lower is
+// healthier.
 type Health uint8
 
-// The verdicts.
+// The health states.
 const (
 	Healthy Health = iota
 	Unhealthy
-	Expired // not listed any more: deregistered, or its heartbeats stayed away
+	Expired // no longer listed: deregistered or timed out
 )
 
-// Registration is what one node tells another of one instance. Of two registrations of an
-// instance the one with the greater version counts; with the same version, the later verdict of
-// the owner.
+// Registration is the replicated state of one instance. Of two registrations, the one with the
+// greater Version wins; if the versions are equal, the later HealthTime wins.
 type Registration struct {
 	Addr
 	Ephemeral bool
-	Version   Version   // of the registration, or of the deregistration; zero: persistent
-	Instance  *Instance // as registered; nil: it is not listed, or persistent
+	Version   Version   // of the registration or deregistration; zero if persistent
+	Instance  *Instance // as registered; nil if removed or persistent
 	Health    Health
-	Judged    uint64  // cluster time of the verdict
-	Ended     Instant // when the node that holds it learned that it is not listed any more
+	Judged    uint64  // cluster time at which Health was set
+	Ended     Instant // when the local node learned of the removal
 }
 
-// Deregistered reports whether somebody said that the instance ends, not its silence.
+// Deregistered reports whether the instance was removed explicitly rather than by a timeout.
 func (r Registration) Deregistered() bool { return r.Health == Expired && r.Judged == r.Version.Time }
 
-// Registration returns what other nodes are to know of a listed instance. Of a persistent one
-// that is only the verdict on its health: the rest is in the store.
+// Registration returns the state to replicate for a listed instance. For a persistent instance that
+// is only its health; the rest is in the store.
 func (i *Instance) Registration() Registration {
 	r := Registration{Addr: i.Addr(), Ephemeral: i.Ephemeral, Version: i.Version, Judged: i.Judged}
 	if !i.Healthy {
@@ -54,8 +53,8 @@ func (i *Instance) Registration() Registration {
 	return r
 }
 
-// SameInstance reports whether two addresses are those of one ephemeral instance. In 1.x each
-// cluster of a service may have one at an ip:port; in 2.0 a client has one in the whole service.
+// SameInstance reports whether two addresses identify the same ephemeral instance. In 1.x each
+// cluster of a service can have its own instance at an ip:port; in 2.0 there is one per service.
 func (s Structure) SameInstance(a, b Addr) bool {
 	return a.IP == b.IP && a.Port == b.Port && (s != V1 || a.Cluster == b.Cluster)
 }

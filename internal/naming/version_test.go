@@ -2,27 +2,27 @@ package naming
 
 import "testing"
 
-// What other nodes are told of an event. The store tells them of persistent instances, but not
-// what their owner thinks of their health.
+// The update that is replicated for each event. Persistent instances replicate through the store,
+// except for their health.
 func TestEventRegistration(t *testing.T) {
 	addr, registered, now := Addr{"1", 80, "a"}, Version{3, 1}, Version{9, 2}
 	in := &Instance{IP: "1", Port: 80, Cluster: "a", Healthy: true, Ephemeral: true, Version: registered, Judged: 5}
-	sick, edited, stored := *in, *in, Instance{IP: "1", Port: 80, Cluster: "a", Judged: 5}
-	sick.Healthy = false
+	unhealthy, edited, stored := *in, *in, Instance{IP: "1", Port: 80, Cluster: "a", Judged: 5}
+	unhealthy.Healthy = false
 	edited.Weight, edited.Registered = 7, in
 	for _, tt := range []struct {
 		event Event
-		want  Registration // zero: nothing
+		want  Registration // zero if nothing is replicated
 	}{
 		{Event{Kind: InstanceRegistered, Instance: in}, Registration{addr, true, registered, in, Healthy, 5, 0}},
 		{Event{Kind: InstanceRenewed, Instance: in}, Registration{addr, true, registered, in, Healthy, 5, 0}},
 		{Event{Kind: InstanceMetadataChanged, Instance: &edited}, Registration{addr, true, registered, in, Healthy, 5, 0}},
-		{Event{Kind: HealthChanged, Instance: &sick}, Registration{addr, true, registered, &sick, Unhealthy, 5, 0}},
+		{Event{Kind: HealthChanged, Instance: &unhealthy}, Registration{addr, true, registered, &unhealthy, Unhealthy, 5, 0}},
 		{Event{Kind: InstanceDeregistered, Instance: in, Version: now}, Registration{addr, true, now, nil, Expired, 9, 0}},
 		{Event{Kind: InstanceExpired, Instance: in, Version: now}, Registration{addr, true, registered, nil, Expired, 9, 0}},
 		{Event{Kind: ServiceRemoved, Version: now}, Registration{Version: now, Health: Expired}},
 		{Event{Kind: ServiceMetadataChanged}, Registration{}},
-		{Event{Kind: InstanceMetadataChanged}, Registration{}}, // an overlay of nothing
+		{Event{Kind: InstanceMetadataChanged}, Registration{}}, // the override of an absent instance
 		{Event{Kind: InstanceRegistered, Instance: &stored}, Registration{}},
 		{Event{Kind: InstanceDeregistered, Instance: &stored, Version: now}, Registration{}},
 		{Event{Kind: HealthChanged, Instance: &stored}, Registration{addr, false, Version{}, nil, Unhealthy, 5, 0}},

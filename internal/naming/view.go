@@ -7,28 +7,28 @@ import (
 	"sync/atomic"
 )
 
-// View is an immutable picture of one service: all that a reader can be shown, and all
-// that a new owner needs to go on from it.
+// View is an immutable snapshot of one service. It has everything that readers see, and everything
+// that a new owner needs to take the service over.
 type View struct {
 	Key       Key
-	Revision  uint64            // grows with each change that readers of this node can tell
-	Structure Structure         // by whose rules the service is shown; 0: V2
-	Meta      *ServiceMeta      // nil: nobody created or updated the service explicitly
+	Revision  uint64            // increases with each change visible on this node
+	Structure Structure         // 0 means V2
+	Meta      *ServiceMeta      // nil unless the service was explicitly created or updated
 	Instances []*Instance       // sorted by address
-	Overlays  map[Addr]*Overlay // every overlay, also of instances that are gone
+	Overlays  map[Addr]*Overlay // including those of removed instances
 
-	// Surplus are persistent instances that 1.x has stored and the 2.0 structure cannot hold: an
+	// Surplus lists stored persistent instances that V2 cannot represent, because V1 has the same
 	// ip:port in a second cluster. They are to be deleted from the store.
 	Surplus []Addr
 
-	renderings atomic.Pointer[renderings] // nil: nobody has read the view yet
+	renderings atomic.Pointer[renderings] // nil until the view is first rendered
 }
 
-// renderings are what was written of a view, by number.
+// renderings caches the serialized forms of a view, by slot.
 type renderings [5]atomic.Pointer[[]byte]
 
-// Ephemeral reports whether the service counts as an ephemeral one: it has no persistent
-// instance, and was not created by an operator.
+// Ephemeral reports whether the service counts as ephemeral: all its instances are ephemeral or, if
+// it is empty, no operator created it.
 func (v *View) Ephemeral() bool {
 	for _, in := range v.Instances {
 		if !in.Ephemeral {
@@ -38,7 +38,7 @@ func (v *View) Ephemeral() bool {
 	return len(v.Instances) > 0 || v.Meta == nil
 }
 
-// Rendering returns what [View.KeepRendering] stored as number n, or nil.
+// Rendering returns what [View.CacheRendering] stored in slot n, or nil.
 func (v *View) Rendering(n int) []byte {
 	if all := v.renderings.Load(); all != nil {
 		if p := all[n].Load(); p != nil {
@@ -48,9 +48,8 @@ func (v *View) Rendering(n int) []byte {
 	return nil
 }
 
-// KeepRendering keeps something that is written of the whole view beside it, so that it is
-// made once a revision and not once a read. What the numbers, 0 to 4, stand for is up to
-// whoever writes (package wire).
+// CacheRendering caches a serialized form of the whole view in slot n (0 to 4), so that it is built
+// once per revision rather than once per read. Package wire assigns the slots.
 func (v *View) KeepRendering(n int, b []byte) {
 	if v.renderings.Load() == nil {
 		v.renderings.CompareAndSwap(nil, &renderings{})
@@ -58,34 +57,34 @@ func (v *View) KeepRendering(n int, b []byte) {
 	v.renderings.Load()[n].Store(&b)
 }
 
-// KeepRenderings shares what is written of another view that readers cannot tell from this one.
+// ShareRenderings reuses the cache of another view that looks the same to readers.
 func (v *View) KeepRenderings(of *View) { v.renderings.Store(of.renderings.Load()) }
 
-// Selection is what a list query shows.
+// Selection is the result of a list query.
 type Selection struct {
 	Instances []*Instance
-	Protected bool // the protect threshold was reached: all instances are to be shown healthy
+	Protected bool // the protect threshold was reached: report all instances as healthy
 	All       bool // Instances is the whole view, unfiltered and unprotected
 }
 
-// Select returns the instances that a list query shows (Nacos 2.0.3, ServiceUtil): enabled
-// ones in the given clusters (empty: all), only healthy ones if healthyOnly, unless the
-// protect threshold is reached: then all candidates, to be shown as healthy. Only a service
-// with metadata is protected. An address that is registered as ephemeral and as persistent is
-// shown once: consumers would give it twice its share.
+// Select returns the instances for a list query (ServiceUtil in Nacos 2.0.3): the enabled ones in
+// the given clusters, or in all clusters if none is given, and only the healthy ones if healthyOnly
+// is set. If the protect threshold is reached (see [View.Protects]), unhealthy instances are
+// included and must be reported as healthy. An address that is registered as both ephemeral and
+// persistent appears once, or consumers would send it twice its share of traffic.
 func (v *View) Select(clusters []string, healthyOnly bool) Selection {
 	candidates, healthy := v.Instances, 0
-	whole := true
+	unfiltered := true
 	for i, in := range v.Instances {
-		ok := in.Enabled && inClusters(in.Cluster, clusters) && !v.stoodFor(i)
+		ok := in.Enabled && inClusters(in.Cluster, clusters) && !v.shadowed(i)
 		if ok && in.Healthy {
 			healthy++
 		}
 		switch {
-		case ok && !whole:
+		case ok && !unfiltered:
 			candidates = append(candidates, in)
-		case !ok && whole:
-			whole = false
+		case !ok && unfiltered:
+			unfiltered = false
 			candidates = append(make([]*Instance, 0, len(v.Instances)-1), v.Instances[:i]...)
 		}
 	}
@@ -93,7 +92,7 @@ func (v *View) Select(clusters []string, healthyOnly bool) Selection {
 		return Selection{Instances: candidates, Protected: true}
 	}
 	if !healthyOnly || healthy == len(candidates) {
-		return Selection{Instances: candidates, All: whole}
+		return Selection{Instances: candidates, All: unfiltered}
 	}
 	out := make([]*Instance, 0, healthy)
 	for _, in := range candidates {
@@ -104,9 +103,9 @@ func (v *View) Select(clusters []string, healthyOnly bool) Selection {
 	return Selection{Instances: out}
 }
 
-// stoodFor reports whether the same address is shown as the other kind of instance in place of the
-// i-th: the one that was registered here, not by a bridge, then the healthy one, then the ephemeral one.
-func (v *View) stoodFor(i int) bool {
+// shadowed reports whether instance i is hidden by its twin. A local registration is preferred over
+// a mirrored one, then a healthy one, then an ephemeral one.
+func (v *View) shadowed(i int) bool {
 	in, other := v.Instances[i], v.twin(i)
 	switch {
 	case other == nil:
@@ -117,10 +116,11 @@ func (v *View) stoodFor(i int) bool {
 	return other.Enabled && (other.Healthy && !in.Healthy || other.Healthy == in.Healthy && other.Ephemeral)
 }
 
-// twin returns the instance of the other kind at the address of the i-th, or nil.
+// twin returns the persistent instance at the address of ephemeral instance i, or vice versa. It
+// returns nil if there is none.
 func (v *View) twin(i int) *Instance {
 	in := v.Instances[i]
-	for _, j := range [...]int{i - 1, i + 1} { // they are in order of their addresses
+	for _, j := range [...]int{i - 1, i + 1} { // twins are adjacent in sort order
 		if j < 0 || j == len(v.Instances) {
 			continue
 		}
@@ -131,7 +131,8 @@ func (v *View) twin(i int) *Instance {
 	return nil
 }
 
-// Registered returns what operators are shown: all instances but those of a bridge that a persistent one hides, see [Client.StandsIn].
+// Registered returns the instances that operators see: all except mirrored ones that have a
+// persistent twin. See [Client.IsMirror].
 func (v *View) Registered() []*Instance {
 	hidden := func(i int) bool { return v.Instances[i].Client.StandsIn() && v.twin(i) != nil }
 	for i := range v.Instances {
@@ -149,7 +150,7 @@ func (v *View) Registered() []*Instance {
 	return v.Instances
 }
 
-// Protects reports whether healthy of total instances is at or under the service's
+// Protects reports whether the ratio of healthy to total instances is at or below the service's
 // protect threshold. 1.x protects every service, 2.0 only those with metadata.
 func (v *View) Protects(healthy, total int) bool {
 	threshold := float32(0)
@@ -161,7 +162,8 @@ func (v *View) Protects(healthy, total int) bool {
 	return total > 0 && float32(healthy)/float32(total) <= threshold
 }
 
-// Count returns how many instances there are, as operators see them, and how many of them are healthy, disabled ones included.
+// Count returns the number of healthy and of all instances in [View.Registered], including disabled
+// ones.
 func (v *View) Count() (healthy, all int) {
 	list := v.Registered()
 	for _, in := range list {
@@ -204,8 +206,8 @@ func (v *View) FindClient(ip string, port int, ephemeral bool) *Instance {
 	return nil
 }
 
-// Beating returns the instance that a heartbeat is for if it is listed as healthy; nil: the owner of the
-// service has to look at the heartbeat.
+// BeatTarget returns the healthy instance that a heartbeat for a refers to. If it returns nil, the
+// service's owner must process the heartbeat.
 func (v *View) Beating(a Addr) *Instance {
 	if v == nil {
 		return nil
@@ -221,7 +223,8 @@ func (v *View) Beating(a Addr) *Instance {
 	return nil
 }
 
-// AtHost returns those of sorted instances that are at an ip and port. Each heartbeat comes here, so the search is written out.
+// AtHost returns the instances of a sorted list that are at ip:port. The binary search is inlined
+// because it runs for every heartbeat.
 func AtHost(all []*Instance, ip string, port int) []*Instance {
 	first := 0
 	for end := len(all); first < end; {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// view reads "a+ b- DEFAULT+!" as instances 0, 1, 2 in clusters a, b and DEFAULT, healthy
-// (+) or not (-), disabled (!).
+// view parses a spec such as "a+ b- DEFAULT+!": instances 0, 1 and 2 in clusters a, b and DEFAULT,
+// each healthy (+) or unhealthy (-), and optionally disabled (!).
 func view(spec string, meta *ServiceMeta) *View {
 	v := &View{Meta: meta}
 	for i, f := range strings.Fields(spec) {
@@ -48,7 +48,7 @@ func TestSelect(t *testing.T) {
 		{"nobody set metadata", "a- b-", nil, nil, true, "", false, false},
 		{"threshold 1, all healthy", "a+ b+", meta(1), nil, false, "01", true, false},
 		{"a negative threshold is 0", "a- b-", meta(-1), nil, false, "01", true, false},
-		{"a threshold that is no number protects nothing", "a- b-", meta(math.NaN()), nil, true, "", false, false},
+		{"a threshold of NaN protects nothing", "a- b-", meta(math.NaN()), nil, true, "", false, false},
 		{"protection looks at the clusters asked for", "a+ a+ b-", meta(0.5), []string{"b"}, true, "2", true, false},
 		{"thresholds are floats in Java", "a+ a+ a+ a+ a+ a+ a+ b- b- b-", meta(0.7), nil, true, "0123456789", true, false},
 	} {
@@ -68,10 +68,10 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-func TestSelectShowsAnAddressOnce(t *testing.T) {
+func TestSelectListsAnAddressOnce(t *testing.T) {
 	for _, tt := range []struct {
 		ephemeral, persistent string  // "+" healthy, "-" not, "!" disabled
-		by                    *Client // of the ephemeral one
+		client                *Client // of the ephemeral one
 		want                  string
 	}{
 		{"+", "+", nil, "ephemeral"},
@@ -82,8 +82,8 @@ func TestSelectShowsAnAddressOnce(t *testing.T) {
 		{"+", "+!", StandIn("bridge"), ""},
 	} {
 		both := view("a"+tt.ephemeral+" a"+tt.persistent, nil)
-		both.Instances[0].IP, both.Instances[0].Ephemeral, both.Instances[0].Client = "1", true, tt.by
-		if all := len(both.Registered()); all == 2 == tt.by.StandsIn() {
+		both.Instances[0].IP, both.Instances[0].Ephemeral, both.Instances[0].Client = "1", true, tt.client
+		if all := len(both.Registered()); all == 2 == tt.client.StandsIn() {
 			t.Errorf("%+v: operators see %d", tt, all)
 		}
 		for range 2 { // in either order
@@ -107,7 +107,7 @@ func TestProtectsIsSafeFromDivisionByZero(t *testing.T) {
 	}
 }
 
-func TestViewLooks(t *testing.T) {
+func TestViewAccessors(t *testing.T) {
 	v := view("b+ a- b+!", nil)
 	if got := v.Clusters(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("clusters %v", got)
@@ -130,11 +130,11 @@ func TestViewLooks(t *testing.T) {
 		}
 	}
 	if v.Rendering(1) != nil {
-		t.Error("something is kept before it is rendered")
+		t.Error("the cache is not empty at first")
 	}
 	v.KeepRendering(1, []byte("[]"))
 	if string(v.Rendering(1)) != "[]" || v.Rendering(0) != nil {
-		t.Error("what is kept is lost, or under another number")
+		t.Error("the cached rendering is lost or in the wrong slot")
 	}
 }
 

@@ -13,55 +13,54 @@ import (
 type Rig struct {
 	naming.Registry
 	naming.Reader
-	Model Model // the structure that serves
+	Model Model // the serving data model
 
-	// Advance lets time pass for the implementation and returns when all that it brings is
-	// shown. nil: time cannot be moved, and what needs it is skipped.
+	// Advance moves the implementation's clock forward and returns once the effects are visible. If
+	// it is nil, cases that need it are skipped.
 	Advance func(time.Duration)
 }
 
-// Run checks that an implementation keeps the rules. start is called once for each
-// behaviour and may return the same rig each time: each behaviour has a namespace of its
-// own.
+// Run runs the conformance suite. start is called once per case and may return the same rig each
+// time, because each case uses its own namespace.
 func Run(t *testing.T, start func(t *testing.T) Rig) {
-	for i, b := range behaviours() {
+	for i, b := range behaviors() {
 		t.Run(b.name, func(t *testing.T) {
 			r := start(t)
 			if b.model != 0 && b.model != r.Model {
-				t.Skipf("a behaviour of %v", b.model)
+				t.Skipf("only for %v", b.model)
 			}
-			if b.takesTime && r.Advance == nil {
-				t.Skip("time cannot be moved")
+			if b.needsClock && r.Advance == nil {
+				t.Skip("the rig has no fake clock")
 			}
 			b.run(&suite{T: t, Rig: r, key: naming.Key{Namespace: fmt.Sprintf("conformance-%d", i), Group: "DEFAULT_GROUP", Name: "s"}})
 		})
 	}
 }
 
-// behaviour is one row of the suite.
-type behaviour struct {
-	name      string
-	model     Model // 0: both
-	takesTime bool
-	run       func(*suite)
+// behavior is one case of the suite.
+type behavior struct {
+	name       string
+	model      Model // 0 means both
+	needsClock bool
+	run        func(*suite)
 }
 
-func behaviours() []behaviour {
-	var all []behaviour
-	for _, chapter := range [][]behaviour{instanceBehaviours, beatBehaviours, operatorBehaviours, serviceBehaviours, concurrencyBehaviours} {
-		all = append(all, chapter...)
+func behaviors() []behavior {
+	var all []behavior
+	for _, group := range [][]behavior{instanceBehaviors, beatBehaviors, operatorBehaviors, serviceBehaviors, concurrencyBehaviors} {
+		all = append(all, group...)
 	}
 	return all
 }
 
-// suite is one behaviour under way, on one service.
+// suite is the state of one running case, which uses one service.
 type suite struct {
 	*testing.T
 	Rig
 	key naming.Key
 }
 
-// do carries out a command that must succeed.
+// do executes a command that must succeed.
 func (s *suite) do(cmd naming.Command) naming.Result {
 	s.Helper()
 	res, err := s.Do(context.Background(), s.key, cmd)
@@ -71,13 +70,13 @@ func (s *suite) do(cmd naming.Command) naming.Result {
 	return res
 }
 
-// refused carries out a command that must fail, and checks that it changed nothing.
-func (s *suite) refused(cmd naming.Command, kind naming.Kind, text string) {
+// wantError executes a command that must fail, and checks that it changed nothing.
+func (s *suite) wantError(cmd naming.Command, kind naming.Kind, message string) {
 	s.Helper()
 	before := s.view()
 	_, err := s.Do(context.Background(), s.key, cmd)
-	if err == nil || naming.KindOf(err) != kind || err.Error() != text {
-		s.Fatalf("%T: error %v (kind %d), want %q (kind %d)", cmd, err, naming.KindOf(err), text, kind)
+	if err == nil || naming.KindOf(err) != kind || err.Error() != message {
+		s.Fatalf("%T: error %v (kind %d), want %q (kind %d)", cmd, err, naming.KindOf(err), message, kind)
 	}
 	if after := s.view(); after != before && (before == nil || after == nil || after.Revision != before.Revision) {
 		s.Fatalf("%T failed and changed the view", cmd)
@@ -93,7 +92,7 @@ func (s *suite) only() *naming.Instance {
 	return s.view().Instances[0]
 }
 
-// count checks how many instances are shown.
+// count checks the number of instances.
 func (s *suite) count(want int) {
 	s.Helper()
 	got := 0
@@ -101,12 +100,12 @@ func (s *suite) count(want int) {
 		got = len(v.Instances)
 	}
 	if got != want {
-		s.Fatalf("%d instances are shown, want %d", got, want)
+		s.Fatalf("%d instances, want %d", got, want)
 	}
 }
 
-// shown checks what a list query shows of the service, as "ip" or "ip!" for unhealthy.
-func (s *suite) shown(healthyOnly bool, want ...string) {
+// wantList checks the result of a list query. An instance is written "ip", or "ip!" if unhealthy.
+func (s *suite) wantList(healthyOnly bool, want ...string) {
 	s.Helper()
 	var got []string
 	if v := s.view(); v != nil {
@@ -120,7 +119,7 @@ func (s *suite) shown(healthyOnly bool, want ...string) {
 		}
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		s.Fatalf("a list query shows %v, want %v", got, want)
+		s.Fatalf("a list query returns %v, want %v", got, want)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 const ms = time.Millisecond
 
-var beatBehaviours = []behaviour{
+var beatBehaviors = []behavior{
 	{name: "a light beat of an unknown instance is not known", run: func(s *suite) {
 		s.want("known", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Known, false)
 		if s.view() != nil {
@@ -33,7 +33,7 @@ var beatBehaviours = []behaviour{
 		s.do(naming.Beat{Addr: in.Addr(), Instance: in})
 		s.want("weight", s.only().Weight, 1)
 	}},
-	{name: "the answer to a beat tells the interval", run: func(s *suite) {
+	{name: "the response to a beat has the interval", run: func(s *suite) {
 		in := ephemeral("2.2.2.2")
 		in.Metadata = md(naming.MetaBeatInterval, "2000")
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
@@ -41,7 +41,7 @@ var beatBehaviours = []behaviour{
 		s.want("interval", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Interval, time.Duration(0))
 		s.want("interval of its own", s.do(naming.Beat{Addr: addr("2.2.2.2")}).Interval, 2*time.Second)
 	}},
-	{name: "a beat makes healthy", run: func(s *suite) {
+	{name: "a beat makes an instance healthy", run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Healthy = false
 		s.do(naming.Register{Instance: in})
@@ -49,7 +49,7 @@ var beatBehaviours = []behaviour{
 		s.do(naming.Beat{Addr: in.Addr()})
 		s.want("healthy after a beat", s.only().Healthy, true)
 	}},
-	{name: "unhealthy after 15 s, gone after 30 s", takesTime: true, run: func(s *suite) {
+	{name: "unhealthy after 15 s, gone after 30 s", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(14_900 * ms)
 		s.want("healthy after 14.9 s", s.only().Healthy, true)
@@ -61,7 +61,7 @@ var beatBehaviours = []behaviour{
 		s.count(0)
 		s.want("known after 30.1 s", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Known, false)
 	}},
-	{name: "an instance whose beats arrive in time is healthy", takesTime: true, run: func(s *suite) {
+	{name: "an instance whose beats arrive in time is healthy", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		for range 20 {
 			s.Advance(14_500 * ms)
@@ -69,7 +69,7 @@ var beatBehaviours = []behaviour{
 			s.do(naming.Beat{Addr: addr("1.1.1.1")})
 		}
 	}},
-	{name: "a beat revives", takesTime: true, run: func(s *suite) {
+	{name: "a beat revives an unhealthy instance", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(20 * time.Second)
 		s.want("healthy", s.only().Healthy, false)
@@ -77,38 +77,38 @@ var beatBehaviours = []behaviour{
 		s.Advance(14_900 * ms)
 		s.want("healthy after a beat", s.only().Healthy, true)
 	}},
-	{name: "registering again is a sign of life", takesTime: true, run: func(s *suite) {
+	{name: "registering again counts as a heartbeat", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(10 * time.Second)
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(10 * time.Second)
 		s.want("healthy", s.only().Healthy, true)
 	}},
-	{name: "an operator's change is no sign of life", takesTime: true, run: func(s *suite) {
+	{name: "an operator's change does not count as a heartbeat", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(14 * time.Second)
 		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 2, Enabled: true}})
 		s.Advance(1100 * ms)
 		s.want("healthy", s.only().Healthy, false)
 	}},
-	{name: "an instance may set its own time-outs", takesTime: true, run: func(s *suite) {
+	{name: "an instance may set its own timeouts", needsClock: true, run: func(s *suite) {
 		quick, slow := ephemeral("1.1.1.1"), ephemeral("2.2.2.2")
 		quick.Metadata = md(naming.MetaBeatTimeout, "3000", naming.MetaDeleteTimeout, "6000")
 		slow.Metadata = md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")
 		s.do(naming.Register{Instance: quick})
 		s.do(naming.Register{Instance: slow})
 		s.Advance(3100 * ms)
-		s.shown(false, "1.1.1.1!", "2.2.2.2")
+		s.wantList(false, "1.1.1.1!", "2.2.2.2")
 		s.Advance(3000 * ms)
-		s.shown(false, "2.2.2.2")
+		s.wantList(false, "2.2.2.2")
 		s.Advance(53 * time.Second)
-		s.shown(false, "2.2.2.2")
+		s.wantList(false, "2.2.2.2")
 		s.Advance(1 * time.Second)
 		s.want("healthy", s.only().Healthy, false)
 		s.Advance(30 * time.Second)
 		s.count(0)
 	}},
-	{name: "an operator may set an instance's time-outs", takesTime: true, run: func(s *suite) {
+	{name: "an operator may set an instance's timeouts", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.EditMetadata{Metadata: md(naming.MetaBeatTimeout, "3000"), Targets: []naming.Addr{addr("1.1.1.1")}})
 		s.Advance(3100 * ms)
@@ -117,7 +117,7 @@ var beatBehaviours = []behaviour{
 		s.Advance(100 * ms)
 		s.count(0)
 	}},
-	{name: "enableClientBeat=true keeps an instance without beats", takesTime: true, run: func(s *suite) {
+	{name: "enableClientBeat=true keeps an instance without beats", needsClock: true, run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Metadata = md(naming.MetaClientBeat, "true")
 		s.do(naming.Register{Instance: in})

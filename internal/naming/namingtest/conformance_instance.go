@@ -7,8 +7,8 @@ import (
 	"nactor/internal/naming"
 )
 
-var instanceBehaviours = []behaviour{
-	{name: "a registration is shown when it is answered", run: func(s *suite) {
+var instanceBehaviors = []behavior{
+	{name: "a registration is visible once acknowledged", run: func(s *suite) {
 		before := s.Counts()
 		in := ephemeral("1.1.1.1")
 		in.Weight, in.Metadata = 2.5, md("zone", "a")
@@ -51,7 +51,7 @@ var instanceBehaviours = []behaviour{
 		s.do(gone)
 		s.want("who is left", s.only().IP, "2.2.2.2")
 	}},
-	{name: "a deregistration of the other kind does nothing", run: func(s *suite) {
+	{name: "a deregistration with the wrong ephemeral flag does nothing", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: false})
 		s.count(1)
@@ -67,7 +67,7 @@ var instanceBehaviours = []behaviour{
 		for _, ip := range []string{"3.3.3.3", "1.1.1.1", "2.2.2.2"} {
 			s.do(naming.Register{Instance: ephemeral(ip)})
 		}
-		s.shown(false, "1.1.1.1", "2.2.2.2", "3.3.3.3")
+		s.wantList(false, "1.1.1.1", "2.2.2.2", "3.3.3.3")
 	}},
 	{name: "an ip:port in two clusters is two instances", model: V1, run: func(s *suite) {
 		s.twoClusters()
@@ -81,13 +81,13 @@ var instanceBehaviours = []behaviour{
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
 		s.count(0)
 	}},
-	{name: "a disabled instance is not shown in lists", run: func(s *suite) {
+	{name: "a disabled instance is not listed", run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Enabled = false
 		s.do(naming.Register{Instance: in})
 		s.do(naming.Register{Instance: ephemeral("2.2.2.2")})
 		s.count(2)
-		s.shown(false, "2.2.2.2")
+		s.wantList(false, "2.2.2.2")
 	}},
 	{name: "a list may name clusters", run: func(s *suite) {
 		b := ephemeral("2.2.2.2")
@@ -103,7 +103,7 @@ var instanceBehaviours = []behaviour{
 			}
 		}
 	}},
-	{name: "services are apart from each other", run: func(s *suite) {
+	{name: "services are independent", run: func(s *suite) {
 		keys := []naming.Key{s.key, s.key, s.key, s.key}
 		keys[1].Name, keys[2].Group, keys[3].Namespace = "t", "g", s.key.Namespace+"-other"
 		for i, key := range keys {
@@ -120,15 +120,15 @@ var instanceBehaviours = []behaviour{
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 2, Enabled: true}})
 		v := s.view()
-		in, overlays := v.Instances[0], len(v.Overlays)
+		in, overrides := v.Instances[0], len(v.Overlays)
 		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 3, Enabled: true}})
 		s.do(naming.Register{Instance: ephemeral("0.0.0.0")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
-		if len(v.Instances) != 1 || v.Instances[0] != in || in.Weight != 2 || len(v.Overlays) != overlays {
+		if len(v.Instances) != 1 || v.Instances[0] != in || in.Weight != 2 || len(v.Overlays) != overrides {
 			s.Fatal("a view that was handed out was changed")
 		}
 	}},
-	{name: "a persistent instance never expires", takesTime: true, run: func(s *suite) {
+	{name: "a persistent instance never expires", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: persistent("1.1.1.1")})
 		s.Advance(time.Hour)
 		s.want("healthy", s.only().Healthy, true)

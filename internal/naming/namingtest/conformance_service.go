@@ -10,12 +10,12 @@ import (
 	"nactor/internal/naming"
 )
 
-var serviceBehaviours = []behaviour{
-	{name: "a created service is shown and stays", run: func(s *suite) {
+var serviceBehaviors = []behavior{
+	{name: "a created service is visible and never expires", run: func(s *suite) {
 		s.do(naming.CreateService{Meta: naming.ServiceMeta{ProtectThreshold: 0.3, Metadata: md("owner", "me")}})
 		v := s.view()
 		if v == nil || v.Meta == nil {
-			s.Fatal("it is not shown")
+			s.Fatal("the service is not visible")
 		}
 		s.want("metadata", []any{v.Meta.ProtectThreshold, v.Meta.Metadata}, []any{0.3, md("owner", "me")})
 		s.want("services", slices.Collect(s.Services(s.key.Namespace)), []naming.Key{s.key})
@@ -29,16 +29,16 @@ var serviceBehaviours = []behaviour{
 	{name: "a service is created once", run: func(s *suite) {
 		s.do(naming.CreateService{})
 		if s.Model == V1 {
-			s.refused(naming.CreateService{}, naming.KindInvalid, "specified service already exists, serviceName : DEFAULT_GROUP@@s")
+			s.wantError(naming.CreateService{}, naming.KindInvalid, "specified service already exists, serviceName : DEFAULT_GROUP@@s")
 		} else {
-			s.refused(naming.CreateService{}, naming.KindRejected, "specified service DEFAULT_GROUP@@s already exists!")
+			s.wantError(naming.CreateService{}, naming.KindRejected, "specified service DEFAULT_GROUP@@s already exists!")
 		}
 	}},
-	{name: "what is not there is not updated", run: func(s *suite) {
-		s.refused(naming.UpdateService{}, naming.KindRejected, "service DEFAULT_GROUP@@s not found!")
-		s.refused(naming.UpdateCluster{Cluster: naming.ClusterMeta{Name: "DEFAULT"}}, naming.KindRejected, "service not found:DEFAULT_GROUP@@s")
+	{name: "an unknown service cannot be updated", run: func(s *suite) {
+		s.wantError(naming.UpdateService{}, naming.KindRejected, "service DEFAULT_GROUP@@s not found!")
+		s.wantError(naming.UpdateCluster{Cluster: naming.ClusterMeta{Name: "DEFAULT"}}, naming.KindRejected, "service not found:DEFAULT_GROUP@@s")
 		if s.view() != nil {
-			s.Fatal("a refused command made a service")
+			s.Fatal("a rejected command made a service")
 		}
 	}},
 	{name: "an update keeps the clusters", run: func(s *suite) {
@@ -56,14 +56,14 @@ var serviceBehaviours = []behaviour{
 		s.do(naming.CreateService{})
 		s.do(naming.RemoveService{})
 		if v := s.view(); v != nil {
-			s.Fatalf("it is still shown: %+v", v)
+			s.Fatalf("the service is still visible: %+v", v)
 		}
 		s.want("services", len(slices.Collect(s.Services(s.key.Namespace))), 0)
 		s.do(naming.CreateService{})
 	}},
 	{name: "a service with instances is not removed", model: V2, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
-		s.refused(naming.RemoveService{}, naming.KindRejected, "Service DEFAULT_GROUP@@s is not empty, can't be delete. Please unregister instance first")
+		s.wantError(naming.RemoveService{}, naming.KindRejected, "Service DEFAULT_GROUP@@s is not empty, can't be delete. Please unregister instance first")
 	}},
 	{name: "a service is removed with its instances", model: V1, run: func(s *suite) {
 		s.do(naming.CreateService{Meta: naming.ServiceMeta{ProtectThreshold: 1}})
@@ -75,21 +75,21 @@ var serviceBehaviours = []behaviour{
 		s.count(1)
 		s.want("there is metadata", s.view().Meta != nil, false)
 	}},
-	{name: "removing an unknown service is refused", model: V1, run: func(s *suite) {
-		s.refused(naming.RemoveService{}, naming.KindInvalid, "specified service not exist, serviceName : DEFAULT_GROUP@@s")
+	{name: "removing an unknown service is rejected", model: V1, run: func(s *suite) {
+		s.wantError(naming.RemoveService{}, naming.KindInvalid, "specified service not exist, serviceName : DEFAULT_GROUP@@s")
 	}},
 	{name: "removing an unknown service is fine", model: V2, run: func(s *suite) {
 		s.do(naming.RemoveService{})
 	}},
-	{name: "names that 1.x does not take", model: V1, run: func(s *suite) {
+	{name: "names that 1.x rejects", model: V1, run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Cluster = "a_b"
-		s.refused(naming.Register{Instance: in}, naming.KindInvalid, "cluster name can only have these characters: 0-9a-zA-Z-, current: a_b")
+		s.wantError(naming.Register{Instance: in}, naming.KindInvalid, "cluster name can only have these characters: 0-9a-zA-Z-, current: a_b")
 		s.key.Name = "ä"
-		s.refused(naming.Register{Instance: ephemeral("1.1.1.1")}, naming.KindInvalid,
+		s.wantError(naming.Register{Instance: ephemeral("1.1.1.1")}, naming.KindInvalid,
 			"dom name can only have these characters: 0-9a-zA-Z-._:, current: DEFAULT_GROUP@@ä")
 	}},
-	{name: "an empty service goes after a minute", takesTime: true, run: func(s *suite) {
+	{name: "an empty service expires after a minute", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
 		s.Advance(59 * time.Second)
@@ -118,14 +118,14 @@ var serviceBehaviours = []behaviour{
 	}},
 }
 
-var concurrencyBehaviours = []behaviour{
-	{name: "registrations at the same time are all shown", run: func(s *suite) {
+var concurrencyBehaviors = []behavior{
+	{name: "concurrent registrations are all visible", run: func(s *suite) {
 		const n = 200
-		s.together(n, func(i int) naming.Command {
+		s.concurrently(n, func(i int) naming.Command {
 			return naming.Register{Instance: ephemeral(fmt.Sprintf("10.0.%d.%d", i/100, i%100))}
 		})
 		s.count(n)
-		s.together(n, func(i int) naming.Command {
+		s.concurrently(n, func(i int) naming.Command {
 			return naming.Deregister{Addr: addr(fmt.Sprintf("10.0.%d.%d", i/100, i%100)), Ephemeral: true}
 		})
 		s.count(0)
@@ -151,7 +151,7 @@ var concurrencyBehaviours = []behaviour{
 			s.count(4)
 		}
 	}},
-	{name: "who has been answered sees it, whoever else writes", run: func(s *suite) {
+	{name: "read-your-writes with concurrent writers", run: func(s *suite) {
 		var wg sync.WaitGroup
 		for w := range 8 {
 			wg.Go(func() {
@@ -176,8 +176,8 @@ var concurrencyBehaviours = []behaviour{
 	}},
 }
 
-// together carries out n commands at once.
-func (s *suite) together(n int, cmd func(int) naming.Command) {
+// concurrently executes n commands in parallel.
+func (s *suite) concurrently(n int, cmd func(int) naming.Command) {
 	var wg sync.WaitGroup
 	for i := range n {
 		wg.Go(func() {

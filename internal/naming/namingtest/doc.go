@@ -1,11 +1,9 @@
-// Package namingtest is what tests of naming and of those who implement or use it share:
+// Package namingtest has shared helpers for testing code that implements or uses package naming:
+//   - [Oracle], an in-memory reference registry with a fake clock. The API servers are tested
+//     against it.
+//   - [Run], the conformance suite for every implementation of [naming.Registry].
+//   - Generators of keys, instances, commands and pauses. They use few distinct values, so that
+//     random commands keep hitting the same instances.
 //
-//   - [Oracle], a registry in one process, made of nothing but the rules, with a clock that
-//     the test moves. Fronts are tested against it.
-//   - [Run], the one conformance suite that every implementation of [naming.Registry] runs.
-//   - Generators of keys, instances, commands and pauses over a small universe, so that
-//     random commands meet the same few instances again and again.
-//
-// It is for tests only: nothing that is shipped imports it. (v1 and v2 name structures here,
-// never API versions.)
+// Only tests import it. V1 and V2 are data models here, never API versions.
 package namingtest

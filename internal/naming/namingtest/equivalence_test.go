@@ -11,45 +11,45 @@ import (
 	"nactor/test/randtest"
 )
 
-// Readers are shown the same whichever structure serves, as far as both can say the same.
-// The common language leaves out, because the structures differ there by design:
-//
-//   - one ip:port in several clusters (1.x holds them all), by settled addresses;
+// Readers get the same results from both data models, for the commands that mean the same in both.
+// The test avoids the cases in which the models differ by design:
+//   - one ip:port in several clusters (1.x keeps them all);
 //   - a registration after an operator's edit (2.0 keeps the edit, 1.x the registration);
-//   - edits where an ephemeral and a persistent twin share an address (and in 2.0 the overlay);
-//   - edits that take away registered metadata keys (2.0 cannot), so a PUT or PATCH names them all;
+//   - edits to an address with both an ephemeral and a persistent instance (in 2.0 they share the
+//     override);
+//   - edits that remove registered metadata keys (2.0 cannot), so a PUT or PATCH includes them all;
 //   - registering an unhealthy instance as healthy (1.x keeps the flag until the next beat);
 //   - heartbeats of a persistent instance (known in 1.x, unknown in 2.0);
-//   - edits of what a connection has published (an instance that waits for its end is registered then);
-//   - services without an operator's metadata (only 1.x protects those), so each begins with some;
-//   - removing a service that has instances; weights between 0 and 0.01.
-func TestStructuresAgree(t *testing.T) {
+//   - edits to an instance of a connection (a standby may be registered when that ends);
+//   - services without metadata (only 1.x protects those), so each service starts with some;
+//   - removing a service that has instances, and weights between 0 and 0.01.
+func TestDataModelsAgree(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		one, two := newWorld(V1), newWorld(V2)
-		c := common{world: one, edited: map[naming.Addr]bool{}}
+		v1, v2 := newWorld(V1), newWorld(V2)
+		c := commonSubset{world: v1, edited: map[naming.Addr]bool{}}
 		both := func(cmd naming.Command) {
-			a, b := one.step(cmd), two.step(cmd)
+			a, b := v1.step(cmd), v2.step(cmd)
 			if (a.Err == nil) != (b.Err == nil) {
 				t.Fatalf("%T: v1 says %v, v2 says %v", cmd, a.Err, b.Err)
 			}
 			if a.Result.Known != b.Result.Known || a.Result.Interval != b.Result.Interval || len(a.Result.Updated) != len(b.Result.Updated) {
-				t.Fatalf("%T: v1 answers %+v, v2 %+v", cmd, a.Result, b.Result)
+				t.Fatalf("%T: v1 returns %+v, v2 %+v", cmd, a.Result, b.Result)
 			}
 			if a.Err == nil && !sameEvents(a.Events, b.Events) {
 				t.Fatalf("%T: events of v1 %v, of v2 %v", cmd, kinds(a.Events), kinds(b.Events))
 			}
-			readersAgree(t, one.view(), two.view())
+			readersAgree(t, v1.view(), v2.view())
 		}
 		both(naming.CreateService{Meta: Metas().Draw(t, "meta")})
-		history(t, SettledAddrs(), func(cmd naming.Command) {
+		randomRun(t, SettledAddrs(), func(cmd naming.Command) {
 			for _, cmd := range c.adapt(cmd) {
 				both(cmd)
 			}
 		}, func(d time.Duration) {
 			ignore := func(naming.Effects) {}
-			one.pass(d, ignore)
-			two.pass(d, ignore)
-			readersAgree(t, one.view(), two.view())
+			v1.advance(d, ignore)
+			v2.advance(d, ignore)
+			readersAgree(t, v1.view(), v2.view())
 		})
 	})
 }
@@ -61,8 +61,8 @@ func kinds(events []naming.Event) (ks []naming.EventKind) {
 	return ks
 }
 
-// sameEvents leaves out edits: laying an overlay is an event in 2.0, also where it shows
-// nothing new.
+// sameEvents ignores edits: in 2.0, setting an override is an event even if nothing visible
+// changes.
 func sameEvents(a, b []naming.Event) bool {
 	edit := func(e naming.Event) bool { return e.Kind == naming.InstanceMetadataChanged }
 	x, y := kinds(slices.DeleteFunc(slices.Clone(a), edit)), kinds(slices.DeleteFunc(slices.Clone(b), edit))
@@ -71,7 +71,7 @@ func sameEvents(a, b []naming.Event) bool {
 	return slices.Equal(x, y)
 }
 
-// readersAgree compares what every sort of query shows.
+// readersAgree compares the results of every kind of query.
 func readersAgree(t *rapid.T, a, b *naming.View) {
 	t.Helper()
 	if a == nil || b == nil {
@@ -94,14 +94,14 @@ func readersAgree(t *rapid.T, a, b *naming.View) {
 	}
 }
 
-// common knows which commands mean the same in both structures.
-type common struct {
+// commonSubset restricts commands to those that mean the same in both data models.
+type commonSubset struct {
 	*world
 	edited map[naming.Addr]bool
 }
 
 // at returns the instances at an address.
-func (c *common) at(addr naming.Addr) (at []*naming.Instance) {
+func (c *commonSubset) at(addr naming.Addr) (at []*naming.Instance) {
 	if v := c.view(); v != nil {
 		for _, in := range v.Instances {
 			if in.Addr() == addr {
@@ -112,8 +112,9 @@ func (c *common) at(addr naming.Addr) (at []*naming.Instance) {
 	return at
 }
 
-// adapt turns a command into ones that mean the same in both; none if that cannot be.
-func (c *common) adapt(cmd naming.Command) []naming.Command {
+// adapt rewrites a command so that it means the same in both data models. It returns nil if that is
+// impossible.
+func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 	switch x := cmd.(type) {
 	case naming.Register:
 		if c.edited[x.Instance.Addr()] {
@@ -156,7 +157,7 @@ func (c *common) adapt(cmd naming.Command) []naming.Command {
 	case naming.EditMetadata:
 		return c.adaptEdit(x)
 	case naming.CreateService:
-		return []naming.Command{x} // refused by both
+		return []naming.Command{x} // rejected by both
 	case naming.RemoveService:
 		if c.Len() > 0 {
 			return nil
@@ -166,7 +167,7 @@ func (c *common) adapt(cmd naming.Command) []naming.Command {
 	return []naming.Command{cmd}
 }
 
-func (c *common) adaptEdit(x naming.EditMetadata) []naming.Command {
+func (c *commonSubset) adaptEdit(x naming.EditMetadata) []naming.Command {
 	if x.Remove {
 		x.Metadata = slices.DeleteFunc(slices.Clone(x.Metadata), func(p naming.Pair) bool {
 			return !slices.ContainsFunc(operatorPairs, func(o naming.Pair) bool { return o.Key == p.Key })

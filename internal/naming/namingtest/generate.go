@@ -8,13 +8,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// The universe: few of everything, so that commands meet.
+// There are few values of each kind, so that commands collide.
 var (
 	ips      = []string{"1.1.1.1", "1.1.1.2", "10.0.0.1"}
 	ports    = []int{80, 8080}
 	clusters = []string{"DEFAULT", "a", "b"}
 
-	// Metadata of registrations comes from the first list, of operators from both.
+	// Clients use metadata from the first list, operators from both.
 	clientPairs = []naming.Pair{
 		{Key: "k", Value: "1"}, {Key: "k", Value: "2"}, {Key: "zone", Value: "a"}, {Key: "zone", Value: ""},
 		{Key: naming.MetaBeatTimeout, Value: "3000"}, {Key: naming.MetaBeatTimeout, Value: "20000"}, {Key: naming.MetaBeatTimeout, Value: "abc"},
@@ -24,7 +24,7 @@ var (
 	operatorPairs = []naming.Pair{{Key: "canary", Value: "1"}, {Key: "note", Value: "x"}, {Key: "note", Value: "y"}}
 )
 
-// Keys generates names of services.
+// Keys generates service keys.
 func Keys() *rapid.Generator[naming.Key] {
 	return rapid.Custom(func(t *rapid.T) naming.Key {
 		return naming.Key{
@@ -46,21 +46,21 @@ func Addrs() *rapid.Generator[naming.Addr] {
 	})
 }
 
-// SettledAddrs generates addresses where the cluster follows from ip and port, so that
-// both structures can hold all of them.
+// FixedClusterAddrs generates addresses whose cluster is a function of ip and port, so that both
+// data models can represent all of them.
 func SettledAddrs() *rapid.Generator[naming.Addr] {
-	return rapid.Map(Addrs(), settled)
+	return rapid.Map(Addrs(), withFixedCluster)
 }
 
-func settled(a naming.Addr) naming.Addr {
+func withFixedCluster(a naming.Addr) naming.Addr {
 	a.Cluster = clusters[(len(a.IP)+a.Port/80)%len(clusters)]
 	return a
 }
 
-// ClientMetadata generates what clients register, preserved.* settings among it.
+// ClientMetadata generates the metadata of registrations, including preserved.* settings.
 func ClientMetadata() *rapid.Generator[naming.Metadata] { return metadata(clientPairs) }
 
-// OperatorMetadata generates what operators set.
+// OperatorMetadata generates the metadata of operators' changes.
 func OperatorMetadata() *rapid.Generator[naming.Metadata] {
 	return metadata(append(operatorPairs, clientPairs...))
 }
@@ -78,7 +78,7 @@ func metadata(from []naming.Pair) *rapid.Generator[naming.Metadata] {
 	})
 }
 
-// Weights generates weights that both structures store alike.
+// Weights generates weights that both data models store unchanged.
 func Weights() *rapid.Generator[float64] {
 	return rapid.SampledFrom([]float64{1, 0, 0.01, 2.5, naming.MaxWeight})
 }
@@ -102,7 +102,7 @@ func Instances(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[*naming.Ins
 	})
 }
 
-// connections of clients; nil: they send heartbeats.
+// connections are the clients to choose from; nil is a client that sends heartbeats.
 var connections = []*naming.Client{nil, nil, nil, {ID: "1700000000000_10.0.0.1_40001", Node: "a"}, {ID: "1700000000000_10.0.0.2_40002", Node: "b"}}
 
 // Metas generates service metadata.
@@ -116,7 +116,7 @@ func Metas() *rapid.Generator[naming.ServiceMeta] {
 	})
 }
 
-// Pauses generates how long nothing happens.
+// Pauses generates idle times between commands.
 func Pauses() *rapid.Generator[time.Duration] {
 	return rapid.Map(rapid.SampledFrom([]int{0, 1, 999, 1000, 3000, 5000, 14_999, 15_000, 16_000, 30_000, 61_000}), func(ms int) time.Duration {
 		return time.Duration(ms) * time.Millisecond
@@ -141,7 +141,7 @@ func Commands(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[naming.Comma
 	all = append(all,
 		command(func(t *rapid.T) naming.Command {
 			in := Instances(addrs).Draw(t, "instance")
-			in.Enabled, in.Healthy, in.Client = true, true, nil // a beat does not say
+			in.Enabled, in.Healthy, in.Client = true, true, nil // a beat does not carry these
 			return naming.Beat{Addr: in.Addr(), Instance: in}
 		}),
 		command(func(t *rapid.T) naming.Command {

@@ -6,14 +6,14 @@ import (
 	"nactor/internal/naming"
 )
 
-// Ledger is a store without a disk: it applies records as a store does and gives back what
-// would be read at the next start.
+// Ledger is an in-memory store of records. It returns what a real store would load at the next
+// start.
 type Ledger map[naming.Key]*ledgerService
 
 type ledgerService struct {
 	meta      *naming.ServiceMeta
 	instances map[naming.Addr]*naming.Instance
-	overlays  map[naming.Addr]*naming.Overlay
+	overrides map[naming.Addr]*naming.Overlay
 }
 
 // Write applies records in order.
@@ -21,7 +21,7 @@ func (l Ledger) Write(records []naming.Record) {
 	for _, r := range records {
 		s := l[r.Key]
 		if s == nil {
-			s = &ledgerService{instances: map[naming.Addr]*naming.Instance{}, overlays: map[naming.Addr]*naming.Overlay{}}
+			s = &ledgerService{instances: map[naming.Addr]*naming.Instance{}, overrides: map[naming.Addr]*naming.Overlay{}}
 			l[r.Key] = s
 		}
 		switch {
@@ -34,14 +34,14 @@ func (l Ledger) Write(records []naming.Record) {
 		case r.Kind == naming.RecordInstance:
 			s.instances[r.Addr] = r.Instance
 		case r.Kind == naming.RecordOverlay && r.Delete:
-			delete(s.overlays, r.Addr)
+			delete(s.overrides, r.Addr)
 		case r.Kind == naming.RecordOverlay:
-			s.overlays[r.Addr] = r.Overlay
+			s.overrides[r.Addr] = r.Overlay
 		}
 	}
 }
 
-// Saved returns what is held of a service.
+// Saved returns the stored state of a service.
 func (l Ledger) Saved(key naming.Key) naming.Saved {
 	saved := naming.Saved{Key: key, Overlays: map[naming.Addr]*naming.Overlay{}}
 	s := l[key]
@@ -53,7 +53,7 @@ func (l Ledger) Saved(key naming.Key) naming.Saved {
 		saved.Instances = append(saved.Instances, in)
 	}
 	slices.SortFunc(saved.Instances, func(a, b *naming.Instance) int { return compareAddrs(a.Addr(), b.Addr()) })
-	for addr, o := range s.overlays {
+	for addr, o := range s.overrides {
 		saved.Overlays[addr] = o
 	}
 	return saved

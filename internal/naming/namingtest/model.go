@@ -5,7 +5,7 @@ import (
 	"nactor/internal/naming/service"
 )
 
-// Machine is a service that can be driven.
+// Machine is the state machine of a service.
 type Machine interface {
 	Step(env naming.Env, cmd naming.Command) naming.Effects
 	View() *naming.View
@@ -14,14 +14,14 @@ type Machine interface {
 	Len() int
 }
 
-// Model names one of the two structures.
+// Model is one of the two data models.
 type Model = naming.Structure
 
-// The structures of Nacos 1.x and 2.0.
+// The data models of Nacos 1.x and 2.0.
 const (
 	V1 = naming.V1
 	V2 = naming.V2
 )
 
-// New returns a service of a structure that does not exist yet.
+// New returns the state of a service that does not exist yet.
 func New(m Model, key naming.Key) *service.State { return service.New(m, key) }

@@ -11,37 +11,37 @@ import (
 	"nactor/internal/naming"
 )
 
-// Oracle is a registry in one process: a map of services and a mutex. It implements
-// [naming.Registry], [naming.Reader] and [naming.Subscriptions]; see [Oracle.Settings] for
-// the rest. What Do has done is shown when it returns. Time stands still but for Advance.
+// Oracle is an in-memory reference registry: a map of services and a mutex. It implements
+// [naming.Registry], [naming.Reader] and [naming.Subscriptions]; see also [Oracle.Settings].
+// Changes are visible when Do returns. Time passes only through Advance.
 type Oracle struct {
-	make func(naming.Key) Machine
+	newMachine func(naming.Key) Machine
 
 	mu       sync.Mutex
 	now      naming.Instant
 	rules    naming.Rules
-	services map[naming.Key]*held
+	services map[naming.Key]*oracleService
 	subs     map[naming.Key][]subscription
 	counter  uint64
 	ledger   Ledger
 	settings *settings
 }
 
-type held struct {
+type oracleService struct {
 	Machine
 	view *naming.View
 }
 
-// NewOracle returns an empty registry that serves the given structure.
+// NewOracle returns an empty registry that uses the given data model.
 func NewOracle(model Model) *Oracle {
 	return NewOracleOf(func(key naming.Key) Machine { return New(model, key) })
 }
 
-// NewOracleOf returns an empty registry of services that are made by make.
-func NewOracleOf(make func(naming.Key) Machine) *Oracle {
+// NewOracleOf returns an empty registry whose services are created by newMachine.
+func NewOracleOf(newMachine func(naming.Key) Machine) *Oracle {
 	return &Oracle{
-		make: make, rules: naming.DefaultRules(), now: naming.Instant(time.Hour),
-		services: map[naming.Key]*held{}, subs: map[naming.Key][]subscription{},
+		newMachine: newMachine, rules: naming.DefaultRules(), now: naming.Instant(time.Hour),
+		services: map[naming.Key]*oracleService{}, subs: map[naming.Key][]subscription{},
 		ledger: Ledger{}, settings: newSettings(),
 	}
 }
@@ -55,13 +55,13 @@ func (o *Oracle) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 	defer o.mu.Unlock()
 	s := o.services[key]
 	if s == nil {
-		s = &held{Machine: o.make(key)}
+		s = &oracleService{Machine: o.newMachine(key)}
 	}
 	e := o.step(key, s, cmd)
 	return e.Result, e.Err
 }
 
-func (o *Oracle) step(key naming.Key, s *held, cmd naming.Command) naming.Effects {
+func (o *Oracle) step(key naming.Key, s *oracleService, cmd naming.Command) naming.Effects {
 	e := s.Step(naming.Env{Now: o.now, Rules: &o.rules}, cmd)
 	o.ledger.Write(e.Records)
 	switch {
@@ -76,7 +76,7 @@ func (o *Oracle) step(key naming.Key, s *held, cmd naming.Command) naming.Effect
 	return e
 }
 
-// Now returns the present instant.
+// Now returns the time of the fake clock.
 func (o *Oracle) Now() naming.Instant {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -90,8 +90,8 @@ func (o *Oracle) SetRules(r naming.Rules) {
 	o.rules = r
 }
 
-// Advance lets d pass. Every service is ticked at each of its deadlines on the way, as its
-// owner would.
+// Advance moves the clock forward by d, ticking every service at each of its deadlines as its owner
+// would.
 func (o *Oracle) Advance(d time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -148,18 +148,18 @@ func (o *Oracle) Services(namespace string) iter.Seq[naming.Key] {
 }
 
 // ServicePage implements [naming.Reader].
-func (o *Oracle) ServicePage(namespace, group string, occupied bool, no, size int) ([]naming.Key, int) {
-	return PageOf(o, namespace, group, occupied, no, size)
+func (o *Oracle) ServicePage(namespace, group string, nonEmpty bool, no, size int) ([]naming.Key, int) {
+	return PageOf(o, namespace, group, nonEmpty, no, size)
 }
 
-// PageOf is [naming.Reader]'s ServicePage for readers that have a list.
+// PageOf implements the ServicePage method of [naming.Reader] in terms of Services and View.
 func PageOf(r interface {
 	Services(namespace string) iter.Seq[naming.Key]
 	View(naming.Key) *naming.View
-}, namespace, group string, occupied bool, no, size int) ([]naming.Key, int) {
+}, namespace, group string, nonEmpty bool, no, size int) ([]naming.Key, int) {
 	all := slices.DeleteFunc(slices.Collect(r.Services(namespace)), func(k naming.Key) bool {
 		v := r.View(k)
-		return group != "" && k.Group != group || occupied && (v == nil || len(v.Instances) == 0)
+		return group != "" && k.Group != group || nonEmpty && (v == nil || len(v.Instances) == 0)
 	})
 	begin, end := naming.PageBounds(len(all), no, size)
 	return all[begin:end], len(all)

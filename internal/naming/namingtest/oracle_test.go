@@ -18,7 +18,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// One rig for all behaviours must do as well.
+// The suite must also pass when all cases share one rig.
 func TestConformanceOnOneRig(t *testing.T) {
 	o := NewOracle(V2)
 	Run(t, func(*testing.T) Rig { return Rig{Registry: o, Reader: o, Model: V2, Advance: o.Advance} })

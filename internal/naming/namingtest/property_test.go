@@ -14,12 +14,12 @@ import (
 	"nactor/test/randtest"
 )
 
-// Properties are checked 1,000 times unless told otherwise: rapid's own default is 100.
+// Each property is checked 1,000 times unless -rapid.checks is given. rapid's own default is 100.
 func TestMain(m *testing.M) {
 	flag.Parse()
-	told := false
-	flag.Visit(func(f *flag.Flag) { told = told || f.Name == "rapid.checks" })
-	if !told {
+	set := false
+	flag.Visit(func(f *flag.Flag) { set = set || f.Name == "rapid.checks" })
+	if !set {
 		n := "1000"
 		if testing.Short() {
 			n = "200"
@@ -31,34 +31,34 @@ func TestMain(m *testing.M) {
 
 var testKey = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
-// world is one service under random commands.
+// world is one service that receives random commands.
 type world struct {
 	Machine
-	model Model
-	now   naming.Instant
-	rules naming.Rules
-	other *replica
+	model   Model
+	now     naming.Instant
+	rules   naming.Rules
+	replica *replica
 }
 
-// clusterTime is shared by all worlds: each step draws a later version than all before.
+// clusterTime is shared by all worlds, so that each step gets a later version than all before it.
 var clusterTime uint64
 
 func newWorld(m Model) *world {
-	return &world{Machine: New(m, testKey), model: m, now: naming.Instant(time.Hour), rules: naming.DefaultRules(), other: &replica{Ledger: Ledger{}}}
+	return &world{Machine: New(m, testKey), model: m, now: naming.Instant(time.Hour), rules: naming.DefaultRules(), replica: &replica{Ledger: Ledger{}}}
 }
 
 func (w *world) step(cmd naming.Command) naming.Effects {
 	clusterTime++
-	e := w.Step(naming.Env{Now: w.now, Rules: &w.rules, Version: naming.Version{Time: clusterTime}, Present: here}, cmd)
-	w.other.took(w.model, e)
+	e := w.Step(naming.Env{Now: w.now, Rules: &w.rules, Version: naming.Version{Time: clusterTime}, Present: processAlive}, cmd)
+	w.replica.apply(w.model, e)
 	return e
 }
 
-// here reports whether a process that holds connections is here; see [connections].
-func here(process string) bool { return process == "a" }
+// processAlive reports whether a process that holds connections is alive; see [connections].
+func processAlive(process string) bool { return process == "a" }
 
-// pass lets d pass, with a tick at each deadline on the way.
-func (w *world) pass(d time.Duration, after func(naming.Effects)) {
+// advance moves the clock forward by d, with a tick at each deadline.
+func (w *world) advance(d time.Duration, after func(naming.Effects)) {
 	end := w.now.Add(d)
 	for {
 		due, ok := w.Deadline()
@@ -71,11 +71,11 @@ func (w *world) pass(d time.Duration, after func(naming.Effects)) {
 	w.now = end
 }
 
-// view is what readers are shown; nil when there is no service.
+// view returns the readers' view, or nil if the service does not exist.
 func (w *world) view() *naming.View { return w.View() }
 
-// history is a random run: command after pause after command.
-func history(t *rapid.T, addrs *rapid.Generator[naming.Addr], do func(naming.Command), pause func(time.Duration)) {
+// randomRun generates a random sequence of commands and pauses.
+func randomRun(t *rapid.T, addrs *rapid.Generator[naming.Addr], do func(naming.Command), pause func(time.Duration)) {
 	for range rapid.SampledFrom([]int{1, 2, 4, 8, 16, 32, 64}).Draw(t, "steps") {
 		if rapid.IntRange(0, 2).Draw(t, "what") == 0 {
 			pause(Pauses().Draw(t, "pause"))
@@ -91,9 +91,9 @@ func forBoth(t *testing.T, check func(t *rapid.T, m Model)) {
 	}
 }
 
-// A command that is refused changes nothing, one that changes something says so, and the
-// events tell all that happened to the instances, each once.
-func TestEffectsTellEverything(t *testing.T) {
+// A rejected command changes nothing, Changed is accurate, and the events report every change to an
+// instance exactly once.
+func TestEffectsAreComplete(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
 		w, shadow := newWorld(m), map[string]*naming.Instance{}
 		id := func(in *naming.Instance) string {
@@ -107,12 +107,12 @@ func TestEffectsTellEverything(t *testing.T) {
 		check := func(e naming.Effects) {
 			after := w.view()
 			if same := sameView(before, after); e.Changed && same && len(e.Records) == 0 {
-				t.Fatalf("said to have changed: %+v", e)
+				t.Fatalf("Changed is set, but nothing changed: %+v", e)
 			} else if !e.Changed && !same {
-				t.Fatalf("changed without saying so: %s, before %s", describe(after), describe(before))
+				t.Fatalf("Changed is not set: %s, before %s", describe(after), describe(before))
 			}
 			if e.Err != nil && (e.Changed || e.Records != nil || e.Events != nil) {
-				t.Fatalf("refused (%v) and yet did something: %+v", e.Err, e)
+				t.Fatalf("rejected (%v), but has effects: %+v", e.Err, e)
 			}
 			if e.Empty != (after == nil) {
 				t.Fatalf("empty %v, view %v", e.Empty, after)
@@ -139,7 +139,7 @@ func TestEffectsTellEverything(t *testing.T) {
 				n = len(after.Instances)
 				for _, in := range after.Instances {
 					if told := shadow[id(in)]; told == nil || !sameInstance(told, in) {
-						t.Fatalf("shown is %+v, the events told %+v", in, told)
+						t.Fatalf("the view has %+v, the events %+v", in, told)
 					}
 				}
 				if !slices.IsSortedFunc(after.Instances, func(a, b *naming.Instance) int {
@@ -149,16 +149,15 @@ func TestEffectsTellEverything(t *testing.T) {
 				}
 			}
 			if n != len(shadow) || n != w.Len() {
-				t.Fatalf("%d instances are shown, the events told of %d, Len says %d", n, len(shadow), w.Len())
+				t.Fatalf("the view has %d instances, the events %d, Len %d", n, len(shadow), w.Len())
 			}
 			before = after
 		}
-		history(t, Addrs(), func(c naming.Command) { check(w.step(c)) }, func(d time.Duration) { w.pass(d, check) })
+		randomRun(t, Addrs(), func(c naming.Command) { check(w.step(c)) }, func(d time.Duration) { w.advance(d, check) })
 	})
 }
 
-// A tick at the deadline does something or moves the deadline; without a tick, nothing
-// would have happened before it.
+// A tick at the deadline has an effect or moves the deadline. A tick before it does nothing.
 func TestDeadline(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
 		w := newWorld(m)
@@ -170,7 +169,7 @@ func TestDeadline(t *testing.T) {
 				t.Fatalf("a tick before the deadline changed something: %+v", e.Events)
 			}
 		}
-		history(t, Addrs(), func(c naming.Command) { w.step(c); early() }, func(d time.Duration) {
+		randomRun(t, Addrs(), func(c naming.Command) { w.step(c); early() }, func(d time.Duration) {
 			end := w.now.Add(d)
 			for {
 				due, ok := w.Deadline()
@@ -189,33 +188,33 @@ func TestDeadline(t *testing.T) {
 	})
 }
 
-// An instance turns unhealthy or goes only when its beats have stayed away for its time-outs,
-// and then it does.
+// An instance becomes unhealthy or is removed exactly when it has missed heartbeats for the
+// respective timeout.
 func TestBeatsInTime(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
 		w := newWorld(m)
 		type id struct {
 			naming.Addr
-			connected bool // a connection has published it, and no heartbeat is sent for it
+			connected bool // registered over a connection, without heartbeats
 		}
-		heard := map[id]naming.Instant{}
+		lastBeat := map[id]naming.Instant{}
 		check := func(e naming.Effects) {
 			for _, ev := range e.Events {
 				if ev.Instance == nil || !ev.Instance.Ephemeral {
 					continue
 				}
-				silent := w.now.Since(heard[id{ev.Instance.Addr(), ev.Instance.Client != nil}])
+				elapsed := w.now.Since(lastBeat[id{ev.Instance.Addr(), ev.Instance.Client != nil}])
 				if ev.Instance.Client != nil {
-					if ev.Kind == naming.InstanceExpired && (here(ev.Instance.Client.Node) || silent < naming.ConnectionGrace) {
-						t.Fatalf("gone %v after it was published over a connection: %+v", silent, ev.Instance)
+					if ev.Kind == naming.InstanceExpired && (processAlive(ev.Instance.Client.Node) || elapsed < naming.ConnectionGrace) {
+						t.Fatalf("gone %v after it was published over a connection: %+v", elapsed, ev.Instance)
 					}
 					continue
 				}
-				if ev.Kind == naming.HealthChanged && !ev.Instance.Healthy && silent < naming.BeatTimeout(ev.Instance.Metadata) {
-					t.Fatalf("unhealthy %v after its last beat: %+v", silent, ev.Instance)
+				if ev.Kind == naming.HealthChanged && !ev.Instance.Healthy && elapsed < naming.BeatTimeout(ev.Instance.Metadata) {
+					t.Fatalf("unhealthy %v after its last beat: %+v", elapsed, ev.Instance)
 				}
-				if ev.Kind == naming.InstanceExpired && silent < naming.DeleteTimeout(ev.Instance.Metadata) {
-					t.Fatalf("gone %v after its last beat: %+v", silent, ev.Instance)
+				if ev.Kind == naming.InstanceExpired && elapsed < naming.DeleteTimeout(ev.Instance.Metadata) {
+					t.Fatalf("gone %v after its last beat: %+v", elapsed, ev.Instance)
 				}
 			}
 		}
@@ -223,10 +222,10 @@ func TestBeatsInTime(t *testing.T) {
 			switch c := cmd.(type) {
 			case naming.Register:
 				if c.Instance.Ephemeral {
-					heard[id{c.Instance.Addr(), c.Instance.Client != nil}] = w.now
+					lastBeat[id{c.Instance.Addr(), c.Instance.Client != nil}] = w.now
 				}
 			case naming.Beat:
-				heard[id{c.Addr, false}] = w.now
+				lastBeat[id{c.Addr, false}] = w.now
 			}
 			check(w.step(cmd))
 			if c, ok := cmd.(naming.Beat); ok {
@@ -239,32 +238,32 @@ func TestBeatsInTime(t *testing.T) {
 				}
 			}
 		}
-		history(t, SettledAddrs(), do, func(d time.Duration) {
-			w.pass(d, check)
+		randomRun(t, SettledAddrs(), do, func(d time.Duration) {
+			w.advance(d, check)
 			v := w.view()
 			if v == nil {
 				return
 			}
 			for _, in := range v.Instances {
-				silent := w.now.Since(heard[id{in.Addr(), in.Client != nil}])
+				elapsed := w.now.Since(lastBeat[id{in.Addr(), in.Client != nil}])
 				if in.Client != nil {
-					if !here(in.Client.Node) && silent >= naming.ConnectionGrace+naming.ConnectionCheck {
-						t.Fatalf("still there %v after it was published over a connection that has gone: %+v", silent, in)
+					if !processAlive(in.Client.Node) && elapsed >= naming.ConnectionGrace+naming.ConnectionCheck {
+						t.Fatalf("still there %v after it was published over a connection that has gone: %+v", elapsed, in)
 					}
 					continue
 				}
-				if !in.Ephemeral || beatless(v, in) {
+				if !in.Ephemeral || skipsBeatCheck(v, in) {
 					continue
 				}
-				if silent >= naming.DeleteTimeout(in.Metadata) || in.Healthy && silent >= naming.BeatTimeout(in.Metadata) {
-					t.Fatalf("still there (healthy: %v) %v after its last beat: %+v", in.Healthy, silent, in)
+				if elapsed >= naming.DeleteTimeout(in.Metadata) || in.Healthy && elapsed >= naming.BeatTimeout(in.Metadata) {
+					t.Fatalf("still there (healthy: %v) %v after its last beat: %+v", in.Healthy, elapsed, in)
 				}
 			}
 		})
 	})
 }
 
-func beatless(v *naming.View, in *naming.Instance) bool {
+func skipsBeatCheck(v *naming.View, in *naming.Instance) bool {
 	s, ok := in.Metadata.Get(naming.MetaClientBeat)
 	if !ok && v.Meta != nil {
 		s, _ = v.Meta.Metadata.Get(naming.MetaClientBeat)
@@ -272,53 +271,53 @@ func beatless(v *naming.View, in *naming.Instance) bool {
 	return s == "true"
 }
 
-// Who follows a view shows the same. An instance whose registration is the same keeps its clock,
-// and any other is granted a full time-out, or half of it if its heartbeats have failed to come.
-func TestFollow(t *testing.T) {
+// A state that syncs with a view has the same view. An instance whose registration is unchanged
+// keeps its clock; any other gets a full timeout, or half of one if it is unhealthy.
+func TestSync(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
-		w, follower := newWorld(m), New(m, testKey)
-		history(t, Addrs(), func(c naming.Command) { w.step(c) }, func(d time.Duration) {
-			w.pass(d, func(naming.Effects) {})
+		w, synced := newWorld(m), New(m, testKey)
+		randomRun(t, Addrs(), func(c naming.Command) { w.step(c) }, func(d time.Duration) {
+			w.advance(d, func(naming.Effects) {})
 			type registration struct {
 				naming.Addr
-				ephemeral bool
-				version   naming.Version
-				judged    uint64
+				ephemeral  bool
+				version    naming.Version
+				healthTime uint64
 			}
 			of := func(in *naming.Instance) registration {
 				return registration{in.Addr(), in.Ephemeral, in.Version, in.Judged}
 			}
 			last := map[registration]naming.Instant{}
-			for _, in := range follower.Instances() {
+			for _, in := range synced.Instances() {
 				if in.Ephemeral {
 					last[of(in)] = in.Clock.Last()
 				}
 			}
-			w.now++ // tells what is granted now
-			want := strangers(w.view())
-			follower.Follow(w.now, want)
+			w.now++ // makes this reset distinguishable from earlier ones
+			want := withoutClocks(w.view())
+			synced.Follow(w.now, want)
 			if want == nil {
-				if follower.Exists() {
-					t.Fatal("it did not end")
+				if synced.Exists() {
+					t.Fatal("the service still exists")
 				}
 				return
 			}
-			if got := follower.View(); !sameView(got, want) {
-				t.Fatalf("it shows %s, want %s", describe(got), describe(want))
+			if got := synced.View(); !sameView(got, want) {
+				t.Fatalf("view is %s, want %s", describe(got), describe(want))
 			}
-			if due, ok := follower.Deadline(); !ok || due > w.now {
-				t.Fatalf("it does not look around: deadline %v, %v", due, ok)
+			if due, ok := synced.Deadline(); !ok || due > w.now {
+				t.Fatalf("no tick is due: deadline %v, %v", due, ok)
 			}
-			for _, in := range follower.Instances() {
+			for _, in := range synced.Instances() {
 				if !in.Ephemeral {
 					continue
 				}
-				granted := w.now
+				reset := w.now
 				if !in.Healthy && in.Client == nil {
-					granted = w.now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
+					reset = w.now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 				}
 				kept, known := last[of(in)]
-				if got := in.Clock.Last(); known && got != kept || !known && got != max(0, granted) {
+				if got := in.Clock.Last(); known && got != kept || !known && got != max(0, reset) {
 					t.Fatalf("clock at %v of %+v, before %v, now it is %v", got, in, kept, w.now)
 				}
 			}
@@ -326,8 +325,8 @@ func TestFollow(t *testing.T) {
 	})
 }
 
-// strangers returns a view as another node has it, whose clocks are its own.
-func strangers(v *naming.View) *naming.View {
+// withoutClocks returns a view as another node receives it: without heartbeat clocks.
+func withoutClocks(v *naming.View) *naming.View {
 	if v == nil {
 		return nil
 	}
@@ -340,12 +339,12 @@ func strangers(v *naming.View) *naming.View {
 	return v
 }
 
-// After a while nothing is remembered of what is gone.
-func TestForgets(t *testing.T) {
+// Eventually nothing is left of removed instances and empty services.
+func TestEverythingExpires(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
 		w := newWorld(m)
-		history(t, Addrs(), func(c naming.Command) { w.step(c) }, func(d time.Duration) { w.pass(d, func(naming.Effects) {}) })
-		w.pass(10*time.Minute, func(naming.Effects) {})
+		randomRun(t, Addrs(), func(c naming.Command) { w.step(c) }, func(d time.Duration) { w.advance(d, func(naming.Effects) {}) })
+		w.advance(10*time.Minute, func(naming.Effects) {})
 		v := w.view()
 		if v == nil {
 			return
@@ -354,16 +353,16 @@ func TestForgets(t *testing.T) {
 			t.Fatal("an empty service is still there")
 		}
 		for _, in := range v.Instances {
-			if in.Client != nil && here(in.Client.Node) {
+			if in.Client != nil && processAlive(in.Client.Node) {
 				continue
 			}
-			if in.Ephemeral && (in.Client != nil || !beatless(v, in)) {
+			if in.Ephemeral && (in.Client != nil || !skipsBeatCheck(v, in)) {
 				t.Fatalf("still there: %+v", in)
 			}
 		}
 		for addr := range v.Overlays {
 			if !slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Addr() == addr }) {
-				t.Fatalf("an overlay of nothing: %+v in %s", addr, describe(v))
+				t.Fatalf("orphaned override: %+v in %s", addr, describe(v))
 			}
 		}
 	})

@@ -10,17 +10,17 @@ import (
 	"nactor/internal/naming"
 )
 
-// replica is what another node knows of a service: what was written down, and of each instance
-// the greatest registration that an event has yielded.
+// replica is another node's copy of a service: the persisted records, and the winning registration
+// of each instance.
 type replica struct {
 	Ledger
-	told []naming.Registration
+	registrations []naming.Registration
 }
 
-// took takes over what a step of a structure did.
-func (r *replica) took(s naming.Structure, e naming.Effects) {
+// apply applies the effects of a step.
+func (r *replica) apply(s naming.Structure, e naming.Effects) {
 	r.Write(e.Records)
-	r.told = slices.DeleteFunc(r.told, func(was naming.Registration) bool { // a record says how the instance is
+	r.registrations = slices.DeleteFunc(r.registrations, func(was naming.Registration) bool { // a record supersedes the replicated health
 		return !was.Ephemeral && slices.ContainsFunc(e.Records, func(r naming.Record) bool {
 			return r.Kind == naming.RecordInstance && r.Addr == was.Addr
 		})
@@ -33,20 +33,20 @@ func (r *replica) took(s naming.Structure, e naming.Effects) {
 }
 
 func (r *replica) merge(s naming.Structure, told naming.Registration) {
-	i := slices.IndexFunc(r.told, func(was naming.Registration) bool {
+	i := slices.IndexFunc(r.registrations, func(was naming.Registration) bool {
 		return was.Ephemeral == told.Ephemeral && (was.Addr == told.Addr || told.Ephemeral && s.SameInstance(was.Addr, told.Addr))
 	})
 	if i < 0 {
-		r.told = append(r.told, told)
-	} else if c := told.Version.Compare(r.told[i].Version); c > 0 || c == 0 && told.Judged > r.told[i].Judged {
-		r.told[i] = told
+		r.registrations = append(r.registrations, told)
+	} else if c := told.Version.Compare(r.registrations[i].Version); c > 0 || c == 0 && told.Judged > r.registrations[i].Judged {
+		r.registrations[i] = told
 	}
 }
 
-// view returns what the other node shows.
+// view returns the other node's view.
 func (r *replica) view(s naming.Structure) *naming.View {
 	saved := r.Saved(testKey)
-	for _, told := range r.told {
+	for _, told := range r.registrations {
 		i := slices.IndexFunc(saved.Instances, func(in *naming.Instance) bool { return !in.Ephemeral && in.Addr() == told.Addr })
 		if told.Health == naming.Expired || !told.Ephemeral && i < 0 {
 			continue
@@ -62,10 +62,10 @@ func (r *replica) view(s naming.Structure) *naming.View {
 	return saved.View(s)
 }
 
-// replicated checks that other nodes, and those that start now, show what w shows.
-func (w *world) replicated(t *rapid.T) {
+// checkReplicated checks that other nodes, including newly started ones, have the same view as w.
+func (w *world) checkReplicated(t *rapid.T) {
 	t.Helper()
-	want, got := w.view(), w.other.view(w.model)
+	want, got := w.view(), w.replica.view(w.model)
 	if want == nil {
 		if got.Meta != nil || len(got.Instances)+len(got.Overlays) > 0 {
 			t.Fatalf("the service is gone, but another node shows %s", describe(got))
@@ -82,22 +82,22 @@ func (w *world) replicated(t *rapid.T) {
 	}
 }
 
-// What is written down, and what the events say of registrations, is all that other nodes need.
+// The records and the registrations derived from events are all that other nodes need.
 func TestReplication(t *testing.T) {
 	forBoth(t, func(t *rapid.T, m Model) {
 		w := newWorld(m)
-		history(t, Addrs(), func(c naming.Command) {
+		randomRun(t, Addrs(), func(c naming.Command) {
 			w.step(c)
-			w.replicated(t)
+			w.checkReplicated(t)
 		}, func(d time.Duration) {
-			w.pass(d, func(naming.Effects) { w.replicated(t) })
+			w.advance(d, func(naming.Effects) { w.checkReplicated(t) })
 		})
 	})
 }
 
-// A command that comes after a later one about the same instance does nothing, also when the later
-// one repeated what was there.
-func TestLateCommands(t *testing.T) {
+// A command that arrives after a newer one for the same instance is ignored, even if the newer one
+// changed nothing.
+func TestStaleCommands(t *testing.T) {
 	heavy := func() *naming.Instance {
 		in := ephemeral("1.1.1.1")
 		in.Weight = 9
@@ -108,7 +108,7 @@ func TestLateCommands(t *testing.T) {
 		for _, tt := range []struct {
 			version uint64
 			cmd     naming.Command
-			event   naming.EventKind // 0: none
+			event   naming.EventKind // 0 if none
 		}{
 			{3, naming.Register{Instance: ephemeral("1.1.1.1")}, naming.InstanceRegistered},
 			{5, naming.Register{Instance: ephemeral("1.1.1.1")}, naming.InstanceRenewed},

@@ -9,13 +9,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// sameInstance compares what readers are shown.
+// sameInstance compares the fields that readers see.
 func sameInstance(a, b *naming.Instance) bool {
 	return a.Addr() == b.Addr() && a.Ephemeral == b.Ephemeral && a.Weight == b.Weight &&
 		a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata) && a.Client.Same(b.Client)
 }
 
-// sameView compares all that a view says, what lies below overlays too.
+// sameView compares two views completely, including the registrations under overrides.
 func sameView(a, b *naming.View) bool {
 	if a == nil || b == nil {
 		return a == b
@@ -40,7 +40,7 @@ func describe(v *naming.View) string {
 		}
 	}
 	for addr, o := range v.Overlays {
-		fmt.Fprintf(&b, "\n  overlay %+v: %+v", addr, *o)
+		fmt.Fprintf(&b, "\n  override %+v: %+v", addr, *o)
 	}
 	return b.String()
 }

@@ -18,7 +18,7 @@ var (
 	_ naming.Settings      = (*settings)(nil)
 )
 
-// subscriptionTTL is how long Nacos 2.0 keeps a subscription that is not repeated.
+// subscriptionTTL is how long Nacos 2.0 keeps a subscription that is not refreshed.
 const subscriptionTTL = 30 * time.Second
 
 type subscription struct {
@@ -50,8 +50,8 @@ func (o *Oracle) live(key naming.Key) (live []naming.Subscriber) {
 	return live
 }
 
-// Settings returns the settings of the oracle. They are a value of their own because
-// [naming.Reader] and [naming.Settings] both have a method Namespaces.
+// Settings returns the oracle's settings. They are a separate value because [naming.Reader] and
+// [naming.Settings] both have a Namespaces method.
 func (o *Oracle) Settings() naming.Settings { return o.settings }
 
 type settings struct {

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// An instance is written "ip cluster", one of an ephemeral kind with "@time.node" of its version.
-func TestHold(t *testing.T) {
+// An instance is written as its IP and cluster, one character each. An ephemeral one is followed by
+// its version, "@time.node".
+func TestFit(t *testing.T) {
 	for _, tt := range []struct{ name, all, kept, surplus string }{
 		{"nothing", "", "", ""},
 		{"every ip:port once", "1a@2.0 2a 3b@1.0", "1a@2.0 2a 3b@1.0", ""},
@@ -28,7 +29,7 @@ func TestHold(t *testing.T) {
 			}
 			all = append(all, in)
 		}
-		text := func(all []*Instance) string {
+		format := func(all []*Instance) string {
 			var out []string
 			for _, in := range all {
 				s := in.IP + in.Cluster
@@ -45,11 +46,11 @@ func TestHold(t *testing.T) {
 		for _, a := range addrs {
 			surplus = append(surplus, a.IP+a.Cluster)
 		}
-		if text(kept) != tt.kept || strings.Join(surplus, " ") != tt.surplus {
-			t.Errorf("%s: 2.0 holds %q without %q, want %q without %q", tt.name, text(kept), surplus, tt.kept, tt.surplus)
+		if format(kept) != tt.kept || strings.Join(surplus, " ") != tt.surplus {
+			t.Errorf("%s: 2.0 holds %q without %q, want %q without %q", tt.name, format(kept), surplus, tt.kept, tt.surplus)
 		}
-		if kept, surplus := V1.Hold(all); text(kept) != tt.all || surplus != nil {
-			t.Errorf("%s: 1.x holds %q without %v", tt.name, text(kept), surplus)
+		if kept, surplus := V1.Hold(all); format(kept) != tt.all || surplus != nil {
+			t.Errorf("%s: 1.x holds %q without %v", tt.name, format(kept), surplus)
 		}
 		if !slices.Equal(all, before) {
 			t.Errorf("%s: the list was changed", tt.name)
