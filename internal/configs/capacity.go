@@ -2,11 +2,11 @@ package configs
 
 import "nactor/internal/naming"
 
-// Scope is what a [Capacity] is for: a group of the public namespace, all of another namespace, or, with
-// neither, everything.
+// Scope is what a [Capacity] applies to: a group in the public namespace, another namespace, or,
+// for the zero value, the whole server.
 type Scope struct{ Group, Namespace string }
 
-// ScopeOf returns the scope that counts for a configuration, beside that of everything.
+// ScopeOf returns the scope that a config counts toward, in addition to the server's.
 func ScopeOf(k Key) Scope {
 	if k.Namespace != "" {
 		return Scope{Namespace: k.Namespace}
@@ -14,24 +14,24 @@ func ScopeOf(k Key) Scope {
 	return Scope{Group: k.Group}
 }
 
-// Has reports whether a configuration counts in a scope.
+// Has reports whether a config counts toward the scope.
 func (s Scope) Has(k Key) bool { return s == Scope{} || s == ScopeOf(k) }
 
-// Capacity is what an operator lets a scope hold. 0 is no limit, but for everything, which holds
-// [MaxConfigs].
+// Capacity has the operator's limits for a scope. 0 means no limit, except that the server's quota
+// defaults to [MaxConfigs].
 type Capacity struct {
-	Quota        int `json:"quota,omitempty"`        // configurations
-	MaxSize      int `json:"maxSize,omitempty"`      // bytes of a text
-	MaxAggrCount int `json:"maxAggrCount,omitempty"` // kept and shown: there are no aggregated configurations
+	Quota        int `json:"quota,omitempty"`        // number of configs
+	MaxSize      int `json:"maxSize,omitempty"`      // content size in bytes
+	MaxAggrCount int `json:"maxAggrCount,omitempty"` // stored and reported only: there are no aggregated configs
 	MaxAggrSize  int `json:"maxAggrSize,omitempty"`
 }
 
-// MaxConfigs is how many configurations there can be, unless an operator says otherwise.
+// MaxConfigs is the default quota of the whole server.
 const MaxConfigs = 100_000
 
-// Admit refuses a text that is too large for a scope, or new ones that are too many. had is how many
-// configurations are there.
-func (c Capacity) Admit(s Scope, size, had, added int) error {
+// Admit returns an error if content of the given size is too large for the scope, or if the added
+// configs would exceed its quota.
+func (c Capacity) Admit(s Scope, size, existing, added int) error {
 	if s == (Scope{}) && c.Quota == 0 {
 		c.Quota = MaxConfigs
 	}
@@ -44,9 +44,9 @@ func (c Capacity) Admit(s Scope, size, had, added int) error {
 	}
 	switch {
 	case c.MaxSize > 0 && size > c.MaxSize:
-		return naming.Rejected("the text has %d bytes, a text of %s has at most %d", size, where, c.MaxSize)
-	case c.Quota > 0 && added > 0 && had+added > c.Quota:
-		return naming.Rejected("%s has %d configurations, at most %d are allowed", where, had, c.Quota)
+		return naming.Rejected("the content has %d bytes, the limit of %s is %d", size, where, c.MaxSize)
+	case c.Quota > 0 && added > 0 && existing+added > c.Quota:
+		return naming.Rejected("%s has %d configurations, at most %d are allowed", where, existing, c.Quota)
 	}
 	return nil
 }

@@ -8,11 +8,10 @@ import (
 	"strings"
 )
 
-// Variant tells apart what is published under one key.
+// Variant distinguishes a config from its gray releases, which share its key.
 type Variant string
 
-// The variants: the configuration itself, its beta release, and with [TagRelease] one for clients
-// that carry a tag.
+// The variants are the config itself, its beta release, and the tag releases made by [TagVariant].
 const (
 	Main Variant = ""
 	Beta Variant = "beta"
@@ -20,10 +19,10 @@ const (
 	tagPrefix = "tag/"
 )
 
-// TagRelease returns the variant for clients that carry a tag.
+// TagVariant returns the variant of the gray release for clients with a tag.
 func TagRelease(tag string) Variant { return Variant(tagPrefix + tag) }
 
-// Tag returns the tag of a release for clients that carry it, "" of the other variants.
+// Tag returns the tag of a tag release, or "" for other variants.
 func (v Variant) Tag() string {
 	tag, ok := strings.CutPrefix(string(v), tagPrefix)
 	if !ok {
@@ -32,51 +31,53 @@ func (v Variant) Tag() string {
 	return tag
 }
 
-// Name names what is published: one variant of a configuration.
+// Name identifies one variant of a config.
 type Name struct {
 	Key
 	Variant Variant
 }
 
-// Summary is what has to be known of a text without reading it.
+// Summary is the part of a config that is kept in memory: its MD5 and the attributes for searching
+// and for choosing a variant.
 type Summary struct {
-	ID       int64 // of the configuration; the store gives it
+	ID       int64 // assigned by the store
 	MD5      string
 	Type     string
 	AppName  string
-	Tags     []string // labels to search by; of [Main] only
-	IPs      []string // who is given it; of [Beta] only
+	Tags     []string // for searching; [Main] only
+	IPs      []string // the clients that get it; [Beta] only
 	Modified int64    // Unix ms
 }
 
-// Config is one text that clients are given. Immutable once it is published.
+// Config is one variant of a config with its content. It is immutable once published.
 type Config struct {
 	Name
 	Summary
 	Content string
 	Created int64 // Unix ms
 	User    string
-	IP      string // where it was published from
-	// EncryptedDataKey is what a client that encrypts its texts needs to read this one again; "": it is not encrypted.
+	IP      string // the publisher's address
+	// EncryptedDataKey is the key with which a client decrypts the content, or "" if it is not
+	// encrypted.
 	EncryptedDataKey string
 
-	Desc, Use, Effect, Schema string // of [Main] only
+	Desc, Use, Effect, Schema string // [Main] only
 }
 
-// MD5 returns the checksum that clients compare, in hex: of the bytes as they were published.
+// MD5 returns the hex checksum that clients compare, computed over the bytes as published.
 func MD5(content string) string {
 	sum := md5.Sum([]byte(content))
 	return hex.EncodeToString(sum[:])
 }
 
-// Entry is all that is published under one key, without the texts. Immutable.
+// Entry has the summaries of all variants under one key. Immutable.
 type Entry struct {
-	Main *Summary // nil: there is none
+	Main *Summary // nil if not published
 	Beta *Summary
-	Tags map[string]*Summary // by tag
+	Tags map[string]*Summary // tag releases
 }
 
-// Published returns what is published under k, whose entry this is: the configuration itself first. nil has nothing.
+// Published yields the variants of the entry, whose key is k, starting with [Main]. e may be nil.
 func (e *Entry) Published(k Key) iter.Seq2[Name, *Summary] {
 	return func(yield func(Name, *Summary) bool) {
 		if e == nil ||
@@ -92,17 +93,18 @@ func (e *Entry) Published(k Key) iter.Seq2[Name, *Summary] {
 	}
 }
 
-// Caller is who asks for a configuration.
+// Caller is a client that requests a config.
 type Caller struct {
 	IP    string
-	Tag   string // asked for: that release or none
-	Label string // carried by the client: that release if there is one
+	Tag   string // the requested tag release; no fallback
+	Label string // the client's own tag; falls back to [Main]
 }
 
-// Released reports whether some callers are given another text than most.
+// HasGrayRelease reports whether the entry has a beta or tag release. e may be nil.
 func (e *Entry) Released() bool { return e != nil && (e.Beta != nil || len(e.Tags) > 0) }
 
-// Choose returns which variant a caller is given; nil: none. e may be nil.
+// Choose returns the variant that a caller gets. The summary is nil if that does not exist. e may
+// be nil.
 func (e *Entry) Choose(c Caller) (Variant, *Summary) {
 	switch {
 	case e == nil:
@@ -117,7 +119,7 @@ func (e *Entry) Choose(c Caller) (Variant, *Summary) {
 	return Main, e.Main
 }
 
-// MD5 returns the checksum of what a caller is given; "": nothing.
+// MD5 returns the checksum of the variant that a caller gets, or "" if there is none.
 func (e *Entry) MD5(c Caller) string {
 	if _, s := e.Choose(c); s != nil {
 		return s.MD5
@@ -125,8 +127,8 @@ func (e *Entry) MD5(c Caller) string {
 	return ""
 }
 
-// Set returns the entry with one variant replaced, nil when nothing is left; a nil summary removes
-// it. e may be nil.
+// Set returns a copy of the entry with one variant replaced, or removed if s is nil. It returns nil
+// if no variant is left. e may be nil.
 func (e *Entry) Set(v Variant, s *Summary) *Entry {
 	next := Entry{}
 	if e != nil {

@@ -43,30 +43,30 @@ func TestKey(t *testing.T) {
 	}
 }
 
-// A caller gets the beta release for its address, else the release that it asks for, else that of the
-// tag it carries if there is one, else what everybody gets.
+// The order of precedence is the beta release for the caller's address, the requested tag, the
+// client's own tag, and the main config.
 func TestChoose(t *testing.T) {
 	main, beta, blue := &Summary{MD5: "main"}, &Summary{MD5: "beta", IPs: []string{"1.1.1.1"}}, &Summary{MD5: "blue"}
 	var none *Entry
 	all := none.Set(Main, main).Set(Beta, beta).Set(TagRelease("blue"), blue)
 	for _, tt := range []struct {
-		about string
-		entry *Entry
-		who   Caller
-		want  string
+		about  string
+		entry  *Entry
+		caller Caller
+		want   string
 	}{
 		{"everybody", all, Caller{IP: "2.2.2.2"}, "main"},
 		{"a listed address", all, Caller{IP: "1.1.1.1"}, "beta"},
 		{"a listed address that asks for a tag", all, Caller{IP: "1.1.1.1", Tag: "blue"}, "beta"},
 		{"a tag", all, Caller{Tag: "blue"}, "blue"},
 		{"a tag without a release", all, Caller{Tag: "red"}, ""},
-		{"who carries a tag", all, Caller{Label: "blue"}, "blue"},
-		{"who carries a tag without a release", all, Caller{Label: "red"}, "main"},
+		{"a client tag", all, Caller{Label: "blue"}, "blue"},
+		{"a client tag without a release", all, Caller{Label: "red"}, "main"},
 		{"nothing is there", nil, Caller{}, ""},
 		{"only a beta release is there", none.Set(Beta, beta), Caller{IP: "2.2.2.2"}, ""},
 		{"the beta release has ended", all.Set(Beta, nil), Caller{IP: "1.1.1.1"}, "main"},
 	} {
-		if got := tt.entry.MD5(tt.who); got != tt.want {
+		if got := tt.entry.MD5(tt.caller); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.about, got, tt.want)
 		}
 	}
@@ -75,8 +75,8 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// What a request does not say stays as it is, and what changes nothing leaves no trace.
-func TestPublishKeepsWhatIsNotSaid(t *testing.T) {
+// Attributes that a request omits are kept, and a request that changes nothing writes nothing.
+func TestPublishKeepsUnsetAttributes(t *testing.T) {
 	name := Name{Key: Key{Group: "G", DataID: "a"}}
 	yaml, about, tags := "yaml", "about", []string{"t"}
 	first := Publish{Name: name, Content: "1", Type: &yaml, Desc: &about, AppName: &about, Tags: &tags}
@@ -84,8 +84,8 @@ func TestPublishKeepsWhatIsNotSaid(t *testing.T) {
 	if err != nil || len(c.Write) != 1 || len(c.Past) != 1 || c.Past[0].Op != Inserted || c.Past[0].Content != "1" {
 		t.Fatalf("%+v, %v", c, err)
 	}
-	now := c.Write[0]
-	c, err = (&Publish{Name: name, Content: "2", By: Author{User: "u"}}).Apply(now, 2)
+	current := c.Write[0]
+	c, err = (&Publish{Name: name, Content: "2", By: Author{User: "u"}}).Apply(current, 2)
 	if err != nil || len(c.Write) != 1 || len(c.Past) != 1 {
 		t.Fatalf("%+v, %v", c, err)
 	}
@@ -95,27 +95,27 @@ func TestPublishKeepsWhatIsNotSaid(t *testing.T) {
 	if p := c.Past[0]; p.Op != Updated || p.Content != "1" || p.By.User != "u" || p.Modified != 2 {
 		t.Errorf("%+v", p)
 	}
-	if c, err = (&Publish{Name: name, Content: "1", Type: &yaml}).Apply(now, 3); err != nil || !c.Empty() {
+	if c, err = (&Publish{Name: name, Content: "1", Type: &yaml}).Apply(current, 3); err != nil || !c.Empty() {
 		t.Errorf("the same again: %+v, %v", c, err)
 	}
-	encrypted := *now
+	encrypted := *current
 	encrypted.EncryptedDataKey = "key"
 	if c, err = (&Publish{Name: name, Content: "1", Desc: &yaml}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "key" || c.Past[0].EncryptedDataKey != "key" {
-		t.Errorf("the same text has lost its key: %+v, %v", c, err)
+		t.Errorf("unchanged content lost its key: %+v, %v", c, err)
 	}
 	if c, err = (&Publish{Name: name, Content: "plain"}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "" || c.Past[0].EncryptedDataKey != "key" {
-		t.Errorf("another text has a key that is not its own: %+v, %v", c, err)
+		t.Errorf("new content kept the old key: %+v, %v", c, err)
 	}
-	if _, err = (&Publish{Name: name, Content: "3", CAS: "other"}).Apply(now, 3); err == nil {
-		t.Error("published over a text that it does not know")
+	if _, err = (&Publish{Name: name, Content: "3", CAS: "other"}).Apply(current, 3); err == nil {
+		t.Error("compare-and-set succeeded with the wrong MD5")
 	}
-	if _, err = (&Publish{Name: name, Content: "3", CAS: now.MD5}).Apply(now, 3); err != nil {
+	if _, err = (&Publish{Name: name, Content: "3", CAS: current.MD5}).Apply(current, 3); err != nil {
 		t.Error(err)
 	}
 }
 
-// The addresses of a beta release can be changed without its text.
-func TestBetaForOthers(t *testing.T) {
+// The addresses of a beta release can change while its content stays the same.
+func TestChangeBetaIPs(t *testing.T) {
 	name := Name{Key: Key{Group: "G", DataID: "a"}, Variant: Beta}
 	c, err := (&Publish{Name: name, Content: "1", IPs: []string{"1.1.1.1"}}).Apply(nil, 1)
 	if err != nil || len(c.Past) > 0 {
@@ -147,7 +147,7 @@ func TestPublishCheck(t *testing.T) {
 		{func(p *Publish) { p.Tags = tags(*text(65)) }, "too long tag, over 64"},
 		{func(p *Publish) { p.Variant = TagRelease(strings.Repeat("x", 17)) }, "too long tag, over 16"},
 		{func(p *Publish) { p.Variant = TagRelease("x y") }, "invalid tag : x y"},
-		{func(p *Publish) { p.Variant = Beta }, "a beta release is for some addresses: betaIps is empty"},
+		{func(p *Publish) { p.Variant = Beta }, "a beta release needs at least one IP address: betaIps is empty"},
 	} {
 		p := &Publish{Name: Name{Key: Key{Group: "G", DataID: "a"}}, Content: "x"}
 		tt.change(p)
@@ -164,7 +164,7 @@ func TestPublishCheck(t *testing.T) {
 func TestParseProbes(t *testing.T) {
 	for _, tt := range []struct {
 		list string
-		want []Probe // nil: refused
+		want []Probe // nil if rejected
 	}{
 		{"a\x02G\x02m\x01", []Probe{{"G", "a", "", "m"}}},
 		{"a\x02G\x02m\x02dev\x01b\x02G\x02\x02\x01", []Probe{{"G", "a", "dev", "m"}, {"G", "b", "", ""}}},
@@ -181,8 +181,8 @@ func TestParseProbes(t *testing.T) {
 	}
 }
 
-// What a client is told names what it listens to.
-func TestProbesThereAndBack(t *testing.T) {
+// A long poll response names the configs as the client did.
+func TestProbesRoundTrip(t *testing.T) {
 	name := rapid.StringMatching(`[a-z0-9_.:-]{1,9}`)
 	randtest.Check(t, func(t *rapid.T) {
 		var list []byte
@@ -190,9 +190,9 @@ func TestProbesThereAndBack(t *testing.T) {
 		for range rapid.IntRange(1, 5).Draw(t, "n") {
 			p := Probe{Group: name.Draw(t, "group"), DataID: name.Draw(t, "id"), Namespace: rapid.SampledFrom([]string{"", "dev", "public"}).Draw(t, "namespace")}
 			want = append(want, p)
-			told := AppendProbe(nil, p)
-			// The answer has no checksum: with an empty one it is a question.
-			fields := strings.SplitN(strings.TrimSuffix(string(told), endRecord), endField, 3)
+			response := AppendProbe(nil, p)
+			// A response has no MD5. Inserting an empty one turns it into a request.
+			fields := strings.SplitN(strings.TrimSuffix(string(response), endRecord), endField, 3)
 			record := fields[0] + endField + fields[1] + endField
 			if len(fields) == 3 {
 				record += endField + fields[2]

@@ -1,10 +1,10 @@
-// Package configs has the rules of configurations: how they are named, what publishing and
-// removing one does, which of its releases a client is given, and the formats that clients send.
-// Nothing here has a clock, a goroutine or a disk.
+// Package configs defines the domain model of configuration management: config names, the effects
+// of publishing and removing, the choice of a gray release for a client, and the formats that
+// clients send. It has no clock, goroutines or I/O.
 //
-// A configuration is a text with a name. Beside the text that everybody is given it may have a beta
-// release for some addresses, and releases for clients that carry a tag. Each is a [Config] of its
-// own, told apart by its [Variant].
+// Besides its main content, a config may have gray releases: a beta release for some IP addresses,
+// and tag releases for clients with a tag. Each is a separate [Config], identified by its
+// [Variant].
 //
-// [Store] is what keeps them. Package configs/service serves them to clients.
+// A [Store] persists configs. Package configs/service serves them to clients.
 package configs

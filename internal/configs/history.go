@@ -1,6 +1,6 @@
 package configs
 
-// Op is what was done to a configuration, in one letter.
+// Op is the one-letter code of an operation in a config's history.
 type Op string
 
 // The operations.
@@ -10,10 +10,10 @@ const (
 	Deleted  Op = "D"
 )
 
-// Past is an entry of a configuration's history: a text, and what was done to it. An insertion
-// has the new text, the others have the one before.
+// HistoryEntry records one operation on a config. An insert has the new content; an update or
+// delete has the previous content.
 type Past struct {
-	ID       int64 // the later, the greater; the store gives it, and may keep that of a restored entry
+	ID       int64 // increasing; assigned by the store, which may keep a restored entry's ID
 	ConfigID int64
 	Key
 	Op      Op
@@ -21,12 +21,12 @@ type Past struct {
 	MD5     string
 	Type    string
 	Content string
-	// EncryptedDataKey is that of the text.
+	// EncryptedDataKey belongs to Content.
 	EncryptedDataKey string
-	Modified         int64 // when that was done, Unix ms
+	Modified         int64 // time of the operation, Unix ms
 	By               Author
 }
 
-func newPast(c *Config, op Op, at int64, by Author) *Past {
+func newHistoryEntry(c *Config, op Op, at int64, by Author) *Past {
 	return &Past{ConfigID: c.ID, Key: c.Key, Op: op, AppName: c.AppName, MD5: c.MD5, Type: c.Type, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Modified: at, By: by}
 }

@@ -9,20 +9,19 @@ import (
 	"nactor/internal/naming"
 )
 
-// Key names a configuration.
+// Key identifies a config.
 type Key struct {
-	Namespace string // "" is the public one
+	Namespace string // "" for the public namespace
 	Group     string
 	DataID    string
 }
 
-// NewKey returns the key that a client means: the public namespace has several names, and clients
-// use all of them.
+// NewKey returns a normalized key. Clients use several names for the public namespace.
 func NewKey(namespace, group, dataID string) Key {
 	return Key{Namespace: Namespace(namespace), Group: group, DataID: dataID}
 }
 
-// Namespace returns how a namespace is written in a [Key].
+// Namespace normalizes a namespace name for use in a [Key].
 func Namespace(name string) string {
 	name = strings.TrimSpace(name)
 	if strings.EqualFold(name, naming.DefaultNamespace) || strings.EqualFold(name, "null") {
@@ -36,12 +35,12 @@ func (k Key) Compare(o Key) int {
 	return cmp.Or(cmp.Compare(k.DataID, o.DataID), cmp.Compare(k.Group, o.Group), cmp.Compare(k.Namespace, o.Namespace))
 }
 
-// String returns the key as people read it.
+// String returns "namespace/group/dataId".
 func (k Key) String() string {
 	return cmp.Or(k.Namespace, naming.DefaultNamespace) + "/" + k.Group + "/" + k.DataID
 }
 
-// Bounds of names in characters, which are those of Nacos's tables.
+// Maximum name lengths in characters: the column sizes of Nacos's tables.
 const (
 	maxNamespace = 128
 	maxGroup     = 128
@@ -49,16 +48,16 @@ const (
 	maxTag       = 16
 )
 
-// Check refuses what cannot name a configuration, in Nacos's words.
+// Check validates the key, with Nacos's error messages.
 func (k Key) Check() error {
 	if err := CheckNamespace(k.Namespace); err != nil {
 		return err
 	}
 	switch {
 	case !isName(k.DataID):
-		return naming.Rejected("invalid dataId : %s", shown(k.DataID))
+		return naming.Rejected("invalid dataId : %s", truncate(k.DataID))
 	case !isName(k.Group):
-		return naming.Rejected("invalid group : %s", shown(k.Group))
+		return naming.Rejected("invalid group : %s", truncate(k.Group))
 	case utf8.RuneCountInString(k.DataID) > maxDataID:
 		return naming.Rejected("too long dataId, over %d", maxDataID)
 	case utf8.RuneCountInString(k.Group) > maxGroup:
@@ -67,7 +66,7 @@ func (k Key) Check() error {
 	return nil
 }
 
-// CheckNamespace refuses what cannot be a namespace. It need not exist.
+// CheckNamespace validates a namespace name. The namespace need not exist.
 func CheckNamespace(name string) error {
 	switch {
 	case name != "" && !isName(name):
@@ -78,13 +77,13 @@ func CheckNamespace(name string) error {
 	return nil
 }
 
-// CheckTag refuses what cannot be the tag of a release. "" is none.
+// CheckTag validates the tag of a gray release. "" means no tag and is valid.
 func CheckTag(tag string) error {
 	switch {
 	case utf8.RuneCountInString(tag) > maxTag:
 		return naming.Invalid("too long tag, over %d", maxTag)
 	case tag != "" && !isName(tag):
-		return naming.Invalid("invalid tag : %s", shown(tag))
+		return naming.Invalid("invalid tag : %s", truncate(tag))
 	}
 	return nil
 }
@@ -99,11 +98,11 @@ func isName(s string) bool {
 	return s != ""
 }
 
-// shown is the beginning of a bad name, for the error that repeats it.
-func shown(s string) string {
-	const most = 128
-	if len(s) <= most {
+// truncate shortens an invalid value for an error message.
+func truncate(s string) string {
+	const limit = 128
+	if len(s) <= limit {
 		return s
 	}
-	return strings.ToValidUTF8(s[:most], "") + "…"
+	return strings.ToValidUTF8(s[:limit], "") + "…"
 }

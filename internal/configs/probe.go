@@ -6,13 +6,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// Probe is a configuration that a client of 1.x listens to, and what it has of it.
+// Probe is one entry of a 1.x client's long poll: a config, and the MD5 of the client's copy.
 type Probe struct {
-	Group, DataID, Namespace string // as the client writes them: the answer repeats it
-	MD5                      string // "": it has nothing
+	Group, DataID, Namespace string // not normalized: the response echoes them
+	MD5                      string // "" if the client has no copy
 }
 
-// Key returns the configuration.
+// Key returns the config's normalized key.
 func (p Probe) Key() Key { return NewKey(p.Namespace, p.Group, p.DataID) }
 
 const (
@@ -22,12 +22,12 @@ const (
 	maxProbes = 10_000
 )
 
-// errProbe is Nacos's answer to whatever is wrong with a list of probes.
+// errProbe is Nacos's error for any malformed list of probes.
 func errProbe() error { return naming.Invalid("invalid probeModify") }
 
-// ParseProbes reads what a client listens to: records of data id, group, checksum and, if there is
-// one, namespace, each field but the last ended by 0x02 and each record by 0x01. What follows the
-// last record is passed over, as in Nacos.
+// ParseProbes parses the configs of a long poll. Each record has data ID, group, MD5 and an
+// optional namespace, separated by 0x02, and ends with 0x01. As in Nacos, anything after the last
+// record is ignored.
 func ParseProbes(list string) ([]Probe, error) {
 	n := strings.Count(list, endRecord)
 	if strings.TrimSpace(list) == "" || n > maxProbes {
@@ -55,8 +55,7 @@ func ParseProbes(list string) ([]Probe, error) {
 	}
 }
 
-// AppendProbe appends the name of a configuration as clients of 1.x are told that it has changed,
-// before it is escaped.
+// AppendProbe appends a changed config to a long poll response, before URL encoding.
 func AppendProbe(b []byte, p Probe) []byte {
 	b = append(append(append(b, p.DataID...), endField...), p.Group...)
 	if p.Namespace != "" {

@@ -10,29 +10,30 @@ import (
 	"nactor/internal/naming"
 )
 
-// MaxContent bounds a text, in bytes. Nacos takes no more over HTTP either.
+// MaxContent is the maximum content size in bytes, the same as Nacos's limit over HTTP.
 const MaxContent = 2 << 20
 
-// Bounds of what is said of a configuration, in characters.
+// Limits on a config's attributes, in characters unless noted.
 const (
-	maxTags   = 5
-	maxLabel  = 64
-	maxDesc   = 128
-	maxUse    = 32
-	maxEffect = 32
-	maxSchema = 32768
-	maxApp    = 128
-	maxIPs    = 1024 // of a list of addresses, bytes
-	maxKey    = 1024 // of an encrypted key, bytes
+	maxTags      = 5
+	maxConfigTag = 64
+	maxDesc      = 128
+	maxUse       = 32
+	maxEffect    = 32
+	maxSchema    = 32768
+	maxApp       = 128
+	maxIPs       = 1024 // bytes of betaIps
+	maxKey       = 1024 // bytes of encryptedDataKey
 )
 
-// Publish is a request to publish a text. What is nil stays as it is.
+// Publish is a request to publish a config. Attributes that are nil are left unchanged.
 type Publish struct {
 	Name
 	Content string
-	IPs     []string // who is given it; of [Beta]
-	CAS     string   // the checksum that the present text must have; "": any
-	// EncryptedDataKey belongs to the text. Without one the same text keeps that which it has.
+	IPs     []string // the clients that get a [Beta] release
+	CAS     string   // if set, the MD5 that the current content must have
+	// EncryptedDataKey belongs to Content. If it is empty and the content is unchanged, the current
+	// key is kept.
 	EncryptedDataKey string
 
 	Type, AppName, Desc, Use, Effect, Schema *string
@@ -43,16 +44,16 @@ type Publish struct {
 	Restored bool
 }
 
-// Author is who changes something.
+// Author identifies who made a change.
 type Author struct{ User, IP string }
 
-// types are the kinds of text that Nacos knows.
+// types are the config types that Nacos knows.
 var types = []string{"properties", "xml", "json", "text", "html", "yaml", "toml", "unset"}
 
-// DefaultType is the kind of a text that says nothing of it.
+// DefaultType is the type of a config that does not specify one.
 const DefaultType = "text"
 
-// TypeOf returns a type as it is stored: what is none is text, as in Nacos.
+// TypeOf returns the type to store. As in Nacos, an unknown type becomes text.
 func TypeOf(name string) string {
 	if slices.Contains(types, name) {
 		return name
@@ -60,8 +61,8 @@ func TypeOf(name string) string {
 	return DefaultType
 }
 
-// SplitList returns the words of a comma-separated list, without blanks around them. Nacos keeps
-// the blanks: an address after ", " is nobody's.
+// SplitList splits a comma-separated list and trims its elements. Nacos does not trim, so an
+// address after ", " never matches there.
 func SplitList(list string) []string {
 	var out []string
 	for word := range strings.SplitSeq(list, ",") {
@@ -72,26 +73,26 @@ func SplitList(list string) []string {
 	return out
 }
 
-// SplitAddresses returns the addresses of a list as people type it: with commas, semicolons, those of a Chinese keyboard,
-// or blanks between them.
+// SplitAddresses splits a list of addresses as users type it: separated by white space, commas or
+// semicolons, including the Chinese ones.
 func SplitAddresses(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// Check refuses what cannot be published, in Nacos's words.
+// Check validates the request, with Nacos's error messages.
 func (p *Publish) Check() error {
 	if err := p.Key.Check(); err != nil {
 		return err
 	}
 	switch {
 	case strings.TrimSpace(p.Content) == "":
-		return naming.Rejected("content is blank : %s", shown(p.Content))
+		return naming.Rejected("content is blank : %s", truncate(p.Content))
 	case len(p.Content) > MaxContent:
 		return naming.Rejected("invalid content, over %d bytes", MaxContent)
 	case !utf8.ValidString(p.Content):
 		return naming.Rejected("invalid content, it is not UTF-8")
 	case p.Variant == Beta && len(p.IPs) == 0:
-		return naming.Rejected("a beta release is for some addresses: betaIps is empty")
+		return naming.Rejected("a beta release needs at least one IP address: betaIps is empty")
 	case len(p.EncryptedDataKey) > maxKey:
 		return naming.Rejected("too long encryptedDataKey, over %d", maxKey)
 	case len(strings.Join(p.IPs, ",")) > maxIPs:
@@ -105,24 +106,25 @@ func (p *Publish) Check() error {
 			return naming.Rejected("too much config_tags, over %d", maxTags)
 		}
 		for _, t := range *p.Tags {
-			if utf8.RuneCountInString(t) > maxLabel {
-				return naming.Rejected("too long tag, over %d", maxLabel)
+			if utf8.RuneCountInString(t) > maxConfigTag {
+				return naming.Rejected("too long tag, over %d", maxConfigTag)
 			}
 		}
 	}
 	for _, f := range []struct {
 		name  string
 		value *string
-		most  int
+		limit int
 	}{{"desc", p.Desc, maxDesc}, {"use", p.Use, maxUse}, {"effect", p.Effect, maxEffect}, {"schema", p.Schema, maxSchema}, {"appName", p.AppName, maxApp}} {
-		if f.value != nil && utf8.RuneCountInString(*f.value) > f.most {
-			return naming.Rejected("too long %s, over %d", f.name, f.most)
+		if f.value != nil && utf8.RuneCountInString(*f.value) > f.limit {
+			return naming.Rejected("too long %s, over %d", f.name, f.limit)
 		}
 	}
 	return nil
 }
 
-// ErrStale is the cause when a change was made of a text that is not the present one any more.
+// ErrStale is the cause of a failed compare-and-set: the content has changed since the client read
+// it.
 var ErrStale = errors.New("server md5 may have changed")
 
 func errStale(v Variant) error {
@@ -136,17 +138,17 @@ func errStale(v Variant) error {
 	return naming.Rejected("Cas publish %sconfig fail,%w.", kind, ErrStale)
 }
 
-// Apply returns what the store has to keep after the request, at a time in Unix ms. now is what is
-// published; nil: nothing. A request that would change nothing changes nothing: no history, no
-// new time.
-func (p *Publish) Apply(now *Config, at int64) (Changes, error) {
-	if now != nil && p.CAS != "" && p.CAS != now.MD5 {
+// Apply returns the store changes for the request at time at (Unix ms). current is the published
+// config, or nil. A request that changes nothing is a no-op: it adds no history and keeps the
+// modification time.
+func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
+	if current != nil && p.CAS != "" && p.CAS != current.MD5 {
 		return Changes{}, errStale(p.Variant)
 	}
 	next := Config{Name: p.Name, Created: at}
 	next.Type = DefaultType
-	if now != nil {
-		next = *now
+	if current != nil {
+		next = *current
 	}
 	if p.EncryptedDataKey != "" || p.Content != next.Content {
 		next.EncryptedDataKey = p.EncryptedDataKey
@@ -166,17 +168,17 @@ func (p *Publish) Apply(now *Config, at int64) (Changes, error) {
 	case Beta:
 		next.IPs = p.IPs
 	}
-	if now != nil && same(now, &next) {
+	if current != nil && same(current, &next) {
 		return Changes{}, nil
 	}
 	next.Modified, next.User, next.IP = at, p.By.User, p.By.IP
 	c := Changes{Write: []*Config{&next}}
 	switch {
-	case p.Variant != Main, now == nil && p.Restored:
-	case now == nil:
-		c.Past = []*Past{newPast(&next, Inserted, at, p.By)}
+	case p.Variant != Main, current == nil && p.Restored:
+	case current == nil:
+		c.Past = []*Past{newHistoryEntry(&next, Inserted, at, p.By)}
 	default:
-		c.Past = []*Past{newPast(now, Updated, at, p.By)}
+		c.Past = []*Past{newHistoryEntry(current, Updated, at, p.By)}
 	}
 	return c, nil
 }
@@ -187,18 +189,18 @@ func set(field *string, value *string) {
 	}
 }
 
-// same reports whether two versions of a text say the same.
+// same reports whether two versions of a config have the same content and attributes.
 func same(a, b *Config) bool {
 	return a.Content == b.Content && a.EncryptedDataKey == b.EncryptedDataKey && a.Type == b.Type && a.AppName == b.AppName && slices.Equal(a.Tags, b.Tags) && slices.Equal(a.IPs, b.IPs) &&
 		a.Desc == b.Desc && a.Use == b.Use && a.Effect == b.Effect && a.Schema == b.Schema
 }
 
-// Remove returns what the store has to do when a text is removed. A configuration goes with its
-// releases; in Nacos they stay, and are back after a restart.
-func Remove(name Name, now *Config, at int64, by Author) Changes {
+// Remove returns the store changes for removing a variant. Removing [Main] also removes its gray
+// releases; Nacos keeps them, and they reappear after a restart.
+func Remove(name Name, current *Config, at int64, by Author) Changes {
 	c := Changes{Remove: []Name{name}}
-	if name.Variant == Main && now != nil {
-		c.Past = []*Past{newPast(now, Deleted, at, by)}
+	if name.Variant == Main && current != nil {
+		c.Past = []*Past{newHistoryEntry(current, Deleted, at, by)}
 	}
 	return c
 }

@@ -6,24 +6,25 @@ import (
 	"nactor/internal/naming"
 )
 
-// Search says which configurations of a namespace are meant. What is empty matches all.
+// Search is a filter for the configs of a namespace. Empty fields other than Namespace match
+// everything.
 type Search struct {
 	Namespace     string
 	Group, DataID string
 	AppName       string
-	Tags          []string // one of them is enough
-	Blur          bool     // * stands for any text in names
+	Tags          []string // matches if the config has any of them
+	Blur          bool     // * in Group and DataID is a wildcard
 }
 
-// Matches reports whether a configuration is meant.
+// Matches reports whether a config passes the filter.
 func (q *Search) Matches(k Key, s *Summary) bool {
-	if k.Namespace != q.Namespace || q.AppName != "" && s.AppName != q.AppName || !q.name(q.Group, k.Group) || !q.name(q.DataID, k.DataID) {
+	if k.Namespace != q.Namespace || q.AppName != "" && s.AppName != q.AppName || !q.matchName(q.Group, k.Group) || !q.matchName(q.DataID, k.DataID) {
 		return false
 	}
 	return len(q.Tags) == 0 || slices.ContainsFunc(q.Tags, func(t string) bool { return slices.Contains(s.Tags, t) })
 }
 
-func (q *Search) name(pattern, name string) bool {
+func (q *Search) matchName(pattern, name string) bool {
 	switch {
 	case pattern == "":
 		return true

@@ -1,5 +1,5 @@
-// Package archive packs configurations into zip archives as Nacos does, and unpacks those that Nacos, people and other
-// programs have packed.
+// Package archive exports configs to zip archives in Nacos's format, and imports archives made by
+// Nacos, by hand or by other tools.
 package archive
 
 import (
@@ -15,16 +15,15 @@ import (
 	"nactor/internal/configs"
 )
 
-// Files in an archive that say more of the others: of the older form, which has lines of the
-// applications alone, and the newer one.
+// The metadata files of an archive. The legacy format has only application names, one per line.
 const (
 	oldMetadata = ".meta.yml"
 	newMetadata = ".metadata.yml"
 )
 
-// described is what the newer form says of a configuration. Nacos has tags since 3.0, and passes over what it does
-// not know: the last four are for servers like this one.
-type described struct {
+// metadataEntry describes one config in the new format. Nacos supports tags since 3.0 and ignores
+// unknown fields; use, effect, schema and encryptedDataKey are Nactor's extensions.
+type metadataEntry struct {
 	AppName string         `yaml:"appName,omitempty"`
 	Tags    string         `yaml:"configTags,omitempty"`
 	DataID  string         `yaml:"dataId"`
@@ -39,35 +38,35 @@ type described struct {
 }
 
 type metadata struct {
-	Metadata []described `yaml:"metadata"`
+	Metadata []metadataEntry `yaml:"metadata"`
 }
 
-// Packer writes configurations into an archive, in the older or the newer form.
+// Packer writes configs to an archive, in the legacy or the new format.
 type Packer struct {
-	old  bool
-	zip  *zip.Writer
-	meta metadata
+	legacy bool
+	zip    *zip.Writer
+	meta   metadata
 }
 
 // NewPacker returns a packer that writes to w.
-func NewPacker(w io.Writer, old bool) *Packer {
-	return &Packer{old: old, zip: zip.NewWriter(w), meta: metadata{[]described{}}}
+func NewPacker(w io.Writer, legacy bool) *Packer {
+	return &Packer{legacy: legacy, zip: zip.NewWriter(w), meta: metadata{[]metadataEntry{}}}
 }
 
-// Add adds a configuration.
+// Add adds a config.
 func (p *Packer) Add(c *configs.Config) error {
-	if !p.old || c.AppName != "" && !strings.ContainsAny(c.AppName, "\r\n=|") { // by which Nacos divides the older form
-		p.meta.Metadata = append(p.meta.Metadata, described{
+	if !p.legacy || c.AppName != "" && !strings.ContainsAny(c.AppName, "\r\n=|") { // separators of the legacy format
+		p.meta.Metadata = append(p.meta.Metadata, metadataEntry{
 			AppName: c.AppName, Tags: strings.Join(c.Tags, ","), DataID: c.DataID, Desc: c.Desc, Group: c.Group,
-			Type: cmp.Or(c.Type, configs.DefaultType), // without one, Nacos refuses the whole archive
+			Type: cmp.Or(c.Type, configs.DefaultType), // Nacos rejects the whole archive if a type is missing
 			Use:  c.Use, Effect: c.Effect, Schema: c.Schema, Key: c.EncryptedDataKey,
 		})
 	}
 	return p.add(entryName(c.Group)+"/"+entryName(c.DataID), c.Content)
 }
 
-// entryName returns how a group or a data id is named in an archive. Whoever unpacks one that is named like a folder
-// above would write there. Names of configurations have no %.
+// entryName escapes a group or data ID for use as a path element: "." or ".." would be extracted
+// outside its folder. The escape is unambiguous because config names cannot contain %.
 func entryName(name string) string {
 	if name == "." || name == ".." {
 		return strings.ReplaceAll(name, ".", escapedDot)
@@ -77,10 +76,10 @@ func entryName(name string) string {
 
 const escapedDot = "%2E"
 
-func (p *Packer) add(name, text string) error {
+func (p *Packer) add(name, content string) error {
 	f, err := p.zip.Create(name)
 	if err == nil {
-		_, err = io.WriteString(f, text)
+		_, err = io.WriteString(f, content)
 	}
 	if err != nil {
 		return fmt.Errorf("pack %s: %w", name, err)
@@ -88,11 +87,11 @@ func (p *Packer) add(name, text string) error {
 	return nil
 }
 
-// Close ends the archive.
+// Close writes the metadata and finishes the archive.
 func (p *Packer) Close() error {
 	var err error
 	switch {
-	case !p.old:
+	case !p.legacy:
 		var b []byte
 		if b, err = yaml.Marshal(p.meta); err == nil {
 			err = p.add(newMetadata, string(b))
@@ -100,16 +99,16 @@ func (p *Packer) Close() error {
 	case len(p.meta.Metadata) > 0:
 		var lines strings.Builder
 		for _, d := range p.meta.Metadata {
-			lines.WriteString(oldName(d.Group, d.DataID) + "=" + d.AppName + "\r\n")
+			lines.WriteString(legacyKey(d.Group, d.DataID) + "=" + d.AppName + "\r\n")
 		}
 		err = p.add(oldMetadata, lines.String())
 	}
 	return errors.Join(err, p.zip.Close())
 }
 
-// oldName is how the older form names the application of a configuration: the last dot of its data id
-// is a tilde.
-func oldName(group, dataID string) string {
+// legacyKey returns the key of a config's application name in the legacy format. The last dot of
+// the data ID becomes a tilde.
+func legacyKey(group, dataID string) string {
 	if i := strings.LastIndexByte(dataID, '.'); i >= 0 {
 		dataID = dataID[:i] + "~" + dataID[i+1:]
 	}

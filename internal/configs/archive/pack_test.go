@@ -16,10 +16,10 @@ import (
 	"nactor/internal/naming"
 )
 
-func packed(t *testing.T, old bool, list ...*configs.Config) []byte {
+func packed(t *testing.T, legacy bool, list ...*configs.Config) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	p := NewPacker(&b, old)
+	p := NewPacker(&b, legacy)
 	for _, c := range list {
 		if err := p.Add(c); err != nil {
 			t.Fatal(err)
@@ -31,33 +31,34 @@ func packed(t *testing.T, old bool, list ...*configs.Config) []byte {
 	return b.Bytes()
 }
 
-// What is exported is imported with all that the form of the archive can tell.
+// An export followed by an import preserves all that the format can represent.
 func TestArchive(t *testing.T) {
-	for _, old := range []bool{true, false} {
+	for _, legacy := range []bool{true, false} {
 		one := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a.b.yaml"}}, Content: "größe: 1\r\n", Summary: configs.Summary{Type: "yaml", AppName: "shop", Tags: []string{"x", "y"}}, Desc: "about", Use: "u"}
 		two := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "plain"}}, Content: "x", Summary: configs.Summary{Type: "text"}}
-		list, unknown, err := Unpack(packed(t, old, one, two), "dev")
-		if err != nil || len(list) != 2 || len(unknown) != 0 {
-			t.Fatalf("old %t: %d, %q, %v", old, len(list), unknown, err)
+		list, skipped, err := Unpack(packed(t, legacy, one, two), "dev")
+		if err != nil || len(list) != 2 || len(skipped) != 0 {
+			t.Fatalf("old %t: %d, %q, %v", legacy, len(list), skipped, err)
 		}
 		got := list[0]
-		if got.Key != configs.NewKey("dev", "G", "a.b.yaml") || got.Content != one.Content || *got.Type != "yaml" || *got.AppName != "shop" || !old && (*got.Desc != "about" || *got.Use != "u" || !slices.Equal(*got.Tags, one.Tags)) {
-			t.Errorf("old %t: %+v", old, got)
+		if got.Key != configs.NewKey("dev", "G", "a.b.yaml") || got.Content != one.Content || *got.Type != "yaml" || *got.AppName != "shop" || !legacy && (*got.Desc != "about" || *got.Use != "u" || !slices.Equal(*got.Tags, one.Tags)) {
+			t.Errorf("old %t: %+v", legacy, got)
 		}
 		if list[1].AppName != nil || *list[1].Type != "text" {
-			t.Errorf("old %t: %+v", old, list[1])
+			t.Errorf("old %t: %+v", legacy, list[1])
 		}
 	}
 }
 
-// Who unpacks an export by other means finds everything below the folder that was meant, and an import finds all names again.
+// No entry escapes the target folder when another tool extracts an export, and an import restores
+// the original names.
 func TestEntriesStayInTheirFolder(t *testing.T) {
 	var all []*configs.Config
 	for _, k := range []configs.Key{{Group: "..", DataID: "passwd"}, {Group: ".", DataID: "a"}, {Group: "G", DataID: ".."}, {Group: "..", DataID: ".."}, {Group: "..a", DataID: "..b"}} {
 		all = append(all, &configs.Config{Name: configs.Name{Key: k}, Content: "x", Summary: configs.Summary{Type: "text"}})
 	}
-	for _, old := range []bool{true, false} {
-		data := packed(t, old, all...)
+	for _, legacy := range []bool{true, false} {
+		data := packed(t, legacy, all...)
 		z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 		if err != nil {
 			t.Fatal(err)
@@ -67,29 +68,29 @@ func TestEntriesStayInTheirFolder(t *testing.T) {
 				t.Errorf("an entry is named %s", f.Name)
 			}
 		}
-		list, left, err := Unpack(data, "")
-		if err != nil || len(left) > 0 || len(list) != len(all) {
-			t.Fatalf("old %t: %d, %q, %v", old, len(list), left, err)
+		list, skipped, err := Unpack(data, "")
+		if err != nil || len(skipped) > 0 || len(list) != len(all) {
+			t.Fatalf("old %t: %d, %q, %v", legacy, len(list), skipped, err)
 		}
 		for i, p := range list {
 			if p.Key != all[i].Key {
-				t.Errorf("old %t: %v comes back as %v", old, all[i].Key, p.Key)
+				t.Errorf("old %t: %v comes back as %v", legacy, all[i].Key, p.Key)
 			}
 		}
 	}
 }
 
-// Nacos refuses an archive of the older form whose metadata has more than names, and one of the newer form with an entry
-// without a type.
-func TestNacosTakesEveryArchive(t *testing.T) {
+// Nacos rejects a legacy archive with separators in an application name, and a new one with an
+// entry that has no type.
+func TestArchiveIsValidForNacos(t *testing.T) {
 	for app, want := range map[string]string{"shop": "G.a~b.app=shop\r\n", "big\nshop": "", "a=b": "", "a|b": ""} {
 		r, err := readArchive(packed(t, true, &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a.b"}}, Content: "x", Summary: configs.Summary{AppName: app}}))
-		if err != nil || len(r) != 1 && r[1].text != want || (len(r) == 1) != (want == "") {
+		if err != nil || len(r) != 1 && r[1].content != want || (len(r) == 1) != (want == "") {
 			t.Errorf("application %q: %v, %v", app, r, err)
 		}
 	}
 	r, err := readArchive(packed(t, false, &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a"}}, Content: "x"}))
-	if err != nil || !strings.Contains(r[1].text, "type: text") {
+	if err != nil || !strings.Contains(r[1].content, "type: text") {
 		t.Errorf("without a type: %v, %v", r, err)
 	}
 }
@@ -121,7 +122,7 @@ func (zeroes) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A small file that unpacks to a large one, or to very many, is refused before it takes memory.
+// A small archive that unpacks to too many bytes or files is rejected before it uses the memory.
 func TestArchiveBombs(t *testing.T) {
 	for name, archive := range map[string][]byte{
 		"one large file":   zeros(t, 1, 3*maxUnpacked),

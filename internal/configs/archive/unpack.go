@@ -16,37 +16,39 @@ import (
 	"nactor/internal/textfile"
 )
 
-// What is wrong with an archive as a whole.
+// Errors about an archive as a whole.
 var (
 	ErrNoArchive   = errors.New("there are no configurations in the file")
-	ErrBadMetadata = errors.New("the file has metadata that cannot be read")
+	ErrBadMetadata = errors.New("the metadata in the file is invalid")
 )
 
-// Unpack reads the configurations of an archive, for a namespace. It takes what Nacos 1.4 to 3.x and [Packer] have
-// exported, also when somebody has packed it again. left names everything that is no configuration or cannot be one,
-// with the reason; what systems and programs add by themselves is passed over. Errors: [ErrNoArchive],
-// [ErrBadMetadata], with the reason in left where it is known; kind [naming.KindRejected] when it is too large, or has several exports.
-func Unpack(data []byte, namespace string) (list []*configs.Publish, left []string, err error) {
+// Unpack reads the configs in an archive as requests to publish them in a namespace. It accepts
+// exports of Nacos 1.4 to 3.x and of [Packer], even if they were repacked. skipped lists each file
+// that is not a valid config, with the reason; junk files such as .DS_Store are ignored silently.
+//
+// It fails with [ErrNoArchive], with [ErrBadMetadata] (skipped has the reason, if known), or with
+// kind [naming.KindRejected] if the archive is too large or contains several exports.
+func Unpack(data []byte, namespace string) (list []*configs.Publish, skipped []string, err error) {
 	files, err := readArchive(data)
 	if err != nil {
 		return nil, nil, err
 	}
-	top, err := exportedFrom(files)
+	root, err := exportRoot(files)
 	if err != nil {
 		return nil, nil, err
 	}
 	u := unpacker{namespace: namespace, files: map[string]*file{}}
-	var described, old *file
+	var meta, legacy *file
 	for _, f := range files {
-		name, inside := strings.CutPrefix(f.name, top)
+		name, inside := strings.CutPrefix(f.name, root)
 		name = strings.ReplaceAll(name, escapedDot, ".")
 		switch {
 		case !inside:
-			u.leave(f, f.name)
+			u.skip(f, f.name)
 		case name == newMetadata:
-			described = f
+			meta = f
 		case name == oldMetadata:
-			old = f
+			legacy = f
 		default:
 			if u.files[name] == nil {
 				u.names = append(u.names, name)
@@ -55,75 +57,75 @@ func Unpack(data []byte, namespace string) (list []*configs.Publish, left []stri
 		}
 	}
 	switch {
-	case described != nil:
-		err = u.readNew(described)
-	case old != nil:
-		err = u.readOld(old)
+	case meta != nil:
+		err = u.readNew(meta)
+	case legacy != nil:
+		err = u.readLegacy(legacy)
 	default:
-		u.takeAll(nil)
+		u.addAll(nil)
 	}
-	return u.list, u.left, err
+	return u.list, u.skipped, err
 }
 
-// exportedFrom returns the folder that was exported, with a slash, or "" for the archive itself: people pack the
-// folder in which they have unpacked an export.
-func exportedFrom(files []*file) (string, error) {
-	var tops, names []string
+// exportRoot returns the folder that holds the export, with a trailing slash, or "" for the top
+// level. Users often repack the folder that they extracted an export into.
+func exportRoot(files []*file) (string, error) {
+	var roots, names []string
 	for _, f := range files {
-		if f.added() {
+		if f.isJunk() {
 			continue
 		}
 		names = append(names, f.name)
 		if dir, base := path.Split(f.name); base == newMetadata || base == oldMetadata {
-			tops = append(tops, dir)
+			roots = append(roots, dir)
 		}
 	}
-	slices.SortFunc(tops, func(a, b string) int { return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b)) })
-	if tops = slices.Compact(tops); len(tops) > 1 && strings.Count(tops[0], "/") == strings.Count(tops[1], "/") {
-		return "", naming.Rejected("the file has several exports, in %s and %s: import them one by one", tops[0], tops[1])
+	slices.SortFunc(roots, func(a, b string) int { return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b)) })
+	if roots = slices.Compact(roots); len(roots) > 1 && strings.Count(roots[0], "/") == strings.Count(roots[1], "/") {
+		return "", naming.Rejected("the file has several exports, in %s and %s: import them one by one", roots[0], roots[1])
 	}
-	if len(tops) > 0 {
-		return tops[0], nil
+	if len(roots) > 0 {
+		return roots[0], nil
 	}
-	// Without metadata: the folder in which more files lie as they should, in that of a group.
-	top := ""
-	fitting := func(top string) (n int) {
+	// Without metadata, pick the folder in which the most files match group/dataId.
+	root := ""
+	countConfigs := func(root string) (n int) {
 		for _, name := range names {
-			if strings.Count(name[len(top):], "/") == 1 {
+			if strings.Count(name[len(root):], "/") == 1 {
 				n++
 			}
 		}
 		return n
 	}
 	for len(names) > 0 {
-		folder, _, _ := strings.Cut(names[0][len(top):], "/")
-		next := top + folder + "/"
-		if slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, next) }) || fitting(top) > 0 && fitting(next) <= fitting(top) {
+		folder, _, _ := strings.Cut(names[0][len(root):], "/")
+		next := root + folder + "/"
+		if slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, next) }) || countConfigs(root) > 0 && countConfigs(next) <= countConfigs(root) {
 			break
 		}
-		top = next
+		root = next
 	}
-	return top, nil
+	return root, nil
 }
 
-// unpacker turns files into requests to publish them.
+// unpacker turns files into publish requests.
 type unpacker struct {
 	namespace string
 	files     map[string]*file // by group/dataId
-	names     []string         // of files, in their order
+	names     []string         // keys of files, in archive order
 	list      []*configs.Publish
-	left      []string
+	skipped   []string
 }
 
-// leave notes a file that is not taken, unless no person has put it there.
-func (u *unpacker) leave(f *file, text string) {
-	if !f.added() {
-		u.left = append(u.left, text)
+// skip reports a file as skipped, unless it is junk.
+func (u *unpacker) skip(f *file, reason string) {
+	if !f.isJunk() {
+		u.skipped = append(u.skipped, reason)
 	}
 }
 
-// marks returns how many characters of a YAML text can begin a value.
-func marks(text string) (n int) {
+// countYAMLTokens counts the characters that can start a YAML value.
+func countYAMLTokens(text string) (n int) {
 	for _, c := range []byte(text) {
 		switch c {
 		case '\n', ',', '[', '{', ':', '-', '?':
@@ -136,57 +138,57 @@ func marks(text string) (n int) {
 func (u *unpacker) readNew(f *file) error {
 	var m metadata
 	err := f.err
-	if err == nil && marks(f.text) > maxMarks {
+	if err == nil && countYAMLTokens(f.content) > maxYAMLTokens {
 		return naming.Rejected("%s in the file is too large: split the file", newMetadata)
 	}
 	if err == nil {
-		err = yaml.Unmarshal([]byte(f.text), &m)
+		err = yaml.Unmarshal([]byte(f.content), &m)
 	}
 	if err != nil {
-		u.left = []string{newMetadata + ": " + err.Error()}
+		u.skipped = []string{newMetadata + ": " + err.Error()}
 	}
 	if err != nil || len(m.Metadata) == 0 {
 		return ErrBadMetadata
 	}
-	taken := map[string]bool{}
-	var absent, strange []string
+	added := map[string]bool{}
+	var missing, unknown []string
 	for i, d := range m.Metadata {
 		name := d.Group + "/" + d.DataID
 		if d.Group == "" || d.DataID == "" {
-			u.left = append(u.left, fmt.Sprintf("%s: entry %d has no group or no dataId", newMetadata, i+1))
+			u.skipped = append(u.skipped, fmt.Sprintf("%s: entry %d has no group or no dataId", newMetadata, i+1))
 			continue
 		}
 		at := u.find(name)
 		switch {
 		case at == "":
-			absent = append(absent, "未在文件中找到: "+name)
-		case !taken[at]:
-			u.take(at, &d)
+			missing = append(missing, "未在文件中找到: "+name)
+		case !added[at]:
+			u.add(at, &d)
 		}
-		taken[at] = true
+		added[at] = true
 		for field, value := range d.Other {
-			if value != nil && !slices.Contains(strange, field) {
-				strange = append(strange, field)
+			if value != nil && !slices.Contains(unknown, field) {
+				unknown = append(unknown, field)
 			}
 		}
 	}
 	for _, name := range u.names {
-		if !taken[name] {
-			u.leave(u.files[name], "未在元数据中找到: "+name)
+		if !added[name] {
+			u.skip(u.files[name], "未在元数据中找到: "+name)
 		}
 	}
-	slices.Sort(strange)
-	for _, field := range strange {
-		absent = append(absent, fmt.Sprintf("%s: %s is not kept by this server", newMetadata, field))
+	slices.Sort(unknown)
+	for _, field := range unknown {
+		missing = append(missing, fmt.Sprintf("%s: %s is not supported by this server", newMetadata, field))
 	}
-	u.left = append(u.left, absent...)
+	u.skipped = append(u.skipped, missing...)
 	return nil
 }
 
-// find returns the name of the file of a configuration; "": there is none. A colon is no letter for file names on
-// Windows: programs put _ in its place.
+// find returns the file name of a config, or "" if there is none. Windows does not allow colons in
+// file names, so archivers replace them with _.
 func (u *unpacker) find(name string) string {
-	for _, name := range []string{name, composed(name), strings.ReplaceAll(composed(name), ":", "_")} {
+	for _, name := range []string{name, nfc(name), strings.ReplaceAll(nfc(name), ":", "_")} {
 		if u.files[name] != nil {
 			return name
 		}
@@ -194,19 +196,20 @@ func (u *unpacker) find(name string) string {
 	return ""
 }
 
-// application matches a line of the older form. The name of an application may go on in the next line.
-var application = regexp.MustCompile(`^(\S+\.app)=(.*)$`)
+// legacyLine matches a line of the legacy metadata. An application name may continue on the next
+// line.
+var legacyLine = regexp.MustCompile(`^(\S+\.app)=(.*)$`)
 
-func (u *unpacker) readOld(f *file) error {
+func (u *unpacker) readLegacy(f *file) error {
 	if f.err != nil {
 		return ErrBadMetadata
 	}
 	apps, last := map[string]string{}, ""
-	for line := range strings.Lines(textfile.Lines(f.text)) {
+	for line := range strings.Lines(textfile.Lines(f.content)) {
 		line = strings.TrimSpace(line)
-		m := application.FindStringSubmatch(line)
+		m := legacyLine.FindStringSubmatch(line)
 		switch {
-		case line == "", line[0] == '#', line == "---": // what people and editors of YAML add
+		case line == "", line[0] == '#', line == "---": // added by users and YAML editors
 		case m != nil:
 			last = m[1]
 			apps[last] = m[2]
@@ -216,31 +219,31 @@ func (u *unpacker) readOld(f *file) error {
 			apps[last] = strings.TrimSpace(apps[last] + " " + line)
 		}
 	}
-	u.takeAll(apps)
+	u.addAll(apps)
 	return nil
 }
 
-// takeAll takes each file that lies in the folder of a group.
-func (u *unpacker) takeAll(apps map[string]string) {
+// addAll adds every file that is directly inside a group folder.
+func (u *unpacker) addAll(apps map[string]string) {
 	for _, name := range u.names {
 		group, dataID, ok := strings.Cut(name, "/")
 		switch {
-		case u.files[name].added():
+		case u.files[name].isJunk():
 		case !ok:
-			u.left = append(u.left, name+": is in no folder, which would name its group")
+			u.skipped = append(u.skipped, name+": is not in a folder named after its group")
 		case strings.Contains(dataID, "/"):
-			u.left = append(u.left, name+": is in a folder of a folder, and only the name of a group can stand before its name")
+			u.skipped = append(u.skipped, name+": is in a nested folder; the path must be group/dataId")
 		default:
-			u.take(name, &described{AppName: apps[oldName(group, dataID)], DataID: dataID, Group: group})
+			u.add(name, &metadataEntry{AppName: apps[legacyKey(group, dataID)], DataID: dataID, Group: group})
 		}
 	}
 }
 
-// take adds a configuration if it can be published.
-func (u *unpacker) take(name string, d *described) {
+// add adds a config if it is valid, and reports it as skipped otherwise.
+func (u *unpacker) add(name string, d *metadataEntry) {
 	f := u.files[name]
-	p := &configs.Publish{Name: configs.Name{Key: configs.NewKey(u.namespace, d.Group, d.DataID)}, Content: f.text, EncryptedDataKey: d.Key}
-	kind := cmp.Or(typeNamed(d.Type), typeNamed(strings.TrimPrefix(path.Ext(d.DataID), ".")), configs.DefaultType)
+	p := &configs.Publish{Name: configs.Name{Key: configs.NewKey(u.namespace, d.Group, d.DataID)}, Content: f.content, EncryptedDataKey: d.Key}
+	kind := cmp.Or(typeFromName(d.Type), typeFromName(strings.TrimPrefix(path.Ext(d.DataID), ".")), configs.DefaultType)
 	p.Type = &kind
 	for _, field := range []struct {
 		value string
@@ -254,21 +257,21 @@ func (u *unpacker) take(name string, d *described) {
 		p.Tags = &tags
 	}
 	err := f.err
-	if err == nil && strings.TrimSpace(f.text) == "" {
+	if err == nil && strings.TrimSpace(f.content) == "" {
 		err = errors.New("is empty")
 	}
 	if err == nil {
 		err = p.Check()
 	}
 	if err != nil {
-		u.left = append(u.left, name+": "+err.Error())
+		u.skipped = append(u.skipped, name+": "+err.Error())
 		return
 	}
 	u.list = append(u.list, p)
 }
 
-// typeNamed returns the type that a word stands for, such as the end of a name; "": none.
-func typeNamed(word string) string {
+// typeFromName returns the config type for a type name or file extension, or "" if it is unknown.
+func typeFromName(word string) string {
 	switch word = strings.ToLower(word); word {
 	case "yml":
 		return "yaml"

@@ -9,22 +9,22 @@ import (
 	"nactor/internal/configs"
 )
 
-// Memory is a [configs.Store] that forgets. Its zero value is ready for use.
+// Memory is an in-memory [configs.Store]. The zero value is ready to use.
 type Memory struct {
-	mu      sync.Mutex
-	id      int64
-	texts   map[configs.Name]*configs.Config
-	past    []*configs.Past
-	limits  map[configs.Scope]configs.Capacity
-	follow  []func([]configs.Key)
-	refusal error
+	mu        sync.Mutex
+	id        int64
+	byName    map[configs.Name]*configs.Config
+	history   []*configs.Past
+	limits    map[configs.Scope]configs.Capacity
+	callbacks []func([]configs.Key)
+	writeErr  error
 }
 
-// Refuse has all changes fail with an error, until it is nil.
+// FailWrites makes all writes fail with err. Pass nil to stop.
 func (m *Memory) Refuse(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.refusal = err
+	m.writeErr = err
 }
 
 // Load implements [configs.Store].
@@ -32,7 +32,7 @@ func (m *Memory) Load() (map[configs.Key]*configs.Entry, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := map[configs.Key]*configs.Entry{}
-	for n, c := range m.texts {
+	for n, c := range m.byName {
 		all[n.Key] = all[n.Key].Set(n.Variant, &c.Summary)
 	}
 	return all, nil
@@ -48,7 +48,7 @@ func (m *Memory) Entry(k configs.Key) (*configs.Entry, error) {
 func (m *Memory) Get(n configs.Name) (*configs.Config, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.texts[n], nil
+	return m.byName[n], nil
 }
 
 // Change implements [configs.Store].
@@ -58,9 +58,9 @@ func (m *Memory) Change(_ context.Context, names []configs.Name, change func([]*
 		return err
 	}
 	m.mu.Lock()
-	follow := slices.Clone(m.follow)
+	callbacks := slices.Clone(m.callbacks)
 	m.mu.Unlock()
-	for _, f := range follow {
+	for _, f := range callbacks {
 		f(keys)
 	}
 	return nil
@@ -69,48 +69,48 @@ func (m *Memory) Change(_ context.Context, names []configs.Name, change func([]*
 func (m *Memory) change(names []configs.Name, change func([]*configs.Config) (configs.Changes, error)) (keys []configs.Key, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.texts == nil {
-		m.texts = map[configs.Name]*configs.Config{}
+	if m.byName == nil {
+		m.byName = map[configs.Name]*configs.Config{}
 	}
-	now := make([]*configs.Config, len(names))
+	current := make([]*configs.Config, len(names))
 	for i, n := range names {
-		now[i] = m.texts[n]
+		current[i] = m.byName[n]
 	}
-	todo, err := change(now)
+	changes, err := change(current)
 	if err != nil {
 		return nil, err
 	}
-	for scope, assumed := range todo.Limits {
+	for scope, assumed := range changes.Limits {
 		if m.limits[scope] != assumed {
 			return nil, configs.ErrLimitsChanged
 		}
 	}
-	if todo.Empty() {
+	if changes.Empty() {
 		return nil, nil
 	}
-	if m.refusal != nil {
-		return nil, m.refusal
+	if m.writeErr != nil {
+		return nil, m.writeErr
 	}
-	for _, r := range todo.Remove {
-		maps.DeleteFunc(m.texts, func(n configs.Name, _ *configs.Config) bool {
+	for _, r := range changes.Remove {
+		maps.DeleteFunc(m.byName, func(n configs.Name, _ *configs.Config) bool {
 			return n == r || r.Variant == configs.Main && n.Key == r.Key
 		})
 		keys = append(keys, r.Key)
 	}
-	for _, w := range todo.Write {
+	for _, w := range changes.Write {
 		c := *w
 		if c.ID == 0 {
 			m.id++
 			c.ID = m.id
 		}
-		m.texts[c.Name] = &c
+		m.byName[c.Name] = &c
 		keys = append(keys, c.Key)
 	}
-	for _, p := range todo.Past {
+	for _, p := range changes.Past {
 		m.id++
 		entry := *p
 		entry.ID = m.id
-		m.past = append(m.past, &entry)
+		m.history = append(m.history, &entry)
 	}
 	return keys, nil
 }
@@ -119,14 +119,14 @@ func (m *Memory) change(names []configs.Name, change func([]*configs.Config) (co
 func (m *Memory) OnChange(f func([]configs.Key)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.follow = append(m.follow, f)
+	m.callbacks = append(m.callbacks, f)
 }
 
-// find returns the entries of the history that are wanted, the newest first.
+// find returns the matching history entries, newest first.
 func (m *Memory) find(wanted func(*configs.Past) bool) (out []*configs.Past) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, p := range slices.Backward(m.past) {
+	for _, p := range slices.Backward(m.history) {
 		if wanted(p) {
 			out = append(out, p)
 		}
@@ -162,7 +162,7 @@ func first(list []*configs.Past) *configs.Past {
 	return list[0]
 }
 
-// Past implements [configs.Store].
+// HistoryEntry implements [configs.Store].
 func (m *Memory) Past(group, dataID string, id int64) (*configs.Past, error) {
 	return first(m.find(func(p *configs.Past) bool { return p.ID == id && p.Group == group && p.DataID == dataID })), nil
 }
@@ -174,11 +174,11 @@ func (m *Memory) Previous(group, dataID string, configID int64) (*configs.Past, 
 	})), nil
 }
 
-// Forget implements [configs.Store].
+// PruneHistory implements [configs.Store].
 func (m *Memory) Forget(_ context.Context, before int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.past = slices.DeleteFunc(m.past, func(p *configs.Past) bool { return p.Modified < before })
+	m.history = slices.DeleteFunc(m.history, func(p *configs.Past) bool { return p.Modified < before })
 	return nil
 }
 
@@ -193,7 +193,7 @@ func (m *Memory) Capacity(scopes ...configs.Scope) (map[configs.Scope]configs.Ca
 	return out, nil
 }
 
-// Scopes implements [configs.Limited].
+// Scopes implements [configs.ScopeLister].
 func (m *Memory) Scopes() ([]configs.Scope, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -210,7 +210,7 @@ func (m *Memory) UpdateCapacity(_ context.Context, s configs.Scope, edit func(*c
 	c := m.limits[s]
 	edit(&c)
 	m.limits[s] = c
-	return m.refusal
+	return m.writeErr
 }
 
 // Sync implements [configs.Store].

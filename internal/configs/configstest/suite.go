@@ -1,5 +1,5 @@
-// Package configstest has what tests of configurations share: a store in memory, and a suite that
-// every store has to pass.
+// Package configstest has shared test helpers for configs: an in-memory store, and the conformance
+// suite that every store must pass.
 package configstest
 
 import (
@@ -17,7 +17,7 @@ import (
 	"nactor/internal/configs"
 )
 
-// publish publishes a text at a time, by the rules.
+// publish publishes a config at the given time.
 func publish(t *testing.T, s configs.Store, p configs.Publish, at int64) {
 	t.Helper()
 	if err := change(t.Context(), s, p.Name, func(now *configs.Config) (configs.Changes, error) { return p.Apply(now, at) }); err != nil {
@@ -29,22 +29,22 @@ func change(ctx context.Context, s configs.Store, n configs.Name, f func(*config
 	return s.Change(ctx, []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return f(now[0]) })
 }
 
-// second is the least difference of two times that a store has to keep, in ms.
+// second is the time resolution that a store must have, in ms.
 const second = 1000
 
-// followed notes what a store tells of.
-type followed struct {
+// changeRecorder records the keys that a store reports as changed.
+type changeRecorder struct {
 	mu   sync.Mutex
 	keys []configs.Key
 }
 
-func (f *followed) note(keys []configs.Key) {
+func (f *changeRecorder) record(keys []configs.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.keys = append(f.keys, keys...)
 }
 
-func (f *followed) take() []configs.Key {
+func (f *changeRecorder) take() []configs.Key {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	keys := f.keys
@@ -52,15 +52,15 @@ func (f *followed) take() []configs.Key {
 	return keys
 }
 
-// TestStore checks that an empty store keeps its contract. open opens it, again after it was closed
-// by the function that open returned.
+// TestStore checks an empty store against the [configs.Store] contract. open returns the store and
+// a function that closes it, and is called again to reopen it.
 func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	s, closeStore := open()
 	key := configs.Key{Namespace: "dev", Group: "G", DataID: "app.yaml"}
 	main := configs.Name{Key: key}
 	beta, blue := configs.Name{Key: key, Variant: configs.Beta}, configs.Name{Key: key, Variant: configs.TagRelease("blue")}
-	told := &followed{}
-	s.OnChange(told.note)
+	changed := &changeRecorder{}
+	s.OnChange(changed.record)
 	if e, err := s.Entry(key); e != nil || err != nil {
 		t.Fatalf("an empty store has %+v, %v", e, err)
 	}
@@ -68,14 +68,14 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		t.Fatalf("an empty store has %+v, %v", c, err)
 	}
 
-	// All of a text is kept, whatever is in it.
-	text := "line\r\nanother\n\n{\"a\": \"ü\"}\x01\t🚀\n"
+	// Content and attributes are stored exactly, whatever characters they have.
+	content := "line\r\nanother\n\n{\"a\": \"ü\"}\x01\t🚀\n"
 	tags, word := []string{"a", "b"}, "word"
 	now := time.Now().Truncate(time.Second).UnixMilli()
-	publish(t, s, configs.Publish{Name: main, Content: text, EncryptedDataKey: "key=", Tags: &tags, Type: &word, AppName: &word, Desc: &word, Use: &word, Effect: &word, Schema: &word,
+	publish(t, s, configs.Publish{Name: main, Content: content, EncryptedDataKey: "key=", Tags: &tags, Type: &word, AppName: &word, Desc: &word, Use: &word, Effect: &word, Schema: &word,
 		By: configs.Author{User: "u", IP: "10.0.0.1"}}, now)
-	if keys := told.take(); !reflect.DeepEqual(keys, []configs.Key{key}) {
-		t.Errorf("told of %v", keys)
+	if keys := changed.take(); !reflect.DeepEqual(keys, []configs.Key{key}) {
+		t.Errorf("OnChange reported %v", keys)
 	}
 	got, err := s.Get(main)
 	if err != nil || got == nil {
@@ -83,40 +83,40 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	}
 	want := &configs.Config{
 		Name:    main,
-		Summary: configs.Summary{ID: got.ID, MD5: configs.MD5(text), Type: word, AppName: word, Tags: tags, Modified: now}, Content: text, Created: now,
+		Summary: configs.Summary{ID: got.ID, MD5: configs.MD5(content), Type: word, AppName: word, Tags: tags, Modified: now}, Content: content, Created: now,
 		User: "u", IP: "10.0.0.1", Desc: word, Use: word, Effect: word, Schema: word, EncryptedDataKey: "key=",
 	}
 	if got.ID == 0 || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 
-	// The variants of a key stand side by side.
+	// The variants of a key are independent.
 	publish(t, s, configs.Publish{Name: beta, Content: "beta", IPs: []string{"1.1.1.1"}}, now+second)
 	publish(t, s, configs.Publish{Name: blue, Content: "blue", EncryptedDataKey: "of blue"}, now+2*second)
 	if c, err := s.Get(blue); err != nil || c.EncryptedDataKey != "of blue" {
-		t.Errorf("the release of a tag: %+v, %v", c, err)
+		t.Errorf("tag release: %+v, %v", c, err)
 	}
 	publish(t, s, configs.Publish{Name: main, Content: "second"}, now+3*second)
 	e, err := s.Entry(key)
 	if err != nil || e == nil || e.Main == nil || e.Beta == nil || e.Tags["blue"] == nil || e.Main.ID != got.ID || e.Main.MD5 != configs.MD5("second") || e.Beta.IPs[0] != "1.1.1.1" {
 		t.Fatalf("%+v, %v", e, err)
 	}
-	// A key that begins as another one does is another one.
+	// Keys that share a prefix are distinct.
 	for _, other := range []configs.Key{{Group: "G", DataID: "app.yaml"}, {Namespace: "dev", Group: "G", DataID: "app.yaml2"}, {Namespace: "dev", Group: "G2", DataID: "app.yaml"}, {Namespace: "dev2", Group: "G", DataID: "app.yaml"}} {
 		publish(t, s, configs.Publish{Name: configs.Name{Key: other}, Content: other.String()}, now)
 	}
 
-	history(t, s, key, got.ID, now)
-	conflicts(t, s, configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}})
+	checkHistory(t, s, key, got.ID, now)
+	checkConflicts(t, s, configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}})
 
-	// Several are changed together or not at all.
+	// The callback's error is returned.
 	two := []configs.Name{{Key: configs.Key{Group: "G", DataID: "one"}}, {Key: configs.Key{Group: "G", DataID: "two"}}}
-	refusal := errors.New("no")
-	if err := s.Change(t.Context(), two, func([]*configs.Config) (configs.Changes, error) { return configs.Changes{}, refusal }); !errors.Is(err, refusal) {
-		t.Errorf("a refusal becomes %v", err)
+	errReject := errors.New("no")
+	if err := s.Change(t.Context(), two, func([]*configs.Config) (configs.Changes, error) { return configs.Changes{}, errReject }); !errors.Is(err, errReject) {
+		t.Errorf("the callback's error became %v", err)
 	}
 
-	// What an operator allows is for one scope.
+	// Limits apply to one scope.
 	group, limit := configs.Scope{Group: "G"}, configs.Capacity{Quota: 5, MaxSize: 7}
 	for _, edit := range []func(*configs.Capacity){
 		func(c *configs.Capacity) { c.Quota = limit.Quota },
@@ -135,7 +135,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		}
 	}
 
-	// What is published survives the store.
+	// Everything survives a restart.
 	before, err := s.Load()
 	if err != nil || len(before) != 6 {
 		t.Fatalf("%d keys, %v", len(before), err)
@@ -147,22 +147,22 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		t.Errorf("after a restart %+v, %v\nwant %+v", after, err, before)
 	}
 
-	nobody := configs.Scope{Namespace: "G"}
-	if got, err := s.Capacity(group, nobody); err != nil || !maps.Equal(got, map[configs.Scope]configs.Capacity{group: limit, nobody: {}}) {
-		t.Errorf("a group and a namespace may hold %+v, %v", got, err)
+	unset := configs.Scope{Namespace: "G"}
+	if got, err := s.Capacity(group, unset); err != nil || !maps.Equal(got, map[configs.Scope]configs.Capacity{group: limit, unset: {}}) {
+		t.Errorf("limits of a group and a namespace: %+v, %v", got, err)
 	}
 	if got, err := s.Scopes(); !slices.Equal(got, []configs.Scope{group}) || err != nil {
-		t.Errorf("limits are said to be set for %+v, %v", got, err)
+		t.Errorf("scopes with limits: %+v, %v", got, err)
 	}
 
-	// A configuration goes with its releases, and leaves its history.
+	// Removing a config removes its gray releases and keeps its history.
 	if err := change(t.Context(), s, blue, func(now *configs.Config) (configs.Changes, error) {
 		return configs.Remove(blue, now, 0, configs.Author{}), nil
 	}); err != nil {
 		t.Fatal(err)
 	}
 	if e, _ := s.Entry(key); e == nil || e.Main == nil || e.Beta == nil || len(e.Tags) > 0 {
-		t.Errorf("without the release of a tag: %+v", e)
+		t.Errorf("after removing the tag release: %+v", e)
 	}
 	if err := change(t.Context(), s, main, func(now *configs.Config) (configs.Changes, error) {
 		return configs.Remove(main, now, 0, configs.Author{}), nil
@@ -186,8 +186,8 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	}
 }
 
-// history checks the history of a configuration that was published and updated.
-func history(t *testing.T, s configs.Store, key configs.Key, id, at int64) {
+// checkHistory checks the history of a config that was published and updated.
+func checkHistory(t *testing.T, s configs.Store, key configs.Key, id, at int64) {
 	t.Helper()
 	list, total, err := s.History(key, 0, 10)
 	if err != nil || total != 2 || len(list) != 2 || list[0].Op != configs.Updated || list[1].Op != configs.Inserted || list[0].ID <= list[1].ID ||
@@ -209,8 +209,8 @@ func history(t *testing.T, s configs.Store, key configs.Key, id, at int64) {
 	}
 }
 
-// conflicts checks that of changes that are made at the same time none is lost.
-func conflicts(t *testing.T, s configs.Store, n configs.Name) {
+// checkConflicts checks that concurrent changes lose no update.
+func checkConflicts(t *testing.T, s configs.Store, n configs.Name) {
 	t.Helper()
 	const writers, rounds = 4, 10
 	var group sync.WaitGroup
@@ -218,11 +218,11 @@ func conflicts(t *testing.T, s configs.Store, n configs.Name) {
 		group.Go(func() {
 			for range rounds {
 				if err := change(t.Context(), s, n, func(now *configs.Config) (configs.Changes, error) {
-					text := "x"
+					content := "x"
 					if now != nil {
-						text += now.Content
+						content += now.Content
 					}
-					p := configs.Publish{Name: n, Content: text}
+					p := configs.Publish{Name: n, Content: content}
 					return p.Apply(now, 1)
 				}); err != nil {
 					t.Error(err)

@@ -8,18 +8,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// Capacity returns what a scope may hold and how many configurations it has.
+// Capacity returns the limits of a scope and its number of configs.
 func (s *Service) Capacity(scope configs.Scope) (limits configs.Capacity, used int, err error) {
 	all, err := s.cfg.Store.Capacity(scope)
 	return all[scope], s.used(scope), err
 }
 
-// Limited returns the scopes that an operator has said something about.
+// LimitedScopes returns the scopes that have limits set.
 func (s *Service) Limited() ([]configs.Scope, error) {
 	return s.cfg.Store.Scopes()
 }
 
-// SetCapacity says what a scope may hold. What is there stays.
+// SetCapacity sets the limits of a scope. Existing configs are not affected.
 func (s *Service) SetCapacity(ctx context.Context, scope configs.Scope, limits configs.Capacity) error {
 	return s.UpdateCapacity(ctx, scope, func(c *configs.Capacity) { *c = limits })
 }
@@ -48,19 +48,20 @@ func (s *Service) used(scope configs.Scope) (n int) {
 	return n
 }
 
-// crowd is how much room a scope must have for additions to it that do not wait for each other.
-const crowd = 1000
+// headroom is how much free quota a scope needs for configs to be added to it concurrently.
+const headroom = 1000
 
-// admit calls publish if there is room for a list, with the limits that the store has to confirm.
+// admit calls publish if list fits within the limits, passing the limits that the store must
+// verify.
 //
-// Near a limit the decision needs current limits and counts, so this node syncs first and adds
-// nothing else meanwhile. Several nodes may each add one more at the same moment.
+// Near a limit the decision needs current limits and counts, so this node syncs first and
+// serializes its additions. Several nodes may still each add one more at the same moment.
 func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish func(limits map[configs.Scope]configs.Capacity) error) error {
 	limits, err := s.limits(list)
 	if err != nil {
 		return err
 	}
-	if s.fits(list, limits, crowd) == nil {
+	if s.checkLimits(list, limits, headroom) == nil {
 		if err := publish(limits); !errors.Is(err, configs.ErrLimitsChanged) {
 			return err
 		}
@@ -68,15 +69,15 @@ func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish fu
 	if err := s.Sync(ctx); err != nil {
 		return err
 	}
-	s.adding.Lock()
-	defer s.adding.Unlock()
+	s.addMu.Lock()
+	defer s.addMu.Unlock()
 	if limits, err = s.limits(list); err != nil {
 		return err
 	}
-	if err := s.fits(list, limits, 0); err != nil {
+	if err := s.checkLimits(list, limits, 0); err != nil {
 		return err
 	}
-	return publish(nil) // they were current during this request
+	return publish(nil) // the limits were current during this request
 }
 
 // limits returns the capacities that apply to a list; nil if the server ignores them.
@@ -93,13 +94,14 @@ func (s *Service) limits(list []*configs.Publish) (map[configs.Scope]configs.Cap
 	return s.cfg.Store.Capacity(scopes...)
 }
 
-// fits refuses what would leave less room in a scope than there has to be.
-func (s *Service) fits(list []*configs.Publish, limits map[configs.Scope]configs.Capacity, room int) error {
+// checkLimits returns an error if list is over a size limit, or would leave a scope with less free
+// quota than margin.
+func (s *Service) checkLimits(list []*configs.Publish, limits map[configs.Scope]configs.Capacity, margin int) error {
 	if s.cfg.Unlimited {
 		limits = map[configs.Scope]configs.Capacity{{}: {}} // the default for the whole server
 	}
 	for scope, l := range limits {
-		size, added, had := 0, 0, 0
+		size, added, existing := 0, 0, 0
 		for _, p := range list {
 			if p.Variant != configs.Main || !scope.Has(p.Key) {
 				continue
@@ -110,9 +112,9 @@ func (s *Service) fits(list []*configs.Publish, limits map[configs.Scope]configs
 			}
 		}
 		if added > 0 && (l.Quota > 0 || scope == (configs.Scope{})) {
-			had = s.used(scope)
+			existing = s.used(scope)
 		}
-		if err := l.Admit(scope, size, had+room, added); err != nil {
+		if err := l.Admit(scope, size, existing+margin, added); err != nil {
 			return err
 		}
 	}

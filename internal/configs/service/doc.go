@@ -1,7 +1,7 @@
-// Package service serves configurations on a node: it answers from the node's own copy, carries
-// out changes, and tells listeners of those that any node has made.
+// Package service serves configs on a node: it reads from the node's own copy, executes changes,
+// and notifies listeners of changes made on any node.
 //
-// [Service] knows the summary of everything that is published; texts are read from the store when
-// they are asked for. A change is shown here before it is acknowledged, and within moments on the
-// other nodes, whose stores tell of it.
+// [Service] keeps the summaries of all configs in memory and reads content from the store on
+// demand. A change is visible on the local node before it is acknowledged, and on the other nodes
+// as soon as their stores report it.
 package service

@@ -5,7 +5,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Listener is a client that is told when a configuration that it listens to changes for it. Its
+// Listener is a client that is notified when the content it would get for a config changes. Its
 // methods are safe for concurrent use.
 type Listener struct {
 	service *Service
@@ -14,75 +14,75 @@ type Listener struct {
 	topics  map[*topic]struct{} // guarded by the service's mu
 }
 
-// topic is a configuration that somebody listens to; it need not exist.
+// topic is a config that has listeners. The config need not exist.
 type topic struct {
-	key   configs.Key
-	known map[*Listener]string // the checksum of what each has; guarded by the service's mu
+	key  configs.Key
+	md5s map[*Listener]string // the MD5 of each listener's copy; guarded by the service's mu
 }
 
-// unknown is the checksum of who has something else than this node. None looks like it.
-const unknown = "?"
+// unknownMD5 marks a listener whose copy differs from this node's. It never equals a real MD5.
+const unknownMD5 = "?"
 
-// news is a change that a listener has to be told of.
-type news struct {
+// notification is a pending callback to a listener.
+type notification struct {
 	to  *Listener
 	key configs.Key
 }
 
-func send(all []news) {
+func notify(all []notification) {
 	for _, n := range all {
 		n.to.changed(n.key)
 	}
 }
 
-// changed returns the listeners whose text is another one now.
-func (t *topic) changed(k configs.Key, e *configs.Entry) (tell []news) {
+// notifications returns a notification for each listener whose copy differs from e.
+func (t *topic) notifications(k configs.Key, e *configs.Entry) (out []notification) {
 	if t == nil {
 		return nil
 	}
-	for l, md5 := range t.known {
+	for l, md5 := range t.md5s {
 		if e.MD5(l.caller) != md5 {
-			tell = append(tell, news{l, k})
+			out = append(out, notification{l, k})
 		}
 	}
-	return tell
+	return out
 }
 
-// Listen returns a listener that listens to nothing yet. changed is called with each configuration
-// that is another one than the listener has, again with each change until the listener has it; it
-// must return at once. It may be called once more after Close.
+// Listen returns a listener with no configs. changed is called for a config that differs from the
+// listener's copy, and again on every change until the listener catches up. It must not block, and
+// may be called once more after Close.
 func (s *Service) Listen(c configs.Caller, changed func(configs.Key)) *Listener {
 	return &Listener{service: s, caller: c, changed: changed, topics: map[*topic]struct{}{}}
 }
 
-// Add begins to listen to a configuration, of which the client has a checksum, "" for none. It
-// reports whether it differs already: then the client has to read it, and to say again what it
-// has. Error: kind [naming.KindUnavailable] when this node has too many listeners.
+// Add starts listening to a config. md5 is the checksum of the client's copy, or "" if it has none.
+// If the copy already differs, the client must fetch the config and call Add again. Add fails with
+// [naming.KindUnavailable] if this node has too many listeners.
 func (l *Listener) Add(k configs.Key, md5 string) (differs bool, err error) {
 	s := l.service
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.topics[k]
 	if t == nil {
-		t = &topic{key: k, known: map[*Listener]string{}}
+		t = &topic{key: k, md5s: map[*Listener]string{}}
 	}
-	now := s.entries[k].MD5(l.caller)
-	if differs = now != md5; differs {
-		now = unknown
+	current := s.entries[k].MD5(l.caller)
+	if differs = current != md5; differs {
+		current = unknownMD5
 	}
-	if _, here := t.known[l]; !here {
-		if s.listened >= s.cfg.MaxListened {
-			return differs, naming.Unavailable("this server has as many listeners as it can have: ask another one, or try again later")
+	if _, listening := t.md5s[l]; !listening {
+		if s.listens >= s.cfg.MaxListened {
+			return differs, naming.Unavailable("this server has reached its limit of config listeners: use another server, or try again later")
 		}
-		s.listened++
+		s.listens++
 		s.topics[k] = t
 		l.topics[t] = struct{}{}
 	}
-	t.known[l] = now // the service's own text: what a client sends is not kept
+	t.md5s[l] = current // our own string, so that the client's request is not retained
 	return differs, nil
 }
 
-// Behind reports whether the client has not said yet that it has what it would be given now.
+// Stale reports whether the client has yet to confirm that it has the current content.
 func (l *Listener) Behind(k configs.Key) bool {
 	s := l.service
 	s.mu.RLock()
@@ -91,56 +91,56 @@ func (l *Listener) Behind(k configs.Key) bool {
 	if t == nil {
 		return false
 	}
-	md5, listens := t.known[l]
+	md5, listens := t.md5s[l]
 	return listens && md5 != s.entries[k].MD5(l.caller)
 }
 
-// Remove ends listening to a configuration.
+// Remove stops listening to a config.
 func (l *Listener) Remove(k configs.Key) {
 	l.service.mu.Lock()
 	defer l.service.mu.Unlock()
 	if t := l.service.topics[k]; t != nil {
-		l.leave(t)
+		l.unsubscribe(t)
 	}
 }
 
-// Close ends listening.
+// Close stops listening to all configs.
 func (l *Listener) Close() {
 	l.service.mu.Lock()
 	defer l.service.mu.Unlock()
 	for t := range l.topics {
-		l.leave(t)
+		l.unsubscribe(t)
 	}
 }
 
-func (l *Listener) leave(t *topic) {
-	if _, here := t.known[l]; !here {
+func (l *Listener) unsubscribe(t *topic) {
+	if _, listening := t.md5s[l]; !listening {
 		return
 	}
-	delete(t.known, l)
+	delete(t.md5s, l)
 	delete(l.topics, t)
-	l.service.listened--
-	if len(t.known) == 0 {
+	l.service.listens--
+	if len(t.md5s) == 0 {
 		delete(l.service.topics, t.key)
 	}
 }
 
-// Listened returns how many configurations all listeners listen to, counted for each of them.
+// ListenCount returns the number of (listener, config) pairs.
 func (s *Service) Listened() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.listened
+	return s.listens
 }
 
-// Listeners returns who listens to a configuration on this node: the checksum of what each has, by
-// address. One that has something else than this node is left out until it says what.
+// Listeners returns the MD5 of each local listener's copy of a config, by IP address. A listener
+// whose copy differed is omitted until it listens again.
 func (s *Service) Listeners(k configs.Key) map[string]string {
 	out := map[string]string{}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if t := s.topics[k]; t != nil {
-		for l, md5 := range t.known {
-			if md5 != unknown {
+		for l, md5 := range t.md5s {
+			if md5 != unknownMD5 {
 				out[l.caller.IP] = md5
 			}
 		}
@@ -148,15 +148,15 @@ func (s *Service) Listeners(k configs.Key) map[string]string {
 	return out
 }
 
-// ListenedBy returns what the clients at an address listen to on this node, with the checksum of what
-// they have.
+// ListenedBy returns the configs that clients at an IP address listen to on this node, with the MD5
+// of their copies.
 func (s *Service) ListenedBy(ip string) map[configs.Key]string {
 	out := map[configs.Key]string{}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for k, t := range s.topics {
-		for l, md5 := range t.known {
-			if l.caller.IP == ip && md5 != unknown {
+		for l, md5 := range t.md5s {
+			if l.caller.IP == ip && md5 != unknownMD5 {
 				out[k] = md5
 			}
 		}

@@ -19,15 +19,15 @@ import (
 type Config struct {
 	Store  configs.Store
 	Logger *slog.Logger
-	// Cleans reports whether this node removes old history, which one node of a cluster has to do.
-	// nil: it does.
+	// PrunesHistory reports whether this node removes old history, which one node per cluster must
+	// do. If it is nil, this node does.
 	Cleans func() bool
-	// KeepHistory is for how long the history is kept; 0: 30 days, as in Nacos.
+	// HistoryRetention is how long history is kept. The default is 30 days, as in Nacos.
 	KeepHistory time.Duration
-	// Unlimited: what operators let a scope hold is shown, and does not count.
+	// Unlimited disables the operator's capacity limits. They can still be set and read.
 	Unlimited bool
-	// MaxListened bounds how many configurations all listeners of this node listen to, each
-	// counted for each listener; 0: 2,000,000, which take some 200 MiB.
+	// MaxListens limits the number of (listener, config) pairs on this node. The default is
+	// 2,000,000, which takes about 200 MiB.
 	MaxListened int
 }
 
@@ -35,29 +35,30 @@ type Config struct {
 type Service struct {
 	cfg Config
 
-	// showing is held while a key is read from the store and shown, so that what was read first
-	// is not shown last.
-	showing sync.Mutex
-	// following is held from taking changed keys until they are shown.
-	following sync.Mutex
+	// reloadMu is held from reading a key from the store until the result is visible, so that an
+	// older read cannot overwrite a newer one.
+	reloadMu sync.Mutex
+	// applyMu is held from taking dirty keys until they are reloaded.
+	applyMu sync.Mutex
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards the fields below
 	entries map[configs.Key]*configs.Entry
 	byID    map[int64]configs.Key
-	counts  map[string]int // configurations by namespace
+	counts  map[string]int // number of configs by namespace
 	topics  map[configs.Key]*topic
-	// listened is the number of pairs of listener and topic.
-	listened int
+	// listens is the number of (listener, topic) pairs.
+	listens int
 
-	changes changes
-	texts   texts
+	dirty dirtySet
+	cache contentCache
 
 	reads, publications atomic.Int64
 
-	adding sync.Mutex // held while configurations are added to a scope that is nearly full
+	addMu sync.Mutex // serializes additions to a scope that is nearly full
 }
 
-// New reads what is published. [Service.Run] has to run for as long as it is used.
+// New loads all summaries from the store. [Service.Run] must run for as long as the service is
+// used.
 func New(cfg Config) (*Service, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -73,24 +74,24 @@ func New(cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, entries: map[configs.Key]*configs.Entry{}, byID: map[int64]configs.Key{}, counts: map[string]int{}, topics: map[configs.Key]*topic{},
-		changes: changes{wake: wake.New(), keys: map[configs.Key]bool{}, mine: map[configs.Key]int{}},
+		dirty: dirtySet{wake: wake.New(), keys: map[configs.Key]bool{}, writing: map[configs.Key]int{}},
 	}
-	cfg.Store.OnChange(s.changes.note)
-	return s, s.showAll()
+	cfg.Store.OnChange(s.dirty.mark)
+	return s, s.reloadAll()
 }
 
-// changes are the keys that have to be read again.
-type changes struct {
+// dirtySet has the keys that must be reloaded from the store.
+type dirtySet struct {
 	wake wake.Signal
 
-	mu   sync.Mutex
-	keys map[configs.Key]bool
-	all  bool
-	mine map[configs.Key]int // changes of this node under way: whoever makes one reads what came of it
+	mu      sync.Mutex
+	keys    map[configs.Key]bool
+	all     bool
+	writing map[configs.Key]int // local writes in flight; the writer reloads the key itself
 }
 
-// note takes down changed keys; none: it may be all.
-func (c *changes) note(keys []configs.Key) {
+// mark marks keys as dirty. No keys means all keys.
+func (c *dirtySet) mark(keys []configs.Key) {
 	c.mu.Lock()
 	for _, k := range keys {
 		c.keys[k] = true
@@ -100,46 +101,48 @@ func (c *changes) note(keys []configs.Key) {
 	c.wake.Send()
 }
 
-// begin tells that this node is about to change a key.
-func (c *changes) begin(k configs.Key) {
+// begin records the start of a local write to a key.
+func (c *dirtySet) begin(k configs.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.mine[k]++
+	c.writing[k]++
 }
 
-// drop forgets a key that is about to be read: what was noted of it before, the store shows already.
-func (c *changes) drop(k configs.Key) {
+// unmark clears a key that is about to be reloaded: the store already has the changes marked so
+// far.
+func (c *dirtySet) unmark(k configs.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.keys, k)
 }
 
-// end is to be called after each begin. What was noted since the key was read has to be read, too.
-func (c *changes) end(k configs.Key) {
+// end must follow each begin. If the key was marked again since the writer reloaded it, end
+// triggers another reload.
+func (c *dirtySet) end(k configs.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.mine[k]--; c.mine[k] == 0 {
-		delete(c.mine, k)
+	if c.writing[k]--; c.writing[k] == 0 {
+		delete(c.writing, k)
 	}
 	if c.keys[k] {
 		c.wake.Send()
 	}
 }
 
-// peek returns the keys that may not be shown yet.
-func (c *changes) peek() (keys []configs.Key, all bool) {
+// peek returns the keys whose changes may not be visible yet.
+func (c *dirtySet) peek() (keys []configs.Key, all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.AppendSeq(slices.Collect(maps.Keys(c.keys)), maps.Keys(c.mine)), c.all
+	return slices.AppendSeq(slices.Collect(maps.Keys(c.keys)), maps.Keys(c.writing)), c.all
 }
 
-// take returns what was noted, but for the keys that this node is changing.
-func (c *changes) take() (keys map[configs.Key]bool, all bool) {
+// take removes and returns the dirty keys, except those with a local write in flight.
+func (c *dirtySet) take() (keys map[configs.Key]bool, all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	keys, all = map[configs.Key]bool{}, c.all
 	for k := range c.keys {
-		if c.mine[k] == 0 {
+		if c.writing[k] == 0 {
 			keys[k] = true
 			delete(c.keys, k)
 		}
@@ -148,133 +151,133 @@ func (c *changes) take() (keys map[configs.Key]bool, all bool) {
 	return keys, all
 }
 
-// cleanEvery is how often old history is removed.
-const cleanEvery = 10 * time.Minute
+// pruneInterval is how often old history is removed.
+const pruneInterval = 10 * time.Minute
 
-// Run shows what other nodes change, and removes old history, until ctx ends.
+// Run applies changes made on other nodes and prunes old history until ctx ends.
 func (s *Service) Run(ctx context.Context) {
-	clean := time.NewTicker(cleanEvery)
-	defer clean.Stop()
-	var cleaning sync.WaitGroup
-	defer cleaning.Wait()
-	unread := changes{keys: map[configs.Key]bool{}} // what could not be read, until it is tried again
-	var again <-chan time.Time
+	pruneTicker := time.NewTicker(pruneInterval)
+	defer pruneTicker.Stop()
+	var pruning sync.WaitGroup
+	defer pruning.Wait()
+	failed := dirtySet{keys: map[configs.Key]bool{}} // keys that failed to reload and wait for a retry
+	var retry <-chan time.Time
 	for {
 		select {
-		case <-s.changes.wake:
-			s.follow(&unread)
-			if again == nil && (unread.all || len(unread.keys) > 0) {
-				again = time.After(readAgain)
+		case <-s.dirty.wake:
+			s.reloadDirty(&failed)
+			if retry == nil && (failed.all || len(failed.keys) > 0) {
+				retry = time.After(retryDelay)
 			}
-		case <-again:
-			again = nil
-			if keys, all := unread.take(); all {
-				s.changes.note(nil)
+		case <-retry:
+			retry = nil
+			if keys, all := failed.take(); all {
+				s.dirty.mark(nil)
 			} else {
-				s.changes.note(slices.Collect(maps.Keys(keys)))
+				s.dirty.mark(slices.Collect(maps.Keys(keys)))
 			}
-		case <-clean.C:
-			cleaning.Wait()
-			cleaning.Go(func() { s.clean(ctx) }) // it may wait for a majority
+		case <-pruneTicker.C:
+			pruning.Wait()
+			pruning.Go(func() { s.pruneHistory(ctx) }) // may wait for a quorum
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// readAgain is after how long what could not be read is tried again.
-const readAgain = 5 * time.Second
+// retryDelay is how long to wait before retrying a failed reload.
+const retryDelay = 5 * time.Second
 
-// Sync returns when this node shows every change that was acknowledged, on any node, before the
-// call. It is for writers that decide by what this node shows.
+// Sync waits until every change that any node acknowledged before the call is visible on this node.
+// It is for writers that base a decision on this node's state.
 func (s *Service) Sync(ctx context.Context) error {
 	if err := s.cfg.Store.Sync(ctx); err != nil {
 		return err
 	}
-	s.following.Lock()
-	defer s.following.Unlock()
-	keys, all := s.changes.peek()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	keys, all := s.dirty.peek()
 	if all {
-		return s.showAll()
+		return s.reloadAll()
 	}
 	for _, k := range keys {
-		if err := s.show(k); err != nil {
+		if err := s.reload(k); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// follow shows what has changed, and notes what cannot be read.
-func (s *Service) follow(unread *changes) {
-	s.following.Lock()
-	defer s.following.Unlock()
-	keys, all := s.changes.take()
+// reloadDirty reloads the dirty keys and marks those that fail in failed.
+func (s *Service) reloadDirty(failed *dirtySet) {
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	keys, all := s.dirty.take()
 	if all {
-		err := s.showAll()
+		err := s.reloadAll()
 		if err == nil {
 			return
 		}
-		s.cfg.Logger.Error("configurations that have changed cannot be read", "err", err)
-		unread.note(nil)
+		s.cfg.Logger.Error("failed to reload changed configs", "err", err)
+		failed.mark(nil)
 	}
 	for k := range keys {
-		if err := s.show(k); err != nil {
-			s.cfg.Logger.Error("a configuration that has changed cannot be read", "err", err)
-			unread.note([]configs.Key{k})
+		if err := s.reload(k); err != nil {
+			s.cfg.Logger.Error("failed to reload a changed config", "err", err)
+			failed.mark([]configs.Key{k})
 		}
 	}
 }
 
-func (s *Service) clean(ctx context.Context) {
+func (s *Service) pruneHistory(ctx context.Context) {
 	if !s.cfg.Cleans() {
 		return
 	}
 	if err := s.cfg.Store.Forget(ctx, time.Now().Add(-s.cfg.KeepHistory).UnixMilli()); err != nil && ctx.Err() == nil {
-		s.cfg.Logger.Warn("old history of configurations stays for now", "err", err)
+		s.cfg.Logger.Warn("failed to prune the config history; will retry", "err", err)
 	}
 }
 
-// showAll reads everything, and tells listeners of what has changed.
-func (s *Service) showAll() error {
-	s.showing.Lock()
-	defer s.showing.Unlock()
+// reloadAll reloads all entries and notifies the listeners of those that changed.
+func (s *Service) reloadAll() error {
+	s.reloadMu.Lock()
+	defer s.reloadMu.Unlock()
 	all, err := s.cfg.Store.Load()
 	if err != nil {
 		return err
 	}
 	s.mu.Lock()
-	var tell []news
+	var pending []notification
 	for k := range s.entries {
 		if all[k] == nil {
-			tell = append(tell, s.put(k, nil)...)
+			pending = append(pending, s.put(k, nil)...)
 		}
 	}
 	for k, e := range all {
-		tell = append(tell, s.put(k, e)...)
+		pending = append(pending, s.put(k, e)...)
 	}
 	s.mu.Unlock()
-	send(tell)
+	notify(pending)
 	return nil
 }
 
-// show reads what is published under a key, and tells its listeners if that has changed.
-func (s *Service) show(k configs.Key) error {
-	s.showing.Lock()
-	defer s.showing.Unlock()
+// reload reloads one entry and notifies its listeners if it changed.
+func (s *Service) reload(k configs.Key) error {
+	s.reloadMu.Lock()
+	defer s.reloadMu.Unlock()
 	e, err := s.cfg.Store.Entry(k)
 	if err != nil {
 		return err
 	}
 	s.mu.Lock()
-	tell := s.put(k, e)
+	pending := s.put(k, e)
 	s.mu.Unlock()
-	send(tell)
+	notify(pending)
 	return nil
 }
 
-// put replaces an entry, and returns who has to be told.
-func (s *Service) put(k configs.Key, e *configs.Entry) []news {
+// put replaces an entry and returns the notifications to send.
+func (s *Service) put(k configs.Key, e *configs.Entry) []notification {
 	if old := s.entries[k]; old != nil && old.Main != nil {
 		delete(s.byID, old.Main.ID)
 		if s.counts[k.Namespace]--; s.counts[k.Namespace] == 0 {
@@ -290,17 +293,17 @@ func (s *Service) put(k configs.Key, e *configs.Entry) []news {
 			s.counts[k.Namespace]++
 		}
 	}
-	return s.topics[k].changed(k, e)
+	return s.topics[k].notifications(k, e)
 }
 
-// Entry returns what is published under a key; nil: nothing.
+// Entry returns the entry for a key, or nil if there is none.
 func (s *Service) Entry(k configs.Key) *configs.Entry {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.entries[k]
 }
 
-// Names returns the names of all texts that are published, in no particular order.
+// Names returns the names of all published variants, in no particular order.
 func (s *Service) Names() []configs.Name {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -313,24 +316,24 @@ func (s *Service) Names() []configs.Name {
 	return out
 }
 
-// Count returns how many configurations a namespace has.
+// Count returns the number of configs in a namespace.
 func (s *Service) Count(namespace string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.counts[configs.Namespace(namespace)]
 }
 
-// Total returns how many configurations there are.
+// Total returns the number of configs in all namespaces.
 func (s *Service) Total() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return len(s.byID)
 }
 
-// Served returns how often this node was asked for a text and given one to publish.
+// RequestCounts returns the number of read and publish requests that this node has received.
 func (s *Service) Served() (reads, publications int64) { return s.reads.Load(), s.publications.Load() }
 
-// Get returns the text that a caller is given; nil: there is none.
+// Get returns the variant that a caller gets, or nil if there is none.
 func (s *Service) Get(k configs.Key, c configs.Caller) (*configs.Config, error) {
 	s.reads.Add(1)
 	variant, summary := s.Entry(k).Choose(c)
@@ -338,21 +341,22 @@ func (s *Service) Get(k configs.Key, c configs.Caller) (*configs.Config, error) 
 		return nil, nil
 	}
 	n := configs.Name{Key: k, Variant: variant}
-	if kept := s.texts.get(n, summary); kept != nil {
-		return kept, nil
+	if cached := s.cache.get(n, summary); cached != nil {
+		return cached, nil
 	}
 	found, err := s.cfg.Store.Get(n)
 	if found != nil {
-		s.texts.keep(n, summary, found)
+		s.cache.put(n, summary, found)
 	}
 	return found, err
 }
 
-// Read returns one text; nil: there is none.
+// Read returns a variant by name, or nil if it does not exist.
 func (s *Service) Read(n configs.Name) (*configs.Config, error) { return s.cfg.Store.Get(n) }
 
-// Publish publishes a text. Errors: kind [naming.KindInvalid] or [naming.KindRejected] when the
-// rules refuse it; [naming.KindUnavailable] when it cannot be written now, or ctx ends first.
+// Publish publishes a config. It fails with [naming.KindInvalid] or [naming.KindRejected] if the
+// request is invalid or over a limit, and with [naming.KindUnavailable] if writes are unavailable
+// or ctx ends first.
 func (s *Service) Publish(ctx context.Context, p *configs.Publish) error {
 	s.publications.Add(1)
 	if err := p.Check(); err != nil {
@@ -365,33 +369,32 @@ func (s *Service) Publish(ctx context.Context, p *configs.Publish) error {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	return s.admit(ctx, []*configs.Publish{p}, func(limits map[configs.Scope]configs.Capacity) error {
-		return s.change(ctx, names, func(now []*configs.Config, at int64) (configs.Changes, error) {
+		return s.change(ctx, names, func(current []*configs.Config, at int64) (configs.Changes, error) {
 			typed := *p
-			// A gray release without a type has that of its configuration.
-			if len(now) > 1 && now[1] != nil && (now[0] == nil || now[0].Type == configs.DefaultType) {
-				typed.Type = &now[1].Type
+			// A gray release without a type inherits that of the main config.
+			if len(current) > 1 && current[1] != nil && (current[0] == nil || current[0].Type == configs.DefaultType) {
+				typed.Type = &current[1].Type
 			}
-			c, err := typed.Apply(now[0], at)
+			c, err := typed.Apply(current[0], at)
 			c.Limits = limits
 			return c, err
 		})
 	})
 }
 
-// Remove removes a text; with [configs.Main] all that is published under the key. What is not
-// there is no error.
+// Remove removes a variant; [configs.Main] removes all variants of the key. It is idempotent.
 func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author) error {
 	if err := n.Check(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
-	return s.change(ctx, []configs.Name{n}, func(now []*configs.Config, at int64) (configs.Changes, error) {
-		return configs.Remove(n, now[0], at, by), nil
+	return s.change(ctx, []configs.Name{n}, func(current []*configs.Config, at int64) (configs.Changes, error) {
+		return configs.Remove(n, current[0], at, by), nil
 	})
 }
 
-// Import publishes configurations, all or none. What is wrong with one of them is an error.
+// Import publishes configs atomically. One invalid config fails the whole import.
 func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.Merged, error) {
 	var m configs.Merged
 	names := make([]configs.Name, len(list))
@@ -404,8 +407,8 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	err := s.admit(ctx, list, func(limits map[configs.Scope]configs.Capacity) error {
-		return s.cfg.Store.Change(ctx, names, func(now []*configs.Config) (c configs.Changes, err error) {
-			c, m, err = configs.Merge(list, now, policy, time.Now().UnixMilli())
+		return s.cfg.Store.Change(ctx, names, func(current []*configs.Config) (c configs.Changes, err error) {
+			c, m, err = configs.Merge(list, current, policy, time.Now().UnixMilli())
 			c.Limits = limits
 			return c, err
 		})
@@ -414,21 +417,21 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 		return configs.Merged{}, err
 	}
 	for _, n := range names {
-		if err := s.show(n.Key); err != nil {
-			s.changes.note([]configs.Key{n.Key})
-			return m, fmt.Errorf("show what was imported: %w", err)
+		if err := s.reload(n.Key); err != nil {
+			s.dirty.mark([]configs.Key{n.Key})
+			return m, fmt.Errorf("reload the imported configs: %w", err)
 		}
 	}
 	return m, nil
 }
 
-// Found is a configuration that a search has found.
+// SearchResult is a config that matches a search.
 type Found struct {
 	configs.Key
 	*configs.Summary
 }
 
-// Search returns the configurations that are meant, by name.
+// Search returns the matching configs, sorted by key.
 func (s *Service) Search(q configs.Search) []Found {
 	var out []Found
 	s.mu.RLock()
@@ -442,7 +445,7 @@ func (s *Service) Search(q configs.Search) []Found {
 	return out
 }
 
-// ByID returns the configuration with an id.
+// ByID returns the key of the config with an ID.
 func (s *Service) ByID(id int64) (configs.Key, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -450,7 +453,7 @@ func (s *Service) ByID(id int64) (configs.Key, bool) {
 	return k, ok
 }
 
-// History returns the history of a configuration, see [configs.Store].
+// History returns a page of a config's history; see [configs.Store].
 func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.Past, int, error) {
 	return s.cfg.Store.History(k, skip, limit)
 }
@@ -467,31 +470,31 @@ func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*conf
 	})
 }
 
-// Past returns an entry of the history of a configuration in any namespace; nil: there is none.
+// HistoryEntry returns a history entry of a config in any namespace, or nil if there is none.
 func (s *Service) Past(group, dataID string, id int64) (*configs.Past, error) {
 	return s.cfg.Store.Past(group, dataID, id)
 }
 
-// Previous returns what a configuration was before its last change; nil: there is nothing.
+// Previous returns a config as it was before its last change, or nil if there is no such entry.
 func (s *Service) Previous(group, dataID string, configID int64) (*configs.Past, error) {
 	return s.cfg.Store.Previous(group, dataID, configID)
 }
 
-// change changes variants of one configuration, and shows the result before it returns.
-func (s *Service) change(ctx context.Context, names []configs.Name, compute func(now []*configs.Config, at int64) (configs.Changes, error)) error {
+// change changes variants of one config and makes the result visible before it returns.
+func (s *Service) change(ctx context.Context, names []configs.Name, compute func(current []*configs.Config, at int64) (configs.Changes, error)) error {
 	n := names[0]
-	s.changes.begin(n.Key)
-	defer s.changes.end(n.Key)
-	err := s.cfg.Store.Change(ctx, names, func(now []*configs.Config) (configs.Changes, error) {
-		return compute(now, time.Now().UnixMilli())
+	s.dirty.begin(n.Key)
+	defer s.dirty.end(n.Key)
+	err := s.cfg.Store.Change(ctx, names, func(current []*configs.Config) (configs.Changes, error) {
+		return compute(current, time.Now().UnixMilli())
 	})
 	if err != nil {
 		return err
 	}
-	s.changes.drop(n.Key)
-	if err := s.show(n.Key); err != nil {
-		s.changes.note([]configs.Key{n.Key})
-		return fmt.Errorf("show what was written: %w", err)
+	s.dirty.unmark(n.Key)
+	if err := s.reload(n.Key); err != nil {
+		s.dirty.mark([]configs.Key{n.Key})
+		return fmt.Errorf("reload the written config: %w", err)
 	}
 	return nil
 }

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var key = configs.Key{Group: "G", DataID: "a"}
 
-// started is the service of a node whose store is shared with others.
-func started(t *testing.T, store configs.Store, change ...func(*Config)) *Service {
+// start runs the service of a node whose store may be shared with others.
+func start(t *testing.T, store configs.Store, change ...func(*Config)) *Service {
 	t.Helper()
 	cfg := Config{Store: store}
 	for _, f := range change {
@@ -39,22 +39,22 @@ func started(t *testing.T, store configs.Store, change ...func(*Config)) *Servic
 	return s
 }
 
-func publish(t *testing.T, s *Service, v configs.Variant, text string, ips ...string) {
+func publish(t *testing.T, s *Service, v configs.Variant, content string, ips ...string) {
 	t.Helper()
-	if err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key, Variant: v}, Content: text, IPs: ips}); err != nil {
+	if err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key, Variant: v}, Content: content, IPs: ips}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// client is a listener that notes what it is told.
+// client is a listener that records its notifications.
 type client struct {
 	*Listener
-	told chan configs.Key
+	notified chan configs.Key
 }
 
-func listen(s *Service, who configs.Caller) client {
-	c := client{told: make(chan configs.Key, 16)}
-	c.Listener = s.Listen(who, func(k configs.Key) { c.told <- k })
+func listen(s *Service, caller configs.Caller) client {
+	c := client{notified: make(chan configs.Key, 16)}
+	c.Listener = s.Listen(caller, func(k configs.Key) { c.notified <- k })
 	return c
 }
 
@@ -65,75 +65,75 @@ func (c client) add(t *testing.T, md5 string, differs bool) {
 	}
 }
 
-func (c client) quiet(t *testing.T, when string) {
+func (c client) wantNoNotification(t *testing.T, when string) {
 	t.Helper()
 	select {
-	case k := <-c.told:
-		t.Errorf("%s: told of %v", when, k)
+	case k := <-c.notified:
+		t.Errorf("%s: notified of %v", when, k)
 	default:
 	}
 }
 
-// A release that does not say its type is of that of its configuration.
-func TestTypeOfARelease(t *testing.T) {
-	s := started(t, &configstest.Memory{})
+// A gray release without a type inherits that of the main config.
+func TestGrayReleaseInheritsType(t *testing.T) {
+	s := start(t, &configstest.Memory{})
 	json := "json"
 	if err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "{}", Type: &json}); err != nil {
 		t.Fatal(err)
 	}
 	publish(t, s, configs.Beta, `{"a":1}`, "1.1.1.1")
 	publish(t, s, configs.TagRelease("blue"), `{"a":2}`)
-	for _, who := range []configs.Caller{{}, {IP: "1.1.1.1"}, {Tag: "blue"}} {
-		if c, err := s.Get(key, who); err != nil || c.Type != json {
-			t.Errorf("%+v is given %+v, %v", who, c, err)
+	for _, caller := range []configs.Caller{{}, {IP: "1.1.1.1"}, {Tag: "blue"}} {
+		if c, err := s.Get(key, caller); err != nil || c.Type != json {
+			t.Errorf("%+v is given %+v, %v", caller, c, err)
 		}
 	}
 }
 
-// Listeners on every node are told of what any node changes, and only of what is another text for
-// them.
+// Listeners on every node are notified of changes made on any node, but only if their own content
+// changes.
 func TestListeners(t *testing.T) {
 	store := &configstest.Memory{}
-	here, there := started(t, store), started(t, store)
-	everybody, tester := listen(there, configs.Caller{IP: "1.1.1.1"}), listen(there, configs.Caller{IP: "2.2.2.2"})
+	local, remote := start(t, store), start(t, store)
+	everybody, tester := listen(remote, configs.Caller{IP: "1.1.1.1"}), listen(remote, configs.Caller{IP: "2.2.2.2"})
 	everybody.add(t, "", false)
 	tester.add(t, "", false)
 
-	publish(t, here, configs.Main, "one")
-	if c, err := here.Get(key, configs.Caller{}); err != nil || c == nil || c.Content != "one" {
-		t.Fatalf("not shown when it is acknowledged: %+v, %v", c, err)
+	publish(t, local, configs.Main, "one")
+	if c, err := local.Get(key, configs.Caller{}); err != nil || c == nil || c.Content != "one" {
+		t.Fatalf("not visible when acknowledged: %+v, %v", c, err)
 	}
-	<-everybody.told
-	<-tester.told
+	<-everybody.notified
+	<-tester.notified
 	everybody.add(t, configs.MD5("one"), false)
 	tester.add(t, configs.MD5("one"), false)
 
-	publish(t, here, configs.Beta, "beta", "2.2.2.2")
-	<-tester.told
+	publish(t, local, configs.Beta, "beta", "2.2.2.2")
+	<-tester.notified
 	tester.add(t, configs.MD5("one"), true)
 	tester.add(t, configs.MD5("beta"), false)
-	publish(t, here, configs.Main, "two")
-	<-everybody.told
+	publish(t, local, configs.Main, "two")
+	<-everybody.notified
 	everybody.add(t, configs.MD5("two"), false)
-	everybody.quiet(t, "a beta release for others")
-	tester.quiet(t, "a change under its beta release")
+	everybody.wantNoNotification(t, "a beta release for others")
+	tester.wantNoNotification(t, "a change under its beta release")
 
-	if err := here.Remove(t.Context(), configs.Name{Key: key}, configs.Author{}); err != nil {
+	if err := local.Remove(t.Context(), configs.Name{Key: key}, configs.Author{}); err != nil {
 		t.Fatal(err)
 	}
-	<-everybody.told
-	<-tester.told
+	<-everybody.notified
+	<-tester.notified
 	everybody.Remove(key)
 	tester.Close()
-	if n := there.Listened(); n != 0 || len(there.topics) != 0 {
-		t.Errorf("%d are listened to by nobody", n)
+	if n := remote.Listened(); n != 0 || len(remote.topics) != 0 {
+		t.Errorf("%d listens are left", n)
 	}
 }
 
-// A change that came while a node was not told, as within a snapshot, is found.
+// A change that the store does not report by key, as after a snapshot, is found by a full reload.
 func TestAnythingMayHaveChanged(t *testing.T) {
-	store := &deaf{}
-	s := started(t, store)
+	store := &mutedStore{}
+	s := start(t, store)
 	l := listen(s, configs.Caller{})
 	l.add(t, "", false)
 	p := configs.Publish{Name: configs.Name{Key: key}, Content: "x"}
@@ -141,90 +141,91 @@ func TestAnythingMayHaveChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	store.f(nil)
-	<-l.told
+	<-l.notified
 }
 
-// What could not be read when it changed is shown, and its listeners are told, as soon as it can be.
+// A change that failed to reload becomes visible, and listeners are notified, once the store
+// recovers.
 func TestUnreadableForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &configstest.Memory{}
-		broken := &unreadable{Store: store}
-		here, there := started(t, store), started(t, broken)
-		l := listen(there, configs.Caller{})
+		broken := &flakyStore{Store: store}
+		local, remote := start(t, store), start(t, broken)
+		l := listen(remote, configs.Caller{})
 		l.add(t, "", false)
-		broken.now.Store(true)
+		broken.failEntry.Store(true)
 		const changes = 50
 		for i := range changes {
-			publish(t, here, configs.Main, strconv.Itoa(i))
+			publish(t, local, configs.Main, strconv.Itoa(i))
 			time.Sleep(time.Millisecond)
 		}
-		time.Sleep(3 * readAgain)
+		time.Sleep(3 * retryDelay)
 		if n := broken.tried.Load(); n > changes+3 {
 			t.Errorf("it was tried %d times", n)
 		}
-		l.quiet(t, "while nothing can be read")
-		if err := there.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "two"}); err == nil {
-			t.Error("it was acknowledged before it is shown")
+		l.wantNoNotification(t, "while nothing can be read")
+		if err := remote.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "two"}); err == nil {
+			t.Error("acknowledged before it was visible")
 		}
-		broken.now.Store(false)
-		<-l.told
-		if c, err := there.Get(key, configs.Caller{}); err != nil || c == nil || c.Content != "two" {
+		broken.failEntry.Store(false)
+		<-l.notified
+		if c, err := remote.Get(key, configs.Caller{}); err != nil || c == nil || c.Content != "two" {
 			t.Errorf("%+v, %v", c, err)
 		}
 	})
 }
 
-// One damaged text does not keep changes of others from being shown.
-func TestNotAllCanBeRead(t *testing.T) {
+// One corrupt config does not keep changes to the others from becoming visible.
+func TestFullReloadFails(t *testing.T) {
 	store := &configstest.Memory{}
-	damaged := &unreadable{Store: store}
-	there, err := New(Config{Store: damaged})
+	damaged := &flakyStore{Store: store}
+	remote, err := New(Config{Store: damaged})
 	if err != nil {
 		t.Fatal(err)
 	}
-	publish(t, started(t, store), configs.Main, "one")
-	there.changes.note(nil)
-	damaged.part.Store(true)
-	unread := changes{keys: map[configs.Key]bool{}}
-	if there.follow(&unread); there.Entry(key) == nil || !unread.all {
-		t.Errorf("it shows %+v, and is to read all again: %t", there.Entry(key), unread.all)
+	publish(t, start(t, store), configs.Main, "one")
+	remote.dirty.mark(nil)
+	damaged.failLoad.Store(true)
+	failed := dirtySet{keys: map[configs.Key]bool{}}
+	if remote.reloadDirty(&failed); remote.Entry(key) == nil || !failed.all {
+		t.Errorf("entry %+v, full reload pending: %t", remote.Entry(key), failed.all)
 	}
 }
 
-// unreadable is a store that does not tell at times what is published.
-type unreadable struct {
+// flakyStore is a store whose reads can be made to fail.
+type flakyStore struct {
 	configs.Store
-	now   atomic.Bool
-	part  atomic.Bool // some of it
-	tried atomic.Int32
+	failEntry atomic.Bool
+	failLoad  atomic.Bool
+	tried     atomic.Int32
 }
 
-func (u *unreadable) Load() (map[configs.Key]*configs.Entry, error) {
-	if u.part.Load() {
-		return nil, errors.New("a text is damaged")
+func (u *flakyStore) Load() (map[configs.Key]*configs.Entry, error) {
+	if u.failLoad.Load() {
+		return nil, errors.New("a config is corrupt")
 	}
 	return u.Store.Load()
 }
 
-func (u *unreadable) Entry(k configs.Key) (*configs.Entry, error) {
-	if u.now.Load() {
+func (u *flakyStore) Entry(k configs.Key) (*configs.Entry, error) {
+	if u.failEntry.Load() {
 		u.tried.Add(1)
-		return nil, errors.New("the disk does not answer")
+		return nil, errors.New("the disk does not respond")
 	}
 	return u.Store.Entry(k)
 }
 
-// deaf is a store that tells nothing by itself.
-type deaf struct {
+// mutedStore is a store that reports no changes by itself.
+type mutedStore struct {
 	configstest.Memory
 	f func([]configs.Key)
 }
 
-func (d *deaf) OnChange(f func([]configs.Key)) { d.f = f }
+func (d *mutedStore) OnChange(f func([]configs.Key)) { d.f = f }
 
-// A node has as many listeners as it can hold; those that are there stay.
+// Listeners over the limit are rejected; existing ones stay.
 func TestTooManyListeners(t *testing.T) {
-	s := started(t, &configstest.Memory{}, func(c *Config) { c.MaxListened = 1 })
+	s := start(t, &configstest.Memory{}, func(c *Config) { c.MaxListened = 1 })
 	first, second := listen(s, configs.Caller{}), listen(s, configs.Caller{})
 	first.add(t, "", false)
 	first.add(t, "", false)
@@ -235,10 +236,10 @@ func TestTooManyListeners(t *testing.T) {
 	second.add(t, "", false)
 }
 
-// A store that cannot write refuses, and reading goes on.
-func TestRefusal(t *testing.T) {
+// When the store cannot write, publishing fails and reads still work.
+func TestWriteFailure(t *testing.T) {
 	store := &configstest.Memory{}
-	s := started(t, store)
+	s := start(t, store)
 	publish(t, s, configs.Main, "one")
 	store.Refuse(naming.Unavailable("disk is full"))
 	err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "two"})
@@ -250,30 +251,30 @@ func TestRefusal(t *testing.T) {
 	}
 }
 
-// What operators let a scope hold counts, unless the node is told otherwise.
+// Capacity limits are enforced unless Unlimited is set.
 func TestLimits(t *testing.T) {
 	store := &configstest.Memory{}
-	limited, unlimited := started(t, store), started(t, store, func(c *Config) { c.Unlimited = true })
+	limited, unlimited := start(t, store), start(t, store, func(c *Config) { c.Unlimited = true })
 	if err := limited.SetCapacity(t.Context(), configs.Scope{Group: key.Group}, configs.Capacity{MaxSize: 3}); err != nil {
 		t.Fatal(err)
 	}
 	long := &configs.Publish{Name: configs.Name{Key: key}, Content: "long"}
 	if err := limited.Publish(t.Context(), long); naming.KindOf(err) != naming.KindRejected {
-		t.Errorf("a text that is too long: %v", err)
+		t.Errorf("content over the limit: %v", err)
 	}
 	if err := unlimited.Publish(t.Context(), long); err != nil {
 		t.Error(err)
 	}
 }
 
-// However many write at once, a scope holds what it may, and a change of what is there is no addition.
+// Concurrent writers cannot exceed a quota, and updates do not count as additions.
 func TestLimitsWithManyWriters(t *testing.T) {
 	const writers, quota = 128, 10
-	s := started(t, &configstest.Memory{})
+	s := start(t, &configstest.Memory{})
 	if err := s.SetCapacity(t.Context(), configs.Scope{Group: key.Group}, configs.Capacity{Quota: quota}); err != nil {
 		t.Fatal(err)
 	}
-	write := func(name func(i int) string) (refused int64) {
+	write := func(name func(i int) string) (rejected int64) {
 		var n atomic.Int64
 		var all sync.WaitGroup
 		for i := range writers {
@@ -287,10 +288,10 @@ func TestLimitsWithManyWriters(t *testing.T) {
 		all.Wait()
 		return n.Load()
 	}
-	if refused := write(func(int) string { return "same" }); refused != 0 || s.Total() != 1 {
-		t.Errorf("%d changes of one configuration refused, %d there", refused, s.Total())
+	if rejected := write(func(int) string { return "same" }); rejected != 0 || s.Total() != 1 {
+		t.Errorf("%d changes of one config rejected, %d there", rejected, s.Total())
 	}
-	if refused := write(strconv.Itoa); refused != writers-quota+1 || s.Total() != quota {
-		t.Errorf("%d additions refused, %d there, %d allowed", refused, s.Total(), quota)
+	if rejected := write(strconv.Itoa); rejected != writers-quota+1 || s.Total() != quota {
+		t.Errorf("%d additions rejected, %d there, %d allowed", rejected, s.Total(), quota)
 	}
 }

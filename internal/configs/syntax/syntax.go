@@ -1,4 +1,4 @@
-// Package syntax tells whether the text of a configuration can be read as what it is said to be.
+// Package syntax validates config content against its declared type.
 package syntax
 
 import (
@@ -17,17 +17,17 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Fault is why a text cannot be read, and where.
+// Problem is a syntax error and its position.
 type Fault struct {
-	Line   int // from 1; 0: not known
+	Line   int // 1-based; 0 if unknown
 	Reason string
 }
 
-// maxDepth bounds how deep a text may be nested: some parsers recurse.
+// maxDepth limits nesting, because some parsers recurse.
 const maxDepth = 1000
 
-// Check returns the first fault of a text of a type that Nacos knows, nil if there is none. All is right in types without a
-// syntax.
+// Check returns the first syntax error in text, or nil if there is none. kind is a Nacos config
+// type; types without a syntax always pass.
 func Check(kind, text string) *Fault {
 	text = strings.TrimPrefix(text, "\ufeff")
 	check := map[string]func(string) *Fault{"yaml": checkYAML, "json": checkJSON, "xml": checkXML, "properties": checkProperties, "toml": checkTOML}[kind]
@@ -37,8 +37,8 @@ func Check(kind, text string) *Fault {
 	return check(text)
 }
 
-// Format returns a text with the usual line breaks and indents, and false if that cannot be had: only JSON means the
-// same however it is laid out.
+// Format pretty-prints text. It returns false if text is invalid or not JSON, the only type whose
+// meaning does not depend on its layout.
 func Format(kind, text string) (string, bool) {
 	if kind != "json" {
 		return text, false
@@ -50,11 +50,11 @@ func Format(kind, text string) (string, bool) {
 	return out.String() + "\n", true
 }
 
-// numbered is how parsers begin an error with its line.
-var numbered = regexp.MustCompile(`(?i)^(?:yaml: |properties: )?line (\d+): (.*)`)
+// linePrefix matches the line number at the start of a parser's error.
+var linePrefix = regexp.MustCompile(`(?i)^(?:yaml: |properties: )?line (\d+): (.*)`)
 
-func faultOf(err error) *Fault {
-	if m := numbered.FindStringSubmatch(err.Error()); m != nil {
+func problemOf(err error) *Fault {
+	if m := linePrefix.FindStringSubmatch(err.Error()); m != nil {
 		line, _ := strconv.Atoi(m[1])
 		return &Fault{line, m[2]}
 	}
@@ -63,24 +63,25 @@ func faultOf(err error) *Fault {
 
 func checkYAML(text string) *Fault {
 	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var document yaml.Node // aliases stay what they are: they could stand for any amount of text
+		var document yaml.Node // a Node does not expand aliases, which could be of any size
 		switch err := d.Decode(&document); {
 		case err == io.EOF:
 			return nil
 		case err != nil:
-			return placed(faultOf(err), text)
+			return fixLine(problemOf(err), text)
 		}
-		if f := repeated(&document); f != nil {
+		if f := duplicateKey(&document); f != nil {
 			return f
 		}
 	}
 }
 
-// indentedByTab is the beginning of a line with a tab where only blanks may be.
+// indentedByTab matches indentation that contains a tab, which YAML forbids.
 var indentedByTab = regexp.MustCompile(`(?m)^ *\t`)
 
-// placed mends the line of a fault, where the parser names the one before, or none for the first.
-func placed(f *Fault, text string) *Fault {
+// fixLine corrects the line number where the parser reports the previous line, or none for the
+// first line.
+func fixLine(f *Fault, text string) *Fault {
 	f.Line = max(f.Line, 1)
 	if at := indentedByTab.FindStringIndex(text); at != nil && strings.Contains(f.Reason, "tab character") {
 		f.Line = lineAt(text, at[0])
@@ -88,17 +89,17 @@ func placed(f *Fault, text string) *Fault {
 	return f
 }
 
-// repeated finds a key that stands twice in one mapping, which the parser of Java refuses.
-func repeated(n *yaml.Node) *Fault {
+// duplicateKey finds a key that occurs twice in one mapping, which Java's parser rejects.
+func duplicateKey(n *yaml.Node) *Fault {
 	lines := map[string]int{}
 	for i, child := range n.Content {
 		if n.Kind == yaml.MappingNode && i%2 == 0 && child.Kind == yaml.ScalarNode && child.Value != "<<" {
 			if lines[child.Value] > 0 {
-				return &Fault{child.Line, fmt.Sprintf("the key %s stands in line %d already", child.Value, lines[child.Value])}
+				return &Fault{child.Line, fmt.Sprintf("duplicate key %s, first defined at line %d", child.Value, lines[child.Value])}
 			}
 			lines[child.Value] = child.Line
 		}
-		if f := repeated(child); f != nil {
+		if f := duplicateKey(child); f != nil {
 			return f
 		}
 	}
@@ -106,8 +107,8 @@ func repeated(n *yaml.Node) *Fault {
 }
 
 func checkJSON(text string) *Fault {
-	var any json.RawMessage
-	err := json.Unmarshal([]byte(text), &any)
+	var raw json.RawMessage
+	err := json.Unmarshal([]byte(text), &raw)
 	var bad *json.SyntaxError
 	if errors.As(err, &bad) {
 		return &Fault{lineAt(text, int(bad.Offset)-1), bad.Error()}
@@ -115,34 +116,34 @@ func checkJSON(text string) *Fault {
 	return nil
 }
 
-// lineAt returns the line of a byte.
+// lineAt returns the line number of a byte offset.
 func lineAt(text string, at int) int {
 	return 1 + strings.Count(text[:min(max(at, 0), len(text))], "\n")
 }
 
 func checkXML(text string) *Fault {
 	d := xml.NewDecoder(strings.NewReader(text))
-	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the text is UTF-8, whatever it says
-	d.Strict = !strings.Contains(text, "<!ENTITY")                                     // such names are not known here
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // always UTF-8, whatever it declares
+	d.Strict = !strings.Contains(text, "<!ENTITY")                                     // the decoder does not know custom entities
 	elements, depth := 0, 0
 	for {
 		token, err := d.Token()
 		var bad *xml.SyntaxError
 		switch {
 		case err == io.EOF && elements == 0:
-			return &Fault{1, "there is no element"}
+			return &Fault{1, "no root element"}
 		case err == io.EOF:
 			return nil
 		case errors.As(err, &bad):
 			return &Fault{bad.Line, bad.Msg}
 		case err != nil:
-			return faultOf(err)
+			return problemOf(err)
 		}
 		switch token.(type) {
 		case xml.StartElement:
 			if elements++; depth == 0 && elements > 1 {
 				line, _ := d.InputPos()
-				return &Fault{line, "a second element stands beside the first one, which has to hold all others"}
+				return &Fault{line, "more than one root element"}
 			}
 			depth++
 		case xml.EndElement:
@@ -152,9 +153,9 @@ func checkXML(text string) *Fault {
 }
 
 func checkProperties(text string) *Fault {
-	l := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true} // applications fill in ${…}
+	l := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true} // applications expand ${…} themselves
 	if _, err := l.LoadBytes([]byte(text)); err != nil {
-		return faultOf(err)
+		return problemOf(err)
 	}
 	return nil
 }
@@ -166,10 +167,10 @@ func checkTOML(text string) *Fault {
 		case '[', '{':
 			depth++
 		case ']', '}':
-			depth = max(0, depth-1) // they may also stand in comments
+			depth = max(0, depth-1) // brackets in comments may be unbalanced
 		}
 		if depth > maxDepth {
-			return &Fault{0, fmt.Sprintf("it is nested more than %d deep", maxDepth)}
+			return &Fault{0, fmt.Sprintf("nested more than %d levels deep", maxDepth)}
 		}
 	}
 	var all map[string]any
@@ -179,7 +180,7 @@ func checkTOML(text string) *Fault {
 		return &Fault{bad.Position.Line, bad.Message}
 	}
 	if err != nil {
-		return faultOf(err)
+		return problemOf(err)
 	}
 	return nil
 }

@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-// A text that cannot be read is told with the line in which somebody has to look.
+// A syntax error is reported with the line that needs fixing.
 func TestCheck(t *testing.T) {
 	for _, tt := range []struct {
 		kind, text string
-		line       int    // -1: the text is right
-		reason     string // part of it
+		line       int    // -1 if valid
+		reason     string // a substring
 	}{
 		{"yaml", "a: 1\nb:\n  - x: ${PORT:80}\n---\nc: &x {d: 1}\ne: {<<: *x, <<: *x}\n", -1, ""},
 		{"yaml", "a: 1\nb: 2\n c: 3\n", 3, "mapping values are not allowed"},
@@ -18,7 +18,7 @@ func TestCheck(t *testing.T) {
 		{"yaml", "a:\n  - 1\n\tb: 2\n", 3, "found a tab character that violates indentation"},
 		{"yaml", "a:\n  b: \"x\nc: 1\n", 2, "found unexpected end of stream"},
 		{"yaml", "version: @project.version@\n", 1, "found character that cannot start any token"},
-		{"yaml", "a: 1\nb: 2\na: 3\n", 3, "the key a stands in line 1 already"},
+		{"yaml", "a: 1\nb: 2\na: 3\n", 3, "duplicate key a, first defined at line 1"},
 		{"yaml", "\ufeffa: 1\r\nb: 2\r\n", -1, ""},
 		{"json", "{\"a\": [1, 2.50]}\n", -1, ""},
 		{"json", "{\n\"a\": 1,\n}", 3, "invalid character '}'"},
@@ -29,8 +29,8 @@ func TestCheck(t *testing.T) {
 		{"xml", "<a>\n<b>\n</a>", 3, "closed by </a>"},
 		{"xml", "<a>\n&nbsp;</a>", 2, "invalid character entity"},
 		{"xml", "<!DOCTYPE a [<!ENTITY x \"1\">]>\n<a>&x;</a>", -1, ""},
-		{"xml", "<a/>\n<b/>", 2, "a second element"},
-		{"xml", "text", 1, "no element"},
+		{"xml", "<a/>\n<b/>", 2, "more than one root element"},
+		{"xml", "text", 1, "no root element"},
 		{"properties", "# \\u12\na=1\nb: ${c}\nd\n", -1, ""},
 		{"properties", "a=1\nb=\\u12x\n", 2, "invalid unicode"},
 		{"toml", "a = 1\n[b]\nc = [\"x\"]\n", -1, ""},
@@ -43,14 +43,14 @@ func TestCheck(t *testing.T) {
 		f := Check(tt.kind, tt.text)
 		switch {
 		case f == nil && tt.line >= 0:
-			t.Errorf("%s %.40q is right", tt.kind, tt.text)
+			t.Errorf("%s %.40q was accepted", tt.kind, tt.text)
 		case f != nil && (f.Line != tt.line || !strings.Contains(f.Reason, tt.reason)):
 			t.Errorf("%s %.40q: line %d: %s, want %d: %s", tt.kind, tt.text, f.Line, f.Reason, tt.line, tt.reason)
 		}
 	}
 }
 
-// Numbers and the order of members stay as they are written.
+// Format preserves number literals and field order.
 func TestFormat(t *testing.T) {
 	if got, ok := Format("json", `{"b":1.50,"a":[12345678901234567890],"a":{}}`); !ok || got != "{\n  \"b\": 1.50,\n  \"a\": [\n    12345678901234567890\n  ],\n  \"a\": {}\n}\n" {
 		t.Errorf("%v\n%s", ok, got)

@@ -2,13 +2,13 @@ package configs
 
 import "nactor/internal/naming"
 
-// Policy says what becomes of configurations that are there already when others are imported.
+// Policy says what an import does with configs that already exist.
 type Policy string
 
 // The policies.
 const (
 	Abort     Policy = "ABORT" // nothing is imported
-	Skip      Policy = "SKIP"  // they stay
+	Skip      Policy = "SKIP"  // existing configs are kept
 	Overwrite Policy = "OVERWRITE"
 )
 
@@ -23,23 +23,23 @@ func ParsePolicy(s string) (Policy, bool) {
 	return "", false
 }
 
-// Merged tells what became of an import.
+// ImportResult is the outcome of an import.
 type Merged struct {
 	Done    int
-	Failed  []Key // what was there and ended the import
+	Failed  []Key // the existing config that aborted the import
 	Skipped []Key
 }
 
-// maxMerge bounds what one import writes: texts, and for the history those that they replace. All
-// is written at once, so that an import is never half done.
-const maxMerge = 5 << 20
+// maxImportBytes limits what one import writes: the new contents, plus the replaced ones for the
+// history. An import is a single write, so that it is atomic.
+const maxImportBytes = 5 << 20
 
-// Merge returns what the store has to do when configurations are imported at a time. now has what is
-// published under the name of each.
-func Merge(list []*Publish, now []*Config, policy Policy, at int64) (c Changes, m Merged, err error) {
+// PlanImport returns the store changes for importing list at time at. current[i] is the existing
+// config with the name of list[i], or nil.
+func Merge(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, m Merged, err error) {
 	size := 0
 	for i, p := range list {
-		if now[i] != nil && policy != Overwrite {
+		if current[i] != nil && policy != Overwrite {
 			if policy == Abort {
 				m = Merged{Failed: []Key{p.Key}}
 				for j, other := range list {
@@ -52,7 +52,7 @@ func Merge(list []*Publish, now []*Config, policy Policy, at int64) (c Changes, 
 			m.Skipped = append(m.Skipped, p.Key)
 			continue
 		}
-		one, err := p.Apply(now[i], at)
+		one, err := p.Apply(current[i], at)
 		if err != nil {
 			return Changes{}, Merged{}, err
 		}
@@ -60,20 +60,20 @@ func Merge(list []*Publish, now []*Config, policy Policy, at int64) (c Changes, 
 			size += len(w.Content)
 		}
 		for _, h := range one.Past {
-			if h.Op != Inserted { // that is the new text again
+			if h.Op != Inserted { // an insert repeats the new content
 				size += len(h.Content)
 			}
 		}
 		c.Write, c.Past = append(c.Write, one.Write...), append(c.Past, one.Past...)
 		m.Done++
 	}
-	if size > maxMerge {
-		return Changes{}, Merged{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxMerge)
+	if size > maxImportBytes {
+		return Changes{}, Merged{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxImportBytes)
 	}
 	return c, m, nil
 }
 
-// Copy returns a request to publish the same under another name.
+// Copy returns a request to publish c under another name.
 func (c *Config) Copy(namespace, group, dataID string) *Publish {
 	return &Publish{
 		Name: Name{Key: NewKey(namespace, group, dataID)}, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Type: &c.Type, AppName: &c.AppName, Desc: &c.Desc,

@@ -7,28 +7,28 @@ import (
 	"nactor/internal/naming"
 )
 
-// An import changes everything that it should, or nothing.
-func TestMerge(t *testing.T) {
-	item := func(id, text string) *Publish {
-		return &Publish{Name: Name{Key: Key{Group: "G", DataID: id}}, Content: text}
+// An import is atomic.
+func TestPlanImport(t *testing.T) {
+	item := func(id, content string) *Publish {
+		return &Publish{Name: Name{Key: Key{Group: "G", DataID: id}}, Content: content}
 	}
-	there, err := item("b", "old").Apply(nil, 1)
+	existing, err := item("b", "old").Apply(nil, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, now := []*Publish{item("a", "1"), item("b", "2"), item("c", "3")}, []*Config{nil, there.Write[0], nil}
+	list, current := []*Publish{item("a", "1"), item("b", "2"), item("c", "3")}, []*Config{nil, existing.Write[0], nil}
 	for _, tt := range []struct {
 		policy                       Policy
 		writes, done, fails, skipped int
 	}{{Abort, 0, 0, 1, 2}, {Skip, 2, 2, 0, 1}, {Overwrite, 3, 3, 0, 0}} {
-		c, m, err := Merge(list, now, tt.policy, 2)
+		c, m, err := Merge(list, current, tt.policy, 2)
 		if err != nil || len(c.Write) != tt.writes || m.Done != tt.done || len(m.Failed) != tt.fails || len(m.Skipped) != tt.skipped {
 			t.Errorf("%s: %d written, %+v, %v", tt.policy, len(c.Write), m, err)
 		}
 	}
 	large := strings.Repeat("x", MaxContent)
 	if c, _, err := Merge([]*Publish{item("a", large), item("b", large)}, make([]*Config, 2), Abort, 2); err != nil || len(c.Write) != 2 {
-		t.Errorf("texts that fit are counted twice: %v", err)
+		t.Errorf("content that fits is counted twice: %v", err)
 	}
 	if c, _, err := Merge([]*Publish{item("a", large), item("b", large), item("c", large)}, make([]*Config, 3), Abort, 2); naming.KindOf(err) != naming.KindRejected || !c.Empty() {
 		t.Errorf("too much for one write: %v", err)

@@ -1,0 +1,51 @@
+package service
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
+)
+
+// Content is served from the cache until it is republished on any node.
+func TestContentIsCached(t *testing.T) {
+	store := &countingStore{Store: &configstest.Memory{}}
+	local, remote := start(t, store), start(t, store)
+	for i, by := range []*Service{local, remote, local} {
+		content := fmt.Sprint("text ", i)
+		publish(t, by, configs.Main, content)
+		before := store.reads
+		for range 3 {
+			if c, err := by.Get(key, configs.Caller{}); err != nil || c.Content != content {
+				t.Fatalf("%+v, %v: want %q", c, err, content)
+			}
+		}
+		if n := store.reads - before; n != 1 {
+			t.Errorf("%d reads of the store for three of %q", n, content)
+		}
+	}
+}
+
+type countingStore struct {
+	configs.Store
+	reads int
+}
+
+func (c *countingStore) Get(n configs.Name) (*configs.Config, error) {
+	c.reads++
+	return c.Store.Get(n)
+}
+
+func TestCacheIsBounded(t *testing.T) {
+	var cache contentCache
+	content := strings.Repeat("x", 1<<20)
+	for i := range 3 * maxCacheBytes >> 20 {
+		c := &configs.Config{Content: content}
+		cache.put(configs.Name{Key: configs.Key{DataID: fmt.Sprint(i)}}, &c.Summary, c)
+	}
+	if cache.size > maxCacheBytes || cache.size != len(cache.entries)*sizeOf(&configs.Config{Content: content}) || len(cache.entries) < maxCacheBytes>>20-2 {
+		t.Errorf("%d entries of %d bytes in all", len(cache.entries), cache.size)
+	}
+}
