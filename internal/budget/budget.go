@@ -1,31 +1,32 @@
-// Package budget shares out the memory that large requests take, so that no number of them ends a server. What is
-// small never asks: heartbeats and registrations are the last to be refused.
+// Package budget limits the total memory of large requests, so that no number of them can exhaust
+// the server. Small requests bypass it, so heartbeats and registrations are the last to be
+// rejected.
 package budget
 
 import "sync/atomic"
 
-// Budget is an amount of memory. Safe for concurrent use; a nil one has no limit.
+// Budget is a memory limit. It is safe for concurrent use. A nil Budget is unlimited.
 type Budget struct {
-	size          int64
-	used, refused atomic.Int64
+	size           int64
+	used, rejected atomic.Int64
 }
 
-// New returns a budget of so many bytes.
+// New returns a budget of size bytes.
 func New(size int64) *Budget { return &Budget{size: size} }
 
-// Take reserves bytes, or reports that they do not fit now. One request always fits: what is larger than the whole
-// budget has it alone.
+// TryAcquire reserves n bytes, or returns false if they do not fit. A request larger than the whole
+// budget succeeds if nothing else is reserved.
 func (b *Budget) Take(n int64) bool { return b.TakeMore(0, n) }
 
-// TakeMore reserves more bytes for a request that has some already.
-func (b *Budget) TakeMore(has, n int64) bool {
+// TryGrow reserves n more bytes for a request that already holds some.
+func (b *Budget) TakeMore(held, n int64) bool {
 	if b == nil {
 		return true
 	}
 	for {
 		used := b.used.Load()
-		if used > has && used+n > b.size {
-			b.refused.Add(1)
+		if used > held && used+n > b.size {
+			b.rejected.Add(1)
 			return false
 		}
 		if b.used.CompareAndSwap(used, used+n) {
@@ -34,7 +35,7 @@ func (b *Budget) TakeMore(has, n int64) bool {
 	}
 }
 
-// Give gives back bytes that were taken.
+// Release returns n reserved bytes to the budget.
 func (b *Budget) Give(n int64) {
 	if b != nil {
 		b.used.Add(-n)
@@ -44,5 +45,5 @@ func (b *Budget) Give(n int64) {
 // Used returns how many bytes are reserved.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// Refused returns how often something did not fit.
-func (b *Budget) Refused() int64 { return b.refused.Load() }
+// Rejected returns the number of failed reservations.
+func (b *Budget) Refused() int64 { return b.rejected.Load() }

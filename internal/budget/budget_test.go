@@ -8,25 +8,25 @@ import (
 func TestBudget(t *testing.T) {
 	b := New(100)
 	if !b.Take(1000) || b.Take(1) {
-		t.Error("a large request has the budget alone")
+		t.Error("an oversized request must get the budget exclusively")
 	}
 	if !b.TakeMore(1000, 1000) || b.TakeMore(1000, 1) {
-		t.Error("a large request that has the budget alone may take more, and others may not")
+		t.Error("only the sole holder may grow past the limit")
 	}
 	b.Give(2000)
 	if !b.Take(60) || b.Take(60) || !b.Take(40) {
-		t.Error("what fits is taken, what does not is refused")
+		t.Error("a request must succeed exactly if it fits")
 	}
 	if b.Used() != 100 || b.Refused() != 3 {
-		t.Errorf("%d used, %d refused", b.Used(), b.Refused())
+		t.Errorf("%d used, %d rejected", b.Used(), b.Refused())
 	}
 	if none := (*Budget)(nil); !none.Take(1 << 60) {
 		t.Error("without a budget there is no limit")
 	}
 }
 
-// However many ask at once, no more is given than there is.
-func TestBudgetAtOnce(t *testing.T) {
+// Concurrent requests never exceed the budget.
+func TestBudgetConcurrent(t *testing.T) {
 	b := New(10)
 	var all sync.WaitGroup
 	for range 128 {

@@ -1,4 +1,5 @@
-// Package document has small durable values that all nodes share, and what a node does to follow them.
+// Package document defines small, durable, versioned values that all nodes share, and helpers for
+// watching them.
 package document
 
 import (
@@ -6,67 +7,69 @@ import (
 	"sync/atomic"
 )
 
-// Store keeps small durable values with a version, changed by compare-and-set. All nodes of a cluster have the same.
+// Store holds the documents, which are changed by compare-and-set and are the same on all nodes of
+// a cluster.
 type Store interface {
-	// Document returns a document as this node has it, and its version: 0, there is none.
+	// Document returns this node's copy of a document and its version, which is 0 if it does not
+	// exist.
 	Document(name string) (value []byte, version uint64, err error)
 
-	// PutDocument replaces the document of a version (0: makes it), and returns the new
-	// version, which is the next number. Those who follow documents on this node know the
-	// newest state by then. It is refused when the document has another version, which is
-	// persistence.ErrConflict, for names of 0 or more than 128 bytes and for values of more
-	// than 1 MiB. When ctx ends first the change may still take effect.
+	// PutDocument replaces the given version of a document, or creates the document if version is
+	// 0, and returns version+1. Local watchers have seen the latest state by the time it returns.
+	// It fails with persistence.ErrConflict if the version does not match, and rejects names that
+	// are empty or over 128 bytes and values over 1 MiB. If ctx ends first, the write may still
+	// take effect.
 	PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error)
 
-	// OnDocument calls f with the newest state of each document that changes from now on,
-	// on whichever node, after it is durable here: one call at a time, versions only grow,
-	// and one may be left out when the next is there already. f must not call PutDocument
-	// and wait for it.
+	// OnDocument registers a callback for documents changed on any node, called with the latest
+	// state once it is durable locally. Calls are serialized and versions only increase, but
+	// intermediate versions may be skipped. f must not call PutDocument and wait for it.
 	OnDocument(f func(name string, value []byte, version uint64))
 }
 
-// Follow has take told of a document as it is, and of each later version. failed gets the errors of later ones.
-func Follow(s Store, name string, take func(value []byte, version uint64) error, failed func(error)) error {
+// Watch calls apply with the current version of a document and with each later one. It returns the
+// error of the initial call; later errors go to onError.
+func Follow(s Store, name string, apply func(value []byte, version uint64) error, onError func(error)) error {
 	s.OnDocument(func(changed string, value []byte, version uint64) {
 		if changed != name {
 			return
 		}
-		if err := take(value, version); err != nil {
-			failed(err)
+		if err := apply(value, version); err != nil {
+			onError(err)
 		}
 	})
 	value, version, err := s.Document(name)
 	if err != nil {
 		return err
 	}
-	return take(value, version)
+	return apply(value, version)
 }
 
-// Watched is what the newest version says that this node has heard of.
-type Watched[T any] struct{ now atomic.Pointer[versioned[T]] }
+// Latest holds the newest version of a document that this node has seen.
+type Watched[T any] struct{ current atomic.Pointer[versioned[T]] }
 
 type versioned[T any] struct {
 	value   T
 	version uint64
 }
 
-// Note takes up a version, and reports whether it is news. Nothing goes back.
-func (w *Watched[T]) Note(value T, version uint64) (news bool) {
+// Update stores value if its version is newer than the current one, and reports whether it did.
+func (w *Watched[T]) Note(value T, version uint64) (updated bool) {
 	next := &versioned[T]{value, version}
 	for {
-		old := w.now.Load()
+		old := w.current.Load()
 		if old != nil && old.version >= version {
 			return false
 		}
-		if w.now.CompareAndSwap(old, next) {
+		if w.current.CompareAndSwap(old, next) {
 			return true
 		}
 	}
 }
 
-// Newest returns what was noted last, with its version; the zero value when there is nothing yet.
+// Load returns the latest value and its version, or zero values if there is none yet.
 func (w *Watched[T]) Newest() (value T, version uint64) {
-	if v := w.now.Load(); v != nil {
+	if v := w.current.Load(); v != nil {
 		return v.value, v.version
 	}
 	return value, 0

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/files"
 )
 
-// A file that is not committed leaves the old one as it is, and nothing beside it.
+// An uncommitted file leaves the target unchanged and no temporary file behind.
 func TestWrite(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a")
@@ -39,7 +39,7 @@ func TestLock(t *testing.T) {
 	}
 	second, ok, err := files.LockDir(dir)
 	if ok || err != nil {
-		t.Error("two have the directory for themselves", err)
+		t.Error("the directory was locked twice", err)
 	}
 	second.Close()
 	first.Close()

@@ -9,18 +9,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lock takes a lock of an open file or directory, for this process alone or to share it, without waiting. False:
-// another process has it. It is gone when the file is closed or its process ends. A file system without locks
-// gives every one.
-func Lock(f *os.File, alone bool) bool {
+// Lock takes an exclusive or shared lock on an open file or directory without blocking. It returns
+// false if another process holds a conflicting lock. The lock is released when the file is closed
+// or the process exits. On a file system without locks, Lock always succeeds.
+func Lock(f *os.File, exclusive bool) bool {
 	how := unix.LOCK_SH
-	if alone {
+	if exclusive {
 		how = unix.LOCK_EX
 	}
 	return !errors.Is(unix.Flock(int(f.Fd()), how|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// LockDir opens a directory and locks it for this process alone.
+// LockDir opens a directory and locks it exclusively.
 func LockDir(dir string) (f *os.File, ok bool, err error) {
 	if f, err = os.Open(dir); err != nil {
 		return nil, false, err
@@ -28,7 +28,7 @@ func LockDir(dir string) (f *os.File, ok bool, err error) {
 	return f, Lock(f, true), nil
 }
 
-// Free returns the bytes that this process may still write to the file system of a directory.
+// Free returns the bytes available to this process on the file system of dir.
 func Free(dir string) (int64, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {

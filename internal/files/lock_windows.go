@@ -8,19 +8,20 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Lock takes a lock of an open file, for this process alone or to share it, without waiting. False: another
-// process has it. It is gone when the file is closed or its process ends.
-func Lock(f *os.File, alone bool) bool {
+// Lock takes an exclusive or shared lock on an open file without blocking. It returns false if
+// another process holds a conflicting lock. The lock is released when the file is closed or the
+// process exits.
+func Lock(f *os.File, exclusive bool) bool {
 	how := uint32(windows.LOCKFILE_FAIL_IMMEDIATELY)
-	if alone {
+	if exclusive {
 		how |= windows.LOCKFILE_EXCLUSIVE_LOCK
 	}
-	// A byte far behind the end: others must be able to read what is locked.
+	// Lock a byte far past the end, so that other processes can still read the file.
 	behind := windows.Overlapped{OffsetHigh: 1 << 30}
 	return !errors.Is(windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, &behind), windows.ERROR_LOCK_VIOLATION)
 }
 
-// LockDir locks a directory for this process alone, by a file in it.
+// LockDir locks a directory exclusively, using a lock file inside it.
 func LockDir(dir string) (f *os.File, ok bool, err error) {
 	if f, err = os.OpenFile(filepath.Join(dir, ".lock"), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return nil, false, err
@@ -28,7 +29,7 @@ func LockDir(dir string) (f *os.File, ok bool, err error) {
 	return f, Lock(f, true), nil
 }
 
-// Free returns the bytes that this process may still write to the volume of a directory.
+// Free returns the bytes available to this process on the volume of dir.
 func Free(dir string) (int64, error) {
 	name, err := windows.UTF16PtrFromString(dir)
 	if err != nil {

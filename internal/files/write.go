@@ -1,5 +1,5 @@
-// Package files does what systems do differently with files: replace one as a whole, lock one, tell how much
-// space is left.
+// Package files has the file operations that differ between platforms: atomic replacement, locking
+// and free space.
 package files
 
 import (
@@ -11,27 +11,27 @@ import (
 	"runtime"
 )
 
-// Write replaces a file, or makes it. Whoever reads it finds the old text or the new one, also after a
-// power failure.
-func Write(path string, text []byte, mode fs.FileMode) error {
+// WriteAtomic creates or replaces a file atomically. Readers see either the old or the new content,
+// even after a power failure.
+func Write(path string, data []byte, mode fs.FileMode) error {
 	p, err := Begin(path, mode)
 	if err != nil {
 		return err
 	}
 	defer p.Drop()
-	if _, err := p.Write(text); err != nil {
+	if _, err := p.Write(data); err != nil {
 		return err
 	}
 	return p.Commit()
 }
 
-// Pending is a file that takes the place of another one once it is complete.
+// Pending is a temporary file that replaces its target when it is committed.
 type Pending struct {
 	*os.File
 	path string
 }
 
-// Begin starts a file that is to be at path. Call Drop at the end, whatever happened.
+// CreatePending creates a temporary file that will replace path. Always call Discard when done.
 func Begin(path string, mode fs.FileMode) (*Pending, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
 	if err != nil {
@@ -45,7 +45,7 @@ func Begin(path string, mode fs.FileMode) (*Pending, error) {
 	return p, nil
 }
 
-// Commit puts the file where it is to be.
+// Commit syncs the file and renames it to its target.
 func (p *Pending) Commit() error {
 	err := errors.Join(p.Sync(), p.Close())
 	if err == nil {
@@ -60,14 +60,15 @@ func (p *Pending) Commit() error {
 	return nil
 }
 
-// Drop removes the file unless it was committed.
+// Discard removes the temporary file unless it was committed.
 func (p *Pending) Drop() {
-	// Errors change nothing: it was committed, or nobody looks for it.
+	// Errors do not matter: the file was either committed or is no longer needed.
 	_ = p.Close()
 	_ = os.Remove(p.Name())
 }
 
-// SyncDir makes sure that the names in a directory are found after a power failure. Windows has no such thing.
+// SyncDir makes a directory's entries durable. It does nothing on Windows, which cannot sync
+// directories.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil

@@ -11,8 +11,9 @@ import (
 	"unsafe"
 )
 
-// Direct returns a connection that calls the system without telling the runtime. Waiting, deadlines and closing are
-// still those of c. What is no TCP connection is returned as it is.
+// Direct returns a connection that reads and writes with raw system calls, bypassing the
+// scheduler's syscall handling. Polling, deadlines and Close still go through c. Connections other
+// than TCP are returned unchanged.
 func Direct(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
@@ -20,51 +21,52 @@ func Direct(c net.Conn) net.Conn {
 	}
 	raw, err := tcp.SyscallConn()
 	if err != nil {
-		return c // it is not open, and says so when it is used
+		return c // closed; it reports that when used
 	}
 	d := &direct{
 		Conn: c,
-		in:   way{name: "read", call: syscall.SYS_RECVFROM, await: raw.Read},
-		out:  way{name: "write", call: syscall.SYS_SENDTO, flags: syscall.MSG_NOSIGNAL, await: raw.Write},
+		in:   direction{name: "read", sysno: syscall.SYS_RECVFROM, poll: raw.Read},
+		out:  direction{name: "write", sysno: syscall.SYS_SENDTO, flags: syscall.MSG_NOSIGNAL, poll: raw.Write},
 	}
-	d.in.try, d.out.try = d.in.once, d.out.once
+	d.in.try, d.out.try = d.in.syscallOnce, d.out.syscallOnce
 	return d
 }
 
 type direct struct {
 	net.Conn
-	in, out way
+	in, out direction
 }
 
-// way is one direction of a connection.
-type way struct {
-	name        string
-	call, flags uintptr
-	await       func(try func(fd uintptr) bool) error // tries whenever the socket is ready, until that returns true
-	try         func(fd uintptr) bool                 // once; a closure for each call would be garbage
+// direction is the read or the write half of a connection.
+type direction struct {
+	name         string
+	sysno, flags uintptr
+	poll         func(try func(fd uintptr) bool) error // calls try whenever the socket is ready, until it returns true
+	try          func(fd uintptr) bool                 // syscallOnce, bound once to avoid an allocation per call
 
-	sync.Mutex // for what follows, of the call under way
-	bytes      []byte
-	moved      uintptr
+	sync.Mutex // guards the state of the current call, below
+	buf        []byte
+	n          uintptr
 	errno      syscall.Errno
 }
 
-// once reports whether the call is over; else it has to wait.
-func (w *way) once(fd uintptr) bool {
+// syscallOnce makes the system call. It returns false if the call would block.
+func (w *direction) syscallOnce(fd uintptr) bool {
 	for w.errno = syscall.EINTR; w.errno == syscall.EINTR; {
-		w.moved, _, w.errno = syscall.RawSyscall6(w.call, fd, uintptr(unsafe.Pointer(&w.bytes[0])), uintptr(len(w.bytes)), w.flags, 0, 0)
+		w.n, _, w.errno = syscall.RawSyscall6(w.sysno, fd, uintptr(unsafe.Pointer(&w.buf[0])), uintptr(len(w.buf)), w.flags, 0, 0)
 	}
 	return w.errno != syscall.EAGAIN
 }
 
-// most is how many bytes one call moves. The collector has to wait for its end.
-const most = 256 << 10
+// maxTransfer limits the bytes per system call, because the garbage collector has to wait for a raw
+// call to return.
+const maxTransfer = 256 << 10
 
-// move reads or writes some of b, which is not empty. The way is locked.
-func (d *direct) move(w *way, b []byte) (int, error) {
-	w.bytes = b[:min(most, len(b))]
-	err := w.await(w.try)
-	w.bytes = nil
+// transfer reads or writes part of b, which must not be empty. The caller holds w's lock.
+func (d *direct) transfer(w *direction, b []byte) (int, error) {
+	w.buf = b[:min(maxTransfer, len(b))]
+	err := w.poll(w.try)
+	w.buf = nil
 	if op, ok := err.(*net.OpError); ok {
 		op.Op = w.name
 	} else if err == nil && w.errno != 0 {
@@ -73,7 +75,7 @@ func (d *direct) move(w *way, b []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int(w.moved), nil
+	return int(w.n), nil
 }
 
 // Read implements [net.Conn].
@@ -83,7 +85,7 @@ func (d *direct) Read(b []byte) (int, error) {
 	}
 	d.in.Lock()
 	defer d.in.Unlock()
-	n, err := d.move(&d.in, b)
+	n, err := d.transfer(&d.in, b)
 	if n == 0 && err == nil {
 		return 0, io.EOF
 	}
@@ -95,10 +97,10 @@ func (d *direct) Write(b []byte) (written int, err error) {
 	d.out.Lock()
 	defer d.out.Unlock()
 	for n := 0; written < len(b) && err == nil; written += n {
-		n, err = d.move(&d.out, b[written:])
+		n, err = d.transfer(&d.out, b[written:])
 	}
 	return written, err
 }
 
-// NetConn returns the connection below, as that of [crypto/tls.Conn] does.
+// NetConn returns the underlying connection, like [crypto/tls.Conn.NetConn].
 func (d *direct) NetConn() net.Conn { return d.Conn }

@@ -4,5 +4,6 @@ package socket
 
 import "net"
 
-// Direct returns c as it is. That is also for the race detector, which learns from package net that a read comes after a write.
+// Direct returns c unchanged. Race builds use this version too, because the race detector relies on
+// package net to order a read after a write.
 func Direct(c net.Conn) net.Conn { return c }

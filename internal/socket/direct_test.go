@@ -27,7 +27,7 @@ func pair(t *testing.T) (dialed, accepted net.Conn) {
 	return dialed, accepted
 }
 
-// Bytes, deadlines and closing, also from several goroutines, are as package net promises.
+// A direct connection meets the net.Conn contract, including deadlines and concurrent use.
 func TestDirectIsAConnection(t *testing.T) {
 	nettest.TestConn(t, func() (net.Conn, net.Conn, func(), error) {
 		a, b := pair(t)
@@ -35,7 +35,7 @@ func TestDirectIsAConnection(t *testing.T) {
 	})
 }
 
-func TestDirectTellsOfAReset(t *testing.T) {
+func TestDirectReportsReset(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems have other errors")
 	}

@@ -1,5 +1,6 @@
-// Package socket makes reading from and writing to TCP connections cheaper, where the system allows it.
+// Package socket makes TCP reads and writes cheaper on platforms that allow it.
 //
-// The runtime treats each such call as one that may block, though on its sockets none does. It has a thread watch the call, and
-// takes the processor away from one that lasts 20 µs, as a write to a busy network does. That is about a twentieth of what a heartbeat costs.
+// The Go runtime treats each read or write as a system call that may block, although its sockets
+// are non-blocking. Its sysmon thread watches the call and hands off the P if the call takes 20
+// µs, as a write on a busy network does. That is about 5% of the CPU cost of a heartbeat.
 package socket

@@ -1,4 +1,4 @@
-// Package textfile reads files that people save with any editor, on any system.
+// Package textfile decodes text files saved by any editor on any platform.
 package textfile
 
 import (
@@ -14,14 +14,14 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// What is wrong with bytes that are no text. Both say what to do.
+// Errors for input that is not valid text. Both say how to fix it.
 var (
-	ErrBinary   = errors.New("is no text: save it as UTF-8")
+	ErrBinary   = errors.New("is not a text file: save it as UTF-8")
 	ErrEncoding = errors.New("is not in UTF-8: save it in that encoding")
 )
 
-// Decode returns a text that is in UTF-8, or in UTF-16 with a byte order mark, which is cut off. Errors:
-// [ErrBinary], [ErrEncoding].
+// Decode decodes UTF-8, or UTF-16 with a byte order mark, and strips the mark. It fails with
+// [ErrBinary] or [ErrEncoding].
 func Decode(b []byte) (string, error) {
 	if bytes.HasPrefix(b, []byte{0xFE, 0xFF}) || bytes.HasPrefix(b, []byte{0xFF, 0xFE}) {
 		decoded, err := unicode.UTF16(unicode.BigEndian, unicode.ExpectBOM).NewDecoder().Bytes(b)
@@ -31,7 +31,7 @@ func Decode(b []byte) (string, error) {
 		b = decoded
 	}
 	switch {
-	case bytes.IndexByte(b, 0) >= 0: // UTF-16 without its mark, too
+	case bytes.IndexByte(b, 0) >= 0: // also catches UTF-16 without a byte order mark
 		return "", ErrBinary
 	case !utf8.Valid(b):
 		return "", ErrEncoding
@@ -39,12 +39,13 @@ func Decode(b []byte) (string, error) {
 	return strings.TrimPrefix(string(b), "\ufeff"), nil
 }
 
-// Reader returns the text of r as it comes. It is in UTF-8, or in UTF-16 with a byte order mark, which is cut off.
+// Reader decodes a stream of UTF-8, or of UTF-16 with a byte order mark, and strips the mark.
 func Reader(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicode.BOMOverride(encoding.Nop.NewDecoder()))
 }
 
-// DecodeJava is [Decode] for files that Java reads in ISO-8859-1: what is in no Unicode encoding is in that one.
+// DecodeJava is like [Decode] but falls back to ISO-8859-1, for files that Java reads in that
+// encoding.
 func DecodeJava(b []byte) (string, error) {
 	text, err := Decode(b)
 	if errors.Is(err, ErrEncoding) {
@@ -53,7 +54,7 @@ func DecodeJava(b []byte) (string, error) {
 	return text, err
 }
 
-// Lines returns a text whose lines end in \n, as on Unix, whatever system it comes from.
+// NormalizeNewlines converts CRLF and CR line endings to LF.
 func Lines(text string) string { return lineEnds.Replace(text) }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")

@@ -27,7 +27,7 @@ func TestDecode(t *testing.T) {
 			t.Errorf("%s: %q, %v", tt.name, got, err)
 		}
 		if got, err := io.ReadAll(Reader(strings.NewReader(tt.in))); tt.err == nil && (string(got) != tt.want || err != nil) {
-			t.Errorf("%s, as it comes: %q, %v", tt.name, got, err)
+			t.Errorf("%s, streamed: %q, %v", tt.name, got, err)
 		}
 		if got, err := DecodeJava([]byte(tt.in)); got != tt.java || (err != nil) != (tt.err == ErrBinary) {
 			t.Errorf("%s, as Java reads it: %q, %v", tt.name, got, err)

@@ -1,4 +1,4 @@
-// Package wake wakes goroutines that wait for something to happen.
+// Package wake has channel-based primitives for waking up goroutines.
 package wake
 
 import (
@@ -6,13 +6,14 @@ import (
 	"sync"
 )
 
-// Signal wakes one goroutine, which receives from it. What is sent while that works is one signal for it.
+// Signal wakes the one goroutine that receives from it. Sends are coalesced while the receiver is
+// busy.
 type Signal chan struct{}
 
-// New returns a signal that nobody has sent.
+// New returns a signal with no pending wake-up.
 func New() Signal { return make(Signal, 1) }
 
-// Send wakes the goroutine, now or as soon as it waits. It returns at once.
+// Send wakes the goroutine, now or when it next receives. It never blocks.
 func (s Signal) Send() {
 	select {
 	case s <- struct{}{}:
@@ -20,13 +21,13 @@ func (s Signal) Send() {
 	}
 }
 
-// Change wakes all who wait for the next change of something. Its zero value is ready for use.
+// Broadcast wakes all goroutines that wait for a change. The zero value is ready to use.
 type Change struct {
 	mu   sync.Mutex
-	next chan struct{} // nil: nobody waits
+	next chan struct{} // nil if nobody is waiting
 }
 
-// Next returns a channel that is closed at the next change. Ask for it before you look at what may change.
+// Next returns a channel that is closed by the next Notify. Call it before checking the condition.
 func (c *Change) Next() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -36,7 +37,7 @@ func (c *Change) Next() <-chan struct{} {
 	return c.next
 }
 
-// Await waits until ok holds, which is asked now and after each change.
+// WaitUntil blocks until ok returns true or ctx ends. It calls ok at once and after each Notify.
 func (c *Change) Await(ctx context.Context, ok func() bool) error {
 	for {
 		next := c.Next()
@@ -51,7 +52,7 @@ func (c *Change) Await(ctx context.Context, ok func() bool) error {
 	}
 }
 
-// Tell wakes those who wait.
+// Notify wakes all waiters.
 func (c *Change) Tell() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
