@@ -48,7 +48,7 @@ func TestPropertiesInAnyEncoding(t *testing.T) {
 	}
 	for name, file := range map[string]string{"application.properties": "a\x00=\x00b\x00", "cluster.conf": "1\x000\x00"} {
 		_, err := Load(Options{Mode: "cluster", Home: home(t, map[string]string{name: file}), Environ: []string{}})
-		if err == nil || !strings.Contains(err.Error(), "conf/"+name+" is no text: save it as UTF-8") {
+		if err == nil || !strings.Contains(err.Error(), "conf/"+name+" is not a text file: save it as UTF-8") {
 			t.Errorf("%s in UTF-16 without a BOM: %v", name, err)
 		}
 	}
