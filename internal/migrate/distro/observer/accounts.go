@@ -12,16 +12,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// CopyAccounts makes the accounts of this cluster those of the Java nodes, where these lead and keep them in
-// themselves: clients sign in at any node.
-func (o *Observer) CopyAccounts(ctx context.Context, ours auth.Store) error {
+// CopyAccounts replaces the local accounts with those in the Java nodes' embedded storage while the
+// Java nodes lead, so that clients can log in at any node.
+func (o *Observer) CopyAccounts(ctx context.Context, local auth.Store) error {
 	java := o.Java()
 	if !o.Lead().Java || len(java) == 0 {
 		return nil
 	}
-	theirs, err := o.accounts(ctx, java[0])
-	if err == nil && !reflect.DeepEqual(theirs, ours.Accounts().Tables()) {
-		err = ours.Change(ctx, auth.Adopt{Tables: theirs})
+	remote, err := o.fetchAccounts(ctx, java[0])
+	if err == nil && !reflect.DeepEqual(remote, local.Accounts().Tables()) {
+		err = local.Change(ctx, auth.Adopt{Tables: remote})
 	}
 	if err != nil {
 		return fmt.Errorf("copy the users of the Java nodes: %w", err)
@@ -29,28 +29,29 @@ func (o *Observer) CopyAccounts(ctx context.Context, ours auth.Store) error {
 	return nil
 }
 
-// KnowAccounts is an error unless the Java nodes have all users of this cluster, which would forget the
-// others as soon as they lead.
-func (o *Observer) KnowAccounts(ctx context.Context, ours *auth.Accounts) error {
+// VerifyAccounts returns an error unless the Java nodes have every local user. Missing users would
+// be deleted as soon as the Java nodes lead.
+func (o *Observer) KnowAccounts(ctx context.Context, local *auth.Accounts) error {
 	java := o.Java()
 	if len(java) == 0 {
-		return nil // SetLead says so
+		return nil // SetLead reports this case
 	}
-	theirs, err := o.accounts(ctx, java[0])
+	remote, err := o.fetchAccounts(ctx, java[0])
 	if err != nil {
-		return naming.Unavailable("look which users the Java nodes have: %w; try again in a moment", err)
+		return naming.Unavailable("list the users of the Java nodes: %w; try again in a moment", err)
 	}
-	there := auth.NewAccounts(theirs)
-	for _, u := range ours.Tables().Users {
-		if _, found := there.User(u.Name); !found {
+	javaAccounts := auth.NewAccounts(remote)
+	for _, u := range local.Tables().Users {
+		if _, found := javaAccounts.User(u.Name); !found {
 			return naming.Unavailable("the Java nodes lack the user %s: create it there, and try again", u.Name)
 		}
 	}
 	return nil
 }
 
-// accounts returns those of a Java node, which lists them in any order.
-func (o *Observer) accounts(ctx context.Context, node string) (auth.Tables, error) {
+// fetchAccounts returns a Java node's accounts. It sorts them, because Java lists them in any
+// order.
+func (o *Observer) fetchAccounts(ctx context.Context, node string) (auth.Tables, error) {
 	c := o.Client.Catalog(node)
 	defer c.Close()
 	t, err := c.Accounts(ctx)

@@ -10,31 +10,31 @@ import (
 	"nactor/internal/migrate/distro/distrotest"
 )
 
-// The users of Java nodes are those of this cluster while they lead, and they do not lead before they have
-// all of ours.
+// Users are copied from the Java nodes while those lead, and they cannot lead until they have all
+// local users.
 func TestAccounts(t *testing.T) {
 	control, _ := accesstest.Control(t, nil)
 	java := distrotest.Cluster(t, 1, distrotest.Options{SignIn: &distrotest.SignIn{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
-	ours := authtest.New(t, auth.CreateUser{User: auth.User{Name: "only here"}})
+	local := authtest.New(t, auth.CreateUser{User: auth.User{Name: "only here"}})
 	o := &Observer{Config: Config{Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
-	o.seats.Store(&[]Seat{{Address: java.Address, Kind: Java}})
+	o.peers.Store(&[]Seat{{Address: java.Address, Kind: Java}})
 	o.lead.Note(Lead{}, 1)
-	if err := o.KnowAccounts(t.Context(), ours.Accounts()); err == nil {
-		t.Error("a user would be forgotten")
+	if err := o.KnowAccounts(t.Context(), local.Accounts()); err == nil {
+		t.Error("a user would be lost")
 	}
-	if err := o.CopyAccounts(t.Context(), ours); err != nil || ours.Accounts().HasAdmin() {
+	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)
 	}
 	o.lead.Note(Lead{Java: true}, 2)
-	if err := o.CopyAccounts(t.Context(), ours); err != nil {
+	if err := o.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}
 	writer := auth.Resource{Namespace: "public", Group: "G", Name: "s"}
-	if a := ours.Accounts(); !a.Admin(accesstest.Admin) || !a.Allows(accesstest.Writer, auth.Write, writer) || a.Allows("only here", auth.Read, writer) {
+	if a := local.Accounts(); !a.Admin(accesstest.Admin) || !a.Allows(accesstest.Writer, auth.Write, writer) || a.Allows("only here", auth.Read, writer) {
 		t.Errorf("the accounts are %+v", a.Tables())
 	}
-	before := ours.Changed()
-	if err := o.CopyAccounts(t.Context(), ours); err != nil {
+	before := local.Changed()
+	if err := o.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -42,7 +42,7 @@ func TestAccounts(t *testing.T) {
 		t.Error("the same users are written again")
 	default:
 	}
-	if err := o.KnowAccounts(t.Context(), ours.Accounts()); err != nil {
+	if err := o.KnowAccounts(t.Context(), local.Accounts()); err != nil {
 		t.Error(err)
 	}
 }

@@ -14,73 +14,75 @@ import (
 	"nactor/internal/naming"
 )
 
-// knownConfigs says which revision of the configurations of the Java nodes was copied, in which lead, and when.
-type knownConfigs struct {
+// configSync records the last copy of the Java nodes' configs: its revision, the version of the
+// [Lead] at the time, and when it was made.
+type configSync struct {
 	revision string
 	lead     uint64
 	at       time.Time
 }
 
-// compareAnyway is how often all is compared although the revision is the same: some of it is times of the
-// Java nodes, whose clocks differ.
-const compareAnyway = time.Minute
+// fullCompareInterval is how often all configs are compared even if the revision is unchanged. The
+// revision includes timestamps from the Java nodes, whose clocks may be skewed.
+const fullCompareInterval = time.Minute
 
-// CopyConfigurations makes the namespaces and configurations of this cluster those of the Java nodes, where
-// these lead and keep them in themselves: clients read them here as soon as the last Java node has gone. One
-// node of ours does so for all.
-func (o *Observer) CopyConfigurations(ctx context.Context, ours *server.Server) error {
+// CopyConfigs replaces the local namespaces and configs with those in the Java nodes' embedded
+// storage while the Java nodes lead, so that Nactor can serve them as soon as the last Java node
+// stops. One node does this for the whole cluster.
+func (o *Observer) CopyConfigurations(ctx context.Context, local *server.Server) error {
 	java := o.For(naming.Key{})
 	up := slices.IndexFunc(java, func(address string) bool { return o.Client.Node(address).Up(ctx) == nil })
-	if !o.Lead().Java || up < 0 { // they may still read what they keep
+	if !o.Lead().Java || up < 0 { // they may still be loading their storage
 		return nil
 	}
-	from := &led{o.Client.Catalog(java[up]), o}
+	from := &leadingSource{o.Client.Catalog(java[up]), o}
 	defer from.Close()
-	now, err := from.Revision(ctx)
-	if err != nil || now == o.known.revision && o.Lead().version == o.known.lead && time.Since(o.known.at) < compareAnyway {
+	current, err := from.Revision(ctx)
+	if err != nil || current == o.lastConfigSync.revision && o.Lead().version == o.lastConfigSync.lead && time.Since(o.lastConfigSync.at) < fullCompareInterval {
 		return err
 	}
-	revision, left, err := ours.Mirror(ctx, from)
+	revision, skipped, err := local.Mirror(ctx, from)
 	if err != nil {
 		return fmt.Errorf("copy the configurations of the Java nodes: %w", err)
 	}
-	o.known = knownConfigs{revision, o.Lead().version, time.Now()}
-	for _, err := range left {
-		o.Logger.Warn("something that the Java nodes keep cannot be kept here: it is lost when the last of them goes", "err", err)
+	o.lastConfigSync = configSync{revision, o.Lead().version, time.Now()}
+	for _, err := range skipped {
+		o.Logger.Warn("cannot copy an item from the Java nodes; it will be lost when the last of them stops", "err", err)
 	}
 	return nil
 }
 
-// KnowConfigurations is an error unless the Java nodes have exactly the configurations of this cluster, which would
-// forget the others as soon as they lead.
-func (o *Observer) KnowConfigurations(ctx context.Context, ours *server.Server) error {
+// VerifyConfigs returns an error unless the Java nodes have exactly the local configs. Any
+// difference would be overwritten as soon as the Java nodes lead.
+func (o *Observer) KnowConfigurations(ctx context.Context, local *server.Server) error {
 	java := o.Java()
 	if len(java) == 0 {
-		return nil // SetLead says so
+		return nil // SetLead reports this case
 	}
 	c := o.Client.Catalog(java[0])
 	defer c.Close()
-	differs, err := backup.Difference(ours.Contents(backup.Configurations), c.Contents(ctx, backup.Configurations))
+	differs, err := backup.Difference(local.Contents(backup.Configurations), c.Contents(ctx, backup.Configurations))
 	if err != nil {
-		return naming.Unavailable("look which configurations the Java nodes have: %w; try again in a moment", err)
+		return naming.Unavailable("list the configs of the Java nodes: %w; try again in a moment", err)
 	}
 	if differs != "" {
-		return naming.Unavailable("the Java nodes do not have the configuration %s as it is here: change it there (nactor upgrade return does), and try again", differs)
+		return naming.Unavailable("config %s differs on the Java nodes: update it there (nactor upgrade return does this) and try again", differs)
 	}
 	return nil
 }
 
-// led reads a Java node as long as those lead: after that, what is here is newer.
-type led struct {
+// leadingSource reads from a Java node and fails once the Java nodes no longer lead, because the
+// local data is newer from then on.
+type leadingSource struct {
 	*nacosclient.Client
 	observer *Observer
 }
 
-func (l *led) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+func (l *leadingSource) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		for o, err := range l.Client.Contents(ctx, kind) {
 			if !l.observer.Lead().Java {
-				o, err = nil, errors.New("they do not lead any more")
+				o, err = nil, errors.New("the Java nodes no longer lead")
 			}
 			if !yield(o, err) {
 				return

@@ -1,11 +1,13 @@
-// Package observer is the part of a node of ours among Java nodes of Nacos 1.x.
+// Package observer runs a Nactor node in a mixed cluster with Java nodes of Nacos 1.x.
 //
-// While Java nodes lead they decide about naming data: they take all writes, judge health and let
-// instances expire. Our nodes hold everything, answer queries, and send writes on to a Java node.
-// When the last Java node has gone ours lead, at once and all of them together.
+// One side leads: it is the source of truth for naming data. While the Java nodes lead, they apply
+// all writes, check health and expire instances. Nactor nodes mirror their data, serve queries, and
+// forward writes to a Java node. When the last Java node stops, all Nactor nodes take the lead
+// immediately and together.
 //
-//   - [Lead] is that decision. The store holds it, so that all our nodes go by the same.
-//   - [Observer.First] lets one node of ours make the store, while Java nodes are at the other addresses.
-//   - [Plan] says how a service of the registry becomes what the Java nodes hold of it. The owner of
-//     the service has that carried out, by the commands that clients use too.
+//   - [Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
+//   - [Observer.ShouldBootstrap] picks the one Nactor node that bootstraps the store while the
+//     other members are Java nodes.
+//   - [Plan] computes the commands that make a service in the registry match the Java nodes. The
+//     service's owner executes them like client commands.
 package observer

@@ -12,39 +12,40 @@ import (
 	"nactor/internal/wake"
 )
 
-// For some seconds after a node of ours has taken the place of a Java node, the others still take it
-// for responsible and send it what their clients write. To send that back would be an error there. So
-// this node does what the Java node would have done: it changes the list, and tells everybody. The
-// registry follows.
+// For a few seconds after a Nactor node has replaced a Java node, the other Java nodes still
+// consider it an owner and forward their clients' writes to it. They would reject a write that is
+// forwarded back. So this node does what the Java node would have done: it updates the instance
+// list in the mirror and pushes it to all nodes. The registry is then reconciled with the mirror.
 
 var _ naming.Registry = (*Observer)(nil)
 
 const (
-	fetchTime = 500 * time.Millisecond // a Java node waits 2 s for all of it
-	tellTime  = 2 * time.Second
+	fetchTimeout = 500 * time.Millisecond // a Java node waits 2 s for the whole request
+	pushTimeout  = 2 * time.Second
 )
 
-// Do implements [naming.Registry] for what a Java node has sent on to this one.
+// Do implements [naming.Registry] for commands that a Java node has forwarded to this node.
 func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if _, beat := cmd.(naming.Beat); beat && o.Waits() != "" {
-		// The Java nodes take all instances for alive, or will soon hear of them at the next owner. So there is
-		// nothing to do, and it has to be quick: each heartbeat holds a thread of a Java node, which has 200.
+		// The Java nodes either are not expiring instances, or the next owner will get a heartbeat
+		// soon. So there is nothing to do, but the response must be fast: each forwarded heartbeat
+		// blocks one of a Java node's 200 threads.
 		return naming.Result{Known: true}, nil
 	}
-	if waits := o.hold(ctx); waits != "" {
-		return naming.Result{}, naming.Unavailable("this node has just taken the place of a Java node (%s); try again", waits)
+	if missing := o.awaitReady(ctx); missing != "" {
+		return naming.Result{}, naming.Unavailable("this node has just replaced a Java node (%s); try again", missing)
 	}
-	f := o.copied()
+	f := o.activeSyncer()
 	if f == nil {
 		return o.Registry.Do(ctx, key, cmd)
 	}
-	if _, beat := cmd.(naming.Beat); (!beat || f.Mirror.View(key) == nil) && !o.untold.has(key) {
-		// What counts is the last list as a whole: it must be made from the newest one. That is this node's own while
-		// the others have not been told.
-		o.refresh(ctx, f, key)
+	if _, beat := cmd.(naming.Beat); (!beat || f.Mirror.View(key) == nil) && !o.unpushed.has(key) {
+		// Lists are replaced as a whole, so the change must be based on the newest one. The local
+		// list is the newest while it has not been pushed.
+		o.syncService(ctx, f, key)
 	}
-	o.editing.Lock()
-	defer o.editing.Unlock()
+	o.editMu.Lock()
+	defer o.editMu.Unlock()
 	rules := naming.DefaultRules()
 	now := naming.Instant(time.Now().UnixNano())
 	s := service.New(naming.V1, key)
@@ -54,63 +55,64 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	case e.Err != nil, !e.Changed:
 		return e.Result, e.Err
 	case len(e.Records) > 0:
-		return naming.Result{}, naming.Unavailable("persistent data is written by the Java nodes, which take this node for one of theirs at the moment; try again")
+		return naming.Result{}, naming.Unavailable("only Java nodes can write persistent data, and they still treat this node as one of them; try again")
 	}
 	if err := f.Mirror.Put(distro.Datums{key: distro.InstancesOf(s.View())}); err != nil {
 		return naming.Result{}, err
 	}
-	o.untold.add(key)
+	o.unpushed.add(key)
 	return e.Result, nil
 }
 
-// holdTime is for how long a request waits that comes before this node has copied everything. With what
-// is left a Java node gets its answer in time.
-const holdTime = 1300 * time.Millisecond
+// readyTimeout is how long a request waits for the initial sync. It leaves enough time to respond
+// before the Java node times out.
+const readyTimeout = 1300 * time.Millisecond
 
-// hold waits until this node holds everything. It returns what is missing when that takes too long.
-func (o *Observer) hold(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, holdTime)
+// awaitReady waits for the initial sync. It returns "" on success, or what is still missing after
+// the timeout.
+func (o *Observer) awaitReady(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()
 	for {
-		waits := o.Waits()
-		if waits == "" {
+		missing := o.Waits()
+		if missing == "" {
 			return ""
 		}
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return waits
+			return missing
 		}
 	}
 }
 
-// refresh copies a service from the Java node that is responsible for it, or else from another one. It
-// reports whether one has answered.
-func (o *Observer) refresh(ctx context.Context, f *distro.Follower, key naming.Key) bool {
-	ctx, cancel := context.WithTimeout(ctx, fetchTime)
+// syncService copies a service from the Java node that owns it, falling back to the others. It
+// reports whether it succeeded.
+func (o *Observer) syncService(ctx context.Context, f *distro.Follower, key naming.Key) bool {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	for _, address := range o.For(key) {
 		err := f.Copy(ctx, address, key)
 		if err == nil {
 			return true
 		}
-		o.Logger.Debug("a service was not copied", "node", address, "service", key.Grouped(), "err", err)
+		o.Logger.Debug("failed to fetch a service from a Java node", "node", address, "service", key.Grouped(), "err", err)
 	}
 	return false
 }
 
-// tell tells all other nodes, of either make, what this one has changed, until ctx ends. A Java node that misses it learns
-// it from the sums of the responsible one.
-func (o *Observer) tell(ctx context.Context, m *distro.Mirror) {
+// pushChanges pushes locally changed lists to all other nodes, Java and Nactor, until ctx is done.
+// A Java node that misses a push catches up through the owner's checksums.
+func (o *Observer) pushChanges(ctx context.Context, m *distro.Mirror) {
 	for {
 		select {
-		case <-o.untold.wake:
+		case <-o.unpushed.wake:
 		case <-ctx.Done():
 			return
 		}
-		keys, d := o.untold.all(), distro.Datums{}
+		keys, d := o.unpushed.all(), distro.Datums{}
 		for key := range keys {
 			if v := m.View(key); v != nil {
 				d[key] = distro.InstancesOf(v)
@@ -118,14 +120,15 @@ func (o *Observer) tell(ctx context.Context, m *distro.Mirror) {
 				d[key] = nil
 			}
 		}
-		o.tellAll(ctx, d)
-		o.untold.remove(keys)
+		o.broadcast(ctx, d)
+		o.unpushed.remove(keys)
 	}
 }
 
-// tellAll gives all other nodes some lists, also those that did not answer when they were looked at last: they may be slow.
-func (o *Observer) tellAll(ctx context.Context, d distro.Datums) {
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+// broadcast sends lists to all other nodes, including those that failed the last probe, which may
+// just be slow.
+func (o *Observer) broadcast(ctx context.Context, d distro.Datums) {
+	ctx, cancel := context.WithTimeout(ctx, pushTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, address := range o.Listed() {
@@ -134,17 +137,17 @@ func (o *Observer) tellAll(ctx context.Context, d distro.Datums) {
 		}
 		wg.Go(func() {
 			if err := o.Client.Node(address).Send(ctx, d); err != nil {
-				o.Logger.Debug("a node was not told of a change", "node", address, "err", err)
+				o.Logger.Debug("failed to push a change to a node", "node", address, "err", err)
 			}
 		})
 	}
 	wg.Wait()
 }
 
-// keySet has the services that something is still to be done with.
+// keySet is a set of services with pending work.
 type keySet struct {
 	mu   sync.Mutex
-	keys map[naming.Key]uint64 // when it was added last
+	keys map[naming.Key]uint64 // sequence number of the last add
 	adds uint64
 	wake wake.Signal
 }
@@ -171,7 +174,7 @@ func (s *keySet) all() map[naming.Key]uint64 {
 	return maps.Clone(s.keys)
 }
 
-// remove takes services out, but for those that were added again since.
+// remove deletes the keys in done, except those that were added again since.
 func (s *keySet) remove(done map[naming.Key]uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,57 +8,60 @@ import (
 	"time"
 )
 
-// leadDocument is the name of the decision in the store.
+// leadDocument is the store document that holds the [Lead].
 const leadDocument = "lead"
 
-// freezeDocument is there, and not empty, while the Java nodes are about to lead: it has the version of the decision
-// that still counts.
+// freezeDocument is non-empty while the lead is being handed to the Java nodes. It holds the
+// version of the [Lead] that is still in effect.
 const freezeDocument = "freeze"
 
-// frozen says that no configuration changes until there is another decision.
-type frozen struct {
-	lead  uint64 // version of the one that counts now
+// freezeState blocks config writes until the [Lead] changes.
+type freezeState struct {
+	lead  uint64 // version of the current Lead
 	since time.Time
 }
 
-// freezeTime is for how long it counts: the node that wrote it may have died.
-const freezeTime = 30 * time.Second
+// freezeTimeout limits a freeze, in case the node that set it has crashed.
+const freezeTimeout = 30 * time.Second
 
-// Lead tells who decides about naming data. Immutable.
+// Lead records which side is the source of truth for naming data. It is immutable.
 type Lead struct {
-	Java      bool      `json:"java"` // the Java nodes; false: this cluster
+	Java      bool      `json:"java"` // true for the Java nodes, false for Nactor
 	DecidedAt time.Time `json:"decidedAt"`
 	Cause     string    `json:"cause"`
 
-	// Awaited are Java nodes that have gone while they led. One that comes back leads again, with what it had.
+	// Awaited lists the Java nodes that stopped while they were leading. If one restarts, it leads
+	// again with the data that it had.
 	Awaited []string `json:"awaited,omitempty"`
 
-	version uint64 // of the document; 0: nothing was decided yet
+	version uint64 // of the store document; 0 if never decided
 }
 
-// Decided reports whether it was ever decided: not in a cluster that has never had a Java node.
+// Decided reports whether a lead was ever recorded. It is false in a cluster that has never had a
+// Java node.
 func (l Lead) Decided() bool { return l.version > 0 }
 
-func decode(value []byte, version uint64) (Lead, error) {
+func decodeLead(value []byte, version uint64) (Lead, error) {
 	l := Lead{version: version}
 	if len(value) == 0 {
 		return l, nil
 	}
 	if err := json.Unmarshal(value, &l); err != nil {
-		return Lead{}, fmt.Errorf("read who leads, the Java nodes or this cluster: %w", err)
+		return Lead{}, fmt.Errorf("decode the lead (Java or Nactor): %w", err)
 	}
 	return l, nil
 }
 
-// Frozen reports whether the Java nodes are about to lead. They would not know a configuration that changes here now.
+// Frozen reports whether config writes must be rejected because the Java nodes are about to lead
+// and would miss them.
 func (o *Observer) Frozen() bool {
 	f := o.frozen.Load()
-	return f != nil && f.lead == o.Lead().version && time.Since(f.since) < freezeTime
+	return f != nil && f.lead == o.Lead().version && time.Since(f.since) < freezeTimeout
 }
 
-// freeze has no node change configurations, or all again.
-func (o *Observer) freeze(ctx context.Context, on bool) error {
-	ctx, cancel := context.WithTimeout(ctx, decideTime)
+// setFrozen blocks or unblocks config writes on all nodes.
+func (o *Observer) setFrozen(ctx context.Context, on bool) error {
+	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	_, version, err := o.Store.Document(freezeDocument)
 	if err != nil {
@@ -69,17 +72,17 @@ func (o *Observer) freeze(ctx context.Context, on bool) error {
 		value = strconv.AppendUint(nil, o.Lead().version, 10)
 	}
 	if _, err := o.Store.PutDocument(ctx, freezeDocument, version, value); err != nil {
-		return fmt.Errorf("have no configuration change while the Java nodes take over: %w", err)
+		return fmt.Errorf("freeze configs while the Java nodes take over: %w", err)
 	}
 	return nil
 }
 
-// noteFreeze takes up whether configurations may change.
-func (o *Observer) noteFreeze(value []byte) {
+// applyFreeze applies a new value of the freeze document.
+func (o *Observer) applyFreeze(value []byte) {
 	lead, err := strconv.ParseUint(string(value), 10, 64)
 	if err != nil {
 		o.frozen.Store(nil)
 		return
 	}
-	o.frozen.Store(&frozen{lead, time.Now()})
+	o.frozen.Store(&freezeState{lead, time.Now()})
 }

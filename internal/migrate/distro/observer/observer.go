@@ -21,70 +21,72 @@ import (
 	"nactor/internal/wake"
 )
 
-// Config is what an observer needs of its node.
+// Config holds the dependencies of an [Observer].
 type Config struct {
 	Logger *slog.Logger
-	Self   string          // address of this node, ip:port, as it is listed
-	Listed func() []string // the addresses of all nodes, of either make
-	Others func() []string // those at which no node of ours is known to be
-	Client *distro.Client  // to Java nodes
-	HTTP   *http.Client    // to any node
+	Self   string          // this node's ip:port, as in the member list
+	Listed func() []string // addresses of all members, Java and Nactor
+	Others func() []string // members not known to be Nactor nodes
+	Client *distro.Client  // for Java nodes
+	HTTP   *http.Client    // for any node
 
 	Store    document.Store
-	HasStore func() bool // the store of this node is part of a cluster
-	Decides  func() bool // this node leads the store: it decides when the Java nodes have gone
-	// New reports whether nobody has ever used this cluster: the Java nodes that it finds lead.
+	HasStore func() bool // whether the local store has joined a cluster
+	Decides  func() bool // whether this node is the raft leader, which decides the lead
+	// IsNew reports whether this cluster has never been used. If so, any Java nodes that it finds
+	// lead.
 	New func() bool
-	// Served reports whether a node of ours is ready, and so has everything that the Java nodes had.
+	// AnyReady reports whether some Nactor node is ready, and so has all data of the Java nodes.
 	Served func() bool
-	// MayFollow is an error while this cluster cannot follow Java nodes that have come back.
+	// CheckHandover returns an error if the lead cannot be handed back to Java nodes now.
 	MayFollow func(context.Context) error
-	// Follow is called when this node is to go by another decision. It must return at once.
+	// OnLeadChange is called with each new [Lead]. It must not block.
 	Follow func(Lead)
 
 	Registry naming.Registry
 	Reader   naming.Reader
-	Owns     func(naming.Key) bool // the service lives on this node
+	Owns     func(naming.Key) bool // whether this node owns the service
 }
 
-// Observer is one node's part among Java nodes.
+// Observer probes the Java nodes, decides which side leads, and mirrors their data into the
+// registry.
 type Observer struct {
 	Config
-	lead    document.Watched[Lead]
-	copies  atomic.Pointer[copying] // of what the Java nodes hold; nil: there are none
-	seats   atomic.Pointer[[]Seat]  // nil: nobody has looked yet
-	looks   atomic.Uint64           // how often it has looked, and decided
-	back    bool                    // a Java node has come while this cluster leads; only Run uses it
-	claimed atomic.Bool
-	frozen  atomic.Pointer[frozen]
-	known   knownConfigs  // only CopyConfigurations uses it
-	wake    wake.Signal   // another decision
-	turn    chan struct{} // capacity 1: who is reconciling
-	editing sync.Mutex    // one at a time changes a list, see Do
-	untold  keySet        // lists that the other nodes are to be told
-	written keySet        // services to be copied
-	removed keySet        // services that may have been removed at a Java node
-	seen    uint64        // the version of the decision that [Observer.decide] has seen; only Run uses this and why
-	why     string        // the Java nodes that have come back do not lead yet
+	lead           document.Watched[Lead]
+	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
+	peers          atomic.Pointer[[]Seat]      // nil before the first probe
+	rounds         atomic.Uint64               // completed rounds of probing and deciding
+	javaReturned   bool                        // a Java node started while Nactor leads; used only by Run
+	claimed        atomic.Bool
+	frozen         atomic.Pointer[freezeState]
+	lastConfigSync configSync    // used only by CopyConfigs
+	wake           wake.Signal   // the lead or the number of Java nodes changed
+	reconciling    chan struct{} // semaphore of capacity 1
+	editMu         sync.Mutex    // serializes list updates; see Do
+	unpushed       keySet        // lists to push to the other nodes
+	written        keySet        // services to fetch
+	removed        keySet        // services that may have been removed on a Java node
+	seenVersion    uint64        // lead version that decide saw last; used only by Run
+	lastReturnErr  string        // why returned Java nodes do not lead yet; used only by Run
 }
 
-// New returns an observer that goes by what the store of this node says.
+// New returns an observer that watches the lead in the local store.
 func New(cfg Config) (*Observer, error) {
-	o := &Observer{Config: cfg, wake: wake.New(), turn: make(chan struct{}, 1), untold: newKeySet(), written: newKeySet(), removed: newKeySet()}
-	failed := func(err error) {
-		o.Logger.Error("a change in the store is not understood: this node stays as it is", "err", err)
+	o := &Observer{Config: cfg, wake: wake.New(), reconciling: make(chan struct{}, 1), unpushed: newKeySet(), written: newKeySet(), removed: newKeySet()}
+	onError := func(err error) {
+		o.Logger.Error("cannot decode the lead in the store; keeping the previous one", "err", err)
 	}
 	o.Store.OnDocument(func(name string, value []byte, _ uint64) {
 		if name == freezeDocument {
-			o.noteFreeze(value)
+			o.applyFreeze(value)
 		}
 	})
-	return o, document.Follow(o.Store, leadDocument, o.note, failed)
+	return o, document.Follow(o.Store, leadDocument, o.applyLead, onError)
 }
 
-// note takes up the newest decision.
-func (o *Observer) note(value []byte, version uint64) error {
-	next, err := decode(value, version)
+// applyLead applies a new value of the lead document.
+func (o *Observer) applyLead(value []byte, version uint64) error {
+	next, err := decodeLead(value, version)
 	if err != nil || !o.lead.Note(next, version) || !next.Decided() {
 		return err
 	}
@@ -93,22 +95,22 @@ func (o *Observer) note(value []byte, version uint64) error {
 	return nil
 }
 
-// Lead returns who leads, as far as this node knows.
+// Lead returns the latest lead known to this node.
 func (o *Observer) Lead() Lead {
 	lead, _ := o.lead.Newest()
 	return lead
 }
 
-// Seats returns who was found at the listed addresses where no node of ours is. It is nil before
-// this node has looked.
+// Peers returns the last probe results for the members that are not known to be Nactor nodes. It
+// returns nil before the first probe.
 func (o *Observer) Seats() []Seat {
-	if s := o.seats.Load(); s != nil {
+	if s := o.peers.Load(); s != nil {
 		return *s
 	}
 	return nil
 }
 
-// Java returns the addresses of the Java nodes that answer.
+// JavaNodes returns the addresses of the Java nodes that responded to the last probe.
 func (o *Observer) Java() []string {
 	var out []string
 	for _, s := range o.Seats() {
@@ -119,19 +121,19 @@ func (o *Observer) Java() []string {
 	return out
 }
 
-// Waits tells what this node still lacks before it may own services, "" for nothing. Who leads must
-// be known, and where Java nodes do, all that they hold.
+// NotReadyReason returns what this node is waiting for before it may own services, or "" if
+// nothing. The lead must be known and, if the Java nodes lead, their data must be fully mirrored.
 func (o *Observer) Waits() string {
 	lead := o.Lead()
 	switch {
-	case !lead.Decided() && o.seats.Load() == nil && o.New():
+	case !lead.Decided() && o.peers.Load() == nil && o.New():
 		return "looking for Java nodes at the listed addresses"
 	case !lead.Decided() && len(o.Java()) > 0 && o.New():
 		return "waiting for the decision that the Java nodes lead"
 	case lead.Java:
-		f := o.copied()
+		f := o.activeSyncer()
 		if f == nil {
-			return "about to copy what the Java nodes hold"
+			return "about to sync from the Java nodes"
 		}
 		if err := f.Mirror.Incomplete(); err != nil {
 			return err.Error()
@@ -140,20 +142,21 @@ func (o *Observer) Waits() string {
 	return ""
 }
 
-// How often the listed addresses are looked at, and again when no Java node was found at them.
+// Members are probed every probeInterval. When no Java node is found, a second probe confirms that
+// after confirmDelay.
 const (
-	lookEvery  = 500 * time.Millisecond
-	lookAgain  = 200 * time.Millisecond
-	decideTime = 5 * time.Second
+	probeInterval = 500 * time.Millisecond
+	confirmDelay  = 200 * time.Millisecond
+	decideTimeout = 5 * time.Second
 )
 
-// Run looks who is there, decides if that is this node's task, and makes the registry what the Java
-// nodes hold, until ctx ends.
+// Run probes the members, decides the lead if this node is the raft leader, and reconciles the
+// registry with the Java nodes, until ctx is done.
 func (o *Observer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { o.observe(ctx) })
-	gone := 0 // how often in a row no Java node was there
+	wg.Go(func() { o.syncLoop(ctx) })
+	absentRounds := 0 // consecutive rounds without a Java node
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -162,64 +165,65 @@ func (o *Observer) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		seats := o.look(ctx, o.Others())
+		peers := o.probeAll(ctx, o.Others())
 		if ctx.Err() != nil {
 			return
 		}
-		o.remember(seats)
-		if allGone(seats) {
-			gone++
+		o.updatePeers(peers)
+		if allGone(peers) {
+			absentRounds++
 		} else {
-			gone = 0
+			absentRounds = 0
 		}
-		o.decide(ctx, gone)
-		o.looks.Add(1)
-		pause := lookEvery
-		if gone == 1 && o.Lead().Java {
-			pause = lookAgain
+		o.decide(ctx, absentRounds)
+		o.rounds.Add(1)
+		pause := probeInterval
+		if absentRounds == 1 && o.Lead().Java {
+			pause = confirmDelay
 		}
 		timer.Reset(pause)
 	}
 }
 
-// remember keeps what was found. Of a Java node that does not answer now it keeps what was known.
-func (o *Observer) remember(seats []Seat) {
-	for i, s := range seats {
+// updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
+// before.
+func (o *Observer) updatePeers(peers []Seat) {
+	for i, s := range peers {
 		for _, old := range o.Seats() {
 			if old.Address != s.Address {
 				continue
 			}
-			o.back = o.back || s.Kind == Java && old.Kind == Refused // one that was silent may have been there all the time
+			o.javaReturned = o.javaReturned || s.Kind == Java && old.Kind == Refused // an unresponsive node may never have stopped
 			if s.Kind != old.Kind && (s.Kind == Java || old.Kind == Java) {
-				o.Logger.Info("a Java node has come or gone", "address", s.Address, "found", s.Kind, "before", old.Kind)
+				o.Logger.Info("a Java node came up or went down", "address", s.Address, "found", s.Kind, "before", old.Kind)
 			}
 			if s.Kind == Silent || s.Kind == Refused {
-				seats[i].Seen = old.Seen
+				peers[i].Seen = old.Seen
 			}
 			if s.Kind == Java && old.Kind == Java {
-				seats[i].came = old.came
+				peers[i].upSince = old.upSince
 			}
-			if s.Version == "" { // also a Java node that answers forgets its own when its list changes
-				seats[i].Version = old.Version
+			if s.Version == "" { // a Java node forgets its own version when its member list changes
+				peers[i].Version = old.Version
 			}
 		}
 	}
-	o.back = o.back && !o.Lead().Java
+	o.javaReturned = o.javaReturned && !o.Lead().Java
 	before := len(o.Java())
-	o.seats.Store(&seats)
+	o.peers.Store(&peers)
 	if now := o.Java(); len(now) != before {
 		o.wake.Send()
 		if lead := o.Lead(); len(now) > 0 && lead.Decided() && !lead.Java {
-			o.Logger.Warn("Java nodes are here while this cluster leads: it does not see what their clients write. "+
-				"Replace them (nactor upgrade replace), or go back to them (nactor upgrade return)", "nodes", now)
+			o.Logger.Warn("Java nodes are running while Nactor leads, so Nactor does not see their clients' writes. "+
+				"Replace them (nactor upgrade replace), or roll back to them (nactor upgrade return)", "nodes", now)
 		}
 	}
 }
 
-// allGone reports whether there is certainly no Java node: a node that does not answer in time may
-// still serve clients.
-func allGone(seats []Seat) bool {
-	for _, s := range seats {
+// allGone reports whether it is certain that no Java node is running. A node that times out may
+// still be serving clients.
+func allGone(peers []Seat) bool {
+	for _, s := range peers {
 		if s.Kind == Java || s.Kind == Silent {
 			return false
 		}
@@ -227,97 +231,98 @@ func allGone(seats []Seat) bool {
 	return true
 }
 
-// decide decides who leads, on the one node whose task it is.
-func (o *Observer) decide(ctx context.Context, gone int) {
+// decide changes the lead if necessary. It does nothing unless this node is the raft leader.
+func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	lead := o.Lead()
 	var err error
 	switch java := o.Java(); {
 	case !o.Decides():
 		return
 	case !lead.Decided() && len(java) > 0 && o.New():
-		err = o.put(ctx, lead, Lead{Java: true, Cause: "this cluster begins among the Java nodes " + strings.Join(java, ", ")})
+		err = o.putLead(ctx, lead, Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
 	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Seats(), func(s Seat) bool { return slices.Contains(lead.Awaited, s.Address) }):
-		err = o.put(ctx, lead, Lead{Cause: "nodes of this cluster have taken the place of the Java nodes"})
-	case lead.Java && gone > 1 && o.Served():
-		err = o.put(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.gone()})
+		err = o.putLead(ctx, lead, Lead{Cause: "Nactor nodes have replaced the Java nodes"})
+	case lead.Java && absentRounds > 1 && o.Served():
+		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.formerJavaNodes()})
 	}
 	if err != nil {
-		o.Logger.Warn("a decision was not written, or may not have been; it is made again if it still has to be", "err", err)
+		o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
 	}
 	if o.Lead().version != lead.version {
 		return
 	}
-	if o.seen != lead.version { // what an operator has decided since a Java node has come back counts
-		o.seen, o.back = lead.version, o.back && lead.Cause != operator
+	if o.seenVersion != lead.version { // an operator's decision overrides an earlier return of a Java node
+		o.seenVersion, o.javaReturned = lead.version, o.javaReturned && lead.Cause != causeOperator
 	}
 	java := o.Java()
-	back := o.back || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
-	if !back || len(java) == 0 || !lead.Decided() || lead.Java {
-		o.why = ""
+	returned := o.javaReturned || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
+	if !returned || len(java) == 0 || !lead.Decided() || lead.Java {
+		o.lastReturnErr = ""
 		return
 	}
-	if err := o.followAgain(ctx, lead, java); err != nil && err.Error() != o.why {
-		o.why = err.Error()
-		o.Logger.Warn("the Java nodes that have come back do not lead yet; it is tried again", "err", err)
+	if err := o.leadToReturned(ctx, lead, java); err != nil && err.Error() != o.lastReturnErr {
+		o.lastReturnErr = err.Error()
+		o.Logger.Warn("cannot hand the lead to the restarted Java nodes yet; retrying", "err", err)
 	}
 }
 
-// followAgain has Java nodes lead that have come back, such as the last one after a crash: clients use them,
-// whatever is decided. An operator who has this cluster lead beside living ones is not overruled.
-func (o *Observer) followAgain(ctx context.Context, lead Lead, java []string) error {
-	ctx, cancel := context.WithTimeout(ctx, decideTime)
+// leadToReturned hands the lead to Java nodes that have come back, such as the last one after a
+// crash, because clients use them whichever side leads. It is not called if an operator gave the
+// lead to Nactor while they were running.
+func (o *Observer) leadToReturned(ctx context.Context, lead Lead, java []string) error {
+	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	for _, address := range java {
 		if err := o.Client.Node(address).Serves(ctx); err != nil {
 			return err
 		}
 	}
-	return o.giveLead(ctx, lead, "a Java node has come back")
+	return o.giveLeadToJava(ctx, lead, "a Java node has come back")
 }
 
-// giveLead has the Java nodes lead, which learn first what this cluster has.
-func (o *Observer) giveLead(ctx context.Context, old Lead, cause string) error {
-	told, err := o.handOver(ctx)
+// giveLeadToJava sends this cluster's data to the Java nodes and then makes them lead.
+func (o *Observer) giveLeadToJava(ctx context.Context, old Lead, cause string) error {
+	sent, err := o.handOver(ctx)
 	if err != nil {
 		return err
 	}
-	if err := o.put(ctx, old, Lead{Java: true, Cause: cause}); err != nil {
+	if err := o.putLead(ctx, old, Lead{Java: true, Cause: cause}); err != nil {
 		return err
 	}
-	if err := o.giveLate(ctx, told); err != nil {
-		o.Logger.Warn("what clients have changed in the last second may be lost for half a minute", "err", err)
+	if err := o.sendLateChanges(ctx, sent); err != nil {
+		o.Logger.Warn("client writes of the last second may be lost for half a minute", "err", err)
 	}
 	return nil
 }
 
-// giveLate tells the Java nodes what clients have changed here since those were told what there is. What
-// clients have changed there meanwhile stays.
-func (o *Observer) giveLate(ctx context.Context, told distro.Datums) error {
+// sendLateChanges sends the Java nodes the local changes made since the snapshot sent. It preserves
+// changes made on the Java nodes in the meantime.
+func (o *Observer) sendLateChanges(ctx context.Context, sent distro.Datums) error {
 	now := distro.DatumsOf(o.Reader)
-	for key := range told {
+	for key := range sent {
 		if _, has := now[key]; !has {
-			now[key] = nil // its last instance has gone
+			now[key] = nil // its last instance was removed
 		}
 	}
 	maps.DeleteFunc(now, func(key naming.Key, list []distro.Instance) bool {
-		return distro.Checksum(list) == distro.Checksum(told[key])
+		return distro.Checksum(list) == distro.Checksum(sent[key])
 	})
 	nodes := o.Java()
 	if len(now) == 0 || len(nodes) == 0 {
 		return nil
 	}
-	theirs, err := o.Client.Node(nodes[0]).Datum(ctx, slices.Collect(maps.Keys(now))...)
+	remote, err := o.Client.Node(nodes[0]).Datum(ctx, slices.Collect(maps.Keys(now))...)
 	if err != nil {
 		return err
 	}
 	for key, list := range now {
-		now[key] = distro.Merge(told[key], list, theirs[key])
+		now[key] = distro.Merge(sent[key], list, remote[key])
 	}
-	return o.give(ctx, now)
+	return o.sendToJava(ctx, now)
 }
 
-// give gives the Java nodes lists in place of their own.
-func (o *Observer) give(ctx context.Context, lists distro.Datums) error {
+// sendToJava overwrites the given lists on all Java nodes.
+func (o *Observer) sendToJava(ctx context.Context, lists distro.Datums) error {
 	for _, address := range o.Java() {
 		if err := o.Client.Node(address).Send(ctx, lists); err != nil {
 			return err
@@ -326,8 +331,8 @@ func (o *Observer) give(ctx context.Context, lists distro.Datums) error {
 	return nil
 }
 
-// gone returns where Java nodes were.
-func (o *Observer) gone() []string {
+// formerJavaNodes returns the addresses at which a Java node has been seen.
+func (o *Observer) formerJavaNodes() []string {
 	var out []string
 	for _, s := range o.Seats() {
 		if !s.Seen.IsZero() {
@@ -337,147 +342,149 @@ func (o *Observer) gone() []string {
 	return out
 }
 
-func (o *Observer) put(ctx context.Context, old, next Lead) error {
+func (o *Observer) putLead(ctx context.Context, old, next Lead) error {
 	next.DecidedAt = time.Now().UTC().Truncate(time.Millisecond)
 	value, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, decideTime)
+	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	_, err = o.Store.PutDocument(ctx, leadDocument, old.version, value)
 	if err != nil {
-		return fmt.Errorf("decide who leads: %w", err)
+		return fmt.Errorf("save the lead: %w", err)
 	}
-	o.Logger.Info("decided who leads", "java", next.Java, "cause", next.Cause)
+	o.Logger.Info("lead changed", "java", next.Java, "cause", next.Cause)
 	return nil
 }
 
-// SetLead has the Java nodes lead, or this cluster, by the word of an operator. Whoever is to lead learns
-// first what the others hold. Kind [naming.KindInvalid]: there are no Java nodes.
+// SetLead gives the lead to the Java nodes or to Nactor at an operator's request. The new leading
+// side first gets the other side's data. The error has kind [naming.KindInvalid] if there is no
+// Java node to give the lead to.
 func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	lead := o.Lead()
 	if lead.Java == java && len(lead.Awaited) == 0 {
 		return nil
 	}
 	if java {
-		return o.giveLead(ctx, lead, operator)
+		return o.giveLeadToJava(ctx, lead, causeOperator)
 	}
-	if err := o.takeOver(ctx); err != nil { // they may be beyond help
-		o.Logger.Warn("this cluster leads from now on, and may lack what the Java nodes were told last", "err", err)
+	if err := o.takeOver(ctx); err != nil { // go on: the Java nodes may be broken
+		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
-	err := o.put(ctx, lead, Lead{Cause: operator})
-	if err != nil && o.Lead().version > lead.version { // it was just decided otherwise, such as that no Java node is left
+	err := o.putLead(ctx, lead, Lead{Cause: causeOperator})
+	if err != nil && o.Lead().version > lead.version { // lost to a concurrent decision, such as "no Java node is left"
 		return o.SetLead(ctx, java)
 	}
 	return err
 }
 
-// takeOver copies once more what the Java nodes hold, for all nodes of this cluster.
+// takeOver does a final sync from the Java nodes, for the services of all Nactor nodes.
 func (o *Observer) takeOver(ctx context.Context) error {
-	f := o.copied()
+	f := o.activeSyncer()
 	if f == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, takeOverTime)
+	ctx, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
 	err := f.Load(ctx)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		err = nil // they have just stopped
 	}
-	return errors.Join(err, o.reconcileSome(ctx, f.Mirror, o.all(f.Mirror)))
+	return errors.Join(err, o.reconcileKeys(ctx, f.Mirror, o.allKeys(f.Mirror)))
 }
 
-// takeOverTime leaves time for the decision, while clients wait for it.
-const takeOverTime = 3 * time.Second
+// takeOverTimeout is short because clients are waiting for the change of lead.
+const takeOverTimeout = 3 * time.Second
 
-// operator is a cause.
-const operator = "an operator has decided"
+// causeOperator is the [Lead.Cause] of an operator's decision. It is stored and compared, so it
+// must not change.
+const causeOperator = "an operator has decided"
 
-// handOver makes sure that the Java nodes have everything: what they lack would be deregistered here. It returns
-// the ephemeral instances that they were told.
+// handOver ensures that the Java nodes have all local data, since whatever they lack would be
+// deregistered once they lead. It returns the ephemeral instances that it sent them.
 func (o *Observer) handOver(ctx context.Context) (distro.Datums, error) {
 	if err := o.MayFollow(ctx); err != nil {
 		return nil, err
 	}
-	nodes, c := o.Java(), o.copies.Load()
+	nodes, c := o.Java(), o.session.Load()
 	switch {
 	case len(nodes) == 0:
-		return nil, naming.Invalid("no Java node answers at the listed addresses: start one first")
+		return nil, naming.Invalid("no Java node responds at the listed addresses: start one first")
 	case c == nil:
 		return nil, naming.Unavailable("a Java node has just started; try again in a moment")
 	}
 	if err := c.Mirror.Incomplete(); err != nil {
-		return nil, naming.Unavailable("looking what the Java nodes have: %w; try again in a moment", err)
+		return nil, naming.Unavailable("still syncing from the Java nodes: %w; try again in a moment", err)
 	}
 	for key := range o.Reader.Services("") {
-		lacks := lacking(c.Mirror.View(key), o.Reader.View(key))
-		if lacks != "" && o.refresh(ctx, c.Follower, key) { // it may just have been created there
-			lacks = lacking(c.Mirror.View(key), o.Reader.View(key))
+		missing := missingPersistent(c.Mirror.View(key), o.Reader.View(key))
+		if missing != "" && o.syncService(ctx, c.Follower, key) { // it may just have been created there
+			missing = missingPersistent(c.Mirror.View(key), o.Reader.View(key))
 		}
-		if lacks != "" {
-			return nil, naming.Unavailable("the Java nodes lack %s of service %s: create it there (nactor upgrade return does), and try again", lacks, key.Grouped())
+		if missing != "" {
+			return nil, naming.Unavailable("the Java nodes lack %s of service %s: create it there (nactor upgrade return does this) and try again", missing, key.Grouped())
 		}
 	}
-	if err := o.freeze(ctx, true); err != nil {
+	if err := o.setFrozen(ctx, true); err != nil {
 		return nil, err
 	}
-	all, err := o.handOverRest(ctx, c.Mirror)
+	all, err := o.handOverFrozen(ctx, c.Mirror)
 	if err != nil {
-		return nil, errors.Join(err, o.freeze(context.WithoutCancel(ctx), false))
+		return nil, errors.Join(err, o.setFrozen(context.WithoutCancel(ctx), false))
 	}
 	return all, nil
 }
 
-// handOverRest makes sure that the Java nodes have what clients may just have changed, and tells them the ephemeral
-// instances.
-func (o *Observer) handOverRest(ctx context.Context, m *distro.Mirror) (distro.Datums, error) {
+// handOverFrozen is the part of handOver that runs with configs frozen. It checks again that the
+// Java nodes have the latest changes, and sends them the ephemeral instances.
+func (o *Observer) handOverFrozen(ctx context.Context, m *distro.Mirror) (distro.Datums, error) {
 	if err := o.MayFollow(ctx); err != nil {
 		return nil, err
 	}
 	all := distro.DatumsOf(o.Reader)
 	for _, key := range m.Services() {
 		if v := m.View(key); v != nil && o.Reader.View(key) != nil && all[key] == nil && len(distro.InstancesOf(v)) > 0 {
-			all[key] = nil // the last one has gone here
+			all[key] = nil // its last instance was removed locally
 		}
 	}
-	if err := o.give(ctx, all); err != nil {
-		return nil, naming.Unavailable("the Java nodes were not told which instances there are: %w", err)
+	if err := o.sendToJava(ctx, all); err != nil {
+		return nil, naming.Unavailable("send instances to the Java nodes: %w", err)
 	}
 	return all, nil
 }
 
-// lacking returns what the Java nodes do not have of the persistent part of a service, which they
-// cannot be sent as they are sent the rest.
-func lacking(java, ours *naming.View) string {
-	if ours == nil {
+// missingPersistent describes a persistent part of a service that the Java nodes lack, or returns
+// "". Unlike ephemeral instances, persistent data cannot be sent through Distro.
+func missingPersistent(java, local *naming.View) string {
+	if local == nil {
 		return ""
 	}
 	if java == nil {
 		java = &naming.View{}
 	}
-	for _, in := range ours.Instances {
+	for _, in := range local.Instances {
 		if !in.Ephemeral && find(java, in) == nil {
 			return fmt.Sprintf("the persistent instance %s:%d", in.IP, in.Port)
 		}
 	}
-	if ours.Meta != nil && java.Meta == nil && !ours.Meta.Same(&naming.ServiceMeta{Selector: ours.Meta.Selector}) {
+	if local.Meta != nil && java.Meta == nil && !local.Meta.Same(&naming.ServiceMeta{Selector: local.Meta.Selector}) {
 		return "the settings"
 	}
 	return ""
 }
 
-// For returns the addresses of the Java nodes that answer, the one first that is responsible for a
-// service: it needs not send on what it is sent. For no service in particular the one comes last that has
-// come last: it may not have all configurations and persistent services yet.
+// For returns the addresses of the responding Java nodes, with the owner of key first, which saves
+// a hop. For the zero key they are ordered by uptime, longest first, because a node that has just
+// started may not have all configs and persistent services yet.
 func (o *Observer) For(key naming.Key) []string {
 	nodes := o.Java()
 	if key == (naming.Key{}) {
-		came := map[string]time.Time{}
+		upSince := map[string]time.Time{}
 		for _, s := range o.Seats() {
-			came[s.Address] = s.came
+			upSince[s.Address] = s.upSince
 		}
-		slices.SortStableFunc(nodes, func(a, b string) int { return came[a].Compare(came[b]) })
+		slices.SortStableFunc(nodes, func(a, b string) int { return upSince[a].Compare(upSince[b]) })
 		return nodes
 	}
 	for _, s := range o.Seats() {
@@ -491,8 +498,9 @@ func (o *Observer) For(key naming.Key) []string {
 	return nodes
 }
 
-// Written tells that a Java node has carried out a write about a service, or has removed it: it is copied at once, so
-// that whoever wrote it finds it here, and that it is not lost with that node.
+// Written reports that a Java node has applied a write to a service, or removed it. The service is
+// fetched immediately, so that the client can read its write locally and the write survives the
+// loss of that node.
 func (o *Observer) Written(key naming.Key, removed bool) {
 	if removed {
 		o.removed.add(key)
@@ -501,14 +509,16 @@ func (o *Observer) Written(key naming.Key, removed bool) {
 	}
 }
 
-// copiedAtOnce is how many services are copied at a time.
-const copiedAtOnce = 8
+// copyConcurrency is the number of services fetched in parallel.
+const copyConcurrency = 8
 
-// copyRetry is the delay before a failed copy is repeated. Nothing else would report a removal.
-const copyRetry = time.Second
+// copyRetryDelay is the delay before a failed fetch is retried. Nothing else would report a
+// removal.
+const copyRetryDelay = time.Second
 
-// copyWritten copies the services that were written to, until ctx ends. Those that were removed are removed here, too:
-// of others the persistent instances stay when the Java nodes do not know them; see [Plan].
+// copyWritten fetches the services in written until ctx is done. If removed is set, it also removes
+// those that the Java nodes no longer have. Reconciliation would not: it keeps the persistent
+// instances of services that the Java nodes do not know (see [Plan]).
 func (o *Observer) copyWritten(ctx context.Context, f *distro.Follower, written *keySet, removed bool) {
 	for {
 		select {
@@ -517,26 +527,26 @@ func (o *Observer) copyWritten(ctx context.Context, f *distro.Follower, written 
 			return
 		}
 		var wg sync.WaitGroup
-		slots := make(chan struct{}, copiedAtOnce)
+		slots := make(chan struct{}, copyConcurrency)
 		keys := written.all()
 		written.remove(keys)
 		for key := range keys {
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				if !o.refresh(ctx, f, key) {
-					time.AfterFunc(copyRetry, func() {
+				if !o.syncService(ctx, f, key) {
+					time.AfterFunc(copyRetryDelay, func() {
 						if ctx.Err() == nil {
 							written.add(key)
 						}
 					})
 					return
 				}
-				if !removed || o.copied() != f || f.Mirror.View(key) != nil || o.Reader.View(key) == nil {
+				if !removed || o.activeSyncer() != f || f.Mirror.View(key) != nil || o.Reader.View(key) == nil {
 					return
 				}
 				if _, err := o.Registry.Do(ctx, key, naming.RemoveService{}); err != nil {
-					o.Logger.Warn("a service that was removed at a Java node is still here", "service", key.Grouped(), "err", err)
+					o.Logger.Warn("failed to remove a service that was removed on a Java node", "service", key.Grouped(), "err", err)
 				}
 			})
 		}

@@ -21,16 +21,16 @@ import (
 	"nactor/test/proctest"
 )
 
-// documents is the store of a cluster, in memory. value is the decision.
-type documents struct {
+// fakeStore is an in-memory document store. value holds the lead document.
+type fakeStore struct {
 	mu       sync.Mutex
 	value    []byte
 	version  uint64
-	freezes  uint64 // version of the other document
+	freezes  uint64 // version of the freeze document
 	watchers []func(string, []byte, uint64)
 }
 
-func (d *documents) Document(name string) ([]byte, uint64, error) {
+func (d *fakeStore) Document(name string) ([]byte, uint64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if name == freezeDocument {
@@ -39,13 +39,13 @@ func (d *documents) Document(name string) ([]byte, uint64, error) {
 	return d.value, d.version, nil
 }
 
-func (d *documents) OnDocument(f func(string, []byte, uint64)) {
+func (d *fakeStore) OnDocument(f func(string, []byte, uint64)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.watchers = append(d.watchers, f)
 }
 
-func (d *documents) PutDocument(_ context.Context, name string, version uint64, value []byte) (uint64, error) {
+func (d *fakeStore) PutDocument(_ context.Context, name string, version uint64, value []byte) (uint64, error) {
 	d.mu.Lock()
 	switch {
 	case name == freezeDocument:
@@ -64,13 +64,13 @@ func (d *documents) PutDocument(_ context.Context, name string, version uint64, 
 	return version + 1, nil
 }
 
-// beside starts an observer beside Java nodes. Its node owns everything, and decides.
-func beside(t *testing.T, members []string, self string, change func(*Config)) (*Observer, *namingtest.Oracle) {
+// startObserver starts an observer whose node owns all services and is the raft leader.
+func startObserver(t *testing.T, members []string, self string, change func(*Config)) (*Observer, *namingtest.Oracle) {
 	t.Helper()
 	registry := namingtest.NewOracle(namingtest.V1)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	cfg := Config{
-		Logger: slog.New(slog.DiscardHandler), Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, Store: &documents{},
+		Logger: slog.New(slog.DiscardHandler), Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, Store: &fakeStore{},
 		Listed: func() []string { return members },
 		Others: func() []string {
 			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
@@ -93,9 +93,9 @@ func beside(t *testing.T, members []string, self string, change func(*Config)) (
 	return o, registry
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
+func eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	proctest.Eventually(t, time.Minute, what, holds)
+	proctest.Eventually(t, time.Minute, what, cond)
 }
 
 func register(t *testing.T, node, service, ip string) {
@@ -122,15 +122,15 @@ func lists(r naming.Reader, service string, ips ...string) bool {
 	return slices.Equal(have, ips)
 }
 
-func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
+func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	register(t, members[0], "s", "1.1.1.1")
-	o, registry := beside(t, members, members[1], nil)
-	eventually(t, "the Java node leads, and everything is here", func() bool { return o.Lead().Java && o.Waits() == "" && lists(registry, "s", "1.1.1.1") })
+	o, registry := startObserver(t, members, members[1], nil)
+	eventually(t, "the Java node leads, and the sync is complete", func() bool { return o.Lead().Java && o.Waits() == "" && lists(registry, "s", "1.1.1.1") })
 
-	// What the registry has and Java has not is no truth while Java leads.
+	// While Java leads, an instance that exists only in the registry is removed.
 	in := &naming.Instance{IP: "9.9.9.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
@@ -142,7 +142,8 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 	o.Written(key("s"), false)
 	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
 
-	// A persistent service that the Java nodes have lost stays, one that somebody removes does not.
+	// A persistent service that the Java nodes have lost is kept. One that was removed explicitly
+	// is not.
 	persistent := *in
 	persistent.Ephemeral = false
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: &persistent}); err != nil {
@@ -152,19 +153,19 @@ func TestFollowsTheJavaNodesAndTakesOver(t *testing.T) {
 		t.Errorf("%v, and %+v is listed", err, registry.View(key("p")))
 	}
 	o.Written(key("p"), false)
-	register(t, members[0], "s", "3.3.3.3") // what comes later is copied later
+	register(t, members[0], "s", "3.3.3.3") // a later write, to wait on
 	o.Written(key("s"), false)
 	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
 	if !lists(registry, "p", "9.9.9.9") {
 		t.Error("a persistent instance has gone because somebody has deregistered another one")
 	}
 	o.Written(key("p"), true)
-	eventually(t, "what is removed is removed here", func() bool { return registry.View(key("p")) == nil })
+	eventually(t, "the removal is applied locally", func() bool { return registry.View(key("p")) == nil })
 
 	java.Stop()
 	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
 	if !lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") {
-		t.Errorf("after the take-over %+v is listed", registry.View(key("s")))
+		t.Errorf("after the takeover %+v is listed", registry.View(key("s")))
 	}
 }
 
@@ -183,7 +184,7 @@ func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	var java flaky
-	o, registry := beside(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
+	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
 	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
 	in := &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
@@ -194,12 +195,13 @@ func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 	eventually(t, "the service is removed", func() bool { return !java.armed.Load() && registry.View(key("p")) == nil })
 }
 
-// An operator has this cluster lead, before the last Java node stops: what that one was told last is here.
-func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
+// An operator gives Nactor the lead before the last Java node stops. That node's latest writes are
+// preserved.
+func TestOperatorGivesLeadToNactor(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not tell this node of changes
-	o, registry := beside(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not push to this node
+	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
 	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
 	register(t, members[0], "s", "1.1.1.1")
 	if err := o.SetLead(t.Context(), false); err != nil || o.Lead().Java {
@@ -208,7 +210,7 @@ func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
 	if !lists(registry, "s", "1.1.1.1") {
 		t.Errorf("%+v is listed", registry.View(key("s")))
 	}
-	rounds := func() int { return int(o.looks.Load()) }
+	rounds := func() int { return int(o.rounds.Load()) }
 	for begin := rounds(); rounds() < begin+3; time.Sleep(time.Millisecond) {
 		if o.Lead().Java {
 			t.Fatal("the operator is overruled")
@@ -216,12 +218,12 @@ func TestTakesOverByTheWordOfAnOperator(t *testing.T) {
 	}
 }
 
-// The last Java node crashes and is started again. Its clients go on to use it, so it leads again.
+// The last Java node crashes and restarts. Its clients keep using it, so it leads again.
 func TestTheLastJavaNodeComesBack(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
-	o, registry := beside(t, members, members[1], nil)
+	o, registry := startObserver(t, members, members[1], nil)
 	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
 	java.Stop()
 	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
@@ -236,7 +238,7 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 	}
 }
 
-// The same, while the nodes of this cluster are restarted: they find it there, and have not seen it come.
+// The same, but the Nactor nodes were restarted too and did not see the Java node come back.
 func TestTheLastJavaNodeIsBack(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
@@ -245,21 +247,21 @@ func TestTheLastJavaNodeIsBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, _ := beside(t, members, members[1], func(c *Config) {
-		c.Store, c.New = &documents{value: decided, version: 1}, func() bool { return false }
+	o, _ := startObserver(t, members, members[1], func(c *Config) {
+		c.Store, c.New = &fakeStore{value: decided, version: 1}, func() bool { return false }
 	})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 }
 
-// Nobody has a complete copy: then nobody leads, whatever has happened to the Java nodes.
+// Nactor does not take the lead without a complete mirror, whatever happens to the Java nodes.
 func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
-	o, _ := beside(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
+	o, _ := startObserver(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
 	eventually(t, "the Java node leads", func() bool { return o.Lead().Java })
 	java.Stop()
-	rounds := func() int { return int(o.looks.Load()) }
+	rounds := func() int { return int(o.rounds.Load()) }
 	for begin := rounds(); rounds() < begin+5; time.Sleep(time.Millisecond) {
 		if !o.Lead().Java {
 			t.Fatal("a cluster without the data leads")
@@ -267,17 +269,18 @@ func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 	}
 }
 
-// A Java node takes this one for responsible and sends it what its client writes: all others hear of it.
-func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
+// A Java node treats this node as an owner and forwards client writes to it. They reach all other
+// nodes.
+func TestExecutesForwardedWrites(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 3)
 	for _, a := range members[:2] {
 		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.Patient})
 	}
-	o, registry := beside(t, members, members[2], nil)
+	o, registry := startObserver(t, members, members[2], nil)
 	eventually(t, "this node is ready", func() bool { return o.Lead().Java && o.Waits() == "" })
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
-	const others = 50 // one after the other, while the Java nodes are told
+	const others = 50 // sequential writes that overlap with the pushes
 	for port := 80; port <= 80+others; port++ {
 		next := *in
 		next.Port = port
@@ -289,9 +292,9 @@ func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
 	if err != nil || !r.Known {
 		t.Errorf("a heartbeat: %+v, %v", r, err)
 	}
-	eventually(t, "the registry follows", func() bool { v := registry.View(key("s")); return v != nil && len(v.Instances) == 1+others })
+	eventually(t, "the registry is reconciled", func() bool { v := registry.View(key("s")); return v != nil && len(v.Instances) == 1+others })
 	for _, a := range members[:2] {
-		eventually(t, "the Java nodes are told", func() bool {
+		eventually(t, "the Java nodes have the instances", func() bool {
 			d, err := o.Client.Node(a).Datums(t.Context())
 			return err == nil && len(d[key("s")]) == 1+others
 		})
@@ -303,15 +306,15 @@ func TestDoesWhatAJavaNodeSendsHere(t *testing.T) {
 	if _, err := o.Do(t.Context(), key("s"), naming.RemoveService{}); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "the registry follows", func() bool { v := registry.View(key("s")); return v == nil || len(v.Instances) == 0 })
+	eventually(t, "the registry is reconciled", func() bool { v := registry.View(key("s")); return v == nil || len(v.Instances) == 0 })
 }
 
-// Before it is decided who leads, the registry is empty. Nobody is told that he is unknown.
-func TestSaysNothingBeforeItKnows(t *testing.T) {
+// Until the lead is known the registry is empty, but heartbeats must not be reported as unknown.
+func TestForwardedWritesBeforeLeadIsKnown(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
-	o, _ := beside(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
+	o, _ := startObserver(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
 	in := naming.Instance{IP: "1.1.1.1", Port: 80}
 	if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
 		t.Errorf("a heartbeat: %+v, %v", r, err)
@@ -321,13 +324,13 @@ func TestSaysNothingBeforeItKnows(t *testing.T) {
 	}
 }
 
-// A Java node comes back. It leads again as soon as it has the persistent instances, and not before.
+// A Java node comes back. It can lead again only once it has the persistent instances.
 func TestJavaLeadsAgain(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	o, registry := beside(t, members, members[1], func(c *Config) {
-		c.Store = &documents{value: []byte(`{"java":false}`), version: 2}
-		c.Decides = func() bool { return false } // or it may give the lead before the operator does
+	o, registry := startObserver(t, members, members[1], func(c *Config) {
+		c.Store = &fakeStore{value: []byte(`{"java":false}`), version: 2}
+		c.Decides = func() bool { return false } // or it might hand over the lead before the operator does
 	})
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
@@ -338,13 +341,13 @@ func TestJavaLeadsAgain(t *testing.T) {
 	}
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
 	eventually(t, "this node has copied what the Java node has", func() bool {
-		c := o.copies.Load()
+		c := o.session.Load()
 		return c != nil && c.Mirror.Incomplete() == nil
 	})
 	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindUnavailable || o.Lead().Java || o.Frozen() {
 		t.Errorf("without the persistent instance: %v", err)
 	}
-	eventually(t, "the Java node takes persistent instances", func() bool {
+	eventually(t, "the Java node accepts persistent instances", func() bool {
 		r, err := http.Post("http://"+members[0]+"/nacos/v1/ns/instance?serviceName=p&ip=1.1.1.1&port=80&ephemeral=false", "", nil)
 		if err != nil {
 			return false
@@ -359,7 +362,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// A client leaves while the decision is written down.
+	// A client deregisters while the lead is being saved.
 	frozen := false
 	o.Store.OnDocument(func(name string, _ []byte, _ uint64) {
 		frozen = frozen || o.Frozen()
@@ -380,28 +383,28 @@ func TestJavaLeadsAgain(t *testing.T) {
 	if d, err := o.Client.Node(members[0]).Datums(t.Context()); err != nil || len(d[key("s")]) != 1 {
 		t.Errorf("the Java node has %v, %v", d[key("s")], err)
 	}
-	eventually(t, "this node follows", func() bool {
+	eventually(t, "this node is in sync", func() bool {
 		return o.Waits() == "" && o.Reconcile(t.Context()) == nil && lists(registry, "p", "1.1.1.1")
 	})
 }
 
-// A node says what it has from the Java nodes itself, not what another node of ours has copied.
+// Datums come from this node's own mirror, not from what another Nactor node has synced.
 func TestDatums(t *testing.T) {
 	t.Parallel()
 	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.Patient})[0]
 	register(t, java.Address, "s", "10.0.0.1")
-	o, registry := beside(t, []string{java.Address}, "", nil)
-	eventually(t, "the instance is here", func() bool { return lists(registry, "s", "10.0.0.1") })
+	o, registry := startObserver(t, []string{java.Address}, "", nil)
+	eventually(t, "the instance is mirrored", func() bool { return lists(registry, "s", "10.0.0.1") })
 	more := naming.Register{Instance: &naming.Instance{IP: "10.0.0.2", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}}
 	if _, err := registry.Do(t.Context(), key("s"), more); err != nil {
 		t.Fatal(err)
 	}
-	text, err := o.Datums()
+	body, err := o.Datums()
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := distro.ParseDatums(text)
+	d, err := distro.ParseDatums(body)
 	if err != nil || len(d[key("s")]) != 1 {
-		t.Errorf("it says that it has %+v, %v", d, err)
+		t.Errorf("got %+v, %v", d, err)
 	}
 }

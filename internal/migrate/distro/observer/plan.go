@@ -6,45 +6,45 @@ import (
 	"nactor/internal/naming"
 )
 
-// Plan returns the commands that make a service of the registry what the Java nodes hold of it. nil
-// is a service that is not there. Carried out again they change nothing.
+// Plan returns the commands that make the local view of a service match that of the Java nodes. A
+// nil view means that the service does not exist. The commands are idempotent.
 //
-// Persistent instances stay when the Java nodes do not know the service at all: they lose such services by
-// themselves when a node stops, and what is lost here too cannot be brought back.
-func Plan(java, ours *naming.View) []naming.Command {
+// Persistent instances are kept if the Java nodes do not know the service at all. Java nodes can
+// lose such services when a node stops, and the local copy may be the last one.
+func Plan(java, local *naming.View) []naming.Command {
 	if java == nil {
-		if ours == nil {
+		if local == nil {
 			return nil
 		}
 		java = &naming.View{}
-		for _, in := range ours.Instances {
+		for _, in := range local.Instances {
 			if !in.Ephemeral {
 				java.Instances = append(java.Instances, in)
 			}
 		}
 		switch {
 		case len(java.Instances) > 0:
-			java.Meta = ours.Meta
-		case ours.Meta != nil:
+			java.Meta = local.Meta
+		case local.Meta != nil:
 			return []naming.Command{naming.RemoveService{}}
 		}
 	}
-	commands := planMeta(java.Meta, ours)
-	if ours == nil {
-		ours = &naming.View{}
+	commands := planMeta(java.Meta, local)
+	if local == nil {
+		local = &naming.View{}
 	}
 	for _, in := range java.Instances {
-		held := find(ours, in)
-		same := held != nil && held.Weight == in.Weight && held.Enabled == in.Enabled && held.Metadata.Equal(in.Metadata)
-		if !same || in.Ephemeral && held.Healthy != in.Healthy {
-			registered := *in // the registry keeps it
+		existing := find(local, in)
+		same := existing != nil && existing.Weight == in.Weight && existing.Enabled == in.Enabled && existing.Metadata.Equal(in.Metadata)
+		if !same || in.Ephemeral && existing.Healthy != in.Healthy {
+			registered := *in // the registry takes ownership
 			commands = append(commands, naming.Register{Instance: &registered})
 		}
-		if held != nil && !in.Ephemeral && held.Healthy != in.Healthy { // a registration leaves it as it is
+		if existing != nil && !in.Ephemeral && existing.Healthy != in.Healthy { // Register does not change persistent health
 			commands = append(commands, naming.SetHealth{Addr: in.Addr(), Healthy: in.Healthy, Probe: true})
 		}
 	}
-	for _, in := range ours.Instances {
+	for _, in := range local.Instances {
 		if find(java, in) == nil {
 			commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: in.Ephemeral})
 		}
@@ -60,34 +60,34 @@ func find(v *naming.View, in *naming.Instance) *naming.Instance {
 	return v.Instances[i]
 }
 
-// planMeta returns the commands about what operators have said of a service.
-func planMeta(java *naming.ServiceMeta, ours *naming.View) []naming.Command {
+// planMeta returns the commands that update a service's settings.
+func planMeta(java *naming.ServiceMeta, local *naming.View) []naming.Command {
 	switch {
-	case java == nil && (ours == nil || ours.Meta == nil):
+	case java == nil && (local == nil || local.Meta == nil):
 		return nil
 	case java == nil:
-		java = &naming.ServiceMeta{} // that it was created cannot be taken back without its instances
+		java = &naming.ServiceMeta{} // reset it: removing the service would remove its instances
 	}
 	want := *java
 	if want.Selector.Type == "" {
 		want.Selector.Type = "none"
 	}
-	if ours == nil {
+	if local == nil {
 		return []naming.Command{naming.CreateService{Meta: want}}
 	}
 	var have naming.ServiceMeta
-	if ours.Meta != nil {
-		have = *ours.Meta
+	if local.Meta != nil {
+		have = *local.Meta
 	}
 	var commands []naming.Command
-	plain := func(m naming.ServiceMeta) *naming.ServiceMeta { m.Clusters = nil; return &m }
-	if ours.Meta == nil || !plain(want).Same(plain(have)) {
-		commands = append(commands, naming.UpdateService{Meta: *plain(want)})
+	withoutClusters := func(m naming.ServiceMeta) *naming.ServiceMeta { m.Clusters = nil; return &m }
+	if local.Meta == nil || !withoutClusters(want).Same(withoutClusters(have)) {
+		commands = append(commands, naming.UpdateService{Meta: *withoutClusters(want)})
 	}
-	one := func(c naming.ClusterMeta) *naming.ServiceMeta {
+	asMeta := func(c naming.ClusterMeta) *naming.ServiceMeta {
 		return &naming.ServiceMeta{Clusters: []naming.ClusterMeta{c}}
 	}
-	named := func(list []naming.ClusterMeta, name string) naming.ClusterMeta {
+	clusterOrDefault := func(list []naming.ClusterMeta, name string) naming.ClusterMeta {
 		for _, c := range list {
 			if c.Name == name {
 				return c
@@ -96,13 +96,13 @@ func planMeta(java *naming.ServiceMeta, ours *naming.View) []naming.Command {
 		return naming.ClusterMeta{Name: name, CheckPort: 80, UseInstancePort: true, Checker: naming.HealthChecker{Type: "TCP"}}
 	}
 	for _, c := range want.Clusters {
-		if !one(c).Same(one(named(have.Clusters, c.Name))) {
+		if !asMeta(c).Same(asMeta(clusterOrDefault(have.Clusters, c.Name))) {
 			commands = append(commands, naming.UpdateCluster{Cluster: c})
 		}
 	}
-	for _, c := range have.Clusters { // that operators have set up here and not there
-		if !slices.ContainsFunc(want.Clusters, func(w naming.ClusterMeta) bool { return w.Name == c.Name }) && !one(c).Same(one(named(nil, c.Name))) {
-			commands = append(commands, naming.UpdateCluster{Cluster: named(nil, c.Name)})
+	for _, c := range have.Clusters { // reset clusters that are configured only locally
+		if !slices.ContainsFunc(want.Clusters, func(w naming.ClusterMeta) bool { return w.Name == c.Name }) && !asMeta(c).Same(asMeta(clusterOrDefault(nil, c.Name))) {
+			commands = append(commands, naming.UpdateCluster{Cluster: clusterOrDefault(nil, c.Name)})
 		}
 	}
 	return commands

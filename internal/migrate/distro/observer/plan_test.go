@@ -11,8 +11,9 @@ import (
 	"nactor/test/randtest"
 )
 
-// Whatever both hold, the commands make ours what Java has, and then there is nothing left to do.
-func TestPlanReachesWhatJavaHolds(t *testing.T) {
+// From any pair of states, the plan makes the local service match Java's, and a second plan is
+// empty.
+func TestPlanConverges(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
 		rules := naming.DefaultRules()
@@ -29,10 +30,10 @@ func TestPlanReachesWhatJavaHolds(t *testing.T) {
 			}
 			return s.View()
 		}
-		java, ours := draw("java"), draw("ours")
+		java, local := draw("java"), draw("ours")
 		s := service.New(naming.V1, key)
-		s.Follow(env.Now, ours)
-		for _, cmd := range Plan(java, ours) {
+		s.Follow(env.Now, local)
+		for _, cmd := range Plan(java, local) {
 			if e := s.Step(env, cmd); e.Err != nil {
 				t.Fatalf("%T: %v", cmd, e.Err)
 			}
@@ -45,8 +46,8 @@ func TestPlanReachesWhatJavaHolds(t *testing.T) {
 		switch {
 		case java != nil:
 			want = java.Instances
-		case ours != nil: // Java has lost it
-			want = slices.DeleteFunc(slices.Clone(ours.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
+		case local != nil: // Java has lost it
+			want = slices.DeleteFunc(slices.Clone(local.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
 		}
 		var have []*naming.Instance
 		if now != nil {

@@ -12,35 +12,36 @@ import (
 	"nactor/internal/naming"
 )
 
-// reconcileEvery is how often all services are compared, should a change have been missed, or a
-// command have failed.
-const reconcileEvery = 5 * time.Second
+// reconcileInterval is how often all services are compared, in case a change was missed or a
+// command failed.
+const reconcileInterval = 5 * time.Second
 
-// completeEvery is how often it is looked at first whether everything has been copied.
-const completeEvery = 50 * time.Millisecond
+// initialSyncPoll is how often the mirror is checked until its first load is complete.
+const initialSyncPoll = 50 * time.Millisecond
 
-// atOnce is how many services are changed at a time: the store writes together what comes together.
-const atOnce = 64
+// reconcileConcurrency is the number of services updated in parallel. The store batches concurrent
+// writes.
+const reconcileConcurrency = 64
 
-// copying keeps a copy of what the Java nodes hold. Each decision who leads begins a new one: what was
-// copied before may lack what they were told since.
-type copying struct {
+// syncSession mirrors the Java nodes for one version of the lead. Each change of lead starts a new
+// session, because the old mirror may lack what was sent to them during the handover.
+type syncSession struct {
 	*distro.Follower
 	lead Lead
 }
 
-// copied returns what the Java nodes hold, nil where they do not lead.
-func (o *Observer) copied() *distro.Follower {
-	c := o.copies.Load()
+// activeSyncer returns the syncer for the current lead, or nil unless the Java nodes lead.
+func (o *Observer) activeSyncer() *distro.Follower {
+	c := o.session.Load()
 	if lead := o.Lead(); c == nil || !lead.Java || c.lead.version != lead.version {
 		return nil
 	}
 	return c.Follower
 }
 
-// observe copies what the Java nodes hold while they lead, and makes the registry the same. It copies
-// too while one of them is there that does not lead yet: SetLead looks whether that one has everything.
-func (o *Observer) observe(ctx context.Context) {
+// syncLoop mirrors the Java nodes and reconciles the registry while they lead. It also mirrors Java
+// nodes that do not lead yet, so that SetLead can check whether they have all data.
+func (o *Observer) syncLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		lead := o.Lead()
 		if !lead.Java && len(o.Java()) == 0 {
@@ -50,38 +51,38 @@ func (o *Observer) observe(ctx context.Context) {
 			}
 			continue
 		}
-		oldest := func() []string { return o.For(naming.Key{}) } // it is believed first
+		oldest := func() []string { return o.For(naming.Key{}) } // the longest-running node is trusted most
 		f := &distro.Follower{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
-		// Everything is copied anew. Forget the old notes before that begins, or new ones get lost.
-		for _, s := range []*keySet{&o.written, &o.removed, &o.untold} {
+		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
+		for _, s := range []*keySet{&o.written, &o.removed, &o.unpushed} {
 			s.remove(s.all())
 		}
-		o.copies.Store(&copying{f, lead})
-		term, end := context.WithCancel(ctx)
+		o.session.Store(&syncSession{f, lead})
+		sessionCtx, cancel := context.WithCancel(ctx)
 		var wg sync.WaitGroup
-		wg.Go(func() { f.Run(term) })
-		wg.Go(func() { o.tell(term, f.Mirror) })
-		wg.Go(func() { o.copyWritten(term, f, &o.written, false) })
-		wg.Go(func() { o.copyWritten(term, f, &o.removed, true) })
-		o.reconcile(term, f.Mirror, lead)
-		o.copies.Store(nil)
-		end()
+		wg.Go(func() { f.Run(sessionCtx) })
+		wg.Go(func() { o.pushChanges(sessionCtx, f.Mirror) })
+		wg.Go(func() { o.copyWritten(sessionCtx, f, &o.written, false) })
+		wg.Go(func() { o.copyWritten(sessionCtx, f, &o.removed, true) })
+		o.reconcile(sessionCtx, f.Mirror, lead)
+		o.session.Store(nil)
+		cancel()
 		wg.Wait()
 	}
 }
 
-// reconcile makes the registry what the Java nodes hold, until something else is decided, or no Java
-// node is left that does not lead, or ctx ends.
+// reconcile keeps the registry in line with the mirror. It returns when the lead changes, when
+// Nactor leads and no Java node is left, or when ctx is done.
 func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
-	t := time.NewTicker(completeEvery)
+	t := time.NewTicker(initialSyncPoll)
 	defer t.Stop()
-	complete := false // and so all services have been compared once
+	complete := false // the first full comparison has run
 	for o.Lead().version == lead.version && (lead.Java || len(o.Java()) > 0) {
 		var err error
 		select {
 		case <-m.Changed():
 			if keys := m.TakeChanges(); lead.Java {
-				err = o.reconcileSome(ctx, m, o.mine(keys))
+				err = o.reconcileKeys(ctx, m, o.ownedKeys(keys))
 			}
 		case <-t.C:
 			if !complete {
@@ -89,7 +90,7 @@ func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
 					continue
 				}
 				complete = true
-				t.Reset(reconcileEvery)
+				t.Reset(reconcileInterval)
 			}
 			err = o.Reconcile(ctx)
 		case <-o.wake:
@@ -97,23 +98,23 @@ func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
 			return
 		}
 		if err != nil && ctx.Err() == nil {
-			o.Logger.Warn("the registry is not yet what the Java nodes hold; it is tried again", "err", err)
+			o.Logger.Warn("failed to reconcile the registry with the Java nodes; retrying", "err", err)
 		}
 	}
 }
 
-// Reconcile makes all services that live on this node what the Java nodes hold, and returns when they
-// are. Where the Java nodes do not lead there is nothing to do.
+// Reconcile makes all services that this node owns match the Java nodes, and returns when they do.
+// It does nothing unless the Java nodes lead.
 func (o *Observer) Reconcile(ctx context.Context) error {
-	f := o.copied()
+	f := o.activeSyncer()
 	if f == nil {
 		return nil
 	}
-	return o.reconcileSome(ctx, f.Mirror, o.mine(o.all(f.Mirror)))
+	return o.reconcileKeys(ctx, f.Mirror, o.ownedKeys(o.allKeys(f.Mirror)))
 }
 
-// all returns what the Java nodes know and what this node knows.
-func (o *Observer) all(m *distro.Mirror) []naming.Key {
+// allKeys returns the services that are in the mirror or in the registry.
+func (o *Observer) allKeys(m *distro.Mirror) []naming.Key {
 	keys := m.Services()
 	for key := range o.Reader.Services("") {
 		if m.View(key) == nil {
@@ -123,20 +124,20 @@ func (o *Observer) all(m *distro.Mirror) []naming.Key {
 	return keys
 }
 
-// mine returns those services that live on this node.
-func (o *Observer) mine(keys []naming.Key) []naming.Key {
+// ownedKeys filters keys, in place, to the services that this node owns.
+func (o *Observer) ownedKeys(keys []naming.Key) []naming.Key {
 	return slices.DeleteFunc(keys, func(key naming.Key) bool { return !o.Owns(key) })
 }
 
-// reconcileSome does so for some services. Before everything was copied nothing is done: what is
-// missing would be deregistered.
-func (o *Observer) reconcileSome(ctx context.Context, m *distro.Mirror, keys []naming.Key) error {
+// reconcileKeys reconciles the given services. It does nothing while the mirror is incomplete,
+// because whatever is missing would be deregistered.
+func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []naming.Key) error {
 	if m.Incomplete() != nil {
 		return nil
 	}
 	select {
-	case o.turn <- struct{}{}:
-		defer func() { <-o.turn }()
+	case o.reconciling <- struct{}{}:
+		defer func() { <-o.reconciling }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -144,7 +145,7 @@ func (o *Observer) reconcileSome(ctx context.Context, m *distro.Mirror, keys []n
 	var mu sync.Mutex
 	var first error
 	failed := 0
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, reconcileConcurrency)
 	for _, key := range keys {
 		commands := Plan(m.View(key), o.Reader.View(key))
 		if len(commands) == 0 {

@@ -6,33 +6,34 @@ import (
 	"nactor/internal/migrate/distro"
 )
 
-// What Java nodes send to this one. Where they do not lead, what they say changes nothing.
+// Handlers for the Distro requests of Java nodes. Unless the Java nodes lead, their data does not
+// reach the registry.
 
-// TakeDatums takes lists that have changed.
+// TakeDatums handles a push of changed instance lists.
 func (o *Observer) TakeDatums(body []byte) error {
-	if f := o.copies.Load(); f != nil {
+	if f := o.session.Load(); f != nil {
 		return f.TakeDatums(body)
 	}
 	return nil
 }
 
-// TakeChecksums takes the sums of the lists that a Java node is responsible for.
+// TakeChecksums handles the checksums of the lists that a Java node owns.
 func (o *Observer) TakeChecksums(source string, body []byte) error {
-	if f := o.copies.Load(); f != nil {
+	if f := o.session.Load(); f != nil {
 		return f.TakeChecksums(source, body)
 	}
 	return nil
 }
 
-// TakeStatus takes a sum of each service that a Java node is responsible for.
+// TakeStatus handles the status checksums of the services that a Java node owns.
 func (o *Observer) TakeStatus(body []byte) error {
-	if f := o.copies.Load(); f != nil {
+	if f := o.session.Load(); f != nil {
 		return f.TakeStatus(body)
 	}
 	return nil
 }
 
-// Datum returns the lists that a Java node misses.
+// Datum returns the instance lists that a Java node requests.
 func (o *Observer) Datum(body []byte) ([]byte, error) {
 	keys, err := distro.ParseKeys(body)
 	if err != nil {
@@ -47,17 +48,17 @@ func (o *Observer) Datum(body []byte) ([]byte, error) {
 	return json.Marshal(d)
 }
 
-// Datums returns all lists, for a Java node that starts. Where the Java nodes lead, these are the lists that this node
-// has from them. The registry may be ahead, by what another node of ours has copied: whoever wants to know what this
-// node has missed would not be told.
+// Datums returns all instance lists, for a Java node that is starting. While the Java nodes lead,
+// they come from this node's mirror. The registry may be ahead of it, through another Nactor node's
+// sync, and would hide what this node has missed from a caller that wants to find out.
 func (o *Observer) Datums() ([]byte, error) {
-	if f := o.copied(); f != nil && f.Mirror.Incomplete() == nil {
+	if f := o.activeSyncer(); f != nil && f.Mirror.Incomplete() == nil {
 		return json.Marshal(f.Mirror.Datums())
 	}
 	return json.Marshal(distro.DatumsOf(o.Reader))
 }
 
-// Refusal returns the answer to the reports of Java nodes that keeps this node out of their ring.
+// Refusal returns the response to member reports that keeps this node out of the Java nodes' ring.
 func (o *Observer) Refusal() (status int, header, value, body string) {
 	r := distro.Refusal
 	return r.Status, r.Header, r.Value, r.Body

@@ -10,32 +10,32 @@ import (
 	"nactor/internal/naming"
 )
 
-// CopySwitches makes the switches of this cluster those of the Java nodes, where these lead. One node
-// of ours does so for all. Without them, health checks that an operator has switched off would begin
-// when the last Java node goes.
-func (o *Observer) CopySwitches(ctx context.Context, ours naming.Settings) error {
+// CopySwitches copies the Java nodes' switches to this cluster while the Java nodes lead. One node
+// does this for the whole cluster. Otherwise health checks that an operator has disabled would
+// start when the last Java node stops.
+func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) error {
 	java := o.For(naming.Key{})
 	if !o.Lead().Java || !o.Decides() || len(java) == 0 {
 		return nil
 	}
-	theirs, err := o.Client.Node(java[0]).Switches(ctx)
+	remote, err := o.Client.Node(java[0]).Switches(ctx)
 	if err != nil {
 		return fmt.Errorf("copy the switches of the Java nodes: %w", err)
 	}
-	if distro.Paused(theirs) { // it is being changed; soon it has those of the others again
+	if distro.Paused(remote) { // temporary: it will get the cluster's switches back soon
 		return nil
 	}
 	var errs []error
-	// Those that are not set there may be set here.
-	for _, set := range append(backup.SwitchesOf(theirs), backup.SwitchesOf(ours.Switches())...) {
-		if set.Entry == "limitedUrlMap" { // closes paths of one node, such as one that has just started
+	// Include the local switches, so that those set only locally are reset.
+	for _, set := range append(backup.SwitchesOf(remote), backup.SwitchesOf(local.Switches())...) {
+		if set.Entry == "limitedUrlMap" { // blocks paths on one node, such as one that has just started
 			continue
 		}
-		value, _ := backup.SwitchValue(theirs, set.Entry)
-		if old, _ := backup.SwitchValue(ours.Switches(), set.Entry); old == value {
+		value, _ := backup.SwitchValue(remote, set.Entry)
+		if old, _ := backup.SwitchValue(local.Switches(), set.Entry); old == value {
 			continue
 		}
-		if err := ours.SetSwitch(ctx, set.Entry, value, false); err != nil {
+		if err := local.SetSwitch(ctx, set.Entry, value, false); err != nil {
 			errs = append(errs, fmt.Errorf("copy the switch %s of the Java nodes: %w", set.Entry, err))
 			continue
 		}

@@ -12,19 +12,19 @@ import (
 func TestCopySwitches(t *testing.T) {
 	java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
 	java.SetSwitch("healthCheckEnabled", false)
-	ours := namingtest.NewOracle(namingtest.V1).Settings()
-	if err := ours.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
+	local := namingtest.NewOracle(namingtest.V1).Settings()
+	if err := local.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
 		t.Fatal(err)
 	}
 	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, Decides: func() bool { return true }}}
-	o.seats.Store(&[]Seat{{Address: java.Address, Kind: Java}})
+	o.peers.Store(&[]Seat{{Address: java.Address, Kind: Java}})
 	o.lead.Note(Lead{}, 1)
 	check := func(who string, health, push bool) {
 		t.Helper()
-		if err := o.CopySwitches(t.Context(), ours); err != nil {
+		if err := o.CopySwitches(t.Context(), local); err != nil {
 			t.Fatal(err)
 		}
-		if s := ours.Switches(); s.HealthCheckEnabled != health || s.PushEnabled != push {
+		if s := local.Switches(); s.HealthCheckEnabled != health || s.PushEnabled != push {
 			t.Errorf("%s: health checks are %t and pushes %t, want %t and %t", who, s.HealthCheckEnabled, s.PushEnabled, health, push)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"nactor/internal/migrate/distro/distrotest"
 )
 
-// Nodes of Nactor answer like Java nodes. Those before the first release do not know the question about the store, and those
-// of a later one may not either.
-func TestTellsNodesApart(t *testing.T) {
+// Nactor nodes respond like Java nodes. Builds before the first release lack the store endpoint,
+// and a later release may too.
+func TestProbeDistinguishesNactorFromJava(t *testing.T) {
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/nacos" + distro.DescriptionPath:
@@ -30,8 +30,8 @@ func TestTellsNodesApart(t *testing.T) {
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	o := &Observer{Config: Config{Client: &distro.Client{HTTP: client}, HTTP: client}}
 	for address, want := range map[string]Kind{older.Listener.Addr().String(): Ours, java[0]: Java} {
-		if got := o.lookAt(context.Background(), address); got.Kind != want {
-			t.Errorf("it is taken for %v, want %v", got.Kind, want)
+		if got := o.probe(context.Background(), address); got.Kind != want {
+			t.Errorf("got %v, want %v", got.Kind, want)
 		}
 	}
 }

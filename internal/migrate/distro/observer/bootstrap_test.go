@@ -17,18 +17,18 @@ import (
 	"nactor/test/randtest"
 )
 
-// starter is a node of ours that has just started and has no store yet.
-type starter struct {
+// newNode is a Nactor node that has just started and has no store yet.
+type newNode struct {
 	*Observer
-	made atomic.Bool
+	bootstrapped atomic.Bool
 }
 
-func startAt(t testing.TB, self string, members []string) *starter {
+func startAt(t testing.TB, self string, members []string) *newNode {
 	t.Helper()
-	s := &starter{}
+	s := &newNode{}
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	s.Observer = &Observer{Config: Config{
-		Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.made.Load,
+		Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.bootstrapped.Load,
 		Others: func() []string {
 			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
 		},
@@ -50,8 +50,8 @@ func startAt(t testing.TB, self string, members []string) *starter {
 	return s
 }
 
-// Two nodes of ours take the place of Java nodes at the same moment. One makes the store.
-func TestOneOfTwoMakesTheStore(t *testing.T) {
+// Two Nactor nodes replace Java nodes at the same time. Exactly one bootstraps the store.
+func TestConcurrentBootstrap(t *testing.T) {
 	rng := randtest.New(t)
 	for round := range 20 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
@@ -60,56 +60,56 @@ func TestOneOfTwoMakesTheStore(t *testing.T) {
 			for _, a := range members {
 				java = append(java, distrotest.Start(t, a, members, distrotest.Options{}))
 			}
-			var made atomic.Int32
+			var bootstrapped atomic.Int32
 			var wg sync.WaitGroup
 			for _, i := range rng.Perm(3)[:2] {
 				offset := time.Duration(rng.Int64N(int64(4 * time.Millisecond)))
 				wg.Go(func() {
-					time.Sleep(offset) // the moment is what is tried
+					time.Sleep(offset) // vary the interleaving
 					java[i].Stop()
 					s := startAt(t, members[i], members)
-					for begin := time.Now(); made.Load() == 0; {
+					for begin := time.Now(); bootstrapped.Load() == 0; {
 						if s.First(context.Background()) {
-							s.made.Store(true)
-							made.Add(1)
+							s.bootstrapped.Store(true)
+							bootstrapped.Add(1)
 						}
 						if time.Since(begin) > time.Minute {
-							t.Error("nobody makes a store")
+							t.Error("no node bootstraps")
 							return
 						}
 					}
 					for range 3 {
-						if !s.made.Load() && s.First(context.Background()) {
-							t.Error("two make a store")
+						if !s.bootstrapped.Load() && s.First(context.Background()) {
+							t.Error("two nodes bootstrap")
 						}
 					}
 				})
 			}
 			wg.Wait()
-			if n := made.Load(); n != 1 {
-				t.Errorf("%d nodes made a store", n)
+			if n := bootstrapped.Load(); n != 1 {
+				t.Errorf("%d nodes bootstrapped", n)
 			}
 		})
 	}
 }
 
-func TestFree(t *testing.T) {
+func TestCanClaim(t *testing.T) {
 	java := Seat{Address: "b", Kind: Java}
 	for name, tt := range map[string]struct {
-		seats []Seat
+		peers []Seat
 		want  bool
 	}{
-		"nobody is listed":              {nil, false},
-		"only nodes of ours":            {[]Seat{{Kind: Ours, store: None}}, false},
-		"Java nodes":                    {[]Seat{java, java}, true},
-		"a new node beside one of Java": {[]Seat{java, {Address: "a", Kind: Ours, store: None}}, true},
-		"one with a better claim":       {[]Seat{java, {Address: "a", Kind: Ours, store: Claimed}}, false},
-		"one that has to give way":      {[]Seat{java, {Address: "z", Kind: Ours, store: Claimed}}, true},
-		"one that has a store":          {[]Seat{java, {Address: "z", Kind: Ours, store: Made}}, false},
-		"one that may come back":        {[]Seat{java, {Kind: Refused}}, false},
-		"one that may be there":         {[]Seat{java, {Kind: Silent}}, false},
+		"no peers":                   {nil, false},
+		"only Nactor nodes":          {[]Seat{{Kind: Ours, store: None}}, false},
+		"Java nodes":                 {[]Seat{java, java}, true},
+		"a new node and a Java node": {[]Seat{java, {Address: "a", Kind: Ours, store: None}}, true},
+		"one with a better claim":    {[]Seat{java, {Address: "a", Kind: Ours, store: Claimed}}, false},
+		"one with a worse claim":     {[]Seat{java, {Address: "z", Kind: Ours, store: Claimed}}, true},
+		"one that has a store":       {[]Seat{java, {Address: "z", Kind: Ours, store: Made}}, false},
+		"one that is down":           {[]Seat{java, {Kind: Refused}}, false},
+		"an unresponsive one":        {[]Seat{java, {Kind: Silent}}, false},
 	} {
-		if got := free("m", tt.seats); got != tt.want {
+		if got := canClaim("m", tt.peers); got != tt.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

@@ -1,0 +1,57 @@
+package observer
+
+import "context"
+
+// Normally all listed nodes bootstrap the store together on a cluster's first start. If the other
+// members are Java nodes, the first Nactor node bootstraps it by itself and later nodes join. Two
+// nodes that start at the same time must not create two stores, so each publishes its claim before
+// it probes the others: at least one of them sees the other's claim.
+
+// StoreState returns the state of this node's store, for other nodes that are about to bootstrap.
+func (o *Observer) StoreState() StoreState {
+	switch {
+	case o.HasStore():
+		return Made
+	case o.claimed.Load():
+		return Claimed
+	}
+	return None
+}
+
+// ShouldBootstrap reports whether this node should bootstrap a single-node store. The caller must
+// do so immediately or call ShouldBootstrap again. This node must already be listening, because
+// other nodes wait until it responds.
+func (o *Observer) First(ctx context.Context) bool {
+	others := o.Others()
+	if !o.claimed.Load() && !canClaim(o.Self, o.probeAll(ctx, others)) {
+		return false
+	}
+	o.claimed.Store(true)
+	peers := o.probeAll(ctx, others)
+	if !canClaim(o.Self, peers) {
+		o.claimed.Store(false)
+		return false
+	}
+	for _, s := range peers {
+		if s.store == Claimed {
+			return false // wait for it to withdraw its claim
+		}
+	}
+	return true
+}
+
+// canClaim reports whether self may claim the bootstrap: there is a Java node, no Nactor node has a
+// store or a claim with a lower address, and every peer responds. A peer that does not respond
+// might have a store.
+func canClaim(self string, peers []Seat) bool {
+	java := false
+	for _, s := range peers {
+		switch {
+		case s.Kind == Java:
+			java = true
+		case s.Kind != Ours, s.store == Made, s.store == Claimed && s.Address < self:
+			return false
+		}
+	}
+	return java
+}

@@ -1,0 +1,124 @@
+package observer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"sync"
+	"syscall"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
+)
+
+// Kind classifies what a probe found at a member's address.
+type Kind uint8
+
+// Probe results.
+const (
+	Silent  Kind = iota // timeout or unexpected response; a node may be running
+	Refused             // connection refused; no node is running
+	Java                // a Java node
+	Ours                // a Nactor node
+)
+
+// Peer is the result of probing a member's address.
+type Seat struct {
+	Address string
+	Kind    Kind
+	Seen    time.Time // last response of a Java node; zero if none since startup
+	upSince time.Time // since when a Java node has been responding
+
+	// As reported by a Java node:
+	Version string // empty if not reported
+	Members []distro.Member
+
+	store StoreState // Nactor nodes only
+}
+
+// StorePath is where a Nactor node reports its [StoreState]. Builds before the first release lack
+// it.
+const StorePath = "/v1/core/cluster/store"
+
+// StoreState says whether a node has a store.
+type StoreState string
+
+// Store states.
+const (
+	None    StoreState = "none"
+	Claimed StoreState = "claimed" // about to bootstrap one
+	Made    StoreState = "made"    // member of one
+)
+
+// probeTimeout limits one round of probes.
+const probeTimeout = 2 * time.Second
+
+// probeAll probes the addresses in parallel.
+func (o *Observer) probeAll(ctx context.Context, addresses []string) []Seat {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	peers := make([]Seat, len(addresses))
+	var wg sync.WaitGroup
+	for i, address := range addresses {
+		wg.Go(func() { peers[i] = o.probe(ctx, address) })
+	}
+	wg.Wait()
+	return peers
+}
+
+func (o *Observer) probe(ctx context.Context, address string) Seat {
+	s := Seat{Address: address}
+	store, err := o.fetchStoreState(ctx, address)
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		s.Kind = Refused
+		return s
+	case err != nil:
+		return s
+	case store != "":
+		s.Kind, s.store = Ours, store
+		return s
+	}
+	switch isNactor, err := o.Client.Node(address).IsNactor(ctx); {
+	case err != nil:
+		return s
+	case isNactor:
+		s.Kind, s.store = Ours, Made // assume that it has a store
+		return s
+	}
+	members, err := o.Client.Node(address).Nodes(ctx)
+	var statusErr *nacosclient.Refusal
+	switch {
+	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
+		s.Kind, s.Members = Java, members
+		s.Seen = time.Now()
+		s.upSince = s.Seen
+	case errors.Is(err, syscall.ECONNREFUSED):
+		s.Kind = Refused
+	}
+	for _, m := range members {
+		if m.Address == address {
+			s.Version = m.Extend.Version
+		}
+	}
+	return s
+}
+
+// fetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
+func (o *Observer) fetchStoreState(ctx context.Context, address string) (StoreState, error) {
+	body, err := nacosclient.New(address, nacosclient.Options{HTTP: o.HTTP}).Get(ctx, StorePath, nil)
+	if _, unreachable := errors.AsType[*nacosclient.NoAnswer](err); unreachable {
+		return "", err
+	}
+	var resp struct{ Data struct{ Store StoreState } }
+	if err != nil || json.Unmarshal(body, &resp) != nil {
+		return "", nil
+	}
+	return resp.Data.Store, nil
+}
+
+func (k Kind) String() string {
+	return [...]string{"no response", "no node", "a Java node", "a Nactor node"}[k]
+}
