@@ -12,13 +12,13 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// shippedAdmin is the administrator that a Java node makes at each start if it has none of that name, with a
-// password that everybody knows.
-const shippedAdmin = "nacos"
+// defaultAdmin is the administrator that a Java node creates at every start if it is missing, with
+// a well-known password.
+const defaultAdmin = "nacos"
 
-// RestoreAccounts gives the users of one of our nodes, with their passwords, roles and permissions, to a
-// Java node that keeps them in itself. It keeps no others, but for its own administrator: if we have none of
-// that name, it gets a new password, which is returned.
+// RestoreAccounts replaces the users, passwords, roles and permissions in a Java node's embedded
+// storage with those of a Nactor node. Java's default administrator always remains: if Nactor has
+// no such user, it gets a random password, which is returned.
 func (c *Cluster) RestoreAccounts(ctx context.Context, from *nacosclient.Client, java string) (password string, err error) {
 	var users []*backup.User
 	for o, err := range from.Contents(ctx, backup.Users) {
@@ -34,13 +34,13 @@ func (c *Cluster) RestoreAccounts(ctx context.Context, from *nacosclient.Client,
 		}
 		permissions = append(permissions, o.Permission)
 	}
-	if !slices.ContainsFunc(users, func(u *backup.User) bool { return u.Name == shippedAdmin }) {
+	if !slices.ContainsFunc(users, func(u *backup.User) bool { return u.Name == defaultAdmin }) {
 		password = rand.Text()
 		hash, err := access.Hash(password)
 		if err != nil {
 			return "", err
 		}
-		users = append(users, &backup.User{Name: shippedAdmin, Hash: hash, Roles: []string{auth.AdminRole}})
+		users = append(users, &backup.User{Name: defaultAdmin, Hash: hash, Roles: []string{auth.AdminRole}})
 	}
 	to := c.Client.Catalog(java)
 	defer to.Close()

@@ -12,12 +12,12 @@ import (
 	"nactor/internal/migrate/distro/handover"
 )
 
-// Where clients have to sign in, preflight needs to be let in too, and finds out when everybody could make
-// tokens.
-func TestPreflightSignsIn(t *testing.T) {
-	for _, shipped := range []bool{false, true} {
+// With authentication enabled, Preflight needs credentials too, and it detects the default secret
+// key.
+func TestPreflightWithAuth(t *testing.T) {
+	for _, defaultKey := range []bool{false, true} {
 		control, token := accesstest.Control(t, func(c *access.Config) {
-			if shipped {
+			if defaultKey {
 				c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.ShippedSecret), nil }
 			}
 		})
@@ -34,16 +34,16 @@ func TestPreflightSignsIn(t *testing.T) {
 			return out
 		}
 		want := handover.OK
-		if shipped {
+		if defaultKey {
 			want = handover.Note
 		}
 		if l := levels(&distro.Client{}); l["services"] != handover.Stop || l["sign-in"] != want {
-			t.Errorf("shipped key %t, a stranger: %v", shipped, l)
+			t.Errorf("default key %t, anonymous: %v", defaultKey, l)
 		}
 		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != handover.OK {
-			t.Errorf("shipped key %t, with the identity: %v", shipped, l)
+			t.Errorf("default key %t, with the identity: %v", defaultKey, l)
 		}
-		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !shipped && l["services"] != handover.OK {
+		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !defaultKey && l["services"] != handover.OK {
 			t.Errorf("with a token: %v", l)
 		}
 	}

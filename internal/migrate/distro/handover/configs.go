@@ -14,13 +14,13 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// RestoreConfigurations makes the namespaces and configurations of a Java node those of one of our nodes, and
-// returns how many configurations differed. A Java node that keeps them in itself has none when it comes back,
-// and its clients would forget what they have.
+// RestoreConfigs makes a Java node's namespaces and configs match those of a Nactor node, and
+// returns how many configs differed. A Java node with embedded storage comes back empty, and its
+// clients would drop their configs.
 func (c *Cluster) RestoreConfigurations(ctx context.Context, from *nacosclient.Client, java string) (int, error) {
 	to := c.Client.Catalog(java)
 	defer to.Close()
-	there := map[string]*backup.Object{}
+	existing := map[string]*backup.Object{}
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configurations} {
 		for o, err := range to.Contents(ctx, kind) {
 			if errors.As(err, new(*backup.Untold)) {
@@ -29,14 +29,14 @@ func (c *Cluster) RestoreConfigurations(ctx context.Context, from *nacosclient.C
 			if err != nil {
 				return 0, err
 			}
-			there[o.ID()] = o // ids of configurations have slashes
+			existing[o.ID()] = o // config IDs contain slashes, so the kinds cannot collide
 		}
 	}
 	for o, err := range from.Contents(ctx, backup.Namespaces) {
 		if err != nil {
 			return 0, err
 		}
-		if there[o.ID()] != nil {
+		if existing[o.ID()] != nil {
 			continue
 		}
 		n := o.Namespace
@@ -46,50 +46,50 @@ func (c *Cluster) RestoreConfigurations(ctx context.Context, from *nacosclient.C
 		}
 	}
 	changed := 0
-	var all errgroup.Group // clients that ask meanwhile are told that there is no such configuration
-	all.SetLimit(publishedAtOnce)
+	var group errgroup.Group // be quick: until then clients get "config not found"
+	group.SetLimit(publishConcurrency)
 	for o, err := range from.Contents(ctx, backup.Configurations) {
 		if err != nil {
-			return changed, errors.Join(err, all.Wait())
+			return changed, errors.Join(err, group.Wait())
 		}
-		old := there[o.ID()]
-		delete(there, o.ID())
+		old := existing[o.ID()]
+		delete(existing, o.ID())
 		if old != nil && old.Config.Content == o.Config.Content {
 			continue
 		}
 		changed++
-		all.Go(func() error {
+		group.Go(func() error {
 			if err := publish(ctx, to, o.Config); err != nil {
-				return fmt.Errorf("publish configuration %s: %w", o.ID(), err)
+				return fmt.Errorf("publish config %s: %w", o.ID(), err)
 			}
 			return nil
 		})
 	}
-	if err := all.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		return changed, err
 	}
-	for id, o := range there {
+	for id, o := range existing {
 		if o.Config == nil {
 			continue
 		}
 		if err := remove(ctx, to, o.Config); err != nil {
-			return changed, fmt.Errorf("remove configuration %s: %w", id, err)
+			return changed, fmt.Errorf("remove config %s: %w", id, err)
 		}
 		changed++
 	}
 	return changed, nil
 }
 
-const publishedAtOnce = 16
+const publishConcurrency = 16
 
 const configsPath = "/v1/cs/configs"
 
-func nameOf(c *backup.Config) url.Values {
+func keyParams(c *backup.Config) url.Values {
 	return url.Values{"dataId": {c.DataID}, "group": {c.Group}, "tenant": {c.Namespace}}
 }
 
 func publish(ctx context.Context, to *nacosclient.Client, c *backup.Config) error {
-	values := nameOf(c)
+	values := keyParams(c)
 	for name, v := range map[string]string{
 		"content": c.Content, "type": c.Type, "appName": c.AppName, "config_tags": strings.Join(c.Tags, ","), "desc": c.Desc, "use": c.Use,
 		"effect": c.Effect, "schema": c.Schema, "tag": c.Name().Variant.Tag(),
@@ -106,7 +106,7 @@ func publish(ctx context.Context, to *nacosclient.Client, c *backup.Config) erro
 }
 
 func remove(ctx context.Context, to *nacosclient.Client, c *backup.Config) error {
-	values := nameOf(c)
+	values := keyParams(c)
 	switch v := c.Name().Variant; v {
 	case configs.Main:
 	case configs.Beta:

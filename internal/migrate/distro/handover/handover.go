@@ -1,12 +1,11 @@
-// Package handover prepares a cluster of Java nodes of Nacos 1.x for a change of its members, so
-// that clients do not notice it: before one of them is replaced by a node of ours, and before one
-// comes back.
+// Package handover prepares a cluster of Nacos 1.x Java nodes for a membership change, so that
+// clients do not notice it: before Nactor replaces a node, and before a Java node rejoins in a
+// rollback.
 //
-// Left alone, Java nodes lose something each time. Whoever becomes responsible for a service does
-// not know when the last heartbeats came, and deletes instances that are alive ([Cluster.Shield]).
-// Persistent services that only some nodes know go with these ([Cluster.Repair]). And without a
-// majority of its raft groups a cluster takes persistent writes and forgets them
-// ([Cluster.LeaveRaft]).
+// Without help, Java nodes lose data in every such change. The new owner of a service has not seen
+// its recent heartbeats and deletes live instances ([Cluster.RefreshMoving]). Persistent services
+// that only some nodes know are lost with those nodes ([Cluster.Repair]). And a cluster whose raft
+// groups have no quorum accepts persistent writes and drops them ([Cluster.LeaveRaft]).
 package handover
 
 import (
@@ -25,75 +24,75 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Cluster is the Java nodes of a cluster that live.
+// Cluster is the set of running Java nodes of a cluster.
 type Cluster struct {
 	Client *distro.Client
 	Nodes  []string // ip:port, as in cluster.conf
 }
 
-// without returns the nodes but one.
+// without returns all nodes except address.
 func (c *Cluster) without(address string) []string {
 	return slices.DeleteFunc(slices.Clone(c.Nodes), func(a string) bool { return a == address })
 }
 
-// atOnce does something with all addresses at the same time.
-func atOnce(addresses []string, do func(i int, address string) error) error {
+// parallel calls f for all addresses concurrently and joins the errors.
+func parallel(addresses []string, f func(i int, address string) error) error {
 	errs := make([]error, len(addresses))
 	var wg sync.WaitGroup
 	for i, a := range addresses {
-		wg.Go(func() { errs[i] = do(i, a) })
+		wg.Go(func() { errs[i] = f(i, a) })
 	}
 	wg.Wait()
 	return errors.Join(errs...)
 }
 
-// Repair makes all nodes know the persistent services that some of them have lost, in whole or without
-// their instances, and returns how many these were.
+// Repair restores the persistent services that some nodes have lost, entirely or just their
+// instances, and returns how many there were.
 func (c *Cluster) Repair(ctx context.Context) (int, error) {
-	lost, err := c.lost(ctx)
+	lost, err := c.findLost(ctx)
 	if err != nil {
 		return 0, err
 	}
 	for k, best := range lost {
-		// When a node writes a service down again, all others take it, with its instances.
+		// Updating a service makes all other nodes pick it up, with its instances.
 		catalog := c.Client.Catalog(best.node)
-		_, err := catalog.Send(ctx, "PUT", "/v1/ns/service", definition(best.service))
+		_, err := catalog.Send(ctx, "PUT", "/v1/ns/service", serviceParams(best.service))
 		catalog.Close()
 		if err != nil {
-			return 0, fmt.Errorf("write service %s down again: %w", k, err)
+			return 0, fmt.Errorf("rewrite service %s: %w", k, err)
 		}
 	}
 	return len(lost), nil
 }
 
-// copyOf is a service as a node has it.
-type copyOf struct {
+// replica is one node's copy of a service.
+type replica struct {
 	node    string
 	service *nacosclient.Service
 }
 
-// lost returns the persistent services that some nodes do not have in full, and the best copy of each.
-func (c *Cluster) lost(ctx context.Context) (map[naming.Key]copyOf, error) {
-	saved := make([]map[naming.Key]int, len(c.Nodes)) // the persistent instances that each node lists
+// findLost returns the best replica of each persistent service that is incomplete on some node.
+func (c *Cluster) findLost(ctx context.Context) (map[naming.Key]replica, error) {
+	counts := make([]map[naming.Key]int, len(c.Nodes)) // persistent instances per node and service
 	all := map[naming.Key]bool{}
 	for i, address := range c.Nodes {
 		var err error
-		if saved[i], err = c.savedAt(ctx, address); err != nil {
+		if counts[i], err = c.persistentCounts(ctx, address); err != nil {
 			return nil, err
 		}
-		for k := range saved[i] {
+		for k := range counts[i] {
 			all[k] = true
 		}
 	}
-	lost := map[naming.Key]copyOf{}
+	lost := map[naming.Key]replica{}
 	for k := range all {
-		if !slices.ContainsFunc(saved, func(at map[naming.Key]int) bool {
+		if !slices.ContainsFunc(counts, func(at map[naming.Key]int) bool {
 			n, known := at[k]
-			return !known || n != saved[0][k]
+			return !known || n != counts[0][k]
 		}) {
 			continue
 		}
-		best, same, err := c.best(ctx, k)
+		best, same, err := c.bestReplica(ctx, k)
 		if err != nil {
 			return nil, err
 		}
@@ -104,8 +103,8 @@ func (c *Cluster) lost(ctx context.Context) (map[naming.Key]copyOf, error) {
 	return lost, nil
 }
 
-// savedAt returns how many persistent instances of each service a node lists.
-func (c *Cluster) savedAt(ctx context.Context, address string) (map[naming.Key]int, error) {
+// persistentCounts returns the number of persistent instances that a node lists for each service.
+func (c *Cluster) persistentCounts(ctx context.Context, address string) (map[naming.Key]int, error) {
 	d, err := c.Client.Node(address).Datums(ctx)
 	if err != nil {
 		return nil, err
@@ -119,9 +118,9 @@ func (c *Cluster) savedAt(ctx context.Context, address string) (map[naming.Key]i
 	return counts, err
 }
 
-// best returns the copy of a service with the most persistent instances, and whether all nodes have as many. It has
-// no service when no node knows it any more.
-func (c *Cluster) best(ctx context.Context, k naming.Key) (best copyOf, same bool, err error) {
+// bestReplica returns the replica with the most persistent instances, and whether all nodes have
+// equally many. Its service is nil if no node has the service any more.
+func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, same bool, err error) {
 	same = true
 	for _, address := range c.Nodes {
 		catalog := c.Client.Catalog(address)
@@ -136,14 +135,14 @@ func (c *Cluster) best(ctx context.Context, k naming.Key) (best copyOf, same boo
 		}
 		same = same && (best.service == nil || len(s.Instances) == len(best.service.Instances))
 		if best.service == nil || len(s.Instances) > len(best.service.Instances) {
-			best = copyOf{address, s}
+			best = replica{address, s}
 		}
 	}
 	return best, same, nil
 }
 
-// definition returns the parameters that create or update a service.
-func definition(s *nacosclient.Service) url.Values {
+// serviceParams returns the parameters that create or update a service.
+func serviceParams(s *nacosclient.Service) url.Values {
 	return url.Values{
 		"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "groupName": {s.Key.Group},
 		"protectThreshold": {strconv.FormatFloat(s.Meta.ProtectThreshold, 'f', -1, 32)},
@@ -152,18 +151,18 @@ func definition(s *nacosclient.Service) url.Values {
 	}
 }
 
-func find(members []distro.Member, address string) (distro.Member, error) {
+func findMember(members []distro.Member, address string) (distro.Member, error) {
 	for _, m := range members {
 		if m.Address == address {
 			return m, nil
 		}
 	}
-	return distro.Member{}, fmt.Errorf("%s is not in the list of members", address)
+	return distro.Member{}, fmt.Errorf("%s is not in the member list", address)
 }
 
-// Stop ends a node by calling stop, and returns the lists that it was responsible for. Others may not know them yet:
-// Java nodes gather changes for up to two seconds before they tell them. What the node answers while it tells its
-// lists is lost, so it is stopped before anybody looks at them.
+// Stop reads a node's lists, stops it by calling stop, and returns the lists that it owned. The
+// other nodes may not have them yet, because Java nodes batch changes for up to two seconds. Writes
+// that the node accepts after the read are lost, so it is stopped before the response is parsed.
 func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (distro.Datums, error) {
 	d, err := c.Client.Node(address).LastDatums(ctx, stop)
 	ring := distro.NewRing(c.Nodes...)
@@ -171,10 +170,11 @@ func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (
 	return d, err
 }
 
-// Known returns the lists that other nodes have, of either make. One that does not answer has none.
+// Snapshots returns the lists of the given nodes, Java or Nactor, by address. A node that does not
+// respond has none.
 func (c *Cluster) Known(ctx context.Context, others []string) map[string]distro.Datums {
 	lists := make([]distro.Datums, len(others))
-	_ = atOnce(others, func(i int, other string) (err error) { lists[i], err = c.Client.Node(other).Datums(ctx); return err })
+	_ = parallel(others, func(i int, other string) (err error) { lists[i], err = c.Client.Node(other).Datums(ctx); return err })
 	known := map[string]distro.Datums{}
 	for i, other := range others {
 		known[other] = lists[i]
@@ -182,27 +182,29 @@ func (c *Cluster) Known(ctx context.Context, others []string) map[string]distro.
 	return known
 }
 
-// Tell sends each node those lists of d that differ from its own. known has the nodes' own lists, by address.
+// SendChanged sends each node in known the lists of d that differ from its own. known is a result
+// of [Cluster.Snapshots].
 func (c *Cluster) Tell(ctx context.Context, d distro.Datums, known map[string]distro.Datums) error {
-	return atOnce(slices.Collect(maps.Keys(known)), func(_ int, other string) error {
-		late := distro.Datums{}
+	return parallel(slices.Collect(maps.Keys(known)), func(_ int, other string) error {
+		stale := distro.Datums{}
 		for k, list := range d {
 			if distro.Checksum(list) != distro.Checksum(known[other][k]) {
-				late[k] = list
+				stale[k] = list
 			}
 		}
-		return c.Client.Node(other).Send(ctx, late)
+		return c.Client.Node(other).Send(ctx, stale)
 	})
 }
 
-// Behind returns a persistent service that a node of ours lacks, or has in an older state than a Java node; "" if there is
-// none. Ours ask for what has changed every few seconds.
-func (c *Cluster) Behind(ctx context.Context, java, ours string) (string, error) {
+// FindStale returns the name of a persistent service that is missing or out of date on a Nactor
+// node compared with a Java node, or "" if there is none. Nactor nodes fetch changes every few
+// seconds.
+func (c *Cluster) Behind(ctx context.Context, java, nactor string) (string, error) {
 	d, err := c.Client.Node(java).Datums(ctx)
 	if err != nil {
 		return "", err
 	}
-	from, to := c.Client.Catalog(java), c.Client.Catalog(ours)
+	from, to := c.Client.Catalog(java), c.Client.Catalog(nactor)
 	defer from.Close()
 	defer to.Close()
 	for s, err := range from.Services(ctx, d.Counts()) {
@@ -219,25 +221,25 @@ func (c *Cluster) Behind(ctx context.Context, java, ours string) (string, error)
 	return "", nil
 }
 
-// Shield keeps instances alive whose service is about to get another owner: each new owner is told
-// that a heartbeat has just come. The next ring must come about within 10 s. It returns how many
-// services these were.
+// RefreshMoving keeps instances alive whose service is about to change owners, by sending them to
+// the new owner with a fresh heartbeat time. The next ring must take effect within 10 s. It returns
+// the number of services that move.
 func (c *Cluster) Shield(ctx context.Context, now, next distro.Ring) (int, error) {
 	all, err := c.lists(ctx, now)
 	if err != nil {
 		return 0, err
 	}
-	count, tell := 0, moved(all, now, next)
-	for _, d := range tell {
+	count, moving := 0, movedLists(all, now, next)
+	for _, d := range moving {
 		count += len(d)
 	}
-	return count, c.send(ctx, tell)
+	return count, c.send(ctx, moving)
 }
 
-// lists returns the ephemeral instances of all services, as the nodes have them that are responsible.
+// lists returns the ephemeral instances of all services, each read from its owner in the ring now.
 func (c *Cluster) lists(ctx context.Context, now distro.Ring) (distro.Datums, error) {
 	lists := make([]distro.Datums, len(now))
-	err := atOnce(now, func(i int, address string) (err error) {
+	err := parallel(now, func(i int, address string) (err error) {
 		lists[i], err = c.Client.Node(address).Datums(ctx)
 		return err
 	})
@@ -252,8 +254,8 @@ func (c *Cluster) lists(ctx context.Context, now distro.Ring) (distro.Datums, er
 	return all, err
 }
 
-// moved returns the lists that get another owner, by that.
-func moved(all distro.Datums, now, next distro.Ring) map[string]distro.Datums {
+// movedLists returns the lists that change owners, grouped by the new owner.
+func movedLists(all distro.Datums, now, next distro.Ring) map[string]distro.Datums {
 	out := map[string]distro.Datums{}
 	for k, list := range all {
 		owner := next.Owner(k)
@@ -268,9 +270,9 @@ func moved(all distro.Datums, now, next distro.Ring) map[string]distro.Datums {
 	return out
 }
 
-// send gives nodes lists, by their addresses.
+// send sends each node its lists. The map is keyed by address.
 func (c *Cluster) send(ctx context.Context, lists map[string]distro.Datums) error {
-	return atOnce(slices.Collect(maps.Keys(lists)), func(_ int, address string) error {
+	return parallel(slices.Collect(maps.Keys(lists)), func(_ int, address string) error {
 		return c.Client.Node(address).Send(ctx, lists[address])
 	})
 }

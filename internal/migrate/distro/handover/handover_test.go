@@ -22,7 +22,7 @@ import (
 	"nactor/test/replaytest"
 )
 
-// cluster returns three simulated Java nodes with services that beat at nobody in particular.
+// cluster returns three simulated Java nodes.
 func cluster(t *testing.T) ([]*distrotest.Node, *handover.Cluster) {
 	return clusterOf(t, distrotest.Fast)
 }
@@ -52,15 +52,15 @@ func register(t *testing.T, address, service, more string) {
 	}
 }
 
-// Services are written down again that not all nodes have with all their persistent instances, and no others.
+// Repair rewrites exactly the services that are incomplete on some node.
 func TestRepair(t *testing.T) {
 	t.Parallel()
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
 	var nodes []*distrotest.Node
 	for _, a := range c.Nodes {
-		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // none knows what the other saves
+		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // separate raft groups
 	}
-	proctest.Eventually(t, time.Minute, "the nodes take persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
+	proctest.Eventually(t, time.Minute, "the nodes accept persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
 	create := func(address, service string) {
 		t.Helper()
 		if err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/service?serviceName="+service, "")); err != nil {
@@ -75,12 +75,12 @@ func TestRepair(t *testing.T) {
 	register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
 	register(t, nodes[0].Address, "beating", "")
 	if n, err := c.Repair(t.Context()); n != 2 || err != nil {
-		t.Errorf("%d services were written down again, want 2: %v", n, err)
+		t.Errorf("%d services were rewritten, want 2: %v", n, err)
 	}
 }
 
-// Whoever is about to be responsible for a service has heard of its heartbeats.
-func TestShield(t *testing.T) {
+// The next owner of a service gets a fresh heartbeat time.
+func TestRefreshMoving(t *testing.T) {
 	t.Parallel()
 	nodes, c := clusterOf(t, distrotest.Patient)
 	const services = 12
@@ -111,16 +111,16 @@ func TestShield(t *testing.T) {
 		}
 	}
 	if n != want {
-		t.Errorf("%d services were shielded, want %d", n, want)
+		t.Errorf("%d services were refreshed, want %d", n, want)
 	}
 }
 
-// What a node has not told anybody does not go with it.
-func TestTell(t *testing.T) {
+// Changes that a node has not pushed yet survive its stop.
+func TestSendChanged(t *testing.T) {
 	t.Parallel()
-	silent := distrotest.Patient
-	silent.Push, silent.Verify = time.Hour, time.Hour
-	nodes, c := clusterOf(t, silent)
+	noPush := distrotest.Patient
+	noPush.Push, noPush.Verify = time.Hour, time.Hour
+	nodes, c := clusterOf(t, noPush)
 	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 	owner := distro.NewRing(c.Nodes...).Owner(k)
 	register(t, owner, "s", "")
@@ -132,7 +132,7 @@ func TestTell(t *testing.T) {
 	}
 	failed := errors.New("it cannot be stopped")
 	if d, err := c.Stop(t.Context(), owner, func() error { return failed }); len(d) > 0 || !errors.Is(err, failed) {
-		t.Errorf("a node that goes on has the last lists %v, %v", d, err)
+		t.Errorf("Stop of a node that keeps running returned %v, %v", d, err)
 	}
 	stopped := false
 	last, err := c.Stop(t.Context(), owner, func() error { stopped = true; return nil })
@@ -160,7 +160,7 @@ func TestTell(t *testing.T) {
 	}
 }
 
-// serviceOf returns a service that a node is responsible for.
+// serviceOf returns a service that owner owns.
 func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
 	ring := distro.NewRing(c.Nodes...)
 	for i := 0; ; i++ {
@@ -170,19 +170,19 @@ func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
 	}
 }
 
-// A node that comes back has what clients change while it is told what there is.
+// A rejoining node gets the changes that clients make while it is being synced.
 func TestJoin(t *testing.T) {
 	t.Parallel()
-	alone := distrotest.Fast // nobody tells anybody anything but what this test sends
-	alone.Report, alone.Push, alone.Verify, alone.Expire = time.Hour, time.Hour, time.Hour, time.Hour
+	isolated := distrotest.Fast // nodes exchange only what this test sends
+	isolated.Report, isolated.Push, isolated.Verify, isolated.Expire = time.Hour, time.Hour, time.Hour, time.Hour
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 3)}
 	var nodes []*distrotest.Node
 	raft := distrotest.NewRaft()
 	for _, a := range c.Nodes {
-		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: alone, Raft: raft, WarmUp: true}))
+		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
 	}
 	for _, n := range nodes {
-		proctest.Eventually(t, time.Minute, "it has asked the others for their data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
+		proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
 	}
 	for i := range 2 {
 		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
@@ -194,7 +194,7 @@ func TestJoin(t *testing.T) {
 	more := func() {
 		registering.Lock()
 		defer registering.Unlock()
-		if registered == 7 { // what comes when all is told goes the usual way
+		if registered == 7 { // later changes would be replicated normally
 			return
 		}
 		register(t, nodes[0].Address, k.Name, fmt.Sprint("&clusterName=c", registered))
@@ -206,7 +206,7 @@ func TestJoin(t *testing.T) {
 	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
 		res, err := http.DefaultTransport.RoundTrip(r)
 		if strings.HasSuffix(r.URL.Path, "/datums") {
-			more() // each time when all lists were read
+			more() // after every read of all lists
 		}
 		return res, err
 	})}
@@ -223,7 +223,7 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// A node that leaves takes no majority with it.
+// The raft groups keep their quorum when a node leaves.
 func TestLeaveRaft(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
@@ -240,7 +240,7 @@ func TestLeaveRaft(t *testing.T) {
 	}
 }
 
-// A paused node refuses what it is told to, and takes all instances for alive.
+// A paused node rejects the given requests and expires no instances.
 func TestPause(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
@@ -256,28 +256,28 @@ func TestPause(t *testing.T) {
 	if err := node.Pause(t.Context(), distro.RefuseQueries); err != nil {
 		t.Fatal(err)
 	}
-	spared, judged := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
+	spared, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
 	register(t, nodes[0].Address, spared.Name, "")
-	register(t, nodes[0].Address, judged.Name, "")
-	proctest.Eventually(t, time.Minute, "another node deletes what does not beat", func() bool { return len(nodes[1].Datums()[judged]) == 0 })
+	register(t, nodes[0].Address, expired.Name, "")
+	proctest.Eventually(t, time.Minute, "another node expires its instance", func() bool { return len(nodes[1].Datums()[expired]) == 0 })
 	if d := nodes[0].Datums()[spared]; len(d) != 1 || !d[0].Healthy {
 		t.Errorf("the paused node has %+v", d)
 	}
 	for _, path := range []string{"/distro/checksum?source=any", "/service/status"} {
 		if a, err := proctest.Send(nodes[0].Address, "", http.MethodPut, "/nacos/v1/ns"+path, ""); err != nil || a.Code != http.StatusNotFound {
-			t.Errorf("the paused node compares its lists: %s is answered with %v, %v", path, a, err)
+			t.Errorf("the paused node runs anti-entropy: %s returned %v, %v", path, a, err)
 		}
 	}
 	if a, b := list(0), list(1); a != 503 || b != 200 {
-		t.Errorf("the paused node answers %d, another one %d", a, b)
+		t.Errorf("the paused node returns %d, another one %d", a, b)
 	}
 	if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
-		t.Errorf("afterwards it answers %d, %v", list(0), err)
+		t.Errorf("afterwards it returns %d, %v", list(0), err)
 	}
-	proctest.Eventually(t, time.Minute, "the node deletes what does not beat", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
+	proctest.Eventually(t, time.Minute, "the node expires its instance", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
 }
 
-// A node that was paused gives its switches to the others, again until they have them. One that still is does not.
+// A resumed node broadcasts its switches, with retries. A node that is still paused does not.
 func TestResume(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -301,7 +301,7 @@ func TestResume(t *testing.T) {
 			defer s.Close()
 			c.Nodes = []string{strings.TrimPrefix(s.URL, "http://")}
 			if err := c.Resume(t.Context()); (err == nil) != tt.resumes || shared != tt.shared {
-				t.Errorf("%v; its switches were given to the others %d times, want %d", err, shared, tt.shared)
+				t.Errorf("%v; its switches were broadcast %d times, want %d", err, shared, tt.shared)
 			}
 		})
 	}
@@ -311,7 +311,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-func TestSilent(t *testing.T) {
+func TestCountMissedHeartbeats(t *testing.T) {
 	t.Parallel()
 	lists := func(beats ...int64) distro.Datums {
 		var list []distro.Instance
@@ -321,11 +321,11 @@ func TestSilent(t *testing.T) {
 		return distro.Datums{naming.Key{Name: "s"}: list}
 	}
 	if n := handover.Silent(lists(1, 1, 1, 1), lists(1, 1, 2, 1, 1)); n != 2 {
-		t.Errorf("%d instances are silent, want 2: one is not healthy, one has sent a heartbeat, and one is new", n)
+		t.Errorf("%d instances missed heartbeats, want 2: one is not healthy, one has sent a heartbeat, and one is new", n)
 	}
 }
 
-// Preflight says what stands in the way.
+// Preflight reports what blocks a replacement.
 func TestPreflight(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
@@ -350,11 +350,12 @@ func TestPreflight(t *testing.T) {
 	}
 	nodes[2].Stop()
 	if levels()["members"] != handover.Stop {
-		t.Error("a node that does not answer stops nobody")
+		t.Error("an unreachable node is not a blocker")
 	}
 }
 
-// A Nacos that cannot be replaced node by node is told apart, and preflight says what comes along to a new cluster.
+// Preflight detects a Nacos that cannot be replaced node by node, and reports what an import would
+// migrate.
 func TestPreflightOfLaterNacos(t *testing.T) {
 	t.Parallel()
 	const contents = "3 services with 8 instances, and 8 configurations"
@@ -369,7 +370,7 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 			found[f.Check] = f
 		}
 		if f := found["version"]; f.Level != handover.Stop || !strings.Contains(f.Found, version) || !strings.Contains(f.ToDo, "nactor bridge start") {
-			t.Errorf("%s: the version is judged as %+v", version, f)
+			t.Errorf("%s: the version finding is %+v", version, f)
 		}
 		if f := found["contents"]; f.Level != handover.OK || f.Found != contents {
 			t.Errorf("%s: the contents are %+v, want %s", version, f, contents)
@@ -377,33 +378,34 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 	}
 }
 
-// A Java node that comes back has our users, and no administrator whose password everybody knows.
+// After a rollback the Java node has Nactor's users, and no administrator with the default
+// password.
 func TestRestoreAccounts(t *testing.T) {
 	t.Parallel()
 	const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
 	const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
 	for _, c := range []struct {
 		users string
-		want  []string // the users that the Java node has
-		own   bool     // nacos is its own
+		want  []string // users on the Java node
+		own   bool     // nacos gets a random password
 	}{
 		{admin + "," + others, []string{"nacos", "orders", "root"}, false},
 		{others, []string{"orders", "root", "nacos"}, true},
 		{"", []string{"nacos"}, true},
 	} {
-		ours := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		nactor := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			list := ""
 			if q := r.URL.Query(); q.Get("after") == "" {
 				list = map[string]string{"users": c.users, "permissions": `{"permission":{"role":"reader","resource":":*:*","action":"r"}}`}[q.Get("kind")]
 			}
 			fmt.Fprintf(w, `{"code":200,"data":[%s]}`, list)
 		}))
-		defer ours.Close()
-		from := nacosclient.New(ours.URL, nacosclient.Options{})
+		defer nactor.Close()
+		from := nacosclient.New(nactor.URL, nacosclient.Options{})
 		defer from.Close()
 		java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
 		password := ""
-		proctest.Eventually(t, time.Minute, "the Java node takes the users", func() (err error) {
+		proctest.Eventually(t, time.Minute, "the Java node accepts the users", func() (err error) {
 			password, err = (&handover.Cluster{Client: &distro.Client{}}).RestoreAccounts(t.Context(), from, java.Address)
 			return err
 		})
@@ -411,8 +413,8 @@ func TestRestoreAccounts(t *testing.T) {
 		hash := ""
 		for _, s := range java.Statements() {
 			if _, values, ok := strings.Cut(s, "into users (enabled, username, password) values (true, "); ok {
-				texts := strings.Split(values, "'")
-				got, hash = append(got, texts[1]), texts[3]
+				parts := strings.Split(values, "'")
+				got, hash = append(got, parts[1]), parts[3]
 			}
 		}
 		if !slices.Equal(got, c.want) {
@@ -424,13 +426,13 @@ func TestRestoreAccounts(t *testing.T) {
 	}
 }
 
-// A Java node that comes back gets the persistent services.
+// After a rollback the Java node has the persistent services.
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
 	back := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-	proctest.Eventually(t, time.Minute, "the Java node takes persistent services", back.Judged)
+	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", back.Judged)
 	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
 		t.Fatalf("%d services were written: %v", n, err)
 	}

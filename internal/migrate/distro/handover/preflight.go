@@ -17,14 +17,14 @@ import (
 	"nactor/internal/naming"
 )
 
-// Level says what a finding means for whoever wants to replace the nodes of a cluster.
+// Level is the severity of a [Finding].
 type Level string
 
-// The levels.
+// Severity levels.
 const (
 	OK   Level = "ok"
-	Note Level = "note" // something is lost or has to be done, but not now
-	Stop Level = "stop" // no node may be replaced before this is mended
+	Note Level = "note" // something will be lost or needs attention later
+	Stop Level = "stop" // must be fixed before any node is replaced
 )
 
 // Finding is the result of one check.
@@ -35,13 +35,13 @@ type Finding struct {
 	ToDo  string `json:"toDo,omitempty"`
 }
 
-// Preflight finds out whether the Java nodes of a cluster can be replaced, one by one, and what will
-// not come along. It changes nothing.
+// Preflight checks whether the Java nodes of a cluster can be replaced one by one, and what would
+// not be migrated. It changes nothing.
 func Preflight(ctx context.Context, c *distro.Client, members []Member) []Finding {
 	p := &preflight{ctx: ctx, client: c, members: members, java: Java(members)}
 	p.checkMembers()
 	if len(p.java) == 0 {
-		p.add("Java nodes", Stop, "none answers", "there is nothing to replace")
+		p.add("Java nodes", Stop, "none responds", "there is nothing to replace")
 		return p.findings
 	}
 	p.catalog = c.Catalog(p.java[0])
@@ -54,7 +54,7 @@ func Preflight(ctx context.Context, c *distro.Client, members []Member) []Findin
 	p.checkRaft()
 	p.checkSwitches()
 	p.checkServices()
-	p.checkConfigurations()
+	p.checkConfigs()
 	return p.findings
 }
 
@@ -63,59 +63,60 @@ type preflight struct {
 	client  *distro.Client
 	members []Member
 	java    []string
-	catalog *nacosclient.Client // of the first Java node
-	// standalone: there is only this one node.
+	catalog *nacosclient.Client // client for the first Java node
+	// standalone is set if the Java node is not part of a cluster.
 	standalone bool
-	embedded   bool // they keep configurations and users in themselves
+	embedded   bool // configs and users are in embedded storage
 	findings   []Finding
 }
 
-func (p *preflight) add(check string, level Level, found, toDo string) {
-	p.findings = append(p.findings, Finding{check, level, found, toDo})
+func (p *preflight) add(check string, level Level, found, advice string) {
+	p.findings = append(p.findings, Finding{check, level, found, advice})
 }
 
 func (p *preflight) checkMembers() {
-	var silent []string
+	var unreachable []string
 	for _, m := range p.members {
 		if m.Problem != "" {
-			silent = append(silent, m.Address)
+			unreachable = append(unreachable, m.Address)
 		}
 		if m.standalone {
 			p.standalone = true
 			p.add("members", Stop, m.Address+" runs standalone",
-				"there is nobody to serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")
+				"no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")
 			return
 		}
 	}
-	if len(silent) > 0 {
-		p.add("members", Stop, strings.Join(silent, ", ")+" does not answer, or is not ready",
-			"start it, wait for it, or remove it from conf/cluster.conf on all nodes: if another node stops now, too few are left to save changes")
+	if len(unreachable) > 0 {
+		p.add("members", Stop, strings.Join(unreachable, ", ")+" does not respond or is not ready",
+			"start it, wait for it, or remove it from conf/cluster.conf on all nodes: if another node stops now, the cluster loses its quorum")
 		return
 	}
-	p.add("members", OK, fmt.Sprintf("%d answer, %d of them Java nodes", len(p.members), len(p.java)), "")
+	p.add("members", OK, fmt.Sprintf("%d respond, %d of them Java nodes", len(p.members), len(p.java)), "")
 }
 
-// checkContents says what comes along when the nodes cannot be replaced.
+// checkContents reports what an import would migrate if the nodes cannot be replaced.
 func (p *preflight) checkContents() {
 	t, err := p.catalog.Tally(p.ctx)
 	if err != nil {
-		p.add("contents", Stop, err.Error(), p.signIn(err))
+		p.add("contents", Stop, err.Error(), p.authAdvice(err))
 		return
 	}
 	p.add("contents", OK, fmt.Sprintf("%d services with %d instances, and %d configurations", t.Services, t.Instances, t.Configurations),
-		"nactor import --from http://"+p.java[0]+" --dry-run shows what will not come along; ephemeral instances come with their clients")
+		"nactor import --from http://"+p.java[0]+" --dry-run shows what will not be migrated; ephemeral instances move with their clients")
 }
 
-// signIn returns what to do about a refusal, "" if it is another error.
-func (p *preflight) signIn(err error) string {
+// authAdvice returns how to fix err if it is a 403, and "" otherwise.
+func (p *preflight) authAdvice(err error) string {
 	if r, ok := errors.AsType[*nacosclient.Refusal](err); !ok || r.Status != http.StatusForbidden {
 		return ""
 	}
-	return "sign in as an administrator: nactor login --server " + p.java[0] + ". Or name the identity of the servers, their " +
+	return "log in as an administrator: nactor login --server " + p.java[0] + ". Or pass the server identity, " +
 		"nacos.core.auth.server.identity.key and .value: --identity KEY=VALUE"
 }
 
-// checkVersions tells nodes that can be replaced from those whose cluster has already left 1.x.
+// checkVersions reports whether the Java nodes can be replaced: they run Nacos 1.4, or 2.0 with the
+// 1.x logic.
 func (p *preflight) checkVersions() bool {
 	versions := map[string]bool{}
 	for _, m := range p.members {
@@ -130,9 +131,9 @@ func (p *preflight) checkVersions() bool {
 			p.add("version", Stop, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
 			return false
 		default:
-			p.add("version", Stop, m.Address+" is Nacos "+m.Version+", which serves by the logic of 2.0",
-				"such nodes cannot be replaced one by one: start a Nactor cluster beside them, a bridge to them with nactor bridge start, "+
-					"and move the applications one by one: docs/moving-in.md")
+			p.add("version", Stop, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
+				"such nodes cannot be replaced one by one: start a Nactor cluster next to them, connect the two with nactor bridge start, "+
+					"and move the applications one by one; see docs/moving-in.md")
 			return false
 		}
 	}
@@ -140,15 +141,15 @@ func (p *preflight) checkVersions() bool {
 	return true
 }
 
-// upgraded reports whether a Java node of 2.0 no longer serves by the logic of 1.x.
+// upgraded reports whether a Nacos 2.0 node has switched to the 2.0 logic.
 func (p *preflight) upgraded(address string) bool {
 	c := p.client.Catalog(address)
 	defer c.Close()
-	text, err := c.Get(p.ctx, "/v1/ns/upgrade/ops/metrics", nil)
+	body, err := c.Get(p.ctx, "/v1/ns/upgrade/ops/metrics", nil)
 	if err != nil {
 		return true
 	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(string(body)) {
 		if name, value, _ := strings.Cut(line, "="); strings.TrimSpace(name) == "upgraded" {
 			return strings.TrimSpace(value) == "true"
 		}
@@ -156,7 +157,7 @@ func (p *preflight) upgraded(address string) bool {
 	return true
 }
 
-// checkViews looks whether all Java nodes have the same list and see each other.
+// checkViews checks that all Java nodes have the same member list and see each other as UP.
 func (p *preflight) checkViews() {
 	var want []string
 	for _, m := range p.members {
@@ -168,11 +169,11 @@ func (p *preflight) checkViews() {
 			continue
 		}
 		var list []string
-		for _, seen := range m.sees {
+		for _, seen := range m.view {
 			list = append(list, seen.Address)
 			if slices.Contains(p.java, seen.Address) && seen.State != distro.StateUp {
 				p.add("list of members", Stop, fmt.Sprintf("%s sees %s as %s", m.Address, seen.Address, seen.State),
-					"wait some seconds; if it stays so, look at the network between them")
+					"wait a few seconds; if this persists, check the network between them")
 				return
 			}
 		}
@@ -186,27 +187,27 @@ func (p *preflight) checkViews() {
 
 func (p *preflight) checkRaft() {
 	groups, err := raftGroups(p.ctx, p.java)
-	lost, toDo := Stop, "start the Java nodes that have stopped; without a majority these groups answer ok and store nothing"
+	level, advice := Stop, "start the Java nodes that have stopped; without a quorum these groups acknowledge writes but store nothing"
 	if len(p.java) == 1 {
-		lost, toDo = Note, "the last Java node has no majority, so it loses what is written to it: replace it soon"
+		level, advice = Note, "the last Java node has no quorum, so it loses writes: replace it soon"
 	}
 	if err != nil {
 		if !errors.Is(err, ErrNoLeader) {
-			toDo += ". If all run, let them be reached from here on port " + portOf(raftOf(p.java[0])) + ", too"
+			advice += ". If all are running, allow connections from this machine to port " + portOf(raftAddr(p.java[0])) + " as well"
 		}
-		p.add("raft", lost, err.Error(), toDo)
+		p.add("raft", level, err.Error(), advice)
 		return
 	}
 	p.embedded = groups[distro.ConfigGroup] != nil
 	for name, group := range groups {
 		peers, err := distro.RaftPeers(p.ctx, group.leader, name)
 		if err != nil {
-			p.add("raft", lost, err.Error(), toDo+". If all run, let them be reached from here on port "+portOf(group.leader)+", too")
+			p.add("raft", level, err.Error(), advice+". If all are running, allow connections from this machine to port "+portOf(group.leader)+" as well")
 			return
 		}
 		if len(peers) < len(p.java) {
 			p.add("raft", Note, fmt.Sprintf("group %s has %d members, for %d Java nodes", name, len(peers), len(p.java)),
-				"this is so after a replacement that was interrupted: go on with it, or restart the Java node that is missing")
+				"this happens after an interrupted replacement: resume it, or restart the missing Java node")
 			return
 		}
 	}
@@ -217,7 +218,7 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 
 func (p *preflight) checkSwitches() {
 	var s struct{ DistroEnabled, DefaultInstanceEphemeral bool }
-	if err := read(p.ctx, p.catalog, "/v1/ns/operator/switches", &s); err != nil {
+	if err := getJSON(p.ctx, p.catalog, "/v1/ns/operator/switches", &s); err != nil {
 		p.add("switches", Stop, err.Error(), "")
 		return
 	}
@@ -227,7 +228,7 @@ func (p *preflight) checkSwitches() {
 	}
 	for _, address := range p.java {
 		if s, err := p.client.Node(address).Switches(p.ctx); err == nil && distro.Paused(s) {
-			p.add("switches", Note, address+" keeps instances that have stopped sending heartbeats: another nactor upgrade command is running, or was killed",
+			p.add("switches", Note, address+" is paused and does not expire instances: another nactor upgrade command is running, or was killed",
 				"wait for it, or run it again")
 			return
 		}
@@ -238,7 +239,7 @@ func (p *preflight) checkSwitches() {
 func (p *preflight) checkServices() {
 	counts, err := p.catalog.Counts(p.ctx)
 	if err != nil {
-		p.add("services", Stop, err.Error(), p.signIn(err))
+		p.add("services", Stop, err.Error(), p.authAdvice(err))
 		return
 	}
 	instances := 0
@@ -246,7 +247,7 @@ func (p *preflight) checkServices() {
 		instances += n
 	}
 	found := fmt.Sprintf("%d, with %d instances", len(counts), instances)
-	lost, err := (&Cluster{p.client, p.java}).lost(p.ctx)
+	lost, err := (&Cluster{p.client, p.java}).findLost(p.ctx)
 	switch {
 	case err != nil:
 		p.add("services", Stop, err.Error(), "")
@@ -257,48 +258,49 @@ func (p *preflight) checkServices() {
 	}
 }
 
-// checkConfigurations looks where configurations and users are, and whether users have to sign in.
-func (p *preflight) checkConfigurations() {
+// checkConfigs checks where configs and users are stored, and how authentication is set up.
+func (p *preflight) checkConfigs() {
 	count := "those"
 	if t, err := p.catalog.Tally(p.ctx); err == nil {
 		count = fmt.Sprintf("%d configurations", t.Configurations)
 	}
 	if p.embedded {
-		p.add("configurations", Note, count+" and the users, which the Java nodes keep in themselves",
-			"the Java nodes answer for them until the last one is replaced; Nactor copies them all the time")
+		p.add("configurations", Note, count+" and the users, in the embedded storage of the Java nodes",
+			"the Java nodes serve them until the last one is replaced; Nactor copies them continuously")
 		for _, m := range p.members {
 			if v := naming.ParseNacosVersion(m.Version); v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
-				p.add("way back", Note, "Nacos "+m.Version+" does not start while it keeps no configurations in itself, as when it comes back",
-					"to go back, put the nacos-server.jar of Nacos 1.4.5 into target/ first")
+				p.add("way back", Note, "Nacos "+m.Version+" does not start with empty embedded storage, as it has after a rollback",
+					"to roll back, put the nacos-server.jar of Nacos 1.4.5 into target/ first")
 				break
 			}
 		}
 	} else {
 		p.add("configurations", OK, count+" and the users, in a database",
-			"Nactor uses it too: leave the settings of spring.datasource and db as they are")
+			"Nactor uses it too: leave the spring.datasource and db settings unchanged")
 	}
-	if p.refusal("") == "" {
+	if p.denialReason("") == "" {
 		return
 	}
-	stranger := nacosclient.New(p.java[0], nacosclient.Options{Timeout: askTime}) // whoever shows a token is signed in by any password
-	defer stranger.Close()
-	if stranger.HasDefaultPassword(p.ctx) {
-		p.add("administrator", Note, "the user nacos has the password that Nacos was shipped with", "change it: Nactor takes over all users as they are")
+	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout}) // with a token, any password would be accepted
+	defer anonymous.Close()
+	if anonymous.HasDefaultPassword(p.ctx) {
+		p.add("administrator", Note, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
 	}
-	const found = "clients have to sign in"
+	const found = "authentication is enabled"
 	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
-	if reason := p.refusal(token); reason != "" && !strings.Contains(reason, string(auth.ErrNotAllowed)) {
-		p.add("sign-in", OK, found+"; Nactor takes the same settings", "")
+	if reason := p.denialReason(token); reason != "" && !strings.Contains(reason, string(auth.ErrNotAllowed)) {
+		p.add("sign-in", OK, found+"; Nactor uses the same settings", "")
 		return
 	}
-	p.add("sign-in", Note, found+", with tokens that everybody can make: their key is the one that Nacos was shipped with",
-		"leave it to the Java nodes, and add another one for Nactor on all machines, as nacos.core.auth.plugin.nacos.token.secret.key; nactor secret prints one. "+
-			"Nacos from 1.4.5 on has the line of the old key commented out, and uses that key all the same: remove the # there")
+	p.add("sign-in", Note, found+", but anyone can forge tokens: the secret key is Nacos's default",
+		"keep that key for the Java nodes, and set a new one for Nactor on all machines as nacos.core.auth.plugin.nacos.token.secret.key; nactor secret generates one. "+
+			"Since Nacos 1.4.5 the line with the old key is commented out, but the key is still used: uncomment that line")
 }
 
-// refusal returns why somebody with this token must not list services, "" when he may.
-func (p *preflight) refusal(token string) string {
-	c := nacosclient.New(p.java[0], nacosclient.Options{Timeout: askTime, Token: func() string { return token }})
+// denialReason returns why a request to list services with this token is denied, or "" if it is
+// not.
+func (p *preflight) denialReason(token string) string {
+	c := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
 	defer c.Close()
 	_, err := c.Get(p.ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
 	if r, ok := errors.AsType[*nacosclient.Refusal](err); ok && r.Status == http.StatusForbidden {

@@ -12,34 +12,35 @@ import (
 	"nactor/internal/migrate/distro"
 )
 
-// raftPause lies between two changes of a raft group: it refuses one while it is busy with another.
-const raftPause = 500 * time.Millisecond
+// raftRetryInterval is the delay between changes to a raft group, which rejects a change while
+// another is in progress.
+const raftRetryInterval = 500 * time.Millisecond
 
-// ErrNoLeader says that too few members of a raft group live. What is written to it then is lost.
-var ErrNoLeader = errors.New("too few members live of the raft group")
+// ErrNoLeader means that a raft group has no quorum. Writes to it are lost.
+var ErrNoLeader = errors.New("no quorum in raft group")
 
-// raftGroup is a raft group as the nodes in it see it.
+// raftGroup is a raft group as its members see it.
 type raftGroup struct {
-	leader string   // its raft address
-	nodes  []string // who has started it
+	leader string   // raft address
+	nodes  []string // nodes that have started the group
 }
 
-func raftOf(address string) string { return distro.MemberAt(address).RaftAddress() }
+func raftAddr(address string) string { return distro.MemberAt(address).RaftAddress() }
 
-// raftGroups asks nodes which raft groups they have, and who leads these. It is an error when one of them does not
-// answer, or a group has no leader.
+// raftGroups queries nodes for their raft groups and the leaders of those. It fails if a node does
+// not respond or a group has no leader.
 func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*askTime) // a machine that is off refuses nothing
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a host that is off does not refuse connections
 	defer cancel()
 	groups := map[string]*raftGroup{}
 	var mu sync.Mutex
-	err := atOnce(nodes, func(_ int, node string) error {
+	err := parallel(nodes, func(_ int, node string) error {
 		for _, name := range distro.RaftGroups {
-			leader, knows, err := distro.RaftLeader(ctx, raftOf(node), name)
+			leader, started, err := distro.RaftLeader(ctx, raftAddr(node), name)
 			if err != nil {
 				return err
 			}
-			if !knows {
+			if !started {
 				continue
 			}
 			mu.Lock()
@@ -48,7 +49,7 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 			}
 			g := groups[name]
 			g.nodes = append(g.nodes, node)
-			if g.leader == "" || leader == raftOf(node) { // others may not have heard of a new one
+			if g.leader == "" || leader == raftAddr(node) { // prefer a node's word about itself: others may be stale
 				g.leader = leader
 			}
 			mu.Unlock()
@@ -59,7 +60,7 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 		return nil, err
 	}
 	if groups[distro.PersistentGroup] == nil {
-		return nil, fmt.Errorf("none of %s takes part in the raft group %s", strings.Join(nodes, ", "), distro.PersistentGroup)
+		return nil, fmt.Errorf("none of %s is a member of raft group %s", strings.Join(nodes, ", "), distro.PersistentGroup)
 	}
 	for name, g := range groups {
 		if g.leader == "" {
@@ -69,39 +70,39 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 	return groups, nil
 }
 
-// again tries something until it succeeds. what says what was attempted.
-func again(ctx context.Context, what string, try func() error) error {
+// retry calls try until it succeeds or ctx is done. what is the prefix of the error.
+func retry(ctx context.Context, what string, try func() error) error {
 	var reason error
 	for {
 		err := try()
 		if err == nil {
 			return nil
 		}
-		if reason == nil || ctx.Err() == nil { // else it says only that the time is up
+		if reason == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
 			reason = err
 		}
 		select {
-		case <-time.After(raftPause):
+		case <-time.After(raftRetryInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("%s: %w", what, reason)
 		}
 	}
 }
 
-// JoinRaft makes a node that has started a member of the raft groups of the others, where it has not
-// managed so by itself. It returns when it is in all of them.
+// JoinRaft adds a started node to those raft groups of the other nodes that it has failed to join
+// by itself. It returns once the node is in all of them.
 func (c *Cluster) JoinRaft(ctx context.Context, address string) error {
 	others := c.without(address)
 	if len(others) == 0 {
-		return nil // it is a group of its own
+		return nil // it forms its own groups
 	}
-	return again(ctx, "bring "+address+" into the raft groups", func() error {
+	return retry(ctx, "add "+address+" to the raft groups", func() error {
 		groups, err := raftGroups(ctx, others)
 		if err != nil {
 			return err
 		}
 		for name, group := range groups {
-			if _, err := group.with(ctx, name, address); err != nil {
+			if _, err := group.ensurePeer(ctx, name, address); err != nil {
 				return err
 			}
 		}
@@ -109,17 +110,17 @@ func (c *Cluster) JoinRaft(ctx context.Context, address string) error {
 	})
 }
 
-// with returns the members of a group after it has made a node one of them.
-func (g *raftGroup) with(ctx context.Context, name, address string) ([]string, error) {
+// ensurePeer adds a node to the group unless it is a member, and returns the members.
+func (g *raftGroup) ensurePeer(ctx context.Context, name, address string) ([]string, error) {
 	peers, err := distro.RaftPeers(ctx, g.leader, name)
-	if err != nil || slices.Contains(peers, raftOf(address)) {
+	if err != nil || slices.Contains(peers, raftAddr(address)) {
 		return peers, err
 	}
-	return append(peers, raftOf(address)), distro.AddRaftPeer(ctx, g.leader, name, raftOf(address))
+	return append(peers, raftAddr(address)), distro.AddRaftPeer(ctx, g.leader, name, raftAddr(address))
 }
 
-// Complete is an error unless a node has its full part among the Java nodes: it lists all of them, answers clients, and is a
-// member of its raft groups, which have leaders.
+// CheckJoined returns an error unless a node is a full member of the cluster: it lists all Java
+// nodes, serves clients, and belongs to its raft groups, all of which have leaders.
 func (c *Cluster) Complete(ctx context.Context, address string) error {
 	node := c.Client.Node(address)
 	listed, err := node.Nodes(ctx)
@@ -127,12 +128,12 @@ func (c *Cluster) Complete(ctx context.Context, address string) error {
 		return err
 	}
 	for _, other := range c.Nodes {
-		if _, err := find(listed, other); err != nil {
-			return fmt.Errorf("it does not know of %s", other)
+		if _, err := findMember(listed, other); err != nil {
+			return fmt.Errorf("it does not list %s", other)
 		}
 	}
 	if err := node.Serves(ctx); err != nil {
-		return fmt.Errorf("it does not answer clients: %w", err)
+		return fmt.Errorf("it does not serve clients: %w", err)
 	}
 	groups, err := raftGroups(ctx, []string{address})
 	if err != nil {
@@ -143,38 +144,38 @@ func (c *Cluster) Complete(ctx context.Context, address string) error {
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(peers, raftOf(address)) {
-			return fmt.Errorf("it is no member of the raft group %s", name)
+		if !slices.Contains(peers, raftAddr(address)) {
+			return fmt.Errorf("it is not a member of raft group %s", name)
 		}
 	}
 	return nil
 }
 
-// LeaveRaft leaves the raft groups to the other living nodes: one of them leads each, and neither the
-// node at address nor a dead one is a member any more. It takes some seconds.
+// LeaveRaft removes the node at address, and any dead nodes, from all raft groups, so that one of
+// the remaining nodes leads each. It takes a few seconds.
 func (c *Cluster) LeaveRaft(ctx context.Context, address string) error {
 	stay := c.without(address)
 	if len(stay) == 0 {
-		return nil // the last one stays the leader of itself
+		return nil // the last node remains its own leader
 	}
-	return again(ctx, "leave the raft groups to "+strings.Join(stay, ", "), func() error { return leaveRaft(ctx, stay, raftOf(address)) })
+	return retry(ctx, "hand the raft groups over to "+strings.Join(stay, ", "), func() error { return leaveRaft(ctx, stay, raftAddr(address)) })
 }
 
-// leaveRaft makes one attempt. It is an error while there is more to do.
+// leaveRaft makes one change. It returns an error as long as more are needed.
 func leaveRaft(ctx context.Context, stay []string, last string) error {
 	groups, err := raftGroups(ctx, stay)
 	if err != nil {
 		return err
 	}
 	for name, group := range groups {
-		var leaving, staying, gone []string // gone: who stays, but not in this group
+		var leaving, staying, notStarted []string // notStarted: nodes that stay but lack this group
 		for _, node := range stay {
 			if !slices.Contains(group.nodes, node) {
-				gone = append(gone, raftOf(node))
+				notStarted = append(notStarted, raftAddr(node))
 				continue
 			}
-			staying = append(staying, raftOf(node))
-			if leaving, err = group.with(ctx, name, node); err != nil { // without it, too few might be left
+			staying = append(staying, raftAddr(node))
+			if leaving, err = group.ensurePeer(ctx, name, node); err != nil { // it may be needed for the quorum
 				return err
 			}
 		}
@@ -183,16 +184,16 @@ func leaveRaft(ctx context.Context, stay []string, last string) error {
 			continue
 		}
 		peer := leaving[0]
-		if i := slices.IndexFunc(leaving, func(p string) bool { return slices.Contains(gone, p) }); i >= 0 {
-			peer = leaving[i] // first: it does not help to make up a majority
+		if i := slices.IndexFunc(leaving, func(p string) bool { return slices.Contains(notStarted, p) }); i >= 0 {
+			peer = leaving[i] // remove it first: it does not contribute to the quorum
 		} else if i := slices.IndexFunc(leaving, func(p string) bool { return p != last }); i >= 0 {
-			peer = leaving[i] // nor does a dead one
+			peer = leaving[i] // neither does a dead node
 		}
 		if peer == group.leader {
 			if err := distro.TransferRaftLeader(ctx, group.leader, name, staying[0]); err != nil {
 				return err
 			}
-			return fmt.Errorf("%s is taking over the lead of group %s", staying[0], name)
+			return fmt.Errorf("%s is becoming the leader of group %s", staying[0], name)
 		}
 		if err := distro.RemoveRaftPeer(ctx, group.leader, name, peer); err != nil {
 			return err

@@ -17,8 +17,8 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Introduce tells a Java node that has started the version of all members. Before it knows them it
-// has no persistent services.
+// Introduce sends a newly started Java node a report for each member. The node has no persistent
+// services until it knows the version of every member.
 func (c *Cluster) Introduce(ctx context.Context, address string, members []string) error {
 	for _, m := range members {
 		if _, err := c.Client.Node(address).Report(ctx, m); err != nil {
@@ -28,28 +28,28 @@ func (c *Cluster) Introduce(ctx context.Context, address string, members []strin
 	return nil
 }
 
-// Restore writes the persistent services of one of our nodes to a Java node, as far as it lacks them,
-// and returns how many these were.
+// RestoreServices copies persistent services from a Nactor node to a Java node that lacks them, and
+// returns how many it wrote.
 func (c *Cluster) Restore(ctx context.Context, from, to string) (int, error) {
-	ours, java := c.Client.Catalog(from), c.Client.Catalog(to)
-	defer ours.Close()
+	nactor, java := c.Client.Catalog(from), c.Client.Catalog(to)
+	defer nactor.Close()
 	defer java.Close()
 	written := 0
-	for s, err := range ours.Services(ctx, nil) {
+	for s, err := range nactor.Services(ctx, nil) {
 		if err != nil {
 			return written, err
 		}
 		if !s.Persistent() {
 			continue
 		}
-		there, err := java.Service(ctx, s.Key)
+		existing, err := java.Service(ctx, s.Key)
 		if err != nil {
 			return written, err
 		}
-		if there != nil && equal(there, s) {
+		if existing != nil && equal(existing, s) {
 			continue
 		}
-		if err := write(ctx, java, there != nil, s); err != nil {
+		if err := writeService(ctx, java, existing != nil, s); err != nil {
 			return written, fmt.Errorf("write service %s: %w", s.Key, err)
 		}
 		written++
@@ -57,21 +57,22 @@ func (c *Cluster) Restore(ctx context.Context, from, to string) (int, error) {
 	return written, nil
 }
 
-// equal reports whether a Java node has all of a service.
-func equal(there, want *nacosclient.Service) bool {
-	return there.Meta.Same(&want.Meta) && len(there.Instances) == len(want.Instances) &&
-		slices.EqualFunc(there.Instances, want.Instances, func(a, b *naming.Instance) bool {
+// equal reports whether two copies of a service have the same settings and persistent instances.
+func equal(existing, want *nacosclient.Service) bool {
+	return existing.Meta.Same(&want.Meta) && len(existing.Instances) == len(want.Instances) &&
+		slices.EqualFunc(existing.Instances, want.Instances, func(a, b *naming.Instance) bool {
 			return a.Compare(b) == 0 && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Metadata.Equal(b.Metadata)
 		})
 }
 
-// write writes the settings of a service, then those of its clusters, then its persistent instances.
-func write(ctx context.Context, java *nacosclient.Client, exists bool, s *nacosclient.Service) error {
+// writeService writes a service's settings, then those of its clusters, then its persistent
+// instances.
+func writeService(ctx context.Context, java *nacosclient.Client, exists bool, s *nacosclient.Service) error {
 	method := "POST"
 	if exists {
 		method = "PUT"
 	}
-	_, err := java.Send(ctx, method, "/v1/ns/service", definition(s))
+	_, err := java.Send(ctx, method, "/v1/ns/service", serviceParams(s))
 	errs := []error{err}
 	for _, m := range s.Meta.Clusters {
 		errs = append(errs, java.PutCluster(ctx, s.Key, m))
@@ -87,7 +88,7 @@ func write(ctx context.Context, java *nacosclient.Client, exists bool, s *nacosc
 	return errors.Join(errs...)
 }
 
-// RestoreSwitches gives a Java node those switches of one of our nodes that operators have set.
+// RestoreSwitches copies the switches that operators have set from a Nactor node to a Java node.
 func (c *Cluster) RestoreSwitches(ctx context.Context, from *nacosclient.Client, java string) error {
 	for o, err := range from.Contents(ctx, backup.Switches) {
 		if err != nil {
@@ -100,20 +101,20 @@ func (c *Cluster) RestoreSwitches(ctx context.Context, from *nacosclient.Client,
 	return nil
 }
 
-// Join has a node that has just started take its part among the others. It takes itself for responsible at once, and
-// has heard no heartbeat for as long as it took to start: it would delete what is alive. So it takes nothing from
-// clients until it is told what there is of its services. Then all nodes are told of it at the same moment, else they
-// would divide the services in different ways for some seconds.
+// Join brings a newly started node into the ring. Such a node considers itself an owner
+// immediately, but has seen no heartbeats during its startup, so it would delete live instances. It
+// therefore rejects clients until it has been sent the lists of its services. Then it is announced
+// to all nodes at once, or they would disagree about owners for several seconds.
 //
-// All of them are paused until [Cluster.Resume]: heartbeats come late while the new one is slow. It refuses queries,
-// too, as it lists no persistent instances yet.
+// All nodes stay paused until [Cluster.Resume], because heartbeats are delayed while the new node
+// is slow. The new node also keeps rejecting queries, because it lists no persistent instances yet.
 func (c *Cluster) Join(ctx context.Context, address string) error {
-	if err := atOnce(c.Nodes, func(_ int, a string) error { // some send it changes already, which it refuses
-		refused := distro.RefuseNothing
+	if err := parallel(c.Nodes, func(_ int, a string) error { // some already forward writes to it, which it rejects
+		rejected := distro.RefuseNothing
 		if a == address {
-			refused = distro.RefuseInstances
+			rejected = distro.RefuseInstances
 		}
-		return c.Client.Node(a).Pause(ctx, refused)
+		return c.Client.Node(a).Pause(ctx, rejected)
 	}); err != nil {
 		return err
 	}
@@ -122,22 +123,22 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	tell := moved(known, now, next)
-	if err := c.send(ctx, tell); err != nil {
+	moving := movedLists(known, now, next)
+	if err := c.send(ctx, moving); err != nil {
 		return err
 	}
-	// From here on two nodes take changes of the same service, and one of them undoes those of the other, until the
-	// others are told.
+	// From here until the others learn of the new node, two nodes accept writes to the same service
+	// and can overwrite each other's changes.
 	if err := c.Client.Node(address).Pause(ctx, distro.RefuseQueries); err != nil {
 		return err
 	}
-	if err := atOnce(now, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
+	if err := parallel(now, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
 		return err
 	}
-	if err := c.tellLate(ctx, known, now, next); err != nil {
+	if err := c.sendLateChanges(ctx, known, now, next); err != nil {
 		return err
 	}
-	if err := c.spread(ctx, address, slices.Collect(maps.Keys(tell[address]))); err != nil {
+	if err := c.relayChanges(ctx, address, slices.Collect(maps.Keys(moving[address]))); err != nil {
 		return err
 	}
 	rest, err := c.lists(ctx, next)
@@ -148,25 +149,26 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	return c.Tell(ctx, rest, c.Known(ctx, []string{address}))
 }
 
-// What Java nodes send to one that does not listen yet, they repeat after 5 s: what they know of the service then.
+// Java nodes retry a push to a node that was not listening after 5 s, with the list that they have
+// then. retryWindow covers that delay.
 const (
-	repeatTime  = 6 * time.Second
-	spreadPause = 250 * time.Millisecond
+	retryWindow   = 6 * time.Second
+	relayInterval = 250 * time.Millisecond
 )
 
-// spread tells the others at once what clients change at a node that has just joined them, until they have repeated
-// what it did not take while it started. It would tell them by itself, but a second or two later, and meanwhile get its
-// older lists back.
-func (c *Cluster) spread(ctx context.Context, address string, services []naming.Key) error {
+// relayChanges quickly relays changes from a node that has just joined to the others, until they
+// have retried the pushes that it missed during startup. The node would push the changes itself,
+// but only after a second or two, and a retry in between would overwrite them with an older list.
+func (c *Cluster) relayChanges(ctx context.Context, address string, services []naming.Key) error {
 	known := c.Known(ctx, c.without(address))
-	for end := time.Now().Add(repeatTime); len(services) > 0 && time.Now().Before(end); {
+	for end := time.Now().Add(retryWindow); len(services) > 0 && time.Now().Before(end); {
 		if now, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.Tell(ctx, now, known) == nil {
 			for other := range known {
 				known[other] = now
 			}
 		}
 		select {
-		case <-time.After(spreadPause):
+		case <-time.After(relayInterval):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -174,14 +176,16 @@ func (c *Cluster) spread(ctx context.Context, address string, services []naming.
 	return nil
 }
 
-// PauseOthers has the other nodes judge no instance until [Cluster.Resume]. As soon as they see the new node up,
-// services change owner. The new owners know no heartbeats yet and would delete living instances.
+// PauseOthers pauses all nodes but address until [Cluster.Resume]. Services change owners as soon
+// as the nodes see the new node up. The new owners have seen no heartbeats yet and would delete
+// live instances.
 func (c *Cluster) PauseOthers(ctx context.Context, address string) error {
-	return atOnce(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RefuseNothing) })
+	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RefuseNothing) })
 }
 
-// tellLate tells the new owners of services what clients have changed since the old owners had the known lists.
-func (c *Cluster) tellLate(ctx context.Context, known distro.Datums, now, next distro.Ring) error {
+// sendLateChanges sends the new owners what clients have changed on the old owners since the
+// snapshot known.
+func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, now, next distro.Ring) error {
 	all, err := c.lists(ctx, now)
 	if err != nil {
 		return err
@@ -189,13 +193,13 @@ func (c *Cluster) tellLate(ctx context.Context, known distro.Datums, now, next d
 	maps.DeleteFunc(all, func(k naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(known[k]) == distro.Checksum(list)
 	})
-	for owner, late := range moved(all, now, next) {
-		theirs, err := c.Client.Node(owner).Datum(ctx, slices.Collect(maps.Keys(late))...)
+	for owner, late := range movedLists(all, now, next) {
+		remote, err := c.Client.Node(owner).Datum(ctx, slices.Collect(maps.Keys(late))...)
 		if err != nil {
 			return err
 		}
 		for k, list := range late {
-			late[k] = distro.Merge(known[k], list, theirs[k])
+			late[k] = distro.Merge(known[k], list, remote[k])
 		}
 		if err := c.Client.Node(owner).Send(ctx, late); err != nil {
 			return err
@@ -204,21 +208,22 @@ func (c *Cluster) tellLate(ctx context.Context, known distro.Datums, now, next d
 	return nil
 }
 
-// Missing returns the ephemeral instances of the services of which a Java node lists fewer than another node does.
-// It may hold a list that came before it knew the service, and never show it, until it is sent again.
+// Missing returns the ephemeral instances of the services for which the Java node at address lists
+// fewer instances than the node from. A Java node that receives a list before it knows the service
+// may never serve that list until it is sent again.
 func (c *Cluster) Missing(ctx context.Context, from, address string) (distro.Datums, error) {
 	missing, err := c.Client.Node(from).Datums(ctx)
 	if err != nil {
 		return nil, err
 	}
-	theirs, here := c.Client.Catalog(from), c.Client.Catalog(address)
-	defer theirs.Close()
-	defer here.Close()
-	want, err := theirs.Counts(ctx)
+	remote, target := c.Client.Catalog(from), c.Client.Catalog(address)
+	defer remote.Close()
+	defer target.Close()
+	want, err := remote.Counts(ctx)
 	if err != nil {
 		return nil, err
 	}
-	has, err := here.Counts(ctx)
+	has, err := target.Counts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -228,12 +233,13 @@ func (c *Cluster) Missing(ctx context.Context, from, address string) (distro.Dat
 	return missing, nil
 }
 
-// Lists returns the ephemeral instances of all services, as the nodes have them that are responsible.
+// Lists returns the ephemeral instances of all services, each read from its owner.
 func (c *Cluster) Lists(ctx context.Context) (distro.Datums, error) {
 	return c.lists(ctx, distro.NewRing(c.Nodes...))
 }
 
-// Silent returns how many healthy instances have sent no heartbeat from one [Cluster.Lists] to the next.
+// CountMissedHeartbeats returns the number of healthy instances that sent no heartbeat between two
+// results of [Cluster.Lists].
 func Silent(before, now distro.Datums) int {
 	count := 0
 	for k, list := range now {
@@ -250,28 +256,31 @@ func Silent(before, now distro.Datums) int {
 	return count
 }
 
-// Resume has all paused nodes judge instances and answer clients as before.
+// Resume resumes all paused nodes, so that they check health and serve clients again.
 func (c *Cluster) Resume(ctx context.Context) error {
-	was := make([]bool, len(c.Nodes))
-	err := atOnce(c.Nodes, func(i int, address string) (err error) { was[i], err = c.Client.Node(address).Resume(ctx); return err })
-	i := slices.Index(was, true)
+	wasPaused := make([]bool, len(c.Nodes))
+	err := parallel(c.Nodes, func(i int, address string) (err error) {
+		wasPaused[i], err = c.Client.Node(address).Resume(ctx)
+		return err
+	})
+	i := slices.Index(wasPaused, true)
 	if i < 0 {
 		return err
 	}
-	for { // an operator may have set a switch meanwhile, see [distro.Node.Pause]
+	for { // an operator may have set a switch meanwhile; see [distro.Node.Pause]
 		failed := c.Client.Node(c.Nodes[i]).ShareSwitches(ctx)
 		if failed == nil {
 			return err
 		}
 		select {
-		case <-time.After(raftPause):
+		case <-time.After(raftRetryInterval):
 		case <-ctx.Done():
 			return errors.Join(err, failed)
 		}
 	}
 }
 
-// Settled is an error until all nodes see each other up, and so divide the services alike.
+// CheckSettled returns an error unless all nodes see each other as UP, and so agree on owners.
 func (c *Cluster) Settled(ctx context.Context) error {
 	for _, address := range c.Nodes {
 		members, err := c.Client.Node(address).Nodes(ctx)
@@ -279,7 +288,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 			return err
 		}
 		for _, other := range c.Nodes {
-			if m, err := find(members, other); err != nil || m.State != distro.StateUp {
+			if m, err := findMember(members, other); err != nil || m.State != distro.StateUp {
 				return fmt.Errorf("%s does not see %s up", address, other)
 			}
 		}

@@ -13,28 +13,28 @@ import (
 	"nactor/internal/naming"
 )
 
-// Member is a listed node, and who was found there.
+// Member is the result of probing a cluster member.
 type Member struct {
 	Address string `json:"address"`
-	Ours    bool   `json:"nactor"`            // a node of ours
-	Version string `json:"version,omitempty"` // of Nacos
-	Problem string `json:"problem,omitempty"` // why it does not answer; "": it does
+	Ours    bool   `json:"nactor"`            // a Nactor node rather than a Java node
+	Version string `json:"version,omitempty"` // Nacos version
+	Problem string `json:"problem,omitempty"` // why the probe failed; empty on success
 
 	standalone bool
-	sees       []distro.Member
+	view       []distro.Member
 }
 
-// askTime bounds one question to a node.
-const askTime = 5 * time.Second
+// requestTimeout limits one request to a node.
+const requestTimeout = 5 * time.Second
 
-// Survey asks a node for the members of its cluster, and all of them who they are.
+// Survey gets the member list from the node at address and probes every member.
 func Survey(ctx context.Context, c *distro.Client, address string) ([]Member, error) {
-	ask, cancel := context.WithTimeout(ctx, askTime)
+	listCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	listed, err := c.Node(address).Nodes(ask)
-	if _, refused := errors.AsType[*nacosclient.Refusal](err); refused {
-		if m := look(ctx, c, address); m.later() {
-			return []Member{m}, nil // Nacos 3 has no such list any more
+	listed, err := c.Node(address).Nodes(listCtx)
+	if _, rejected := errors.AsType[*nacosclient.Refusal](err); rejected {
+		if m := probe(ctx, c, address); m.isNacos3() {
+			return []Member{m}, nil // Nacos 3 has removed this endpoint
 		}
 	}
 	if err != nil {
@@ -43,15 +43,15 @@ func Survey(ctx context.Context, c *distro.Client, address string) ([]Member, er
 	members := make([]Member, len(listed))
 	var wg sync.WaitGroup
 	for i, m := range listed {
-		wg.Go(func() { members[i] = look(ctx, c, m.Address) })
+		wg.Go(func() { members[i] = probe(ctx, c, m.Address) })
 	}
 	wg.Wait()
 	return members, nil
 }
 
-// look finds out who is at an address.
-func look(ctx context.Context, c *distro.Client, address string) Member {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// probe identifies the node at address.
+func probe(ctx context.Context, c *distro.Client, address string) Member {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	m := Member{Address: address}
 	catalog := c.Catalog(address)
@@ -62,11 +62,11 @@ func look(ctx context.Context, c *distro.Client, address string) Member {
 		m.Ours, err = c.Node(address).IsNactor(ctx)
 	}
 	switch {
-	case err != nil || m.later():
+	case err != nil || m.isNacos3():
 	case m.Ours:
 		_, err = catalog.Get(ctx, "/v1/console/health/readiness", nil)
 	default:
-		m.sees, err = c.Node(address).Nodes(ctx)
+		m.view, err = c.Node(address).Nodes(ctx)
 	}
 	if err != nil {
 		m.Problem = err.Error()
@@ -74,7 +74,7 @@ func look(ctx context.Context, c *distro.Client, address string) Member {
 	return m
 }
 
-func read(ctx context.Context, c *nacosclient.Client, path string, v any) error {
+func getJSON(ctx context.Context, c *nacosclient.Client, path string, v any) error {
 	body, err := c.Get(ctx, path, nil)
 	if err != nil {
 		return err
@@ -85,12 +85,12 @@ func read(ctx context.Context, c *nacosclient.Client, path string, v any) error 
 	return nil
 }
 
-// later reports whether a Java node is of 3.0 or later.
-func (m Member) later() bool {
+// isNacos3 reports whether m is a Java node of Nacos 3.0 or later.
+func (m Member) isNacos3() bool {
 	return m.Version != "" && !m.Ours && !naming.ParseNacosVersion(m.Version).Before(3, 0)
 }
 
-// Java returns the Java nodes that answer.
+// JavaNodes returns the addresses of the Java nodes that responded.
 func Java(members []Member) []string {
 	var out []string
 	for _, m := range members {
