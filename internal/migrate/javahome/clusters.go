@@ -13,25 +13,26 @@ import (
 )
 
 const (
-	namingData = "data/naming/data"
-	takenFile  = "data/naming/taken-by-nactor" // goes aside with the data
+	namingData     = "data/naming/data"
+	importedMarker = "data/naming/taken-by-nactor" // archived together with the data
 )
 
-// ClusterMetadata returns the metadata that operators have given to the clusters of services, by the names of these. Each
-// Java node has it on its disk, but tells it only if it was given to that very node.
+// ClusterMetadata reads the metadata of each service's clusters from a Java node's data files,
+// keyed by service and cluster name. Every Java node has it on disk, but only the node on which it
+// was set returns it through the API.
 func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, error) {
 	all := map[naming.Key]map[string]naming.Metadata{}
 	err := filepath.WalkDir(filepath.Join(home, namingData), func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			if errors.Is(err, fs.ErrNotExist) {
-				err = nil // it was removed meanwhile, or there is nothing at all
+				err = nil // removed meanwhile, or there is no data
 			}
 			return err
 		}
 		if !distro.IsServiceFile(entry.Name()) {
 			return nil
 		}
-		text, err := os.ReadFile(name)
+		data, err := os.ReadFile(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -44,7 +45,7 @@ func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, er
 				ClusterMap map[string]struct{ Metadata map[string]string }
 			}
 		}
-		if err := json.Unmarshal(text, &datum); err != nil {
+		if err := json.Unmarshal(data, &datum); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		key, ok := distro.ServiceOf(datum.Key)
@@ -63,22 +64,24 @@ func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, er
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the metadata of clusters: %w", err)
+		return nil, fmt.Errorf("read cluster metadata: %w", err)
 	}
 	return all, nil
 }
 
-// MetadataTaken reports whether [TakeMetadata] was called since the Java node of a home ran last.
-func MetadataTaken(home string) bool { return exists(filepath.Join(home, takenFile)) }
+// MetadataImported reports whether [MarkMetadataImported] was called since the Java node last ran.
+func MetadataTaken(home string) bool { return exists(filepath.Join(home, importedMarker)) }
 
-// TakeMetadata notes that the metadata of clusters was taken over: what operators change from now on counts.
+// MarkMetadataImported records that the cluster metadata was imported, so that a second import does
+// not overwrite later changes by operators.
 func TakeMetadata(home string) error {
-	err := os.WriteFile(filepath.Join(home, takenFile), nil, 0o644)
+	err := os.WriteFile(filepath.Join(home, importedMarker), nil, 0o644)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // Java has left nothing here
+		return nil // Java left no data
 	}
 	return err
 }
 
-// KeepMetadata has the metadata count that the Java node writes from now on.
-func KeepMetadata(home string) error { return remove(home, takenFile) }
+// ResetMetadataImported clears the mark, so that metadata that the Java node writes from now on is
+// imported.
+func KeepMetadata(home string) error { return remove(home, importedMarker) }

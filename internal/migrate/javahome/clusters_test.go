@@ -8,13 +8,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// A datum as Nacos 1.4 writes it, shortened, and others that are no services.
+// The fixture has a shortened service datum of Nacos 1.4, and two datums that are not services.
 func TestClusterMetadata(t *testing.T) {
 	home := t.TempDir()
 	if all, err := ClusterMetadata(home); err != nil || len(all) != 0 {
 		t.Errorf("without data: %v, %v", all, err)
 	}
-	for name, text := range map[string]string{
+	for name, content := range map[string]string{
 		"public/com.alibaba.nacos.naming.domains.meta.public##shop@@orders": `{"key":"com.alibaba.nacos.naming.domains.meta.public##shop@@orders","value":{"name":"shop@@orders","clusterMap":{` +
 			`"c1":{"name":"c1","healthChecker":{"type":"TCP"},"metadata":{"room":"7","rack":"1"}},"DEFAULT":{"name":"DEFAULT","metadata":{}}}},"timestamp":12}`,
 		"public/com.alibaba.nacos.naming.iplist.public##shop@@orders":                       `{"key":"x","value":{"instanceList":[]}}`,
@@ -24,7 +24,7 @@ func TestClusterMetadata(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(name, []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -34,11 +34,11 @@ func TestClusterMetadata(t *testing.T) {
 		t.Errorf("got %v, %v", all, err)
 	}
 	for _, step := range []struct {
-		do    func(string) error
-		taken bool
+		do       func(string) error
+		imported bool
 	}{{TakeMetadata, true}, {KeepMetadata, false}, {KeepMetadata, false}} {
-		if err := step.do(home); err != nil || MetadataTaken(home) != step.taken {
-			t.Errorf("taken: %t, want %t, %v", MetadataTaken(home), step.taken, err)
+		if err := step.do(home); err != nil || MetadataTaken(home) != step.imported {
+			t.Errorf("imported: %t, want %t, %v", MetadataTaken(home), step.imported, err)
 		}
 	}
 }

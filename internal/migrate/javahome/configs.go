@@ -12,11 +12,12 @@ import (
 	"nactor/internal/configs"
 )
 
-// KeepConfig writes the text of a configuration where a Java node reads it, unless there is one.
+// EnsureConfigFile writes a config's content to the file that a Java node serves it from, unless
+// that file exists.
 //
-// A node with embedded storage that starts among others gets their configurations and writes the files. Then
-// it removes all files, and before 1.4.8 it does not write any again whose text it knows already: clients are
-// told that these configurations do not exist.
+// A node with embedded storage that joins a cluster receives the configs and writes these files. It
+// then deletes all of them, and before Nacos 1.4.8 does not rewrite those whose content it already
+// knows. Clients would get "not found" for these configs.
 func KeepConfig(home string, c *backup.Config) error {
 	root, err := os.OpenRoot(filepath.Join(home, "data"))
 	if err != nil {
@@ -32,18 +33,18 @@ func KeepConfig(home string, c *backup.Config) error {
 		err = root.WriteFile(name, []byte(c.Content), 0o644)
 	}
 	if err != nil {
-		return fmt.Errorf("write the file of configuration %s: %w", name, err)
+		return fmt.Errorf("write config file %s: %w", name, err)
 	}
 	return nil
 }
 
-// configFile returns the name of the file below data.
+// configFile returns the path of a config's file, relative to the data directory.
 func configFile(c *backup.Config) string {
 	public, others := "config-data", "tenant-config-data"
 	tag, tagged := strings.CutPrefix(c.Release, "tag/")
 	switch {
 	case tagged:
-		public, others = "tag-data", "tag-beta-data" // as Nacos calls it
+		public, others = "tag-data", "tag-beta-data" // sic: Nacos's name
 	case c.Release == string(configs.Beta):
 		public, others = "beta-data", "tenant-beta-data"
 	}

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/backup"
 )
 
-func TestKeepConfig(t *testing.T) {
+func TestEnsureConfigFile(t *testing.T) {
 	home := t.TempDir()
 	for name, c := range map[string]backup.Config{
 		"config-data/g/d":          {Group: "g", DataID: "d"},
@@ -19,14 +19,14 @@ func TestKeepConfig(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(home, "data"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		for _, text := range []string{name, "another text"} { // the first one stays
-			c.Content = text
+		for _, content := range []string{name, "another text"} { // the first write wins
+			c.Content = content
 			if err := KeepConfig(home, &c); err != nil {
 				t.Error(err)
 			}
 		}
-		if text, err := os.ReadFile(filepath.Join(home, "data", name)); err != nil || string(text) != name {
-			t.Errorf("%s has %q, %v", name, text, err)
+		if content, err := os.ReadFile(filepath.Join(home, "data", name)); err != nil || string(content) != name {
+			t.Errorf("%s has %q, %v", name, content, err)
 		}
 	}
 	if KeepConfig(home, &backup.Config{Group: "../..", DataID: "d"}) == nil {

@@ -1,3 +1,3 @@
-// Package javahome knows the installation of a Java node of Nacos 1.x on this machine: its
-// settings, its process, and how to start it.
+// Package javahome manages the local installation (the Nacos home) of a Nacos 1.x Java node: its
+// files, its process, and how to start it.
 package javahome

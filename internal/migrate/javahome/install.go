@@ -11,65 +11,67 @@ import (
 	"nactor/internal/files"
 )
 
-// The scripts of Java and of Nactor. Those of the program in use are in bin instead.
+// Directories for the inactive server's scripts. The active server's scripts are in bin.
 const (
-	javaScripts = "bin-java"
-	ownScripts  = "bin-nactor"
+	javaScripts   = "bin-java"
+	nactorScripts = "bin-nactor"
 )
 
-// Install puts the running program into a home, as target/nactor, and its scripts into bin, if they
-// lie beside it. Java's program stays where it is, its scripts in bin-java.
+// Install copies the running binary into a home as target/nactor and, if Nactor's scripts are next
+// to it, installs them in bin. Java's jar stays in place, and its scripts move to bin-java. It
+// returns a summary for the operator.
 func Install(home string) (string, error) {
-	program, err := os.Executable()
+	binary, err := os.Executable()
 	if err != nil {
 		return "", err
 	}
-	return install(program, home)
+	return install(binary, home)
 }
 
-func install(program, home string) (string, error) {
-	target, own := filepath.Join(home, "target", "nactor"), filepath.Join(home, ownScripts)
-	if !same(program, target) {
-		if err := copyFile(program, target); err != nil {
+func install(binary, home string) (string, error) {
+	target, own := filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts)
+	if !sameFile(binary, target) {
+		if err := copyFile(binary, target); err != nil {
 			return "", err
 		}
 		for _, name := range []string{"startup.sh", "shutdown.sh"} {
-			err := copyFile(filepath.Join(filepath.Dir(program), "..", "bin", name), filepath.Join(own, name))
+			err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(own, name))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return "", err
 			}
 		}
 	}
-	text := "target/nactor"
+	summary := "target/nactor"
 	if exists(filepath.Join(own, "startup.sh")) {
-		if err := swap(home, ownScripts, javaScripts); err != nil {
+		if err := swap(home, nactorScripts, javaScripts); err != nil {
 			return "", err
 		}
-		text += " and bin; Java's scripts are in " + javaScripts
+		summary += " and bin; Java's scripts are in " + javaScripts
 	}
 	if !Starts(home) {
-		text += "; bin/startup.sh still starts Java, as no scripts lie beside this program"
+		summary += "; bin/startup.sh still starts Java, because Nactor's scripts were not found next to this binary"
 	}
-	return text, nil
+	return summary, nil
 }
 
-// Starts reports whether bin/startup.sh of a home starts Nactor.
+// StartsNactor reports whether the home's bin/startup.sh starts Nactor.
 func Starts(home string) bool { return exists(filepath.Join(home, javaScripts)) }
 
-// Uninstall brings Java's scripts back.
+// Uninstall restores Java's scripts.
 func Uninstall(home string) error {
 	if !Starts(home) {
 		return nil
 	}
-	return swap(home, javaScripts, ownScripts)
+	return swap(home, javaScripts, nactorScripts)
 }
 
-// swap puts scripts into bin. Those that are there go aside. If that was done before, the others in bin stay.
-func swap(home, in, aside string) error {
+// swap moves bin to the directory backup and the directory in to bin. If backup already exists, it
+// moves the scripts into bin one by one and keeps the other files there.
+func swap(home, in, backup string) error {
 	bin := filepath.Join(home, "bin")
-	in, aside = filepath.Join(home, in), filepath.Join(home, aside)
-	if !exists(aside) {
-		if err := os.Rename(bin, aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	in, backup = filepath.Join(home, in), filepath.Join(home, backup)
+	if !exists(backup) {
+		if err := os.Rename(bin, backup); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -93,7 +95,7 @@ func exists(name string) bool {
 	return err == nil
 }
 
-func same(a, b string) bool {
+func sameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	if err != nil {
 		return false
@@ -102,7 +104,8 @@ func same(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-// copyFile copies a program. A file that runs is replaced, not written to.
+// copyFile copies an executable. It replaces the target instead of writing to it, because the
+// target may be running.
 func copyFile(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// running starts a process whose command line is that of a Java node. It ends with the test.
-func running(t *testing.T, home string, args ...string) {
+// startFakeJava starts a process with the command line of a Java node. It exits when the test ends.
+func startFakeJava(t *testing.T, home string, args ...string) {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", append([]string{"-c", "echo; read x", "sh", "-Dnacos.home=" + home}, args...)...)
 	cmd.Args[0] = "/usr/bin/java"
@@ -28,7 +28,7 @@ func running(t *testing.T, home string, args ...string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := out.Read(make([]byte, 1)); err != nil { // a process has no command line at first
+	if _, err := out.Read(make([]byte, 1)); err != nil { // the command line in /proc is empty at first
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { in.Close(); _ = cmd.Wait() })
@@ -42,7 +42,7 @@ func TestFind(t *testing.T) {
 	if err := os.Symlink(home, link); err != nil {
 		t.Fatal(err)
 	}
-	running(t, link, "-DembeddedStorage=true", "-Dnacos.functionMode=naming")
+	startFakeJava(t, link, "-DembeddedStorage=true", "-Dnacos.functionMode=naming")
 	p, err := Find(home)
 	if err != nil || p == nil {
 		t.Fatalf("the node was not found: %v", err)
@@ -58,7 +58,7 @@ func TestFind(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, err := Recall(other); err != nil || !slices.Equal(c.Args, p.Command.Args) {
-		t.Errorf("recalled %+v, %v", c, err)
+		t.Errorf("loaded %+v, %v", c, err)
 	}
 }
 
@@ -76,8 +76,7 @@ func TestUnit(t *testing.T) {
 	}
 }
 
-// A Java node that comes back alone gets the list of all nodes again, also when a step is repeated, and when
-// its home had none.
+// A rollback restores the full member list, even if steps are repeated or the home had no list.
 func TestMembers(t *testing.T) {
 	const self, all = "10.0.0.1:8848\n", "10.0.0.1:8848\n10.0.0.2:8848\n"
 	for _, had := range []string{all, ""} {
@@ -105,8 +104,8 @@ func TestMembers(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if text, _ := os.ReadFile(name); string(text) != step.list || IsReturning(home) != step.returning {
-				t.Errorf("the list is %q, returning %v; want %q, %v", text, IsReturning(home), step.list, step.returning)
+			if content, _ := os.ReadFile(name); string(content) != step.list || IsReturning(home) != step.returning {
+				t.Errorf("the list is %q, returning %v; want %q, %v", content, IsReturning(home), step.list, step.returning)
 			}
 			if step.returning && Members(home) != all {
 				t.Errorf("the full list is %q", Members(home))
@@ -115,7 +114,7 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// The scripts of the Java node come back as they were.
+// Uninstall restores Java's scripts unchanged.
 func TestInstall(t *testing.T) {
 	home := t.TempDir()
 	script := filepath.Join(home, "bin/startup.sh")
@@ -135,29 +134,29 @@ func TestInstall(t *testing.T) {
 		}
 	}
 	outside, inside := filepath.Join(from, "target/nactor"), filepath.Join(home, "target/nactor")
-	for _, program := range []string{outside, outside, inside, inside} { // a second run changes nothing
-		if _, err := install(program, home); err != nil {
+	for _, binary := range []string{outside, outside, inside, inside} { // a second run changes nothing
+		if _, err := install(binary, home); err != nil {
 			t.Fatal(err)
 		}
-		if text, _ := os.ReadFile(script); string(text) != "nactor" || !Starts(home) {
-			t.Errorf("%s: bin/startup.sh is that of %q", program, text)
+		if content, _ := os.ReadFile(script); string(content) != "nactor" || !Starts(home) {
+			t.Errorf("%s: bin/startup.sh is that of %q", binary, content)
 		}
-		if program == inside {
+		if binary == inside {
 			continue
 		}
 		for range 2 {
 			if err := Uninstall(home); err != nil {
 				t.Fatal(err)
 			}
-			if text, _ := os.ReadFile(script); string(text) != "java" || Starts(home) {
-				t.Errorf("%s: back: bin/startup.sh is that of %q", program, text)
+			if content, _ := os.ReadFile(script); string(content) != "java" || Starts(home) {
+				t.Errorf("%s: back: bin/startup.sh is that of %q", binary, content)
 			}
 		}
 	}
 }
 
-// A Java node that fails to start says so, and may go on to run.
-func TestGaveUp(t *testing.T) {
+// A Java node that fails to start logs that, but may keep running.
+func TestStartFailed(t *testing.T) {
 	home := t.TempDir()
 	before := Printed(home)
 	_, ended, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})
@@ -173,19 +172,19 @@ func TestGaveUp(t *testing.T) {
 	}
 }
 
-// Java reads the switches of its cluster from a file with this name and form.
-func TestKeepSwitches(t *testing.T) {
+// Java reads its cluster's switches from a file with this name and format.
+func TestWriteSwitches(t *testing.T) {
 	home, paused := t.TempDir(), []byte(`{"healthCheckEnabled":false}`)
 	if err := KeepSwitches(home, paused); err != nil {
 		t.Fatal(err)
 	}
 	const key = "com.alibaba.nacos.naming.domains.meta.00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
 	name := filepath.Join(home, "data/naming/data", key)
-	text, err := os.ReadFile(name)
-	if want := `{"key":"` + key + `","timestamp":1,"value":{"healthCheckEnabled":false}}`; string(text) != want {
-		t.Errorf("the file has %s, %v, want %s", text, err, want)
+	content, err := os.ReadFile(name)
+	if want := `{"key":"` + key + `","timestamp":1,"value":{"healthCheckEnabled":false}}`; string(content) != want {
+		t.Errorf("the file has %s, %v, want %s", content, err, want)
 	}
-	for _, written := range []string{string(text), "", "by Java"} {
+	for _, written := range []string{string(content), "", "by Java"} {
 		if written != "" {
 			if err := os.WriteFile(name, []byte(written), 0o644); err != nil {
 				t.Fatal(err)
@@ -198,8 +197,8 @@ func TestKeepSwitches(t *testing.T) {
 	}
 }
 
-// A Java node that fails at once can be started again in the same second.
-func TestPutAside(t *testing.T) {
+// A Java node that fails immediately can be started again within the same second.
+func TestArchiveData(t *testing.T) {
 	home, now := t.TempDir(), time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 	for range 2 {
 		if err := os.MkdirAll(filepath.Join(home, "data/naming/data"), 0o755); err != nil {
@@ -209,7 +208,7 @@ func TestPutAside(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if aside, err := filepath.Glob(filepath.Join(home, "data/java-20260131-120000-*/naming/data")); err != nil || len(aside) != 2 {
-		t.Errorf("put aside: %q, %v", aside, err)
+	if archives, err := filepath.Glob(filepath.Join(home, "data/java-20260131-120000-*/naming/data")); err != nil || len(archives) != 2 {
+		t.Errorf("archives: %q, %v", archives, err)
 	}
 }

@@ -13,57 +13,59 @@ import (
 	"nactor/internal/migrate/distro"
 )
 
-// The list of nodes, and where it is kept while a Java node comes back: Java reads its list again when
-// anything happens to a file with such a name beside it.
+// The member list, and its backup during a rollback. The backup is not in conf, because Java
+// reloads the list whenever a file with a similar name changes there.
 const (
-	membersFile = "conf/cluster.conf"
-	membersKept = "data/java-members"
-	aloneFile   = "data/java-alone" // is there while a Java node comes back that was the first one when it started
+	membersFile     = "conf/cluster.conf"
+	membersBackup   = "data/java-members"
+	firstNodeMarker = "data/java-alone" // exists during a rollback if no other Java node was running
 )
 
-// writeMembers replaces the list, so that Java reads all of it, and once.
-func writeMembers(home string, text []byte) error {
-	temporary := filepath.Join(home, "conf/.members")
-	if err := os.WriteFile(temporary, text, 0o644); err != nil {
+// writeMembers replaces the member list atomically, so that Java reloads it once and in full.
+func writeMembers(home string, content []byte) error {
+	tmp := filepath.Join(home, "conf/.members")
+	if err := os.WriteFile(tmp, content, 0o644); err != nil {
 		return err
 	}
-	return os.Rename(temporary, filepath.Join(home, membersFile))
+	return os.Rename(tmp, filepath.Join(home, membersFile))
 }
 
-// Returning notes that the Java node of a home is about to come back, until [Returned]. Until [Together] it knows only
-// the Java nodes, itself among them: it would take ours for responsible, and could not lead its raft groups if it is
-// the first. A home without a list, because a setting has it, gets one of all members.
+// BeginRollback marks the home as being rolled back, until [EndRollback]. It backs up the member
+// list and, until [RestoreMembers], reduces it to the Java nodes, including this one. Otherwise the
+// node would treat Nactor nodes as owners and, if it is the first Java node, could not become the
+// leader of its raft groups. If the home has no cluster.conf, because the list is in a setting,
+// members is used as the backup.
 func Returning(home string, java, members []string) error {
-	kept := filepath.Join(home, membersKept)
-	if _, err := os.Stat(kept); errors.Is(err, fs.ErrNotExist) {
-		text, err := os.ReadFile(filepath.Join(home, membersFile))
+	backup := filepath.Join(home, membersBackup)
+	if _, err := os.Stat(backup); errors.Is(err, fs.ErrNotExist) {
+		content, err := os.ReadFile(filepath.Join(home, membersFile))
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = []byte(strings.Join(members, "\n")+"\n"), nil
+			content, err = []byte(strings.Join(members, "\n")+"\n"), nil
 		}
 		if err != nil {
 			return err
 		}
-		if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(backup), 0o755); err != nil {
 			return err
 		}
-		if err := os.WriteFile(kept, text, 0o644); err != nil {
+		if err := os.WriteFile(backup, content, 0o644); err != nil {
 			return err
 		}
 	}
-	if err := remove(home, aloneFile); err != nil {
+	if err := remove(home, firstNodeMarker); err != nil {
 		return err
 	}
 	if len(java) == 1 {
-		if err := os.WriteFile(filepath.Join(home, aloneFile), nil, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(home, firstNodeMarker), nil, 0o644); err != nil {
 			return err
 		}
 	}
 	return writeMembers(home, []byte(strings.Join(java, "\n")+"\n"))
 }
 
-// Alone reports whether the Java node of a home that is on its way back has started as the first one, with raft groups
-// of its own.
-func Alone(home string) bool { return exists(filepath.Join(home, aloneFile)) }
+// StartedFirst reports whether the Java node that is being rolled back started as the only Java
+// node, with raft groups of its own.
+func Alone(home string) bool { return exists(filepath.Join(home, firstNodeMarker)) }
 
 func remove(home, name string) error {
 	if err := os.Remove(filepath.Join(home, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -72,35 +74,37 @@ func remove(home, name string) error {
 	return nil
 }
 
-// IsReturning reports whether the Java node of a home is on its way back.
-func IsReturning(home string) bool { return exists(filepath.Join(home, membersKept)) }
+// InRollback reports whether a rollback of the home has begun and not ended.
+func IsReturning(home string) bool { return exists(filepath.Join(home, membersBackup)) }
 
-// Members returns the full list while a Java node is on its way back, else "".
+// SavedMembers returns the full member list during a rollback, and "" otherwise.
 func Members(home string) string {
-	text, _ := os.ReadFile(filepath.Join(home, membersKept))
-	return string(text)
+	content, _ := os.ReadFile(filepath.Join(home, membersBackup))
+	return string(content)
 }
 
-// Together gives a node that is on its way back the full list again. Java notices that while it runs. Each time it
-// forgets what the members have said of themselves, so a list that has all of them stays as Java has written it.
+// RestoreMembers restores the full member list during a rollback. Java reloads it while running.
+// Every reload discards what the members have reported about themselves, so a list that already has
+// all members is left as Java wrote it.
 func Together(home string) error {
-	text, err := os.ReadFile(filepath.Join(home, membersKept))
+	content, err := os.ReadFile(filepath.Join(home, membersBackup))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if now, err := os.ReadFile(filepath.Join(home, membersFile)); err == nil && slices.Equal(listed(now), listed(text)) {
+	if now, err := os.ReadFile(filepath.Join(home, membersFile)); err == nil && slices.Equal(parseMembers(now), parseMembers(content)) {
 		return nil
 	}
-	return writeMembers(home, text)
+	return writeMembers(home, content)
 }
 
-// listed returns the addresses of a list, sorted. Java writes the time above them.
-func listed(text []byte) []string {
+// parseMembers returns the sorted addresses in a cluster.conf. It skips comments, such as the
+// timestamp that Java writes at the top.
+func parseMembers(content []byte) []string {
 	var out []string
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(string(content)) {
 		line, _, _ = strings.Cut(line, "#")
 		for address := range strings.FieldsFuncSeq(line, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
 			out = append(out, distro.MemberAt(address).Address)
@@ -110,30 +114,31 @@ func listed(text []byte) []string {
 	return slices.Compact(out)
 }
 
-// Returned notes that the Java node of a home is back, or will not come.
+// EndRollback restores the member list and clears the rollback state, after a completed or
+// abandoned rollback.
 func Returned(home string) error {
 	if err := Together(home); err != nil {
 		return err
 	}
-	return errors.Join(remove(home, aloneFile), remove(home, membersKept))
+	return errors.Join(remove(home, firstNodeMarker), remove(home, membersBackup))
 }
 
-// PutAside moves what a Java node has kept of its cluster to a folder of its own: it would go on from where it was when it
-// was replaced.
+// ArchiveData moves a Java node's cluster data to a new directory. Otherwise the node would resume
+// from the stale state that it had when it was replaced.
 func PutAside(home string, now time.Time) error {
-	data, aside := filepath.Join(home, "data"), ""
+	data, archive := filepath.Join(home, "data"), ""
 	for _, name := range []string{"naming", "protocol", "derby-data"} {
 		from := filepath.Join(data, name)
 		if !exists(from) {
 			continue
 		}
-		if aside == "" {
+		if archive == "" {
 			var err error
-			if aside, err = os.MkdirTemp(data, now.Format("java-20060102-150405-*")); err != nil { // one may have failed in this second
+			if archive, err = os.MkdirTemp(data, now.Format("java-20060102-150405-*")); err != nil { // an attempt may have failed in the same second
 				return err
 			}
 		}
-		if err := os.Rename(from, filepath.Join(aside, name)); err != nil {
+		if err := os.Rename(from, filepath.Join(archive, name)); err != nil {
 			return err
 		}
 	}

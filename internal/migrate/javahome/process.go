@@ -14,23 +14,23 @@ import (
 	"syscall"
 )
 
-// Process is a Java node that runs.
+// Process is a running Java node.
 type Process struct {
 	PID     int
 	UID     int
-	Unit    string // the service of systemd that it belongs to; "": none
+	Unit    string // its systemd service, if any
 	Command Command
 }
 
-// Command is how a Java node was started.
+// Command is the command that started a Java node.
 type Command struct {
 	Args []string `json:"args"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
 }
 
-// Find returns the Java node that runs in a home, nil when there is none. Where a system has no
-// /proc it finds none.
+// Find returns the Java node that is running in home, or nil if there is none or the system has no
+// /proc.
 func Find(home string) (*Process, error) {
 	want, err := filepath.EvalSymlinks(home)
 	if err != nil {
@@ -43,13 +43,13 @@ func Find(home string) (*Process, error) {
 	for _, dir := range dirs {
 		line, err := os.ReadFile(filepath.Join(dir, "cmdline"))
 		if err != nil || len(line) == 0 {
-			continue // it has ended since, or is about to
+			continue // the process has exited or is exiting
 		}
-		args := split(line)
+		args := splitNUL(line)
 		if at, ok := homeOf(args); !ok || !sameDir(at, want) {
 			continue
 		}
-		p, err := read(dir, args)
+		p, err := readProcess(dir, args)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
 			continue
 		}
@@ -58,11 +58,11 @@ func Find(home string) (*Process, error) {
 	return nil, nil
 }
 
-func split(list []byte) []string {
+func splitNUL(list []byte) []string {
 	return strings.Split(string(bytes.TrimSuffix(list, []byte{0})), "\x00")
 }
 
-// homeOf returns the home that a command line names, if it is that of a Java node.
+// homeOf returns the Nacos home in a command line, if it is that of a Java node.
 func homeOf(args []string) (home string, ok bool) {
 	if !strings.HasPrefix(filepath.Base(args[0]), "java") {
 		return "", false
@@ -80,8 +80,8 @@ func sameDir(name, resolved string) bool {
 	return err == nil && at == resolved
 }
 
-// read returns what /proc says of a process.
-func read(dir string, args []string) (*Process, error) {
+// readProcess reads a process from its directory in /proc.
+func readProcess(dir string, args []string) (*Process, error) {
 	pid, err := strconv.Atoi(filepath.Base(dir))
 	if err != nil {
 		return nil, err
@@ -92,28 +92,28 @@ func read(dir string, args []string) (*Process, error) {
 	}
 	p := &Process{PID: pid, UID: int(info.Sys().(*syscall.Stat_t).Uid), Unit: Unit(pid), Command: Command{Args: args}}
 	if p.UID != os.Geteuid() && os.Geteuid() != 0 {
-		return p, nil // the rest is secret
+		return p, nil // another user's environment is not readable
 	}
 	env, err := os.ReadFile(filepath.Join(dir, "environ"))
 	if err != nil {
 		return nil, err
 	}
-	p.Command.Env = split(env)
+	p.Command.Env = splitNUL(env)
 	p.Command.Dir, err = os.Readlink(filepath.Join(dir, "cwd"))
 	return p, err
 }
 
-// Unit returns the service in which systemd has started a process, "" when it has not.
+// Unit returns the systemd service that a process belongs to, or "" if there is none.
 func Unit(pid int) string {
-	groups, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	cgroups, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
 	if err != nil {
-		return "" // it has ended, or this is no Linux
+		return "" // it has exited, or this is not Linux
 	}
-	return unitOf(string(groups))
+	return unitOf(string(cgroups))
 }
 
-func unitOf(groups string) string {
-	for line := range strings.Lines(groups) {
+func unitOf(cgroups string) string {
+	for line := range strings.Lines(cgroups) {
 		name := filepath.Base(strings.TrimSpace(line))
 		if strings.HasSuffix(name, ".service") && strings.Contains(line, "/system.slice/") {
 			return name
@@ -122,13 +122,13 @@ func unitOf(groups string) string {
 	return ""
 }
 
-// Embedded reports whether the node keeps configurations in itself rather than in a database.
+// Embedded reports whether the node uses embedded storage rather than an external database.
 func (c Command) Embedded() bool { return slices.Contains(c.Args, "-DembeddedStorage=true") }
 
-// Standalone reports whether the node is no member of a cluster.
+// Standalone reports whether the node runs in standalone mode.
 func (c Command) Standalone() bool { return slices.Contains(c.Args, "-Dnacos.standalone=true") }
 
-// Functions returns what the node serves: naming, config, or "" for all.
+// FunctionMode returns nacos.functionMode: "naming", "config", or "" for both.
 func (c Command) Functions() string {
 	for _, arg := range c.Args {
 		if f, ok := strings.CutPrefix(arg, "-Dnacos.functionMode="); ok {
@@ -138,18 +138,18 @@ func (c Command) Functions() string {
 	return ""
 }
 
-// With returns the command with more properties of Java.
+// With returns a copy of the command with additional Java system properties.
 func (c Command) With(properties ...string) Command {
 	c.Args = slices.Insert(slices.Clone(c.Args), 1, properties...)
 	return c
 }
 
-// The file below the home that has the command of the Java node that was replaced.
+// commandFile holds the command of the replaced Java node, relative to the home.
 const commandFile = "data/java-node.json"
 
-// Remember writes down how the Java node of a home was started, for the way back.
+// Save stores the command in home, for a rollback.
 func (c Command) Remember(home string) error {
-	text, err := json.MarshalIndent(c, "", "  ")
+	data, err := json.MarshalIndent(c, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -157,18 +157,18 @@ func (c Command) Remember(home string) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, text, 0o600) // the environment may have passwords
+	return os.WriteFile(name, data, 0o600) // the environment may contain passwords
 }
 
-// Recall returns how the Java node of a home was started. The error is that of a file that does not
-// exist when nobody has written it down.
+// LoadCommand returns the command stored by [Command.Save]. The error matches [fs.ErrNotExist] if
+// none was stored.
 func Recall(home string) (c Command, err error) {
 	name := filepath.Join(home, commandFile)
-	text, err := os.ReadFile(name)
+	data, err := os.ReadFile(name)
 	if err != nil {
 		return c, err
 	}
-	if err := json.Unmarshal(text, &c); err != nil {
+	if err := json.Unmarshal(data, &c); err != nil {
 		return c, fmt.Errorf("%s: %w", name, err)
 	}
 	if len(c.Args) == 0 {
@@ -177,8 +177,8 @@ func Recall(home string) (c Command, err error) {
 	return c, nil
 }
 
-// Usual returns the command by which Nacos's own startup.sh starts the node of a home, for a home
-// whose Java node nobody has seen running.
+// DefaultCommand returns the command that Nacos's startup.sh would run, for a home without a stored
+// command.
 func Usual(home string, embedded bool) Command {
 	java := "java"
 	if dir := os.Getenv("JAVA_HOME"); dir != "" {

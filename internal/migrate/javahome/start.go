@@ -10,11 +10,10 @@ import (
 	"syscall"
 )
 
-// Start starts a server in the background, which goes on when this process ends. What it prints goes
-// to logs/start.out in the home. The channel gets how it ended, if that happens before this process
-// ends.
-func Start(home string, c Command) (pid int, ended <-chan error, err error) {
-	name := outputOf(home)
+// Start starts a detached server that outlives this process. Its output is appended to
+// logs/start.out in home. The channel receives its exit status if it exits first.
+func Start(home string, c Command) (pid int, exited <-chan error, err error) {
+	name := outputFile(home)
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return 0, nil, err
 	}
@@ -29,16 +28,16 @@ func Start(home string, c Command) (pid int, ended <-chan error, err error) {
 	if err := cmd.Start(); err != nil {
 		return 0, nil, fmt.Errorf("start %s: %w", c.Args[0], err)
 	}
-	end := make(chan error, 1)
-	go func() { end <- cmd.Wait() }()
-	return cmd.Process.Pid, end, nil
+	done := make(chan error, 1)
+	go func() { done <- cmd.Wait() }()
+	return cmd.Process.Pid, done, nil
 }
 
-func outputOf(home string) string { return filepath.Join(home, "logs", "start.out") }
+func outputFile(home string) string { return filepath.Join(home, "logs", "start.out") }
 
-// StartedBy returns the user who has started the last node of a home, if that is known.
+// StartedBy returns the user who last started a node in home, if known.
 func StartedBy(home string) (uid int, known bool) {
-	for _, name := range []string{filepath.Join(home, commandFile), outputOf(home)} {
+	for _, name := range []string{filepath.Join(home, commandFile), outputFile(home)} {
 		if info, err := os.Stat(name); err == nil {
 			return int(info.Sys().(*syscall.Stat_t).Uid), true
 		}
@@ -46,23 +45,23 @@ func StartedBy(home string) (uid int, known bool) {
 	return 0, false
 }
 
-// Printed returns how much the servers of a home have printed.
+// OutputSize returns the size of the home's logs/start.out.
 func Printed(home string) int64 {
-	info, err := os.Stat(outputOf(home))
+	info, err := os.Stat(outputFile(home))
 	if err != nil {
 		return 0
 	}
 	return info.Size()
 }
 
-// GaveUp reports whether a Java node says that it has failed to start, in what it has printed since. Its
-// process may live on, and fill the disk with its logs.
-func GaveUp(home string, since int64) bool {
-	f, err := os.Open(outputOf(home))
+// StartFailed reports whether a Java node has logged a startup failure in logs/start.out after
+// offset. Its process may keep running and fill the disk with logs.
+func GaveUp(home string, offset int64) bool {
+	f, err := os.Open(outputFile(home))
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.NewSectionReader(f, since, 16<<20))
-	return err == nil && bytes.Contains(text, []byte("Nacos failed to start"))
+	output, err := io.ReadAll(io.NewSectionReader(f, offset, 16<<20))
+	return err == nil && bytes.Contains(output, []byte("Nacos failed to start"))
 }

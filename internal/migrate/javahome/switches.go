@@ -14,10 +14,11 @@ const (
 	switchesFile = "data/naming/data/" + switchesKey
 )
 
-// KeepSwitches has the Java node of a home start with these switches. As soon as it listens, [ForgetSwitches] must
-// follow: it would add the next change of a switch to them, and tell the whole cluster.
+// WriteSwitches makes the home's Java node start with the given switches. Call [RemoveSwitches] as
+// soon as the node listens, or it would merge the next switch update into them and replicate them
+// to the whole cluster.
 func KeepSwitches(home string, switches json.RawMessage) error {
-	text, err := switchesText(switches)
+	datum, err := switchesDatum(switches)
 	if err != nil {
 		return err
 	}
@@ -25,21 +26,22 @@ func KeepSwitches(home string, switches json.RawMessage) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, text, 0o644)
+	return os.WriteFile(name, datum, 0o644)
 }
 
-func switchesText(switches json.RawMessage) ([]byte, error) {
+func switchesDatum(switches json.RawMessage) ([]byte, error) {
 	return json.Marshal(map[string]any{"key": switchesKey, "value": switches, "timestamp": 1})
 }
 
-// ForgetSwitches removes what [KeepSwitches] has written, unless Java has replaced it by those of its cluster.
+// RemoveSwitches removes the file written by [WriteSwitches], unless Java has overwritten it with
+// its cluster's switches.
 func ForgetSwitches(home string, switches json.RawMessage) error {
-	text, err := switchesText(switches)
+	datum, err := switchesDatum(switches)
 	if err != nil {
 		return err
 	}
 	name := filepath.Join(home, switchesFile)
-	if now, err := os.ReadFile(name); errors.Is(err, fs.ErrNotExist) || err == nil && !bytes.Equal(now, text) {
+	if now, err := os.ReadFile(name); errors.Is(err, fs.ErrNotExist) || err == nil && !bytes.Equal(now, datum) {
 		return nil
 	}
 	return os.Remove(name)
