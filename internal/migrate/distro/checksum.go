@@ -12,11 +12,11 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// emptySum is the checksum of an empty list.
-var emptySum = Checksum(nil)
+// emptyChecksum is the checksum of an empty instance list.
+var emptyChecksum = Checksum(nil)
 
-// Checksum returns the sum by which Java nodes compare the list of a service. The last heartbeat
-// is not part of it.
+// Checksum returns the checksum that Java nodes use to compare a service's instance list. It does
+// not cover the time of the last heartbeat.
 func Checksum(list []Instance) string {
 	type entry struct {
 		order []uint16
@@ -25,16 +25,16 @@ func Checksum(list []Instance) string {
 	sorted := make([]entry, len(list))
 	for i := range list {
 		in := &list[i]
-		s := in.Address() + ":unknown:" + in.Cluster + "_" + double(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
+		s := in.Address() + ":unknown:" + in.Cluster + "_" + javaDouble(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
 			"_" + strconv.FormatBool(in.Marked) + "_" + in.Cluster
-		sorted[i] = entry{utf16.Encode([]rune(s)), in} // Java compares units of UTF-16
+		sorted[i] = entry{utf16.Encode([]rune(s)), in} // Java compares UTF-16 code units
 	}
 	slices.SortStableFunc(sorted, func(a, b entry) int { return slices.Compare(a.order, b.order) })
 
 	var b strings.Builder
 	for _, e := range sorted {
 		in := e.in
-		b.WriteString(in.Address() + "_" + double(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
+		b.WriteString(in.Address() + "_" + javaDouble(in.Weight) + "_" + strconv.FormatBool(in.Healthy) +
 			"_" + strconv.FormatBool(in.Enabled) + "_" + in.Cluster + "_")
 		for _, k := range slices.Sorted(maps.Keys(in.Metadata)) {
 			b.WriteString(k + ":" + in.Metadata[k] + ",")
@@ -45,7 +45,7 @@ func Checksum(list []Instance) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Address returns ip:port, the name of the instance among Java nodes.
+// Address returns ip:port, by which Java nodes identify the instance.
 func (in *Instance) Address() string { return address(in.IP, in.Port) }
 
 func address(ip string, port int) string {
@@ -55,4 +55,4 @@ func address(ip string, port int) string {
 	return ip + ":" + strconv.Itoa(port)
 }
 
-func double(f float64) string { return string(wire.AppendDouble(nil, f)) }
+func javaDouble(f float64) string { return string(wire.AppendDouble(nil, f)) }

@@ -16,27 +16,27 @@ import (
 	"nactor/internal/naming"
 )
 
-// Version is the version that we give ourselves before Java nodes: it must have three numbers.
+// Version is the Nacos version that Nactor reports to Java nodes. It must have three components.
 const Version = "1.4.2"
 
-// maxAnswer bounds what a Java node may answer: a million instances.
-const maxAnswer = 512 << 20
+// maxResponseSize limits the response of a Java node. It is enough for a million instances.
+const maxResponseSize = 512 << 20
 
-// Client has what all calls to the Java nodes of a cluster share. The zero value is that of a
-// cluster with Nacos's defaults.
+// Client holds the settings for requests to the Java nodes of a cluster. The zero value works with
+// Nacos's defaults.
 type Client struct {
-	IdentityKey   string // nacos.core.auth.server.identity.key; "": none
+	IdentityKey   string // nacos.core.auth.server.identity.key; optional
 	IdentityValue string
-	Token         string        // of an administrator, for where clients have to sign in; "": none
-	HTTP          *http.Client  // nil: a common one that uses no proxy
-	Timeout       time.Duration // of each call; 0: 30 s
+	Token         string        // an administrator's token; needed only with authentication
+	HTTP          *http.Client  // defaults to a shared client without a proxy
+	Timeout       time.Duration // per request; defaults to 30 s
 }
 
-// Node returns the Java node at address, ip:port. It makes no call.
+// Node returns a client for the Java node at address (ip:port). It sends no request.
 func (c *Client) Node(address string) *Node { return &Node{address, c} }
 
-// header returns what shows a Java node that a server calls. Servers are let in where sign-in is
-// required, and while the node does not serve clients yet.
+// header returns the headers that mark a request as server-to-server. A Java node accepts such
+// requests even if authentication is on, and before it serves clients.
 func (c *Client) header() http.Header {
 	h := http.Header{"User-Agent": {"Nacos-Server:" + Version}}
 	if c.IdentityKey != "" {
@@ -55,20 +55,21 @@ func (c *Client) Catalog(address string) *nacosclient.Client {
 	return nacosclient.New(address, nacosclient.Options{Header: c.header(), Timeout: c.timeout()})
 }
 
-// Node is a Java node. Its methods ask it over HTTP; they end with ctx.
+// Node is a client for the HTTP API of one Java node.
 type Node struct {
 	Address string
 	client  *Client
 }
 
-// DescriptionPath is where every node of Nactor describes its HTTP API, to everybody and also while it starts. Java nodes have
-// nothing there. Nodes of all releases are told apart from Java nodes by it, so it stays.
+// OpenAPIPath is where every Nactor node serves its OpenAPI document, without authentication and
+// even during startup. Java nodes do not have this path. It is how nodes of all releases are
+// distinguished from Java nodes, so it must not change.
 const DescriptionPath = "/v1/openapi.yaml"
 
-// IsNactor reports whether the node is none of Java but one of ours, of whatever release.
+// IsNactor reports whether the node is a Nactor node, of any release, rather than a Java node.
 func (n *Node) IsNactor(ctx context.Context) (bool, error) {
 	_, err := n.call(ctx, http.MethodGet, DescriptionPath, nil, nil)
-	if refusal, ok := errors.AsType[*nacosclient.Refusal](err); ok && refusal.Status != http.StatusServiceUnavailable {
+	if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok && statusErr.Status != http.StatusServiceUnavailable {
 		return false, nil
 	}
 	return err == nil, err
@@ -77,7 +78,7 @@ func (n *Node) IsNactor(ctx context.Context) (bool, error) {
 // Nodes returns the members of the cluster as the node sees them, itself included.
 func (n *Node) Nodes(ctx context.Context) ([]Member, error) {
 	var members []Member
-	err := n.core(ctx, http.MethodGet, "/v1/core/cluster/nodes", nil, &members)
+	err := n.callCore(ctx, http.MethodGet, "/v1/core/cluster/nodes", nil, &members)
 	return members, err
 }
 
@@ -88,7 +89,8 @@ func (n *Node) Datums(ctx context.Context) (Datums, error) {
 	return n.LastDatums(ctx, func() error { return nil })
 }
 
-// LastDatums does the same, and calls stop as soon as the node has answered.
+// DatumsThenStop is like [Node.Datums], but calls stop as soon as the response has arrived, before
+// it is parsed.
 func (n *Node) LastDatums(ctx context.Context, stop func() error) (Datums, error) {
 	b, err := n.call(ctx, http.MethodGet, datumsPath, nil, nil)
 	if err == nil {
@@ -100,7 +102,8 @@ func (n *Node) LastDatums(ctx context.Context, stop func() error) (Datums, error
 	return n.parse(b, datumsPath)
 }
 
-// Datum returns those of some services. Services that the node does not know are not in the answer.
+// Datum returns the ephemeral instances of the given services. Services that the node does not know
+// are omitted.
 func (n *Node) Datum(ctx context.Context, keys ...naming.Key) (Datums, error) {
 	const path = "/v1/ns/distro/datum"
 	names := make([]string, len(keys))
@@ -122,27 +125,28 @@ func (n *Node) parse(b []byte, path string) (Datums, error) {
 	return d, nil
 }
 
-// maxSent is how many services Java's nodes send at a time.
-const maxSent = 1000
+// maxBatch is the number of services that Java nodes send in one request.
+const maxBatch = 1000
 
-// Send makes the node hold these lists in place of its own. It asks nobody whether they are right. It takes all
-// instances for alive: if it is responsible for them, it waits a full time-out for the next heartbeat.
+// Send overwrites the node's instance lists with d. The node accepts them unchecked and treats
+// every instance as having just sent a heartbeat: if it owns the service, it waits a full timeout
+// for the next one.
 func (n *Node) Send(ctx context.Context, d Datums) error {
-	part := make(Datums, min(len(d), maxSent))
+	batch := make(Datums, min(len(d), maxBatch))
 	send := func() error {
-		if len(part) == 0 {
-			return nil // an empty map is refused
+		if len(batch) == 0 {
+			return nil // Java rejects an empty map
 		}
-		_, err := n.call(ctx, http.MethodPut, "/v1/ns/distro/datum", nil, part)
-		clear(part)
+		_, err := n.call(ctx, http.MethodPut, "/v1/ns/distro/datum", nil, batch)
+		clear(batch)
 		return err
 	}
 	for k, list := range d {
-		part[k] = slices.Clone(list)
+		batch[k] = slices.Clone(list)
 		for i := range list {
-			part[k][i].LastBeat = 0
+			batch[k][i].LastBeat = 0
 		}
-		if len(part) == maxSent {
+		if len(batch) == maxBatch {
 			if err := send(); err != nil {
 				return err
 			}
@@ -151,19 +155,20 @@ func (n *Node) Send(ctx context.Context, d Datums) error {
 	return send()
 }
 
-// Statuses returns the health of all instances of a service, persistent ones too, by ip:port.
+// Statuses returns the health of all instances of a service, including persistent ones, keyed by
+// ip:port.
 func (n *Node) Statuses(ctx context.Context, k naming.Key) (map[string]bool, error) {
 	const path = "/v1/ns/instance/statuses"
 	b, err := n.call(ctx, http.MethodGet, path, url.Values{"key": {serviceID(k)}}, nil)
 	if err != nil {
 		return nil, err
 	}
-	var answer struct{ IPs []string }
-	if err := json.Unmarshal(b, &answer); err != nil {
+	var resp struct{ IPs []string }
+	if err := json.Unmarshal(b, &resp); err != nil {
 		return nil, fmt.Errorf("GET %s of %s: %w", path, n.Address, err)
 	}
-	health := make(map[string]bool, len(answer.IPs))
-	for _, s := range answer.IPs {
+	health := make(map[string]bool, len(resp.IPs))
+	for _, s := range resp.IPs {
 		if i := strings.LastIndexByte(s, '_'); i >= 0 {
 			health[s[:i]] = s[i+1:] == "true"
 		}
@@ -171,7 +176,8 @@ func (n *Node) Statuses(ctx context.Context, k naming.Key) (map[string]bool, err
 	return health, nil
 }
 
-// Up is an error while the node would not answer clients, whether or not they are withheld from it.
+// CheckUp returns an error unless the node's status is UP. A node that is up may still reject
+// clients because of its switches; see [Node.CheckServing].
 func (n *Node) Up(ctx context.Context) error {
 	const path = "/v1/ns/operator/metrics"
 	b, err := n.call(ctx, http.MethodGet, path, nil, nil)
@@ -188,35 +194,35 @@ func (n *Node) Up(ctx context.Context) error {
 	return nil
 }
 
-// Serves is an error while the node does not answer the queries of clients.
+// CheckServing returns an error unless the node serves client queries.
 func (n *Node) Serves(ctx context.Context) error {
 	err := n.Up(ctx)
-	if err == nil { // queries may be refused although it is up
+	if err == nil { // a node that is up may still reject queries
 		_, err = n.call(ctx, http.MethodGet, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}}, nil)
 	}
 	return err
 }
 
-// Report tells the node that the member at address, ip:port, is up, whoever calls. listed says whether
-// the address is in the node's cluster.conf.
+// Report sends the node a member report that says that the member at address (ip:port) is up. Java
+// does not check who sends it. listed reports whether the address is in the node's cluster.conf.
 //
-// A Java node that starts while some members are ours does not know the version of those, and waits for
-// it before it serves persistent services: one report for each is enough. Nodes of 2.0 go back to the
-// logic of 1.x, as the member says that it is of 1.4. The node takes the member for responsible until
-// its own next report is refused.
+// A Java node that starts in a cluster with Nactor nodes does not know their version, and serves no
+// persistent services until it does: one report for each is enough. Because the report claims
+// version 1.4, a Nacos 2.0 node falls back to the 1.x logic. The node assigns services to the
+// member until its own next report to that member is rejected.
 func (n *Node) Report(ctx context.Context, address string) (listed bool, err error) {
 	m := MemberAt(address)
 	if m.Port == 0 {
 		return false, fmt.Errorf("report to %s: %q is not ip:port", n.Address, address)
 	}
 	m.Extend.Version = Version
-	var answer string
-	err = n.core(ctx, http.MethodPost, "/v1/core/cluster/report", m, &answer)
-	return answer == "true", err
+	var resp string
+	err = n.callCore(ctx, http.MethodPost, "/v1/core/cluster/report", m, &resp)
+	return resp == "true", err
 }
 
-// core makes a call of the core API, which wraps its answers.
-func (n *Node) core(ctx context.Context, method, path string, body, answer any) error {
+// callCore calls the core API and unwraps the response envelope.
+func (n *Node) callCore(ctx context.Context, method, path string, body, resp any) error {
 	b, err := n.call(ctx, method, path, nil, body)
 	if err != nil {
 		return err
@@ -232,10 +238,10 @@ func (n *Node) core(ctx context.Context, method, path string, body, answer any) 
 	if wrapped.Code != 200 && wrapped.Code != 0 {
 		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.Refusal{Server: n.Address, Path: path, Status: wrapped.Code, Reason: wrapped.Message})
 	}
-	if answer == nil {
+	if resp == nil {
 		return nil
 	}
-	if err := json.Unmarshal(wrapped.Data, answer); err != nil {
+	if err := json.Unmarshal(wrapped.Data, resp); err != nil {
 		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
 	}
 	return nil
@@ -252,10 +258,10 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 		}
 	}
 	c := n.client
-	// The timeout covers the whole call, even while a response trickles in.
+	// The timeout covers the whole request, including a slow response body.
 	ctx, cancel := context.WithTimeout(ctx, c.timeout())
 	defer cancel()
-	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, direct), MaxResponse: maxAnswer}
+	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, directClient), MaxResponse: maxResponseSize}
 	response, err := nacosclient.New(n.Address, o).Do(ctx, method, path, query, contentType, body)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
@@ -263,5 +269,5 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 	return response, nil
 }
 
-// direct uses no proxy: these very nodes are meant.
-var direct = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: 30 * time.Second}}
+// directClient bypasses any proxy, because requests must reach specific nodes.
+var directClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: 30 * time.Second}}

@@ -11,8 +11,8 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// A Java node that stands still must not hold up whoever asks it.
-func TestSilentNode(t *testing.T) {
+// A stalled Java node must not block the caller.
+func TestUnresponsiveNode(t *testing.T) {
 	end := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-end }))
 	defer s.Close()
@@ -20,6 +20,6 @@ func TestSilentNode(t *testing.T) {
 	c := &distro.Client{Timeout: 10 * time.Millisecond}
 	_, err := c.Node(s.Listener.Addr().String()).Datums(t.Context())
 	if _, ok := errors.AsType[*nacosclient.NoAnswer](err); !ok {
-		t.Errorf("it ends with %v", err)
+		t.Errorf("got %v, want a timeout", err)
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"nactor/internal/naming"
 )
 
-// Datums are the ephemeral instances of services, as Java nodes send them to each other: always
-// the whole list of a service, and the last one counts. An empty list says that the service has
-// none any more.
+// Datums maps services to their ephemeral instances, as Java nodes replicate them. A datum is
+// always the complete instance list of a service, and the last one received wins. An empty list
+// means that the service has no instances left.
 type Datums map[naming.Key][]Instance
 
-// Instance is an ephemeral instance in the form of Java's nodes.
+// Instance is an ephemeral instance in the wire format of Java nodes.
 type Instance struct {
 	ID        string            `json:"instanceId,omitempty"`
 	IP        string            `json:"ip"`
@@ -28,15 +28,16 @@ type Instance struct {
 	Cluster   string            `json:"clusterName"`
 	Service   string            `json:"serviceName"` // group@@name
 	Metadata  map[string]string `json:"metadata"`
-	// LastBeat is when the last heartbeat came, in milliseconds of the wall clock, as far as the
-	// sender knows. Only the responsible node does; others have the time of the last change. Left out, it is
-	// the moment at which a Java node reads it: clocks may differ by more than an instance may be silent.
+	// LastBeat is the time of the last heartbeat known to the sender, in Unix milliseconds. Only
+	// the service's owner knows the real time; other nodes have the time of the last change. If it
+	// is omitted, the receiving Java node uses its current time, which is safer: clock skew may
+	// exceed the heartbeat timeout.
 	LastBeat int64  `json:"lastBeat,omitempty"`
 	Marked   bool   `json:"marked"` // never expires
 	App      string `json:"app,omitempty"`
 }
 
-// Naming returns the instance in the registry's form. It has no version.
+// ToNaming converts the instance to the registry's type. The result has no version.
 func (in *Instance) Naming() *naming.Instance {
 	return &naming.Instance{
 		IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: in.Weight, Enabled: in.Enabled,
@@ -44,7 +45,8 @@ func (in *Instance) Naming() *naming.Instance {
 	}
 }
 
-// InstancesOf returns the ephemeral instances of a service in Java's form; nil, no service, has none.
+// InstancesOf returns the ephemeral instances of v in Java's format. A nil view yields an empty
+// list.
 func InstancesOf(v *naming.View) []Instance {
 	list := []Instance{}
 	if v == nil {
@@ -64,7 +66,7 @@ func InstancesOf(v *naming.View) []Instance {
 	return list
 }
 
-// DatumsOf returns all ephemeral instances that this node shows.
+// DatumsOf returns all ephemeral instances that are visible in r.
 func DatumsOf(r naming.Reader) Datums {
 	d := Datums{}
 	for k := range r.Services("") {
@@ -83,7 +85,7 @@ func (d Datums) add(v *naming.View) {
 	}
 }
 
-// Counts returns how many instances each service has.
+// Counts returns the number of instances of each service.
 func (d Datums) Counts() map[naming.Key]int {
 	counts := make(map[naming.Key]int, len(d))
 	for k, list := range d {
@@ -92,26 +94,27 @@ func (d Datums) Counts() map[naming.Key]int {
 	return counts
 }
 
-// Merge returns b with what was registered, changed and deregistered on the copy a since both were as before.
-func Merge(before, a, b []Instance) []Instance {
-	came := slices.DeleteFunc(slices.Clone(a), func(in Instance) bool {
-		return slices.ContainsFunc(before, func(old Instance) bool {
-			old.Healthy = in.Healthy // whoever hears the heartbeats decides about that
-			return old.at(&in) && Checksum([]Instance{old}) == Checksum([]Instance{in})
+// Merge is a three-way merge: it applies to b the registrations, updates and deregistrations that
+// turned base into a.
+func Merge(base, a, b []Instance) []Instance {
+	changed := slices.DeleteFunc(slices.Clone(a), func(in Instance) bool {
+		return slices.ContainsFunc(base, func(old Instance) bool {
+			old.Healthy = in.Healthy // health is up to the node that receives the heartbeats
+			return old.sameAddr(&in) && Checksum([]Instance{old}) == Checksum([]Instance{in})
 		})
 	})
-	return append(without(without(b, without(before, a)), came), came...)
+	return append(without(without(b, without(base, a)), changed), changed...)
 }
 
-// at reports whether two are the same instance, whatever else is said of it.
-func (in *Instance) at(other *Instance) bool {
+// sameAddr reports whether both instances have the same IP, port and cluster.
+func (in *Instance) sameAddr(other *Instance) bool {
 	return in.IP == other.IP && in.Port == other.Port && in.Cluster == other.Cluster
 }
 
-// without returns the instances of a list that are not on another one.
+// without returns the instances of list that are not in other.
 func without(list, other []Instance) []Instance {
 	return slices.DeleteFunc(slices.Clone(list), func(in Instance) bool {
-		return slices.ContainsFunc(other, func(o Instance) bool { return o.at(&in) })
+		return slices.ContainsFunc(other, func(o Instance) bool { return o.sameAddr(&in) })
 	})
 }
 
@@ -126,7 +129,7 @@ type (
 	}
 )
 
-// MarshalJSON writes the datums as Java does.
+// MarshalJSON encodes the datums as Java does.
 func (d Datums) MarshalJSON() ([]byte, error) {
 	out := make(map[string]datum, len(d))
 	for k, list := range d {
@@ -137,13 +140,13 @@ func (d Datums) MarshalJSON() ([]byte, error) {
 		out[name] = datum{name, instances{list}, 1}
 	}
 	b, err := json.Marshal(out)
-	return ascii(b), err
+	return escapeNonASCII(b), err
 }
 
-// ParseDatums reads datums as Java's nodes send them. What is no ephemeral list is passed over, as Java
-// does.
+// ParseDatums decodes datums sent by a Java node. Like Java, it skips keys that do not name an
+// ephemeral instance list.
 func ParseDatums(b []byte) (Datums, error) {
-	b, err := unpack(b)
+	b, err := decompress(b)
 	if err != nil {
 		return nil, err
 	}
@@ -160,9 +163,9 @@ func ParseDatums(b []byte) (Datums, error) {
 	return d, nil
 }
 
-// ascii escapes all other characters in a JSON text: Java reads them in the character set of its
-// platform.
-func ascii(b []byte) []byte {
+// escapeNonASCII escapes the non-ASCII characters in JSON, because Java would decode them with the
+// platform's default charset.
+func escapeNonASCII(b []byte) []byte {
 	i := 0
 	for i < len(b) && b[i] < utf8.RuneSelf {
 		i++

@@ -7,7 +7,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// The sums are those of a Java node.
+// The expected checksums come from a Java node.
 func TestChecksum(t *testing.T) {
 	one := Instance{IP: "10.0.0.1", Port: 8080, Weight: 1, Healthy: true, Enabled: true, Cluster: "DEFAULT"}
 	two := Instance{IP: "10.0.0.2", Port: 8080, Weight: 0.5, Enabled: true, Cluster: "DEFAULT"}
@@ -34,7 +34,7 @@ func TestHashCode(t *testing.T) {
 		"DEFAULT_GROUP@@demo":         -1251993628,
 		"DEFAULT_GROUP@@user-service": 49554356,
 		"polygenelubricants":          -1 << 31,
-		"𝄞":                           55348*31 + 56606, // two units of UTF-16
+		"𝄞":                           55348*31 + 56606, // a surrogate pair
 	} {
 		if got := hashCode(name); got != want {
 			t.Errorf("%q: %d, want %d", name, got, want)
@@ -58,7 +58,7 @@ func TestRing(t *testing.T) {
 
 func TestMerge(t *testing.T) {
 	list := func(ips string) (l []Instance) {
-		for _, ip := range strings.Fields(ips) { // with a star it has another weight
+		for _, ip := range strings.Fields(ips) { // a star means a different weight
 			ip, heavy := strings.CutSuffix(ip, "*")
 			in := Instance{IP: ip, Weight: 1}
 			if heavy {

@@ -1,19 +1,20 @@
-// Package distro speaks the protocol of Java's Nacos 1.x nodes among each other, as far as a node
-// needs it that takes the place of one of them.
+// Package distro implements the part of Distro, the replication protocol of Nacos 1.x, that a
+// Nactor node needs to replace a Java node in a running cluster.
 //
-// While a Java node lives, the Java nodes are the authority for the data of 1.x. Our nodes hold a
-// copy of what they say, answer queries from it, and send writes on to them. To Java a node of
-// ours is a member that is down: it gets all data, and is responsible for nothing
-// ([Refusal]).
+// As long as a Java node is running, the Java nodes are the source of truth for 1.x data. Nactor
+// nodes mirror that data, serve queries from the mirror, and forward writes to the Java nodes. To
+// Java, a Nactor node is a member that is down: it receives all data but owns no services
+// ([ReportRejection]).
 //
-//   - [Datums] are what the nodes exchange: the ephemeral instances of services, whole lists.
-//   - [Ring] says which Java node is responsible for a service.
-//   - [Client] and [Node] ask a Java node for its members, its data and its raft groups, and send
-//     it data.
-//   - [Mirror] is the copy of everything that the Java nodes say, in the types of package naming.
-//   - [Follower] keeps it up to date: it takes what Java nodes send, and asks for what is missing.
-//   - [DatumsOf] answers a Java node that comes back and loads everything from us.
+//   - [Datums] are the unit of replication: complete lists of each service's ephemeral instances.
+//   - [Ring] maps a service to the Java node that owns it (is "responsible" for it, in Nacos's
+//     code).
+//   - [Client] and [Node] query a Java node for its members, data and raft groups, and send it
+//     data.
+//   - [Mirror] is the local copy of the Java nodes' data, in the types of package naming.
+//   - [Syncer] keeps it up to date: it applies what the Java nodes push and fetches what it missed.
+//   - [DatumsOf] builds the snapshot that a restarted Java node loads from a Nactor node.
 //
-// Nodes of Nacos 2.0 speak the same protocol for as long as they serve by the logic of 1.x. Once they
-// have switched to that of 2.0 they send nothing by it, and cannot be followed.
+// Nacos 2.0 nodes use the same protocol while they run the 1.x logic. After they switch to the 2.0
+// logic they stop using it and cannot be mirrored.
 package distro

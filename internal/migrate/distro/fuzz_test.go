@@ -12,13 +12,13 @@ import (
 	"nactor/test/randtest"
 )
 
-// What any request of a Java node holds is read or refused; it never ends the process.
+// Any request body is either parsed or rejected; none causes a panic.
 func FuzzRequests(f *testing.F) {
 	for _, r := range recording(f) {
 		f.Add([]byte(r.Body))
 	}
 	f.Add([]byte{0x1f, 0x8b, 8, 0})
-	f.Add(message([]string{"a", "b"}))
+	f.Add(encodeStrings([]string{"a", "b"}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		if d, err := ParseDatums(body); err == nil {
 			m := &Mirror{}
@@ -35,11 +35,11 @@ func FuzzRequests(f *testing.F) {
 		ParseKeys(body)
 		ParseStatus(body)
 		ParseReport(body)
-		parseAnswer(body)
+		parseResponse(body)
 	})
 }
 
-// What is sent to Java nodes and comes back is the same, and in plain ASCII.
+// Datums survive a round trip and are encoded in pure ASCII.
 func TestDatumsRoundTrip(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		v := &naming.View{Key: namingtest.Keys().Draw(t, "key"), Instances: rapid.SliceOfN(namingtest.Instances(namingtest.Addrs()), 1, 4).Draw(t, "instances")}
@@ -48,7 +48,7 @@ func TestDatumsRoundTrip(t *testing.T) {
 		for _, in := range v.Instances {
 			if in.Ephemeral {
 				plain := *in
-				plain.Client = nil // Java's 1.x knows no connections
+				plain.Client = nil // Nacos 1.x has no connections
 				want = append(want, &plain)
 			}
 		}

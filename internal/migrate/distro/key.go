@@ -6,19 +6,19 @@ import (
 	"nactor/internal/naming"
 )
 
-// Java's names of what its nodes store of a service. Only the ephemeral lists travel by this
-// protocol, the others by raft.
+// ephemeralPrefix starts the datum key of an ephemeral instance list. Distro replicates only these;
+// all other datums go through raft.
 const ephemeralPrefix = "com.alibaba.nacos.naming.iplist.ephemeral."
 
-// metaPrefix begins the names under which services are stored.
+// metaPrefix starts the datum key of a service's settings.
 const metaPrefix = "com.alibaba.nacos.naming.domains.meta."
 
 const namespaceSeparator = "##"
 
-// datumKey returns the name of the ephemeral list of a service.
+// datumKey returns the datum key of a service's ephemeral instance list.
 func datumKey(k naming.Key) string { return ephemeralPrefix + serviceID(k) }
 
-// parseDatumKey is the reverse of datumKey; false: it is the name of something else.
+// parseDatumKey is the inverse of datumKey. It returns false for other kinds of keys.
 func parseDatumKey(s string) (naming.Key, bool) {
 	id, ok := strings.CutPrefix(s, ephemeralPrefix)
 	if !ok {
@@ -27,10 +27,11 @@ func parseDatumKey(s string) (naming.Key, bool) {
 	return parseServiceID(id)
 }
 
-// IsServiceFile reports whether a Java node has a service in a file of this name.
+// IsServiceFile reports whether name is that of a file in which a Java node stores a service.
 func IsServiceFile(name string) bool { return strings.HasPrefix(name, metaPrefix) }
 
-// ServiceOf returns the service that is stored under a name; false: it is that of something else.
+// ServiceOf returns the service whose settings are stored under the datum key name. It returns
+// false for other kinds of keys.
 func ServiceOf(name string) (naming.Key, bool) {
 	id, ok := strings.CutPrefix(name, metaPrefix)
 	if !ok {

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// States of a member, as another node sees it.
+// Member states, as seen by another node.
 const (
 	StateUp         = "UP"
-	StateSuspicious = "SUSPICIOUS" // failed to answer; still responsible for its services
+	StateSuspicious = "SUSPICIOUS" // failed to respond, but still owns its services
 	StateDown       = "DOWN"
 )
 
-// Member is a node as a Java node sees it, and what it reports of itself.
+// Member is an entry in a Java node's member list, and also the body of a member report.
 type Member struct {
 	IP      string `json:"ip"`
 	Port    int    `json:"port"`
@@ -23,8 +23,8 @@ type Member struct {
 	Failed  int    `json:"failAccessCnt"`
 }
 
-// MemberAt returns a member that is up at an address, ip:port, as cluster.conf has it. Without a port
-// it has the default one; Port is 0 when the address is none.
+// MemberAt returns a member in state UP for an address as written in cluster.conf (ip:port). The
+// port defaults to 8848. Port is 0 if the address is invalid.
 func MemberAt(address string) Member {
 	m := Member{IP: address, Port: 8848, State: StateUp, Address: address}
 	if i := strings.LastIndexByte(address, ':'); i >= 0 {
@@ -40,27 +40,27 @@ func MemberAt(address string) Member {
 	return m
 }
 
-// Extend is what a member says besides.
+// ExtendInfo holds a member's additional attributes.
 type Extend struct {
 	Raft     *RaftState `json:"raftMetaData,omitempty"`
 	RaftPort string     `json:"raftPort,omitempty"`
-	Version  string     `json:"version,omitempty"`        // "": no report has come from it yet
-	Ready    *bool      `json:"readyToUpgrade,omitempty"` // nodes of 2.0 only
+	Version  string     `json:"version,omitempty"`        // empty until the member has reported
+	Ready    *bool      `json:"readyToUpgrade,omitempty"` // Nacos 2.0 only
 }
 
-// RaftState is what a member knows of the raft groups that it is in.
+// RaftState is a member's view of its raft groups.
 type RaftState struct {
 	Groups map[string]RaftGroup `json:"metaDataMap"`
 }
 
-// RaftGroup is one raft group. Its members have raft's addresses: ip:port of [Member.RaftAddress].
+// RaftGroup describes one raft group. Its addresses are raft addresses; see [Member.RaftAddress].
 type RaftGroup struct {
 	Leader  string   `json:"leader"`
 	Members []string `json:"raftGroupMember"`
 	Term    int64    `json:"term"`
 }
 
-// RaftAddress returns where the member serves raft.
+// RaftAddress returns the ip:port of the member's raft server.
 func (m Member) RaftAddress() string {
 	port := m.Extend.RaftPort
 	if port == "" {
@@ -69,10 +69,10 @@ func (m Member) RaftAddress() string {
 	return net.JoinHostPort(m.IP, port)
 }
 
-// Refusal is the answer to a Java node's report (POST /v1/core/cluster/report) that keeps the
-// answering node out of its ring. Java reads the error text in the character set that the header
-// names, and fails with "Connection refused": the one failure after which a member is down at once.
-// Any other error makes it suspicious first, and responsible for services.
+// ReportRejection is the response to a member report (POST /v1/core/cluster/report) that keeps the
+// responding node out of the Java node's ring. Java decodes the error body with the charset named
+// in the header, and so fails with "Connection refused", the only error that marks a member DOWN
+// immediately. Any other error first marks it SUSPICIOUS, and a suspicious member owns services.
 var Refusal = struct {
 	Status        int
 	Header, Value string

@@ -11,40 +11,40 @@ import (
 	"nactor/internal/wake"
 )
 
-// MaxInstances is how many instances a [Mirror] holds.
+// MaxInstances is the capacity of a [Mirror].
 const MaxInstances = 1 << 20
 
-// Mirror is the copy of everything that the Java nodes say of services. It is safe for concurrent
-// use. The zero value is empty.
+// Mirror is the local copy of the Java nodes' naming data. It is safe for concurrent use. The zero
+// value is an empty mirror.
 type Mirror struct {
-	mu        sync.Mutex
-	services  map[naming.Key]*service
-	instances int
-	puts      uint64 // how often a list has come; orders them
-	loaded    bool   // ephemeral instances
-	swept     bool   // persistent instances
+	mu               sync.Mutex
+	services         map[naming.Key]*service
+	instances        int
+	seq              uint64 // logical clock that orders pushes and fetches
+	ephemeralLoaded  bool
+	persistentLoaded bool
 
 	changed map[naming.Key]struct{}
 	wake    wake.Signal
 }
 
-// service is what is known of one. Its lists are sorted and never changed, only replaced.
+// service is the mirrored state of one service. Its slices are sorted and immutable.
 type service struct {
 	list
-	put uint64 // when the list came
+	listSeq uint64 // when the list was received
 
-	persistent []*naming.Instance
-	meta       *naming.ServiceMeta
-	read       uint64 // when these two were read
+	persistent    []*naming.Instance
+	meta          *naming.ServiceMeta
+	persistentSeq uint64 // when persistent and meta were read
 }
 
-// list is the ephemeral instances of a service.
+// list holds the ephemeral instances of a service.
 type list struct {
 	ephemeral []*naming.Instance
-	sum       string // [Checksum]; "": the Java nodes have no list, and had none
+	checksum  string // empty if the Java nodes never had a list
 }
 
-// listsOf returns lists as the mirror has them.
+// listsOf converts datums to the mirror's representation.
 func listsOf(d Datums) map[naming.Key]list {
 	all := make(map[naming.Key]list, len(d))
 	for k, in := range d {
@@ -58,46 +58,47 @@ func listsOf(d Datums) map[naming.Key]list {
 	return all
 }
 
-// Put takes lists that a Java node has sent, or that this node has changed in its place. When there are
-// too many instances it fails, and takes some of them.
+// Put stores lists that a Java node has pushed, or that this node has changed on a Java node's
+// behalf. If they exceed [MaxInstances], it fails after storing some of them.
 func (m *Mirror) Put(d Datums) error {
 	all := listsOf(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.puts++
-	return m.put(all, m.puts)
+	m.seq++
+	return m.put(all, m.seq)
 }
 
-// mark returns the moment before a Java node is asked, for what is done with its answer.
+// mark advances the logical clock and returns it. Call it before a request to a Java node and apply
+// the response with the result, so that it cannot overwrite newer data.
 func (m *Mirror) mark() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.puts++
-	return m.puts
+	m.seq++
+	return m.seq
 }
 
-// answer takes the answer of a Java node that was asked for some lists at mark. Those that are missing
-// are gone. What was pushed since is newer and stays.
-func (m *Mirror) answer(mark uint64, asked []naming.Key, d Datums) error {
+// applyFetched applies the response to a request for some lists that started at mark. Requested
+// lists that are missing from d are removed. Lists pushed since mark are newer and are kept.
+func (m *Mirror) applyFetched(mark uint64, requested []naming.Key, d Datums) error {
 	all := listsOf(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, k := range asked {
-		if _, there := all[k]; !there && m.services[k] != nil {
+	for _, k := range requested {
+		if _, ok := all[k]; !ok && m.services[k] != nil {
 			all[k] = list{}
 		}
 	}
 	return m.put(all, mark)
 }
 
-// load takes the answer of all Java nodes that were asked for everything at mark.
-func (m *Mirror) load(mark uint64, d Datums) error {
-	if err := m.answer(mark, m.keys(), d); err != nil {
+// loadEphemeral replaces all lists with the result of a full load that started at mark.
+func (m *Mirror) loadEphemeral(mark uint64, d Datums) error {
+	if err := m.applyFetched(mark, m.keys(), d); err != nil {
 		return err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.loaded = true
+	m.ephemeralLoaded = true
 	return nil
 }
 
@@ -107,19 +108,19 @@ func (m *Mirror) keys() []naming.Key {
 	return slices.Collect(maps.Keys(m.services))
 }
 
-// sweep takes all services that operators have created or that have persistent instances, read since
-// mark. Others have none of either, unless they were read later.
-func (m *Mirror) sweep(mark uint64, all map[naming.Key]naming.Saved) error {
+// loadPersistent replaces all service settings and persistent instances with the result of a full
+// load that started at mark. Services missing from all lose both, unless they were read after mark.
+func (m *Mirror) loadPersistent(mark uint64, all map[naming.Key]naming.Saved) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for k, s := range m.services {
-		if _, there := all[k]; there {
+		if _, ok := all[k]; ok {
 			continue
 		}
 		if err := m.putPersistent(mark, naming.Saved{Key: k}); err != nil {
 			return err
 		}
-		if s.empty() && s.sum == "" {
+		if s.empty() && s.checksum == "" {
 			delete(m.services, k)
 		}
 	}
@@ -128,22 +129,25 @@ func (m *Mirror) sweep(mark uint64, all map[naming.Key]naming.Saved) error {
 			return err
 		}
 	}
-	m.swept = true
+	m.persistentLoaded = true
 	return nil
 }
 
-// persistent takes what operators have said of one service, and its persistent instances, read since
-// mark.
-func (m *Mirror) persistent(mark uint64, saved naming.Saved) error {
+// applyPersistent stores the settings and persistent instances of one service, from a request that
+// started at mark.
+func (m *Mirror) applyPersistent(mark uint64, saved naming.Saved) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.putPersistent(mark, saved)
 }
 
-// judge takes the health of the persistent instances of a service, by ip:port, asked for at mark. That
-// of ephemeral ones comes with their lists. It reports whether health names the instances that the
-// mirror has, and whether it says nothing new of a service that has persistent instances or settings.
-func (m *Mirror) judge(mark uint64, k naming.Key, health map[string]bool) (same, nothingNew bool) {
+// applyHealth updates the health of a service's persistent instances from a request that started at
+// mark. health is keyed by ip:port. The health of ephemeral instances comes with their lists
+// instead.
+//
+// same reports whether health has exactly the instances that the mirror has. unchanged reports
+// whether the service has persistent instances or settings and no health differed.
+func (m *Mirror) applyHealth(mark uint64, k naming.Key, health map[string]bool) (same, unchanged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.services[k]
@@ -154,30 +158,30 @@ func (m *Mirror) judge(mark uint64, k naming.Key, health map[string]bool) (same,
 	for _, in := range s.ephemeral {
 		known[address(in.IP, in.Port)] = struct{}{}
 	}
-	judged := slices.Clone(s.persistent)
-	for i, in := range judged {
+	updated := slices.Clone(s.persistent)
+	for i, in := range updated {
 		at := address(in.IP, in.Port)
 		known[at] = struct{}{}
 		if healthy, ok := health[at]; ok && healthy != in.Healthy {
 			changed := *in
 			changed.Healthy = healthy
-			judged[i] = &changed
+			updated[i] = &changed
 		}
 	}
-	nothingNew = slices.Equal(judged, s.persistent) && (len(s.persistent) > 0 || s.meta != nil)
-	if s.read <= mark && !slices.Equal(judged, s.persistent) {
-		s.persistent = judged
-		m.note(k)
+	unchanged = slices.Equal(updated, s.persistent) && (len(s.persistent) > 0 || s.meta != nil)
+	if s.persistentSeq <= mark && !slices.Equal(updated, s.persistent) {
+		s.persistent = updated
+		m.markChanged(k)
 	}
 	for at := range health {
 		if _, ok := known[at]; !ok {
-			return false, nothingNew
+			return false, unchanged
 		}
 	}
-	return len(known) == len(health), nothingNew
+	return len(known) == len(health), unchanged
 }
 
-// View returns a service as the Java nodes have it, or nil.
+// View returns the mirrored service, or nil if there is none.
 func (m *Mirror) View(k naming.Key) *naming.View {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -190,7 +194,7 @@ func (m *Mirror) View(k naming.Key) *naming.View {
 	return v
 }
 
-// Services returns the services that the Java nodes have, in any order.
+// Services returns the keys of all mirrored services, in no particular order.
 func (m *Mirror) Services() []naming.Key {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -203,7 +207,7 @@ func (m *Mirror) Services() []naming.Key {
 	return keys
 }
 
-// Datums returns all ephemeral instances that the Java nodes have.
+// Datums returns all mirrored ephemeral instances.
 func (m *Mirror) Datums() Datums {
 	d := Datums{}
 	for _, k := range m.Services() {
@@ -212,7 +216,7 @@ func (m *Mirror) Datums() Datums {
 	return d
 }
 
-// Changed returns a channel that is sent to when there are services for [Mirror.TakeChanges].
+// Changed returns a channel that is signaled when [Mirror.TakeChanges] has something to return.
 func (m *Mirror) Changed() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -238,47 +242,47 @@ func (m *Mirror) TakeChanges() []naming.Key {
 	return keys
 }
 
-// Incomplete returns what the mirror still lacks, or nil. A node without a complete mirror must
-// never take over: it would serve empty lists.
+// CheckComplete returns an error that says what has not been loaded yet, or nil. A node must never
+// take over with an incomplete mirror, because it would serve empty lists.
 func (m *Mirror) Incomplete() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
-	case !m.loaded:
+	case !m.ephemeralLoaded:
 		return errors.New("the ephemeral instances of the Java nodes have not been loaded yet")
-	case !m.swept:
+	case !m.persistentLoaded:
 		return errors.New("the persistent instances of the Java nodes have not been loaded yet")
 	}
 	return nil
 }
 
-// differing returns the services whose lists have other checksums than a Java node says.
+// differing returns the services whose local checksums differ from sums.
 func (m *Mirror) differing(sums map[naming.Key]string) []naming.Key {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var keys []naming.Key
 	for k, sum := range sums {
-		if s := m.services[k]; sum != emptySum && s == nil || s != nil && s.sum != sum {
+		if s := m.services[k]; sum != emptyChecksum && s == nil || s != nil && s.checksum != sum {
 			keys = append(keys, k)
 		}
 	}
 	return keys
 }
 
-// put takes lists that were up to date at the moment at.
+// put stores lists that were current at the logical time at.
 func (m *Mirror) put(all map[naming.Key]list, at uint64) error {
 	for k, l := range all {
 		s := m.services[k]
 		if s == nil {
 			s = m.add(k)
 		}
-		if s.put > at {
+		if s.listSeq > at {
 			continue
 		}
-		if err := m.grow(k, len(l.ephemeral)-len(s.ephemeral)); err != nil {
+		if err := m.reserve(k, len(l.ephemeral)-len(s.ephemeral)); err != nil {
 			return err
 		}
-		s.put = at
+		s.listSeq = at
 		m.replace(k, s, l)
 	}
 	return nil
@@ -288,7 +292,7 @@ func (m *Mirror) replace(k naming.Key, s *service, l list) {
 	same := slices.EqualFunc(s.ephemeral, l.ephemeral, (*naming.Instance).Same)
 	s.list = l
 	if !same {
-		m.note(k)
+		m.markChanged(k)
 	}
 }
 
@@ -297,26 +301,26 @@ func (m *Mirror) putPersistent(at uint64, saved naming.Saved) error {
 	if s == nil {
 		s = m.add(saved.Key)
 	}
-	if s.read > at {
+	if s.persistentSeq > at {
 		return nil
 	}
-	if len(saved.Instances) == 0 && len(s.persistent) == 0 && s.sum != "" && saved.Meta != nil && plain(saved.Meta) {
-		saved.Meta = nil // no operator has created it: its clients have gone
+	if len(saved.Instances) == 0 && len(s.persistent) == 0 && s.checksum != "" && saved.Meta != nil && isDefaultMeta(saved.Meta) {
+		saved.Meta = nil // not created explicitly: its clients have left
 	}
-	if err := m.grow(saved.Key, len(saved.Instances)-len(s.persistent)); err != nil {
+	if err := m.reserve(saved.Key, len(saved.Instances)-len(s.persistent)); err != nil {
 		return err
 	}
 	sorted := slices.SortedFunc(slices.Values(saved.Instances), (*naming.Instance).Compare)
 	same := slices.EqualFunc(s.persistent, sorted, (*naming.Instance).Same) && s.meta.Same(saved.Meta)
-	s.persistent, s.meta, s.read = sorted, saved.Meta, at
+	s.persistent, s.meta, s.persistentSeq = sorted, saved.Meta, at
 	if !same {
-		m.note(saved.Key)
+		m.markChanged(saved.Key)
 	}
 	return nil
 }
 
-// grow counts n more instances of a service.
-func (m *Mirror) grow(k naming.Key, n int) error {
+// reserve accounts for n more instances, or fails if they would exceed [MaxInstances].
+func (m *Mirror) reserve(k naming.Key, n int) error {
 	if n > 0 && m.instances+n > MaxInstances {
 		return fmt.Errorf("copy service %s: there are more than %d instances", serviceID(k), MaxInstances)
 	}
@@ -337,7 +341,7 @@ func (s *service) empty() bool {
 	return len(s.ephemeral) == 0 && len(s.persistent) == 0 && s.meta == nil
 }
 
-func (m *Mirror) note(k naming.Key) {
+func (m *Mirror) markChanged(k naming.Key) {
 	if m.changed == nil {
 		m.changed = map[naming.Key]struct{}{}
 	}

@@ -30,8 +30,8 @@ func count(m *Mirror, name string) int {
 	return len(v.Instances)
 }
 
-// Answers take a while. What came in the meantime is newer.
-func TestLateAnswers(t *testing.T) {
+// A slow response must not overwrite data that arrived after the request was sent.
+func TestStaleResponses(t *testing.T) {
 	m := &Mirror{}
 	check := func(when string, eph, per int) {
 		t.Helper()
@@ -43,30 +43,30 @@ func TestLateAnswers(t *testing.T) {
 	if err := m.Put(lists("eph", "1.1.1.1", "1.1.1.2")); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.persistent(m.mark(), persistent("per", "2.2.2.1")); err != nil {
+	if err := m.applyPersistent(m.mark(), persistent("per", "2.2.2.1")); err != nil {
 		t.Fatal(err)
 	}
-	m.load(early, nil)
-	m.sweep(early, nil)
-	check("asked before", 2, 1)
+	m.loadEphemeral(early, nil)
+	m.loadPersistent(early, nil)
+	check("stale full load", 2, 1)
 	if err := m.Incomplete(); err != nil {
 		t.Errorf("everything was loaded, but %v", err)
 	}
-	m.answer(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))
-	check("asked before for one list", 2, 1)
-	m.judge(early, keyOf("per"), map[string]bool{"2.2.2.1:80": false})
+	m.applyFetched(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))
+	check("stale fetch of one list", 2, 1)
+	m.applyHealth(early, keyOf("per"), map[string]bool{"2.2.2.1:80": false})
 	if !m.View(keyOf("per")).Instances[0].Healthy {
-		t.Error("an old verdict counts")
+		t.Error("a stale health state was applied")
 	}
-	m.load(m.mark(), nil)
-	m.sweep(m.mark(), nil)
-	check("asked after", 0, 0)
+	m.loadEphemeral(m.mark(), nil)
+	m.loadPersistent(m.mark(), nil)
+	check("fresh full load", 0, 0)
 	if len(m.services) != 0 || m.instances != 0 {
 		t.Errorf("%d services and %d instances are left", len(m.services), m.instances)
 	}
 }
 
-// A service without instances was created by an operator, or its clients have gone.
+// An empty service was either created explicitly or left by its clients.
 func TestEmptyServices(t *testing.T) {
 	m := &Mirror{}
 	m.Put(lists("gone", "1.1.1.1"))
@@ -75,7 +75,7 @@ func TestEmptyServices(t *testing.T) {
 	for _, name := range []string{"gone", "created"} {
 		all[keyOf(name)] = naming.Saved{Key: keyOf(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}
 	}
-	m.sweep(m.mark(), all)
+	m.loadPersistent(m.mark(), all)
 	if m.View(keyOf("gone")) != nil {
 		t.Error("a service that its clients have left counts as created")
 	}

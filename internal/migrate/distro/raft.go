@@ -12,29 +12,29 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// PersistentGroup is the raft group of the persistent instances and of what operators set.
+// PersistentGroup is the raft group for persistent instances and service settings.
 const PersistentGroup = "naming_persistent_service"
 
-// ConfigGroup is the raft group of the configurations and users that Java nodes keep in themselves.
+// ConfigGroup is the raft group for the configs and users in embedded storage.
 const ConfigGroup = "nacos_config"
 
-// RaftGroups are all raft groups that Java nodes of 1.4 and 2.0 may have. Those of 1.4 know the first two.
+// RaftGroups lists all raft groups of Nacos 1.4 and 2.0. Nacos 1.4 has only the first two.
 var RaftGroups = []string{PersistentGroup, ConfigGroup, "naming_persistent_service_v2", "naming_service_metadata", "naming_instance_metadata"}
 
-// Requests about a raft group go to its leader. All addresses are those of [Member.RaftAddress]. While a
-// group is busy with an earlier change it refuses the next one: try again after a second.
+// The functions below take raft addresses ([Member.RaftAddress]). Requests about a group go to its
+// leader. A group rejects a membership change while another is in progress; retry after a second.
 
-// RaftLeader returns who leads a raft group, as the node at an address sees it; "" while it knows none. The node has not
-// started the group if knows is false.
+// RaftLeader returns the leader of a raft group as seen by the node at address, or "" if the node
+// knows none. started is false if the node has not started the group.
 //
-// Java nodes also tell their leaders in the list of members, but forget them there whenever that list is read again.
-func RaftLeader(ctx context.Context, address, group string) (leader string, knows bool, err error) {
-	const again, noEntry = 1002, 1012 // EAGAIN and ENOENT of JRaft
-	answer, err := callRaft(ctx, address, "GetLeaderRequest", group)
-	if refusal, ok := errors.AsType[*raftError](err); ok && (refusal.code == again || refusal.code == noEntry) {
-		return "", refusal.code == again, nil
+// The member list of a Java node also names the leaders, but loses them whenever it is reloaded.
+func RaftLeader(ctx context.Context, address, group string) (leader string, started bool, err error) {
+	const codeAgain, codeNoEntry = 1002, 1012 // JRaft's EAGAIN and ENOENT
+	resp, err := callRaft(ctx, address, "GetLeaderRequest", group)
+	if raftErr, ok := errors.AsType[*raftError](err); ok && (raftErr.code == codeAgain || raftErr.code == codeNoEntry) {
+		return "", raftErr.code == codeAgain, nil
 	}
-	for _, f := range answer {
+	for _, f := range resp {
 		if f.number == 1 {
 			leader = string(f.bytes)
 		}
@@ -44,12 +44,12 @@ func RaftLeader(ctx context.Context, address, group string) (leader string, know
 
 // RaftPeers returns the members of a raft group.
 func RaftPeers(ctx context.Context, leader, group string) ([]string, error) {
-	answer, err := callRaft(ctx, leader, "GetPeersRequest", group, leader)
+	resp, err := callRaft(ctx, leader, "GetPeersRequest", group, leader)
 	if err != nil {
 		return nil, err
 	}
 	var peers []string
-	for _, f := range answer {
+	for _, f := range resp {
 		if f.number == 1 {
 			peers = append(peers, string(f.bytes))
 		}
@@ -57,15 +57,15 @@ func RaftPeers(ctx context.Context, leader, group string) ([]string, error) {
 	return peers, nil
 }
 
-// AddRaftPeer makes peer a member of a raft group. Java nodes up to 1.4.3 join each of their groups
-// only if that succeeds at the first attempt; a node that misses one waits forever when it starts.
+// AddRaftPeer adds peer to a raft group. Up to Nacos 1.4.3, a node tries only once to join each
+// group, and hangs at startup if that attempt fails.
 func AddRaftPeer(ctx context.Context, leader, group, peer string) error {
 	_, err := callRaft(ctx, leader, "AddPeerRequest", group, leader, peer)
 	return err
 }
 
-// RemoveRaftPeer takes a member out of a raft group. A cluster that loses its majority answers "ok" to
-// persistent writes and stores nothing: so remove each node before it stops, and no leader.
+// RemoveRaftPeer removes peer from a raft group. Remove each node before it stops, and never the
+// leader: a cluster without a quorum responds "ok" to persistent writes but stores nothing.
 func RemoveRaftPeer(ctx context.Context, leader, group, peer string) error {
 	_, err := callRaft(ctx, leader, "RemovePeerRequest", group, leader, peer)
 	return err
@@ -77,13 +77,13 @@ func TransferRaftLeader(ctx context.Context, leader, group, to string) error {
 	return err
 }
 
-// callRaft makes one call of JRaft's command line to a node. Its requests have strings only. No
-// request that reads data is ever to be sent: Nacos writes it to the log of the group, where it
-// stops the group on all followers.
-func callRaft(ctx context.Context, address, request string, arguments ...string) (answer []field, err error) {
+// callRaft sends one request of JRaft's CLI service, whose request fields are all strings. Never
+// send a request that reads data: Nacos appends it to the group's log, where it halts the group on
+// all followers.
+func callRaft(ctx context.Context, address, request string, args ...string) (resp []field, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("%s of raft group %s at %s: %w", request, arguments[0], address, err)
+			err = fmt.Errorf("%s of raft group %s at %s: %w", request, args[0], address, err)
 		}
 	}()
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
@@ -91,50 +91,50 @@ func callRaft(ctx context.Context, address, request string, arguments ...string)
 		return nil, err
 	}
 	defer conn.Close()
-	// The fields are unknown to the empty message, which keeps them.
+	// An Empty message preserves unknown fields, so no generated types are needed.
 	in, out := &emptypb.Empty{}, &emptypb.Empty{}
-	in.ProtoReflect().SetUnknown(message(arguments))
+	in.ProtoReflect().SetUnknown(encodeStrings(args))
 	method := "/com.alipay.sofa.jraft.rpc.CliRequests$" + request + "/_call"
 	if err := conn.Invoke(ctx, method, in, out); err != nil {
 		return nil, err
 	}
-	return parseAnswer(out.ProtoReflect().GetUnknown())
+	return parseResponse(out.ProtoReflect().GetUnknown())
 }
 
-// message returns a message of strings.
-func message(arguments []string) []byte {
+// encodeStrings encodes args as consecutive string fields of a protobuf message.
+func encodeStrings(args []string) []byte {
 	var b []byte
-	for i, s := range arguments {
+	for i, s := range args {
 		b = protowire.AppendTag(b, protowire.Number(i+1), protowire.BytesType)
 		b = protowire.AppendString(b, s)
 	}
 	return b
 }
 
-// parseAnswer returns the fields of an answer, or the error that it has in it.
-func parseAnswer(b []byte) ([]field, error) {
-	answer, err := fields(b)
+// parseResponse returns the fields of a response, and the error that it carries, if any.
+func parseResponse(b []byte) ([]field, error) {
+	resp, err := parseFields(b)
 	if err != nil {
-		return nil, fmt.Errorf("read the answer: %w", err)
+		return nil, fmt.Errorf("parse response: %w", err)
 	}
-	return answer, failure(answer)
+	return resp, responseError(resp)
 }
 
-// failure returns the error that an answer of JRaft has in it. Some answers have a field for it, others
-// are nothing but an error, which may say that all is well.
-func failure(answer []field) error {
+// responseError extracts the error from a JRaft response. Some responses embed an ErrorResponse in
+// a field; others are an ErrorResponse themselves, with code 0 for success.
+func responseError(resp []field) error {
 	const errorResponse = 99
-	if i := slices.IndexFunc(answer, func(f field) bool { return f.number == errorResponse }); i >= 0 {
+	if i := slices.IndexFunc(resp, func(f field) bool { return f.number == errorResponse }); i >= 0 {
 		var err error
-		if answer, err = fields(answer[i].bytes); err != nil {
+		if resp, err = parseFields(resp[i].bytes); err != nil {
 			return err
 		}
 	}
 	code, text := uint64(0), ""
-	for _, f := range answer {
+	for _, f := range resp {
 		switch f.number {
 		case 1:
-			code = f.varint // 0 where the answer has text there, and so no error
+			code = f.varint // 0 (no error) if the field is a string
 		case 2:
 			text = string(f.bytes)
 		}
@@ -145,22 +145,22 @@ func failure(answer []field) error {
 	return nil
 }
 
-// raftError is what JRaft answers to a request that it does not carry out.
+// raftError is an error response of JRaft.
 type raftError struct {
 	code uint64
-	text string
+	msg  string
 }
 
-func (e *raftError) Error() string { return fmt.Sprintf("error %d: %s", e.code, e.text) }
+func (e *raftError) Error() string { return fmt.Sprintf("error %d: %s", e.code, e.msg) }
 
-// field is one field of a message of protobuf.
+// field is one field of a protobuf message.
 type field struct {
 	number protowire.Number
 	varint uint64
 	bytes  []byte
 }
 
-func fields(b []byte) ([]field, error) {
+func parseFields(b []byte) ([]field, error) {
 	var list []field
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)

@@ -26,7 +26,7 @@ func TestRaft(t *testing.T) {
 	}
 	remove := func() error { return distro.RemoveRaftPeer(t.Context(), second, distro.PersistentGroup, first) }
 	if err := remove(); err == nil || !strings.Contains(err.Error(), "another configuration change") {
-		t.Errorf("a busy group answers %v", err)
+		t.Errorf("a busy group returned %v", err)
 	}
 	eventually(t, "the group is not busy any more", func() bool { return remove() == nil })
 	peers := func() []string {

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// recorded is one request between nodes of Nacos 1.4.2, and its answer.
+// recorded is a request between Nacos 1.4.2 nodes and its response.
 type recorded struct{ Name, Body, Answer, RequestHex, AnswerHex string }
 
 func recording(t testing.TB) map[string]recorded {
@@ -56,24 +56,24 @@ func TestRecordedLists(t *testing.T) {
 	}
 }
 
-// What we write, Java's nodes would have written the same way.
+// Datums are encoded exactly as Java encodes them.
 func TestWriteLists(t *testing.T) {
-	answer := recording(t)["one list"].Answer
-	d, err := ParseDatums([]byte(answer))
+	resp := recording(t)["one list"].Answer
+	d, err := ParseDatums([]byte(resp))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours, err := json.Marshal(d)
+	got, err := json.Marshal(d)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// These follow from the others, and are not read.
+	// Java derives these fields and ignores them on input.
 	for _, derived := range []string{`,"instanceHeartBeatInterval":5000`, `,"instanceHeartBeatTimeOut":15000`, `,"ipDeleteTimeout":30000`} {
-		answer = strings.ReplaceAll(answer, derived, "")
+		resp = strings.ReplaceAll(resp, derived, "")
 	}
-	answer = strings.ReplaceAll(answer, `"weight":1.0`, `"weight":1`)
-	if string(ours) != answer {
-		t.Errorf("we write\n%s\nwant\n%s", ours, answer)
+	resp = strings.ReplaceAll(resp, `"weight":1.0`, `"weight":1`)
+	if string(got) != resp {
+		t.Errorf("we write\n%s\nwant\n%s", got, resp)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestRecordedChecksums(t *testing.T) {
 	if err != nil || len(sums) != 9 {
 		t.Fatalf("read %v, %v", sums, err)
 	}
-	// What was registered at that moment.
+	// The instances that were registered at the time of the recording.
 	for n, hosts := range map[int][]int{1: {2}, 16: {0, 1}, 22: {0}, 25: {1, 0}, 28: {0, 1}, 31: {0}, 34: {0}, 43: {1}, 46: {1}} {
 		var list []Instance
 		for _, host := range hosts {
@@ -119,17 +119,17 @@ func TestRecordedRaft(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return b[5:] // behind gRPC's own five bytes
+		return b[5:] // skip the gRPC frame header
 	}
 	peers := r["raft: peers"]
-	if got := message([]string{PersistentGroup, "127.0.0.1:27848"}); !bytes.Equal(got, frame(peers.RequestHex)) {
-		t.Errorf("we ask with %x, Java with %x", got, frame(peers.RequestHex))
+	if got := encodeStrings([]string{PersistentGroup, "127.0.0.1:27848"}); !bytes.Equal(got, frame(peers.RequestHex)) {
+		t.Errorf("request is %x, Java's is %x", got, frame(peers.RequestHex))
 	}
-	answer, err := parseAnswer(frame(peers.AnswerHex))
-	if err != nil || len(answer) != 1 || string(answer[0].bytes) != "127.0.0.1:27848" {
-		t.Errorf("read %v, %v", answer, err)
+	resp, err := parseResponse(frame(peers.AnswerHex))
+	if err != nil || len(resp) != 1 || string(resp[0].bytes) != "127.0.0.1:27848" {
+		t.Errorf("read %v, %v", resp, err)
 	}
-	if _, err := parseAnswer(frame(r["raft: busy"].AnswerHex)); err == nil || !strings.Contains(err.Error(), "Doing another configuration change.") {
-		t.Errorf("a refusal was read as %v", err)
+	if _, err := parseResponse(frame(r["raft: busy"].AnswerHex)); err == nil || !strings.Contains(err.Error(), "Doing another configuration change.") {
+		t.Errorf("an error response parsed as %v", err)
 	}
 }

@@ -11,33 +11,33 @@ import (
 	"nactor/internal/naming"
 )
 
-// maxRequest bounds what a request of a Java node may be when it is unpacked.
-const maxRequest = 512 << 20
+// maxRequestSize limits the decompressed size of a Java node's request.
+const maxRequestSize = 512 << 20
 
-// unpack returns the content of a request. Java says of contents that they are compressed and sends
-// them as they are: so only the first bytes tell.
-func unpack(body []byte) ([]byte, error) {
+// decompress gunzips body if it starts with gzip's magic number. Content-Encoding cannot be
+// trusted: Java declares gzip for bodies that it sends uncompressed.
+func decompress(body []byte) ([]byte, error) {
 	if !bytes.HasPrefix(body, []byte{0x1f, 0x8b}) {
 		return body, nil
 	}
 	z, err := gzip.NewReader(bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("unpack the request: %w", err)
+		return nil, fmt.Errorf("decompress request: %w", err)
 	}
-	b, err := io.ReadAll(io.LimitReader(z, maxRequest+1))
-	if err == nil && len(b) > maxRequest {
-		err = fmt.Errorf("it has more than %d bytes", maxRequest)
+	b, err := io.ReadAll(io.LimitReader(z, maxRequestSize+1))
+	if err == nil && len(b) > maxRequestSize {
+		err = fmt.Errorf("body exceeds %d bytes", maxRequestSize)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("unpack the request: %w", err)
+		return nil, fmt.Errorf("decompress request: %w", err)
 	}
 	return b, nil
 }
 
-// ParseChecksums reads PUT /v1/ns/distro/checksum: the [Checksum] of every list that the sender is
-// responsible for.
+// ParseChecksums parses the body of PUT /v1/ns/distro/checksum: the [Checksum] of every list that
+// the sender owns.
 func ParseChecksums(body []byte) (map[naming.Key]string, error) {
-	b, err := unpack(body)
+	b, err := decompress(body)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func ParseChecksums(body []byte) (map[naming.Key]string, error) {
 	return sums, nil
 }
 
-// ParseKeys reads GET /v1/ns/distro/datum: which lists the sender wants.
+// ParseKeys parses the body of GET /v1/ns/distro/datum: the services that the sender requests.
 func ParseKeys(body []byte) ([]naming.Key, error) {
 	var in struct{ Keys string }
 	if err := json.Unmarshal(body, &in); err != nil {
-		return nil, fmt.Errorf("read the names of lists: %w", err)
+		return nil, fmt.Errorf("read datum keys: %w", err)
 	}
 	var keys []naming.Key
 	for name := range strings.SplitSeq(in.Keys, ",") {
@@ -69,12 +69,11 @@ func ParseKeys(body []byte) ([]naming.Key, error) {
 	return keys, nil
 }
 
-// ParseStatus reads POST /v1/ns/service/status: a sum of every service that the sender is
-// responsible for and that has instances. It covers health, persistent instances and what operators
-// have set. How it is made does not matter here; it matters when it changes. from is the sender's
-// ip:port.
+// ParseStatus parses the body of POST /v1/ns/service/status: a checksum for every non-empty service
+// that the sender owns. The checksum covers health, persistent instances and service settings. It
+// is opaque to Nactor, which only watches for changes. from is the sender's ip:port.
 func ParseStatus(body []byte) (from string, sums map[naming.Key]string, err error) {
-	b, err := unpack(body)
+	b, err := decompress(body)
 	if err != nil {
 		return "", nil, err
 	}
@@ -84,10 +83,10 @@ func ParseStatus(body []byte) (from string, sums map[naming.Key]string, err erro
 		ServiceName2Checksum map[string]string
 	}
 	if err := json.Unmarshal(b, &in); err != nil {
-		return "", nil, fmt.Errorf("read the status of services: %w", err)
+		return "", nil, fmt.Errorf("read service status: %w", err)
 	}
 	if err := json.Unmarshal([]byte(in.Statuses), &statuses); err != nil {
-		return "", nil, fmt.Errorf("read the status of services: %w", err)
+		return "", nil, fmt.Errorf("read service status: %w", err)
 	}
 	sums = make(map[naming.Key]string, len(statuses.ServiceName2Checksum))
 	for grouped, sum := range statuses.ServiceName2Checksum {
@@ -98,14 +97,14 @@ func ParseStatus(body []byte) (from string, sums map[naming.Key]string, err erro
 	return in.ClientIP, sums, nil
 }
 
-// ParseReport reads POST /v1/core/cluster/report: what a member says of itself.
+// ParseReport parses the body of POST /v1/core/cluster/report, in which a member describes itself.
 func ParseReport(body []byte) (Member, error) {
 	var m Member
 	if err := json.Unmarshal(body, &m); err != nil {
-		return Member{}, fmt.Errorf("read the report of a member: %w", err)
+		return Member{}, fmt.Errorf("read member report: %w", err)
 	}
 	if strings.TrimSpace(m.IP) == "" || strings.TrimSpace(m.Address) == "" || m.Port <= 0 {
-		return Member{}, fmt.Errorf("read the report of a member: it does not say where the member is")
+		return Member{}, fmt.Errorf("read member report: ip, port or address is missing")
 	}
 	return m, nil
 }

@@ -8,18 +8,19 @@ import (
 	"nactor/internal/naming"
 )
 
-// Ring is the sorted addresses of the nodes that share the services, as one Java node sees them.
+// Ring holds the sorted addresses of the nodes that services are sharded over, as one Java node
+// sees them.
 type Ring []string
 
-// NewRing returns the ring of some addresses.
+// NewRing returns the ring of the given addresses.
 func NewRing(addresses ...string) Ring {
 	r := slices.Clone(addresses)
 	slices.Sort(r) // as strings: 10.0.0.10 comes before 10.0.0.2
 	return slices.Compact(r)
 }
 
-// RingOf returns the ring of a Java node that sees these members: those that are up, and those
-// that it is not sure of.
+// RingOf returns the ring of a Java node with this member list: the members that are UP or
+// SUSPICIOUS.
 func RingOf(members []Member) Ring {
 	var r []string
 	for _, m := range members {
@@ -30,13 +31,13 @@ func RingOf(members []Member) Ring {
 	return NewRing(r...)
 }
 
-// Without returns the ring after a node has left.
+// Without returns a copy of the ring without address.
 func (r Ring) Without(address string) Ring {
 	return slices.DeleteFunc(slices.Clone(r), func(a string) bool { return a == address })
 }
 
-// Owner returns the node that is responsible for a service, ephemeral and persistent instances
-// alike; "" when there is none. The namespace does not count.
+// Owner returns the node that owns a service, for both ephemeral and persistent instances, or "" if
+// the ring is empty. The namespace is not part of the hash.
 func (r Ring) Owner(k naming.Key) string {
 	if len(r) == 0 {
 		return ""
@@ -45,7 +46,7 @@ func (r Ring) Owner(k naming.Key) string {
 	return r[max(n, -n)%int64(len(r))]
 }
 
-// hashCode is that of Java's String.
+// hashCode implements Java's String.hashCode.
 func hashCode(s string) int32 {
 	var h int32
 	for _, unit := range utf16.Encode([]rune(s)) {

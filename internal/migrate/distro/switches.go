@@ -17,7 +17,7 @@ const (
 	switchesPath = "/v1/ns/operator/switches"
 )
 
-// Switches returns the switches of the node. Those that it does not know have their defaults.
+// Switches returns the node's switches. Switches that the node lacks have their defaults.
 func (n *Node) Switches(ctx context.Context) (*naming.Switches, error) {
 	b, err := n.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
@@ -30,129 +30,132 @@ func (n *Node) Switches(ctx context.Context) (*naming.Switches, error) {
 	return s, nil
 }
 
-// SetSwitch sets a switch of the whole cluster.
+// SetSwitch sets a switch for the whole cluster.
 func (n *Node) SetSwitch(ctx context.Context, entry, value string) error {
 	return n.setSwitch(ctx, entry, value, false)
 }
 
-// all stands for all switches, as JSON.
-const all = "batch"
+// batchEntry is the entry name that sets all switches at once, from JSON.
+const batchEntry = "batch"
 
-func (n *Node) setSwitch(ctx context.Context, entry, value string, onlyHere bool) error {
+func (n *Node) setSwitch(ctx context.Context, entry, value string, localOnly bool) error {
 	c := n.client.Catalog(n.Address)
 	defer c.Close()
-	_, err := c.Form(ctx, http.MethodPut, switchesPath, url.Values{"entry": {entry}, "value": {value}, "debug": {strconv.FormatBool(onlyHere)}})
+	_, err := c.Form(ctx, http.MethodPut, switchesPath, url.Values{"entry": {entry}, "value": {value}, "debug": {strconv.FormatBool(localOnly)}})
 	if err != nil {
 		return fmt.Errorf("set the switch %s: %w", entry, err)
 	}
 	return nil
 }
 
-// ShareSwitches gives the switches of this node to the whole cluster.
+// BroadcastSwitches makes the node's switches those of the whole cluster.
 func (n *Node) ShareSwitches(ctx context.Context) error {
 	value, err := n.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
 		return err
 	}
-	return n.setSwitch(ctx, all, string(value), false)
+	return n.setSwitch(ctx, batchEntry, string(value), false)
 }
 
-// TakeSwitches gives this node the switches of another one. After a start it does not know those of its cluster.
+// CopySwitchesFrom copies another node's switches to this node only. A node that has just started
+// does not know its cluster's switches.
 func (n *Node) TakeSwitches(ctx context.Context, from *Node) error {
 	value, err := from.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
 		return err
 	}
-	return n.setSwitch(ctx, all, string(value), true)
+	return n.setSwitch(ctx, batchEntry, string(value), true)
 }
 
-// What a paused node refuses, so that clients ask another one. Java goes by how paths begin, so these are cut short:
-// an operator who limits the same paths writes them in full, and that stays.
+// Path prefixes that a paused node rejects, so that clients fail over to another node. Java matches
+// by prefix, so the paths are truncated on purpose: an operator who limits the same paths writes
+// them in full, and those entries survive a resume.
 const (
 	RefuseNothing   = ""
 	RefuseQueries   = "/v1/ns/instance/lis"
-	RefuseInstances = "/v1/ns/instanc" // queries, heartbeats, and changes
+	RefuseInstances = "/v1/ns/instanc" // queries, heartbeats and writes
 )
 
-// comparisons are where nodes tell each other every 5 s what their lists look like and which instances are healthy.
-// While nodes come and go, two of them take themselves for responsible for a service. Then a node throws away what
-// the other does not know yet, or takes it for unhealthy. What changes is sent anyway.
-var comparisons = []string{"/v1/ns/distro/checksu", "/v1/ns/service/statu"}
+// antiEntropyPaths are where nodes exchange list checksums and instance health every 5 s. During a
+// membership change two nodes may both believe that they own a service. Anti-entropy would then
+// drop the instances that the other node does not know yet, or mark them unhealthy. Changes are
+// still pushed while these paths are blocked.
+var antiEntropyPaths = []string{"/v1/ns/distro/checksu", "/v1/ns/service/statu"}
 
-// paused is a path that nobody asks for. A paused node refuses it, with a status that says whether it judged
-// instances before.
+// pausedMarker is an unused path whose entry in limitedUrlMap marks a node as paused. The status
+// code of the entry records whether health checks were enabled before the pause.
 const (
-	paused    = "/nactor/paused"
-	judged    = http.StatusServiceUnavailable
-	notJudged = http.StatusNotFound
+	pausedMarker      = "/nactor/paused"
+	healthCheckWasOn  = http.StatusServiceUnavailable
+	healthCheckWasOff = http.StatusNotFound
 )
 
-// Paused reports whether these are the switches of a paused node.
-func Paused(s *naming.Switches) bool { return s.LimitedURLMap[paused] != 0 }
+// Paused reports whether s belongs to a paused node.
+func Paused(s *naming.Switches) bool { return s.LimitedURLMap[pausedMarker] != 0 }
 
-// pausing is the switches by which a node is paused.
-type pausing struct {
+// pauseSwitches are the switches that pausing a node changes.
+type pauseSwitches struct {
 	Check   bool           `json:"healthCheckEnabled"`
 	Limited map[string]int `json:"limitedUrlMap"`
 }
 
-func (p *pausing) pause(refused string) {
+func (p *pauseSwitches) pause(rejected string) {
 	p.resume()
 	if p.Limited == nil {
 		p.Limited = map[string]int{}
 	}
-	p.Limited[paused] = notJudged
+	p.Limited[pausedMarker] = healthCheckWasOff
 	if p.Check {
-		p.Limited[paused] = judged
+		p.Limited[pausedMarker] = healthCheckWasOn
 	}
 	p.Check = false
-	for _, path := range comparisons {
+	for _, path := range antiEntropyPaths {
 		p.Limited[contextPath+path] = http.StatusNotFound
 	}
-	if refused != RefuseNothing {
-		p.Limited[contextPath+refused] = http.StatusServiceUnavailable
+	if rejected != RefuseNothing {
+		p.Limited[contextPath+rejected] = http.StatusServiceUnavailable
 	}
 }
 
-func (p *pausing) resume() {
-	if p.Limited[paused] == 0 {
+func (p *pauseSwitches) resume() {
+	if p.Limited[pausedMarker] == 0 {
 		return
 	}
-	p.Check = p.Limited[paused] == judged
-	delete(p.Limited, paused)
-	for _, path := range append([]string{RefuseQueries, RefuseInstances}, comparisons...) {
+	p.Check = p.Limited[pausedMarker] == healthCheckWasOn
+	delete(p.Limited, pausedMarker)
+	for _, path := range append([]string{RefuseQueries, RefuseInstances}, antiEntropyPaths...) {
 		delete(p.Limited, contextPath+path)
 	}
 }
 
-// Pause has the node take all instances for alive, without heartbeats and health checks, and refuse some requests,
-// until [Node.Resume]. Nor does it look at what others tell of their lists. It does so by its switches, which are then
-// its own: it forgets them when it is started again. An operator who sets a switch of the cluster meanwhile gives it
-// all switches of a paused node.
-func (n *Node) Pause(ctx context.Context, refused string) error {
-	_, err := n.change(ctx, func(p *pausing) { p.pause(refused) })
+// Pause disables heartbeat expiry, health checks and incoming anti-entropy on the node, and makes
+// it reject requests with the given path prefix, until [Node.Resume]. It sets node-local switches,
+// which the node loses when it restarts. If an operator sets a cluster-wide switch during the
+// pause, the whole cluster gets the switches of a paused node.
+func (n *Node) Pause(ctx context.Context, rejected string) error {
+	_, err := n.updateSwitches(ctx, func(p *pauseSwitches) { p.pause(rejected) })
 	return err
 }
 
-// Resume has a paused node serve as before, and reports whether it was paused.
+// Resume undoes [Node.Pause] and reports whether the node was paused.
 func (n *Node) Resume(ctx context.Context) (bool, error) {
-	return n.change(ctx, func(p *pausing) { p.resume() })
+	return n.updateSwitches(ctx, func(p *pauseSwitches) { p.resume() })
 }
 
-func (n *Node) change(ctx context.Context, do func(*pausing)) (changed bool, err error) {
-	text, err := n.call(ctx, http.MethodGet, switchesPath, nil, nil)
+func (n *Node) updateSwitches(ctx context.Context, update func(*pauseSwitches)) (changed bool, err error) {
+	body, err := n.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
 		return false, err
 	}
-	s, p := map[string]json.RawMessage{}, pausing{}
-	if err := cmp.Or(json.Unmarshal(text, &s), json.Unmarshal(text, &p)); err != nil {
+	s, p := map[string]json.RawMessage{}, pauseSwitches{}
+	if err := cmp.Or(json.Unmarshal(body, &s), json.Unmarshal(body, &p)); err != nil {
 		return false, fmt.Errorf("GET %s of %s: %w", switchesPath, n.Address, err)
 	}
 	before, err := json.Marshal(p)
 	if err != nil {
 		return false, err
 	}
-	do(&p)
+	update(&p)
 	after, err := json.Marshal(p)
 	if err != nil || string(after) == string(before) {
 		return false, err
@@ -164,14 +167,14 @@ func (n *Node) change(ctx context.Context, do func(*pausing)) (changed bool, err
 	if err != nil {
 		return false, err
 	}
-	err = n.setSwitch(ctx, all, string(value), true) // one switch alone would bring back what the cluster has set of the others
+	err = n.setSwitch(ctx, batchEntry, string(value), true) // setting one switch would reset the rest to the cluster's values
 	return err == nil, err
 }
 
-// PausedSwitches returns switches with which a node that starts is paused from the beginning, and refuses [RefuseInstances].
+// PausedSwitches returns switches that make a node start paused, with [RejectInstances].
 func (c *Client) PausedSwitches() []byte {
-	p := pausing{Check: true}
+	p := pauseSwitches{Check: true}
 	p.pause(RefuseInstances)
-	text, _ := json.Marshal(p) // it has nothing that cannot be written
-	return text
+	body, _ := json.Marshal(p) // cannot fail
+	return body
 }

@@ -13,29 +13,30 @@ import (
 	"nactor/internal/wake"
 )
 
-// Follower keeps a [Mirror] up to date with the Java nodes: they send what changes, and [Follower.Run]
-// asks them for what was missed. Its fields must not change while it runs.
+// Syncer keeps a [Mirror] up to date. The Java nodes push their changes to it, and [Syncer.Run]
+// fetches whatever was missed. Its fields must not change while it runs.
 type Follower struct {
 	Mirror *Mirror
 	Client *Client
-	// Nodes returns the Java nodes that live and serve, ip:port. Only they are asked and believed: the first one
-	// tells which persistent instances a service has.
+	// Nodes returns the addresses (ip:port) of the Java nodes that are serving. Only these are
+	// queried and trusted. Persistent instances are read from the first one.
 	Nodes  func() []string
 	Logger *slog.Logger
 
-	mu       sync.Mutex
-	wake     wake.Signal
-	lists    map[naming.Key]string // lists to ask for, and who has them
-	statuses map[naming.Key]status // services to ask for the health of, and who knows it
-	asked    map[naming.Key]string // the sums of the statuses that were asked for last, by whichever node
+	mu            sync.Mutex
+	wake          wake.Signal
+	staleLists    map[naming.Key]string       // lists to fetch, and from which node
+	staleStatuses map[naming.Key]statusSource // services whose health to fetch, and from which node
+	fetchedSums   map[naming.Key]string       // status checksums last fetched, from any node
 }
 
-type status struct{ node, sum string }
+type statusSource struct{ node, sum string }
 
-// ErrStranger says that a request does not come from a Java node that is followed.
-var ErrStranger = errors.New("this is not a node of the cluster")
+// ErrUnknownNode means that a request did not come from one of the mirrored Java nodes.
+var ErrStranger = errors.New("the sender is not a node of this cluster")
 
-// TakeDatums takes PUT /v1/ns/distro/datum: lists that have changed. Java's answer is "ok".
+// HandleDatums handles PUT /v1/ns/distro/datum, which carries changed instance lists. Java responds
+// with "ok".
 func (f *Follower) TakeDatums(body []byte) error {
 	d, err := ParseDatums(body)
 	if err != nil {
@@ -44,54 +45,56 @@ func (f *Follower) TakeDatums(body []byte) error {
 	return f.Mirror.Put(d)
 }
 
-// TakeChecksums takes PUT /v1/ns/distro/checksum?source=node: the sums of all lists that the source
-// is responsible for. Those that differ here are asked for. Java's answer is "ok".
+// HandleChecksums handles PUT /v1/ns/distro/checksum?source=node, Distro's anti-entropy: the
+// checksums of all lists that source owns. Lists that differ locally are queued for fetching. Java
+// responds with "ok".
 func (f *Follower) TakeChecksums(source string, body []byte) error {
-	if !f.follows(source) {
+	if !f.isSource(source) {
 		return ErrStranger
 	}
 	sums, err := ParseChecksums(body)
 	if err != nil {
 		return err
 	}
-	differ := f.Mirror.differing(sums)
-	f.ask(func() {
-		for _, k := range differ {
-			f.lists[k] = source
+	stale := f.Mirror.differing(sums)
+	f.enqueue(func() {
+		for _, k := range stale {
+			f.staleLists[k] = source
 		}
 	})
 	return nil
 }
 
-// TakeStatus takes POST /v1/ns/service/status: a sum of each service that the sender is responsible
-// for. When it has changed, health or persistent instances have. Java's answer is "ok".
+// HandleStatus handles POST /v1/ns/service/status, which carries a checksum for each service that
+// the sender owns. A new checksum means that health or persistent instances have changed. Java
+// responds with "ok".
 func (f *Follower) TakeStatus(body []byte) error {
 	source, sums, err := ParseStatus(body)
 	if err != nil {
 		return err
 	}
-	if !f.follows(source) {
+	if !f.isSource(source) {
 		return ErrStranger
 	}
-	f.ask(func() {
+	f.enqueue(func() {
 		for k, sum := range sums {
-			if f.asked[k] != sum {
-				f.statuses[k] = status{source, sum}
+			if f.fetchedSums[k] != sum {
+				f.staleStatuses[k] = statusSource{source, sum}
 			}
 		}
 	})
 	return nil
 }
 
-func (f *Follower) follows(address string) bool { return slices.Contains(f.Nodes(), address) }
+func (f *Follower) isSource(address string) bool { return slices.Contains(f.Nodes(), address) }
 
-// ask notes questions for Run.
-func (f *Follower) ask(note func()) {
+// enqueue calls add under the lock to queue fetches, and wakes Run if there are any.
+func (f *Follower) enqueue(add func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.init()
-	note()
-	if len(f.lists)+len(f.statuses) > 0 {
+	add()
+	if len(f.staleLists)+len(f.staleStatuses) > 0 {
 		f.wake.Send()
 	}
 }
@@ -99,50 +102,50 @@ func (f *Follower) ask(note func()) {
 func (f *Follower) init() {
 	if f.wake == nil {
 		f.wake = wake.New()
-		f.lists, f.statuses, f.asked = map[naming.Key]string{}, map[naming.Key]status{}, map[naming.Key]string{}
+		f.staleLists, f.staleStatuses, f.fetchedSums = map[naming.Key]string{}, map[naming.Key]statusSource{}, map[naming.Key]string{}
 	}
 }
 
-// refresh is how often everything is loaded anew: what no Java node has any more is not told
-// otherwise. A cluster that needs long for that is asked less often.
-const refresh = time.Minute
+// reloadInterval is the time between full reloads, which are the only way to notice data that no
+// Java node has any more. If a reload is slow, the interval is stretched.
+const reloadInterval = time.Minute
 
-// Run loads everything, now and then again, and asks for what was missed, until ctx ends.
+// Run reloads the mirror periodically and fetches missed changes until ctx is done.
 func (f *Follower) Run(ctx context.Context) {
 	f.mu.Lock()
 	f.init()
 	f.mu.Unlock()
-	again := time.NewTimer(0)
-	defer again.Stop()
+	reload := time.NewTimer(0)
+	defer reload.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.wake:
-			f.answer(ctx)
-		case <-again.C:
-			begun := time.Now()
+			f.fetchStale(ctx)
+		case <-reload.C:
+			start := time.Now()
 			err := f.Load(ctx)
-			if err != nil && ctx.Err() == nil && !errors.Is(err, errNobody) {
-				f.Logger.Warn("not everything was copied from the Java nodes; it is tried again", "err", err)
+			if err != nil && ctx.Err() == nil && !errors.Is(err, errNoJavaNodes) {
+				f.Logger.Warn("failed to load all data from the Java nodes; retrying", "err", err)
 			}
-			next := max(refresh, 20*time.Since(begun))
+			next := max(reloadInterval, 20*time.Since(start))
 			if err != nil {
 				next = time.Second
 			}
-			again.Reset(next)
+			reload.Reset(next)
 		}
 	}
 }
 
-var errNobody = errors.New("there is no Java node to copy")
+var errNoJavaNodes = errors.New("no Java node to sync from")
 
-// Load copies everything from the Java nodes. It fails when one of them does not answer; what the
-// others say is then not taken for all.
+// Load copies all data from the Java nodes. It fails if any of them does not respond, because the
+// data of the others may be incomplete.
 func (f *Follower) Load(ctx context.Context) error {
 	nodes := f.Nodes()
 	if len(nodes) == 0 {
-		return errNobody
+		return errNoJavaNodes
 	}
 	ephemeral, err := f.loadDatums(ctx, nodes)
 	if err != nil {
@@ -151,22 +154,22 @@ func (f *Follower) Load(ctx context.Context) error {
 	return f.loadPersistent(ctx, nodes, ephemeral)
 }
 
-// loadDatums copies the ephemeral instances. Each Java node has those of all, as far as it knows: of
-// a service the copy of the responsible node counts. It returns what the first node has.
+// loadDatums copies the ephemeral instances. Every Java node has a possibly stale replica of all
+// services, so the owner's replica wins. It returns the datums of the first node.
 func (f *Follower) loadDatums(ctx context.Context, nodes []string) (Datums, error) {
 	mark := f.Mirror.mark()
 	members, err := f.Client.Node(nodes[0]).Nodes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	answers := make(map[string]Datums, len(nodes))
+	byNode := make(map[string]Datums, len(nodes))
 	all := Datums{}
 	for _, address := range nodes {
 		d, err := f.Client.Node(address).Datums(ctx)
 		if err != nil {
 			return nil, err
 		}
-		answers[address] = d
+		byNode[address] = d
 		for k, list := range d {
 			if len(all[k]) == 0 {
 				all[k] = list
@@ -175,18 +178,18 @@ func (f *Follower) loadDatums(ctx context.Context, nodes []string) (Datums, erro
 	}
 	ring := RingOf(members)
 	for k := range all {
-		if list, ok := answers[ring.Owner(k)][k]; ok {
+		if list, ok := byNode[ring.Owner(k)][k]; ok {
 			all[k] = list
 		}
 	}
-	return answers[nodes[0]], f.Mirror.load(mark, all)
+	return byNode[nodes[0]], f.Mirror.loadEphemeral(mark, all)
 }
 
-// loadPersistent copies what operators have set, and the persistent instances. Java nodes lose
-// services that others still have, so all are asked which they know.
+// loadPersistent copies service settings and persistent instances. It queries every node, because a
+// Java node can lose services that others still have.
 //
-// A persistent instance that comes while an ephemeral one goes may be passed over here. The next sum of the service
-// tells of it.
+// It may miss a persistent instance that is registered while an ephemeral one is deregistered. The
+// next status checksum of the service reveals that.
 func (f *Follower) loadPersistent(ctx context.Context, nodes []string, ephemeral Datums) error {
 	mark := f.Mirror.mark()
 	all := map[naming.Key]naming.Saved{}
@@ -201,7 +204,7 @@ func (f *Follower) loadPersistent(ctx context.Context, nodes []string, ephemeral
 				}
 				seen[s.Key] = struct{}{}
 				if s.Persistent() {
-					all[s.Key] = saved(s)
+					all[s.Key] = toSaved(s)
 				}
 			}
 			continue
@@ -219,33 +222,33 @@ func (f *Follower) loadPersistent(ctx context.Context, nodes []string, ephemeral
 				return err
 			}
 			if s != nil && s.Persistent() {
-				seen[k], all[k] = struct{}{}, saved(s)
+				seen[k], all[k] = struct{}{}, toSaved(s)
 			}
 		}
 	}
-	return f.Mirror.sweep(mark, all)
+	return f.Mirror.loadPersistent(mark, all)
 }
 
-// saved returns what outlives the clients of a service.
-func saved(s *nacosclient.Service) naming.Saved {
+// toSaved returns the persistent part of a service.
+func toSaved(s *nacosclient.Service) naming.Saved {
 	out := naming.Saved{Key: s.Key, Instances: s.Instances}
-	if len(s.Instances) == 0 || !plain(&s.Meta) {
+	if len(s.Instances) == 0 || !isDefaultMeta(&s.Meta) {
 		out.Meta = &s.Meta
 	}
 	return out
 }
 
-// plain reports whether a service is as it is without an operator.
-func plain(m *naming.ServiceMeta) bool {
+// isDefaultMeta reports whether m has only the default settings of a service.
+func isDefaultMeta(m *naming.ServiceMeta) bool {
 	return m.Same(&naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}) || m.Same(&naming.ServiceMeta{})
 }
 
-// answer asks the Java nodes what [Follower.TakeChecksums] and [Follower.TakeStatus] have noted. What
-// fails is noted again with the next sums.
-func (f *Follower) answer(ctx context.Context) {
+// fetchStale fetches what [Syncer.HandleChecksums] and [Syncer.HandleStatus] have queued. Failed
+// fetches are queued again by the next round of checksums.
+func (f *Follower) fetchStale(ctx context.Context) {
 	f.mu.Lock()
-	lists, statuses := f.lists, f.statuses
-	f.lists, f.statuses = map[naming.Key]string{}, map[naming.Key]status{}
+	lists, statuses := f.staleLists, f.staleStatuses
+	f.staleLists, f.staleStatuses = map[naming.Key]string{}, map[naming.Key]statusSource{}
 	f.mu.Unlock()
 
 	byNode := map[string][]naming.Key{}
@@ -253,23 +256,23 @@ func (f *Follower) answer(ctx context.Context) {
 		byNode[node] = append(byNode[node], k)
 	}
 	for node, keys := range byNode {
-		for part := range slices.Chunk(keys, maxSent) {
-			if err := f.fetch(ctx, node, part); err != nil {
-				f.Logger.Warn("services that have changed were not copied", "err", err)
+		for batch := range slices.Chunk(keys, maxBatch) {
+			if err := f.fetch(ctx, node, batch); err != nil {
+				f.Logger.Warn("failed to fetch changed services from a Java node", "err", err)
 				break
 			}
 		}
 	}
 	for k, s := range statuses {
 		f.mu.Lock()
-		known := f.asked[k] != ""
+		known := f.fetchedSums[k] != ""
 		f.mu.Unlock()
 		if err := f.fetchStatus(ctx, s.node, k, known); err != nil {
-			f.Logger.Warn("the health of services was not copied", "err", err)
+			f.Logger.Warn("failed to fetch instance health from a Java node", "err", err)
 			return
 		}
 		f.mu.Lock()
-		f.asked[k] = s.sum
+		f.fetchedSums[k] = s.sum
 		f.mu.Unlock()
 	}
 }
@@ -280,22 +283,23 @@ func (f *Follower) fetch(ctx context.Context, node string, keys []naming.Key) er
 	if err != nil {
 		return err
 	}
-	return f.Mirror.answer(mark, keys, d)
+	return f.Mirror.applyFetched(mark, keys, d)
 }
 
-// fetchStatus copies the health of the persistent instances of a service. Where there are other
-// instances than the mirror has, it copies all: a Java node may be late to send a list that has changed. If the health is
-// the same and the sum was another one, something else of the persistent part may have changed, such as a weight.
+// fetchStatus copies the health of a service's persistent instances. If the node has other
+// instances than the mirror, it copies the whole service, because a Java node may push a changed
+// list late. If the checksum changed but health did not, it copies the persistent part, where
+// something else, such as a weight, may have changed.
 func (f *Follower) fetchStatus(ctx context.Context, node string, k naming.Key, changed bool) error {
 	mark := f.Mirror.mark()
 	health, err := f.Client.Node(node).Statuses(ctx, k)
 	if err != nil {
 		return err
 	}
-	switch same, nothingNew := f.Mirror.judge(mark, k, health); {
+	switch same, unchanged := f.Mirror.applyHealth(mark, k, health); {
 	case !same:
 		return f.Copy(ctx, node, k)
-	case nothingNew && changed:
+	case unchanged && changed:
 		return f.fetchPersistent(ctx, node, k)
 	}
 	return nil
@@ -311,12 +315,13 @@ func (f *Follower) fetchPersistent(ctx context.Context, node string, k naming.Ke
 	}
 	out := naming.Saved{Key: k}
 	if s != nil && s.Persistent() {
-		out = saved(s)
+		out = toSaved(s)
 	}
-	return f.Mirror.persistent(mark, out)
+	return f.Mirror.applyPersistent(mark, out)
 }
 
-// Copy copies a service from a Java node at once: who has written to it there finds it here then.
+// SyncService copies one service from a Java node immediately, so that a client that wrote to that
+// node can read its write locally.
 func (f *Follower) Copy(ctx context.Context, node string, k naming.Key) error {
 	if err := f.fetch(ctx, node, []naming.Key{k}); err != nil {
 		return err

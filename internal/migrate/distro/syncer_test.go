@@ -50,13 +50,12 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	proctest.Eventually(t, time.Minute, what, ok)
 }
 
-// observe starts a node of ours at an address among Java nodes: a follower and the routes that it
-// needs.
-func observe(t *testing.T, address string, java ...string) *distro.Follower {
+// startSyncer simulates a Nactor node at address: a syncer and the routes that it needs.
+func startSyncer(t *testing.T, address string, java ...string) *distro.Follower {
 	t.Helper()
 	f := &distro.Follower{Mirror: &distro.Mirror{}, Client: &distro.Client{}, Logger: slog.New(slog.DiscardHandler), Nodes: func() []string { return java }}
 	mux := http.NewServeMux()
-	take := func(pattern string, f func(r *http.Request, body []byte) error) {
+	handle := func(pattern string, f func(r *http.Request, body []byte) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			body, err := io.ReadAll(r.Body)
 			if err == nil {
@@ -68,11 +67,11 @@ func observe(t *testing.T, address string, java ...string) *distro.Follower {
 			io.WriteString(w, "ok")
 		})
 	}
-	take("PUT /nacos/v1/ns/distro/datum", func(_ *http.Request, body []byte) error { return f.TakeDatums(body) })
-	take("PUT /nacos/v1/ns/distro/checksum", func(r *http.Request, body []byte) error {
+	handle("PUT /nacos/v1/ns/distro/datum", func(_ *http.Request, body []byte) error { return f.TakeDatums(body) })
+	handle("PUT /nacos/v1/ns/distro/checksum", func(r *http.Request, body []byte) error {
 		return f.TakeChecksums(r.URL.Query().Get("source"), body)
 	})
-	take("POST /nacos/v1/ns/service/status", func(_ *http.Request, body []byte) error { return f.TakeStatus(body) })
+	handle("POST /nacos/v1/ns/service/status", func(_ *http.Request, body []byte) error { return f.TakeStatus(body) })
 	mux.HandleFunc("POST /nacos/v1/core/cluster/report", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(distro.Refusal.Header, distro.Refusal.Value)
 		w.WriteHeader(distro.Refusal.Status)
@@ -95,9 +94,9 @@ func observe(t *testing.T, address string, java ...string) *distro.Follower {
 	return f
 }
 
-// shows reports whether the mirror has exactly these instances of a service: ip:port, with a ! when
-// it is unhealthy.
-func shows(m *distro.Mirror, k naming.Key, want ...string) bool {
+// hasInstances reports whether the mirror has exactly these instances of a service, written as
+// ip:port, with a trailing ! if unhealthy.
+func hasInstances(m *distro.Mirror, k naming.Key, want ...string) bool {
 	var got []string
 	if v := m.View(k); v != nil {
 		for _, in := range v.Instances {
@@ -111,10 +110,10 @@ func shows(m *distro.Mirror, k naming.Key, want ...string) bool {
 	return slices.Equal(got, want)
 }
 
-func TestFollower(t *testing.T) {
+func TestSyncer(t *testing.T) {
 	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.Patient})
 	a, b, c := java[0].Address, java[1].Address, java[2].Address
-	eventually(t, "all nodes take persistent instances", func() bool {
+	eventually(t, "all nodes accept persistent instances", func() bool {
 		for _, n := range java {
 			if !n.Judged() {
 				return false
@@ -131,9 +130,9 @@ func TestFollower(t *testing.T) {
 	})
 
 	java[2].Stop()
-	f := observe(t, c, a, b)
+	f := startSyncer(t, c, a, b)
 	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
-	if !shows(f.Mirror, key("eph"), "1.1.1.1:80") || !shows(f.Mirror, key("per"), "2.2.2.2:80") {
+	if !hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") || !hasInstances(f.Mirror, key("per"), "2.2.2.2:80") {
 		t.Errorf("the mirror has %v", f.Mirror.Services())
 	}
 	if v := f.Mirror.View(key("eph")); v != nil {
@@ -146,41 +145,41 @@ func TestFollower(t *testing.T) {
 	}
 	f.Mirror.TakeChanges()
 
-	eventually(t, "no Java node takes ours for responsible", func() bool {
+	eventually(t, "the Nactor node is in no Java node's ring", func() bool {
 		return !slices.Contains(distro.RingOf(java[0].Members()), c) && !slices.Contains(distro.RingOf(java[1].Members()), c)
 	})
 	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.2", "port", "80")
-	eventually(t, "a registration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
+	eventually(t, "a registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
 	<-f.Mirror.Changed()
 	if got := f.Mirror.TakeChanges(); !slices.Equal(got, []naming.Key{key("eph")}) {
 		t.Errorf("changed is %v", got)
 	}
 	do(t, "DELETE", b, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
-	eventually(t, "a deregistration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.2:80") })
+	eventually(t, "a deregistration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.2:80") })
 	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.3", "port", "80", "ephemeral", "false", "healthy", "false")
-	eventually(t, "a persistent instance arrives", func() bool { return shows(f.Mirror, key("per"), "2.2.2.2:80", "2.2.2.3:80!") })
+	eventually(t, "a persistent instance arrives", func() bool { return hasInstances(f.Mirror, key("per"), "2.2.2.2:80", "2.2.2.3:80!") })
 	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false", "weight", "5")
 	eventually(t, "its new weight arrives", func() bool { v := f.Mirror.View(key("per")); return v != nil && v.Instances[0].Weight == 5 })
 }
 
-// A Java node may be late to send a list. Then the sum that it sends of all services tells that it has changed.
+// If a Java node is late to push a list, its status checksums reveal the change.
 func TestLateList(t *testing.T) {
 	late := distrotest.Patient
 	late.Push, late.Verify = time.Hour, time.Hour
 	java := distrotest.Cluster(t, 2, distrotest.Options{Timing: late})
 	a, b := java[0].Address, java[1].Address
 	java[1].Stop()
-	f := observe(t, b, a)
+	f := startSyncer(t, b, a)
 	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
 	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
 	if err := f.TakeStatus(fmt.Appendf(nil, `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@eph\":\"1\"}}"}`, a)); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the registration arrives", func() bool { return shows(f.Mirror, key("eph"), "1.1.1.1:80") })
+	eventually(t, "the registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") })
 }
 
-// Who becomes responsible for a service knows no heartbeats. It deletes the instances, unless they
-// were sent to it as alive.
+// The new owner of a service has seen no heartbeats. It deletes the instances unless they were sent
+// to it with a fresh heartbeat time.
 func TestHandOver(t *testing.T) {
 	for _, protected := range []bool{false, true} {
 		t.Run(fmt.Sprintf("protected=%t", protected), func(t *testing.T) {
@@ -198,7 +197,7 @@ func TestHandOver(t *testing.T) {
 			}
 			do(t, "POST", b, "/instance", "serviceName", k.Name, "ip", "1.1.1.1", "port", "80")
 			eventually(t, "the other node has the instance", func() bool { return len(java[0].Datums()[k]) == 1 })
-			// An hour later the client still sends heartbeats, of which the other node does not know.
+			// Simulate an hour of heartbeats that only the owner has seen.
 			java[0].Age(time.Hour)
 			if protected {
 				client := &distro.Client{}
@@ -216,7 +215,7 @@ func TestHandOver(t *testing.T) {
 				eventually(t, "the instance is deleted", func() bool { return len(java[0].Datums()[k]) == 0 })
 				return
 			}
-			time.Sleep(4 * timing.Expire) // nothing is to happen in this time
+			time.Sleep(4 * timing.Expire) // the instance must survive several expiry checks
 			if len(java[0].Datums()[k]) == 0 {
 				t.Error("the instance was deleted")
 			}
