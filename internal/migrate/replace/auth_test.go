@@ -13,7 +13,8 @@ import (
 	"nactor/internal/settings"
 )
 
-// Java nodes that take other tokens run with a key that somebody has replaced since, or with the one that Nacos has built in.
+// Java nodes that reject the home's tokens use either a key that has since been replaced or Nacos's
+// built-in key.
 func TestForeignKey(t *testing.T) {
 	env := &Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }}
 	own, other := auth.DecodeSecret(strings.Repeat("own-key.", 8)), auth.DecodeSecret(strings.Repeat("another.", 8))
@@ -22,8 +23,8 @@ func TestForeignKey(t *testing.T) {
 		want string
 	}{
 		{own, ""},
-		{other, "another key for tokens"},
-		{auth.DecodeSecret(auth.ShippedSecret), "built in"},
+		{other, "different token secret key"},
+		{auth.DecodeSecret(auth.ShippedSecret), "built-in"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := tt.java.Verify(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "), time.Now()); err != nil {
@@ -31,11 +32,11 @@ func TestForeignKey(t *testing.T) {
 			}
 		}))
 		defer s.Close()
-		p := &place{env: env, client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
-		if err := p.signIn(); err != nil {
+		n := &localNode{env: env, client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
+		if err := n.authenticate(); err != nil {
 			t.Fatal(err)
 		}
-		err := p.checkSignIn(t.Context(), s.Listener.Addr().String())
+		err := n.checkAuth(t.Context(), s.Listener.Addr().String())
 		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("got %v, want %q", err, tt.want)
 		}

@@ -18,59 +18,61 @@ type client struct {
 }
 
 // newClient uses the token of nactor login, unless the options have one.
-func (p *place) newClient(address string, o api.Options) *client {
+func (n *localNode) newClient(address string, o api.Options) *client {
 	if o.Token == nil {
-		o.Token = func() string { return p.env.SavedToken(address) }
+		o.Token = func() string { return n.env.SavedToken(address) }
 	}
-	return &client{api.New(address, o), p.env}
+	return &client{api.New(address, o), n.env}
 }
 
 func (c *client) explain(err error) error { return c.env.Explain(c.Client, err) }
 
-// setLead tells a node of Nactor who decides about services: "java" or "nactor".
+// setLead tells a Nactor node which side leads: "java" or "nactor".
 func (c *client) setLead(ctx context.Context, by string) error {
 	_, err := c.Form(ctx, "PUT", leadPath, url.Values{"by": {by}})
 	return c.explain(err)
 }
 
-// askTime is longer than a node may take to give the lead away.
-const askTime = 35 * time.Second
+// requestTimeout is longer than a node may need to hand over the lead.
+const requestTimeout = 35 * time.Second
 
-// leadPath is where a node of ours is told who leads.
+// leadPath is the Nactor endpoint that sets the leading side.
 const leadPath = "/v1/ns/upgrade/ops/lead"
 
-// upgradeAt returns how far the upgrade is, as a node of ours sees it.
-func (p *place) upgradeAt(ctx context.Context, ours string) (e switchover.Explanation, err error) {
-	c := p.askOurs(ours)
+// upgradeStatus returns the state of the upgrade as a Nactor node sees it.
+func (n *localNode) upgradeStatus(ctx context.Context, nactor string) (e switchover.Explanation, err error) {
+	c := n.adminClient(nactor)
 	body, err := c.Get(ctx, "/v1/ns/upgrade/ops/explain", nil)
 	if err != nil {
 		return e, c.explain(err)
 	}
 	if err := json.Unmarshal(body, &e); err != nil {
-		return e, fmt.Errorf("the answer is not the state of an upgrade: %w", err)
+		return e, fmt.Errorf("decode upgrade status: %w", err)
 	}
 	return e, nil
 }
 
-type askedAs struct {
+type clientKey struct {
 	address  string
 	operator bool
 }
 
-// ask returns a client of a node of either make.
-func (p *place) ask(address string) *client { return p.clientOf(askedAs{address, false}, p.token) }
-
-// askOurs returns a client of a node of ours, as one of its administrators.
-func (p *place) askOurs(address string) *client {
-	return p.clientOf(askedAs{address, true}, p.operator)
+// clientFor returns a client for a Java or Nactor node.
+func (n *localNode) clientFor(address string) *client {
+	return n.cachedClient(clientKey{address, false}, n.token)
 }
 
-func (p *place) clientOf(who askedAs, token func() string) *client {
-	if p.asked[who] == nil {
-		if p.asked == nil {
-			p.asked = map[askedAs]*client{}
+// adminClient returns a client for a Nactor node, with administrator permissions.
+func (n *localNode) adminClient(address string) *client {
+	return n.cachedClient(clientKey{address, true}, n.operatorToken)
+}
+
+func (n *localNode) cachedClient(key clientKey, token func() string) *client {
+	if n.clients[key] == nil {
+		if n.clients == nil {
+			n.clients = map[clientKey]*client{}
 		}
-		p.asked[who] = p.newClient(who.address, api.Options{Timeout: askTime, Token: token})
+		n.clients[key] = n.newClient(key.address, api.Options{Timeout: requestTimeout, Token: token})
 	}
-	return p.asked[who]
+	return n.clients[key]
 }

@@ -1,9 +1,9 @@
-// Package replace has the procedures of nactor upgrade replace ([Replace]) and nactor upgrade
-// return ([Rollback]): a Java node of Nacos and a node of Nactor take turns in one home, at one
-// address, while the cluster serves.
+// Package replace implements nactor upgrade replace ([Replace]) and nactor upgrade return
+// ([Rollback]). They swap a Java node of Nacos for a Nactor node, or back, in the same home and at
+// the same address, while the cluster keeps serving.
 //
-// Each procedure is a list of steps in its run method. It may be interrupted at any point: the
-// next run finds out from the home and the cluster how far the last one got. Package handover
-// prepares the other Java nodes, and package javahome knows the files and the process of this one.
-// Like javahome, this package does not build on Windows.
+// Each procedure is a list of steps in its run method. It may be interrupted at any point: the next
+// run determines from the home and the cluster where to resume. Package handover prepares the other
+// Java nodes, and package javahome manages the files and the process of the local one. Like
+// javahome, this package does not build on Windows.
 package replace

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// watchDowntime measures the longest time in which a node does not respond to clients.
-func watchDowntime(c *client) (end func() time.Duration) {
+// watchDowntime polls a node until stop is called. stop returns the longest time for which the node
+// did not respond to clients.
+func watchDowntime(c *client) (stop func() time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	longest := make(chan time.Duration)
 	go func() {
@@ -16,9 +17,9 @@ func watchDowntime(c *client) (end func() time.Duration) {
 		defer t.Stop()
 		gap, last := time.Duration(0), time.Now()
 		for {
-			begun := time.Now()
+			start := time.Now()
 			if _, err := c.Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}}); err == nil {
-				gap, last = max(gap, begun.Sub(last)), time.Now()
+				gap, last = max(gap, start.Sub(last)), time.Now()
 			}
 			select {
 			case <-t.C:

@@ -10,32 +10,35 @@ import (
 	"nactor/internal/naming"
 )
 
-// A Java node that cannot keep up hears of some instances late. Those that stay silent are dead.
+// An overloaded Java node processes some heartbeats late, so the wait goes on while it makes
+// progress. Instances that send none within heartbeatGrace of the last progress are considered
+// dead.
 const (
-	beatsTime = time.Minute
-	twoBeats  = 2 * naming.DefaultBeatInterval
+	heartbeatTimeout = time.Minute
+	heartbeatGrace   = 2 * naming.DefaultBeatInterval
 )
 
-// resumeTime is how long it may take to resume all nodes.
-const resumeTime = 30 * time.Second
+// resumeTimeout limits the attempts to resume all nodes.
+const resumeTimeout = 30 * time.Second
 
-// resume has paused Java nodes judge instances and answer clients as before.
+// resume resumes paused Java nodes, so that they check health and serve clients again.
 func resume(ctx context.Context, java *handover.Cluster) error {
-	ctx, cancel := context.WithTimeout(ctx, resumeTime)
+	ctx, cancel := context.WithTimeout(ctx, resumeTimeout)
 	defer cancel()
 	err := poll(ctx, time.Second, func() error { return java.Resume(ctx) })
 	if err != nil {
-		err = fmt.Errorf("some Java nodes are still paused: they keep instances that have stopped sending heartbeats, or refuse clients; run this command again: %w", err)
+		err = fmt.Errorf("some Java nodes are still paused: they do not expire instances and may reject clients; run this command again: %w", err)
 	}
 	return err
 }
 
-// awaitBeats waits until a heartbeat of each living instance has come at the Java node that is responsible for it.
-func awaitBeats(ctx context.Context, java *handover.Cluster) (text string, err error) {
-	wait, cancel := context.WithTimeout(ctx, beatsTime)
+// awaitHeartbeats waits until every live instance has sent a heartbeat to the Java node that owns
+// it.
+func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string, err error) {
+	wait, cancel := context.WithTimeout(ctx, heartbeatTimeout)
 	defer cancel()
 	var first distro.Datums
-	silent, since := 0, time.Time{}
+	missing, since := 0, time.Time{}
 	err = poll(wait, time.Second, func() error {
 		now, err := java.Lists(wait)
 		if err != nil {
@@ -44,19 +47,19 @@ func awaitBeats(ctx context.Context, java *handover.Cluster) (text string, err e
 		if first == nil {
 			first = now
 		}
-		if n := handover.Silent(first, now); since.IsZero() || n < silent {
-			silent, since = n, time.Now()
+		if n := handover.Silent(first, now); since.IsZero() || n < missing {
+			missing, since = n, time.Now()
 		}
-		if silent > 0 && time.Since(since) < twoBeats {
-			return fmt.Errorf("no heartbeat has come of %d instances", silent)
+		if missing > 0 && time.Since(since) < heartbeatGrace {
+			return fmt.Errorf("no heartbeat from %d instances", missing)
 		}
 		return nil
 	})
-	if silent > 0 {
-		text = fmt.Sprintf("none has come of %d instances", silent)
+	if missing > 0 {
+		result = fmt.Sprintf("no heartbeat from %d instances", missing)
 	}
-	if wait.Err() != nil && ctx.Err() == nil { // the Java nodes are too slow to tell
+	if wait.Err() != nil && ctx.Err() == nil { // the Java nodes are too slow to report; go on
 		err = nil
 	}
-	return text, err
+	return result, err
 }

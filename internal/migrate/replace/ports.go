@@ -13,34 +13,34 @@ import (
 	"nactor/internal/settings"
 )
 
-// portPause is how often it is tried whether a Java node has given its ports back: clients notice
-// what lies between.
-const portPause = 5 * time.Millisecond
+// portPollInterval is how often the Java node's ports are checked. It is short because clients
+// notice the gap.
+const portPollInterval = 5 * time.Millisecond
 
-// AwaitPorts waits until a Java node that runs in the same home has released its ports: a server
-// that is started there takes that node's place. It returns at once if there is no Java node, or
-// if check rejects the settings.
-func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.Config) error, say func(text string)) error {
+// AwaitPorts waits until a Java node in the same home has released its ports, so that a server
+// started in that home can replace it. It returns immediately if there is no Java node, or if check
+// rejects the settings.
+func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.Config) error, notify func(msg string)) error {
 	java, err := javahome.Find(cfg.Home)
 	if err != nil || java == nil {
 		return err
 	}
 	if err := check(cfg); err != nil {
-		return err // while that node still serves
+		return err // fail while the Java node is still serving
 	}
 	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.RemotePort()}
 	if cfg.Mode == settings.Cluster {
 		ports = append(ports, cfg.RaftPort())
 	}
-	said := false
-	for t := time.NewTicker(portPause); ; {
-		taken, err := takenPort(cfg.BindAddress, ports)
-		if err != nil || taken == 0 {
+	notified := false
+	for t := time.NewTicker(portPollInterval); ; {
+		busy, err := portInUse(cfg.BindAddress, ports)
+		if err != nil || busy == 0 {
 			return err
 		}
-		if !said {
-			said = true
-			say(fmt.Sprintf("A Java node runs in this home, process %d: this server takes its place as soon as it stops", java.PID))
+		if !notified {
+			notified = true
+			notify(fmt.Sprintf("A Java node is running in this home, process %d: this server takes over as soon as it stops", java.PID))
 		}
 		select {
 		case <-t.C:
@@ -51,8 +51,8 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 	}
 }
 
-// takenPort returns the first port that is in use, 0 for none.
-func takenPort(host string, ports []int) (int, error) {
+// portInUse returns the first of ports that is in use, or 0 if all are free.
+func portInUse(host string, ports []int) (int, error) {
 	for _, port := range ports {
 		l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 		if errors.Is(err, syscall.EADDRINUSE) {

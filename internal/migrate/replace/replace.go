@@ -15,71 +15,72 @@ import (
 	"nactor/internal/settings"
 )
 
-// Replace replaces the Java node of a home by Nactor. If restart is not empty, it is the shell
-// command that stops Java and starts what is in the home. With skipCopy, Replace goes on although
-// the configs and users of the last Java node cannot be copied.
+// Replace replaces the Java node of a home with Nactor. If restart is not empty, it is the shell
+// command that stops Java and starts whatever is installed in the home. With skipCopy, Replace
+// continues even if the configs and users of the last Java node cannot be copied.
 func Replace(ctx context.Context, o Options, restart string, skipCopy bool) error {
-	r := replacement{place: newPlace(o), restart: restart, skipCopy: skipCopy}
+	r := replacement{localNode: newLocalNode(o), restart: restart, skipCopy: skipCopy}
 	return r.run(ctx)
 }
 
 // replacement is one run of nactor upgrade replace.
 type replacement struct {
-	place
-	restart  string
-	skipCopy bool
-	copied   string // revision of the configurations that the cluster of ours has, too
-	left     bool   // the Java node may have left the raft groups
-	stopped  bool   // the Java node has ended, or is about to
+	localNode
+	restart        string
+	skipCopy       bool
+	copiedRevision string // revision of the configs that Nactor has copied
+	leftRaft       bool   // the Java node may have left the raft groups
+	javaStopped    bool   // the Java node has exited or is about to
 
-	ended  <-chan error // how the new server has ended, if this run has started it
-	failed error        // the same, once it was read
+	exited  <-chan error // the new server's exit status, if this run started it
+	exitErr error        // set once exited has delivered
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {
 	if err := r.prepare(); err != nil {
 		return err
 	}
-	if r.running != nil && javahome.IsReturning(r.home) {
-		if err := r.endReturn(ctx); err != nil {
-			return fmt.Errorf("end the interrupted nactor upgrade return: %w", err)
+	if r.javaProc != nil && javahome.IsReturning(r.home) {
+		if err := r.abortRollback(ctx); err != nil {
+			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
 		}
 	}
-	if r.running == nil {
-		return r.goOn(ctx)
+	if r.javaProc == nil {
+		return r.replaceStopped(ctx)
 	}
-	if r.running.Unit != "" && r.restart == "" {
-		return &UsageError{fmt.Errorf("systemd looks after the Java node and would start it again: add --restart 'systemctl restart %s'", r.running.Unit)}
+	if r.javaProc.Unit != "" && r.restart == "" {
+		return &UsageError{fmt.Errorf("systemd manages the Java node and would restart it: add --restart 'systemctl restart %s'", r.javaProc.Unit)}
 	}
-	if r.running.Command.Standalone() {
-		return &UsageError{errors.New("the Java node runs standalone, so nobody would serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")}
+	if r.javaProc.Command.Standalone() {
+		return &UsageError{errors.New("the Java node runs standalone, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")}
 	}
-	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.running.PID, r.home)
+	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.javaProc.PID, r.home)
 	err = runSteps(ctx, r.out, []step{
 		{"check the cluster", r.check},
-		{"put the program in place", r.install},
+		{"install the binary", r.install},
 		{"repair persistent services", r.repair},
 		{"start the new server", r.start},
 		{"leave the raft groups", r.leaveRaft},
-		{"copy configurations and users", r.takeKept},
+		{"copy configs and users", r.copyEmbedded},
 		{"take over", r.takeOver},
-		{"wait until all is there", r.await},
-		{"wait for heartbeats", r.awaitBeats},
+		{"wait until it is ready", r.awaitReady},
+		{"wait for heartbeats", r.awaitHeartbeats},
 	})
 	if err != nil {
-		r.giveUp(context.WithoutCancel(ctx))
-		return r.explain(err)
+		r.cleanUp(context.WithoutCancel(ctx))
+		return r.printRecovery(err)
 	}
-	r.next(ctx)
+	r.printNextSteps(ctx)
 	return nil
 }
 
-// giveUp has the Java nodes that stay judge instances again. If the old node has stopped, they hear first of those
-// that it looked after, else it is a full member again, and no server waits for its ports.
-func (r *replacement) giveUp(ctx context.Context) {
+// cleanUp resumes the remaining Java nodes after a failure. If the old node has stopped, it first
+// waits until they have received heartbeats from its instances. Otherwise the old node rejoins the
+// raft groups, and the server that waits for its ports is stopped.
+func (r *replacement) cleanUp(ctx context.Context) {
 	java, err := javahome.Find(r.home)
-	gone := r.stopped || err == nil && java == nil // it may have died: then the new server is in its place
-	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.ended != nil && !gone {
+	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
+	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
 		if err := r.stopServer(ctx, pid); err != nil {
 			fmt.Fprintln(r.out, err)
 		}
@@ -87,18 +88,18 @@ func (r *replacement) giveUp(ctx context.Context) {
 	if len(r.others().Nodes) == 0 {
 		return
 	}
-	if gone || r.left {
+	if gone || r.leftRaft {
 		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
 	}
 	if gone {
-		if _, err := awaitBeats(ctx, r.others()); err != nil {
+		if _, err := awaitHeartbeats(ctx, r.others()); err != nil {
 			fmt.Fprintln(r.out, err)
 		}
-	} else if r.left {
-		join, cancel := context.WithTimeout(ctx, raftTime)
+	} else if r.leftRaft {
+		join, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := r.nodes().JoinRaft(join, r.self); err != nil {
-			fmt.Fprintf(r.out, "The Java node does not hear of all changes until you go on or back: %v\n", err)
+		if err := r.javaCluster().JoinRaft(join, r.self); err != nil {
+			fmt.Fprintf(r.out, "The Java node will miss some changes until you continue or roll back: %v\n", err)
 		}
 	}
 	r.resumeOthers(ctx)
@@ -116,7 +117,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		}
 		return "", fmt.Errorf("the cluster does not know this node as %s: set nacos.inetutils.ip-address to its address among %s", r.self, strings.Join(list, ", "))
 	}
-	if err := r.checkSignIn(ctx, r.address()); err != nil {
+	if err := r.checkAuth(ctx, r.address()); err != nil {
 		return "", err
 	}
 	findings := handover.Preflight(ctx, r.client, members)
@@ -125,22 +126,23 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		if err := r.env.PrintFindings(r.out, findings); err != nil {
 			return "", err
 		}
-		return "", errors.New("do first what stands behind the arrows")
+		return "", errors.New("first fix the problems above, as shown after the arrows")
 	}
-	var ours []string
+	var nactor []string
 	for _, m := range members {
 		if m.Ours && m.Address != r.self {
-			ours = append(ours, m.Address)
+			nactor = append(nactor, m.Address)
 		}
 	}
-	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, ours)); err != nil {
-		return "", fmt.Errorf("the new server could not serve here: %w", err)
+	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
+		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.Java(members))
-	return fmt.Sprintf("%d Java nodes, %d of Nactor", java, len(members)-java), nil
+	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", java, len(members)-java), nil
 }
 
-// checkPorts is an error when another program has a port that the new server needs and the Java node has not.
+// checkPorts returns an error if another process uses a port that the new server needs and that the
+// Java node does not hold.
 func (r *replacement) checkPorts() error {
 	ports := []int{r.cfg.SerfPort()}
 	for _, m := range r.members {
@@ -148,23 +150,23 @@ func (r *replacement) checkPorts() error {
 			ports = append(ports, r.cfg.GRPCPort(), r.cfg.RemotePort())
 		}
 	}
-	port, err := takenPort(r.cfg.BindAddress, ports)
+	port, err := portInUse(r.cfg.BindAddress, ports)
 	if err == nil && port != 0 {
-		err = fmt.Errorf("another program has port %d: end it, or have it use another one", port)
+		err = fmt.Errorf("another process is using port %d: stop it or move it to another port", port)
 	}
 	return err
 }
 
-// endReturn stops a Java node that was about to come back. One that has its full part among others, or leads, is replaced
-// like any other.
-func (r *replacement) endReturn(ctx context.Context) error {
+// abortRollback kills the Java node of an interrupted rollback. If that node has already fully
+// joined the other Java nodes, or leads, it is left running and is replaced like any other.
+func (r *replacement) abortRollback(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
 		return err
 	}
-	ours := ""
+	nactor := ""
 	for _, m := range r.members {
 		if m.Address != r.self && m.Problem == "" && m.Ours {
-			ours = m.Address
+			nactor = m.Address
 		}
 	}
 	java := &handover.Cluster{Client: r.client, Nodes: append(r.others().Nodes, r.self)}
@@ -172,16 +174,16 @@ func (r *replacement) endReturn(ctx context.Context) error {
 		if java.Complete(ctx, r.self) == nil {
 			return nil
 		}
-		leave, cancel := context.WithTimeout(ctx, raftTime)
+		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := java.LeaveRaft(leave, r.self); err != nil { // without a leader they store nothing anyway
+		if err := java.LeaveRaft(leave, r.self); err != nil { // go on: without a leader they store nothing anyway
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	} else {
-		if ours == "" {
+		if nactor == "" {
 			return nil
 		}
-		e, err := r.upgradeAt(ctx, ours)
+		e, err := r.upgradeStatus(ctx, nactor)
 		if err != nil {
 			return err
 		}
@@ -192,83 +194,83 @@ func (r *replacement) endReturn(ctx context.Context) error {
 	return r.killJava(ctx)
 }
 
-// install puts this program into the home. Java's own files stay.
+// install installs this binary in the home. Java's files are kept.
 func (r *replacement) install(context.Context) (string, error) {
-	if r.running != nil {
-		if err := errors.Join(r.running.Command.Remember(r.home), javahome.KeepMetadata(r.home)); err != nil {
+	if r.javaProc != nil {
+		if err := errors.Join(r.javaProc.Command.Remember(r.home), javahome.KeepMetadata(r.home)); err != nil {
 			return "", err
 		}
 	}
 	if err := javahome.Returned(r.home); err != nil { // after an interrupted nactor upgrade return
 		return "", err
 	}
-	text, err := javahome.Install(r.home)
+	result, err := javahome.Install(r.home)
 	if err == nil && r.restart != "" && !javahome.Starts(r.home) {
-		err = errors.New("bin/startup.sh of the home would start Java again: run the nactor of an unpacked archive, which has its own scripts")
+		err = errors.New("bin/startup.sh of the home would start Java again: run the nactor binary from an unpacked release archive, which includes its own scripts")
 	}
-	return text, err
+	return result, err
 }
 
-// others are the Java nodes that stay.
+// others returns the remaining Java nodes.
 func (r *replacement) others() *handover.Cluster {
-	c := r.nodes()
+	c := r.javaCluster()
 	c.Nodes = slices.DeleteFunc(c.Nodes, func(a string) bool { return a == r.self })
 	return c
 }
 
-// resumeOthers has the Java nodes that stay judge instances again. A command that was killed may have left them paused.
+// resumeOthers resumes the remaining Java nodes, which a killed command may have left paused.
 func (r *replacement) resumeOthers(ctx context.Context) {
 	if err := resume(ctx, r.others()); err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 }
 
-// awaitBeats has the Java nodes that stay judge instances again as soon as they have heard of all that live. Until then
-// they do not know of the heartbeats that the old node had.
-func (r *replacement) awaitBeats(ctx context.Context) (string, error) {
+// awaitHeartbeats resumes the remaining Java nodes once they have received a heartbeat from every
+// live instance. Until then they lack the heartbeats that went to the old node.
+func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 	if len(r.others().Nodes) == 0 {
 		return "no Java node is left", nil
 	}
-	text, err := awaitBeats(ctx, r.others())
+	result, err := awaitHeartbeats(ctx, r.others())
 	if err == nil {
 		err = resume(ctx, r.others())
 	}
-	return text, err
+	return result, err
 }
 
 func (r *replacement) repair(ctx context.Context) (string, error) {
 	r.resumeOthers(ctx)
 	if len(r.others().Nodes) == 0 {
-		_, _ = r.java().Resume(ctx) // it may have no majority, and is about to go
+		_, _ = r.java().Resume(ctx) // it may have no quorum, and is about to stop
 	}
-	n, err := r.nodes().Repair(ctx)
+	n, err := r.javaCluster().Repair(ctx)
 	if err != nil {
 		return "", err
 	}
 	if n == 0 {
-		return "all Java nodes know all", nil
+		return "nothing to repair", nil
 	}
-	return fmt.Sprintf("%d were not known to all Java nodes", n), nil
+	return fmt.Sprintf("%d were missing on some Java nodes", n), nil
 }
 
-// start starts the new server, in place of one that is not ready and has read older settings.
+// start starts the new server. It restarts one that is not ready and has outdated settings.
 func (r *replacement) start(ctx context.Context) (string, error) {
-	if r.restart != "" && r.running != nil {
+	if r.restart != "" && r.javaProc != nil {
 		return "left to " + r.restart, nil
 	}
 	old, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
-	if old != 0 && r.running == nil && (r.serves(ctx) == nil || !r.env.SettingsChanged(r.cfg)) {
-		return fmt.Sprintf("process %d runs already", old), nil
+	if old != 0 && r.javaProc == nil && (r.checkReady(ctx) == nil || !r.env.SettingsChanged(r.cfg)) {
+		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.restart != "" {
 		return r.restart, runCommand(ctx, r.restart)
 	}
 	if old != 0 {
 		if unit := javahome.Unit(old); unit != "" {
-			return "", &UsageError{fmt.Errorf("systemd looks after the new server, process %d, which is not ready: add --restart 'systemctl restart %s'", old, unit)}
+			return "", &UsageError{fmt.Errorf("systemd manages the new server, process %d, which is not ready: add --restart 'systemctl restart %s'", old, unit)}
 		}
 		if err := r.stopServer(ctx, old); err != nil {
 			return "", err
@@ -286,121 +288,122 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r.ended, r.failed = ended, nil
+	r.exited, r.exitErr = ended, nil
 	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
 		if now, _, err := r.env.ServedBy(r.cfg.DataDir()); err != nil || now != pid {
-			return errors.Join(err, errors.New("the new server has not begun"))
+			return errors.Join(err, errors.New("the new server has not started"))
 		}
 		return nil
 	})
-	if r.running == nil {
+	if r.javaProc == nil {
 		return fmt.Sprintf("process %d", pid), err
 	}
-	return fmt.Sprintf("process %d waits for the ports", pid), err
+	return fmt.Sprintf("process %d is waiting for the ports", pid), err
 }
 
-// pollServer polls until a condition of the new server holds, or the server has ended.
-func (r *replacement) pollServer(ctx context.Context, every time.Duration, holds func() error) error {
-	err := poll(ctx, every, func() error {
-		if r.serverEnded() != nil {
+// pollServer polls until cond succeeds or the new server exits.
+func (r *replacement) pollServer(ctx context.Context, interval time.Duration, cond func() error) error {
+	err := poll(ctx, interval, func() error {
+		if r.serverExited() != nil {
 			return nil
 		}
-		return holds()
+		return cond()
 	})
-	return cmp.Or(r.failed, err)
+	return cmp.Or(r.exitErr, err)
 }
 
-// serverEnded returns how the new server has ended; nil: it runs, or another run has started it.
-func (r *replacement) serverEnded() error {
+// serverExited returns an error if the new server has exited. It returns nil if the server is
+// running or was started by another run.
+func (r *replacement) serverExited() error {
 	select {
-	case err := <-r.ended:
-		r.failed = fmt.Errorf("the new server has ended (%v): see the end of %s/logs/start.out", err, r.home)
+	case err := <-r.exited:
+		r.exitErr = fmt.Errorf("the new server has exited (%v): see the end of %s/logs/start.out", err, r.home)
 	default:
 	}
-	return r.failed
+	return r.exitErr
 }
 
-// serves is an error until the new server is ready.
-func (r *replacement) serves(ctx context.Context) error {
+// checkReady returns an error until the new server is ready.
+func (r *replacement) checkReady(ctx context.Context) error {
 	return r.env.Ready(ctx, r.cfg.DataDir())
 }
 
-const raftTime = 30 * time.Second
+const raftTimeout = 30 * time.Second
 
 func (r *replacement) leaveRaft(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, raftTime)
+	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	if len(r.nodes().Nodes) > 1 {
-		r.left = true
-		return "other Java nodes lead them", r.nodes().LeaveRaft(ctx, r.self)
+	if len(r.javaCluster().Nodes) > 1 {
+		r.leftRaft = true
+		return "other Java nodes lead them", r.javaCluster().LeaveRaft(ctx, r.self)
 	}
 	for _, m := range r.members {
 		if m.Ours {
 			return "this is the last Java node", nil
 		}
 	}
-	return "", errors.New("this is the only node, so nobody would serve meanwhile: start Nactor beside it and a bridge to it, and move the applications one by one: docs/moving-in.md")
+	return "", errors.New("this is the only node, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")
 }
 
 const (
-	readyTime     = 2 * time.Minute
+	readyTimeout  = 2 * time.Minute
 	readyInterval = 100 * time.Millisecond
 )
 
-func (r *replacement) await(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, readyTime)
+func (r *replacement) awaitReady(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if err := r.pollServer(ctx, readyInterval, func() error { return r.serves(ctx) }); err != nil {
+	if err := r.pollServer(ctx, readyInterval, func() error { return r.checkReady(ctx) }); err != nil {
 		return "", err
 	}
-	text := "the new server is ready"
-	n, err := r.takeMetadata(ctx)
+	result := "the new server is ready"
+	n, err := r.importMetadata(ctx)
 	if n > 0 {
-		text += fmt.Sprintf("; %d clusters of services have their metadata", n)
+		result += fmt.Sprintf("; copied the metadata of %d service clusters", n)
 	}
-	return text, err
+	return result, err
 }
 
-// goOn takes the place of a Java node that has stopped: in an earlier run, or by itself.
-func (r *replacement) goOn(ctx context.Context) error {
-	fmt.Fprintf(r.out, "No Java node runs at %s, in %s: Nactor takes its place\n", r.self, r.home)
+// replaceStopped replaces a Java node that has already stopped, in an earlier run or by itself.
+func (r *replacement) replaceStopped(ctx context.Context) error {
+	fmt.Fprintf(r.out, "No Java node is running at %s, in %s: Nactor takes over\n", r.self, r.home)
 	err := runSteps(ctx, r.out, []step{
-		{"look at the other nodes", func(ctx context.Context) (string, error) {
+		{"check the other nodes", func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
 				return "", err
 			}
 			r.resumeOthers(ctx)
-			return fmt.Sprintf("%d Java nodes answer", len(handover.Java(r.members))), nil
+			return fmt.Sprintf("%d Java nodes respond", len(handover.Java(r.members))), nil
 		}},
-		{"put the program in place", r.install},
+		{"install the binary", r.install},
 		{"start the new server", r.start},
-		{"wait until all is there", r.await},
+		{"wait until it is ready", r.awaitReady},
 	})
 	if err != nil {
-		return r.explain(err)
+		return r.printRecovery(err)
 	}
-	r.next(ctx)
+	r.printNextSteps(ctx)
 	return nil
 }
 
-// explain adds to an error where things stand and what can be done.
-func (r *replacement) explain(err error) error {
-	state := "The Java node still serves"
+// printRecovery prints the current state and how to continue or roll back. It returns err.
+func (r *replacement) printRecovery(err error) error {
+	state := "The Java node is still serving"
 	if java, e := javahome.Find(r.home); e == nil && java == nil {
-		state = "The Java node has stopped; the other nodes serve"
+		state = "The Java node has stopped; the other nodes are serving"
 	}
-	fmt.Fprintf(r.out, "\n%s. To go on, run the same command again. To go back: nactor upgrade return --home %s\n", state, r.home)
+	fmt.Fprintf(r.out, "\n%s. To continue, run the same command again. To roll back: nactor upgrade return --home %s\n", state, r.home)
 	return err
 }
 
-// next says what to do after this node.
-func (r *replacement) next(ctx context.Context) {
+// printNextSteps prints what to do after this node is replaced.
+func (r *replacement) printNextSteps(ctx context.Context) {
 	if err := r.survey(ctx); err != nil {
 		fmt.Fprintf(r.out, "\nDone. nactor upgrade status --server %s shows what is next.\n", r.self)
 		return
 	}
 	if left := handover.Java(r.members); len(left) > 0 {
-		fmt.Fprintf(r.out, "\nDone. Java nodes that are left: %s. Run this on their machines too.\n", strings.Join(left, ", "))
+		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(left, ", "))
 		return
 	}
 	fmt.Fprintf(r.out, "\nDone. No Java node is left. The switch to 2.0 follows: nactor upgrade status --wait v2 --server %s\n", r.self)

@@ -19,70 +19,71 @@ import (
 
 // The steps of [replacement] that stop the Java node and let Nactor take over.
 
-// takeOver stops Java, whose ports the new server takes at once. From here on there is no way back
-// but through nactor upgrade return.
-func (r *replacement) takeOver(ctx context.Context) (text string, err error) {
-	if err := r.serverEnded(); err != nil {
+// takeOver stops Java, and the new server binds its ports immediately. From here on, only nactor
+// upgrade return can undo the replacement.
+func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
+	if err := r.serverExited(); err != nil {
 		return "", err
 	}
-	cluster := r.nodes()
-	if err := cluster.PauseOthers(ctx, r.self); err != nil { // a Java node may have lost the majority that this takes
+	cluster := r.javaCluster()
+	if err := cluster.PauseOthers(ctx, r.self); err != nil { // may fail if a Java node has lost its quorum
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	ring := distro.NewRing(cluster.Nodes...)
-	shielded, err := cluster.Shield(ctx, ring, ring.Without(r.self))
+	moved, err := cluster.Shield(ctx, ring, ring.Without(r.self))
 	if err != nil {
 		return "", err
 	}
-	var others, ours []string
+	var others, nactor []string
 	for _, m := range r.members {
 		if m.Address == r.self || m.Problem != "" {
 			continue
 		}
 		if others = append(others, m.Address); m.Ours {
-			ours = append(ours, m.Address)
+			nactor = append(nactor, m.Address)
 		}
 	}
 	last := len(cluster.Nodes) == 1
 	if last {
-		if err := r.persistentAt(ctx, cluster, ours[0]); err != nil {
+		if err := r.awaitPersistent(ctx, cluster, nactor[0]); err != nil {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
 	gap := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
 	defer func() {
-		text = fmt.Sprintf("clients had no answer here for %.1f s; %d services have another owner", gap().Seconds(), shielded)
+		result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", gap().Seconds(), moved)
 	}()
 	owned, known, err := r.stopAndList(ctx, cluster, others)
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // whoever interrupts it now would lose these
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
 	if err := cluster.Tell(ctx, owned, known); err != nil {
-		fmt.Fprintf(r.out, "(what clients have changed in the last two seconds may be lost for half a minute: %v) ", err)
+		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
 	}
-	if err := r.separate(ctx); err != nil {
+	if err := r.announceDowngrade(ctx); err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
-	if last { // the others would find it out by themselves, a little later
-		if err := r.askOurs(ours[0]).setLead(ctx, "nactor"); err != nil {
+	if last { // faster than waiting for the Nactor nodes to notice
+		if err := r.adminClient(nactor[0]).setLead(ctx, "nactor"); err != nil {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
 	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
 		address, err := r.env.AddressOf(r.cfg.DataDir())
 		if err == nil {
-			_, err = r.ask(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
+			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
 		return err
 	})
 }
 
-// separate tells the Java nodes of 2.0 that stay that a node of 1.4 is at this address now. They would go on to connect to
-// it as to one of 2.0, and send everything late meanwhile, to all nodes.
-func (r *replacement) separate(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, separateTime)
+// announceDowngrade reports to the remaining Nacos 2.0 nodes that this address is now a 1.4 node.
+// Otherwise they would keep trying to connect to it as a 2.0 node, which delays their replication
+// to all nodes.
+func (r *replacement) announceDowngrade(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
 	var errs []error
 	for _, m := range r.members {
@@ -94,86 +95,88 @@ func (r *replacement) separate(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-const separateTime = 5 * time.Second
+const announceTimeout = 5 * time.Second
 
-// errPublished says that configurations have changed since they were copied.
-var errPublished = errors.New("clients publish configurations all the time: stop that for some seconds, or add --skip-copy to lose the last ones")
+// errConfigsChanged means that configs have changed since they were copied.
+var errConfigsChanged = errors.New("clients keep publishing configs: pause them for a few seconds, or add --skip-copy and lose the latest changes")
 
-// stopAndList stops the Java node. It returns the lists of its services, and what each of the others knew of them just
-// before. Configurations that clients publish meanwhile are copied first.
+// stopAndList stops the Java node. It returns the lists that the node owned, and the lists that
+// each of the others had just before. Configs that clients publish in the meantime are copied
+// first.
 func (r *replacement) stopAndList(ctx context.Context, cluster *handover.Cluster, others []string) (owned distro.Datums, known map[string]distro.Datums, err error) {
-	for begun := time.Now(); ; {
+	for start := time.Now(); ; {
 		known = cluster.Known(ctx, others)
-		owned, err = r.stopWith(ctx, cluster)
-		if !errors.Is(err, errPublished) || time.Since(begun) > copyTime {
+		owned, err = r.tryStop(ctx, cluster)
+		if !errors.Is(err, errConfigsChanged) || time.Since(start) > copyTimeout {
 			return owned, known, err
 		}
-		if _, err := r.takeKept(ctx); err != nil {
+		if _, err := r.copyEmbedded(ctx); err != nil {
 			return nil, nil, err
 		}
 	}
 }
 
-// stopWith stops the Java node and returns the lists of its services. The others may not know all of them yet.
-func (r *replacement) stopWith(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
+// tryStop stops the Java node, unless configs have changed, and returns the lists that it owned.
+// The others may not have all of them yet.
+func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
 	if r.restart == "" && len(cluster.Nodes) == 1 {
-		// What clients told it while it tells its lists would be lost. Nodes of ours repeat it until they lead. Other
-		// Java nodes would not: clients would get errors from all, which is worse than to lose what is changed in
-		// these milliseconds.
+		// Reject writes, which would be lost once the lists have been read. This works only for the
+		// last Java node: Nactor nodes retry until they lead, but other Java nodes would return
+		// errors to their clients, which is worse than losing a few milliseconds of writes.
 		defer func() {
-			if err != nil { // it goes on
+			if err != nil { // the node keeps running
 				err = errors.Join(err, resume(context.WithoutCancel(ctx), cluster))
 			}
 		}()
-		if err := r.java().Pause(ctx, distro.RefuseInstances); err != nil { // it may have lost the majority that this takes
+		if err := r.java().Pause(ctx, distro.RefuseInstances); err != nil { // may fail if it has lost its quorum
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
 	return cluster.Stop(ctx, r.self, func() error {
-		if r.copied != "" && !r.skipCopy {
-			now, err := r.ask(r.self).Revision(ctx)
+		if r.copiedRevision != "" && !r.skipCopy {
+			now, err := r.clientFor(r.self).Revision(ctx)
 			if err != nil {
 				return err
 			}
-			if now != r.copied {
-				return errPublished
+			if now != r.copiedRevision {
+				return errConfigsChanged
 			}
 		}
 		return r.stopJava(ctx)
 	})
 }
 
-// persistentAt waits until a node of ours has the persistent services of the last Java node.
-func (r *replacement) persistentAt(ctx context.Context, cluster *handover.Cluster, ours string) error {
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // three times as long as ours need to find it out
+// awaitPersistent waits until a Nactor node has the persistent services of the last Java node.
+func (r *replacement) awaitPersistent(ctx context.Context, cluster *handover.Cluster, nactor string) error {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // three sync intervals
 	defer cancel()
 	return poll(ctx, 100*time.Millisecond, func() error {
-		service, err := cluster.Behind(ctx, r.self, ours)
+		service, err := cluster.Behind(ctx, r.self, nactor)
 		if err == nil && service != "" {
-			err = fmt.Errorf("%s has not copied the service %s yet", ours, service)
+			err = fmt.Errorf("%s has not copied the service %s yet", nactor, service)
 		}
 		return err
 	})
 }
 
-// stopJava ends the Java node. Told to stop, it answers with errors for some time and then holds its
-// raft port for 20 s more; all that it has to keep is on its disk.
+// stopJava kills the Java node. In a graceful shutdown it would return errors for a while and then
+// hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
 func (r *replacement) stopJava(ctx context.Context) error {
 	if r.restart != "" {
 		if err := r.restartUnit(ctx); err != nil {
 			return err
 		}
 	}
-	r.stopped = true
-	err := syscall.Kill(r.running.PID, syscall.SIGKILL)
+	r.javaStopped = true
+	err := syscall.Kill(r.javaProc.PID, syscall.SIGKILL)
 	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}
 	return err
 }
 
-// restartUnit has systemd stop the Java node and start what is in the home now. It returns when the Java
-// node does not serve any more.
+// restartUnit has systemd stop the Java node and start what is now installed in the home. It
+// returns once the Java node no longer listens.
 func (r *replacement) restartUnit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
@@ -182,15 +185,15 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	r.stopped = true // systemd goes on, whatever happens here
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }() // after Java has stopped, the new server shows whether it has worked
+	r.javaStopped = true // systemd continues even if this process fails
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server shows the outcome
 	var failed error
 	err := poll(ctx, 10*time.Millisecond, func() error {
 		select {
-		case err := <-ended:
+		case err := <-exited:
 			if err != nil {
-				r.stopped = false
+				r.javaStopped = false
 				failed = fmt.Errorf("%s: %w", r.restart, err)
 				return nil
 			}
@@ -201,7 +204,7 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 			return nil
 		}
 		conn.Close()
-		return fmt.Errorf("the Java node still serves although %s was run", r.restart)
+		return fmt.Errorf("the Java node is still serving after %s", r.restart)
 	})
 	return cmp.Or(failed, err)
 }

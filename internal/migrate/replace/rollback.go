@@ -15,85 +15,86 @@ import (
 	api "nactor/internal/nacosclient"
 )
 
-// Rollback starts the Java node of a home again, in place of the Nactor that replaced it. If stop
-// is not empty, it is the shell command that stops Nactor.
+// Rollback starts the Java node of a home again, in place of the Nactor node that replaced it. If
+// stop is not empty, it is the shell command that stops Nactor.
 func Rollback(ctx context.Context, o Options, stop string) error {
-	r := rollback{place: newPlace(o), stopUnit: stop}
+	r := rollback{localNode: newLocalNode(o), stopCommand: stop}
 	return r.run(ctx)
 }
 
 // rollback is one run of nactor upgrade return.
 type rollback struct {
-	place
-	stopUnit string   // command that has systemd stop the node of ours
-	others   []string // Java nodes at the other addresses that have everything
-	ours     []string // nodes of ours there
-	away     []string // listed nodes that do not answer
-	begun    bool     // the place is no longer Nactor's
-	open     bool     // the Java node has an administrator whose password everybody knows
-	leads    bool     // the Java node leads, since an earlier run: what it has is newer than what ours have
-	answers  bool     // the Java node answers clients
-	pid      int      // the process of the Java node; 0: not started yet
+	localNode
+	stopCommand  string   // makes systemd stop the Nactor node
+	others       []string // other Java nodes that have fully joined
+	nactor       []string // other Nactor nodes
+	unreachable  []string // members that do not respond
+	started      bool     // the local Nactor node has been given up
+	defaultAdmin bool     // the Java node's administrator has the default password
+	javaLeads    bool     // since an earlier run, so its data is newer than Nactor's
+	javaServes   bool     // the Java node serves clients
+	pid          int      // of the Java node; 0 until it is started
 }
 
 func (r *rollback) run(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
 	}
-	if r.running != nil && !javahome.IsReturning(r.home) {
-		return r.undo(ctx)
+	if r.javaProc != nil && !javahome.IsReturning(r.home) {
+		return r.undoReplace(ctx)
 	}
-	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.stopUnit == "" {
+	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
 		if unit := javahome.Unit(pid); unit != "" {
-			return &UsageError{fmt.Errorf("systemd looks after Nactor here and would start it again: add --stop 'systemctl stop %s'", unit)}
+			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
 		}
 	}
-	fmt.Fprintf(r.out, "Giving the place of %s, in %s, back to Java\n", r.self, r.home)
+	fmt.Fprintf(r.out, "Rolling back %s, in %s, to Java\n", r.self, r.home)
 	err := runSteps(ctx, r.out, []step{
-		{"look at the other nodes", r.look},
+		{"check the other nodes", r.check},
 		{"stop Nactor", r.stop},
-		{"start Java, which takes a minute or two", r.attended(r.startJava)},
-		{"copy configurations and users", r.attended(r.restoreKept)},
-		{"hand over services", r.attended(r.handOver)},
-		{"wait until it lists everything", r.attended(r.compare)},
-		{"wait for heartbeats", r.attended(r.awaitBeats)},
+		{"start Java, which takes a minute or two", r.monitored(r.startJava)},
+		{"copy configs and users", r.monitored(r.restoreEmbedded)},
+		{"hand over services", r.monitored(r.handOver)},
+		{"wait until it lists everything", r.monitored(r.awaitSync)},
+		{"wait for heartbeats", r.monitored(r.awaitHeartbeats)},
 	})
 	if err == nil {
 		err = javahome.Returned(r.home)
 	}
 	if err != nil {
-		r.giveUp(ctx)
-		if !r.begun {
+		r.cleanUp(ctx)
+		if !r.started {
 			fmt.Fprintln(r.out, "\nNothing was changed.")
 			return err
 		}
-		fmt.Fprintf(r.out, "\nThe other nodes serve. To go on, run the same command again. To have Nactor here instead: nactor upgrade replace --home %s\n", r.home)
+		fmt.Fprintf(r.out, "\nThe other nodes are serving. To continue, run the same command again. To run Nactor on this node instead: nactor upgrade replace --home %s\n", r.home)
 		return err
 	}
-	if len(r.ours) > 0 {
-		fmt.Fprintf(r.out, "\nDone. Nodes of Nactor that are left: %s. Run this on their machines too, or upgrade again.\n", strings.Join(r.ours, ", "))
+	if len(r.nactor) > 0 {
+		fmt.Fprintf(r.out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n", strings.Join(r.nactor, ", "))
 	} else {
-		fmt.Fprintln(r.out, "\nDone. All nodes are Java's.")
+		fmt.Fprintln(r.out, "\nDone. All nodes run Java.")
 	}
 	return nil
 }
 
-// giveUp leaves a cluster behind that serves. The next run starts the Java node again if it does not answer clients
-// yet: other Java nodes would send it what they are asked.
-func (r *rollback) giveUp(ctx context.Context) {
+// cleanUp leaves the cluster serving after a failure. A Java node that does not serve clients yet
+// is stopped, because the other Java nodes would forward requests to it. The next run starts it
+// again.
+func (r *rollback) cleanUp(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx)
-	r.forgetDead()
+	r.dropDeadNodes()
 	if java, _ := javahome.Find(r.home); java == nil {
-		r.answers, r.leads = false, false
+		r.javaServes, r.javaLeads = false, false
 	} else {
 		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
-		if !r.answers && (len(r.others) > 0 || r.open) {
-			if err := r.abandon(ctx, java.PID); err != nil { // all stay paused: the new node takes part, and has not heard of all
+		if !r.javaServes && (len(r.others) > 0 || r.defaultAdmin) {
+			if err := r.abandon(ctx, java.PID); err != nil { // stay paused: the new node owns services but lacks heartbeats
 				fmt.Fprintln(r.out, err)
 				return
 			}
 		}
-		if _, err := awaitBeats(ctx, r.serving()); err != nil { // the heartbeats of some went to another node
+		if _, err := awaitHeartbeats(ctx, r.serving()); err != nil { // some heartbeats went to another node
 			fmt.Fprintln(r.out, err)
 		}
 	}
@@ -102,63 +103,65 @@ func (r *rollback) giveUp(ctx context.Context) {
 	}
 }
 
-// undo goes back from a replacement that has not come to the stop of the Java node.
-func (r *rollback) undo(ctx context.Context) error {
-	r.stopUnit = "" // it would stop the Java node
-	fmt.Fprintf(r.out, "The Java node %s still runs: everything stays with it\n", r.self)
+// undoReplace rolls back a replacement that has not stopped the Java node yet.
+func (r *rollback) undoReplace(ctx context.Context) error {
+	r.stopCommand = "" // it would stop the Java node
+	fmt.Fprintf(r.out, "The Java node %s is still running and keeps its data\n", r.self)
 	return runSteps(ctx, r.out, []step{
-		{"stop the server that waits", r.stopOurs},
-		{"join the raft groups again", func(ctx context.Context) (string, error) {
+		{"stop the waiting server", r.stopNactor},
+		{"rejoin the raft groups", func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
 				return "", err
 			}
-			ctx, cancel := context.WithTimeout(ctx, raftTime)
+			ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 			defer cancel()
-			return "it is in all", r.nodes().JoinRaft(ctx, r.self)
+			return "joined", r.javaCluster().JoinRaft(ctx, r.self)
 		}},
-		{"have it answer clients", func(ctx context.Context) (string, error) {
-			return "it does", r.nodes().Resume(ctx)
+		{"resume serving clients", func(ctx context.Context) (string, error) {
+			return "resumed", r.javaCluster().Resume(ctx)
 		}},
-		{"put Java's scripts back", func(context.Context) (string, error) {
+		{"restore Java's scripts", func(context.Context) (string, error) {
 			return "bin", javahome.Uninstall(r.home)
 		}},
 	})
 }
 
-// stop ends the node of ours for good: the others no longer count on it, and its data goes aside.
+// stop decommissions the Nactor node: it is stopped and removed from the cluster, and its data is
+// archived.
 func (r *rollback) stop(ctx context.Context) (string, error) {
-	r.begun = true
-	if r.running != nil {
-		return "it has stopped", nil
+	r.started = true
+	if r.javaProc != nil {
+		return "already stopped", nil
 	}
-	if len(r.ours) == 1 && r.env.IsMember(r.cfg.DataDir()) {
-		// The last other node of ours would have no majority of two, and nobody could join it any more. So this one
-		// is removed while it lives. Whether it hears that or is told to stop, it ends.
+	if len(r.nactor) == 1 && r.env.IsMember(r.cfg.DataDir()) {
+		// In a cluster of two, the remaining Nactor node would lose its quorum, and no node could
+		// join it again. So this node is removed while it is still running. It exits either on
+		// learning of its removal or when it is stopped below.
 		pid, _, err := r.env.ServedBy(r.cfg.DataDir())
 		if err != nil {
 			return "", err
 		}
 		at := r.address()
 		if pid == 0 { // an earlier run may have done it
-			at = r.ours[0]
+			at = r.nactor[0]
 		}
-		err = r.leave(ctx, at)
-		if _, ended := errors.AsType[*api.NoAnswer](err); err != nil && (pid == 0 || !ended) {
-			return "", fmt.Errorf("this node cannot be removed from the cluster; if it does not run, start Nactor here again, and repeat the command: %w", err)
+		err = r.removeMember(ctx, at)
+		if _, noResponse := errors.AsType[*api.NoAnswer](err); err != nil && (pid == 0 || !noResponse) {
+			return "", fmt.Errorf("this node cannot be removed from the cluster; if it is not running, start Nactor here again and repeat the command: %w", err)
 		}
 	}
-	text, err := r.stopOurs(ctx)
+	result, err := r.stopNactor(ctx)
 	if err != nil {
 		return "", err
 	}
-	if len(r.ours) > 1 {
-		if err := r.leave(ctx, r.ours[0]); err != nil {
+	if len(r.nactor) > 1 {
+		if err := r.removeMember(ctx, r.nactor[0]); err != nil {
 			return "", err
 		}
 	}
 	wait, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	return text, poll(wait, 50*time.Millisecond, func() error { // the last moment of a process that ends by itself
+	return result, poll(wait, 50*time.Millisecond, func() error { // the process may still be exiting
 		_, err := r.env.ArchiveData(r.cfg.DataDir())
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -167,32 +170,33 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 	})
 }
 
-// leave has a node remove ours for good. One that has never joined the others is no member.
-func (r *rollback) leave(ctx context.Context, at string) error {
+// removeMember asks the node at the given address to remove the local node permanently. It is not
+// an error if the local node never joined.
+func (r *rollback) removeMember(ctx context.Context, at string) error {
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
-	via := r.askOurs(at)
+	via := r.adminClient(at)
 	var err error
-	late := poll(wait, time.Second, func() error {
+	timeoutErr := poll(wait, time.Second, func() error {
 		var retry bool
 		if retry, err = r.env.RemoveMember(wait, via.Client, r.self); retry {
-			return err // it has just ended: the others do not know yet
+			return err // it has just exited, and the others have not noticed yet
 		}
 		return nil
 	})
-	return via.explain(cmp.Or(late, err))
+	return via.explain(cmp.Or(timeoutErr, err))
 }
 
-// stopOurs asks the server of ours to end and waits for it.
-func (r *rollback) stopOurs(ctx context.Context) (string, error) {
-	if r.stopUnit != "" { // also when none runs: systemd may be about to start it again
-		if err := runCommand(ctx, r.stopUnit); err != nil {
+// stopNactor stops the Nactor server and waits for it to exit.
+func (r *rollback) stopNactor(ctx context.Context) (string, error) {
+	if r.stopCommand != "" { // even if none is running: systemd may be about to restart it
+		if err := runCommand(ctx, r.stopCommand); err != nil {
 			return "", err
 		}
 	}
 	pid, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil || pid == 0 {
-		return "none runs", err
+		return "not running", err
 	}
 	return fmt.Sprintf("process %d", pid), r.stopServer(ctx, pid)
 }
@@ -201,14 +205,14 @@ func (r *rollback) otherNodes() *handover.Cluster {
 	return &handover.Cluster{Client: r.client, Nodes: r.others}
 }
 
-// allNodes returns all Java nodes, with the one that comes back.
+// allNodes returns all Java nodes, including the local one.
 func (r *rollback) allNodes() *handover.Cluster {
 	return &handover.Cluster{Client: r.client, Nodes: append(slices.Clone(r.others), r.self)}
 }
 
 // serving returns the Java nodes that clients use.
 func (r *rollback) serving() *handover.Cluster {
-	if r.answers || r.leads {
+	if r.javaServes || r.javaLeads {
 		return r.allNodes()
 	}
 	return r.otherNodes()

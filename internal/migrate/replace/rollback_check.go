@@ -18,131 +18,134 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// settleTime is for how long a node may be busy with what was done before.
-const settleTime = 5 * time.Second
+// settleTimeout is how long to wait for nodes that are still busy with a previous operation.
+const settleTimeout = 5 * time.Second
 
-// look finds out who is at the other addresses, and whether there is a way back.
-func (r *rollback) look(ctx context.Context) (string, error) {
-	ours, _, err := r.env.ServedBy(r.cfg.DataDir())
+// check identifies the other members and verifies that a rollback is possible.
+func (r *rollback) check(ctx context.Context) (string, error) {
+	pid, _, err := r.env.ServedBy(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
-	r.begun = javahome.IsReturning(r.home) || ours == 0 && !r.env.IsMember(r.cfg.DataDir())
-	wait, cancel := context.WithTimeout(ctx, settleTime)
+	r.started = javahome.IsReturning(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
+	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	if err := poll(wait, time.Second, func() error { return r.lookOnce(ctx) }); err != nil {
+	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
 		return "", err
 	}
 	if len(r.others) > 0 {
-		err = r.lookAtJava(ctx)
+		err = r.prepareJoin(ctx)
 	} else {
-		err = r.lookAtOurs(ctx)
+		err = r.prepareFirst(ctx)
 	}
-	return fmt.Sprintf("%d Java nodes, %d of Nactor", len(r.others), len(r.ours)), err
+	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", len(r.others), len(r.nactor)), err
 }
 
-// lookOnce is an error unless this place can be Java's now. One that is no longer Nactor's may go on although others are
-// not well: they may wait for this one.
-func (r *rollback) lookOnce(ctx context.Context) error {
+// checkMembers returns an error unless the local node can be rolled back now. A rollback that has
+// already started may continue even if other nodes are unhealthy, because they may be waiting for
+// this one.
+func (r *rollback) checkMembers(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
 		return err
 	}
 	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.self })
-	r.others, r.ours, r.away = nil, nil, nil
+	r.others, r.nactor, r.unreachable = nil, nil, nil
 	java := &handover.Cluster{Client: r.client, Nodes: append(handover.Java(r.members), r.self)}
-	halfway, busy, led := "", error(nil), true
+	incomplete, busy, hasLeader := "", error(nil), true
 	for _, m := range r.members {
 		switch {
 		case m.Problem != "":
-			r.away = append(r.away, m.Address)
+			r.unreachable = append(r.unreachable, m.Address)
 		case m.Ours:
-			r.ours = append(r.ours, m.Address)
+			r.nactor = append(r.nactor, m.Address)
 		default:
-			busy = cmp.Or(busy, r.busy(ctx, m.Address))
+			busy = cmp.Or(busy, r.checkNotPaused(ctx, m.Address))
 			err := java.Complete(ctx, m.Address)
 			if errors.Is(err, handover.ErrNoLeader) {
-				led = false
+				hasLeader = false
 			}
-			if err == nil || !led && r.begun { // the one that is missing may be this one
+			if err == nil || !hasLeader && r.started { // this node may be the one that the quorum lacks
 				r.others = append(r.others, m.Address)
 			} else {
-				halfway = fmt.Sprintf("the Java node %s is not complete (%v): run nactor upgrade return on its machine first, or nactor upgrade replace to have Nactor there", m.Address, err)
+				incomplete = fmt.Sprintf("the Java node %s has not fully joined (%v): run nactor upgrade return on its machine first, or nactor upgrade replace to run Nactor there", m.Address, err)
 			}
 		}
 	}
 	switch {
-	case halfway != "" && (!r.begun || len(r.others) == 0) && (led || len(r.away) == 0):
-		return errors.New(halfway)
-	case len(r.away) > 0 && !r.begun:
-		return fmt.Errorf("%s does not answer, or is not ready: start it again, or run nactor upgrade return on its machine if Java was about to come back there. "+
-			"If it is gone for good, run nactor members remove, and remove it from conf/cluster.conf on all nodes", strings.Join(r.away, ", "))
-	case busy != nil && !r.begun:
+	case incomplete != "" && (!r.started || len(r.others) == 0) && (hasLeader || len(r.unreachable) == 0):
+		return errors.New(incomplete)
+	case len(r.unreachable) > 0 && !r.started:
+		return fmt.Errorf("%s does not respond or is not ready: restart it, or run nactor upgrade return on its machine if a rollback was interrupted there. "+
+			"If it is permanently gone, run nactor members remove, and remove it from conf/cluster.conf on all nodes", strings.Join(r.unreachable, ", "))
+	case busy != nil && !r.started:
 		return busy
-	case len(r.others)+len(r.ours) == 0:
-		return errors.New("no other node answers, and the Java node would get its data from them. If Java has run here last, start it by bin/startup.sh: it has its data")
+	case len(r.others)+len(r.nactor) == 0:
+		return errors.New("no other node responds, so the Java node has nowhere to get its data. If Java was the last server to run here, start it with bin/startup.sh: it still has its data")
 	}
 	return nil
 }
 
-// busy is an error while another command has paused a Java node.
-func (r *rollback) busy(ctx context.Context, address string) error {
+// checkNotPaused returns an error while another command has paused a Java node.
+func (r *rollback) checkNotPaused(ctx context.Context, address string) error {
 	switches, err := r.client.Node(address).Switches(ctx)
 	if err == nil && distro.Paused(switches) {
-		err = errors.New("another nactor upgrade command is busy with the Java nodes: wait for it. If it was killed, run it again")
+		err = errors.New("another nactor upgrade command is working on the Java nodes: wait for it. If it was killed, run it again")
 	}
 	return err
 }
 
-// lookAtJava prepares to take part among other Java nodes.
-func (r *rollback) lookAtJava(ctx context.Context) error {
-	if r.running != nil {
-		r.answers = r.allNodes().Complete(ctx, r.self) == nil // since an earlier run
-		if !r.answers && javahome.Alone(r.home) {
-			if err := r.endJava(ctx); err != nil { // it has raft groups of its own
+// prepareJoin prepares the local node to join other Java nodes.
+func (r *rollback) prepareJoin(ctx context.Context) error {
+	if r.javaProc != nil {
+		r.javaServes = r.allNodes().Complete(ctx, r.self) == nil // true after an earlier run
+		if !r.javaServes && javahome.Alone(r.home) {
+			if err := r.discardJava(ctx); err != nil { // it has raft groups of its own
 				return err
 			}
 		}
 	}
-	return r.checkSignIn(ctx, r.others[0])
+	return r.checkAuth(ctx, r.others[0])
 }
 
-// lookAtOurs prepares to be the first Java node.
-func (r *rollback) lookAtOurs(ctx context.Context) error {
-	ours := r.askOurs(r.ours[0])
-	for _, err := range ours.Contents(ctx, backup.Users) {
-		if err != nil { // better now than when nobody serves here
-			return ours.explain(err)
+// prepareFirst prepares the local node to be the first Java node.
+func (r *rollback) prepareFirst(ctx context.Context) error {
+	nactor := r.adminClient(r.nactor[0])
+	for _, err := range nactor.Contents(ctx, backup.Users) {
+		if err != nil { // fail now, while this node is still serving
+			return nactor.explain(err)
 		}
 	}
-	e, err := r.upgradeAt(ctx, r.ours[0])
+	e, err := r.upgradeStatus(ctx, r.nactor[0])
 	if err != nil {
 		return err
 	}
 	if e.Phase == switchover.Closed {
-		return errors.New("double write is closed: the services are no longer kept as 1.x needs them, so there is no way back")
+		return errors.New("double write is closed: services are no longer stored in the 1.x data model, so a rollback is not possible")
 	}
-	if r.running != nil && !javahome.Alone(r.home) {
-		if err := r.endJava(ctx); err != nil { // it waits for Java nodes that have gone
+	if r.javaProc != nil && !javahome.Alone(r.home) {
+		if err := r.discardJava(ctx); err != nil { // it is waiting for Java nodes that are gone
 			return err
 		}
 	}
 	javaLeads := e.Lead != nil && e.Lead.By == "java"
-	r.leads = r.running != nil && javaLeads
-	if !javaLeads || r.leads {
+	r.javaLeads = r.javaProc != nil && javaLeads
+	if !javaLeads || r.javaLeads {
 		return nil
 	}
-	// The Java nodes that have led are gone, and this one begins anew: it gets what ours have.
-	for _, address := range r.away {
-		if !refuses(address) {
-			return fmt.Errorf("%s does not answer, and may still serve clients: start it again. If it is gone for good, say so by PUT /nacos%s?by=nactor at %s, and run this command again",
-				address, leadPath, r.ours[0])
+	// The Java nodes that led are gone and this one starts empty, so Nactor must lead until its
+	// data has been copied.
+	for _, address := range r.unreachable {
+		if !isDown(address) {
+			return fmt.Errorf("%s does not respond but may still be serving clients: restart it. If it is permanently gone, confirm that with PUT /nacos%s?by=nactor at %s, and run this command again",
+				address, leadPath, r.nactor[0])
 		}
 	}
-	return ours.setLead(ctx, "nactor")
+	return nactor.setLead(ctx, "nactor")
 }
 
-// refuses reports whether certainly nobody is at an address.
-func refuses(address string) bool {
+// isDown reports whether address refuses connections, which means for certain that no node is
+// running there.
+func isDown(address string) bool {
 	conn, err := net.DialTimeout("tcp", address, 3*time.Second)
 	if err == nil {
 		conn.Close()

@@ -19,16 +19,16 @@ import (
 	"nactor/internal/settings"
 )
 
-// The steps of [rollback] that start the Java process and watch it.
+// The steps of [rollback] that start and monitor the Java process.
 
-// javaStartTime is how long a Java node may take until it listens.
-const javaStartTime = 10 * time.Minute
+// javaStartTimeout is how long a Java node may take to start listening.
+const javaStartTimeout = 10 * time.Minute
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	pid, printed := 0, javahome.Printed(r.home)
-	if r.running != nil {
-		pid = r.running.PID
+	pid, logOffset := 0, javahome.Printed(r.home)
+	if r.javaProc != nil {
+		pid = r.javaProc.PID
 	} else {
 		c, err := javahome.Recall(r.home)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -50,48 +50,50 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.Returning(r.home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
-		r.open = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
+		r.defaultAdmin = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
 		if len(r.others) > 0 {
-			// It would answer clients before it has everything, and delete instances that it has not heard of since it
-			// began to start.
+			// Start it paused. Otherwise it would serve clients before it has all data, and delete
+			// instances whose heartbeats it missed during startup.
 			if err := javahome.KeepSwitches(r.home, r.client.PausedSwitches()); err != nil {
 				return "", err
 			}
 		}
-		// It reads the names of users that it is given in the encoding of the system.
+		// Without file.encoding, Java would decode the restored user names with the system's
+		// charset.
 		if pid, _, err = javahome.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8")); err != nil {
 			return "", errors.Join(err, javahome.ForgetSwitches(r.home, r.client.PausedSwitches()))
 		}
 	}
 	r.pid = pid
-	wait, cancel := context.WithTimeout(ctx, javaStartTime)
+	wait, cancel := context.WithTimeout(ctx, javaStartTimeout)
 	defer cancel()
-	joining, join := context.WithCancel(wait)
+	joinCtx, cancelJoin := context.WithCancel(wait)
 	var joined sync.WaitGroup
-	var apart error // why it is not in the raft groups
+	var joinErr error // why it has not joined the raft groups
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
-		// A node that misses a raft group waits for it before it listens. The others may see it up as soon as it does.
+		// A node that is missing from a raft group waits for it before it listens. Once it listens,
+		// the others may see it as UP.
 		joined.Go(func() {
-			if apart = r.allNodes().JoinRaft(joining, r.self); apart == nil {
+			if joinErr = r.allNodes().JoinRaft(joinCtx, r.self); joinErr == nil {
 				close(joinedAll)
-				_ = r.allNodes().PauseOthers(joining, r.self) // it is done again in the next step
+				_ = r.allNodes().PauseOthers(joinCtx, r.self) // repeated in the next step
 			}
 		})
 	}
-	looked, failed := time.Now(), false
-	var raftSince time.Time // since when it could be in the raft groups
+	lastCheck, failed := time.Now(), false
+	var raftSince time.Time // when its raft port opened
 	err := poll(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
-		if !failed && time.Since(looked) > time.Second {
-			looked, failed = time.Now(), javahome.GaveUp(r.home, printed)
+		if !failed && time.Since(lastCheck) > time.Second {
+			lastCheck, failed = time.Now(), javahome.GaveUp(r.home, logOffset)
 			select {
 			case <-joinedAll:
 			default:
-				if len(r.others) > 0 && raftSince.IsZero() && !refuses(distro.MemberAt(r.self).RaftAddress()) {
+				if len(r.others) > 0 && raftSince.IsZero() && !isDown(distro.MemberAt(r.self).RaftAddress()) {
 					raftSince = time.Now()
 				}
-				failed = failed || !raftSince.IsZero() && time.Since(raftSince) > 2*raftTime
+				failed = failed || !raftSince.IsZero() && time.Since(raftSince) > 2*raftTimeout
 			}
 		}
 		if failed {
@@ -100,41 +102,43 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		_, err := r.java().Nodes(wait)
 		return err
 	})
-	join()
+	cancelJoin()
 	joined.Wait()
 	if err == nil {
 		err = javahome.ForgetSwitches(r.home, r.client.PausedSwitches())
 	}
 	if failed || err != nil && ctx.Err() == nil {
 		err = cmp.Or(err, fmt.Errorf("the Java node has failed to start: see %s/logs/start.out", r.home))
-		if errors.Is(apart, handover.ErrNoLeader) && len(r.away) > 0 {
-			apart = fmt.Errorf("%w. Start %s again, or run nactor upgrade return on its machine", apart, strings.Join(r.away, ", "))
+		if errors.Is(joinErr, handover.ErrNoLeader) && len(r.unreachable) > 0 {
+			joinErr = fmt.Errorf("%w. Start %s again, or run nactor upgrade return on its machine", joinErr, strings.Join(r.unreachable, ", "))
 		}
-		err = errors.Join(err, apart, r.abandon(ctx, pid))
+		err = errors.Join(err, joinErr, r.abandon(ctx, pid))
 	}
-	return "it listens", err
+	return "listening", err
 }
 
-// abandon ends a Java node that has failed to start. It leaves the raft groups first: without it, the others
-// may be no majority. It is an error if it cannot, and goes on.
+// abandon kills a Java node that has failed to start. The node first leaves the raft groups, or the
+// others might lose their quorum. If that fails, the node keeps running and abandon returns an
+// error.
 func (r *rollback) abandon(ctx context.Context, pid int) error {
-	ctx, cancel := context.WithTimeout(ctx, raftTime)
+	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	r.forgetDead()
+	r.dropDeadNodes()
 	if len(r.others) > 0 {
-		if err := r.otherNodes().LeaveRaft(ctx, r.self); err != nil && !errors.Is(err, handover.ErrNoLeader) { // else it does not help to keep it
-			return fmt.Errorf("the Java node was not stopped, as the others may need it to save anything: run this command again soon: %w", err)
+		if err := r.otherNodes().LeaveRaft(ctx, r.self); err != nil && !errors.Is(err, handover.ErrNoLeader) { // without a leader, keeping it would not help
+			return fmt.Errorf("the Java node was not stopped, because the others may need it for their quorum: run this command again soon: %w", err)
 		}
 	}
-	_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended since
+	_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited already
 	if err := javahome.ForgetSwitches(r.home, r.client.PausedSwitches()); err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	return nil
 }
 
-// forgetDead forgets the other Java nodes that have died since. A slow one takes connections.
-func (r *rollback) forgetDead() {
+// dropDeadNodes removes the Java nodes that have died from r.others. A slow node still accepts
+// connections.
+func (r *rollback) dropDeadNodes() {
 	r.others = slices.DeleteFunc(r.others, func(address string) bool {
 		conn, err := net.DialTimeout("tcp", address, 3*time.Second)
 		if err == nil {
@@ -144,63 +148,65 @@ func (r *rollback) forgetDead() {
 	})
 }
 
-// endJava ends a Java node that has to begin anew.
-func (r *rollback) endJava(ctx context.Context) error {
-	r.begun = true
+// discardJava kills a Java node that has to start from scratch.
+func (r *rollback) discardJava(ctx context.Context) error {
+	r.started = true
 	return r.killJava(ctx)
 }
 
-// attended carries out a step that ends early when a Java node does: it would wait for that one in vain.
-func (r *rollback) attended(do func(context.Context) (string, error)) func(context.Context) (string, error) {
+// monitored wraps a step so that it fails as soon as a Java node dies, instead of waiting for that
+// node.
+func (r *rollback) monitored(do func(context.Context) (string, error)) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
-		ctx, end := context.WithCancelCause(ctx)
+		ctx, cancel := context.WithCancelCause(ctx)
 		pid, others := r.pid, slices.Clone(r.others) // the step may change them
 		var watch sync.WaitGroup
 		watch.Go(func() {
-			if err := r.death(ctx, pid, others); err != nil {
-				end(err)
+			if err := r.awaitExit(ctx, pid, others); err != nil {
+				cancel(err)
 			}
 		})
-		text, err := do(ctx)
-		if err != nil && ctx.Err() == nil && r.died(pid) != nil {
-			end(r.died(pid))
+		result, err := do(ctx)
+		if err != nil && ctx.Err() == nil && r.checkAlive(pid) != nil {
+			cancel(r.checkAlive(pid))
 		}
 		if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(cause, context.Canceled) {
 			err = cause
 		}
-		end(nil)
+		cancel(nil)
 		watch.Wait()
-		return text, err
+		return result, err
 	}
 }
 
-// died is an error when the Java node of this place has ended.
-func (r *rollback) died(pid int) error {
+// checkAlive returns an error if the local Java node has exited.
+func (r *rollback) checkAlive(pid int) error {
 	if pid != 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
-		return fmt.Errorf("the Java node has ended: see %s/logs/start.out", r.home)
+		return fmt.Errorf("the Java node has exited: see %s/logs/start.out", r.home)
 	}
 	return nil
 }
 
-// death returns which Java node has died, as soon as one has. It is nil when ctx ends first.
-func (r *rollback) death(ctx context.Context, pid int, others []string) error {
+// awaitExit blocks until a Java node dies and returns an error that names it. It returns nil if ctx
+// is done first.
+func (r *rollback) awaitExit(ctx context.Context, pid int, others []string) error {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()
-	refused := map[string]int{} // how often in a row
+	refused := map[string]int{} // consecutive refused connections
 	for {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
 			return nil
 		}
-		if err := r.died(pid); err != nil {
+		if err := r.checkAlive(pid); err != nil {
 			return err
 		}
 		for _, address := range others {
-			if !refuses(address) {
+			if !isDown(address) {
 				refused[address] = 0
 			} else if refused[address]++; refused[address] == 3 {
-				return fmt.Errorf("the Java node %s has ended: start it again, or run nactor upgrade return on its machine, too", address)
+				return fmt.Errorf("the Java node %s has stopped: restart it, or run nactor upgrade return on its machine, too", address)
 			}
 		}
 	}

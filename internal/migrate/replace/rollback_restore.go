@@ -20,127 +20,130 @@ import (
 
 // The steps of [rollback] that copy the cluster's data to the Java node.
 
-// restoreKept gives the first Java node what it keeps in itself. The next ones get it from there. Users come
-// first: until then, everybody knows the password of an administrator.
-func (r *rollback) restoreKept(ctx context.Context) (string, error) {
+// restoreEmbedded fills the embedded storage of the first Java node. Later nodes replicate it from
+// there. Users come first, because until then the administrator has the default password.
+func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	if r.cfg.Storage != settings.Embedded {
-		return "they are in the common database", nil
+		return "they are in the shared database", nil
 	}
 	if len(r.others) > 0 {
 		return "from the other Java nodes", nil
 	}
-	if r.leads {
-		return "it has them", nil
+	if r.javaLeads {
+		return "already copied", nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
-	ours, text := r.askOurs(r.ours[0]), ""
+	nactor, result := r.adminClient(r.nactor[0]), ""
 	if err := poll(ctx, 50*time.Millisecond, func() error {
-		password, err := r.otherNodes().RestoreAccounts(ctx, ours.Client, r.self)
+		password, err := r.otherNodes().RestoreAccounts(ctx, nactor.Client, r.self)
 		if password != "" {
-			text = "; Java's own administrator nacos has the new password " + password
+			result = "; Java's default administrator nacos has the new password " + password
 		}
 		return err
 	}); err != nil {
 		return "", err
 	}
-	r.open = false
+	r.defaultAdmin = false
 	err := poll(ctx, 500*time.Millisecond, func() error { return r.restoreConfigs(ctx) })
-	return "all" + text, err
+	return "all" + result, err
 }
 
-// restoreConfigs makes the configurations of the first Java node those of ours. It is an error until there is
-// nothing to do.
+// restoreConfigs makes the first Java node's configs match Nactor's. It returns an error unless
+// they already matched, so that the caller polls until they do.
 func (r *rollback) restoreConfigs(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil
 	}
-	n, err := r.otherNodes().RestoreConfigurations(ctx, r.askOurs(r.ours[0]).Client, r.self)
+	n, err := r.otherNodes().RestoreConfigurations(ctx, r.adminClient(r.nactor[0]).Client, r.self)
 	if err == nil && n > 0 {
-		err = fmt.Errorf("%d configurations still differed at the Java node", n)
+		err = fmt.Errorf("%d configs still differed on the Java node", n)
 	}
 	return err
 }
 
-// handOver gives the Java node what the others have.
+// handOver gives the Java node the services of the other nodes.
 func (r *rollback) handOver(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	if len(r.others) > 0 {
 		return r.joinJava(ctx)
 	}
-	return r.leadAgain(ctx)
+	return r.giveLeadToJava(ctx)
 }
 
-// leadAgain has the first Java node lead. Until it knows the other members it does not serve clients, and
-// so judges nobody by heartbeats that go to others: first it gets what its raft groups hold.
-func (r *rollback) leadAgain(ctx context.Context) (text string, err error) {
-	alone := &handover.Cluster{Client: r.client, Nodes: []string{r.self}}
-	if r.leads {
+// giveLeadToJava makes the first Java node lead. Its raft data is restored first, while it does not
+// know the other members: until then it serves no clients, and so expires no instances whose
+// heartbeats go to other nodes.
+func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error) {
+	single := &handover.Cluster{Client: r.client, Nodes: []string{r.self}}
+	if r.javaLeads {
 		if err := javahome.Together(r.home); err != nil {
 			return "", err
 		}
-		return "it leads", r.serve(ctx)
+		return "Java already leads", r.serve(ctx)
 	}
 	written := 0
 	if err := poll(ctx, 500*time.Millisecond, func() error {
 		if _, err := r.java().Resume(ctx); err != nil { // an earlier run may have paused it
 			return err
 		}
-		if err := alone.Introduce(ctx, r.self, alone.Nodes); err != nil {
+		if err := single.Introduce(ctx, r.self, single.Nodes); err != nil {
 			return err
 		}
-		return r.restore(ctx, alone, &written)
+		return r.restoreServices(ctx, single, &written)
 	}); err != nil {
 		return "", err
 	}
-	if err := alone.RestoreSwitches(ctx, r.askOurs(r.ours[0]).Client, r.self); err != nil {
+	if err := single.RestoreSwitches(ctx, r.adminClient(r.nactor[0]).Client, r.self); err != nil {
 		return "", err
 	}
-	// It is soon up. What clients told it before it leads would be lost, so they have to ask others.
+	// It will be UP soon. Writes that it accepts before it leads would be lost, so make clients use
+	// other nodes.
 	if err := r.java().Pause(ctx, distro.RefuseInstances); err != nil {
 		return "", err
 	}
-	asked := false
+	requested := false
 	defer func() {
-		if asked && err != nil { // it may lead already, and then nobody else takes what clients send
-			err = errors.Join(err, resume(context.WithoutCancel(ctx), alone))
+		if requested && err != nil { // it may lead already, and then no other node accepts writes
+			err = errors.Join(err, resume(context.WithoutCancel(ctx), single))
 		}
 	}()
 	if err := javahome.Together(r.home); err != nil {
 		return "", err
 	}
-	// Now it copies the instances. A cluster that runs as 2.0 has gone back to 1.X when it saw the Java node.
+	// Setting the lead copies the ephemeral instances. A cluster in 2.0 mode fell back to 1.x when
+	// it saw the Java node.
 	if err := poll(ctx, 200*time.Millisecond, func() error {
-		if asked { // the answer may be lost, and what Java has since then is newer
-			if e, err := r.upgradeAt(ctx, r.ours[0]); err != nil || e.Lead != nil && e.Lead.By == "java" {
+		if requested { // the response may have been lost; if Java leads, its data is newer
+			if e, err := r.upgradeStatus(ctx, r.nactor[0]); err != nil || e.Lead != nil && e.Lead.By == "java" {
 				return err
 			}
 		}
-		// With a new list it has forgotten its own version, and nobody would take it for one of 1.X.
-		if err := cmp.Or(alone.Introduce(ctx, r.self, alone.Nodes), r.java().Up(ctx)); err != nil {
+		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
+		if err := cmp.Or(single.Introduce(ctx, r.self, single.Nodes), r.java().Up(ctx)); err != nil {
 			return err
 		}
-		if err := r.restore(ctx, alone, &written); err != nil { // it has lost some, and refuses to take them now
+		if err := r.restoreServices(ctx, single, &written); err != nil { // it has lost some, and rejects writes while paused
 			_, e := r.java().Resume(ctx)
-			return errors.Join(errors.New("the Java node has lost persistent services"), e, r.restore(ctx, alone, &written),
+			return errors.Join(errors.New("the Java node has lost persistent services"), e, r.restoreServices(ctx, single, &written),
 				r.java().Pause(ctx, distro.RefuseInstances))
 		}
-		if err := r.restoreConfigs(ctx); err != nil { // somebody has changed some meanwhile
+		if err := r.restoreConfigs(ctx); err != nil { // in case some changed meanwhile
 			return err
 		}
-		asked = true
-		return r.askOurs(r.ours[0]).setLead(ctx, "java")
+		requested = true
+		return r.adminClient(r.nactor[0]).setLead(ctx, "java")
 	}); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("%d persistent services, and all instances; Java leads", written), r.serve(ctx)
 }
 
-// restore writes persistent services to the Java node. It is an error until there is nothing to write: a
-// Java node may lose what it has just taken.
-func (r *rollback) restore(ctx context.Context, alone *handover.Cluster, written *int) error {
-	n, err := alone.Restore(ctx, r.ours[0], r.self)
+// restoreServices writes persistent services to the Java node. It returns an error unless there was
+// nothing to write, because a Java node can lose what it has just accepted.
+func (r *rollback) restoreServices(ctx context.Context, single *handover.Cluster, written *int) error {
+	n, err := single.Restore(ctx, r.nactor[0], r.self)
 	*written = max(*written, n)
 	if err == nil && n > 0 {
 		err = fmt.Errorf("the Java node lacked %d persistent services", n)
@@ -148,30 +151,31 @@ func (r *rollback) restore(ctx context.Context, alone *handover.Cluster, written
 	return err
 }
 
-// serve has the Java node answer clients. It does not judge instances yet.
+// serve makes the Java node serve clients. Its health checks stay disabled.
 func (r *rollback) serve(ctx context.Context) error {
 	return poll(ctx, 100*time.Millisecond, func() error {
 		var err error
 		if len(r.others) > 0 {
-			err = r.java().TakeSwitches(ctx, r.client.Node(r.others[0])) // that one is paused, too
+			err = r.java().TakeSwitches(ctx, r.client.Node(r.others[0])) // that node is paused too
 		} else {
 			err = r.java().Pause(ctx, distro.RefuseNothing)
 		}
 		if err == nil {
-			_, err = r.ask(r.address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
+			_, err = r.clientFor(r.address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
-		r.answers = err == nil
+		r.javaServes = err == nil
 		return err
 	})
 }
 
-// keepConfigs has the Java node find the texts of the configurations that it has got from the others.
-func (r *rollback) keepConfigs(ctx context.Context) error {
+// writeConfigFiles ensures that the Java node has the content files of the configs that it
+// replicated from the others.
+func (r *rollback) writeConfigFiles(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
-	for o, err := range r.ask(r.others[0]).Contents(ctx, backup.Configurations) {
-		if _, untold := errors.AsType[*backup.Untold](err); untold {
+	for o, err := range r.clientFor(r.others[0]).Contents(ctx, backup.Configurations) {
+		if _, skip := errors.AsType[*backup.Untold](err); skip {
 			continue
 		}
 		if err != nil {
@@ -184,12 +188,12 @@ func (r *rollback) keepConfigs(ctx context.Context) error {
 	return nil
 }
 
-// joinJava has the Java node take its part among others.
+// joinJava makes the Java node join the other Java nodes.
 func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	all := r.allNodes()
-	if r.answers {
+	if r.javaServes {
 		_, err := all.Repair(ctx)
-		return "it has them", err
+		return "already copied", err
 	}
 	if err := all.Introduce(ctx, r.self, r.others); err != nil {
 		return "", err
@@ -200,7 +204,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if err := all.Join(ctx, r.self); err != nil {
 		return "", err
 	}
-	if err := r.keepConfigs(ctx); err != nil {
+	if err := r.writeConfigFiles(ctx); err != nil {
 		return "", err
 	}
 	if err := javahome.Together(r.home); err != nil {
@@ -209,9 +213,9 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if err := poll(ctx, time.Second, func() error {
 		n, err := all.Repair(ctx)
 		if err == nil && n > 0 {
-			err = fmt.Errorf("%d persistent services are not known to all Java nodes", n)
+			err = fmt.Errorf("%d persistent services are missing on some Java nodes", n)
 		}
-		// With a new list it has forgotten its own version, and nobody would take it for one of 1.X.
+		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
 		return cmp.Or(err, all.Introduce(ctx, r.self, []string{r.self}), all.Settled(ctx))
 	}); err != nil {
 		return "", err
@@ -219,19 +223,19 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	return "from the other Java nodes", r.serve(ctx)
 }
 
-// compare waits until the node lists as much as another one.
-func (r *rollback) compare(ctx context.Context) (string, error) {
+// awaitSync waits until the Java node lists as many services and instances as another node.
+func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	count := 0
-	var since map[naming.Key]time.Time // for how long the services are incomplete that were so at first
+	var since map[naming.Key]time.Time // services that were incomplete at the first check, and since when
 	err := poll(ctx, 500*time.Millisecond, func() error {
-		have, err := r.count(ctx, r.self)
+		have, err := r.countServices(ctx, r.self)
 		if err != nil {
 			return err
 		}
-		other := slices.Concat(r.ours, r.others)[0]
-		want, err := r.count(ctx, other)
+		other := slices.Concat(r.nactor, r.others)[0]
+		want, err := r.countServices(ctx, other)
 		if err == nil && have < want {
 			err = fmt.Errorf("it lists %d of %d services", have, want)
 		}
@@ -239,7 +243,7 @@ func (r *rollback) compare(ctx context.Context) (string, error) {
 			return err
 		}
 		count = have
-		missing, err := r.nodes().Missing(ctx, other, r.self)
+		missing, err := r.javaCluster().Missing(ctx, other, r.self)
 		if err != nil {
 			return err
 		}
@@ -255,23 +259,23 @@ func (r *rollback) compare(ctx context.Context) (string, error) {
 		}
 		err = fmt.Errorf("it does not list all instances of %d services", len(since))
 		maps.DeleteFunc(missing, func(k naming.Key, _ []distro.Instance) bool {
-			return since[k].IsZero() || time.Since(since[k]) < onItsWay
+			return since[k].IsZero() || time.Since(since[k]) < replicationLag
 		})
 		return errors.Join(err, r.java().Send(ctx, missing))
 	})
 	return fmt.Sprintf("%d services", count), err
 }
 
-// onItsWay is for how long nodes may differ on a service that has just changed. To send an older list again would
-// bring back what was deregistered.
-const onItsWay = 3 * time.Second
+// replicationLag is how long nodes may differ on a service that has just changed. Resending a list
+// any sooner could bring back deregistered instances.
+const replicationLag = 3 * time.Second
 
-func (r *rollback) awaitBeats(ctx context.Context) (string, error) {
-	text, err := awaitBeats(ctx, r.allNodes())
-	return text, cmp.Or(err, resume(ctx, r.serving()))
+func (r *rollback) awaitHeartbeats(ctx context.Context) (string, error) {
+	result, err := awaitHeartbeats(ctx, r.allNodes())
+	return result, cmp.Or(err, resume(ctx, r.serving()))
 }
 
-func (r *rollback) count(ctx context.Context, address string) (int, error) {
+func (r *rollback) countServices(ctx context.Context, address string) (int, error) {
 	c := r.client.Catalog(address)
 	defer c.Close()
 	counts, err := c.Counts(ctx)

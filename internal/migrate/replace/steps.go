@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// step is a part of a long operation that a person follows.
+// step is one stage of a long procedure whose progress is shown to the operator.
 type step struct {
 	name string
 	run  func(ctx context.Context) (result string, err error)
 }
 
-// runSteps carries out steps and prints a line for each.
+// runSteps executes steps in order and prints a line for each.
 func runSteps(ctx context.Context, w io.Writer, steps []step) error {
 	width := 0
 	for _, s := range steps {
@@ -21,28 +21,28 @@ func runSteps(ctx context.Context, w io.Writer, steps []step) error {
 	}
 	for i, s := range steps {
 		fmt.Fprintf(w, "[%d/%d] %-*s  ", i+1, len(steps), width, s.name)
-		begun := time.Now()
+		start := time.Now()
 		result, err := s.run(ctx)
 		if err != nil {
 			fmt.Fprintln(w, "failed")
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		fmt.Fprintf(w, "%5.1f s  %s\n", time.Since(begun).Seconds(), result)
+		fmt.Fprintf(w, "%5.1f s  %s\n", time.Since(start).Seconds(), result)
 	}
 	return nil
 }
 
-// poll asks until a condition holds. When ctx ends first, the error is what was missing last.
-func poll(ctx context.Context, every time.Duration, holds func() error) error {
-	t := time.NewTicker(every)
+// poll calls cond until it returns nil. If ctx is done first, it returns cond's last error.
+func poll(ctx context.Context, interval time.Duration, cond func() error) error {
+	t := time.NewTicker(interval)
 	defer t.Stop()
 	var reason error
 	for {
-		err := holds()
+		err := cond()
 		if err == nil {
 			return nil
 		}
-		if reason == nil || ctx.Err() == nil { // else err says only that the time is up
+		if reason == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
 			reason = err
 		}
 		select {

@@ -1,0 +1,179 @@
+package replace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
+)
+
+// localNode is the home and address in which a Java node and a Nactor node replace each other.
+type localNode struct {
+	home    string
+	storage string
+	client  *distro.Client
+	out     io.Writer
+	env     *Env
+
+	// Administrator tokens. operatorToken is sent only to Nactor nodes, because it is as powerful
+	// as the cluster key. If nil, the token saved by nactor login is used.
+	token, operatorToken func() string
+	clients              map[clientKey]*client
+
+	cfg      *settings.Config
+	self     string            // ip:port, as in the member list
+	javaProc *javahome.Process // nil if the Java node is not running
+	members  []handover.Member
+}
+
+func newLocalNode(o Options) localNode {
+	return localNode{home: o.Home, storage: o.Storage, client: o.Java, out: o.Out, env: o.Env}
+}
+
+// prepare loads the home's settings and finds its Java process.
+func (n *localNode) prepare() (err error) {
+	if n.home, err = settings.FindHome(n.home); err != nil {
+		return &UsageError{err}
+	}
+	if n.javaProc, err = javahome.Find(n.home); err != nil {
+		return err
+	}
+	owner, known := javahome.StartedBy(n.home)
+	if n.javaProc != nil {
+		owner, known = n.javaProc.UID, true
+	}
+	if known && owner != os.Geteuid() {
+		return &UsageError{fmt.Errorf("the files of this home belong to user %s: run this command as that user, because the new node must write to them", userName(owner))}
+	}
+	n.cfg, err = settings.Load(n.options())
+	if err == nil {
+		err = n.env.CheckSettings(n.cfg)
+	}
+	if err != nil {
+		return &UsageError{fmt.Errorf("the settings of this home are not valid for Nactor: %w", err)}
+	}
+	n.self = settings.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String()
+	return n.authenticate()
+}
+
+func userName(uid int) string {
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return u.Username
+	}
+	return strconv.Itoa(uid)
+}
+
+// command returns the command that started the Java node, even if it has stopped since.
+func (n *localNode) command() javahome.Command {
+	if n.javaProc != nil {
+		return n.javaProc.Command
+	}
+	c, _ := javahome.Recall(n.home) // without a saved command, the home's settings apply
+	return c
+}
+
+// options returns the new server's options, derived from Java's command line.
+func (n *localNode) options() settings.Options {
+	o := settings.Options{Home: n.home, Mode: string(settings.Cluster), Storage: n.storage, Members: javahome.Members(n.home), Environ: n.environ()}
+	c := n.command()
+	if c.Embedded() {
+		o.Storage = string(settings.Embedded)
+	}
+	if f := c.Functions(); f != "" {
+		o.Set = append(o.Set, "nacos.functionMode="+f)
+	}
+	return o
+}
+
+// environ returns the new server's environment. It includes Java's, which may contain settings such
+// as the database password.
+func (n *localNode) environ() []string { return slices.Concat(n.command().Env, os.Environ()) }
+
+// stopTimeout limits the graceful shutdown of a server.
+const stopTimeout = 30 * time.Second
+
+// killJava kills the Java node and waits for it to exit.
+func (n *localNode) killJava(ctx context.Context) error {
+	if err := syscall.Kill(n.javaProc.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	n.javaProc = nil
+	wait, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	return poll(wait, 50*time.Millisecond, func() error {
+		java, err := javahome.Find(n.home)
+		if java != nil {
+			err = fmt.Errorf("process %d has not exited", java.PID)
+		}
+		return err
+	})
+}
+
+// stopServer sends SIGTERM to the Nactor server and waits for it to exit.
+func (n *localNode) stopServer(ctx context.Context, pid int) error {
+	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
+	defer cancel()
+	return poll(wait, 20*time.Millisecond, func() error {
+		if now, _, err := n.env.ServedBy(n.cfg.DataDir()); err != nil || now == pid {
+			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
+		}
+		return nil
+	})
+}
+
+// runCommand runs a shell command given by the operator.
+func runCommand(ctx context.Context, line string) error {
+	if output, err := exec.CommandContext(ctx, "sh", "-c", line).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", line, err, output)
+	}
+	return nil
+}
+
+// survey gets the members from the first node that responds, trying the local node first.
+func (n *localNode) survey(ctx context.Context) error {
+	var errs []error
+	candidates := []string{n.address()}
+	for _, peer := range n.cfg.Peers {
+		if peer.String() != n.self {
+			candidates = append(candidates, peer.String())
+		}
+	}
+	if javahome.IsReturning(n.home) {
+		candidates = candidates[1:] // during a rollback the Java node may list only itself
+	}
+	for _, address := range candidates {
+		members, err := handover.Survey(ctx, n.client, address)
+		if err == nil {
+			n.members = members
+			return nil
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// address returns the address at which the local node listens.
+func (n *localNode) address() string { return net.JoinHostPort(n.cfg.IP, strconv.Itoa(n.cfg.Port)) }
+
+// java returns a client for the local Java node.
+func (n *localNode) java() *distro.Node { return n.client.Node(n.self) }
+
+func (n *localNode) javaCluster() *handover.Cluster {
+	return &handover.Cluster{Client: n.client, Nodes: handover.Java(n.members)}
+}
