@@ -8,25 +8,27 @@ import (
 	"nactor/internal/auth/access"
 )
 
-// SignIn is what nodes have where clients have to sign in.
+// Auth enables authentication on a node.
 type SignIn struct {
 	Control *access.Control
-	// Identity is the header by which the servers know each other.
+	// The server identity header, with which nodes authenticate to each other.
 	IdentityKey, IdentityValue string
 }
 
-// open are the beginnings of paths that everybody may ask for. Nodes ask each other there.
-var open = []string{
+// publicPaths are the path prefixes that need no authentication. They include the endpoints that
+// nodes call on each other.
+var publicPaths = []string{
 	"/nacos/v1/auth/users/login", "/nacos/v1/console/server/state", "/nacos/v1/core/cluster/", "/nacos/v1/cs/communication/",
 	"/nacos/v1/ns/distro/", "/nacos/v1/ns/instance/statuses", "/nacos/v1/ns/operator/", "/nacos/v1/ns/service/status",
 }
 
-// admits reports whether a request may pass. What a user may do in detail does not matter here.
-func (s *SignIn) admits(w http.ResponseWriter, r *http.Request) bool {
+// authenticate reports whether a request may proceed, and responds with 403 if not. Permissions are
+// not simulated.
+func (s *SignIn) authenticate(w http.ResponseWriter, r *http.Request) bool {
 	if s == nil || r.Header.Get(s.IdentityKey) == s.IdentityValue {
 		return true
 	}
-	for _, path := range open {
+	for _, path := range publicPaths {
 		if strings.HasPrefix(r.URL.Path, path) {
 			return true
 		}
@@ -48,7 +50,7 @@ func (s *SignIn) login(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
-	answer(w, map[string]any{"accessToken": session.Token, "tokenTtl": int(session.TTL.Seconds()), "globalAdmin": session.Admin})
+	writeJSON(w, map[string]any{"accessToken": session.Token, "tokenTtl": int(session.TTL.Seconds()), "globalAdmin": session.Admin})
 }
 
 func (s *SignIn) routes(handle func(pattern string, h http.HandlerFunc)) {
@@ -60,7 +62,7 @@ func (s *SignIn) routes(handle func(pattern string, h http.HandlerFunc)) {
 	list := func(name string, all func() (items any, count int)) {
 		handle("GET /auth/"+name, func(w http.ResponseWriter, _ *http.Request) {
 			items, count := all()
-			answer(w, map[string]any{"totalCount": count, "pageNumber": 1, "pagesAvailable": 1, "pageItems": items})
+			writeJSON(w, map[string]any{"totalCount": count, "pageNumber": 1, "pagesAvailable": 1, "pageItems": items})
 		})
 	}
 	list("users", func() (any, int) { t := tables().Users; return t, len(t) })

@@ -8,66 +8,67 @@ import (
 	"strings"
 )
 
-// Reread returns which configurations other nodes have had it read again, as the queries of their requests.
+// DataChanges returns the query strings of the config change notifications that the node has
+// received.
 func (n *Node) Reread() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Clone(n.reread)
+	return slices.Clone(n.dataChanges)
 }
 
-func (n *Node) rereadConfig(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handleDataChange(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.reread = append(n.reread, r.URL.RawQuery)
-	answer(w, true)
+	n.dataChanges = append(n.dataChanges, r.URL.RawQuery)
+	writeJSON(w, true)
 }
 
-// Statements returns the SQL that the node has been given.
+// Statements returns the SQL statements that the node has received.
 func (n *Node) Statements() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.statements)
 }
 
-// takeStatements loses what it is sent the first time. Real nodes do so now and then.
-func (n *Node) takeStatements(w http.ResponseWriter, r *http.Request) {
+// handleStatements drops the first upload, as real nodes occasionally do.
+func (n *Node) handleStatements(w http.ResponseWriter, r *http.Request) {
 	file, _, err := r.FormFile("file")
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	text, _ := io.ReadAll(file) // it is in memory
+	script, _ := io.ReadAll(file) // cannot fail: the file is in memory
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !n.lost {
-		n.lost = true
-		answer(w, map[string]any{"code": 500, "message": "File '/tmp/file1.tmp' does not exist", "data": nil})
+	if !n.droppedUpload {
+		n.droppedUpload = true
+		writeJSON(w, map[string]any{"code": 500, "message": "File '/tmp/file1.tmp' does not exist", "data": nil})
 		return
 	}
-	n.statements = append(n.statements, strings.Split(string(text), "\n")...)
-	answer(w, wrapped(nil))
+	n.statements = append(n.statements, strings.Split(string(script), "\n")...)
+	writeJSON(w, envelope(nil))
 }
 
-// Publish has the group hold exactly these configurations.
-func (g *Raft) Publish(texts map[string]string) {
+// Publish replaces all configs of the group. contents is keyed by data ID.
+func (g *Raft) Publish(contents map[string]string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.configs = maps.Clone(texts)
-	g.changed++
+	g.configs = maps.Clone(contents)
+	g.configVersion++
 }
 
-// query answers the SQL of whoever reads all configurations.
+// query responds to the SQL queries that are used to read all configs.
 func (g *Raft) query(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	rows := []any{}
 	switch sql := r.FormValue("sql"); {
 	case strings.Contains(sql, "MAX(nid)"):
-		rows = append(rows, map[string]any{"HISTORY": g.changed})
+		rows = append(rows, map[string]any{"HISTORY": g.configVersion})
 	case strings.Contains(sql, "FROM config_info ") && strings.Contains(sql, "OFFSET 0 "):
 		for _, name := range slices.Sorted(maps.Keys(g.configs)) {
 			rows = append(rows, map[string]any{"ID": len(rows) + 1, "DATA_ID": name, "GROUP_ID": "DEFAULT_GROUP", "TENANT_ID": "", "CONTENT": g.configs[name]})
 		}
 	}
-	answer(w, wrapped(rows))
+	writeJSON(w, envelope(rows))
 }

@@ -25,10 +25,11 @@ func (n *Node) Datums() distro.Datums {
 	return d
 }
 
-// load asks the other members for their data when the node starts; the first answer counts. It waits until there are others.
+// load fetches the initial data from the first other member that responds. It retries until one
+// does.
 //
-// Lists that the node has by then stay. A real node takes the answer even if it is older, but nobody writes to that one
-// in its first milliseconds, as tests do.
+// Lists that the node already has are kept. A real node would overwrite them even with older data,
+// but unlike in tests, nobody writes to a real node in its first milliseconds.
 func (n *Node) load() {
 	for {
 		select {
@@ -54,7 +55,7 @@ func (n *Node) load() {
 	}
 }
 
-// put replaces the list of a service. Of instances that were there the health stays.
+// put replaces the list of a service. Existing instances keep their health.
 func (n *Node) put(k naming.Key, list []distro.Instance) {
 	list = slices.Clone(list)
 	for i := range list {
@@ -68,7 +69,7 @@ func (n *Node) put(k naming.Key, list []distro.Instance) {
 	n.services[k] = list
 }
 
-// Age has the node believe that its instances have sent no heartbeat for a time.
+// Age moves the last heartbeat of all instances into the past.
 func (n *Node) Age(by time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -90,7 +91,7 @@ func find(list []distro.Instance, in *distro.Instance) *distro.Instance {
 	return nil
 }
 
-func (n *Node) takeDatums(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handlePutDatums(w http.ResponseWriter, r *http.Request) {
 	d, err := distro.ParseDatums(bodyOf(r))
 	if err != nil || len(d) == 0 {
 		http.Error(w, "receive empty entity!", http.StatusBadRequest)
@@ -104,7 +105,7 @@ func (n *Node) takeDatums(w http.ResponseWriter, r *http.Request) {
 	w.Write([]byte("ok"))
 }
 
-func (n *Node) showDatum(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handleGetDatum(w http.ResponseWriter, r *http.Request) {
 	keys, err := distro.ParseKeys(bodyOf(r))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -112,7 +113,7 @@ func (n *Node) showDatum(w http.ResponseWriter, r *http.Request) {
 	}
 	all := n.Datums()
 	maps.DeleteFunc(all, func(k naming.Key, _ []distro.Instance) bool { return !slices.Contains(keys, k) })
-	answer(w, all)
+	writeJSON(w, all)
 }
 
 // push sends the lists that have changed to all members.
@@ -126,12 +127,12 @@ func (n *Node) push() {
 	n.mu.Unlock()
 	for _, a := range n.others() {
 		if len(d) > 0 {
-			n.client.Node(a).Send(n.ctx, d) // who misses it learns it from the checksums
+			n.client.Node(a).Send(n.ctx, d) // a node that misses it catches up through the checksums
 		}
 	}
 }
 
-// verify sends the checksums and the health of all services that the node is responsible for.
+// verify sends the list checksums and status checksums of all services that the node owns.
 func (n *Node) verify() {
 	ring := n.ring()
 	sums := map[string]string{}
@@ -141,12 +142,12 @@ func (n *Node) verify() {
 		}
 	}
 	statuses := map[string]map[string]string{} // by namespace
-	for _, k := range n.known() {
-		if n.responsible(ring, k) && len(n.all(k)) > 0 {
+	for _, k := range n.serviceKeys() {
+		if n.responsible(ring, k) && len(n.allInstances(k)) > 0 {
 			if statuses[k.Namespace] == nil {
 				statuses[k.Namespace] = map[string]string{}
 			}
-			statuses[k.Namespace][k.Grouped()] = n.sum(k)
+			statuses[k.Namespace][k.Grouped()] = n.statusChecksum(k)
 		}
 	}
 	for _, a := range n.others() {
@@ -154,13 +155,13 @@ func (n *Node) verify() {
 			n.send("PUT", a, "/ns/distro/checksum?source="+n.Address, sums)
 		}
 		for namespace, services := range statuses {
-			text, _ := json.Marshal(map[string]any{"namespaceId": namespace, "serviceName2Checksum": services})
-			n.send("POST", a, "/ns/service/status", map[string]string{"clientIP": n.Address, "statuses": string(text)})
+			data, _ := json.Marshal(map[string]any{"namespaceId": namespace, "serviceName2Checksum": services})
+			n.send("POST", a, "/ns/service/status", map[string]string{"clientIP": n.Address, "statuses": string(data)})
 		}
 	}
 }
 
-// send sends a value to another node and does not care whether it arrives.
+// send sends a value to another node and ignores errors.
 func (n *Node) send(method, to, path string, value any) {
 	b, _ := json.Marshal(value)
 	req, err := http.NewRequestWithContext(n.ctx, method, "http://"+to+"/nacos/v1"+path, bytes.NewReader(b))
@@ -169,20 +170,20 @@ func (n *Node) send(method, to, path string, value any) {
 	}
 	req.Header.Set("User-Agent", "Nacos-Server:"+distro.Version)
 	req.Header.Set("Content-Type", "application/json;charset=UTF-8")
-	req.Header.Set("Content-Encoding", "gzip") // it says so, and does not do it
+	req.Header.Set("Content-Encoding", "gzip") // like Java, declare gzip but do not compress
 	if res, err := n.client.HTTP.Do(req); err == nil {
 		res.Body.Close()
 	}
 }
 
-// sum changes with everything that a node says of a service.
-func (n *Node) sum(k naming.Key) string {
-	all := n.all(k)
+// statusChecksum changes with a service's instances and settings.
+func (n *Node) statusChecksum(k naming.Key) string {
+	all := n.allInstances(k)
 	b, _ := json.Marshal(n.Raft.meta(k))
 	return distro.Checksum(all) + strconv.Itoa(len(b))
 }
 
-func (n *Node) takeChecksums(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handleChecksums(w http.ResponseWriter, r *http.Request) {
 	source := r.URL.Query().Get("source")
 	sums, err := distro.ParseChecksums(bodyOf(r))
 	if err != nil {
@@ -196,7 +197,7 @@ func (n *Node) takeChecksums(w http.ResponseWriter, r *http.Request) {
 	for k, sum := range sums {
 		if n.responsible(ring, k) {
 			n.mu.Unlock()
-			return // the nodes do not agree who is responsible
+			return // the nodes disagree about owners
 		}
 		if list, ok := n.services[k]; !ok || distro.Checksum(list) != sum {
 			differ = append(differ, k)
@@ -222,7 +223,7 @@ func (n *Node) takeChecksums(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (n *Node) takeStatus(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handleStatus(w http.ResponseWriter, r *http.Request) {
 	source, sums, err := distro.ParseStatus(bodyOf(r))
 	if err != nil || !slices.Contains(n.others(), source) {
 		http.Error(w, "ip: "+source+" is not in serverlist", http.StatusBadRequest)
@@ -230,7 +231,7 @@ func (n *Node) takeStatus(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Write([]byte("ok"))
 	for k, sum := range sums {
-		if n.sum(k) == sum {
+		if n.statusChecksum(k) == sum {
 			continue
 		}
 		health, err := n.client.Node(source).Statuses(n.ctx, k)
@@ -240,30 +241,30 @@ func (n *Node) takeStatus(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		for i := range n.services[k] {
 			in := &n.services[k][i]
-			in.Healthy = health[in.Address()] // who is not named is not healthy
+			in.Healthy = health[in.Address()] // missing instances are unhealthy
 		}
 		n.mu.Unlock()
 	}
 }
 
-func (n *Node) showStatuses(w http.ResponseWriter, r *http.Request) {
+func (n *Node) handleGetStatuses(w http.ResponseWriter, r *http.Request) {
 	namespace, grouped, _ := strings.Cut(r.URL.Query().Get("key"), "##")
 	k := keyOf(namespace, "", grouped)
 	ips := []string{}
-	for _, in := range n.all(k) {
+	for _, in := range n.allInstances(k) {
 		ips = append(ips, in.Address()+"_"+strconv.FormatBool(in.Healthy))
 	}
-	answer(w, map[string]any{"ips": ips})
+	writeJSON(w, map[string]any{"ips": ips})
 }
 
-// responsible reports whether the node is the owner of a service. One that is not in its own ring
-// takes itself for the owner of everything.
+// responsible reports whether the node owns a service. A node that is not in its own ring owns
+// everything.
 func (n *Node) responsible(ring distro.Ring, k naming.Key) bool {
 	return !slices.Contains(ring, n.Address) || ring.Owner(k) == n.Address
 }
 
-// expire judges the instances of the services that the node is responsible for by the heartbeats
-// that it knows of.
+// expire marks unhealthy or deletes the instances of owned services, based on the heartbeats that
+// this node has seen.
 func (n *Node) expire() {
 	if n.switches()["healthCheckEnabled"] == false {
 		return

@@ -34,26 +34,26 @@ func wait(t *testing.T, what string, ok func() bool) {
 	proctest.Eventually(t, time.Minute, what, ok)
 }
 
-// How a member answers reports decides whether it is responsible for services.
+// A member's responses to reports determine whether it owns services.
 func TestMemberStates(t *testing.T) {
-	refusal := &nacosclient.Refusal{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
+	rejection := &nacosclient.Refusal{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
 	broken := &nacosclient.Refusal{Status: http.StatusInternalServerError}
 	for _, c := range []struct {
 		name, before string
 		errs         []error
 		want         string
 	}{
-		{"it answers", distro.StateDown, []error{nil}, distro.StateUp},
+		{"it responds", distro.StateDown, []error{nil}, distro.StateUp},
 		{"an error makes it responsible", distro.StateDown, []error{broken}, distro.StateSuspicious},
 		{"the fourth error in a row", distro.StateUp, []error{broken, broken, broken, broken}, distro.StateDown},
-		{"errors with an answer between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
+		{"errors with a success between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
 		{"an old version stays what it was", distro.StateUp, []error{&nacosclient.Refusal{Status: http.StatusNotFound}}, distro.StateUp},
-		{"nobody is there", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
-		{"an observer", distro.StateUp, []error{refusal}, distro.StateDown},
+		{"connection refused", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
+		{"an observer", distro.StateUp, []error{rejection}, distro.StateDown},
 	} {
 		m := distro.Member{State: c.before}
 		for _, err := range c.errs {
-			fail(&m, err)
+			updateState(&m, err)
 		}
 		if m.State != c.want {
 			t.Errorf("%s: it is %s, want %s", c.name, m.State, c.want)
@@ -71,20 +71,20 @@ func TestForwarded(t *testing.T) {
 	}
 	const register = "/instance?serviceName=demo&ip=1.1.1.1&port=80"
 	if code := send(t, "Nacos-Server:1.4.2", "POST", other.Address, register); code != http.StatusBadRequest {
-		t.Errorf("what another server sends to the wrong node is answered with %d", code)
+		t.Errorf("a server's request to the wrong node returned %d", code)
 	}
 	if code := send(t, "client", "POST", other.Address, register); code != http.StatusOK || len(owner.Datums()[k]) != 1 {
-		t.Errorf("what a client sends to the wrong node is answered with %d; the right one has %v", code, owner.Datums())
+		t.Errorf("a client's request to the wrong node returned %d; the right one has %v", code, owner.Datums())
 	}
 }
 
-func TestWithoutMajority(t *testing.T) {
+func TestWithoutQuorum(t *testing.T) {
 	nodes := Cluster(t, 2, Options{})
 	wait(t, "persistent services work", func() bool { return nodes[0].Judged() && nodes[0].status() == distro.StateUp })
 	nodes[1].Stop()
 	wait(t, "the other node is responsible for all", func() bool { return len(nodes[0].ring()) == 1 })
 	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")
 	if code != http.StatusOK || len(nodes[0].Raft.keys(0)) != 0 {
-		t.Errorf("a persistent write is answered with %d and stored in %v", code, nodes[0].Raft.keys(0))
+		t.Errorf("a persistent write returned %d and was stored in %v", code, nodes[0].Raft.keys(0))
 	}
 }

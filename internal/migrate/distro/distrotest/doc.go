@@ -1,19 +1,22 @@
-// Package distrotest simulates Java nodes of Nacos 1.4.2, so that tests of nodes among them need no
-// Java. A [Node] is a server on loopback of its own; it speaks to the others, and to nodes of ours,
-// over HTTP only. Persistent data is in a [Raft] group that the simulated nodes share in memory.
+// Package distrotest simulates Java nodes of Nacos 1.4.2, so that mixed clusters can be tested
+// without Java. Each [Node] is a server on its own loopback address, and talks to other nodes,
+// including Nactor nodes, only over HTTP. Persistent data is in a [Raft] group that the simulated
+// nodes share in memory.
 //
-// The nodes have the habits of the real ones that matter to whoever lives with them:
+// The nodes reproduce the quirks of real ones that matter in a mixed cluster:
 //
-//   - A member that answers a report with an error is suspicious, and stays responsible for its
-//     services; it is down after the fourth error in a row, or at once after "connection refused".
-//   - A node that becomes responsible for a service knows heartbeats only from the last change: it
-//     lets instances expire whose clients beat all the time.
+//   - A member that responds to a report with an error becomes SUSPICIOUS and still owns its
+//     services. It is DOWN after the fourth consecutive error, or immediately after "connection
+//     refused".
+//   - The new owner of a service knows heartbeats only as of the last change, so it expires
+//     instances whose clients are still sending heartbeats.
 //   - A request that another server forwards to the wrong node gets a 400.
-//   - A node that has the right list of another does not take over the health in it.
-//   - A node deletes services that their owner does not name in its checksums.
-//   - Without a majority the raft group answers "ok" to writes and stores nothing.
-//   - A POST about a service or an instance must have its values in the address, as from 1.4.4 on.
-//   - A node that started while it did not know the version of a member has no persistent services.
+//   - A node that receives a list keeps its own health state for the instances that it already has.
+//   - A node deletes services that are missing from their owner's checksums.
+//   - Without a quorum, the raft group responds "ok" to writes but stores nothing.
+//   - A POST for a service or an instance must have its parameters in the URL, as since Nacos
+//     1.4.4.
+//   - A node has no persistent services until it knows the version of every member.
 //
-// Everything happens much faster than with real nodes; [Timing] says how fast.
+// Everything happens much faster than on real nodes; see [Timing].
 package distrotest

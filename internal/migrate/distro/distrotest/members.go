@@ -9,11 +9,11 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// takeReport notes that a member is up, whoever says so.
-func (n *Node) takeReport(w http.ResponseWriter, r *http.Request) {
+// handleReport marks a member as UP, whoever sends the report.
+func (n *Node) handleReport(w http.ResponseWriter, r *http.Request) {
 	m, err := distro.ParseReport(bodyOf(r))
 	if err != nil {
-		answer(w, map[string]any{"code": 400, "message": "Node information is illegal", "data": nil})
+		writeJSON(w, map[string]any{"code": 400, "message": "Node information is illegal", "data": nil})
 		return
 	}
 	listed := "false"
@@ -25,14 +25,14 @@ func (n *Node) takeReport(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	n.mu.Unlock()
-	answer(w, wrapped(listed))
+	writeJSON(w, envelope(listed))
 }
 
-// report returns the task that reports to one member after the other.
+// report returns a task that sends a report to each member in turn.
 func (n *Node) report() func() {
 	next := 0
 	return func() {
-		n.judge()
+		n.checkVersions()
 		others := n.others()
 		if len(others) == 0 {
 			return
@@ -47,21 +47,21 @@ func (n *Node) report() func() {
 		defer n.mu.Unlock()
 		for i := range n.members {
 			if m := &n.members[i]; m.Address == to {
-				fail(m, err)
+				updateState(m, err)
 			}
 		}
 	}
 }
 
-// fail draws Java's conclusion from how a member has answered.
-func fail(m *distro.Member, err error) {
-	status, answered := errors.AsType[*nacosclient.Refusal](err)
+// updateState updates a member's state from the result of a report, as Java does.
+func updateState(m *distro.Member, err error) {
+	status, responded := errors.AsType[*nacosclient.Refusal](err)
 	switch {
 	case err == nil:
 		m.State, m.Failed = distro.StateUp, 0
-	case answered && (status.Status == http.StatusNotFound || status.Status == http.StatusNotImplemented):
-		// an old version: its state stays what it was
-	case errors.Is(err, syscall.ECONNREFUSED), answered && status.Header.Get(distro.Refusal.Header) == distro.Refusal.Value:
+	case responded && (status.Status == http.StatusNotFound || status.Status == http.StatusNotImplemented):
+		// an old version: its state is unchanged
+	case errors.Is(err, syscall.ECONNREFUSED), responded && status.Header.Get(distro.Refusal.Header) == distro.Refusal.Value:
 		m.State = distro.StateDown
 	default:
 		m.Failed++
@@ -72,9 +72,9 @@ func fail(m *distro.Member, err error) {
 	}
 }
 
-// judge decides once that all members are of 1.4 or later. Until then there are no persistent
-// services.
-func (n *Node) judge() {
+// checkVersions enables persistent services, permanently, once all members are known to run 1.4 or
+// later.
+func (n *Node) checkVersions() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, m := range n.members {
@@ -82,26 +82,26 @@ func (n *Node) judge() {
 			return
 		}
 	}
-	n.judged = true
+	n.persistentReady = true
 }
 
 func (n *Node) ring() distro.Ring { return distro.RingOf(n.Members()) }
 
-// withRaft returns the members with what they say of the raft group.
+// withRaft returns the members with the raft metadata that they report.
 func (n *Node) withRaft() []distro.Member {
 	members := n.Members()
 	for i := range members {
-		if members[i].Extend.Version != "" && n.Raft.told(members[i].Address) {
+		if members[i].Extend.Version != "" && n.Raft.reportsGroup(members[i].Address) {
 			members[i].Extend.Raft = n.Raft.state()
 		}
 	}
 	return members
 }
 
-// Judged reports whether the node has decided that all members are of 1.4 or later, and has persistent
-// services.
+// PersistentReady reports whether the node has found that all members run 1.4 or later, and so has
+// persistent services.
 func (n *Node) Judged() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.judged
+	return n.persistentReady
 }

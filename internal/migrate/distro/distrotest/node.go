@@ -20,15 +20,15 @@ import (
 	"nactor/test/proctest"
 )
 
-// Timing is how often a node does what, and how long it waits.
+// Timing holds a node's intervals and timeouts.
 type Timing struct {
-	Report    time.Duration // to one member after the other
-	Push      time.Duration // from a change until the other nodes are told
-	Verify    time.Duration // checksums and health, to all members
-	Expire    time.Duration // how often silent instances are looked for
+	Report    time.Duration // between member reports
+	Push      time.Duration // from a change until it is pushed
+	Verify    time.Duration // between rounds of checksums
+	Expire    time.Duration // between heartbeat checks
 	Unhealthy time.Duration // after the last heartbeat
 	Delete    time.Duration
-	Load      time.Duration // how long a start waits until it asks others for their data
+	Load      time.Duration // from startup until the node loads the others' data
 }
 
 // Fast is the timing of Nacos 1.4.2, twenty times as fast.
@@ -38,24 +38,24 @@ var Fast = Timing{
 	Load: 20 * time.Millisecond,
 }
 
-// Patient is [Fast], but lets nobody expire while a test runs.
+// NoExpiry is like [Fast], but no instance expires during a test.
 var Patient = func() Timing {
 	t := Fast
 	t.Unhealthy, t.Delete = time.Hour, time.Hour
 	return t
 }()
 
-// Options of a node.
+// Options configure a node.
 type Options struct {
-	Timing Timing // zero: Fast
-	Raft   *Raft  // nil: a group of its own, with this node only
-	WarmUp bool   // answer clients with 503 until the data of the others is loaded
-	// Empty: it has no data of its own. It listens when it is a member of the group, and does not list the persistent
-	// services that this has already.
+	Timing Timing // defaults to Fast
+	Raft   *Raft  // defaults to a new group with only this node
+	WarmUp bool   // respond to clients with 503 until the others' data is loaded
+	// Empty starts the node without data. It listens only once it is a member of the raft group,
+	// and does not list the persistent services that the group already has.
 	Empty  bool
-	Ended  <-chan struct{} // it is given up before it listens; nil: never
-	Own    json.RawMessage // the switches that its home has for it; nil: those of the group
-	SignIn *SignIn         // nil: nobody has to
+	Ended  <-chan struct{} // if closed, aborts a start that is still waiting to listen
+	Own    json.RawMessage // node-local switches in its home; defaults to the group's
+	SignIn *SignIn         // nil disables authentication
 	HTTP   http.RoundTripper
 }
 
@@ -65,7 +65,7 @@ type Node struct {
 	Raft    *Raft
 
 	timing Timing
-	signIn *SignIn
+	auth   *SignIn
 	client *distro.Client
 	server *http.Server
 	grpc   *grpc.Server
@@ -73,24 +73,24 @@ type Node struct {
 	stop   context.CancelFunc
 	work   sync.WaitGroup
 
-	mu       sync.Mutex
-	members  []distro.Member // sorted by address
-	services map[naming.Key][]distro.Instance
-	dirty    map[naming.Key]struct{} // to be pushed
-	loaded   bool
-	led      bool // there was a leader of the raft group once; that it is gone is not noticed
-	missed   int  // services that were created until then are not listed
-	judged   bool // all members are known to be of 1.4 or later: persistent services work
-	reread   []string
-	own      ownSwitches
+	mu              sync.Mutex
+	members         []distro.Member // sorted by address
+	services        map[naming.Key][]distro.Instance
+	dirty           map[naming.Key]struct{} // to be pushed
+	loaded          bool
+	hadLeader       bool // the raft group once had a leader; losing it goes unnoticed
+	missedUpTo      int  // services created up to this sequence number are not listed
+	persistentReady bool // all members are known to run 1.4 or later
+	dataChanges     []string
+	local           localSwitches
 
-	clusterMetadata map[string]map[string]string // what this node was told
+	clusterMetadata map[string]map[string]string // only what was set through this node
 
-	statements []string
-	lost       bool // it has lost some once
+	statements    []string
+	droppedUpload bool // the first SQL upload has been dropped
 }
 
-// Addresses returns n free addresses on loopback, sorted. The ports for raft are free too.
+// Addresses returns n free loopback addresses, sorted. Their raft ports are free too.
 func Addresses(t testing.TB, n int) []string {
 	t.Helper()
 	list := make([]string, n)
@@ -115,7 +115,7 @@ func Cluster(t testing.TB, n int, o Options) []*Node {
 	return nodes
 }
 
-// Start starts a node at an address; members is its cluster.conf. It ends with the test.
+// Start starts a node at address, with members as its cluster.conf. It stops when the test ends.
 func Start(t testing.TB, address string, members []string, o Options) *Node {
 	t.Helper()
 	if o.Timing == (Timing{}) {
@@ -127,7 +127,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	ctx, cancel := context.WithCancel(context.Background())
 	transport := &http.Transport{MaxIdleConnsPerHost: 8}
 	n := &Node{
-		Address: address, Raft: o.Raft, timing: o.Timing, signIn: o.SignIn, ctx: ctx, stop: cancel,
+		Address: address, Raft: o.Raft, timing: o.Timing, auth: o.SignIn, ctx: ctx, stop: cancel,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
 	}
@@ -139,13 +139,13 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		t.Fatalf("start raft of a simulated Java node: %v", err)
 	}
 	if o.Own != nil {
-		if err := json.Unmarshal(o.Own, &n.own); err != nil {
+		if err := json.Unmarshal(o.Own, &n.local); err != nil {
 			t.Fatalf("read the switches of a simulated Java node: %v", err)
 		}
 	}
 	n.SetMembers(members)
 	if o.Empty {
-		n.missed = n.Raft.age()
+		n.missedUpTo = n.Raft.currentSeq()
 	}
 	n.Raft.join(address, o.Empty)
 	n.server = &http.Server{Handler: n.routes(), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
@@ -177,7 +177,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	return n
 }
 
-// Stop ends the node at once. Its address is free then. It stays a member of the raft group.
+// Stop stops the node immediately and frees its address. It remains a member of the raft group.
 func (n *Node) Stop() {
 	n.stop()
 	n.server.Close()
@@ -186,9 +186,10 @@ func (n *Node) Stop() {
 	n.Raft.leave(n.Address)
 }
 
-// SetMembers has the node read its cluster.conf, with which it forgets what was said of all members.
+// SetMembers simulates a reload of cluster.conf, which discards what the members have reported
+// about themselves.
 func (n *Node) SetMembers(addresses []string) {
-	n.Raft.forget(n.Address)
+	n.Raft.dropMetadata(n.Address)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var list []distro.Member
@@ -196,7 +197,7 @@ func (n *Node) SetMembers(addresses []string) {
 		m := distro.MemberAt(a)
 		m.State = distro.StateDown
 		if i := slices.IndexFunc(n.members, func(old distro.Member) bool { return old.Address == a }); i >= 0 {
-			m.State = n.members[i].State // what the member has said of itself is forgotten
+			m.State = n.members[i].State // only the state survives
 		}
 		if a == n.Address {
 			m.State, m.Extend.Version = distro.StateUp, distro.Version
@@ -255,27 +256,27 @@ func (n *Node) routes() http.Handler {
 		method, path, _ := strings.Cut(pattern, " ")
 		mux.HandleFunc(method+" /nacos/v1"+path, h)
 	}
-	handle("POST /core/cluster/report", n.takeReport)
-	handle("GET /core/cluster/nodes", func(w http.ResponseWriter, _ *http.Request) { answer(w, wrapped(n.withRaft())) })
+	handle("POST /core/cluster/report", n.handleReport)
+	handle("GET /core/cluster/nodes", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, envelope(n.withRaft())) })
 	handle("GET /console/server/state", func(w http.ResponseWriter, _ *http.Request) {
-		answer(w, map[string]any{"version": distro.Version, "standalone_mode": "cluster", "function_mode": nil})
+		writeJSON(w, map[string]any{"version": distro.Version, "standalone_mode": "cluster", "function_mode": nil})
 	})
 
-	n.signIn.routes(handle)
+	n.auth.routes(handle)
 
-	handle("GET /cs/communication/dataChange", n.rereadConfig)
-	handle("POST /cs/ops/data/removal", n.takeStatements)
+	handle("GET /cs/communication/dataChange", n.handleDataChange)
+	handle("POST /cs/ops/data/removal", n.handleStatements)
 	handle("GET /cs/ops/derby", n.Raft.query)
 	handle("GET /console/namespaces", func(w http.ResponseWriter, _ *http.Request) {
-		answer(w, wrapped([]any{map[string]any{"namespace": "", "type": 0}}))
+		writeJSON(w, envelope([]any{map[string]any{"namespace": "", "type": 0}}))
 	})
 
-	handle("PUT /ns/distro/datum", n.takeDatums)
-	handle("GET /ns/distro/datum", n.showDatum)
-	handle("GET /ns/distro/datums", func(w http.ResponseWriter, _ *http.Request) { answer(w, n.Datums()) })
-	handle("PUT /ns/distro/checksum", n.takeChecksums)
-	handle("POST /ns/service/status", n.takeStatus)
-	handle("GET /ns/instance/statuses", n.showStatuses)
+	handle("PUT /ns/distro/datum", n.handlePutDatums)
+	handle("GET /ns/distro/datum", n.handleGetDatum)
+	handle("GET /ns/distro/datums", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.Datums()) })
+	handle("PUT /ns/distro/checksum", n.handleChecksums)
+	handle("POST /ns/service/status", n.handleStatus)
+	handle("GET /ns/instance/statuses", n.handleGetStatuses)
 
 	for _, method := range []string{"POST", "PUT", "DELETE"} {
 		handle(method+" /ns/instance", n.routed(n.writeInstance))
@@ -288,14 +289,14 @@ func (n *Node) routes() http.Handler {
 	handle("GET /ns/catalog/services", n.catalogServices)
 	handle("GET /ns/catalog/service", n.catalogService)
 	handle("GET /ns/catalog/instances", n.catalogInstances)
-	handle("GET /ns/operator/switches", func(w http.ResponseWriter, _ *http.Request) { answer(w, n.switches()) })
+	handle("GET /ns/operator/switches", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.switches()) })
 	handle("PUT /ns/operator/switches", n.setSwitches)
-	handle("GET /ns/operator/metrics", func(w http.ResponseWriter, _ *http.Request) { answer(w, map[string]any{"status": n.status()}) })
+	handle("GET /ns/operator/metrics", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, map[string]any{"status": n.status()}) })
 	mux.HandleFunc("/nacos/v1/ns/", func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no such api:"+r.Method+":"+r.URL.Path, http.StatusNotImplemented)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if status := n.refuses(r.RequestURI); status != 0 {
+		if status := n.limitedStatus(r.RequestURI); status != 0 {
 			w.WriteHeader(status)
 			return
 		}
@@ -303,7 +304,7 @@ func (n *Node) routes() http.Handler {
 			http.Error(w, "server is DOWNnow, please try again later!", http.StatusServiceUnavailable)
 			return
 		}
-		if !n.signIn.admits(w, r) {
+		if !n.auth.authenticate(w, r) {
 			return
 		}
 		if r.Method == http.MethodPost && (r.URL.Path == "/nacos/v1/ns/instance" || r.URL.Path == "/nacos/v1/ns/service") {
@@ -313,17 +314,17 @@ func (n *Node) routes() http.Handler {
 	})
 }
 
-// ownSwitches are those that can be set at a single node.
-type ownSwitches struct {
+// localSwitches are the switches that can be set on a single node.
+type localSwitches struct {
 	Check   *bool          `json:"healthCheckEnabled,omitempty"`
 	Limited map[string]int `json:"limitedUrlMap,omitempty"`
 }
 
-// setSwitches sets all switches, of this node only or of the whole group.
+// setSwitches sets all switches, either on this node only or for the whole group.
 func (n *Node) setSwitches(w http.ResponseWriter, r *http.Request) {
-	all, own := map[string]any{}, ownSwitches{}
+	all, local := map[string]any{}, localSwitches{}
 	value := []byte(r.FormValue("value"))
-	if r.FormValue("entry") != "batch" || json.Unmarshal(value, &all) != nil || json.Unmarshal(value, &own) != nil {
+	if r.FormValue("entry") != "batch" || json.Unmarshal(value, &all) != nil || json.Unmarshal(value, &local) != nil {
 		http.Error(w, "this switch is not simulated", http.StatusNotImplemented)
 		return
 	}
@@ -331,33 +332,33 @@ func (n *Node) setSwitches(w http.ResponseWriter, r *http.Request) {
 		for name, value := range all {
 			n.SetSwitch(name, value)
 		}
-		own = ownSwitches{}
+		local = localSwitches{}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.own = own
+	n.local = local
 	io.WriteString(w, "ok")
 }
 
-// switches returns those of the group, and those of this node in their place.
+// switches returns the group's switches with this node's overrides.
 func (n *Node) switches() map[string]any {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := n.Raft.allSwitches()
-	if n.own.Check != nil {
-		all["healthCheckEnabled"] = *n.own.Check
+	if n.local.Check != nil {
+		all["healthCheckEnabled"] = *n.local.Check
 	}
-	if n.own.Limited != nil {
-		all["limitedUrlMap"] = n.own.Limited
+	if n.local.Limited != nil {
+		all["limitedUrlMap"] = n.local.Limited
 	}
 	return all
 }
 
-// refuses returns the status with which an operator has the node answer a request, 0 for none.
-func (n *Node) refuses(uri string) int {
+// limitedStatus returns the status that limitedUrlMap sets for a request, or 0 if there is none.
+func (n *Node) limitedStatus(uri string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for path, status := range n.own.Limited {
+	for path, status := range n.local.Limited {
 		if strings.HasPrefix(uri, path) {
 			return status
 		}
@@ -368,8 +369,8 @@ func (n *Node) refuses(uri string) int {
 func (n *Node) status() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.led = n.led || n.judged && n.Raft.led()
-	if !n.loaded || n.judged && !n.led {
+	n.hadLeader = n.hadLeader || n.persistentReady && n.Raft.hasLeader()
+	if !n.loaded || n.persistentReady && !n.hadLeader {
 		return distro.StateDown
 	}
 	return distro.StateUp
@@ -377,14 +378,14 @@ func (n *Node) status() string {
 
 func fromServer(r *http.Request) bool { return strings.Contains(r.UserAgent(), "Nacos-Server") }
 
-func answer(w http.ResponseWriter, v any) {
+func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json;charset=UTF-8")
 	json.NewEncoder(w).Encode(v)
 }
 
-func wrapped(data any) any { return map[string]any{"code": 200, "message": nil, "data": data} }
+func envelope(data any) any { return map[string]any{"code": 200, "message": nil, "data": data} }
 
 func bodyOf(r *http.Request) []byte {
-	b, _ := io.ReadAll(r.Body) // what is cut off does not parse
+	b, _ := io.ReadAll(r.Body) // a truncated body fails to parse later
 	return b
 }

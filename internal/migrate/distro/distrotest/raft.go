@@ -18,34 +18,35 @@ import (
 	"nactor/internal/naming"
 )
 
-// Raft is the raft group of the persistent services, in memory.
+// Raft is an in-memory fake of the raft group for persistent services.
 type Raft struct {
-	mu       sync.Mutex
-	peers    []string // by their HTTP addresses; the first that lives leads
-	alive    map[string]bool
-	untold   map[string]bool // who does not tell of the group, as it has read its list of members again since it had a leader
-	creation int             // of the last service
-	services map[naming.Key]*Service
-	switches map[string]any
-	configs  map[string]string // texts by their names, in the public namespace
-	changed  int               // how often configurations were published
-	busy     time.Time         // until then it refuses changes
+	mu            sync.Mutex
+	peers         []string // HTTP addresses; the first one that is alive leads
+	alive         map[string]bool
+	unreported    map[string]bool // nodes that reloaded their member list since the last election
+	lastSeq       int             // sequence number of the last service written
+	services      map[naming.Key]*Service
+	switches      map[string]any
+	configs       map[string]string // content by data ID, in the public namespace
+	configVersion int               // incremented by Publish
+	busyUntil     time.Time         // membership changes are rejected until then
 }
 
-// Service is what the group holds of one.
+// Service is the persistent state of a service.
 type Service struct {
 	ProtectThreshold float64
 	Metadata         map[string]string
-	Clusters         map[string]map[string]string // their metadata
+	Clusters         map[string]map[string]string // metadata by cluster name
 	Instances        []distro.Instance
 	Removed          bool
 
-	created int // or written down again
+	seq int // when it was created or last rewritten
 }
 
-// NewRaft returns an empty group. Its first members are given, as in cluster.conf, or else come when they start.
+// NewRaft returns an empty group. peers are its initial members, as in cluster.conf. Others join
+// when they start.
 func NewRaft(peers ...string) *Raft {
-	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, untold: map[string]bool{}, services: map[naming.Key]*Service{}, switches: map[string]any{
+	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, unreported: map[string]bool{}, services: map[naming.Key]*Service{}, switches: map[string]any{
 		"distroEnabled": true, "defaultInstanceEphemeral": true, "healthCheckEnabled": true,
 	}}
 }
@@ -56,13 +57,13 @@ func (g *Raft) allSwitches() map[string]any {
 	return maps.Clone(g.switches)
 }
 
-// join has a node take part that has started. One without data waits until somebody makes it a member, unless it is
-// the first.
+// join adds a started node. A node without data must be added by another node, unless it is the
+// first.
 func (g *Raft) join(peer string, empty bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.alive[peer] = true
-	delete(g.untold, peer)
+	delete(g.unreported, peer)
 	if !slices.Contains(g.peers, peer) && (!empty || len(g.peers) == 0) {
 		g.peers = append(g.peers, peer)
 	}
@@ -74,52 +75,53 @@ func (g *Raft) leave(peer string) {
 	delete(g.alive, peer)
 }
 
-// told reports whether a node tells of the group in the list of members.
-func (g *Raft) told(address string) bool {
+// reportsGroup reports whether a node's entry in the member list includes the raft metadata.
+func (g *Raft) reportsGroup(address string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.alive[address] && !g.untold[address]
+	return g.alive[address] && !g.unreported[address]
 }
 
-// forget has a node tell nothing of the group until that has another leader.
-func (g *Raft) forget(address string) {
+// dropMetadata makes a node omit the raft metadata until the group has a new leader.
+func (g *Raft) dropMetadata(address string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.untold[address] = true
+	g.unreported[address] = true
 }
 
-// age returns which services are older than a node that comes now: it does not list them.
-func (g *Raft) age() int {
+// currentSeq returns the sequence number of the last service. A node that joins now does not list
+// the services up to it.
+func (g *Raft) currentSeq() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.creation
+	return g.lastSeq
 }
 
-// Peers returns the members of the group, by the addresses of their HTTP fronts.
+// Peers returns the HTTP addresses of the group's members.
 func (g *Raft) Peers() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.peers)
 }
 
-// leader returns the leading peer; "": there is no majority.
+// leader returns the leader, or "" if there is no quorum.
 func (g *Raft) leader() string {
-	living, leader := 0, ""
+	running, leader := 0, ""
 	for _, p := range g.peers {
 		if g.alive[p] {
 			if leader == "" {
 				leader = p
 			}
-			living++
+			running++
 		}
 	}
-	if living*2 <= len(g.peers) {
+	if running*2 <= len(g.peers) {
 		return ""
 	}
 	return leader
 }
 
-func (g *Raft) led() bool {
+func (g *Raft) hasLeader() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.leader() != ""
@@ -138,7 +140,7 @@ func (g *Raft) state() *distro.RaftState {
 	return &distro.RaftState{Groups: map[string]distro.RaftGroup{distro.PersistentGroup: group}}
 }
 
-// write changes a service, or nothing when there is no majority.
+// write changes a service. It does nothing if there is no quorum.
 func (g *Raft) write(k naming.Key, change func(*Service)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -153,30 +155,30 @@ func (g *Raft) write(k naming.Key, change func(*Service)) {
 	if change(s); s.Removed {
 		delete(g.services, k)
 	}
-	if s.created == 0 {
-		g.creation++
-		s.created = g.creation
+	if s.seq == 0 {
+		g.lastSeq++
+		s.seq = g.lastSeq
 	}
 }
 
-// keys returns the services that were created later.
-func (g *Raft) keys(than int) []naming.Key {
+// keys returns the services with a sequence number greater than after.
+func (g *Raft) keys(after int) []naming.Key {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var keys []naming.Key
 	for k, s := range g.services {
-		if s.created > than {
+		if s.seq > after {
 			keys = append(keys, k)
 		}
 	}
 	return keys
 }
 
-// instances returns those of a service, if it was created later.
-func (g *Raft) instances(k naming.Key, than int) []distro.Instance {
+// instances returns a service's instances if its sequence number is greater than after.
+func (g *Raft) instances(k naming.Key, after int) []distro.Instance {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if s := g.services[k]; s != nil && s.created > than {
+	if s := g.services[k]; s != nil && s.seq > after {
 		return slices.Clone(s.Instances)
 	}
 	return nil
@@ -191,7 +193,7 @@ func (g *Raft) meta(k naming.Key) Service {
 	return Service{}
 }
 
-// Files returns what each node writes down of services, by names below data/naming/data.
+// Files returns the service files that each node persists, by path relative to data/naming/data.
 func (g *Raft) Files() map[string]string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -202,93 +204,94 @@ func (g *Raft) Files() map[string]string {
 			clusters[name] = map[string]any{"name": name, "metadata": metadata}
 		}
 		key := "com.alibaba.nacos.naming.domains.meta." + k.Namespace + "##" + k.Grouped()
-		text, _ := json.Marshal(map[string]any{"key": key, "value": map[string]any{"name": k.Grouped(), "clusterMap": clusters}, "timestamp": 1})
-		files[k.Namespace+"/"+key] = string(text)
+		data, _ := json.Marshal(map[string]any{"key": key, "value": map[string]any{"name": k.Grouped(), "clusterMap": clusters}, "timestamp": 1})
+		files[k.Namespace+"/"+key] = string(data)
 	}
 	return files
 }
 
-// busyTime is how long a group refuses changes after it got another leader.
+// busyTime is how long a group rejects changes after a leader transfer.
 const busyTime = 100 * time.Millisecond
 
-// serveRaft answers the requests of JRaft's command line that observers make.
+// serveRaft handles the JRaft CLI requests that Nactor sends.
 func (n *Node) serveRaft(_ any, stream grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(stream)
 	in, out := &emptypb.Empty{}, &emptypb.Empty{}
 	if err := stream.RecvMsg(in); err != nil {
 		return err
 	}
-	var arguments []string
+	var args []string
 	for b := []byte(in.ProtoReflect().GetUnknown()); len(b) > 0; {
 		_, _, tag := protowire.ConsumeTag(b)
 		s, size := protowire.ConsumeString(b[tag:])
 		if size < 0 {
 			return protowire.ParseError(size)
 		}
-		arguments, b = append(arguments, s), b[tag+size:]
+		args, b = append(args, s), b[tag+size:]
 	}
 	_, request, _ := strings.Cut(method, "$")
 	request, _ = strings.CutSuffix(request, "Request/_call")
-	refused := ""
+	reason := ""
 	if request == "GetLeader" {
-		return stream.SendMsg(n.leaderAnswer(arguments))
+		return stream.SendMsg(n.leaderResponse(args))
 	}
 	if request != "GetPeers" {
-		if len(arguments) != 3 {
+		if len(args) != 3 {
 			return status.Errorf(codes.Unimplemented, "Method not found: %s", method)
 		}
-		refused = n.Raft.command(request, arguments[2])
+		reason = n.Raft.command(request, args[2])
 	}
-	var answer []byte
+	var resp []byte
 	switch {
 	case request == "TransferLeader":
-		answer = failed(refused)
-	case refused != "":
-		answer = protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), failed(refused))
+		resp = result(reason)
+	case reason != "":
+		resp = protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), result(reason))
 	default:
 		for _, p := range n.Raft.Peers() {
-			answer = protowire.AppendString(protowire.AppendTag(answer, 1, protowire.BytesType), distro.MemberAt(p).RaftAddress())
+			resp = protowire.AppendString(protowire.AppendTag(resp, 1, protowire.BytesType), distro.MemberAt(p).RaftAddress())
 		}
 	}
-	out.ProtoReflect().SetUnknown(answer)
+	out.ProtoReflect().SetUnknown(resp)
 	return stream.SendMsg(out)
 }
 
-// leaderAnswer answers who leads a group.
-func (n *Node) leaderAnswer(arguments []string) *emptypb.Empty {
+// leaderResponse returns the response to a GetLeader request.
+func (n *Node) leaderResponse(args []string) *emptypb.Empty {
 	out := &emptypb.Empty{}
-	refusal := func(code uint64, why string) []byte {
-		return protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), failure(code, why))
+	errorField := func(code uint64, msg string) []byte {
+		return protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), errorResponse(code, msg))
 	}
-	answer := refusal(1012, "No nodes in group")
-	if len(arguments) == 1 && arguments[0] == distro.PersistentGroup {
-		answer = refusal(1002, "Unknown leader")
+	resp := errorField(1012, "No nodes in group")
+	if len(args) == 1 && args[0] == distro.PersistentGroup {
+		resp = errorField(1002, "Unknown leader")
 		if leader := n.Raft.state().Groups[distro.PersistentGroup].Leader; leader != "" {
-			answer = protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), leader)
+			resp = protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), leader)
 		}
 	}
-	out.ProtoReflect().SetUnknown(answer)
+	out.ProtoReflect().SetUnknown(resp)
 	return out
 }
 
-// failed returns an error as JRaft writes it: a code, 0 when all is well, and a text.
-func failed(why string) []byte {
-	if why == "" {
+// result encodes a JRaft ErrorResponse: code 0 if msg is empty, and otherwise an error.
+func result(msg string) []byte {
+	if msg == "" {
 		return []byte{1 << 3, 0}
 	}
-	return failure(1002, why)
+	return errorResponse(1002, msg)
 }
 
-func failure(code uint64, why string) []byte {
+func errorResponse(code uint64, msg string) []byte {
 	b := protowire.AppendVarint([]byte{1 << 3}, code)
-	return protowire.AppendString(protowire.AppendTag(b, 2, protowire.BytesType), why)
+	return protowire.AppendString(protowire.AppendTag(b, 2, protowire.BytesType), msg)
 }
 
-// command changes who is in the group, or who leads it. It returns why not.
+// command changes the group's membership or leader. It returns JRaft's error message, or "" on
+// success.
 func (g *Raft) command(request, peer string) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Now().Before(g.busy) {
+	if time.Now().Before(g.busyUntil) {
 		return "Doing another configuration change."
 	}
 	at := func(p string) bool { return distro.MemberAt(p).RaftAddress() == peer }
@@ -309,8 +312,8 @@ func (g *Raft) command(request, peer string) string {
 	case request == "TransferLeader":
 		address := g.peers[i]
 		g.peers = slices.Insert(slices.Delete(g.peers, i, i+1), 0, address)
-		g.busy = time.Now().Add(busyTime)
-		clear(g.untold)
+		g.busyUntil = time.Now().Add(busyTime)
+		clear(g.unreported)
 	}
 	return ""
 }

@@ -23,12 +23,12 @@ func keyOf(namespace, group, name string) naming.Key {
 	return k
 }
 
-func keyIn(r *http.Request) naming.Key {
+func requestKey(r *http.Request) naming.Key {
 	return keyOf(r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName"))
 }
 
-// known returns all services that the node has, sorted.
-func (n *Node) known() []naming.Key {
+// serviceKeys returns all services that the node has, sorted.
+func (n *Node) serviceKeys() []naming.Key {
 	keys := n.persistentKeys()
 	for k := range n.Datums() {
 		keys = append(keys, k)
@@ -37,37 +37,37 @@ func (n *Node) known() []naming.Key {
 	return slices.Compact(keys)
 }
 
-// persistentKeys returns the services of the raft group. A node that does not trust all members to be
-// of 1.4 does not listen to it.
+// persistentKeys returns the services of the raft group. A node ignores the group until it knows
+// that all members run 1.4 or later.
 func (n *Node) persistentKeys() []naming.Key {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !n.judged {
+	if !n.persistentReady {
 		return nil
 	}
-	return n.Raft.keys(n.missed)
+	return n.Raft.keys(n.missedUpTo)
 }
 
-// all returns the ephemeral and the persistent instances of a service.
-func (n *Node) all(k naming.Key) []distro.Instance {
+// allInstances returns the ephemeral and the persistent instances of a service.
+func (n *Node) allInstances(k naming.Key) []distro.Instance {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	list := slices.Clone(n.services[k])
-	if n.judged {
-		list = append(list, n.Raft.instances(k, n.missed)...)
+	if n.persistentReady {
+		list = append(list, n.Raft.instances(k, n.missedUpTo)...)
 	}
 	return list
 }
 
-// routed sends a write to the node that is responsible for the service, or does it here.
-func (n *Node) routed(here http.HandlerFunc) http.HandlerFunc {
+// routed forwards a write to the service's owner, or handles it locally if this node is the owner.
+func (n *Node) routed(local http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body := bodyOf(r)
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		k := keyIn(r)
+		k := requestKey(r)
 		ring := n.ring()
 		if n.responsible(ring, k) {
-			here(w, r)
+			local(w, r)
 			return
 		}
 		if fromServer(r) {
@@ -82,8 +82,8 @@ func (n *Node) routed(here http.HandlerFunc) http.HandlerFunc {
 		}
 		req.Header.Set("User-Agent", "Nacos-Server:"+distro.Version)
 		req.Header.Set("Request-Source", n.Address)
-		if n.signIn != nil {
-			req.Header.Set(n.signIn.IdentityKey, n.signIn.IdentityValue)
+		if n.auth != nil {
+			req.Header.Set(n.auth.IdentityKey, n.auth.IdentityValue)
 		}
 		res, err := n.client.HTTP.Do(req)
 		if err != nil {
@@ -97,7 +97,7 @@ func (n *Node) routed(here http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-func instanceIn(r *http.Request, k naming.Key) distro.Instance {
+func requestInstance(r *http.Request, k naming.Key) distro.Instance {
 	in := distro.Instance{
 		IP: r.FormValue("ip"), Weight: 1, Healthy: r.FormValue("healthy") != "false", Enabled: r.FormValue("enabled") != "false",
 		Ephemeral: r.FormValue("ephemeral") != "false", Cluster: r.FormValue("clusterName"), Service: k.Grouped(),
@@ -128,8 +128,8 @@ func without(list []distro.Instance, in distro.Instance) []distro.Instance {
 }
 
 func (n *Node) writeInstance(w http.ResponseWriter, r *http.Request) {
-	k := keyIn(r)
-	in := instanceIn(r, k)
+	k := requestKey(r)
+	in := requestInstance(r, k)
 	change := with
 	if r.Method == http.MethodDelete {
 		change = without
@@ -137,7 +137,7 @@ func (n *Node) writeInstance(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !in.Ephemeral {
-		if !n.judged {
+		if !n.persistentReady {
 			http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
 			return
 		}
@@ -151,15 +151,15 @@ func (n *Node) writeInstance(w http.ResponseWriter, r *http.Request) {
 }
 
 func (n *Node) beat(w http.ResponseWriter, r *http.Request) {
-	k := keyIn(r)
-	in := instanceIn(r, k)
+	k := requestKey(r)
+	in := requestInstance(r, k)
 	var full struct {
 		IP, Cluster string
 		Port        int
 		Metadata    map[string]string
 	}
-	whole := json.Unmarshal([]byte(r.FormValue("beat")), &full) == nil
-	if whole {
+	isFull := json.Unmarshal([]byte(r.FormValue("beat")), &full) == nil
+	if isFull {
 		in.IP, in.Port, in.Metadata = full.IP, full.Port, full.Metadata
 		if full.Cluster != "" {
 			in.Cluster = full.Cluster
@@ -171,33 +171,33 @@ func (n *Node) beat(w http.ResponseWriter, r *http.Request) {
 	switch old := find(n.services[k], &in); {
 	case old != nil:
 		old.LastBeat, old.Healthy = time.Now().UnixMilli(), true
-	case whole:
+	case isFull:
 		n.services[k] = with(n.services[k], in)
 		n.dirty[k] = struct{}{}
 	default:
 		code = 20404
 	}
-	answer(w, map[string]any{"clientBeatInterval": 5000, "code": code, "lightBeatEnabled": true})
+	writeJSON(w, map[string]any{"clientBeatInterval": 5000, "code": code, "lightBeatEnabled": true})
 }
 
 func (n *Node) list(w http.ResponseWriter, r *http.Request) {
-	k := keyIn(r)
+	k := requestKey(r)
 	hosts := []distro.Instance{}
-	for _, in := range n.all(k) {
+	for _, in := range n.allInstances(k) {
 		if in.Enabled && (in.Healthy || r.FormValue("healthyOnly") != "true") {
 			hosts = append(hosts, in)
 		}
 	}
-	answer(w, map[string]any{"name": k.Grouped(), "dom": k.Name, "clusters": "", "cacheMillis": 3000, "hosts": hosts, "lastRefTime": time.Now().UnixMilli()})
+	writeJSON(w, map[string]any{"name": k.Grouped(), "dom": k.Name, "clusters": "", "cacheMillis": 3000, "hosts": hosts, "lastRefTime": time.Now().UnixMilli()})
 }
 
 func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
-	k := keyIn(r)
+	k := requestKey(r)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.Raft.write(k, func(s *Service) {
 		s.Removed = r.Method == http.MethodDelete
-		s.created = 0 // whoever has missed it hears of it now
+		s.seq = 0 // nodes that missed the service pick it up now
 		s.ProtectThreshold, _ = strconv.ParseFloat(r.FormValue("protectThreshold"), 64)
 		if md, err := naming.ParseMetadata(r.FormValue("metadata")); err == nil {
 			s.Metadata = md.Map()
@@ -206,9 +206,10 @@ func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
 	w.Write([]byte("ok"))
 }
 
-// writeCluster sets the metadata of a cluster. All nodes write it down, and only this one tells it.
+// writeCluster sets a cluster's metadata. All nodes persist it, but only this one returns it
+// through the API.
 func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
-	k, name := keyIn(r), r.FormValue("clusterName")
+	k, name := requestKey(r), r.FormValue("clusterName")
 	md, err := naming.ParseMetadata(r.FormValue("metadata"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -231,22 +232,22 @@ func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
 
 func (n *Node) names(w http.ResponseWriter, _ *http.Request) {
 	services := map[string][]string{}
-	for _, k := range n.known() {
+	for _, k := range n.serviceKeys() {
 		services[k.Namespace] = append(services[k.Namespace], k.Name)
 	}
-	answer(w, map[string]any{"services": services, "count": len(services)})
+	writeJSON(w, map[string]any{"services": services, "count": len(services)})
 }
 
 func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
 	list := []any{}
 	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
-	for _, k := range n.known() {
+	for _, k := range n.serviceKeys() {
 		if k.Namespace == namespace {
-			list = append(list, map[string]any{"name": k.Name, "groupName": k.Group, "ipCount": len(n.all(k)), "clusterCount": len(n.clusters(k))})
+			list = append(list, map[string]any{"name": k.Name, "groupName": k.Group, "ipCount": len(n.allInstances(k)), "clusterCount": len(n.clusters(k))})
 		}
 	}
 	from, to := page(r, len(list))
-	answer(w, map[string]any{"serviceList": list[from:to], "count": len(list)})
+	writeJSON(w, map[string]any{"serviceList": list[from:to], "count": len(list)})
 }
 
 func page(r *http.Request, total int) (from, to int) {
@@ -258,7 +259,7 @@ func page(r *http.Request, total int) (from, to int) {
 
 func (n *Node) clusters(k naming.Key) []string {
 	var names []string
-	for _, in := range n.all(k) {
+	for _, in := range n.allInstances(k) {
 		if !slices.Contains(names, in.Cluster) {
 			names = append(names, in.Cluster)
 		}
@@ -267,8 +268,8 @@ func (n *Node) clusters(k naming.Key) []string {
 }
 
 func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
-	k := keyIn(r)
-	if !slices.Contains(n.known(), k) {
+	k := requestKey(r)
+	if !slices.Contains(n.serviceKeys(), k) {
 		http.Error(w, "caused: service "+k.Grouped()+" is not found!;", http.StatusInternalServerError)
 		return
 	}
@@ -284,17 +285,17 @@ func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
 		clusters = append(clusters, map[string]any{"name": name, "healthChecker": map[string]any{"type": "TCP"},
 			"defaultPort": 80, "defaultCheckPort": 80, "useIPPort4Check": true, "serviceName": k.Grouped(), "metadata": metadata})
 	}
-	answer(w, map[string]any{"clusters": clusters, "service": map[string]any{"name": k.Name, "groupName": k.Group,
+	writeJSON(w, map[string]any{"clusters": clusters, "service": map[string]any{"name": k.Name, "groupName": k.Group,
 		"protectThreshold": meta.ProtectThreshold, "metadata": meta.Metadata, "selector": map[string]string{"type": "none"}}})
 }
 
 func (n *Node) catalogInstances(w http.ResponseWriter, r *http.Request) {
 	list := []distro.Instance{}
-	for _, in := range n.all(keyIn(r)) {
+	for _, in := range n.allInstances(requestKey(r)) {
 		if in.Cluster == r.FormValue("clusterName") {
 			list = append(list, in)
 		}
 	}
 	from, to := page(r, len(list))
-	answer(w, map[string]any{"list": list[from:to], "count": len(list)})
+	writeJSON(w, map[string]any{"list": list[from:to], "count": len(list)})
 }
