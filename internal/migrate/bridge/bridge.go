@@ -11,30 +11,30 @@ import (
 	"nactor/internal/naming"
 )
 
-// Config is what a bridge needs of its node.
+// Config holds the bridge's dependencies on its node.
 type Config struct {
 	Logger    *slog.Logger
 	Clock     interface{ Now() naming.Instant }
 	Registry  naming.Registry
 	Views     naming.Reader
-	Contents  *server.Server // configurations and namespaces
+	Contents  *server.Server // configs and namespaces
 	Documents Documents
-	Process   func() string // names this start of this node
-	Turn      func() Turn   // what is this node's to do
+	Process   func() string // identifies this run of this node
+	Turn      func() Turn   // this node's current role
 	Alone     bool          // there are no other nodes
 }
 
-// Turn is a node's part in the bridge.
+// Role is a node's role in the bridge.
 type Turn int
 
-// The turns.
+// The roles.
 const (
-	Rests Turn = iota // others do it
-	Helps             // it registers there what is registered here
-	Leads             // it does that, and the rest
+	Rests Turn = iota // other nodes run the bridge
+	Helps             // registers local instances on the remote
+	Leads             // also mirrors remote instances and syncs configs
 )
 
-// Bridge is the part of a node.
+// Bridge runs one node's share of the bridge.
 type Bridge struct {
 	cfg Config
 
@@ -42,17 +42,17 @@ type Bridge struct {
 	session *session
 }
 
-// New returns a bridge. [Bridge.Run] has to run.
+// New returns a bridge. The caller must call [Bridge.Run].
 func New(cfg Config) *Bridge { return &Bridge{cfg: cfg} }
 
-// Changed notes that readers see another view of a service. It returns at once.
+// Changed notifies the bridge that a new view of a service was published. It does not block.
 func (b *Bridge) Changed(key naming.Key) {
 	if s := b.current(); s != nil {
 		s.changed(key)
 	}
 }
 
-// OwnersChanged notes that services may have got other owners. It returns at once.
+// OwnersChanged notifies the bridge that services may have new owners. It does not block.
 func (b *Bridge) OwnersChanged() {
 	if s := b.current(); s != nil {
 		s.ownersChanged()
@@ -66,69 +66,72 @@ func (b *Bridge) current() *session {
 }
 
 const (
-	lookEvery = 250 * time.Millisecond // at the settings, and at whose turn it is
-	// linger is for how long a node goes on whose turn has ended, until the next one has taken over.
-	linger = 10 * time.Second
-	// connectTime is for how long one of several servers of the other side is tried.
-	connectTime = 3 * time.Second
-	// returnTime is for how long one is that has ended a connection. What moves here meanwhile is missing there.
-	returnTime = 300 * time.Millisecond
-	// withdrawTime bounds how long a bridge that ends takes back what it has registered there.
-	withdrawTime = 5 * time.Second
+	pollInterval = 250 * time.Millisecond // for the settings and this node's role
+	// handoverTime is how long a node keeps working after it has lost its role, so that its
+	// successor can take over.
+	handoverTime = 10 * time.Second
+	// connectTimeout is how long one remote server is tried before failing over to the next.
+	connectTimeout = 3 * time.Second
+	// reconnectTimeout replaces connectTimeout after a server has closed the connection. It is
+	// short because instances that migrate in the meantime are missing on the remote.
+	reconnectTimeout = 300 * time.Millisecond
+	// withdrawTimeout bounds how long a stopping bridge spends deregistering its copies on the
+	// remote.
+	withdrawTimeout = 5 * time.Second
 )
 
-// Run does what is this node's to do until ctx ends.
+// Run starts and stops sessions as the settings and this node's role change, until ctx is done.
 func (b *Bridge) Run(ctx context.Context) {
-	t := time.NewTicker(lookEvery)
+	t := time.NewTicker(pollInterval)
 	defer t.Stop()
-	end := func(bool) {}
+	stop := func(bool) {}
 	defer func() {
 		if b.cfg.Alone {
 			b.park()
 		}
-		end(false)
+		stop(false)
 	}()
-	var is Settings            // of the session
-	known := false             // they have been read
-	var turns time.Time        // when it was last this node's turn
-	led, clean := false, false // clean: no other bridge has left anything here
-	stoodIn := false           // this node may have registered stand-ins
-	which := 0                 // of the servers of the other side
+	var current Settings             // of the running session
+	loaded := false                  // the settings have been read at least once
+	var lastActive time.Time         // when this node last had a role
+	wasLeader, clean := false, false // clean: no stale mirrored instances remain
+	mirrored := false                // this node may have registered mirrored instances
+	serverIndex := 0                 // selects one of the remote servers
 	for {
-		turn := b.cfg.Turn()
-		if turn != Rests {
-			turns = time.Now()
+		role := b.cfg.Turn()
+		if role != Rests {
+			lastActive = time.Now()
 		}
-		works := turn != Rests || time.Since(turns) < linger
+		active := role != Rests || time.Since(lastActive) < handoverTime
 		wanted, err := b.Settings()
-		known = known || err == nil
-		if changed := !reflect.DeepEqual(is, wanted); err == nil && (changed || works != (b.current() != nil) && wanted.On()) {
-			goesOn := is.leadsWhere(wanted)
-			if changed && goesOn {
-				b.park() // until the next session has registered it
+		loaded = loaded || err == nil
+		if changed := !reflect.DeepEqual(current, wanted); err == nil && (changed || active != (b.current() != nil) && wanted.On()) {
+			sameRemote := current.sameRemote(wanted)
+			if changed && sameRemote {
+				b.park() // until the next session has registered the copies
 			}
-			end(!goesOn)
-			is, clean = wanted, false
-			end = b.begin(ctx, wanted, which, works)
+			stop(!sameRemote)
+			current, clean = wanted, false
+			stop = b.startSession(ctx, wanted, serverIndex, active)
 		}
-		if s := b.current(); s != nil && s.hopeless() {
-			end(false)
-			which++
-			end = b.begin(ctx, is, which, works)
+		if s := b.current(); s != nil && s.shouldFailOver() {
+			stop(false)
+			serverIndex++
+			stop = b.startSession(ctx, current, serverIndex, active)
 		}
 		if s := b.current(); s != nil {
-			s.lead(turn == Leads)
+			s.setLeader(role == Leads)
 		}
-		if turn == Leads && !led {
+		if role == Leads && !wasLeader {
 			clean = false
 		}
-		if led = turn == Leads; (led || stoodIn) && known && !clean {
-			clean = b.clean(ctx, is, stoodIn)
+		if wasLeader = role == Leads; (wasLeader || mirrored) && loaded && !clean {
+			clean = b.removeStaleMirrors(ctx, current, mirrored)
 		}
-		if is.On() {
-			stoodIn = stoodIn || led
+		if current.On() {
+			mirrored = mirrored || wasLeader
 		} else if clean {
-			stoodIn = false
+			mirrored = false
 		}
 		select {
 		case <-t.C:
@@ -138,7 +141,7 @@ func (b *Bridge) Run(ctx context.Context) {
 	}
 }
 
-// Settings returns what the store says.
+// Settings reads the settings from the store.
 func (b *Bridge) Settings() (Settings, error) {
 	document, _, err := b.cfg.Documents.Document(Document)
 	if err != nil {
@@ -147,68 +150,72 @@ func (b *Bridge) Settings() (Settings, error) {
 	return readSettings(document)
 }
 
-// park has what is registered there stay for a moment after the session.
+// park keeps the session's copies registered on the remote for a short time after it stops.
 func (b *Bridge) park() {
 	if s := b.current(); s != nil {
 		s.park()
 	}
 }
 
-// begin begins a session, if there is to be one, and returns what ends it; for good if there is no other one to that server.
-func (b *Bridge) begin(ctx context.Context, settings Settings, which int, works bool) (end func(forGood bool)) {
-	if !works || !settings.On() {
+// startSession starts a session if one is needed and returns the function that stops it. final
+// means that no session to the same remote will follow, so the copies are withdrawn.
+func (b *Bridge) startSession(ctx context.Context, settings Settings, serverIndex int, active bool) (stop func(final bool)) {
+	if !active || !settings.On() {
 		return func(bool) {}
 	}
-	s, err := newSession(b.cfg, settings, which)
+	s, err := newSession(b.cfg, settings, serverIndex)
 	if err != nil {
-		b.cfg.Logger.Error("the bridge cannot begin", "err", err)
+		b.cfg.Logger.Error("cannot start the bridge", "err", err)
 		return func(bool) {}
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it may have to be parked when ctx has ended
-	ended := make(chan struct{})
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // parking may happen after ctx is done
+	stopped := make(chan struct{})
 	b.mu.Lock()
 	b.session = s
 	b.mu.Unlock()
-	go func() { defer close(ended); s.run(ctx) }()
-	return func(forGood bool) {
+	go func() { defer close(stopped); s.run(ctx) }()
+	return func(final bool) {
 		b.mu.Lock()
 		b.session = nil
 		b.mu.Unlock()
-		if forGood {
-			wait, done := context.WithTimeout(ctx, withdrawTime)
+		if final {
+			wait, done := context.WithTimeout(ctx, withdrawTimeout)
 			s.withdraw(wait)
 			done()
 		}
 		cancel()
-		<-ended
-		if forGood {
-			s.withdrawAll()
+		<-stopped
+		if final {
+			s.withdrawAllRecords()
 		}
 	}
 }
 
-// clean withdraws here what a bridge has left that is not there any more, or has another task now. It reports whether nothing
-// is left. stoodIn: stand-ins of this node may wait behind applications. No view shows them, and each would be listed for ever once its
-// application has left.
-func (b *Bridge) clean(ctx context.Context, is Settings, stoodIn bool) bool {
+// removeStaleMirrors deregisters mirrored instances of services that the bridge no longer selects,
+// because it was stopped or reconfigured. It reports whether all were removed.
+//
+// If mirrored is set, this node may also have mirrored instances on standby behind applications'
+// own registrations. No view shows those, and each would be listed forever once its application
+// deregisters.
+func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirrored bool) bool {
 	clean := true
 	own := naming.StandIn(b.cfg.Process())
-	tokens := make(chan struct{}, changing)
+	sem := make(chan struct{}, maxInFlight)
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
-		if view == nil || is.selects(key) {
+		if view == nil || current.selects(key) {
 			continue
 		}
 		var commands []naming.Command
 		for _, in := range view.Instances {
 			if in.Client.StandsIn() {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
-			} else if stoodIn && in.Ephemeral {
+			} else if mirrored && in.Ephemeral {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: own.ID})
 			}
 		}
 		if len(commands) > 0 {
-			clean = do(ctx, b.cfg.Registry, tokens, key, commands) == nil && clean
+			clean = executeAll(ctx, b.cfg.Registry, sem, key, commands) == nil && clean
 		}
 	}
 	return clean

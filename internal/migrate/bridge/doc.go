@@ -1,12 +1,15 @@
-// Package bridge makes this registry and another one show the same while applications move from one to the other. An operator
-// starts it; what it has to do stands in a document of the store, so that it goes on whichever node lives.
+// Package bridge keeps this cluster (local) and another Nacos or Nactor (remote) in sync while
+// applications migrate from one to the other. An operator starts it. Its settings are a document in
+// the store, so it survives the failure of any node.
 //
-//	services  the rules for services
-//	texts     the rules for configurations
-//	nacos     how the other side is spoken to
+//	services  sync rules for services
+//	texts     sync rules for configs
+//	nacos     client of the remote
 //
-// Two nodes at a time register there what applications have registered here, so that nothing is missing there when one of them
-// dies. One of the two, the leader, also follows what is listed there, registers it here, and compares the configurations.
+// A local instance that the bridge registers on the remote is a copy. A remote instance that it
+// registers locally is a mirrored instance. Two nodes at a time register the copies, so that none
+// disappears when one node dies. One of the two, the leader, also mirrors the remote's instances
+// and syncs the configs.
 //
-// Imports: its rooms, configs, contents/server, naming.
+// Imports: its subpackages, configs, backup/server, naming.
 package bridge

@@ -6,41 +6,42 @@ import (
 	"time"
 )
 
-// Documents are kept in the store.
+// Documents gives access to the versioned documents in the store.
 type Documents interface {
 	Document(name string) (value []byte, version uint64, err error)
 	PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error)
 }
 
-// putDocument writes a document, whatever it says at present.
-func putDocument(ctx context.Context, documents Documents, name string, text []byte) error {
+// putDocument overwrites a document, whatever its current version.
+func putDocument(ctx context.Context, documents Documents, name string, data []byte) error {
 	_, version, err := documents.Document(name)
 	if err != nil {
 		return err
 	}
-	_, err = documents.PutDocument(ctx, name, version, text)
+	_, err = documents.PutDocument(ctx, name, version, data)
 	return err
 }
 
-// note is a document that is good for a while.
-type note struct {
+// timedValue is a document that expires.
+type timedValue struct {
 	Says string    `json:"says,omitempty"`
 	At   time.Time `json:"at"`
 }
 
-func putRecent(ctx context.Context, documents Documents, name, says string) error {
-	text, err := json.Marshal(note{says, time.Now()})
+func putTimed(ctx context.Context, documents Documents, name, value string) error {
+	data, err := json.Marshal(timedValue{value, time.Now()})
 	if err != nil {
 		return err
 	}
-	return putDocument(ctx, documents, name, text)
+	return putDocument(ctx, documents, name, data)
 }
 
-// recent returns what a note says, and whether there is one that is not older than age.
-func recent(documents Documents, name string, age time.Duration) (says string, is bool) {
-	var n note
+// readTimed returns the value of a timed document. ok is false if there is none or it is older than
+// maxAge.
+func readTimed(documents Documents, name string, maxAge time.Duration) (value string, ok bool) {
+	var n timedValue
 	document, _, err := documents.Document(name)
-	if err != nil || len(document) == 0 || json.Unmarshal(document, &n) != nil || time.Since(n.At) > age {
+	if err != nil || len(document) == 0 || json.Unmarshal(document, &n) != nil || time.Since(n.At) > maxAge {
 		return "", false
 	}
 	return n.Says, true

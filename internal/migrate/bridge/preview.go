@@ -12,59 +12,60 @@ import (
 	"nactor/internal/naming"
 )
 
-// Preview is what a bridge would do at its beginning. The lists have at most [mostPreviewed] names each.
+// Preview describes what a bridge would do when started. Each list has at most [maxPreviewNames]
+// names.
 type Preview struct {
-	Version string `json:"version"` // of the other side
-	// Services whose instances would be listed on a side that does not list them yet, with how many.
+	Version string `json:"version"` // of the remote
+	// Services that would gain instances on each side, with the number of instances.
 	ServicesHere  Previewed `json:"servicesHere"`
 	ServicesThere Previewed `json:"servicesThere"`
-	// Configurations that would be new on a side, and those whose text here would be replaced.
+	// Configs that would be created on each side, and those whose local content would be replaced.
 	ConfigurationsHere     Previewed `json:"configurationsHere"`
 	ConfigurationsThere    Previewed `json:"configurationsThere"`
 	ConfigurationsReplaced Previewed `json:"configurationsReplaced"`
 }
 
-// Previewed is a list that may be cut short.
+// PreviewList is a list of names that may be truncated.
 type Previewed struct {
 	Count int      `json:"count"`
 	Names []string `json:"names,omitempty"`
 }
 
-const mostPreviewed = 1000
+const maxPreviewNames = 1000
 
 func (p *Previewed) add(name string) {
-	if p.Count++; len(p.Names) < mostPreviewed {
+	if p.Count++; len(p.Names) < maxPreviewNames {
 		p.Names = append(p.Names, name)
 	}
 }
 
-// Preview looks at both sides and changes nothing.
-func (b *Bridge) Preview(ctx context.Context, text []byte) (out Preview, err error) {
-	s, err := b.try(ctx, text)
+// Preview is a dry run of [Bridge.Set]: it compares both sides and changes nothing.
+func (b *Bridge) Preview(ctx context.Context, body []byte) (out Preview, err error) {
+	s, err := b.probe(ctx, body)
 	if err != nil {
 		return out, err
 	}
 	defer s.server.Close()
 	out.Version = s.server.Version()
 	if err := s.previewServices(ctx, &out); err != nil {
-		return out, naming.Unavailable("read the services of the other side: %w", err)
+		return out, naming.Unavailable("list the services of the remote server: %w", err)
 	}
-	there, _, err := s.server.Live.Sums(ctx, s.namespacesHere())
+	remote, _, err := s.server.Live.Sums(ctx, s.localNamespaces())
 	if err != nil {
-		return out, naming.Unavailable("read the configurations of the other side: %w", err)
+		return out, naming.Unavailable("list the configs of the remote server: %w", err)
 	}
-	here, there := s.chosen(there)
-	c := &configurations{session: s}
-	if err := c.recall(); err != nil {
+	local, remote := s.selectedSums(remote)
+	c := &configSyncer{session: s}
+	if err := c.loadBaseline(); err != nil {
 		return out, err
 	}
-	c.resume(here, there)
-	for _, step := range texts.Compare(c.common, here, there) {
-		_, is := here[step.Key]
+	c.pruneInherited(local, remote)
+	for _, step := range texts.Compare(c.baseline, local, remote) {
+		_, exists := local[step.Key]
 		switch {
 		case step.Action == texts.Send:
 			out.ConfigurationsThere.add(step.Key.String())
-		case step.Action == texts.Bring && is, step.Action == texts.Decide:
+		case step.Action == texts.Bring && exists, step.Action == texts.Decide:
 			out.ConfigurationsReplaced.add(step.Key.String())
 		case step.Action == texts.Bring:
 			out.ConfigurationsHere.add(step.Key.String())
@@ -78,7 +79,7 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 	if err != nil {
 		return err
 	}
-	there := map[naming.Key][]*naming.Instance{}
+	remote := map[naming.Key][]*naming.Instance{}
 	read := map[string]bool{}
 	for _, key := range keys {
 		if !read[key.Namespace] {
@@ -87,20 +88,20 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 			if err != nil {
 				return err
 			}
-			maps.Copy(there, all)
+			maps.Copy(remote, all)
 		}
 	}
 	for key := range s.cfg.Views.Services("") {
-		if _, known := there[key]; !known {
-			there[key] = nil
+		if _, known := remote[key]; !known {
+			remote[key] = nil
 		}
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(there), naming.Key.Compare) {
+	for _, key := range slices.SortedFunc(maps.Keys(remote), naming.Key.Compare) {
 		if !s.settings.selects(key) {
 			continue
 		}
-		ours, theirs := services.Applications(s.cfg.Views.View(key)), there[key]
-		lacks := func(list, all []*naming.Instance) (n int) {
+		localInstances, remoteInstances := services.Applications(s.cfg.Views.View(key)), remote[key]
+		countMissing := func(list, all []*naming.Instance) (n int) {
 			for _, in := range all {
 				if !slices.ContainsFunc(list, func(o *naming.Instance) bool { return o.IP == in.IP && o.Port == in.Port }) {
 					n++
@@ -108,30 +109,31 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 			}
 			return n
 		}
-		if n := lacks(ours, theirs); n > 0 {
+		if n := countMissing(localInstances, remoteInstances); n > 0 {
 			out.ServicesHere.add(fmt.Sprintf("%s: %d", key, n))
 		}
-		if n := lacks(theirs, ours); n > 0 {
+		if n := countMissing(remoteInstances, localInstances); n > 0 {
 			out.ServicesThere.add(fmt.Sprintf("%s: %d", key, n))
 		}
 	}
 	return nil
 }
 
-// chosen returns the checksums of the chosen configurations on both sides.
-func (s *session) chosen(all texts.Sums) (here, there texts.Sums) {
-	here = texts.Sums{}
+// selectedSums returns the checksums of the selected configs on both sides. It filters all, the
+// remote's checksums, in place.
+func (s *session) selectedSums(all texts.Sums) (local, remote texts.Sums) {
+	local = texts.Sums{}
 	for _, name := range s.cfg.Contents.Configs.Names() {
-		if sum := s.sum(name.Key); sum != "" && name.Variant == configs.Main && s.settings.selectsConfig(name.Key) {
-			here[name.Key] = sum
+		if sum := s.localSum(name.Key); sum != "" && name.Variant == configs.Main && s.settings.selectsConfig(name.Key) {
+			local[name.Key] = sum
 		}
 	}
 	maps.DeleteFunc(all, func(k configs.Key, _ string) bool { return !s.settings.selectsConfig(k) })
-	return here, all
+	return local, all
 }
 
-// namespacesHere returns those of the chosen configurations here.
-func (s *session) namespacesHere() map[string]bool {
+// localNamespaces returns the namespaces of the selected local configs.
+func (s *session) localNamespaces() map[string]bool {
 	used := map[string]bool{}
 	for _, name := range s.cfg.Contents.Configs.Names() {
 		if s.settings.selectsConfig(name.Key) {
@@ -141,8 +143,8 @@ func (s *session) namespacesHere() map[string]bool {
 	return used
 }
 
-// sum returns the checksum of a configuration here, "" if there is none.
-func (s *session) sum(k configs.Key) string {
+// localSum returns the checksum of a local config, or "" if it does not exist.
+func (s *session) localSum(k configs.Key) string {
 	if e := s.cfg.Contents.Configs.Entry(k); e != nil && e.Main != nil {
 		return e.Main.MD5
 	}

@@ -14,289 +14,291 @@ import (
 )
 
 const (
-	findEvery  = time.Second // how often services are looked for there
-	againAfter = time.Second // when what has failed is tried again
-	changing   = 64          // commands on their way here
-	// signInPause is between two times that the bridge signs in.
-	signInPause = 5 * time.Second
+	discoverInterval = time.Second // between listings of the remote's services
+	retryInterval    = time.Second // after a failure
+	maxInFlight      = 64          // concurrent local commands, and remote writes
+	// minLoginInterval limits how often a denied request causes a new login.
+	minLoginInterval = 5 * time.Second
 )
 
-// session keeps services the same on this side and one server of the other.
+// session syncs this cluster with one remote server.
 type session struct {
-	cfg       Config
-	settings  Settings
-	server    *nacos.Server
-	by        *naming.Client
-	tokens    chan struct{}
-	writes    chan struct{} // of records there
-	relieving chan struct{}
-	wg        sync.WaitGroup
+	cfg          Config
+	settings     Settings
+	server       *nacos.Server
+	mirrorClient *naming.Client
+	sem          chan struct{}
+	recordSem    chan struct{} // limits concurrent writes of remote records
+	takeoverSem  chan struct{}
+	wg           sync.WaitGroup
 
-	mu      sync.Mutex
-	leads   bool
-	news    map[naming.Key]*news
-	spaces  map[string]space
-	found   map[naming.Key]bool  // services that exist there
-	finding error                // why they are not known now
-	refused map[naming.Key]error // why records there are not as they should be
-	moved   int                  // how often services may have got other owners
-	wake    wake.Signal
-	state   error     // why there is no connection to register over; nil: there is one
-	giveUp  time.Time // when another server is tried, if there is none until then
+	mu          sync.Mutex
+	leader      bool
+	pending     map[naming.Key]*serviceUpdate
+	namespaces  map[string]namespaceState
+	found       map[naming.Key]bool  // services that exist on the remote
+	discoverErr error                // why the last listing failed
+	rejected    map[naming.Key]error // why a service's records are out of sync
+	ownerEpoch  int                  // incremented when services may have new owners
+	wake        wake.Signal
+	connErr     error     // nil while the publisher is connected
+	failoverAt  time.Time // when to try the next server if still disconnected
 
-	there   nacos.Publisher
-	configs *configurations // nil: another node compares them
+	publisher nacos.Publisher
+	configs   *configSyncer // nil unless this node is the leader
 
-	// What follows is run's.
+	// The remaining fields are owned by run.
 	published map[naming.Key][]*naming.Instance
-	mark      string        // of this cluster, in what it registers there for good
-	lists     nacos.Watcher // nil: this node only registers there
+	mark      string        // identifies this cluster's persistent records
+	watcher   nacos.Watcher // nil unless this node is the leader
 	services  map[naming.Key]*service
 }
 
-// news is what has been heard of a service since it was last looked at.
-type news struct {
+// serviceUpdate accumulates what has happened to a service since it was last synced.
+type serviceUpdate struct {
 	listed bool
 	list   []*naming.Instance
-	done   bool // the commands of the last look have been carried out,
-	failed bool // or not
+	done   bool // the commands of the last sync have finished
+	failed bool // at least one of them failed
 
-	recorded bool  // the same of records there
-	refused  error // why not
+	recordsDone bool  // the changes to remote records have finished
+	recordErr   error // their error
 }
 
-// space is a namespace of the other side. Its lists come over a connection of its own.
-type space struct {
-	changes int // of what follows
-	up      bool
-	since   naming.Instant
+// namespaceState is the state of the watch connection for one remote namespace.
+type namespaceState struct {
+	epoch int // incremented on each connect and disconnect
+	up    bool
+	since naming.Instant
 }
 
-// service is one on both sides.
+// service is the sync state of one service.
 type service struct {
-	rules   services.Service
-	changes int // of the space that the rules know
-	moved   int
-	busy    bool // commands are being carried out here
-	again   naming.Instant
+	rules      services.Service
+	epoch      int // the namespace epoch that rules has seen
+	ownerEpoch int
+	busy       bool // local commands are in flight
+	nextSync   naming.Instant
 
-	records recording
+	records recordSync
 }
 
 var errConnecting = errors.New("the connection is being made")
 
-// newSession returns a session with the which-th server of the other side.
-func newSession(cfg Config, settings Settings, which int) (*session, error) {
-	server, err := nacos.New(settings.server(which))
-	return &session{cfg: cfg, settings: settings, server: server, by: naming.StandIn(cfg.Process()), tokens: make(chan struct{}, changing), writes: make(chan struct{}, changing), relieving: make(chan struct{}, relieving), refused: map[naming.Key]error{}, state: errConnecting, finding: errConnecting, giveUp: time.Now().Add(connectTime),
-		news: map[naming.Key]*news{}, spaces: map[string]space{}, wake: wake.New()}, err
+// newSession returns a session with the remote server at serverIndex.
+func newSession(cfg Config, settings Settings, serverIndex int) (*session, error) {
+	server, err := nacos.New(settings.serverOptions(serverIndex))
+	return &session{cfg: cfg, settings: settings, server: server, mirrorClient: naming.StandIn(cfg.Process()), sem: make(chan struct{}, maxInFlight), recordSem: make(chan struct{}, maxInFlight), takeoverSem: make(chan struct{}, maxTakeovers), rejected: map[naming.Key]error{}, connErr: errConnecting, discoverErr: errConnecting, failoverAt: time.Now().Add(connectTimeout),
+		pending: map[naming.Key]*serviceUpdate{}, namespaces: map[string]namespaceState{}, wake: wake.New()}, err
 }
 
-// lead has this node follow what is listed there, or leave that to another one.
-func (s *session) lead(leads bool) {
+// setLeader sets whether this node is the bridge's leader.
+func (s *session) setLeader(leader bool) {
 	s.mu.Lock()
-	same := s.leads == leads
-	s.leads = leads
+	same := s.leader == leader
+	s.leader = leader
 	s.mu.Unlock()
 	if !same {
-		s.all()
+		s.enqueueAll()
 	}
 }
 
-// note returns the news of a service, and has it looked at. mu is held.
-func (s *session) note(key naming.Key) *news {
-	n := s.news[key]
+// enqueue schedules a service for syncing and returns its pending update. mu must be held.
+func (s *session) enqueue(key naming.Key) *serviceUpdate {
+	n := s.pending[key]
 	if n == nil {
-		n = &news{}
-		s.news[key] = n
+		n = &serviceUpdate{}
+		s.pending[key] = n
 	}
 	s.wake.Send()
 	return n
 }
 
-// changed notes that a service has changed here.
+// changed schedules a service that has changed locally.
 func (s *session) changed(key naming.Key) {
 	if !s.settings.selects(key) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.note(key)
+	s.enqueue(key)
 }
 
-// Connected implements [nacos.Told].
-func (s *session) Connected(namespace string) { s.turn(namespace, true) }
+// Connected implements [nacos.Listener].
+func (s *session) Connected(namespace string) { s.setConnected(namespace, true) }
 
-// Disconnected implements [nacos.Told].
-func (s *session) Disconnected(namespace string, _ error) { s.turn(namespace, false) }
+// Disconnected implements [nacos.Listener].
+func (s *session) Disconnected(namespace string, _ error) { s.setConnected(namespace, false) }
 
-func (s *session) turn(namespace string, up bool) {
+func (s *session) setConnected(namespace string, up bool) {
 	s.mu.Lock()
-	old := s.spaces[namespace]
-	if old.up == up && old.changes > 0 {
+	old := s.namespaces[namespace]
+	if old.up == up && old.epoch > 0 {
 		s.mu.Unlock()
 		return
 	}
-	s.spaces[namespace] = space{old.changes + 1, up, s.cfg.Clock.Now()}
-	for key, n := range s.news {
+	s.namespaces[namespace] = namespaceState{old.epoch + 1, up, s.cfg.Clock.Now()}
+	for key, n := range s.pending {
 		if key.Namespace == namespace {
-			n.listed, n.list = false, nil // it was heard over another connection
+			n.listed, n.list = false, nil // it came over the previous connection
 		}
 	}
 	s.mu.Unlock()
-	s.cfg.Logger.Info("the connection to the other side has changed", "namespace", namespace, "connected", up)
-	s.all()
+	s.cfg.Logger.Info("connection to the remote server changed", "namespace", namespace, "connected", up)
+	s.enqueueAll()
 }
 
-// all has all services looked at.
-func (s *session) all() {
+// enqueueAll schedules all local services for syncing.
+func (s *session) enqueueAll() {
 	for key := range s.cfg.Views.Services("") {
 		s.changed(key)
 	}
 }
 
-// Listed implements [nacos.Told].
+// Listed implements [nacos.Listener].
 func (s *session) Listed(key naming.Key, list []*naming.Instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.note(key)
+	n := s.enqueue(key)
 	n.listed, n.list = true, list
 }
 
-// ownersChanged notes that services may have got other owners.
+// ownersChanged resyncs all services, because they may have new owners.
 func (s *session) ownersChanged() {
 	s.mu.Lock()
-	s.moved++
+	s.ownerEpoch++
 	s.mu.Unlock()
-	s.all()
+	s.enqueueAll()
 }
 
-// run keeps both sides the same until ctx ends.
+// run syncs both sides until ctx is done.
 func (s *session) run(ctx context.Context) {
 	defer s.server.Close()
-	if !s.begin(ctx) {
+	if !s.connect(ctx) {
 		return
 	}
 	defer s.wg.Wait()
 	if s.server.OverHTTP {
-		s.turned(nil)
+		s.setConnErr(nil)
 	} else {
-		s.publish(ctx)
+		s.startPublisher(ctx)
 	}
 	defer func() {
-		if s.there != nil {
-			s.there.Wait()
+		if s.publisher != nil {
+			s.publisher.Wait()
 		}
 	}()
-	s.wg.Go(func() { s.staySignedIn(ctx) })
-	ends := func() {}
-	defer func() { ends() }()
-	t := time.NewTicker(againAfter)
+	s.wg.Go(func() { s.refreshToken(ctx) })
+	stopLeading := func() {}
+	defer func() { stopLeading() }()
+	t := time.NewTicker(retryInterval)
 	defer t.Stop()
-	s.all()
+	s.enqueueAll()
 	for {
 		select {
 		case <-s.wake:
 		case <-t.C:
-			s.remind()
+			s.enqueueDue()
 		case <-ctx.Done():
 			return
 		}
 		s.mu.Lock()
-		heard, moved, leads := s.news, s.moved, s.leads
-		s.news = map[naming.Key]*news{}
+		updates, ownerEpoch, leader := s.pending, s.ownerEpoch, s.leader
+		s.pending = map[naming.Key]*serviceUpdate{}
 		s.mu.Unlock()
-		if leads != (s.lists != nil) {
-			ends()
-			ends = s.follow(ctx, leads)
+		if leader != (s.watcher != nil) {
+			stopLeading()
+			stopLeading = s.startLeading(ctx, leader)
 		}
-		for key, n := range heard {
-			s.look(ctx, key, n, moved)
+		for key, n := range updates {
+			s.syncService(ctx, key, n, ownerEpoch)
 		}
 	}
 }
 
-// turned notes whether there is a connection to register over.
-func (s *session) turned(err error) {
+// setConnErr records the state of the publisher's connection; nil means connected.
+func (s *session) setConnErr(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.state == nil {
-		patience := returnTime
-		if s.server.OverHTTP { // no connection was lost, a request has failed
-			patience = connectTime
+	if s.connErr == nil {
+		timeout := reconnectTimeout
+		if s.server.OverHTTP { // only a request failed; no connection was lost
+			timeout = connectTimeout
 		}
-		s.giveUp = time.Now().Add(patience)
+		s.failoverAt = time.Now().Add(timeout)
 	}
-	s.state = err
+	s.connErr = err
 }
 
-// hopeless reports whether there has been no connection for so long that another server of the other side should be tried.
-func (s *session) hopeless() bool {
+// shouldFailOver reports whether the session has been disconnected for so long that the next remote
+// server should be tried.
+func (s *session) shouldFailOver() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.state != nil && time.Now().After(s.giveUp) && len(s.settings.addresses()) > 1
+	return s.connErr != nil && time.Now().After(s.failoverAt) && len(s.settings.addresses()) > 1
 }
 
-// withdraw takes back what is registered there.
+// withdraw deregisters the copies on the remote.
 func (s *session) withdraw(ctx context.Context) {
 	s.mu.Lock()
-	there := s.there
+	publisher := s.publisher
 	s.mu.Unlock()
-	if there != nil {
-		there.Withdraw(ctx)
+	if publisher != nil {
+		publisher.Withdraw(ctx)
 	}
 }
 
-// What is registered there is parked while the only node starts again, and while other settings take effect.
+// Copies are parked while a standalone node restarts, and while new settings take effect.
 const (
 	parkedDocument = Document + "/parked"
-	parkTime       = 5 * time.Second
+	parkTimeout    = 5 * time.Second
 )
 
-// park has what is registered there outlive this session for a moment.
+// park keeps the copies registered on the remote for a short time after this session stops.
 func (s *session) park() {
 	s.mu.Lock()
-	there := s.there
+	publisher := s.publisher
 	s.mu.Unlock()
-	if there == nil {
+	if publisher == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), parkTime)
+	ctx, cancel := context.WithTimeout(context.Background(), parkTimeout)
 	defer cancel()
-	if err := putRecent(ctx, s.cfg.Documents, parkedDocument, ""); err != nil {
-		if _, is := recent(s.cfg.Documents, parkedDocument, parkTime); !is { // else another node was faster
-			s.cfg.Logger.Warn("what has moved here is missing on the other side for a moment", "err", err)
+	if err := putTimed(ctx, s.cfg.Documents, parkedDocument, ""); err != nil {
+		if _, ok := readTimed(s.cfg.Documents, parkedDocument, parkTimeout); !ok { // otherwise another node wrote it first
+			s.cfg.Logger.Warn("cannot park instances; migrated instances will briefly be missing on the remote server", "err", err)
 			return
 		}
 	}
-	there.Park(ctx)
+	publisher.Park(ctx)
 }
 
-// begin waits until the server has told what it is. It reports whether it has, before ctx ended.
-func (s *session) begin(ctx context.Context) bool {
+// connect retries until the remote server is ready and its version is known. It returns false if
+// ctx is done first.
+func (s *session) connect(ctx context.Context) bool {
 	for {
 		err := s.server.Begin(ctx)
 		if err == nil {
-			err = s.alone(ctx)
+			err = s.checkNoRemoteBridge(ctx)
 		}
 		if err == nil {
-			s.mark, err = ownMark(ctx, s.cfg.Documents)
+			s.mark, err = clusterMark(ctx, s.cfg.Documents)
 		}
 		if err == nil {
 			return true
 		}
-		s.turned(err)
+		s.setConnErr(err)
 		select {
-		case <-time.After(againAfter):
+		case <-time.After(retryInterval):
 		case <-ctx.Done():
 			return false
 		}
 	}
 }
 
-// alone is an error when the other side has a bridge, too: each would take what the other has brought for an application's, and nothing
-// would ever leave.
-func (s *session) alone(ctx context.Context) error {
+// checkNoRemoteBridge returns an error if the remote runs a bridge too. Each bridge would mistake
+// the other's copies for applications' instances, so no instance would ever be removed.
+func (s *session) checkNoRemoteBridge(ctx context.Context) error {
 	state, err := s.server.State(ctx)
 	switch {
 	case err != nil || state.Bridge == "":
@@ -307,156 +309,158 @@ func (s *session) alone(ctx context.Context) error {
 	return errors.New("the other side has a bridge itself: one of the two is enough, end one with nactor bridge stop")
 }
 
-// publish begins to register there what is registered here.
-func (s *session) publish(ctx context.Context) {
-	_, parked := recent(s.cfg.Documents, parkedDocument, nacos.Forgotten)
-	there := s.server.NewPublisher(ctx, parked, s.turned)
+// startPublisher starts registering local instances on the remote.
+func (s *session) startPublisher(ctx context.Context) {
+	_, parked := readTimed(s.cfg.Documents, parkedDocument, nacos.Forgotten)
+	publisher := s.server.NewPublisher(ctx, parked, s.setConnErr)
 	s.mu.Lock()
-	s.there = there
+	s.publisher = publisher
 	s.mu.Unlock()
 	s.published = map[naming.Key][]*naming.Instance{}
 }
 
-// follow begins to follow what is listed there, or ends that. It returns what ends it. Where only one node can register there, it is the
-// same one.
-func (s *session) follow(ctx context.Context, leads bool) (end func()) {
-	s.lists, s.services = nil, nil
+// startLeading resets the leader's state and, if leader is set, starts its tasks: watching the
+// remote and syncing configs. It returns the function that stops them. Only one node can publish to
+// Nacos 1.x, so the leader does that too.
+func (s *session) startLeading(ctx context.Context, leader bool) (stop func()) {
+	s.watcher, s.services = nil, nil
 	s.mu.Lock()
-	s.configs, s.spaces = nil, map[string]space{}
+	s.configs, s.namespaces = nil, map[string]namespaceState{}
 	s.mu.Unlock()
-	if !leads {
+	if !leader {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	if s.server.OverHTTP {
-		s.publish(ctx)
+		s.startPublisher(ctx)
 	}
-	lists := s.server.NewWatcher(ctx, s)
-	s.lists, s.services = lists, map[naming.Key]*service{}
-	texts := &configurations{session: s}
+	watcher := s.server.NewWatcher(ctx, s)
+	s.watcher, s.services = watcher, map[naming.Key]*service{}
+	syncer := &configSyncer{session: s}
 	s.mu.Lock()
-	s.configs = texts
+	s.configs = syncer
 	s.mu.Unlock()
 	var wg sync.WaitGroup
-	wg.Go(func() { s.find(ctx, lists) })
-	wg.Go(func() { texts.run(ctx) })
-	wg.Go(func() { s.withdrawOthers(ctx) })
+	wg.Go(func() { s.discoverServices(ctx, watcher) })
+	wg.Go(func() { syncer.run(ctx) })
+	wg.Go(func() { s.withdrawUnselected(ctx) })
 	return func() {
 		cancel()
-		lists.Wait()
+		watcher.Wait()
 		wg.Wait()
 	}
 }
 
-// remind has those services looked at again whose time has come.
-func (s *session) remind() {
+// enqueueDue schedules the services whose timers have expired.
+func (s *session) enqueueDue() {
 	now := s.cfg.Clock.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, one := range s.services {
-		for _, due := range []*naming.Instant{&one.again, &one.records.again} {
+	for key, svc := range s.services {
+		for _, due := range []*naming.Instant{&svc.nextSync, &svc.records.retryAt} {
 			if *due != 0 && *due <= now {
 				*due = 0
-				s.note(key)
+				s.enqueue(key)
 			}
 		}
 	}
 }
 
-// look compares a service on both sides, and does what is to be done.
-func (s *session) look(ctx context.Context, key naming.Key, n *news, moved int) {
+// syncService compares a service on both sides and starts the changes that it needs.
+func (s *session) syncService(ctx context.Context, key naming.Key, n *serviceUpdate, ownerEpoch int) {
 	view := s.cfg.Views.View(key)
-	if s.lists == nil && s.server.OverHTTP {
+	if s.watcher == nil && s.server.OverHTTP {
 		return
 	}
-	if copies := services.Copies(view); !slices.EqualFunc(copies, s.published[key], sameThere) {
-		s.there.Publish(key, copies)
+	if copies := services.Copies(view); !slices.EqualFunc(copies, s.published[key], sameCopy) {
+		s.publisher.Publish(key, copies)
 		if s.published[key] = copies; len(copies) == 0 {
 			delete(s.published, key)
 		}
 	}
-	if s.lists == nil {
+	if s.watcher == nil {
 		return
 	}
-	one := s.services[key]
-	if one == nil {
-		one = &service{moved: moved}
-		one.rules.Mark = s.mark
-		one.rules.Disconnected()
-		s.services[key] = one
+	svc := s.services[key]
+	if svc == nil {
+		svc = &service{ownerEpoch: ownerEpoch}
+		svc.rules.Mark = s.mark
+		svc.rules.Disconnected()
+		s.services[key] = svc
 	}
-	s.lists.Watch(key)
+	s.watcher.Watch(key)
 	s.mu.Lock()
-	state := s.spaces[key.Namespace]
+	state := s.namespaces[key.Namespace]
 	s.mu.Unlock()
-	if state.changes != one.changes {
-		if one.changes = state.changes; state.up {
-			one.rules.Connected(state.since)
+	if state.epoch != svc.epoch {
+		if svc.epoch = state.epoch; state.up {
+			svc.rules.Connected(state.since)
 		} else {
-			one.rules.Disconnected()
+			svc.rules.Disconnected()
 		}
 	}
 	if n.listed && state.up {
-		one.rules.Listed(s.cfg.Clock.Now(), n.list)
+		svc.rules.Listed(s.cfg.Clock.Now(), n.list)
 	}
-	if n.failed || moved != one.moved {
-		one.moved = moved
-		one.rules.Moved()
+	if n.failed || ownerEpoch != svc.ownerEpoch {
+		svc.ownerEpoch = ownerEpoch
+		svc.rules.Moved()
 	}
 	if n.done {
-		one.busy = false
+		svc.busy = false
 	}
-	s.record(ctx, key, one, n, view)
+	s.syncRecords(ctx, key, svc, n, view)
 	if n.failed {
-		one.again = s.cfg.Clock.Now().Add(againAfter)
+		svc.nextSync = s.cfg.Clock.Now().Add(retryInterval)
 		return
 	}
-	if one.busy {
-		return // it is looked at when that is done
+	if svc.busy {
+		return // it is synced again when the commands finish
 	}
-	plan := one.rules.Step(s.cfg.Clock.Now(), view, s.by)
-	one.again = plan.Again
+	plan := svc.rules.Step(s.cfg.Clock.Now(), view, s.mirrorClient)
+	svc.nextSync = plan.Again
 	if len(plan.Here) > 0 {
-		one.busy = true
-		s.wg.Go(func() { s.carryOut(ctx, key, plan.Here) })
+		svc.busy = true
+		s.wg.Go(func() { s.executePlan(ctx, key, plan.Here) })
 		return
 	}
 	s.mu.Lock()
 	found := s.found[key]
 	s.mu.Unlock()
-	if !found && one.rules.Idle() && one.records.idle() {
+	if !found && svc.rules.Idle() && svc.records.idle() {
 		delete(s.services, key)
-		s.lists.Unwatch(key)
+		s.watcher.Unwatch(key)
 	}
 }
 
-// sameThere reports whether the other side cannot tell two copies apart.
-func sameThere(a, b *naming.Instance) bool {
+// sameCopy reports whether two copies look the same to the remote.
+func sameCopy(a, b *naming.Instance) bool {
 	return a == b || a.IP == b.IP && a.Port == b.Port && a.Cluster == b.Cluster && a.Weight == b.Weight && a.Enabled == b.Enabled &&
 		a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata) && (a.Client == nil) == (b.Client == nil)
 }
 
-// carryOut changes a service here.
-func (s *session) carryOut(ctx context.Context, key naming.Key, commands []naming.Command) {
-	failed := do(ctx, s.cfg.Registry, s.tokens, key, commands) != nil
+// executePlan executes commands on a local service, then schedules the service again.
+func (s *session) executePlan(ctx context.Context, key naming.Key, commands []naming.Command) {
+	failed := executeAll(ctx, s.cfg.Registry, s.sem, key, commands) != nil
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.note(key)
+	n := s.enqueue(key)
 	n.done, n.failed = true, failed
 }
 
-// do carries out commands on a service, a few at a time, and returns the first error.
-func do(ctx context.Context, registry naming.Registry, tokens chan struct{}, key naming.Key, commands []naming.Command) error {
+// executeAll executes commands on a service concurrently, limited by sem, and returns the first
+// error.
+func executeAll(ctx context.Context, registry naming.Registry, sem chan struct{}, key naming.Key, commands []naming.Command) error {
 	errs := make(chan error, len(commands))
 	for _, cmd := range commands {
 		select {
-		case tokens <- struct{}{}:
+		case sem <- struct{}{}:
 		case <-ctx.Done():
 			errs <- ctx.Err()
 			continue
 		}
-		go func() { // ends with the time-out at the latest, and is waited for below
-			defer func() { <-tokens }()
+		go func() { // bounded by the timeout, and awaited below
+			defer func() { <-sem }()
 			wait, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 			defer cancel()
 			_, err := registry.Do(wait, key, cmd)
@@ -472,30 +476,30 @@ func do(ctx context.Context, registry naming.Registry, tokens chan struct{}, key
 	return first
 }
 
-// find has all services followed that the other side lists.
-func (s *session) find(ctx context.Context, lists nacos.Watcher) {
-	t := time.NewTicker(findEvery)
+// discoverServices periodically lists the remote's services and watches the selected ones.
+func (s *session) discoverServices(ctx context.Context, watcher nacos.Watcher) {
+	t := time.NewTicker(discoverInterval)
 	defer t.Stop()
 	for {
 		keys, err := s.server.Live.Keys(ctx)
 		s.mu.Lock()
-		s.finding = err
+		s.discoverErr = err
 		s.mu.Unlock()
 		if s.server.OverHTTP {
-			s.turned(err)
+			s.setConnErr(err)
 		}
 		if err == nil {
 			found := make(map[naming.Key]bool, len(keys))
 			for _, key := range keys {
 				if s.settings.selects(key) {
 					found[key] = true
-					lists.Watch(key)
+					watcher.Watch(key)
 				}
 			}
 			s.mu.Lock()
 			for key := range s.found {
 				if !found[key] {
-					s.note(key) // maybe nobody has to follow it any more
+					s.enqueue(key) // it may no longer need watching
 				}
 			}
 			s.found = found
@@ -509,22 +513,22 @@ func (s *session) find(ctx context.Context, lists nacos.Watcher) {
 	}
 }
 
-// staySignedIn signs in again before a token ends, or when the other side does not take it any more.
-func (s *session) staySignedIn(ctx context.Context) {
+// refreshToken logs in again before the token expires, or when the remote rejects it.
+func (s *session) refreshToken(ctx context.Context) {
 	for {
 		pause, err := s.server.SignIn(ctx)
 		if err != nil {
 			pause = 10 * time.Second
 			if ctx.Err() == nil {
-				s.cfg.Logger.Warn("the bridge cannot sign in at the other side", "err", err)
+				s.cfg.Logger.Warn("the bridge cannot log in to the remote server", "err", err)
 			}
 		}
-		signed := time.Now()
+		loggedIn := time.Now()
 		select {
 		case <-time.After(pause):
 		case <-s.server.Denied:
 			select {
-			case <-time.After(time.Until(signed.Add(signInPause))): // it may be something that this user may not do
+			case <-time.After(time.Until(loggedIn.Add(minLoginInterval))): // the user may simply lack a permission
 			case <-ctx.Done():
 				return
 			}

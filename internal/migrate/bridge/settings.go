@@ -9,18 +9,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// Document is where the store keeps the [Settings].
+// Document is the name of the document that stores the [Settings].
 const Document = "bridge"
 
-// Settings say what an operator wants. The zero value is no bridge.
+// Settings are the operator's configuration of the bridge. The zero value means no bridge.
 type Settings struct {
-	ID       string `json:"id,omitempty"`       // of this bridge, until it ends; whoever begins it leaves it out
-	To       string `json:"to"`                 // address of the other side, or several with commas between; "": there is no bridge
-	User     string `json:"user,omitempty"`     // who signs in there
-	Password string `json:"password,omitempty"` // of that user
-	GRPCTLS  bool   `json:"grpcTls,omitempty"`  // the gRPC port of the other side wants TLS
+	ID       string `json:"id,omitempty"`   // assigned by Set; stable until the bridge stops
+	To       string `json:"to"`             // comma-separated remote addresses; "" for no bridge
+	User     string `json:"user,omitempty"` // for logging in to the remote
+	Password string `json:"password,omitempty"`
+	GRPCTLS  bool   `json:"grpcTls,omitempty"` // the remote's gRPC port requires TLS
 
-	// What is to be the same; a * stands for any characters. None: everything.
+	// Patterns that select what to sync, with * as a wildcard. An empty list selects everything.
 	Namespaces []string `json:"namespaces,omitempty"`
 	Groups     []string `json:"groups,omitempty"`
 	Services   []string `json:"services,omitempty"`
@@ -33,20 +33,20 @@ func readSettings(document []byte) (s Settings, err error) {
 	return s, err
 }
 
-// On reports whether there is to be a bridge.
+// On reports whether a bridge is configured.
 func (s Settings) On() bool { return s.To != "" }
 
-// leadsWhere reports whether two bridges lead to the same server.
-func (s Settings) leadsWhere(o Settings) bool {
+// sameRemote reports whether two settings have a remote server in common.
+func (s Settings) sameRemote(o Settings) bool {
 	return s.On() && slices.ContainsFunc(s.addresses(), func(a string) bool { return slices.Contains(o.addresses(), a) })
 }
 
-// selects reports whether a service is to be the same on both sides.
+// selects reports whether a service is synced.
 func (s Settings) selects(key naming.Key) bool {
 	return s.On() && matches(s.Namespaces, key.Namespace) && matches(s.Groups, key.Group) && matches(s.Services, key.Name)
 }
 
-// selectsConfig reports the same of a configuration. Who has chosen services has chosen no configurations.
+// selectsConfig reports whether a config is synced. A service filter turns config sync off.
 func (s Settings) selectsConfig(k configs.Key) bool {
 	return len(s.Services) == 0 && matches(s.Namespaces, cmp.Or(k.Namespace, naming.DefaultNamespace)) && matches(s.Groups, k.Group)
 }

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Status is what operators are told.
+// Status is the bridge's status as reported to operators.
 type Status struct {
 	On         bool     `json:"on"`
 	ID         string   `json:"id,omitempty"`
@@ -25,43 +25,43 @@ type Status struct {
 	Groups     []string `json:"groups,omitempty"`
 	Services   []string `json:"services,omitempty"`
 
-	Leader  string `json:"leader,omitempty"`  // address of the node that tells the rest; "": this one
-	Version string `json:"version,omitempty"` // of the other side
-	Problem string `json:"problem,omitempty"` // why not all is the same at the moment; "": it is
+	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
+	Version string `json:"version,omitempty"` // of the remote
+	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
 
-	Here   int      `json:"here"`             // instances that applications have registered here
-	There  int      `json:"there"`            // that are listed here because they are registered on the other side, and only there
-	Remain []string `json:"remain,omitempty"` // the services that these are of, the first ones
+	Here   int      `json:"here"`             // instances that applications have registered locally
+	There  int      `json:"there"`            // mirrored instances: registered on the remote only
+	Remain []string `json:"remain,omitempty"` // services with mirrored instances, truncated
 
 	Configurations int      `json:"configurations"`
-	Conflicts      []string `json:"conflicts,omitempty"` // changes on both sides, and which one counted; the newest last
-	Missing        int      `json:"missing,omitempty"`   // configurations that vanished there at once, and stay here until an operator has said what that means
+	Conflicts      []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
+	Missing        int      `json:"missing,omitempty"`   // configs gone from the remote that await a decision
 }
 
-// mostRemaining bounds how many services a status names.
-const mostRemaining = 100
+// maxRemaining limits the length of [Status.Remaining].
+const maxRemaining = 100
 
-// Status returns how the bridge is. leader is the address of the node that leads it, "" for this one.
+// Status returns the bridge's status. leader is the address of its leader, or "" for this node.
 func (b *Bridge) Status(leader string) (Status, error) {
-	is, err := b.Settings()
-	if err != nil || !is.On() {
+	settings, err := b.Settings()
+	if err != nil || !settings.On() {
 		return Status{}, err
 	}
-	out := Status{On: true, ID: is.ID, To: is.To, User: is.User, Namespaces: is.Namespaces, Groups: is.Groups, Services: is.Services, Leader: leader}
+	out := Status{On: true, ID: settings.ID, To: settings.To, User: settings.User, Namespaces: settings.Namespaces, Groups: settings.Groups, Services: settings.Services, Leader: leader}
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
-		if view == nil || !is.selects(key) {
+		if view == nil || !settings.selects(key) {
 			continue
 		}
-		there := 0
+		mirrored := 0
 		all := view.Registered()
 		for _, in := range all {
 			if in.Client.StandsIn() {
-				there++
+				mirrored++
 			}
 		}
-		out.Here, out.There = out.Here+len(all)-there, out.There+there
-		if there > 0 && len(out.Remain) < mostRemaining {
+		out.Here, out.There = out.Here+len(all)-mirrored, out.There+mirrored
+		if mirrored > 0 && len(out.Remain) < maxRemaining {
 			out.Remain = append(out.Remain, key.String())
 		}
 	}
@@ -71,7 +71,7 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		c := s.configs
 		s.mu.Unlock()
 		if c != nil {
-			c.tell(&out)
+			c.fillStatus(&out)
 		}
 	} else if leader == "" {
 		out.Problem = errConnecting.Error()
@@ -79,76 +79,77 @@ func (b *Bridge) Status(leader string) (Status, error) {
 	return out, nil
 }
 
-// tell adds how the configurations are.
-func (c *configurations) tell(out *Status) {
+// fillStatus adds the state of config sync to a status.
+func (c *configSyncer) fillStatus(out *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	out.Configurations, out.Conflicts, out.Missing = c.here, slices.Clone(c.conflicts), c.held
+	out.Configurations, out.Conflicts, out.Missing = c.localCount, slices.Clone(c.conflicts), c.undecided
 	if c.problem != nil && out.Problem == "" {
 		out.Problem = c.problem.Error()
 	}
 }
 
-// problem returns why not all is the same, "" if it is.
+// problem returns why the two sides are out of sync, or "" if they are in sync.
 func (s *session) problem() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.state != nil {
-		return s.state.Error()
+	if s.connErr != nil {
+		return s.connErr.Error()
 	}
-	if s.leads && s.finding != nil {
-		return "the services of the other side cannot be listed: " + s.finding.Error()
+	if s.leader && s.discoverErr != nil {
+		return "the services of the other side cannot be listed: " + s.discoverErr.Error()
 	}
-	for namespace, is := range s.spaces {
-		if !is.up {
+	for namespace, ns := range s.namespaces {
+		if !ns.up {
 			return fmt.Sprintf("the services of namespace %s are not followed: the connection is being made again", namespace)
 		}
 	}
-	for key, err := range s.refused {
+	for key, err := range s.rejected {
 		return fmt.Sprintf("a persistent instance of service %s cannot be registered on the other side: %v", key, err)
 	}
-	if s.there != nil {
-		if err := s.there.Problem(); err != nil {
+	if s.publisher != nil {
+		if err := s.publisher.Problem(); err != nil {
 			return "something cannot be registered on the other side: " + err.Error()
 		}
 	}
 	return ""
 }
 
-// Set makes the settings in a JSON text those of the bridge. It first sees whether the other side can be reached with them. A text that
-// has only "missing" says what has become of configurations that are missing there: [MissingRemoved] or [MissingLost].
-func (b *Bridge) Set(ctx context.Context, text []byte) error {
-	var asked struct{ Missing string }
-	if json.Unmarshal(text, &asked) == nil && asked.Missing != "" {
-		return b.missing(ctx, asked.Missing)
+// Set starts or reconfigures the bridge with the JSON settings in body, after checking that they
+// reach the remote. A body with the field "missing" instead decides on the configs that are missing
+// from the remote: [MissingRemoved] or [MissingLost].
+func (b *Bridge) Set(ctx context.Context, body []byte) error {
+	var request struct{ Missing string }
+	if json.Unmarshal(body, &request) == nil && request.Missing != "" {
+		return b.resolveMissing(ctx, request.Missing)
 	}
-	s, err := b.try(ctx, text)
+	s, err := b.probe(ctx, body)
 	if err != nil {
 		return err
 	}
 	s.server.Close()
-	now, err := b.Settings()
+	current, err := b.Settings()
 	if err != nil {
 		return err
 	}
-	if s.settings.ID = now.ID; !now.leadsWhere(s.settings) {
+	if s.settings.ID = current.ID; !current.sameRemote(s.settings) {
 		s.settings.ID = rand.Text()
 	}
 	return b.put(ctx, s.settings)
 }
 
-// try reads settings and sees whether the other side can be reached with them.
-func (b *Bridge) try(ctx context.Context, text []byte) (*session, error) {
-	var is Settings
-	if err := json.Unmarshal(text, &is); err != nil {
-		return nil, naming.Invalid("the settings of a bridge cannot be read: %v", err)
+// probe parses settings and returns a session with the first remote server that they can reach.
+func (b *Bridge) probe(ctx context.Context, body []byte) (*session, error) {
+	var settings Settings
+	if err := json.Unmarshal(body, &settings); err != nil {
+		return nil, naming.Invalid("invalid bridge settings: %v", err)
 	}
-	if !is.On() {
-		return nil, naming.Invalid("the address of the other side is missing")
+	if !settings.On() {
+		return nil, naming.Invalid("the address of the remote server is missing")
 	}
 	var errs []error
-	for i := range is.addresses() {
-		s, err := newSession(b.cfg, is, i)
+	for i := range settings.addresses() {
+		s, err := newSession(b.cfg, settings, i)
 		if err != nil {
 			return nil, naming.Invalid("%v", err)
 		}
@@ -156,8 +157,8 @@ func (b *Bridge) try(ctx context.Context, text []byte) (*session, error) {
 		if err == nil {
 			_, err = s.server.Live.Keys(ctx)
 		}
-		if refusal, ok := errors.AsType[*nacosclient.Refusal](err); ok && refusal.Status == http.StatusForbidden && is.User == "" {
-			err = fmt.Errorf("only who has signed in may read there, so name an administrator of it (--user): %w", err)
+		if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok && statusErr.Status == http.StatusForbidden && settings.User == "" {
+			err = fmt.Errorf("the remote server requires authentication; specify one of its administrators with --user: %w", err)
 		}
 		if err == nil {
 			return s, nil
@@ -165,21 +166,21 @@ func (b *Bridge) try(ctx context.Context, text []byte) (*session, error) {
 		errs = append(errs, err)
 		s.server.Close()
 	}
-	return nil, naming.Rejected("the other side cannot be used: %v", errors.Join(errs...))
+	return nil, naming.Rejected("cannot use the remote server: %v", errors.Join(errs...))
 }
 
-// Stop ends the bridge. What it has brought leaves both sides.
+// Stop stops the bridge. The instances that it has registered are removed from both sides.
 func (b *Bridge) Stop(ctx context.Context) error { return b.put(ctx, Settings{}) }
 
-func (b *Bridge) put(ctx context.Context, is Settings) error {
-	text, err := json.Marshal(is)
+func (b *Bridge) put(ctx context.Context, settings Settings) error {
+	body, err := json.Marshal(settings)
 	if err != nil {
 		return err
 	}
-	return putDocument(ctx, b.cfg.Documents, Document, text)
+	return putDocument(ctx, b.cfg.Documents, Document, body)
 }
 
-// addresses are those of the servers of the other side.
+// addresses returns the addresses of the remote servers.
 func (s Settings) addresses() []string {
 	all := strings.Split(s.To, ",")
 	for i := range all {
@@ -188,8 +189,8 @@ func (s Settings) addresses() []string {
 	return all
 }
 
-// server returns how to reach the i-th of them, from 0 on and over again.
-func (s Settings) server(i int) nacos.Options {
+// serverOptions returns the options for the i-th remote server, wrapping around.
+func (s Settings) serverOptions(i int) nacos.Options {
 	all := s.addresses()
 	return nacos.Options{URL: all[i%len(all)], User: s.User, Password: s.Password, TLS: s.GRPCTLS}
 }

@@ -1,5 +1,6 @@
-// Package nacos speaks to the other side of a bridge as its clients do: to Nacos 2.x and later, and to Nactor, over gRPC, to Nacos
-// 1.x over HTTP. What is registered there, and what is watched, is said again after each loss of a connection.
+// Package nacos is the bridge's client of the remote server. Like a Nacos SDK, it uses gRPC for
+// Nacos 2.x and later and for Nactor, and HTTP for Nacos 1.x. Registrations and subscriptions are
+// replayed after each reconnect.
 //
 // Imports: internal/nacosclient, naming.
 package nacos

@@ -7,7 +7,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// instance is Nacos's Instance as messages have it.
+// instance is the wire form of Nacos's Instance.
 type instance struct {
 	ID        string            `json:"instanceId,omitempty"`
 	IP        string            `json:"ip"`
@@ -20,23 +20,24 @@ type instance struct {
 	Metadata  map[string]string `json:"metadata"`
 }
 
-func (in *instance) naming() *naming.Instance {
+func (in *instance) toNaming() *naming.Instance {
 	return &naming.Instance{IP: in.IP, Port: in.Port, Cluster: cmp.Or(in.Cluster, naming.DefaultCluster), Weight: in.Weight,
 		Healthy: in.Healthy, Enabled: in.Enabled, Ephemeral: in.Ephemeral, Metadata: naming.MetadataOf(in.Metadata)}
 }
 
-// instanceOf returns what the server is sent. An instance is listed once only if all that is registered of it is the same to the letter: before
-// 2.3, clients over HTTP have an id, and those over gRPC have none.
+// instanceOf converts an instance to its wire form. Nacos merges two registrations of an address
+// only if all their fields are identical, and before 2.3 instances registered over HTTP have an ID
+// while those registered over gRPC have none.
 func (s *Server) instanceOf(key naming.Key, in *naming.Instance) instance {
 	out := instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: in.Weight, Healthy: in.Healthy, Enabled: in.Enabled, Ephemeral: in.Ephemeral, Metadata: in.Metadata.Map()}
-	if !s.gives && in.Client == nil {
+	if !s.assignsIDs && in.Client == nil {
 		out.ID = fmt.Sprintf("%s#%d#%s#%s", in.IP, in.Port, in.Cluster, key.Grouped())
 	}
 	return out
 }
 
-// about is what each request says of its service.
-type about struct {
+// requestHeader holds the fields common to all naming requests.
+type requestHeader struct {
 	Namespace string `json:"namespace"`
 	Group     string `json:"groupName"`
 	Service   string `json:"serviceName"`
@@ -44,6 +45,6 @@ type about struct {
 	Module    string `json:"module"`
 }
 
-func aboutService(key naming.Key, kind string) about {
-	return about{key.Namespace, key.Group, key.Name, kind, "naming"}
+func newRequestHeader(key naming.Key, kind string) requestHeader {
+	return requestHeader{key.Namespace, key.Group, key.Name, kind, "naming"}
 }

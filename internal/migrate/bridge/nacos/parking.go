@@ -11,35 +11,36 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// What is registered over a connection goes with it. While the only node here starts again, its copies are therefore registered
-// over HTTP, too: there they stay for [Parked] without heartbeats.
+// Instances registered over gRPC disappear with their connection. So while a standalone node
+// restarts, its copies are parked: registered over HTTP too, where they last for [ParkedHealthy]
+// without heartbeats.
 
 // Park implements [Publisher].
-func (p *connected) Park(ctx context.Context) {
+func (p *grpcPublisher) Park(ctx context.Context) {
 	var wg sync.WaitGroup
-	free := make(chan struct{}, talking)
+	sem := make(chan struct{}, maxInFlight)
 	p.each(func(key naming.Key, in *naming.Instance) {
 		if !in.Healthy || ctx.Err() != nil {
 			return
 		}
-		free <- struct{}{}
+		sem <- struct{}{}
 		wg.Go(func() {
-			defer func() { <-free }()
-			_, _ = p.server.Send(ctx, http.MethodPost, "/v1/ns/instance", registration(key, in)) // then it is missing for a moment
+			defer func() { <-sem }()
+			_, _ = p.server.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure it is briefly missing
 		})
 	})
 	wg.Wait()
 }
 
-// each calls f with all that is registered.
-func (p *connected) each(f func(naming.Key, *naming.Instance)) {
+// each calls f for every registered instance.
+func (p *grpcPublisher) each(f func(naming.Key, *naming.Instance)) {
 	p.mu.Lock()
-	lanes := p.lanes
+	conns := p.conns
 	p.mu.Unlock()
-	for _, l := range lanes {
+	for _, l := range conns {
 		l.mu.Lock()
 		all := map[naming.Key][]*naming.Instance{}
-		for key, x := range l.facts {
+		for key, x := range l.entries {
 			all[key] = x.Fact
 		}
 		l.mu.Unlock()
@@ -51,25 +52,25 @@ func (p *connected) each(f func(naming.Key, *naming.Instance)) {
 	}
 }
 
-// unpark takes back what was parked of a service, now that it is registered over a connection again.
+// unpark deletes the parked instances of a service once they are registered over gRPC again.
 func (s *Server) unpark(ctx context.Context, key naming.Key, all []*naming.Instance) error {
 	for _, in := range all {
-		if _, err := s.Send(ctx, http.MethodDelete, "/v1/ns/instance", address(key, in)); err != nil {
+		if _, err := s.Send(ctx, http.MethodDelete, "/v1/ns/instance", instanceParams(key, in)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// address returns the parameters that name an instance.
-func address(key naming.Key, in *naming.Instance) url.Values {
+// instanceParams returns the query parameters that identify an instance.
+func instanceParams(key naming.Key, in *naming.Instance) url.Values {
 	return url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "ip": {in.IP}, "port": {strconv.Itoa(in.Port)}, "clusterName": {in.Cluster},
 		"ephemeral": {strconv.FormatBool(in.Ephemeral)}}
 }
 
-// registration returns the parameters that register an instance.
-func registration(key naming.Key, in *naming.Instance) url.Values {
-	query := address(key, in)
+// registerParams returns the query parameters that register an instance.
+func registerParams(key naming.Key, in *naming.Instance) url.Values {
+	query := instanceParams(key, in)
 	query.Set("weight", strconv.FormatFloat(in.Weight, 'g', -1, 64))
 	query.Set("enabled", strconv.FormatBool(in.Enabled))
 	query.Set("healthy", strconv.FormatBool(in.Healthy))

@@ -17,58 +17,58 @@ import (
 	"nactor/internal/wake"
 )
 
-// Options say where the other side is, and who signs in there.
+// Options hold the address of a remote server and the credentials for it.
 type Options struct {
 	URL            string // such as http://old-nacos:8848
-	User, Password string // "": nobody has to sign in
-	TLS            bool   // on the gRPC port; on the other one it is the URL that says so
+	User, Password string // empty if authentication is off
+	TLS            bool   // for gRPC; for HTTP the URL's scheme decides
 }
 
-// Server is one server of the other side.
+// Server is a client of one remote server.
 type Server struct {
 	*api.Client
 	options     Options
 	grpcAddress string
-	asking      api.Options // without a token
+	baseOptions api.Options // without a token
 	token       atomic.Pointer[string]
-	// Denied is sent when the token is not good any more, such as after the key of the server has changed.
+	// Denied is signaled when the server rejects the token, for example after its key has changed.
 	Denied wake.Signal
 
 	version atomic.Pointer[string]
 
-	// Known once Begin has returned.
-	Live     api.Live
-	OverHTTP bool // it is one of 1.x, and keeps one record of an address, whoever registers it
-	batches  bool // it takes several instances of a service over one connection
-	gives    bool // it gives each instance an id by itself, whoever registers it
-	dates    bool // it tells when a persistent instance was last registered
+	// The remaining fields are set by Handshake.
+	Live           api.Live
+	OverHTTP       bool // Nacos 1.x: no gRPC, and one record per address
+	supportsBatch  bool // accepts several instances of a service per connection
+	assignsIDs     bool // gives every instance an ID, however it is registered
+	reportsModTime bool // reports when a persistent instance was last registered
 }
 
 const (
-	grpcOffset = 1000
-	answerTime = 5 * time.Second // timeout of a request
+	grpcOffset     = 1000
+	requestTimeout = 5 * time.Second
 )
 
-// New returns a server that nothing is known of yet.
+// New returns a client of a server. It does not connect; see [Server.Handshake].
 func New(o Options) (*Server, error) {
 	if !strings.Contains(o.URL, "://") {
 		o.URL = "http://" + o.URL
 	}
 	u, err := url.Parse(o.URL)
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("%q is not the address of a server, such as http://old-nacos:8848", o.URL)
+		return nil, fmt.Errorf("%q is not a valid server address; expected one like http://old-nacos:8848", o.URL)
 	}
-	if u.User != nil { // everybody who sees the state of the bridge would see it
-		return nil, errors.New("the address of a server has no user or password: name the user with --user")
+	if u.User != nil { // the bridge's status would expose them
+		return nil, errors.New("the server address must not contain a user or password; use --user")
 	}
 	port := 8848
 	if u.Port() != "" {
-		port, _ = strconv.Atoi(u.Port()) // url.Parse has looked at it
+		port, _ = strconv.Atoi(u.Port()) // validated by url.Parse
 	}
-	s := &Server{options: o, grpcAddress: net.JoinHostPort(u.Hostname(), strconv.Itoa(port+grpcOffset)), Denied: wake.New(), asking: api.Options{Timeout: answerTime, Header: http.Header{"User-Agent": {"Nactor-Bridge"}}}}
-	asking := s.asking
-	asking.Token, asking.Denied = s.currentToken, s.Denied.Send
-	s.Client = api.New(o.URL, asking)
+	s := &Server{options: o, grpcAddress: net.JoinHostPort(u.Hostname(), strconv.Itoa(port+grpcOffset)), Denied: wake.New(), baseOptions: api.Options{Timeout: requestTimeout, Header: http.Header{"User-Agent": {"Nactor-Bridge"}}}}
+	options := s.baseOptions
+	options.Token, options.Denied = s.currentToken, s.Denied.Send
+	s.Client = api.New(o.URL, options)
 	return s, nil
 }
 
@@ -79,23 +79,24 @@ func (s *Server) currentToken() string {
 	return ""
 }
 
-// dial opens a gRPC connection. pushed may be nil.
-func (s *Server) dial(ctx context.Context, pushed func(kind string, body []byte)) (*api.Conn, error) {
-	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", Pushed: pushed})
+// dial opens a gRPC connection. onPush may be nil.
+func (s *Server) dial(ctx context.Context, onPush func(kind string, body []byte)) (*api.Conn, error) {
+	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", Pushed: onPush})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the gRPC port of the other server, %s: %w", s.grpcAddress, err)
 	}
 	return c, nil
 }
 
-// SignIn signs in, if somebody has to, and returns when that is to be done again.
+// Authenticate logs in if a user is configured, and returns the time until the token should be
+// refreshed.
 func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
 	if s.options.User == "" {
 		return time.Hour, nil
 	}
-	stranger := api.New(s.options.URL, s.asking) // Nacos takes whoever shows a good token, whatever the password
-	defer stranger.Close()
-	session, err := stranger.Login(ctx, s.options.User, s.options.Password)
+	anonymous := api.New(s.options.URL, s.baseOptions) // given a valid token, Nacos would ignore the password
+	defer anonymous.Close()
+	session, err := anonymous.Login(ctx, s.options.User, s.options.Password)
 	if err != nil {
 		return 0, fmt.Errorf("sign in as %s: %w", s.options.User, err)
 	}
@@ -103,7 +104,8 @@ func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
 	return max(time.Duration(session.TokenTTL)*time.Second/2, 10*time.Second), nil
 }
 
-// Begin finds out what the server can do. It errs until the server is ready.
+// Handshake logs in and detects the server's version and capabilities. It fails until the server is
+// ready.
 func (s *Server) Begin(ctx context.Context) error {
 	if _, err := s.SignIn(ctx); err != nil {
 		return err
@@ -113,11 +115,11 @@ func (s *Server) Begin(ctx context.Context) error {
 		return err
 	}
 	s.version.Store(&state.Version)
-	version := naming.ParseNacosVersion(state.Version) // an unknown one counts as new
+	version := naming.ParseNacosVersion(state.Version) // an unknown version counts as the latest
 	if s.Live = s.Client; !version.Before(3, 0) {
 		s.Live = s.Live3()
 	}
-	s.gives, s.dates = !version.Before(2, 3), !version.Before(2, 2)
+	s.assignsIDs, s.reportsModTime = !version.Before(2, 3), !version.Before(2, 2)
 	if s.OverHTTP = version.Before(2, 0); s.OverHTTP {
 		return nil
 	}
@@ -126,12 +128,12 @@ func (s *Server) Begin(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	// A request that nobody carries out tells whether this kind is known.
-	s.batches = !api.HasCode(c.Request("BatchInstanceRequest", map[string]any{"namespace": "public", "groupName": "g", "serviceName": "s", "type": "none"}, nil), api.CodeNoHandler)
+	// Probe for batch support with a request of an invalid type, which has no effect.
+	s.supportsBatch = !api.HasCode(c.Request("BatchInstanceRequest", map[string]any{"namespace": "public", "groupName": "g", "serviceName": "s", "type": "none"}, nil), api.CodeNoHandler)
 	return nil
 }
 
-// Version returns the version of Nacos that the server says it is, "" while it has not said it.
+// Version returns the Nacos version that the server reports, or "" if it is not known yet.
 func (s *Server) Version() string {
 	if v := s.version.Load(); v != nil {
 		return *v

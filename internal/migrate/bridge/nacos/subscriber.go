@@ -11,17 +11,17 @@ import (
 	"nactor/internal/naming"
 )
 
-// subscriber follows services of a server of 2.x.
+// subscriber watches services on Nacos 2.x and later through gRPC subscriptions.
 type subscriber struct {
-	server *Server
-	told   Told
-	ctx    context.Context
-	wg     sync.WaitGroup
+	server   *Server
+	listener Told
+	ctx      context.Context
+	wg       sync.WaitGroup
 
 	mu sync.Mutex
-	// namespaces has a connection for each: what the server pushes does not name it.
-	namespaces map[string]*lane[bool]
-	newest     map[naming.Key]int64 // when the last list was made, by the server's clock
+	// namespaces holds one connection per namespace, because a push does not name its namespace.
+	namespaces map[string]*redoConn[bool]
+	newest     map[naming.Key]int64 // server timestamp of the latest list
 }
 
 // Wait implements [Watcher].
@@ -51,21 +51,21 @@ func (w *subscriber) Unwatch(key naming.Key) {
 	delete(w.newest, key)
 }
 
-func (w *subscriber) open(namespace string) *lane[bool] {
+func (w *subscriber) open(namespace string) *redoConn[bool] {
 	pushed := func(kind string, body []byte) {
 		var push struct{ ServiceInfo serviceInfo }
 		if kind == "NotifySubscriberRequest" && json.Unmarshal(body, &push) == nil {
-			w.listed(namespace, push.ServiceInfo, true)
+			w.deliver(namespace, push.ServiceInfo, true)
 		}
 	}
-	l := newLane(func(ctx context.Context) (*api.Conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
+	l := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
 		if err == nil {
 			w.mu.Lock()
 			maps.DeleteFunc(w.newest, func(key naming.Key, _ int64) bool { return key.Namespace == namespace })
 			w.mu.Unlock()
-			w.told.Connected(namespace)
+			w.listener.Connected(namespace)
 		} else {
-			w.told.Disconnected(namespace, err)
+			w.listener.Disconnected(namespace, err)
 		}
 	})
 	w.wg.Go(func() { l.run(w.ctx) })
@@ -78,40 +78,41 @@ type serviceInfo struct {
 	Hosts           []instance
 }
 
-// listed takes in a list. Those that are pushed come in order; the answer to a subscription comes after a push at times.
-func (w *subscriber) listed(namespace string, info serviceInfo, pushed bool) {
+// deliver passes a list to the listener unless it is stale. Pushes arrive in order, but the
+// response to a subscription may arrive after a newer push.
+func (w *subscriber) deliver(namespace string, info serviceInfo, pushed bool) {
 	group, name, ok := strings.Cut(info.Name, "@@")
 	if !ok {
 		group, name = info.GroupName, info.Name
 	}
 	key := naming.Key{Namespace: namespace, Group: group, Name: name}
 	w.mu.Lock()
-	late := !pushed && info.LastRefTime < w.newest[key]
-	if !late {
+	stale := !pushed && info.LastRefTime < w.newest[key]
+	if !stale {
 		w.newest[key] = info.LastRefTime
 	}
 	w.mu.Unlock()
-	if late {
+	if stale {
 		return
 	}
 	all := make([]*naming.Instance, len(info.Hosts))
 	for i := range info.Hosts {
-		all[i] = info.Hosts[i].naming()
+		all[i] = info.Hosts[i].toNaming()
 	}
-	w.told.Listed(key, all)
+	w.listener.Listed(key, all)
 }
 
-func (w *subscriber) subscribe(c *api.Conn, key naming.Key, follow bool) error {
-	var answer struct{ ServiceInfo serviceInfo }
+func (w *subscriber) subscribe(c *api.Conn, key naming.Key, subscribe bool) error {
+	var resp struct{ ServiceInfo serviceInfo }
 	err := c.Request("SubscribeServiceRequest", struct {
-		about
+		requestHeader
 		Subscribe bool   `json:"subscribe"`
 		Clusters  string `json:"clusters"`
-	}{aboutService(key, ""), follow, ""}, &answer)
-	if err != nil || !follow {
+	}{newRequestHeader(key, ""), subscribe, ""}, &resp)
+	if err != nil || !subscribe {
 		return err
 	}
-	answer.ServiceInfo.Name, answer.ServiceInfo.GroupName = key.Name, key.Group
-	w.listed(key.Namespace, answer.ServiceInfo, false)
+	resp.ServiceInfo.Name, resp.ServiceInfo.GroupName = key.Name, key.Group
+	w.deliver(key.Namespace, resp.ServiceInfo, false)
 	return nil
 }

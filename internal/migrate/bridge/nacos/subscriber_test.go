@@ -6,25 +6,26 @@ import (
 	"nactor/internal/naming"
 )
 
-type lists []int
+type listSizes []int
 
-func (*lists) Connected(string)           {}
-func (*lists) Disconnected(string, error) {}
-func (l *lists) Listed(_ naming.Key, all []*naming.Instance) {
+func (*listSizes) Connected(string)           {}
+func (*listSizes) Disconnected(string, error) {}
+func (l *listSizes) Listed(_ naming.Key, all []*naming.Instance) {
 	*l = append(*l, len(all))
 }
 
-// The answer to a subscription may come after a newer push. Pushes count also when the clock of the server was set back.
+// The response to a subscription may arrive after a newer push. Pushes apply even if the server's
+// clock was set back.
 func TestNewestList(t *testing.T) {
-	var heard lists
-	w := &subscriber{told: &heard, newest: map[naming.Key]int64{}}
+	var got listSizes
+	w := &subscriber{listener: &got, newest: map[naming.Key]int64{}}
 	info := func(at int64, hosts int) serviceInfo {
 		return serviceInfo{Name: "g@@s", LastRefTime: at, Hosts: make([]instance, hosts)}
 	}
-	w.listed("public", info(1000, 1), true)
-	w.listed("public", info(999, 0), false)
-	w.listed("public", info(500, 2), true)
-	if len(heard) != 2 || heard[1] != 2 {
-		t.Errorf("the lists that count have %v instances", heard)
+	w.deliver("public", info(1000, 1), true)
+	w.deliver("public", info(999, 0), false)
+	w.deliver("public", info(500, 2), true)
+	if len(got) != 2 || got[1] != 2 {
+		t.Errorf("the delivered lists have %v instances", got)
 	}
 }

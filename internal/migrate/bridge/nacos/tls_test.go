@@ -11,7 +11,7 @@ import (
 	"nactor/internal/tlsport/tlsporttest"
 )
 
-// The gRPC port of the other side may want TLS while the other one does not.
+// The remote's gRPC port may require TLS while its HTTP port does not.
 func TestTLS(t *testing.T) {
 	dir := t.TempDir()
 	authority := tlsporttest.NewAuthority(t, dir)
@@ -20,9 +20,9 @@ func TestTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there := nacostest.Start(t, "2.5.1", grpc.Creds(certificate))
+	remote := nacostest.Start(t, "2.5.1", grpc.Creds(certificate))
 	for _, tls := range []bool{true, false} {
-		s, err := nacos.New(nacos.Options{URL: there.Addr, TLS: tls})
+		s, err := nacos.New(nacos.Options{URL: remote.Addr, TLS: tls})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,16 +1,18 @@
-// Package services has the rules by which a bridge makes a service the same in two registries: the one "here", which is
-// ours, and the one "there". It is pure: what both sides list goes in, what has to be registered on each comes out.
+// Package services holds the rules for syncing a service between the local cluster and the remote.
+// It is pure: it takes what both sides list and returns what to register on each.
 //
-// Two sentences are all of it:
+// There are two rules:
+//   - On the remote, the bridge registers a copy of every instance that an application has
+//     registered locally, even if the remote already lists it.
+//   - Locally, it registers a mirrored instance for everything that the remote lists. A mirrored
+//     instance is visible only while no application registers the same address.
 //
-//	There, the bridge registers whatever applications have registered here, also what is listed there already.
-//	Here, it registers whatever is listed there, as a stand-in, which is listed only while no application is.
+// So a migrating application is always registered by someone, whatever the direction and order of
+// its steps, and an instance that nobody registers any more soon disappears from both sides. Copies
+// need no mark: local registrations record who made them, and mirrored instances are never copied
+// back. Persistent instances work differently; see [Service.Records].
 //
-// So an application that moves, in whichever direction and order, always has somebody who registers it, and what nobody
-// registers any more has left both sides a moment later. Copies have no mark: the records here say who made
-// them, and stand-ins are never carried over. Persistent instances are another matter, see [Service.Records].
-//
-// A list that says nothing of an instance is not always to be believed: see [Patience].
+// An instance's absence from a list cannot always be trusted; see [ReconnectGrace].
 //
 // Imports: naming.
 package services
@@ -22,18 +24,19 @@ import (
 	"nactor/internal/naming"
 )
 
-// Patience is for how long after a connection was made again a list says nothing by what it lacks: a server that has just started lists
-// none of the instances whose clients are still on their way back. One that stood still takes its clients for dead at first: what vanishes or
-// becomes unhealthy in that time stays for [Return].
+// ReconnectGrace is how long after a reconnect an instance's absence from a list is ignored: a
+// server that has just restarted does not list the instances whose clients have yet to reconnect. A
+// server that has stalled first considers its clients dead, so an instance that disappears or turns
+// unhealthy during this period is retained for [HeartbeatGrace].
 const (
 	Patience = 30 * time.Second
-	Return   = 7 * time.Second // heartbeats come every five
-	// Told is how late the other side at most lists a copy as unhealthy that is so. If it goes on listing the address as healthy, the application
-	// lives there.
+	Return   = 7 * time.Second // clients send a heartbeat every 5 s
+	// HealthLag is the longest that the remote takes to list an unhealthy copy as unhealthy. If it
+	// still lists the address as healthy after that, the application is alive on the remote.
 	Told = 4 * time.Second
 )
 
-// host tells instances of a service apart.
+// host identifies an instance within a service.
 type host struct {
 	ip   string
 	port int
@@ -41,216 +44,223 @@ type host struct {
 
 func hostOf(in *naming.Instance) host { return host{in.IP, in.Port} }
 
-// Service is what a bridge knows of a service. The zero value knows nothing.
+// Service is the bridge's state for one service. The zero value is ready to use.
 type Service struct {
-	there map[host]*record
-	// waits has the stand-ins that wait here for an application's end.
-	waits map[host]*naming.Instance
-	// copies are what the bridge last wanted to have registered there.
+	remote map[host]*remoteInstance
+	// standby holds the mirrored instances that are hidden behind an application's local
+	// registration, and take over when it ends.
+	standby map[host]*naming.Instance
+	// copies holds the instances that the last plan registers on the remote.
 	copies map[host]*naming.Instance
-	// silent has since when applications are unhealthy here and healthy there.
-	silent map[host]naming.Instant
+	// unhealthySince records since when an instance is unhealthy locally but healthy on the remote.
+	unhealthySince map[host]naming.Instant
 
 	records
 
-	away  bool           // there is no connection to the other side
-	since naming.Instant // of the connection
-	until naming.Instant // when its lists are believed; 0: from the beginning, as nothing was listed before
-	begun bool
-	used  bool // applications have registered here
+	disconnected bool
+	connectedAt  naming.Instant
+	graceEnd     naming.Instant // lists are trusted from then on; 0 if nothing was listed before
+	adopted      bool
+	hasLocal     bool // applications have local registrations
 }
 
-// record is an instance that the other side lists.
-type record struct {
+// remoteInstance is an instance that the remote lists.
+type remoteInstance struct {
 	*naming.Instance
-	held bool             // it is not listed any more, or the connection was lost over which it was
-	ends naming.Instant   // when it is given up; 0: with the patience
-	ill  *naming.Instance // what is listed there in its place, and counts when it is given up; nil: nothing
-	ours bool             // the bridge has registered it there, maybe nobody else
-	made bool             // it is a persistent one with the mark of this bridge
+	retained  bool             // kept although no longer listed, or listed before a disconnect
+	expires   naming.Instant   // when retention ends; 0 means at graceEnd
+	unhealthy *naming.Instance // what the remote lists instead, if anything; applies on expiry
+	copied    bool             // the bridge, and maybe nobody else, has registered it
+	marked    bool             // persistent, with this bridge's mark
 }
 
-// Connected notes that there is a connection to the other side since a time.
+// Connected records that the remote has been connected since the given time.
 func (s *Service) Connected(since naming.Instant) {
-	s.away, s.since, s.until = false, since, 0
-	if len(s.there) > 0 {
-		s.until = since.Add(Patience)
+	s.disconnected, s.connectedAt, s.graceEnd = false, since, 0
+	if len(s.remote) > 0 {
+		s.graceEnd = since.Add(Patience)
 	}
 }
 
-// Disconnected notes that there is none.
+// Disconnected records that the connection is lost. All remote instances are retained.
 func (s *Service) Disconnected() {
-	s.away = true
-	s.forget()
-	for _, r := range s.there {
-		r.held, r.ours, r.ends, r.ill = true, false, 0, nil
+	s.disconnected = true
+	s.reset()
+	for _, r := range s.remote {
+		r.retained, r.copied, r.expires, r.unhealthy = true, false, 0, nil
 	}
 }
 
-// Moved notes that another node may own the service now: it does not know what waits.
-func (s *Service) Moved() { s.waits = nil }
+// OwnerChanged records that the service may have a new owner, which does not know the standby
+// instances.
+func (s *Service) Moved() { s.standby = nil }
 
-// Listed takes in all that the other side lists.
+// Listed applies a full list of the remote's instances.
 func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
-	before := s.there
-	s.heard = true
-	s.there = make(map[host]*record, len(list))
+	before := s.remote
+	s.listed = true
+	s.remote = make(map[host]*remoteInstance, len(list))
 	for _, in := range list {
-		in, made := s.unmark(in)
+		in, marked := s.unmark(in)
 		h := hostOf(in)
-		if other := s.there[h]; other != nil && !says(other.Instance, s.copies[h]) {
-			continue // it is listed twice there, and this is the bridge's
+		if other := s.remote[h]; other != nil && !sameInstance(other.Instance, s.copies[h]) {
+			continue // listed twice, and this entry is the bridge's copy
 		}
-		was, r := before[h], &record{Instance: in, made: made, ours: made}
+		was, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if was != nil {
-			r.ours = made || was.ours && !was.made
-			if was.Healthy && !in.Healthy && !was.ours && now < s.until {
-				r = &record{Instance: was.Instance, held: true, ends: now.Add(Return), ill: in}
-				if was.ill != nil {
-					r.ends = was.ends
+			r.copied = marked || was.copied && !was.marked
+			if was.Healthy && !in.Healthy && !was.copied && now < s.graceEnd {
+				r = &remoteInstance{Instance: was.Instance, retained: true, expires: now.Add(Return), unhealthy: in}
+				if was.unhealthy != nil {
+					r.expires = was.expires
 				}
 			}
 		}
-		s.there[h] = r
+		s.remote[h] = r
 	}
 	for h, r := range before {
 		switch {
-		case s.there[h] != nil:
-		case r.held:
-			r.ill = nil
-			s.there[h] = r
-		case !r.ours && now < s.until:
-			r.held, r.ends = true, now.Add(Return)
-			s.there[h] = r
+		case s.remote[h] != nil:
+		case r.retained:
+			r.unhealthy = nil
+			s.remote[h] = r
+		case !r.copied && now < s.graceEnd:
+			r.retained, r.expires = true, now.Add(Return)
+			s.remote[h] = r
 		}
 	}
-	s.shown(before)
+	s.dropConfirmed(before)
 }
 
-// Plan is what has to be done about a service.
+// Plan is what a service needs in order to be in sync.
 type Plan struct {
-	Here  []naming.Command   // to be carried out here, in any order
-	There []*naming.Instance // all that the bridge has to have registered there
-	Again naming.Instant     // when to look again although nothing happens; 0: never
+	Here  []naming.Command   // to execute locally, in any order
+	There []*naming.Instance // all copies that must be registered on the remote
+	Again naming.Instant     // when to call Step again without an event; 0 for never
 }
 
-// Step compares both sides. view is the service as it is listed here, nil for nothing; by is the bridge as a client of this side.
-func (s *Service) Step(now naming.Instant, view *naming.View, by *naming.Client) (p Plan) {
+// Step compares both sides and returns a plan. view is the local service, or nil if there is none.
+// mirror is the client under which the bridge registers mirrored instances.
+func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Client) (p Plan) {
 	if view == nil {
 		view = &naming.View{}
 	}
 	s.adopt(view)
-	p.There, s.used = Copies(view), len(Applications(view)) > 0
+	p.There, s.hasLocal = Copies(view), len(Applications(view)) > 0
 	s.copies = make(map[host]*naming.Instance, len(p.There))
 	for _, in := range p.There {
 		s.copies[hostOf(in)] = in
 	}
-	for h, r := range s.there {
-		r.ours = r.ours || s.copies[h] != nil
+	for h, r := range s.remote {
+		r.copied = r.copied || s.copies[h] != nil
 		switch {
-		case !r.held:
-		case s.away && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil): // only what left here would tell that it has ended
-			delete(s.there, h)
-		case s.away:
+		case !r.retained:
+		case s.disconnected && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil): // a local deregistration will be the only sign that it is gone
+			delete(s.remote, h)
+		case s.disconnected:
 		default:
-			ends := s.until
-			if r.ends != 0 {
-				ends = min(ends, r.ends)
+			expires := s.graceEnd
+			if r.expires != 0 {
+				expires = min(expires, r.expires)
 			}
-			if ends <= now && r.ill != nil {
-				*r = record{Instance: r.ill}
-			} else if ends <= now {
-				delete(s.there, h)
-			} else if p.Again == 0 || ends < p.Again {
-				p.Again = ends
+			if expires <= now && r.unhealthy != nil {
+				*r = remoteInstance{Instance: r.unhealthy}
+			} else if expires <= now {
+				delete(s.remote, h)
+			} else if p.Again == 0 || expires < p.Again {
+				p.Again = expires
 			}
 		}
 	}
-	for h, r := range s.there {
+	for h, r := range s.remote {
 		if s.copies[h] != nil {
-			if s.lives(now, h, r, &p.Again) || !says(r.Instance, s.waits[h]) {
-				s.wait(h, r.Instance)
-				p.Here = append(p.Here, register(r.Instance, by))
+			if s.aliveOnRemote(now, h, r, &p.Again) || !sameInstance(r.Instance, s.standby[h]) {
+				s.setStandby(h, r.Instance)
+				p.Here = append(p.Here, register(r.Instance, mirror))
 			}
 			continue
 		}
-		delete(s.waits, h)
-		delete(s.silent, h)
-		if in := view.FindClient(h.ip, h.port, true); in == nil || !in.Client.Same(by) || !says(r.Instance, in.Base()) {
-			p.Here = append(p.Here, register(r.Instance, by))
+		delete(s.standby, h)
+		delete(s.unhealthySince, h)
+		if in := view.FindClient(h.ip, h.port, true); in == nil || !in.Client.Same(mirror) || !sameInstance(r.Instance, in.Base()) {
+			p.Here = append(p.Here, register(r.Instance, mirror))
 		}
 	}
-	for h, in := range s.waits {
-		if s.there[h] == nil {
-			delete(s.waits, h)
-			p.Here = append(p.Here, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: by.ID})
+	for h, in := range s.standby {
+		if s.remote[h] == nil {
+			delete(s.standby, h)
+			p.Here = append(p.Here, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: mirror.ID})
 		}
 	}
 	for _, in := range view.Instances {
-		if in.Client.StandsIn() && s.there[hostOf(in)] == nil {
+		if in.Client.StandsIn() && s.remote[hostOf(in)] == nil {
 			p.Here = append(p.Here, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
 		}
 	}
 	return p
 }
 
-// lives reports whether an application has fallen silent here and lives there: it has moved, and has not deregistered. The stand-in takes over when
-// it is registered once more.
-func (s *Service) lives(now naming.Instant, h host, r *record, again *naming.Instant) bool {
-	if s.copies[h].Healthy || !r.Healthy || r.held {
-		delete(s.silent, h)
+// aliveOnRemote reports whether an application has stopped its local heartbeats but is healthy on
+// the remote: it has migrated without deregistering. Registering the mirrored instance once more
+// makes it take over.
+func (s *Service) aliveOnRemote(now naming.Instant, h host, r *remoteInstance, next *naming.Instant) bool {
+	if s.copies[h].Healthy || !r.Healthy || r.retained {
+		delete(s.unhealthySince, h)
 		return false
 	}
-	since, is := s.silent[h]
-	if !is {
-		if s.silent == nil {
-			s.silent = map[host]naming.Instant{}
+	since, ok := s.unhealthySince[h]
+	if !ok {
+		if s.unhealthySince == nil {
+			s.unhealthySince = map[host]naming.Instant{}
 		}
 		since = now
-		s.silent[h] = now
+		s.unhealthySince[h] = now
 	}
 	due := since.Add(Told)
 	if due <= now {
-		delete(s.silent, h)
+		delete(s.unhealthySince, h)
 		return true
 	}
-	if *again == 0 || due < *again {
-		*again = due
+	if *next == 0 || due < *next {
+		*next = due
 	}
 	return false
 }
 
-// adopt takes over the stand-ins of the node that had the bridge before.
+// adopt takes over the mirrored instances of the previous leader.
 func (s *Service) adopt(view *naming.View) {
-	if s.begun {
+	if s.adopted {
 		return
 	}
-	s.begun = true
+	s.adopted = true
 	for _, in := range view.Instances {
 		if !in.Client.StandsIn() {
 			continue
 		}
-		s.until = s.since.Add(Patience)
-		if h := hostOf(in); s.there[h] == nil {
-			if s.there == nil {
-				s.there = map[host]*record{}
+		s.graceEnd = s.connectedAt.Add(Patience)
+		if h := hostOf(in); s.remote[h] == nil {
+			if s.remote == nil {
+				s.remote = map[host]*remoteInstance{}
 			}
-			s.there[h] = &record{Instance: in.Base(), held: true}
+			s.remote[h] = &remoteInstance{Instance: in.Base(), retained: true}
 		}
 	}
 }
 
-func (s *Service) wait(h host, in *naming.Instance) {
-	if s.waits == nil {
-		s.waits = map[host]*naming.Instance{}
+func (s *Service) setStandby(h host, in *naming.Instance) {
+	if s.standby == nil {
+		s.standby = map[host]*naming.Instance{}
 	}
-	s.waits[h] = in
+	s.standby[h] = in
 }
 
-// Idle reports whether nothing is known of the service any more.
-func (s *Service) Idle() bool { return !s.used && len(s.there)+len(s.waits)+len(s.kept) == 0 }
+// Idle reports whether no state is left for the service.
+func (s *Service) Idle() bool {
+	return !s.hasLocal && len(s.remote)+len(s.standby)+len(s.requested) == 0
+}
 
-// Applications returns what applications have registered here, which the bridge has to register there.
+// Applications returns the instances that applications have registered locally. The bridge must
+// register them on the remote.
 func Applications(view *naming.View) (out []*naming.Instance) {
 	if view == nil {
 		return nil
@@ -263,19 +273,19 @@ func Applications(view *naming.View) (out []*naming.Instance) {
 	return out
 }
 
-// Copies returns the ephemeral ones of [Applications].
+// Copies returns the ephemeral instances among [Applications].
 func Copies(view *naming.View) []*naming.Instance {
 	return slices.DeleteFunc(Applications(view), func(in *naming.Instance) bool { return !in.Ephemeral })
 }
 
-func register(in *naming.Instance, by *naming.Client) naming.Command {
-	own := *in           // the registry keeps what it is given
-	own.Ephemeral = true // it is here as long as it is there
-	own.Client, own.Clock, own.Registered, own.Version, own.Judged = by, nil, nil, naming.Version{}, 0
+func register(in *naming.Instance, mirror *naming.Client) naming.Command {
+	own := *in           // the registry retains the pointer
+	own.Ephemeral = true // it lasts only while the remote lists it
+	own.Client, own.Clock, own.Registered, own.Version, own.Judged = mirror, nil, nil, naming.Version{}, 0
 	return naming.Register{Instance: &own}
 }
 
-// says reports whether clients cannot tell two instances apart.
-func says(a, b *naming.Instance) bool {
+// sameInstance reports whether two instances look the same to clients.
+func sameInstance(a, b *naming.Instance) bool {
 	return b != nil && a.Cluster == b.Cluster && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata)
 }

@@ -1,11 +1,11 @@
-// Package texts has the rules by which a bridge makes configurations the same on two sides: "here" and "there". It is pure: what both
-// sides have goes in, what has to be done comes out.
+// Package texts holds the rules for syncing configs between the local cluster and the remote. It is
+// pure: it takes the checksums of both sides and returns the steps to apply.
 //
-// The bridge remembers the checksum that both sides last had in common. Who differs from it has changed something. So no clock is
-// needed, unless both have.
+// The comparison is three-way. The baseline is the checksum that both sides last agreed on, and a
+// side that differs from it has changed. Clocks are needed only when both have.
 //
-// Nothing is removed because it is missing: a side must also say that somebody has removed it. A server that starts with an empty
-// database is given back what it had.
+// A config is never deleted just because it is missing on one side: that side's history must also
+// show a deletion. So a server that starts with an empty database gets its configs back.
 //
 // Imports: configs.
 package texts
@@ -17,69 +17,70 @@ import (
 	"nactor/internal/configs"
 )
 
-// Sums are the checksums of configurations.
+// Sums maps configs to their checksums.
 type Sums map[configs.Key]string
 
-// Action is what has to be done about a configuration.
+// Action is what a config needs in order to be in sync.
 type Action int
 
 // The actions.
 const (
-	// Bring copies it here, Send copies it there.
+	// Pull copies the config from the remote, Push copies it to the remote.
 	Bring Action = iota
 	Send
-	// Decide: both have changed it, and the one counts that was changed later.
+	// Conflict means that both sides have changed the config. The later change wins.
 	Decide
-	// RemovedThere: it is missing there. If somebody has removed it, it is removed here, else it is copied there. RemovedHere is the
-	// reverse.
+	// MissingRemote means that the remote no longer has the config. If it was deleted there, it is
+	// deleted locally; otherwise it is pushed again. MissingLocal is the reverse.
 	RemovedThere
 	RemovedHere
-	// Forget: it is on neither side any more. Remember: both sides have the same now.
+	// Forget drops a config that neither side has from the baseline. InSync updates the baseline of
+	// one that is now the same on both sides.
 	Forget
 	Remember
 )
 
-// Step is an action about a configuration.
+// Step is an action on one config.
 type Step struct {
 	configs.Key
 	Action
 }
 
-// Compare returns what makes both sides the same, sorted by key. common is what they last had in common.
-func Compare(common, here, there Sums) (steps []Step) {
+// Compare returns the steps that bring both sides in sync, sorted by key.
+func Compare(baseline, local, remote Sums) (steps []Step) {
 	add := func(k configs.Key, a Action) { steps = append(steps, Step{k, a}) }
-	for k, ours := range here {
-		theirs, is := there[k]
-		last, known := common[k]
+	for k, localValue := range local {
+		remoteValue, exists := remote[k]
+		base, known := baseline[k]
 		switch {
-		case is && ours == theirs && last != ours:
+		case exists && localValue == remoteValue && base != localValue:
 			add(k, Remember)
-		case is && ours == theirs:
-		case is && (!known || ours == last): // at the first contact the other side counts: applications use it
+		case exists && localValue == remoteValue:
+		case exists && (!known || localValue == base): // the remote wins the first sync: applications use it
 			add(k, Bring)
-		case is && theirs == last:
+		case exists && remoteValue == base:
 			add(k, Send)
-		case is:
+		case exists:
 			add(k, Decide)
-		case known && ours == last:
+		case known && localValue == base:
 			add(k, RemovedThere)
 		default:
 			add(k, Send)
 		}
 	}
-	for k, theirs := range there {
-		if _, is := here[k]; is {
+	for k, remoteValue := range remote {
+		if _, exists := local[k]; exists {
 			continue
 		}
-		if last, known := common[k]; known && theirs == last {
+		if base, known := baseline[k]; known && remoteValue == base {
 			add(k, RemovedHere)
 		} else {
 			add(k, Bring)
 		}
 	}
-	for k := range common {
-		if _, is := here[k]; !is {
-			if _, is := there[k]; !is {
+	for k := range baseline {
+		if _, exists := local[k]; !exists {
+			if _, exists := remote[k]; !exists {
 				add(k, Forget)
 			}
 		}
@@ -88,33 +89,35 @@ func Compare(common, here, there Sums) (steps []Step) {
 	return steps
 }
 
-// Details are what is said about a text, such as its type and description, in a form that can be compared.
+// Metadata is a config's type, description and tags in a comparable form.
 type Details string
 
-// CompareDetails returns what makes the details of a configuration the same on both sides. last is what they last had in common; "": that
-// is not known, and only clocks can tell who has changed them.
-func CompareDetails(last, ours, theirs Details) Action {
+// CompareMetadata returns the action that syncs a config's metadata. base is the baseline; if it is
+// "" (unknown), only timestamps can decide which side has changed.
+func CompareDetails(base, localValue, remoteValue Details) Action {
 	switch {
-	case ours == theirs:
+	case localValue == remoteValue:
 		return Remember
-	case ours == last:
+	case localValue == base:
 		return Bring
-	case theirs == last:
+	case remoteValue == base:
 		return Send
 	}
 	return Decide
 }
 
-// few is how many configurations may vanish from the other side at a time, whatever there is.
-const few = 10
+// minMissingLimit is how many configs may always disappear from the remote at once, however few
+// there are in total.
+const minMissingLimit = 10
 
-// TooMany reports whether so many configurations are missing there at once that an operator has to say what that means.
-func TooMany(steps []Step, common Sums) bool {
+// TooManyMissing reports whether so many configs have disappeared from the remote at once that an
+// operator must decide whether they were deleted or lost.
+func TooMany(steps []Step, baseline Sums) bool {
 	missing := 0
 	for _, s := range steps {
 		if s.Action == RemovedThere {
 			missing++
 		}
 	}
-	return missing > max(few, len(common)/10)
+	return missing > max(minMissingLimit, len(baseline)/10)
 }

@@ -11,98 +11,98 @@ import (
 
 var key = configs.NewKey("", "g", "d")
 
-// sums reads "a" as a configuration with that text, and "-" as none.
-func sums(text string) Sums {
-	if text == "-" {
+// sums returns one config with the given checksum, or none for "-".
+func sums(sum string) Sums {
+	if sum == "-" {
 		return Sums{}
 	}
-	return Sums{key: text}
+	return Sums{key: sum}
 }
 
 func TestCompare(t *testing.T) {
-	names := map[Action]string{Bring: "bring", Send: "send", Decide: "decide", RemovedThere: "removed there", RemovedHere: "removed here", Forget: "forget", Remember: "remember"}
-	for _, tt := range []struct{ common, here, there, want string }{
-		{"-", "-", "a", "bring"},
-		{"-", "a", "-", "send"},
-		{"-", "a", "a", "remember"},
-		{"-", "a", "b", "bring"},
+	names := map[Action]string{Bring: "pull", Send: "push", Decide: "conflict", RemovedThere: "missing remote", RemovedHere: "missing local", Forget: "forget", Remember: "in sync"}
+	for _, tt := range []struct{ baseline, local, remote, want string }{
+		{"-", "-", "a", "pull"},
+		{"-", "a", "-", "push"},
+		{"-", "a", "a", "in sync"},
+		{"-", "a", "b", "pull"},
 		{"a", "a", "a", ""},
-		{"a", "b", "b", "remember"},
-		{"a", "a", "b", "bring"},
-		{"a", "b", "a", "send"},
-		{"a", "b", "c", "decide"},
-		{"a", "a", "-", "removed there"},
-		{"a", "-", "a", "removed here"},
-		{"a", "b", "-", "send"},
-		{"a", "-", "b", "bring"},
+		{"a", "b", "b", "in sync"},
+		{"a", "a", "b", "pull"},
+		{"a", "b", "a", "push"},
+		{"a", "b", "c", "conflict"},
+		{"a", "a", "-", "missing remote"},
+		{"a", "-", "a", "missing local"},
+		{"a", "b", "-", "push"},
+		{"a", "-", "b", "pull"},
 		{"a", "-", "-", "forget"},
 	} {
 		got := []string{}
-		for _, s := range Compare(sums(tt.common), sums(tt.here), sums(tt.there)) {
+		for _, s := range Compare(sums(tt.baseline), sums(tt.local), sums(tt.remote)) {
 			got = append(got, names[s.Action])
 		}
 		if s := strings.Join(got, ", "); s != tt.want {
-			t.Errorf("common %s, here %s, there %s: %q, want %q", tt.common, tt.here, tt.there, s, tt.want)
+			t.Errorf("baseline %s, local %s, remote %s: %q, want %q", tt.baseline, tt.local, tt.remote, s, tt.want)
 		}
 	}
 }
 
-func TestTooMany(t *testing.T) {
-	common, here := Sums{}, Sums{}
+func TestTooManyMissing(t *testing.T) {
+	baseline, local := Sums{}, Sums{}
 	for i := range 200 {
 		k := configs.NewKey("", "g", fmt.Sprint(i))
-		common[k], here[k] = "a", "a"
+		baseline[k], local[k] = "a", "a"
 	}
 	for gone, want := range map[int]bool{0: false, 20: false, 21: true, 200: true} {
-		there := Sums{}
+		remote := Sums{}
 		for i := gone; i < 200; i++ {
-			there[configs.NewKey("", "g", fmt.Sprint(i))] = "a"
+			remote[configs.NewKey("", "g", fmt.Sprint(i))] = "a"
 		}
-		if got := TooMany(Compare(common, here, there), common); got != want {
+		if got := TooMany(Compare(baseline, local, remote), baseline); got != want {
 			t.Errorf("%d of 200 are missing: %v", gone, got)
 		}
 	}
 }
 
-// Whatever people change on both sides, the sides are the same after two rounds, and then nothing is done any more. A change on one side
-// alone is never lost.
-func TestSidesBecomeTheSame(t *testing.T) {
+// Whatever changes on either side, one round makes the sides converge and a second does nothing. A
+// change on only one side is never lost.
+func TestSidesConverge(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		common, here, there := Sums{}, Sums{}, Sums{}
+		baseline, local, remote := Sums{}, Sums{}, Sums{}
 		round := func() int {
-			steps := Compare(common, here, there)
+			steps := Compare(baseline, local, remote)
 			for _, s := range steps {
 				switch s.Action {
 				case Bring, Decide:
-					here[s.Key] = there[s.Key]
+					local[s.Key] = remote[s.Key]
 				case Send:
-					there[s.Key] = here[s.Key]
+					remote[s.Key] = local[s.Key]
 				case RemovedThere:
-					delete(here, s.Key)
+					delete(local, s.Key)
 				case RemovedHere:
-					delete(there, s.Key)
+					delete(remote, s.Key)
 				}
-				if v, ok := here[s.Key]; ok {
-					common[s.Key] = v
+				if v, ok := local[s.Key]; ok {
+					baseline[s.Key] = v
 				} else {
-					delete(common, s.Key)
+					delete(baseline, s.Key)
 				}
 			}
 			return len(steps)
 		}
 		for change := range 50 {
 			k := configs.NewKey("", "g", fmt.Sprint(random.IntN(5)))
-			side := []Sums{here, there}[random.IntN(2)]
+			side := []Sums{local, remote}[random.IntN(2)]
 			if random.IntN(4) == 0 {
 				delete(side, k)
 			} else {
 				side[k] = fmt.Sprint(change)
 			}
-			want, is := side[k]
+			want, ok := side[k]
 			round()
-			if a, inA := here[k]; inA != is || a != want || there[k] != want {
-				t.Fatalf("seed %d: %s is %q here and %q there, want %q", seed, k, a, there[k], want)
+			if a, inA := local[k]; inA != ok || a != want || remote[k] != want {
+				t.Fatalf("seed %d: %s is %q locally and %q on the remote, want %q", seed, k, a, remote[k], want)
 			}
 			if n := round(); n != 0 {
 				t.Fatalf("seed %d: %d steps although both sides are the same", seed, n)
@@ -111,8 +111,8 @@ func TestSidesBecomeTheSame(t *testing.T) {
 	}
 }
 
-// Clocks agree to a second at best: they count only where both sides may have changed something.
-func TestCompareDetails(t *testing.T) {
+// Clocks agree to within a second at best, so they decide only when both sides may have changed.
+func TestCompareMetadata(t *testing.T) {
 	for _, tt := range []struct {
 		last, ours, theirs Details
 		want               Action

@@ -5,38 +5,39 @@ import (
 	"net/http"
 )
 
-// host is an instance as the list of all services has it.
+// host is an instance in the service catalog.
 type host struct {
 	IP       string            `json:"ip"`
 	Port     int               `json:"port"`
 	Valid    bool              `json:"valid,omitempty"`
-	Healthy  bool              `json:"healthy,omitempty"` // the same in 3.x
+	Healthy  bool              `json:"healthy,omitempty"` // replaces Valid in 3.x
 	Enabled  bool              `json:"enabled"`
 	Weight   float64           `json:"weight"`
 	Metadata map[string]string `json:"metadata"`
 }
 
 func (n *Nacos) catalog(w http.ResponseWriter, r *http.Request) {
-	brief, whole := n.services(r.FormValue("namespaceId"))
+	brief, full := n.services(r.FormValue("namespaceId"))
 	if r.FormValue("withInstances") == "true" {
-		_ = json.NewEncoder(w).Encode(whole)
+		_ = json.NewEncoder(w).Encode(full)
 		return
 	}
 	_ = json.NewEncoder(w).Encode(map[string]any{"count": len(brief), "serviceList": brief})
 }
 
-// services returns all services of a namespace, without and with their instances. 1.x tells what its records say now, others what they list.
-func (n *Nacos) services(namespace string) (brief, whole []map[string]any) {
+// services returns all services of a namespace, without and with their instances. 1.x returns its
+// current records, later versions their delayed lists.
+func (n *Nacos) services(namespace string) (brief, full []map[string]any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := n.listed
-	if n.beats() {
+	if n.is1() {
 		all = map[Service][]Instance{}
 		for s := range n.records {
-			all[s] = n.held(s)
+			all[s] = n.recordInstances(s)
 		}
 	}
-	brief, whole = []map[string]any{}, []map[string]any{}
+	brief, full = []map[string]any{}, []map[string]any{}
 	for s, instances := range all {
 		if s.Namespace != namespace {
 			continue
@@ -49,7 +50,7 @@ func (n *Nacos) services(namespace string) (brief, whole []map[string]any) {
 			clusters[in.Cluster]["hosts"] = append(clusters[in.Cluster]["hosts"], host{in.IP, in.Port, in.Healthy && !n.is3(), in.Healthy && n.is3(), in.Enabled, in.Weight, in.Metadata})
 		}
 		brief = append(brief, map[string]any{"name": s.Name, "groupName": s.Group, "ipCount": len(instances)})
-		whole = append(whole, map[string]any{"serviceName": s.Name, "groupName": s.Group, "clusterMap": clusters})
+		full = append(full, map[string]any{"serviceName": s.Name, "groupName": s.Group, "clusterMap": clusters})
 	}
-	return brief, whole
+	return brief, full
 }

@@ -13,7 +13,7 @@ import (
 
 type configKey struct{ tenant, group, dataID string }
 
-// Config is a configuration as Nacos tells it.
+// Config is a config as Nacos returns it.
 type Config struct {
 	Tenant     string `json:"tenant"`
 	Group      string `json:"group"`
@@ -25,51 +25,51 @@ type Config struct {
 	ModifyTime int64  `json:"modifyTime"`
 }
 
-type configurations struct {
+type configStore struct {
 	mu      sync.Mutex
 	all     map[configKey]*Config
-	removed map[configKey]bool // the newest entry of the history is a removal
+	removed map[configKey]bool // the latest history entry is a deletion
 	created []string           // namespaces
 
-	encrypts bool
-	slow     time.Duration
+	encrypts  bool
+	readDelay time.Duration
 
-	releases map[configKey]map[string]release // by name
-	writes   int
+	grays  map[configKey]map[string]grayRelease // by name
+	writes int
 }
 
-// PutConfig publishes a configuration in the public namespace, as a client does.
+// PutConfig publishes a config in the public namespace, as a client would.
 func (n *Nacos) PutConfig(dataID, content string) {
 	n.configs.put(&Config{Group: "g", DataID: dataID, Content: content, Type: "text"})
 }
 
-// SlowConfigs has it take some time to tell a single configuration.
+// SlowConfigs delays each read of a single config by d.
 func (n *Nacos) SlowConfigs(d time.Duration) {
 	n.configs.mu.Lock()
 	defer n.configs.mu.Unlock()
-	n.configs.slow = d
+	n.configs.readDelay = d
 }
 
-// RemoveConfig removes one. lost: as if it had never been there.
+// RemoveConfig deletes a config. If lost is set, it leaves no trace in the history.
 func (n *Nacos) RemoveConfig(dataID string, lost bool) {
 	n.configs.remove(configKey{"", "g", dataID}, lost)
 }
 
-// Config returns a configuration; nil: there is none.
+// Config returns a config, or nil if it does not exist.
 func (n *Nacos) Config(dataID string) *Config {
 	n.configs.mu.Lock()
 	defer n.configs.mu.Unlock()
 	return n.configs.all[configKey{"", "g", dataID}]
 }
 
-// ConfigWrites returns how often configurations were changed.
+// ConfigWrites returns the number of config writes so far.
 func (n *Nacos) ConfigWrites() int {
 	n.configs.mu.Lock()
 	defer n.configs.mu.Unlock()
 	return n.configs.writes
 }
 
-func (c *configurations) put(x *Config) {
+func (c *configStore) put(x *Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	x.ModifyTime = clock().UnixMilli()
@@ -79,23 +79,23 @@ func (c *configurations) put(x *Config) {
 	c.writes++
 }
 
-func (c *configurations) remove(k configKey, lost bool) {
+func (c *configStore) remove(k configKey, lost bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.removed == nil {
 		c.removed = map[configKey]bool{}
 	}
 	delete(c.all, k)
-	if lost { // releases outlive a removal
-		delete(c.releases, k)
+	if lost { // gray releases survive an ordinary deletion
+		delete(c.grays, k)
 	}
 	c.removed[k] = !lost
 	c.writes++
 }
 
-// publish puts what a request has, unless another text is there than it expects.
-func (c *configurations) publish(k configKey, r *http.Request, tags string) bool {
-	if c.publishesRelease(k, r) {
+// publish applies a publish request. It returns false if the compare-and-swap fails.
+func (c *configStore) publish(k configKey, r *http.Request, tags string) bool {
+	if c.handleGrayPublish(k, r) {
 		return true
 	}
 	now := c.get(k)
@@ -106,22 +106,23 @@ func (c *configurations) publish(k configKey, r *http.Request, tags string) bool
 	return true
 }
 
-// listedSum returns the checksum that 3.x lists: that of the encrypted text, of which it gives the plain one.
-func (c *configurations) listedSum(x *Config) string {
+// listedSum returns the checksum that 3.x lists. For an encrypted config it is that of the
+// ciphertext, although reads return the plaintext.
+func (c *configStore) listedSum(x *Config) string {
 	if c.encrypts && strings.HasPrefix(x.DataID, "cipher-") {
 		return sum("encrypted " + x.Content)
 	}
 	return sum(x.Content)
 }
 
-func (c *configurations) get(k configKey) *Config {
+func (c *configStore) get(k configKey) *Config {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.all[k]
 }
 
-// of returns the configurations of a namespace.
-func (c *configurations) of(tenant string) (all []*Config) {
+// inNamespace returns the configs of a namespace.
+func (c *configStore) inNamespace(tenant string) (all []*Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for k, x := range c.all {
@@ -132,7 +133,7 @@ func (c *configurations) of(tenant string) (all []*Config) {
 	return all
 }
 
-func (c *configurations) history(k configKey) (entries []map[string]string) {
+func (c *configStore) history(k configKey) (entries []map[string]string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.removed[k] {
@@ -141,14 +142,14 @@ func (c *configurations) history(k configKey) (entries []map[string]string) {
 	return entries
 }
 
-func (c *configurations) create(namespace string) bool {
+func (c *configStore) create(namespace string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.created = append(c.created, namespace)
 	return true
 }
 
-func (c *configurations) namespaces() []map[string]any {
+func (c *configStore) namespaces() []map[string]any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := []map[string]any{{"namespace": "", "namespaceShowName": "public", "type": 0}}
@@ -185,21 +186,21 @@ func (n *Nacos) routeConfigs(mux *http.ServeMux) {
 			}
 			write(w, true)
 		case r.Method == http.MethodDelete:
-			if release, ok := n.removesRelease(k, r); release && !ok {
+			if isGray, ok := n.handleGrayDelete(k, r); isGray && !ok {
 				http.Error(w, "there is no such release", http.StatusInternalServerError)
 				return
-			} else if !release {
+			} else if !isGray {
 				c.remove(k, false)
 			}
 			write(w, true)
 		case r.FormValue("search") != "":
-			write(w, page(r, c.of(k.tenant)))
-		case n.readsRelease(w, r, k):
+			write(w, page(r, c.inNamespace(k.tenant)))
+		case n.handleGrayRead(w, r, k):
 		default: // show=all
 			c.mu.Lock()
-			slow := c.slow
+			readDelay := c.readDelay
 			c.mu.Unlock()
-			time.Sleep(slow)
+			time.Sleep(readDelay)
 			if x := c.get(k); x != nil {
 				write(w, x)
 			}
@@ -207,7 +208,7 @@ func (n *Nacos) routeConfigs(mux *http.ServeMux) {
 	})
 }
 
-// page returns the part of a list that a request wants.
+// page returns the requested page of a list.
 func page[T any](r *http.Request, all []T) map[string]any {
 	no, _ := strconv.Atoi(r.FormValue("pageNo"))
 	size, _ := strconv.Atoi(r.FormValue("pageSize"))
@@ -215,7 +216,7 @@ func page[T any](r *http.Request, all []T) map[string]any {
 	return map[string]any{"totalCount": len(all), "pageItems": append([]T{}, all[from:to]...)}
 }
 
-func sum(text string) string {
-	s := md5.Sum([]byte(text))
+func sum(content string) string {
+	s := md5.Sum([]byte(content))
 	return hex.EncodeToString(s[:])
 }

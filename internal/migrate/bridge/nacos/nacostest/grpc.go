@@ -14,7 +14,7 @@ import (
 	"nactor/internal/grpc/grpcpb"
 )
 
-// client is a client over gRPC.
+// client is a gRPC client connection.
 type client struct {
 	subscribed map[Service]bool
 	pushes     chan *grpcpb.Payload
@@ -32,7 +32,7 @@ func info(s Service, hosts []Instance) map[string]any {
 	return map[string]any{"name": s.Name, "groupName": s.Group, "hosts": append([]Instance{}, hosts...), "lastRefTime": time.Now().UnixMilli(), "valid": true}
 }
 
-// push sends a list; one too many is lost, as the test would notice.
+// push sends a list. It drops the list if the queue is full, which the test would notice.
 func (c *client) push(s Service, hosts []Instance) {
 	select {
 	case c.pushes <- payload("NotifySubscriberRequest", map[string]any{"requestId": strconv.FormatInt(time.Now().UnixNano(), 10), "serviceInfo": info(s, hosts)}):
@@ -41,7 +41,7 @@ func (c *client) push(s Service, hosts []Instance) {
 }
 
 func (n *Nacos) newGRPC() *grpc.Server {
-	s := grpc.NewServer(n.security...)
+	s := grpc.NewServer(n.grpcOptions...)
 	s.RegisterService(&grpc.ServiceDesc{ServiceName: "Request", HandlerType: (*any)(nil), Methods: []grpc.MethodDesc{{
 		MethodName: "request",
 		Handler: func(_ any, ctx context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
@@ -50,7 +50,7 @@ func (n *Nacos) newGRPC() *grpc.Server {
 				return nil, err
 			}
 			p, _ := peer.FromContext(ctx)
-			return n.answer(p.Addr.String(), m), nil
+			return n.handle(p.Addr.String(), m), nil
 		},
 	}}}, n)
 	s.RegisterService(&grpc.ServiceDesc{ServiceName: "BiRequestStream", HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{{
@@ -59,7 +59,7 @@ func (n *Nacos) newGRPC() *grpc.Server {
 	return s
 }
 
-// stream is a client's connection. It begins with a setup.
+// stream serves a client's bidirectional stream, which starts with a setup request.
 func (n *Nacos) stream(_ any, stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(&grpcpb.Payload{}); err != nil {
 		return err
@@ -74,11 +74,11 @@ func (n *Nacos) stream(_ any, stream grpc.ServerStream) error {
 		defer n.mu.Unlock()
 		delete(n.clients, id)
 		for s := range n.publishes[id] {
-			n.change(s)
+			n.scheduleList(s)
 		}
 		delete(n.publishes, id)
 	}()
-	go func() { // answers are of no interest
+	go func() { // discard the client's acknowledgments
 		for stream.RecvMsg(&grpcpb.Payload{}) == nil {
 		}
 	}()
@@ -94,11 +94,11 @@ func (n *Nacos) stream(_ any, stream grpc.ServerStream) error {
 	}
 }
 
-func fails(code int, message string) *grpcpb.Payload {
+func errorResponse(code int, message string) *grpcpb.Payload {
 	return payload("ErrorResponse", map[string]any{"resultCode": 500, "errorCode": code, "message": message})
 }
 
-func (n *Nacos) answer(id string, m *grpcpb.Payload) *grpcpb.Payload {
+func (n *Nacos) handle(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.requests++
@@ -108,7 +108,7 @@ func (n *Nacos) answer(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	}
 	c := n.clients[id]
 	if c == nil {
-		return fails(301, "Connection is unregistered.")
+		return errorResponse(301, "Connection is unregistered.")
 	}
 	var r struct {
 		Namespace, GroupName, ServiceName, Type string
@@ -117,7 +117,7 @@ func (n *Nacos) answer(id string, m *grpcpb.Payload) *grpcpb.Payload {
 		Subscribe                               bool
 	}
 	if err := json.Unmarshal(m.GetBody().GetValue(), &r); err != nil {
-		return fails(500, err.Error())
+		return errorResponse(500, err.Error())
 	}
 	s, ok := Service{r.Namespace, r.GroupName, r.ServiceName}, map[string]any{"resultCode": 200}
 	switch kind + " " + r.Type {
@@ -132,18 +132,19 @@ func (n *Nacos) answer(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	case "BatchInstanceRequest batchRegisterInstance", "BatchInstanceRequest none":
 		switch {
 		case n.Version < "2.1.1":
-			return fails(302, "RequestHandler Not Found")
+			return errorResponse(302, "RequestHandler Not Found")
 		case r.Type == "none":
-			return fails(400, "Unsupported request type none")
+			return errorResponse(400, "Unsupported request type none")
 		}
 		n.put(id, s, r.Instances)
 	default:
-		return fails(302, "RequestHandler Not Found")
+		return errorResponse(302, "RequestHandler Not Found")
 	}
 	return payload("Response", ok)
 }
 
-// AskToReconnect tells all clients to connect again, as an operator has it do to spread them over the servers of a cluster.
+// AskToReconnect asks all clients to reconnect, as Nacos does when an operator rebalances
+// connections.
 func (n *Nacos) AskToReconnect() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,7 +153,7 @@ func (n *Nacos) AskToReconnect() {
 	}
 }
 
-// Requests returns how many requests have come over gRPC.
+// Requests returns the number of gRPC requests received, or of instance requests in 1.x.
 func (n *Nacos) Requests() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

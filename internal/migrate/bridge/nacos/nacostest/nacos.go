@@ -1,13 +1,12 @@
-// Package nacostest has a small Nacos for tests: as much of one as a bridge speaks to, with the habits of the real ones that matter to
-// it. Applications are played by calling its methods.
-//
-//   - What has changed is listed after a while ([Lag]).
-//   - Equal registrations of an address are listed as one instance, different ones as two.
-//   - A connection has one entry for each service; 2.0 takes only one instance in it.
+// Package nacostest provides a fake Nacos with the APIs that the bridge uses and the quirks that
+// matter to it. Tests simulate applications by calling its methods.
+//   - Changes appear in lists after a delay ([Lag]).
+//   - Identical registrations of an address are listed as one instance, different ones as two.
+//   - A connection has one entry per service; in 2.0 it holds only one instance.
 //   - A push does not name the namespace.
-//   - 1.x has one record of an address, see records.go.
-//   - After a restart only those are listed who have come back, and persistent instances, see persistent.go.
-//   - Its clock is [Slow].
+//   - 1.x has one record per address; see records.go.
+//   - A restart keeps only persistent instances (see persistent.go); others must register again.
+//   - Its clock is behind by [ClockSkew].
 package nacostest
 
 import (
@@ -28,19 +27,20 @@ import (
 	"nactor/test/proctest"
 )
 
-// Lag is the time from a change to the lists that show it.
+// Lag is the delay before lists show a change.
 const Lag = 500 * time.Millisecond
 
-// Slow is by how much its clock is behind.
+// ClockSkew is how far the server's clock is behind.
 const Slow = time.Minute
 
-// dateLate is by how much the date of an answer is late. The header has whole seconds, so a bridge never knows
-// a clock exactly. With this much, a test fails when clocks decide something that is no conflict.
-const dateLate = 3 * time.Second
+// dateLag is how far the Date header is behind the server's clock. The header has a resolution of
+// one second, so a bridge never knows the clock exactly. This much error makes a test fail if
+// timestamps decide anything but a real conflict.
+const dateLag = 3 * time.Second
 
 func clock() time.Time { return time.Now().Add(-Slow) }
 
-// Instance is one as Nacos tells it.
+// Instance is an instance as Nacos returns it.
 type Instance struct {
 	ID        string            `json:"instanceId"`
 	IP        string            `json:"ip"`
@@ -53,35 +53,35 @@ type Instance struct {
 	Metadata  map[string]string `json:"metadata"`
 }
 
-// Service names a service.
+// Service identifies a service.
 type Service struct{ Namespace, Group, Name string }
 
-// Nacos is a running server. Its methods may be called at the same time.
+// Nacos is a running fake server. It is safe for concurrent use.
 type Nacos struct {
 	t       testing.TB
 	Version string
-	Addr    string // of HTTP; gRPC is 1000 ports above
+	Addr    string // HTTP address; the gRPC port is 1000 higher
 
-	mu        sync.Mutex
-	publishes map[string]map[Service][]Instance // by client
-	listed    map[Service][]Instance
-	due       map[Service]bool // that are to be listed anew
-	clients   map[string]*client
-	changes   map[string]time.Time           // of the clients that persistent instances count as
-	records   map[Service]map[string]*record // of 1.x, by ip
-	owners    map[string]string              // which ip a client has registered there
-	configs   configurations
-	requests  int
-	http      *http.Server
-	grpc      *grpc.Server
-	security  []grpc.ServerOption
-	ended     bool
+	mu          sync.Mutex
+	publishes   map[string]map[Service][]Instance // by client
+	listed      map[Service][]Instance
+	dirty       map[Service]bool // services whose list is about to be updated
+	clients     map[string]*client
+	modified    map[string]time.Time           // by the client ID of a persistent instance
+	records     map[Service]map[string]*record // 1.x only, by IP
+	owners      map[string]string              // 1.x only: the IP that each client has registered
+	configs     configStore
+	requests    int
+	http        *http.Server
+	grpc        *grpc.Server
+	grpcOptions []grpc.ServerOption
+	stopped     bool
 }
 
-// Start starts a Nacos of a version, which ends with the test. security is that of its gRPC port.
-func Start(t testing.TB, version string, security ...grpc.ServerOption) *Nacos {
+// Start starts a fake Nacos of the given version, which stops when the test ends.
+func Start(t testing.TB, version string, grpcOptions ...grpc.ServerOption) *Nacos {
 	t.Helper()
-	n := &Nacos{t: t, Version: version, security: security, configs: configurations{all: map[configKey]*Config{}, encrypts: version >= "3"}, changes: map[string]time.Time{}}
+	n := &Nacos{t: t, Version: version, grpcOptions: grpcOptions, configs: configStore{all: map[configKey]*Config{}, encrypts: version >= "3"}, modified: map[string]time.Time{}}
 	t.Cleanup(n.Stop)
 	if err := n.serve(fmt.Sprint("127.0.0.1:", proctest.FreePort(t))); err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func Start(t testing.TB, version string, security ...grpc.ServerOption) *Nacos {
 	return n
 }
 
-// serve begins to serve, with nothing registered.
+// serve starts serving, without ephemeral instances.
 func (n *Nacos) serve(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -108,16 +108,16 @@ func (n *Nacos) serve(addr string) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.Addr, n.ended = addr, false
-	n.listed, n.due, n.clients, n.owners = map[Service][]Instance{}, map[Service]bool{}, map[string]*client{}, map[string]string{}
+	n.Addr, n.stopped = addr, false
+	n.listed, n.dirty, n.clients, n.owners = map[Service][]Instance{}, map[Service]bool{}, map[string]*client{}, map[string]string{}
 	routes := n.routes()
 	n.http, n.grpc = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Date", clock().Add(-dateLate).UTC().Format(http.TimeFormat))
+		w.Header().Set("Date", clock().Add(-dateLag).UTC().Format(http.TimeFormat))
 		routes.ServeHTTP(w, r)
 	})}, n.newGRPC()
-	n.forget()
+	n.dropEphemeral()
 	go n.http.Serve(web)
-	if n.beats() {
+	if n.is1() {
 		rpc.Close()
 	} else {
 		go n.grpc.Serve(rpc)
@@ -125,11 +125,11 @@ func (n *Nacos) serve(addr string) error {
 	return nil
 }
 
-// Stop ends the server as a kill does.
+// Stop stops the server abruptly, as if it were killed.
 func (n *Nacos) Stop() {
 	n.mu.Lock()
 	web, rpc := n.http, n.grpc
-	n.ended = true
+	n.stopped = true
 	n.mu.Unlock()
 	if web != nil {
 		web.Close()
@@ -137,7 +137,7 @@ func (n *Nacos) Stop() {
 	}
 }
 
-// Restart starts it again at the same address, after a moment. Nobody is registered then.
+// Restart restarts the server at the same address after a pause. Ephemeral instances are lost.
 func (n *Nacos) Restart() {
 	n.t.Helper()
 	n.Stop()
@@ -152,25 +152,25 @@ func (n *Nacos) Restart() {
 	n.t.Fatal(err)
 }
 
-// StandStill has it answer nothing for a while.
+// Stall blocks the server for d.
 func (n *Nacos) StandStill(d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	time.Sleep(d)
 }
 
-// Register makes instances all that a client has in a service; none: it leaves.
+// Register replaces a client's instances in a service. Without instances it deregisters.
 func (n *Nacos) Register(client string, s Service, all ...Instance) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.beats() {
+	if n.is1() {
 		n.registerRecord(client, s, all)
 		return
 	}
 	n.put(client, s, all)
 }
 
-// put is Register. mu is held.
+// put implements Register for 2.x and later. mu must be held.
 func (n *Nacos) put(client string, s Service, all []Instance) {
 	if n.publishes[client] == nil {
 		n.publishes[client] = map[Service][]Instance{}
@@ -181,28 +181,28 @@ func (n *Nacos) put(client string, s Service, all []Instance) {
 		n.publishes[client][s] = all
 	}
 	if strings.HasSuffix(client, "#false") {
-		if n.changes[client] = clock(); len(n.publishes[client]) == 0 {
-			delete(n.changes, client)
+		if n.modified[client] = clock(); len(n.publishes[client]) == 0 {
+			delete(n.modified, client)
 		}
 	}
-	n.change(s)
+	n.scheduleList(s)
 }
 
-// change has a service be listed anew. mu is held.
-func (n *Nacos) change(s Service) {
-	if n.due[s] {
+// scheduleList updates and pushes a service's list after [Lag]. mu must be held.
+func (n *Nacos) scheduleList(s Service) {
+	if n.dirty[s] {
 		return
 	}
-	n.due[s] = true
-	of := n.http
+	n.dirty[s] = true
+	server := n.http
 	time.AfterFunc(Lag, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if n.ended || n.http != of {
+		if n.stopped || n.http != server {
 			return
 		}
-		delete(n.due, s)
-		n.listed[s] = n.now(s)
+		delete(n.dirty, s)
+		n.listed[s] = n.registered(s)
 		for _, c := range n.clients {
 			if c.subscribed[s] {
 				c.push(s, n.listed[s])
@@ -211,10 +211,10 @@ func (n *Nacos) change(s Service) {
 	})
 }
 
-// now returns what is registered in a service. mu is held.
-func (n *Nacos) now(s Service) (all []Instance) {
-	if n.beats() {
-		return n.held(s)
+// registered returns the current instances of a service. mu must be held.
+func (n *Nacos) registered(s Service) (all []Instance) {
+	if n.is1() {
+		return n.recordInstances(s)
 	}
 	for _, client := range slices.Sorted(maps.Keys(n.publishes)) {
 		for _, in := range n.publishes[client][s] {
@@ -226,14 +226,14 @@ func (n *Nacos) now(s Service) (all []Instance) {
 	return all
 }
 
-// Registered reports whether somebody registers an address now. Lists show that later.
+// Registered reports whether an address is registered now, which lists show only later.
 func (n *Nacos) Registered(s Service, ip string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.ContainsFunc(n.now(s), func(in Instance) bool { return in.IP == ip })
+	return slices.ContainsFunc(n.registered(s), func(in Instance) bool { return in.IP == ip })
 }
 
-// Listed returns what clients are shown of a service, as "ip:port" with "-" for an unhealthy one, sorted.
+// Listed returns the instances that clients see as sorted "ip:port", with "-" after unhealthy ones.
 func (n *Nacos) Listed(s Service) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -254,9 +254,9 @@ func (n *Nacos) routes() http.Handler {
 	if n.is3() {
 		n.route3(mux)
 	} else {
-		n.routeOlder(mux)
+		n.routeV1(mux)
 	}
-	if n.beats() {
+	if n.is1() {
 		n.routeRecords(mux)
 		return mux
 	}
@@ -267,32 +267,32 @@ func (n *Nacos) routes() http.Handler {
 		all := []Instance{in}
 		if r.Method == http.MethodDelete {
 			all = nil
-		} else if !n.takes(s, in) {
+		} else if !n.accepts(s, in) {
 			http.Error(w, "the service has instances of the other kind", http.StatusBadRequest)
 			return
 		} else if n.Version < "2.3" {
 			all[0].ID = fmt.Sprintf("%s#%d#%s#%s@@%s", in.IP, in.Port, in.Cluster, s.Group, s.Name)
 		}
 		n.put(clientOf(in), s, all)
-		n.check(clientOf(in))
+		n.scheduleHealthCheck(clientOf(in))
 		w.Write([]byte("ok"))
 	})
 	n.routePersistent(mux)
 	return mux
 }
 
-// routeOlder serves what 1.x and 2.x tell in the same way.
-func (n *Nacos) routeOlder(mux *http.ServeMux) {
-	answer := func(path string, f func(*http.Request) any) {
+// routeV1 serves the endpoints that 1.x and 2.x have in common.
+func (n *Nacos) routeV1(mux *http.ServeMux) {
+	handle := func(path string, f func(*http.Request) any) {
 		mux.HandleFunc("/nacos"+path, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			json.NewEncoder(w).Encode(f(r))
 		})
 	}
-	answer("/v1/console/server/state", func(*http.Request) any {
+	handle("/v1/console/server/state", func(*http.Request) any {
 		return map[string]string{"version": n.Version, "standalone_mode": "standalone"}
 	})
-	answer("/v1/ns/service/names", func(*http.Request) any {
+	handle("/v1/ns/service/names", func(*http.Request) any {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		names := map[string][]string{}
@@ -300,7 +300,7 @@ func (n *Nacos) routeOlder(mux *http.ServeMux) {
 			names[s.Namespace] = append(names[s.Namespace], s.Name)
 		}
 		for s, all := range n.listed {
-			if len(all) > 0 && !n.beats() {
+			if len(all) > 0 && !n.is1() {
 				names[s.Namespace] = append(names[s.Namespace], s.Group+"@@"+s.Name)
 			}
 		}

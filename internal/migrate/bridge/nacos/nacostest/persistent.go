@@ -10,39 +10,40 @@ import (
 	"time"
 )
 
-// A persistent instance is one record of its address, whoever registers it, and there after a restart. From 2.0 on the address counts as a
-// client, and from 2.2 on the server tells at once when that has last changed, while lists are late.
+// A persistent instance is a single record per address, whoever registers it, and survives a
+// restart. Since 2.0 the address counts as a client. Since 2.2 the server reports that client's
+// modification time immediately, while lists lag.
 
-// clientOf names the client that 2.x makes of an address.
+// clientOf returns the client ID that 2.x derives from an address.
 func clientOf(in Instance) string { return fmt.Sprintf("%s:%d#%t", in.IP, in.Port, in.Ephemeral) }
 
-// Keep registers a persistent instance, as an application does.
-func (n *Nacos) Keep(s Service, in Instance) { n.keep(s, in, []Instance{in}) }
+// RegisterPersistent registers a persistent instance, as an application would.
+func (n *Nacos) Keep(s Service, in Instance) { n.setPersistent(s, in, []Instance{in}) }
 
-// Drop deregisters it.
-func (n *Nacos) Drop(s Service, in Instance) { n.keep(s, in, nil) }
+// DeregisterPersistent deregisters a persistent instance.
+func (n *Nacos) Drop(s Service, in Instance) { n.setPersistent(s, in, nil) }
 
-func (n *Nacos) keep(s Service, in Instance, all []Instance) {
+func (n *Nacos) setPersistent(s Service, in Instance, all []Instance) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
-	case !n.beats():
+	case !n.is1():
 		n.put(clientOf(in), s, all)
 	case len(all) > 0:
 		n.write(s, in, "")
 	default:
 		delete(n.records[s], in.IP)
-		n.change(s)
+		n.scheduleList(s)
 	}
 }
 
-// Persistent returns the record of a persistent instance; nil: there is none.
+// Persistent returns the record of a persistent instance, or nil.
 func (n *Nacos) Persistent(s Service, in Instance) *Instance {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, held := range n.now(s) {
-		if held.IP == in.IP && !held.Ephemeral {
-			return &held
+	for _, cur := range n.registered(s) {
+		if cur.IP == in.IP && !cur.Ephemeral {
+			return &cur
 		}
 	}
 	return nil
@@ -52,31 +53,33 @@ func (n *Nacos) Persistent(s Service, in Instance) *Instance {
 func (n *Nacos) exists(s Service) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	_, is := n.listed[s]
-	return is
+	_, ok := n.listed[s]
+	return ok
 }
 
-// takes reports whether an instance may be registered in a service. In 2.x one has either persistent instances or ephemeral ones. mu is held.
-func (n *Nacos) takes(s Service, in Instance) bool {
-	return !slices.ContainsFunc(n.now(s), func(other Instance) bool { return other.Ephemeral != in.Ephemeral })
+// accepts reports whether an instance may be registered in a service. In 2.x a service cannot mix
+// persistent and ephemeral instances. mu must be held.
+func (n *Nacos) accepts(s Service, in Instance) bool {
+	return !slices.ContainsFunc(n.registered(s), func(other Instance) bool { return other.Ephemeral != in.Ephemeral })
 }
 
-// checked is how long after a registration the server has found out the health of a persistent instance. That counts as a change.
-const checked = 2 * time.Second
+// healthCheckDelay is the time from a persistent instance's registration to its first health check,
+// which counts as a modification.
+const healthCheckDelay = 2 * time.Second
 
-func (n *Nacos) check(client string) {
-	time.AfterFunc(checked, func() {
+func (n *Nacos) scheduleHealthCheck(client string) {
+	time.AfterFunc(healthCheckDelay, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if _, is := n.changes[client]; is {
-			n.changes[client] = clock()
+		if _, ok := n.modified[client]; ok {
+			n.modified[client] = clock()
 		}
 	})
 }
 
-// forget leaves what outlives a restart. mu is held.
-func (n *Nacos) forget() {
-	before, held := n.publishes, n.records
+// dropEphemeral drops everything that does not survive a restart. mu must be held.
+func (n *Nacos) dropEphemeral() {
+	before, records := n.publishes, n.records
 	n.publishes, n.records = map[string]map[Service][]Instance{}, map[Service]map[string]*record{}
 	for client, its := range before {
 		if strings.HasSuffix(client, "#false") {
@@ -85,10 +88,10 @@ func (n *Nacos) forget() {
 			}
 		}
 	}
-	for s, its := range held {
+	for s, its := range records {
 		maps.DeleteFunc(its, func(_ string, r *record) bool { return r.Ephemeral })
 		if n.records[s] = its; len(its) > 0 {
-			n.change(s)
+			n.scheduleList(s)
 		}
 	}
 }
@@ -101,14 +104,14 @@ func (n *Nacos) routePersistent(mux *http.ServeMux) {
 	client := func(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		at, is := n.changes[r.FormValue("clientId")]
-		if !is || n.Version < "2.2" {
+		at, ok := n.modified[r.FormValue("clientId")]
+		if !ok || n.Version < "2.2" {
 			w.WriteHeader(http.StatusNotFound)
 			return
 		}
 		write(w, map[string]any{"code": 0, "data": map[string]int64{"lastUpdatedTime": at.UnixNano()}})
 	}
-	of := func(s Service, cluster string) []Instance {
+	inCluster := func(s Service, cluster string) []Instance {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		all := []Instance{}
@@ -128,14 +131,14 @@ func (n *Nacos) routePersistent(mux *http.ServeMux) {
 				write(w, map[string]any{"code": 30000, "message": "server error", "data": "service " + s.Name + " is not found!"})
 				return
 			}
-			write(w, map[string]any{"code": 0, "data": of(s, r.FormValue("clusterName"))})
+			write(w, map[string]any{"code": 0, "data": inCluster(s, r.FormValue("clusterName"))})
 		})
 		return
 	}
 	mux.HandleFunc("/nacos/v2/ns/client", client)
 	mux.HandleFunc("/nacos/v1/ns/catalog/instances", func(w http.ResponseWriter, r *http.Request) {
 		s, in := instanceOf(r)
-		all := of(s, in.Cluster)
+		all := inCluster(s, in.Cluster)
 		write(w, map[string]any{"count": len(all), "list": all})
 	})
 }

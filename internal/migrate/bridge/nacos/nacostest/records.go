@@ -8,25 +8,26 @@ import (
 	"time"
 )
 
-// Nacos 1.x has one record of an address, whoever registers it. It goes when anybody deregisters it, or when its heartbeats stop. Who asks is
-// shown that at once; subscribers are told later, and that is what [Nacos.Listed] has.
+// Nacos 1.x has one record per address, whoever registers it. It is removed when anyone deregisters
+// it or its heartbeats stop. Queries show that at once; subscribers are notified later, and their
+// view is what [Nacos.Listed] returns.
 
-// record is an instance as 1.x keeps it.
+// record is an instance as 1.x stores it.
 type record struct {
 	Instance
 	app  string
 	beat time.Time
 
-	made   time.Time
-	before *record // the one whose place it took
+	created time.Time
+	before  *record // the record that it replaced
 }
 
-// Behind is for how long after a registration the list of records still has what was there before.
+// CatalogLag is how long after a registration the catalog still shows the previous record.
 const Behind = 300 * time.Millisecond
 
-// told returns what the list of records has.
-func (r *record) told() *record {
-	if r != nil && time.Since(r.made) < Behind {
+// visible returns the record that the catalog shows.
+func (r *record) visible() *record {
+	if r != nil && time.Since(r.created) < Behind {
 		return r.before
 	}
 	return r
@@ -37,10 +38,10 @@ const (
 	deleteTimeout = 30 * time.Second
 )
 
-// beats reports whether the server is one of 1.x.
-func (n *Nacos) beats() bool { return n.Version < "2" }
+// is1 reports whether the server is Nacos 1.x.
+func (n *Nacos) is1() bool { return n.Version < "2" }
 
-// write puts a record in the place of the one that is there. mu is held.
+// write creates or replaces a record. mu must be held.
 func (n *Nacos) write(s Service, in Instance, app string) {
 	if n.records[s] == nil {
 		n.records[s] = map[string]*record{}
@@ -49,29 +50,31 @@ func (n *Nacos) write(s Service, in Instance, app string) {
 	if old := n.records[s][in.IP]; old != nil { // a registration does not change the health
 		in.Healthy = old.Healthy
 	}
-	n.records[s][in.IP] = &record{Instance: in, app: app, beat: time.Now(), made: time.Now(), before: n.records[s][in.IP].told()}
-	n.change(s)
+	n.records[s][in.IP] = &record{Instance: in, app: app, beat: time.Now(), created: time.Now(), before: n.records[s][in.IP].visible()}
+	n.scheduleList(s)
 }
 
-// held returns what the records say. mu is held.
-func (n *Nacos) held(s Service) (all []Instance) {
+// recordInstances returns a service's records as instances, applying the heartbeat timeouts. mu
+// must be held.
+func (n *Nacos) recordInstances(s Service) (all []Instance) {
 	for ip, r := range n.records[s] {
-		quiet := time.Since(r.beat)
+		sinceBeat := time.Since(r.beat)
 		if !r.Ephemeral {
-			quiet = 0
+			sinceBeat = 0
 		}
-		if quiet > deleteTimeout {
+		if sinceBeat > deleteTimeout {
 			delete(n.records[s], ip)
 			continue
 		}
 		in := r.Instance
-		in.Healthy = in.Healthy && quiet < beatTimeout
+		in.Healthy = in.Healthy && sinceBeat < beatTimeout
 		all = append(all, in)
 	}
 	return all
 }
 
-// registerRecord is [Nacos.Register] in 1.x. Applications of tests need send no heartbeats.
+// registerRecord implements [Nacos.Register] for 1.x. Simulated applications need not send
+// heartbeats.
 func (n *Nacos) registerRecord(client string, s Service, all []Instance) {
 	for ip, r := range n.records[s] {
 		if n.owners[client] == ip && r != nil {
@@ -84,10 +87,10 @@ func (n *Nacos) registerRecord(client string, s Service, all []Instance) {
 		n.records[s][in.IP].beat = time.Now().Add(time.Hour)
 		n.owners[client] = in.IP
 	}
-	n.change(s)
+	n.scheduleList(s)
 }
 
-// instanceOf reads the parameters of a request.
+// instanceOf parses the parameters of an instance request.
 func instanceOf(r *http.Request) (Service, Instance) {
 	group, name, _ := strings.Cut(r.FormValue("serviceName"), "@@")
 	in := Instance{IP: r.FormValue("ip"), Ephemeral: r.FormValue("ephemeral") != "false", Cluster: r.FormValue("clusterName"), Healthy: r.FormValue("healthy") != "false", Enabled: r.FormValue("enabled") != "false"}
@@ -105,7 +108,7 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 		s, in := instanceOf(r)
 		if r.Method == http.MethodDelete {
 			delete(n.records[s], in.IP)
-			n.change(s)
+			n.scheduleList(s)
 		} else {
 			n.write(s, in, r.FormValue("app"))
 		}
@@ -117,14 +120,14 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 		n.requests++
 		s, in := instanceOf(r)
 		code := 20404
-		if held := n.records[s][in.IP]; held != nil {
+		if rec := n.records[s][in.IP]; rec != nil {
 			code = 10200
-			if !held.Healthy {
-				held.Healthy = true
-				n.change(s)
+			if !rec.Healthy {
+				rec.Healthy = true
+				n.scheduleList(s)
 			}
-			if now := time.Now(); held.beat.Before(now) {
-				held.beat = now
+			if now := time.Now(); rec.beat.Before(now) {
+				rec.beat = now
 			}
 		}
 		json.NewEncoder(w).Encode(map[string]int{"code": code, "clientBeatInterval": 5000})
@@ -134,11 +137,11 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 		defer n.mu.Unlock()
 		s, _ := instanceOf(r)
 		list := []map[string]any{}
-		for _, held := range n.records[s] {
-			if held = held.told(); held == nil {
+		for _, rec := range n.records[s] {
+			if rec = rec.visible(); rec == nil {
 				continue
 			}
-			list = append(list, map[string]any{"ip": held.IP, "port": held.Port, "app": held.app, "ephemeral": held.Ephemeral, "enabled": held.Enabled, "healthy": held.Healthy, "weight": held.Weight, "metadata": held.Metadata})
+			list = append(list, map[string]any{"ip": rec.IP, "port": rec.Port, "app": rec.app, "ephemeral": rec.Ephemeral, "enabled": rec.Enabled, "healthy": rec.Healthy, "weight": rec.Weight, "metadata": rec.Metadata})
 		}
 		json.NewEncoder(w).Encode(map[string]any{"count": len(list), "list": list})
 	})

@@ -7,8 +7,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// A server that stood still takes those for dead whose heartbeats have waited for it. They stay healthy here, unless it goes on saying so.
-func TestServerThatStoodStill(t *testing.T) {
+// A stalled server marks instances unhealthy whose heartbeats it has not processed yet. They stay
+// healthy locally unless it keeps reporting that.
+func TestStalledServer(t *testing.T) {
 	var s Service
 	now := naming.Instant(0)
 	list := func(healthy bool) {
@@ -45,18 +46,18 @@ func TestServerThatStoodStill(t *testing.T) {
 	}
 }
 
-// A bridge that has just begun knows nothing that could come back: who leaves there leaves here at once.
+// A new bridge has no grace period: an instance that leaves the remote is removed locally at once.
 func TestFirstConnection(t *testing.T) {
 	var s Service
-	here, by := &naming.View{}, naming.StandIn("here")
+	local, mirror := &naming.View{}, naming.StandIn("here")
 	s.Disconnected()
 	s.Connected(0)
 	s.Listed(1, []*naming.Instance{{IP: "10.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}})
-	for _, cmd := range s.Step(1, here, by).Here {
-		here.Instances = append(here.Instances, cmd.(naming.Register).Instance)
+	for _, cmd := range s.Step(1, local, mirror).Here {
+		local.Instances = append(local.Instances, cmd.(naming.Register).Instance)
 	}
 	s.Listed(2, nil)
-	if p := s.Step(2, here, by); len(here.Instances) != 1 || len(p.Here) != 1 || p.Again != 0 {
-		t.Errorf("%d instances, then %+v", len(here.Instances), p)
+	if p := s.Step(2, local, mirror); len(local.Instances) != 1 || len(p.Here) != 1 || p.Again != 0 {
+		t.Errorf("%d instances, then %+v", len(local.Instances), p)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"nactor/internal/migrate/bridge/nacos/nacostest"
 )
 
-// A server may stand still for seconds, to collect its garbage for example. What is registered there stays.
-func TestServerStandsStill(t *testing.T) {
+// A server may stall for seconds, in a GC pause for example. The registrations must survive that.
+func TestServerStall(t *testing.T) {
 	t.Parallel()
-	there := nacostest.Start(t, "2.5.1")
-	s, err := nacos.New(nacos.Options{URL: there.Addr})
+	remote := nacostest.Start(t, "2.5.1")
+	s, err := nacos.New(nacos.Options{URL: remote.Addr})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,11 +29,11 @@ func TestServerStandsStill(t *testing.T) {
 	if err := <-changes; err != nil {
 		t.Fatal(err)
 	}
-	there.AskToReconnect() // which would leave a gap
-	there.StandStill(8500 * time.Millisecond)
+	remote.AskToReconnect() // reconnecting would leave a gap
+	remote.StandStill(8500 * time.Millisecond)
 	select {
 	case err := <-changes:
-		t.Errorf("the connection was given up: %v", err)
+		t.Errorf("the connection was closed: %v", err)
 	default:
 	}
 }

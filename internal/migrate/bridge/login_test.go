@@ -13,10 +13,10 @@ import (
 	"nactor/test/proctest"
 )
 
-// The other side gets another key, and takes no token any more that it gave before.
-func TestSignsInAgain(t *testing.T) {
+// The remote's key changes, which invalidates all tokens that it has issued.
+func TestLoginAfterKeyChange(t *testing.T) {
 	var key atomic.Int32
-	there := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Path == "/nacos/v1/auth/users/login":
 			fmt.Fprintf(w, `{"accessToken":"%d","tokenTtl":18000}`, key.Load())
@@ -24,15 +24,15 @@ func TestSignsInAgain(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 		}
 	}))
-	defer there.Close()
-	s, err := newSession(Config{Logger: slog.New(slog.DiscardHandler), Process: func() string { return "" }}, Settings{To: there.URL, User: "u", Password: "p"}, 0)
+	defer remote.Close()
+	s, err := newSession(Config{Logger: slog.New(slog.DiscardHandler), Process: func() string { return "" }}, Settings{To: remote.URL, User: "u", Password: "p"}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan struct{})
-	go func() { defer close(ended); s.staySignedIn(ctx) }()
-	defer func() { cancel(); <-ended }()
+	done := make(chan struct{})
+	go func() { defer close(done); s.refreshToken(ctx) }()
+	defer func() { cancel(); <-done }()
 	for _, k := range []int32{1, 2} {
 		key.Store(k)
 		proctest.Eventually(t, time.Minute, fmt.Sprint("a request succeeds with key ", k), func() error {

@@ -1,0 +1,159 @@
+package bridge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"nactor/internal/backup"
+	"nactor/internal/backup/server"
+	"nactor/internal/configs"
+	"nactor/internal/migrate/bridge/texts"
+	"nactor/internal/nacosclient"
+)
+
+// Gray releases (beta and tag) are synced too, but no listing includes them. So those of a config
+// are read from the remote when they have changed locally, and when the round-robin reaches it.
+
+// grayVisibilityDelay is the longest that Nacos takes to serve a tag release it has accepted.
+const grayVisibilityDelay = 15 * time.Second
+
+// syncGrays syncs the gray releases that have changed locally, and those of the config next. It
+// skips configs whose main content differs between the sides.
+func (c *configSyncer) syncGrays(ctx context.Context, local, remote texts.Sums, next configs.Key) error {
+	localSums := map[configs.Name]string{}
+	due := map[configs.Key]bool{next: true}
+	for _, name := range c.cfg.Contents.Configs.Names() {
+		if name.Variant == configs.Main || local[name.Key] == "" {
+			continue
+		}
+		for of, s := range c.cfg.Contents.Configs.Entry(name.Key).Published(name.Key) {
+			if of == name {
+				localSums[name] = graySum(s.MD5, s.IPs)
+			}
+		}
+		if localSums[name] != c.grayBaseline[name] {
+			due[name.Key] = true
+		}
+	}
+	for name := range c.grayBaseline {
+		if localSums[name] == "" {
+			due[name.Key] = true
+		}
+		if local[name.Key] == "" || remote[name.Key] == "" { // gone with the config; not a deletion to sync if it returns
+			delete(c.grayBaseline, name)
+		}
+	}
+	maps.DeleteFunc(c.grayPushedAt, func(_ configs.Name, at time.Time) bool { return time.Since(at) >= grayVisibilityDelay })
+	var errs []error
+	for k := range due {
+		if sum := local[k]; sum == "" || sum != remote[k] || ctx.Err() != nil {
+			continue
+		}
+		if err := c.syncGraysOf(ctx, k, localSums); err != nil {
+			errs = append(errs, fmt.Errorf("releases of configuration %s: %w", k, err))
+		}
+	}
+	return firstError(errs)
+}
+
+// syncGraysOf syncs the gray releases of one config. localSums holds the checksums of all local
+// gray releases.
+func (c *configSyncer) syncGraysOf(ctx context.Context, k configs.Key, localSums map[configs.Name]string) error {
+	names := map[configs.Name]bool{}
+	var tags []string
+	for _, sums := range []map[configs.Name]string{localSums, c.grayBaseline} {
+		for name := range sums {
+			if name.Key == k && !names[name] {
+				names[name] = true
+				if tag := name.Variant.Tag(); tag != "" {
+					tags = append(tags, tag)
+				}
+			}
+		}
+	}
+	list, complete, err := c.server.Live.Releases(ctx, k, tags)
+	if err != nil {
+		return err
+	}
+	if !complete {
+		return errors.New("they are left as they are: the other server gives this machine its beta release in place of those for tags, or does not tell the key of an encrypted one")
+	}
+	remote := map[configs.Name]*backup.Config{}
+	for _, x := range list {
+		remote[x.Name()], names[x.Name()] = x, true
+	}
+	for name := range names {
+		if err := c.syncGray(ctx, name, localSums[name], remote[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// syncGray syncs one gray release. localSum is "" if it does not exist locally. The remote wins on
+// the first sync, and when both sides have changed it.
+func (c *configSyncer) syncGray(ctx context.Context, name configs.Name, localSum string, remote *backup.Config) (err error) {
+	remoteSum, last := "", c.grayBaseline[name]
+	if remote != nil {
+		remoteSum = graySum(configs.MD5(remote.Content), remote.BetaIPs)
+	}
+	sum := remoteSum
+	switch {
+	case localSum == remoteSum:
+	case remote == nil && time.Since(c.grayPushedAt[name]) < grayVisibilityDelay:
+		return nil
+	case remoteSum != last && (remoteSum != "" || localSum == last):
+		if remote == nil {
+			err = c.cfg.Contents.Configs.Remove(ctx, name, bridgeAuthor)
+		} else {
+			_, err = c.cfg.Contents.Put(ctx, &backup.Object{Config: remote}, server.Rules{Overwrite: true, By: bridgeAuthor})
+		}
+	case localSum == "":
+		sum, err = "", c.server.Live.RemoveConfig(ctx, name)
+	default:
+		config, readErr := c.cfg.Contents.Configs.Read(name)
+		if readErr != nil || config == nil {
+			return readErr // or it has just been deleted
+		}
+		sum, err = graySum(config.MD5, config.IPs), c.server.Live.PutConfig(ctx, backup.ConfigOf(config), "")
+		c.grayPushedAt[name] = time.Now()
+	}
+	if err != nil {
+		return err
+	}
+	if localSum != remoteSum && localSum != last && remoteSum != last {
+		winner := remoteWins
+		if sum != remoteSum {
+			winner = localWins
+		}
+		c.reportConflict(fmt.Sprintf("%s, release %s", name.Key, name.Variant), winner)
+	}
+	if c.grayBaseline[name] = sum; sum == "" {
+		delete(c.grayBaseline, name)
+	}
+	return nil
+}
+
+// removeRemoteGrays deletes the remote gray releases of a config that was deleted locally. Nacos
+// would keep them, and they would reappear with the next config of that name.
+func (c *configSyncer) removeRemoteGrays(ctx context.Context, k configs.Key) error {
+	for name := range c.grayBaseline {
+		if name.Key != k {
+			continue
+		}
+		err := c.server.Live.RemoveConfig(ctx, name)
+		if _, rejected := errors.AsType[*nacosclient.Refusal](err); err != nil && !rejected { // Nacos rejects deleting one that is already gone
+			return err
+		}
+	}
+	return nil
+}
+
+func graySum(md5 string, ips []string) string {
+	return md5 + " " + strings.Join(slices.Sorted(slices.Values(ips)), ",")
+}

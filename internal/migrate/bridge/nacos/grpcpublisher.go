@@ -1,0 +1,159 @@
+package nacos
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+// maxConns limits the connections to a server that accepts only one instance of a service per
+// connection.
+const maxConns = 500
+
+// grpcPublisher registers instances on Nacos 2.x and later over gRPC.
+type grpcPublisher struct {
+	server      *Server
+	onState     func(error)
+	parkedUntil time.Time // until then, copies may also be registered over HTTP
+
+	mu    sync.Mutex
+	ctx   context.Context // bounds the publisher's lifetime
+	wg    sync.WaitGroup
+	conns []*redoConn[[]*naming.Instance]
+	// slots holds the instance that each connection registers for a service. It is used only if the
+	// server does not support batch registration.
+	slots map[naming.Key][]*naming.Instance
+}
+
+// Wait implements [Publisher].
+func (p *grpcPublisher) Wait() { p.wg.Wait() }
+
+// Withdraw implements [Publisher]. It does nothing: closing the connections deregisters everything.
+func (p *grpcPublisher) Withdraw(context.Context) {}
+
+// conn returns the i-th connection, opening it if necessary. mu must be held.
+func (p *grpcPublisher) conn(i int) *redoConn[[]*naming.Instance] {
+	for len(p.conns) <= i {
+		onState := func(error) {}
+		if len(p.conns) == 0 {
+			onState = p.onState
+		}
+		l := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return p.server.dial(ctx, nil) }, p.send, onState)
+		p.conns = append(p.conns, l)
+		p.wg.Go(func() { l.run(p.ctx) })
+	}
+	return p.conns[i]
+}
+
+// Publish implements [Publisher].
+func (p *grpcPublisher) Publish(key naming.Key, all []*naming.Instance) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.server.supportsBatch {
+		p.conn(0).set(key, all, len(all) == 0)
+		return
+	}
+	before := p.slots[key]
+	after := assignSlots(before, all)
+	for i := range max(len(before), len(after)) {
+		var prev, cur *naming.Instance
+		if i < len(before) {
+			prev = before[i]
+		}
+		if i < len(after) {
+			cur = after[i]
+		}
+		switch {
+		case i >= maxConns || prev == cur:
+		case cur == nil:
+			p.conn(i).set(key, nil, true)
+		default:
+			p.conn(i).set(key, []*naming.Instance{cur}, false)
+		}
+	}
+	if len(after) == 0 {
+		delete(p.slots, key)
+	} else {
+		p.slots[key] = after
+	}
+}
+
+// assignSlots assigns instances to connections, keeping each on its previous one. Unused slots are
+// nil.
+func assignSlots(before, all []*naming.Instance) []*naming.Instance {
+	after := make([]*naming.Instance, len(before))
+	var rest []*naming.Instance
+next:
+	for _, in := range all {
+		for i, prev := range before {
+			if prev != nil && prev.IP == in.IP && prev.Port == in.Port {
+				after[i] = in
+				continue next
+			}
+		}
+		rest = append(rest, in)
+	}
+	for i := range after {
+		if after[i] == nil && len(rest) > 0 {
+			after[i], rest = rest[0], rest[1:]
+		}
+	}
+	after = append(after, rest...)
+	for len(after) > 0 && after[len(after)-1] == nil {
+		after = after[:len(after)-1]
+	}
+	return after
+}
+
+// send registers the instances of a service over a connection, and unparks them.
+func (p *grpcPublisher) send(c *api.Conn, key naming.Key, all []*naming.Instance) error {
+	err := p.register(c, key, all)
+	if err == nil && time.Now().Before(p.parkedUntil) {
+		err = p.server.unpark(p.ctx, key, all)
+	}
+	return err
+}
+
+func (p *grpcPublisher) register(c *api.Conn, key naming.Key, all []*naming.Instance) error {
+	list := make([]instance, len(all))
+	for i, in := range all {
+		list[i] = p.server.instanceOf(key, in)
+	}
+	switch {
+	case len(all) == 0:
+		return c.Request("InstanceRequest", struct {
+			requestHeader
+			Instance instance `json:"instance"`
+		}{newRequestHeader(key, "deregisterInstance"), instance{Ephemeral: true}}, nil)
+	case p.server.supportsBatch:
+		return c.Request("BatchInstanceRequest", struct {
+			requestHeader
+			Instances []instance `json:"instances"`
+		}{newRequestHeader(key, "batchRegisterInstance"), list}, nil)
+	}
+	return c.Request("InstanceRequest", struct {
+		requestHeader
+		Instance instance `json:"instance"`
+	}{newRequestHeader(key, "registerInstance"), list[0]}, nil)
+}
+
+// Problem implements [Publisher].
+func (p *grpcPublisher) Problem() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, l := range p.conns {
+		if err := l.problem(); err != nil {
+			return err
+		}
+	}
+	for key, slots := range p.slots {
+		if len(slots) > maxConns {
+			return fmt.Errorf("service %s has %d instances here, and Nacos before 2.1.1 takes only %d of a service from a bridge", key, len(slots), maxConns)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,304 @@
+package nacos
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+const (
+	beatInterval      = 7 * time.Second // Nacos marks an instance unhealthy after 15 s
+	unhealthyInterval = 10 * time.Second
+	// If an application may have registered the same address on the remote, the record disappears
+	// when it deregisters and must be recreated at once. So such records are checked more often for
+	// watchTime, at a total of at most one request per watchIntervalPerRecord.
+	minWatchInterval       = 250 * time.Millisecond
+	watchIntervalPerRecord = 25 * time.Millisecond
+	watchTime              = time.Minute
+
+	tickInterval       = 50 * time.Millisecond
+	maxConcurrentBeats = 16
+
+	// appMark identifies the bridge's records in the field "app", which clients do not see.
+	appMark = "nactor-bridge"
+)
+
+// httpPublisher registers instances on Nacos 1.x over HTTP and sends their heartbeats. Nacos 1.x
+// keeps a single record per address, whoever registers it.
+type httpPublisher struct {
+	server *Server
+	wg     sync.WaitGroup
+
+	mu      sync.Mutex
+	copies  map[naming.Key]map[naming.Addr]*instanceCopy
+	foreign int // number of records that this bridge did not create
+	err     error
+}
+
+// instanceCopy is an instance that must be registered on the remote, or removed from it.
+type instanceCopy struct {
+	in      *naming.Instance
+	since   time.Time // when it entered its current state
+	due     time.Time
+	removed bool
+	owned   bool // the bridge created the record, as far as it knows
+	dirty   bool // the instance has changed and must be registered again
+	busy    bool
+}
+
+func newHTTPPublisher(ctx context.Context, s *Server) *httpPublisher {
+	b := &httpPublisher{server: s, copies: map[naming.Key]map[naming.Addr]*instanceCopy{}}
+	b.wg.Go(func() { b.run(ctx) })
+	return b
+}
+
+// Wait implements [Publisher].
+func (b *httpPublisher) Wait() { b.wg.Wait() }
+
+// Problem implements [Publisher].
+func (b *httpPublisher) Problem() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.err
+}
+
+// Park implements [Publisher]. It does nothing: records outlast their heartbeats anyway.
+func (b *httpPublisher) Park(context.Context) {}
+
+// Withdraw implements [Publisher].
+func (b *httpPublisher) Withdraw(ctx context.Context) {
+	b.mu.Lock()
+	for _, byAddr := range b.copies {
+		for _, c := range byAddr {
+			c.remove()
+		}
+	}
+	b.mu.Unlock()
+	t := time.NewTicker(tickInterval)
+	defer t.Stop()
+	for {
+		b.mu.Lock()
+		left := len(b.copies)
+		b.mu.Unlock()
+		if left == 0 {
+			return
+		}
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// remove schedules the record's removal for when the server can show who owns it. An application
+// that rolls back registers on the remote just before it deregisters locally.
+func (c *instanceCopy) remove() {
+	if !c.removed {
+		c.removed, c.since, c.due = true, time.Now(), time.Now().Add(ShowsLate)
+	}
+}
+
+// Publish implements [Publisher].
+func (b *httpPublisher) Publish(key naming.Key, all []*naming.Instance) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	byAddr := b.copies[key]
+	if byAddr == nil {
+		byAddr = map[naming.Addr]*instanceCopy{}
+		b.copies[key] = byAddr
+	}
+	wanted := map[naming.Addr]bool{}
+	for _, in := range all {
+		wanted[in.Addr()] = true
+		switch c := byAddr[in.Addr()]; {
+		case c == nil:
+			byAddr[in.Addr()] = &instanceCopy{in: in, since: time.Now()}
+		case c.removed:
+			c.in, c.removed, c.dirty, c.since, c.due = in, false, true, time.Now(), time.Time{}
+		case !sameRecord(c.in, in):
+			c.in, c.dirty, c.due = in, true, time.Time{}
+		}
+	}
+	for addr, c := range byAddr {
+		if !wanted[addr] {
+			c.remove()
+		}
+	}
+	if len(byAddr) == 0 {
+		delete(b.copies, key)
+	}
+}
+
+func sameRecord(a, b *naming.Instance) bool {
+	return a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata)
+}
+
+// run syncs the copies that are due until ctx is done.
+func (b *httpPublisher) run(ctx context.Context) {
+	t := time.NewTicker(tickInterval)
+	defer t.Stop()
+	sem := make(chan struct{}, maxConcurrentBeats)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for {
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return
+		}
+		for _, w := range b.takeDue(time.Now()) {
+			sem <- struct{}{}
+			wg.Go(func() {
+				owned, err := b.server.syncCopy(ctx, w)
+				b.finish(w, owned, err)
+				<-sem
+			})
+		}
+	}
+}
+
+// copyTask is a pending sync of one copy.
+type copyTask struct {
+	instanceCopy // snapshot of live
+	key          naming.Key
+	live         *instanceCopy
+}
+
+// takeDue returns the copies that are due and marks them busy.
+func (b *httpPublisher) takeDue(now time.Time) (out []copyTask) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.foreign = 0
+	for key, byAddr := range b.copies {
+		for _, c := range byAddr {
+			if !c.owned && !c.removed {
+				b.foreign++
+			}
+			if !c.busy && !c.due.After(now) {
+				c.busy = true
+				out = append(out, copyTask{*c, key, c})
+			}
+		}
+	}
+	return out
+}
+
+// finish records the result of a task and schedules the copy's next one.
+func (b *httpPublisher) finish(w copyTask, owned bool, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c, now := w.live, time.Now()
+	c.busy = false
+	if err == nil && c.owned && !owned { // the application registered on the remote; it may be rolling back
+		c.since = now
+	}
+	changed := c.in != w.in || c.removed != w.removed
+	switch {
+	case err != nil:
+		c.due = now.Add(retryBackoff)
+	case changed:
+		c.owned = owned
+	case c.removed:
+		byAddr := b.copies[w.key]
+		if delete(byAddr, c.in.Addr()); len(byAddr) == 0 {
+			delete(b.copies, w.key)
+		}
+	default:
+		c.owned, c.dirty = owned, false
+		pause := beatInterval
+		if w.dirty && owned { // a change of health takes a second request
+			pause = ShowsLate
+		} else if !c.in.Healthy {
+			pause = unhealthyInterval
+		} else if !owned && now.Sub(c.since) < watchTime {
+			pause = min(max(minWatchInterval, time.Duration(b.foreign)*watchIntervalPerRecord), beatInterval)
+		}
+		c.due = now.Add(pause)
+	}
+	b.err = err
+}
+
+// codeNotFound is the response code of a heartbeat for an unknown instance.
+const codeNotFound = 20404
+
+// syncCopy creates, renews or deletes the record of a copy. It reports whether the bridge owns the
+// resulting record.
+func (s *Server) syncCopy(ctx context.Context, w copyTask) (owned bool, err error) {
+	query := instanceParams(w.key, w.in)
+	// An application that was killed leaves its remote record behind, and the bridge's heartbeats
+	// would keep that stale record alive forever.
+	inherited := !w.owned && !w.removed && w.in.Healthy && time.Since(w.since) >= watchTime
+	if w.removed || w.dirty || !w.in.Healthy || inherited {
+		found, owned, err := s.lookupRecord(ctx, w.key, w.in)
+		switch {
+		case err != nil:
+			return false, err
+		case inherited:
+			w.owned, w.dirty = owned, found == nil || !sameRecord(found, w.in)
+		case found != nil && !owned: // the application has registered on the remote itself
+			return false, nil
+		case w.removed && found != nil:
+			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
+			return false, err
+		case found != nil && found.Healthy && !w.in.Healthy: // registering cannot change health: delete, and recreate next time
+			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
+			return true, err
+		case w.removed:
+			return false, nil
+		}
+	}
+	if w.in.Healthy && !w.dirty {
+		body, err := s.Send(ctx, http.MethodPut, "/v1/ns/instance/beat", query)
+		if err != nil {
+			return w.owned, err
+		}
+		var resp struct{ Code int }
+		if err := json.Unmarshal(body, &resp); err != nil {
+			return w.owned, fmt.Errorf("read the answer to a heartbeat: %w", err)
+		}
+		if resp.Code != codeNotFound {
+			return w.owned, nil
+		}
+	}
+	query = registerParams(w.key, w.in)
+	query.Set("app", appMark)
+	_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", query)
+	return err == nil, err
+}
+
+// lookupRecord returns the record of an address, or nil, and whether a bridge created it.
+func (s *Server) lookupRecord(ctx context.Context, key naming.Key, in *naming.Instance) (found *naming.Instance, owned bool, err error) {
+	body, err := s.Get(ctx, "/v1/ns/catalog/instances", url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {in.Cluster},
+		"pageNo": {"1"}, "pageSize": {maxPageSize}})
+	if statusErr, ok := errors.AsType[*api.Refusal](err); ok && strings.Contains(statusErr.Reason, "not found") {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	var page struct {
+		List []struct {
+			instance
+			App string
+		}
+	}
+	if err := json.Unmarshal(body, &page); err != nil {
+		return nil, false, fmt.Errorf("read the instances of service %s: %w", key.Grouped(), err)
+	}
+	for _, host := range page.List {
+		if host.IP == in.IP && host.Port == in.Port {
+			return host.toNaming(), host.App == appMark, nil
+		}
+	}
+	return nil, false, nil
+}

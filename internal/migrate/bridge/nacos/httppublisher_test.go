@@ -1,0 +1,73 @@
+package nacos
+
+import (
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/bridge/nacos/nacostest"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+// Nacos 1.x shows an instance's local health, although a registration cannot change a record's
+// health.
+func TestCopyHealth(t *testing.T) {
+	t.Parallel()
+	remote := nacostest.Start(t, "1.4.2")
+	s, err := New(Options{URL: remote.Addr})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	b := newHTTPPublisher(t.Context(), s)
+	t.Cleanup(b.Wait)
+	for _, healthy := range []bool{true, false, true} {
+		b.Publish(naming.Key{Namespace: "public", Group: "g", Name: "s"},
+			[]*naming.Instance{{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: healthy, Enabled: true, Ephemeral: true}})
+		want := "127.0.1.1:80"
+		if !healthy {
+			want += "-"
+		}
+		proctest.Eventually(t, time.Minute, "the list to be "+want, func() bool {
+			return remote.Listed(nacostest.Service{Namespace: "public", Group: "g", Name: "s"}) == want
+		})
+	}
+}
+
+// An application owns the record of an address on Nacos 1.x, and the same address is registered
+// locally.
+func TestApplicationOwnedRecord(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name     string
+		healthy  bool    // locally
+		weight   float64 // locally; 1 on the remote
+		age      time.Duration
+		replaced bool
+	}{
+		{"killed locally, alive on the remote", false, 1, 0, false},
+		{"killed locally after a long time", false, 2, time.Hour, false},
+		{"migrating", true, 2, 0, false},
+		{"registered on both sides", true, 1, time.Hour, false},
+		{"killed on the remote, changed locally", true, 2, time.Hour, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			remote := nacostest.Start(t, "1.4.2")
+			s, err := New(Options{URL: remote.Addr})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			service := nacostest.Service{Namespace: "public", Group: "g", Name: "s"}
+			remote.Register("app", service, nacostest.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: true, Ephemeral: true})
+			proctest.Eventually(t, time.Minute, "the application to be listed", func() bool { return remote.Listed(service) != "" })
+
+			in := &naming.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: c.weight, Healthy: c.healthy, Enabled: true, Ephemeral: true}
+			replaced, err := s.syncCopy(t.Context(), copyTask{instanceCopy: instanceCopy{in: in, since: time.Now().Add(-c.age)}, key: naming.Key{Namespace: "public", Group: "g", Name: "s"}})
+			if err != nil || replaced != c.replaced {
+				t.Errorf("the record was replaced: %v, want %v (%v)", replaced, c.replaced, err)
+			}
+		})
+	}
+}

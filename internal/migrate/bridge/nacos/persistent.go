@@ -1,0 +1,114 @@
+package nacos
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// A server keeps a single record of a persistent instance, whoever registers its address, until
+// someone deregisters it. So the bridge must not overwrite a record that an application has
+// created.
+
+// ListLag is the longest that a change takes to appear in a server's lists. Nacos 1.x lags this
+// much only under load.
+const ShowsLate = time.Second
+
+// ErrConcurrentChange means that someone else has just changed the record.
+var ErrChanging = errors.New("somebody registers it there at this moment")
+
+// WriteRecord registers a persistent instance, or deregisters it if remove is set. It leaves an
+// existing record alone unless ours accepts its metadata.
+func (s *Server) Record(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, ours func(naming.Metadata) bool) error {
+	changed, err := s.lastModified(ctx, in)
+	if err != nil {
+		return err
+	}
+	if changed != 0 || !s.reportsModTime {
+		select {
+		case <-time.After(ShowsLate):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	all, err := s.Live.Persistent(ctx, key, in.Cluster)
+	if err != nil {
+		return err
+	}
+	if existing := find(all, in); existing == nil && remove || existing != nil && !ours(existing.Metadata) {
+		return nil
+	}
+	now, err := s.lastModified(ctx, in)
+	if err != nil {
+		return err
+	}
+	if now != changed {
+		return ErrChanging
+	}
+	if remove {
+		_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", instanceParams(key, in))
+	} else {
+		_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in))
+	}
+	return err
+}
+
+// How often and for how long TakeOver polls. Lists show a change after half a second, so clients
+// never see a deregistration that is undone sooner.
+const (
+	takeoverInterval = 200 * time.Millisecond
+	takeoverTimeout  = time.Minute
+)
+
+// TakeOver waits for an application to deregister a persistent instance, then registers it again at
+// once. It gives up after takeoverTimeout, or when wanted returns false. It does nothing on Nacos
+// 2.0 and 2.1, which do not reveal the deregistration soon enough.
+func (s *Server) Relieve(ctx context.Context, key naming.Key, in *naming.Instance, wanted func() bool) {
+	if !s.reportsModTime && !s.OverHTTP {
+		return
+	}
+	t := time.NewTicker(takeoverInterval)
+	defer t.Stop()
+	for end := time.Now().Add(takeoverTimeout); time.Now().Before(end) && wanted(); {
+		exists, err := s.hasRecord(ctx, key, in)
+		if err == nil && !exists && wanted() {
+			_, _ = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure the lists will show it missing
+			return
+		}
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *Server) hasRecord(ctx context.Context, key naming.Key, in *naming.Instance) (bool, error) {
+	if s.reportsModTime {
+		changed, err := s.Live.Recorded(ctx, in.Addr())
+		return changed != 0, err
+	}
+	all, err := s.Live.Persistent(ctx, key, in.Cluster)
+	return find(all, in) != nil, err
+}
+
+// find returns the instance with the same address as in, or nil.
+func find(all []*naming.Instance, in *naming.Instance) *naming.Instance {
+	if i := slices.IndexFunc(all, func(o *naming.Instance) bool { return o.IP == in.IP && o.Port == in.Port }); i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// lastModified returns when the record of an address last changed, or 0 if there is none or the
+// server does not report it.
+func (s *Server) lastModified(ctx context.Context, in *naming.Instance) (int64, error) {
+	if !s.reportsModTime {
+		return 0, nil
+	}
+	return s.Live.Recorded(ctx, in.Addr())
+}

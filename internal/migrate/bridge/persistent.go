@@ -1,0 +1,194 @@
+package bridge
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/bridge/services"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+// A persistent instance that an application has registered locally becomes a record on the remote.
+// The leader creates and withdraws these records.
+
+const (
+	maxTakeovers       = 8                // concurrent takeovers
+	rejectedRetryDelay = 15 * time.Second // after the remote has rejected a record
+	// withdrawRecordsTimeout bounds how long a stopping bridge spends withdrawing its records.
+	withdrawRecordsTimeout = 30 * time.Second
+)
+
+// recordSync is the progress of syncing one service's records.
+type recordSync struct {
+	busy    bool
+	retryAt naming.Instant // 0 unless the last attempt failed
+}
+
+// idle reports whether no sync is running or scheduled.
+func (r *recordSync) idle() bool { return !r.busy && r.retryAt == 0 }
+
+// syncRecords starts the changes that a service's records on the remote need.
+func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service, n *serviceUpdate, view *naming.View) {
+	r := &svc.records
+	if n.recordsDone {
+		r.busy = false
+		if n.recordErr != nil {
+			svc.rules.Failed()
+			pause := retryInterval
+			if _, rejected := errors.AsType[*nacosclient.Refusal](n.recordErr); rejected {
+				pause = rejectedRetryDelay
+			}
+			r.retryAt = s.cfg.Clock.Now().Add(pause)
+		}
+	}
+	if !r.idle() {
+		return
+	}
+	var changes []recordChange
+	for _, r := range svc.rules.Records(view) {
+		if !r.Gone {
+			r.Instance = svc.rules.Marked(r.Instance)
+		}
+		if r.Shared {
+			s.takeOver(ctx, key, r.Instance)
+		} else {
+			changes = append(changes, recordChange{key, r})
+		}
+	}
+	if len(changes) == 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.rejected, key) // the rejected change is no longer needed
+		return
+	}
+	r.busy = true
+	s.wg.Go(func() {
+		err := s.applyRecordChanges(ctx, changes)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		n := s.enqueue(key)
+		n.recordsDone, n.recordErr = true, err
+		if delete(s.rejected, key); err != nil && !errors.Is(err, nacos.ErrChanging) {
+			s.rejected[key] = err
+		}
+	})
+}
+
+// takeOver registers an instance on the remote as soon as its application deregisters it there.
+// That takes frequent polling, so only maxTakeovers run at a time; any further instances are
+// missing on the remote for about a second.
+func (s *session) takeOver(ctx context.Context, key naming.Key, in *naming.Instance) {
+	select {
+	case s.takeoverSem <- struct{}{}:
+	default:
+		return
+	}
+	s.wg.Go(func() {
+		defer func() { <-s.takeoverSem }()
+		s.server.Relieve(ctx, key, in, func() bool {
+			view := s.cfg.Views.View(key)
+			return view != nil && view.FindClient(in.IP, in.Port, false) != nil
+		})
+	})
+}
+
+// recordChange is a change to a record of a service.
+type recordChange struct {
+	naming.Key
+	services.Record
+}
+
+// applyRecordChanges applies changes concurrently and returns the first error.
+func (s *session) applyRecordChanges(ctx context.Context, list []recordChange) error {
+	errs := make([]error, len(list))
+	var wg sync.WaitGroup
+	for i, c := range list {
+		s.recordSem <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-s.recordSem }()
+			errs[i] = s.server.Record(ctx, c.Key, c.Instance, c.Gone, func(m naming.Metadata) bool { return services.Made(m, s.mark) })
+		})
+	}
+	wg.Wait()
+	return firstError(errs)
+}
+
+// withdrawRecords deregisters the records that this cluster has created in the selected services.
+func (s *session) withdrawRecords(ctx context.Context, selected func(naming.Key) bool) error {
+	keys, err := s.server.Live.Keys(ctx)
+	if err != nil {
+		return err
+	}
+	var made []recordChange
+	read := map[string]bool{}
+	for _, key := range keys {
+		if read[key.Namespace] {
+			continue
+		}
+		read[key.Namespace] = true
+		all, err := s.server.Instances(ctx, key.Namespace)
+		if err != nil {
+			return err
+		}
+		for key, list := range all {
+			for _, in := range list {
+				if selected(key) && services.Made(in.Metadata, s.mark) {
+					in.Ephemeral = false
+					made = append(made, recordChange{key, services.Record{Instance: in, Gone: true}})
+				}
+			}
+		}
+	}
+	return s.applyRecordChanges(ctx, made)
+}
+
+// withdrawAllRecords deregisters all of this cluster's records when the bridge stops. The next
+// bridge withdraws any that are left behind.
+func (s *session) withdrawAllRecords() {
+	s.mu.Lock()
+	leader := s.leader
+	s.mu.Unlock()
+	if !leader || s.mark == "" {
+		return
+	}
+	time.Sleep(nacos.ShowsLate) // so that the latest registrations are listed
+	ctx, cancel := context.WithTimeout(context.Background(), withdrawRecordsTimeout)
+	defer cancel()
+	err := nacos.ErrChanging
+	for errors.Is(err, nacos.ErrChanging) { // a remote health check also counts as a change
+		err = s.withdrawRecords(ctx, func(naming.Key) bool { return true })
+	}
+	if err != nil {
+		s.cfg.Logger.Warn("cannot deregister the bridge's persistent instances on the remote server; they have "+naming.MetaBridge+" in their metadata", "err", err)
+	}
+}
+
+// withdrawUnselected deregisters the records of services that are no longer selected.
+func (s *session) withdrawUnselected(ctx context.Context) {
+	settings := s.settings
+	for len(settings.Namespaces)+len(settings.Groups)+len(settings.Services) > 0 && s.withdrawRecords(ctx, func(key naming.Key) bool { return !settings.selects(key) }) != nil {
+		select {
+		case <-time.After(rejectedRetryDelay):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// markDocument holds the random mark that distinguishes this cluster's records from all others.
+const markDocument = Document + "/mark"
+
+func clusterMark(ctx context.Context, documents Documents) (string, error) {
+	mark, version, err := documents.Document(markDocument)
+	if err != nil || len(mark) > 0 {
+		return string(mark), err
+	}
+	own := rand.Text()
+	_, err = documents.PutDocument(ctx, markDocument, version, []byte(own))
+	return own, err
+}
