@@ -16,9 +16,9 @@ import (
 
 const statementsPath = "/v1/cs/ops/data/removal"
 
-// ReplaceAccounts has a Nacos that has a database of its own keep these users and permissions, and no
-// others. Nacos often loses the statements before it has read them, and says so: then repeat it. That
-// does no harm.
+// ReplaceAccounts replaces all users, roles and permissions of a Nacos that uses embedded storage.
+// Nacos often loses the uploaded statements before reading them and reports an error; the call is
+// idempotent, so retry it.
 func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, permissions []*auth.Permission) error {
 	statements, err := accountsSQL(users, permissions)
 	if err != nil {
@@ -34,7 +34,7 @@ func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, perm
 	if err := errors.Join(err, form.Close()); err != nil {
 		return err
 	}
-	answer, err := c.Do(ctx, http.MethodPost, statementsPath, nil, form.FormDataContentType(), body.Bytes())
+	resp, err := c.Do(ctx, http.MethodPost, statementsPath, nil, form.FormDataContentType(), body.Bytes())
 	if err != nil {
 		return err
 	}
@@ -42,25 +42,25 @@ func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, perm
 		Code    int
 		Message string
 	}
-	if err := c.understand(statementsPath, answer, &result); err != nil {
+	if err := c.decode(statementsPath, resp, &result); err != nil {
 		return err
 	}
 	if result.Code != http.StatusOK {
-		reason := result.Message[strings.LastIndex(result.Message, "]; ")+1:] // without the statements: they have hashes of passwords
+		reason := result.Message[strings.LastIndex(result.Message, "]; ")+1:] // drop the statements: they contain password hashes
 		return &Refusal{Server: c.name, Path: statementsPath, Status: result.Code, Reason: reason}
 	}
 	return nil
 }
 
-// accountsSQL returns the statements after which Nacos's tables have these accounts and no others.
+// accountsSQL returns the statements that replace the contents of Nacos's account tables.
 func accountsSQL(users []*backup.User, permissions []*auth.Permission) (statements []string, err error) {
-	add := func(statement string, texts ...string) {
-		quoted := make([]any, len(texts))
-		for i, text := range texts {
-			if strings.ContainsAny(text, "\r\n") { // Nacos reads a statement a line
-				err = fmt.Errorf("a Java node cannot be given %q, which has a line break: remove this user, role or permission first", text)
+	add := func(statement string, args ...string) {
+		quoted := make([]any, len(args))
+		for i, value := range args {
+			if strings.ContainsAny(value, "\r\n") { // Nacos reads one statement per line
+				err = fmt.Errorf("cannot send %q to a Java node because it contains a line break: remove this user, role or permission first", value)
 			}
-			quoted[i] = quote(text)
+			quoted[i] = quote(value)
 		}
 		statements = append(statements, fmt.Sprintf(statement, quoted...))
 	}
@@ -79,9 +79,9 @@ func accountsSQL(users []*backup.User, permissions []*auth.Permission) (statemen
 	return statements, err
 }
 
-// quote returns a text as SQL has it. Nacos rewrites what looks like the beginning of a statement in
-// capital letters, also within a text. That can stop the whole database of a cluster.
-func quote(text string) string {
-	text = strings.ReplaceAll(text, "'", "''")
-	return "'" + strings.ReplaceAll(text, "INSERT INTO", "INSERT'||' INTO") + "'"
+// quote returns a SQL string literal. It splits "INSERT INTO", because Nacos rewrites that in upper
+// case even inside a literal, which can halt the database of the whole cluster.
+func quote(value string) string {
+	value = strings.ReplaceAll(value, "'", "''")
+	return "'" + strings.ReplaceAll(value, "INSERT INTO", "INSERT'||' INTO") + "'"
 }

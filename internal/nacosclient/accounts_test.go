@@ -10,10 +10,10 @@ import (
 	"nactor/internal/backup"
 )
 
-// Names are what people have made them. None may become a statement.
+// Names are user input, and must not allow SQL injection.
 func TestReplaceAccounts(t *testing.T) {
 	got := ""
-	answer := `{"code":200,"message":null,"data":null}`
+	resp := `{"code":200,"message":null,"data":null}`
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		file, _, err := r.FormFile("file")
 		if err != nil {
@@ -22,7 +22,7 @@ func TestReplaceAccounts(t *testing.T) {
 		}
 		text, _ := io.ReadAll(file)
 		got = string(text)
-		io.WriteString(w, answer)
+		io.WriteString(w, resp)
 	})
 	users := []*backup.User{
 		{Name: "nacos", Hash: "$2a$10$abc", Roles: []string{"ROLE_ADMIN", "it's"}},
@@ -44,9 +44,9 @@ insert into permissions (role, resource, action) values ('it''s', 'INSERT'||' IN
 		t.Errorf("the statements are\n%s\nwant\n%s", got, want)
 	}
 
-	answer = `{"code":500,"message":"StatementCallback; SQL [delete from users; $2a$10$abc]; the name is too long","data":null}`
+	resp = `{"code":500,"message":"StatementCallback; SQL [delete from users; $2a$10$abc]; the name is too long","data":null}`
 	if err := c.ReplaceAccounts(t.Context(), users, nil); err == nil || !strings.Contains(err.Error(), "too long") || strings.Contains(err.Error(), "$2a") {
-		t.Errorf("a refusal is told as: %v", err)
+		t.Errorf("the rejection is reported as: %v", err)
 	}
 	got = ""
 	for _, name := range []string{"a\ndelete from users", "a\rb"} {

@@ -1,6 +1,6 @@
-// Package nacosclient is the client of Nactor and of Nacos 1.4 to 3: HTTP requests (client.go), gRPC
-// connections (grpc.go) and login (login.go). The other files use them to read all data of a server
-// and to write it to another.
+// Package nacosclient is the client for Nactor and for Nacos 1.4 to 3: HTTP requests (client.go),
+// gRPC connections (grpc.go) and login (login.go). The other files build on them to export all data
+// from one server and import it into another.
 package nacosclient
 
 import (
@@ -20,48 +20,50 @@ import (
 	"time"
 )
 
-// Options say how a [Client] presents itself.
+// Options configure a [Client].
 type Options struct {
-	// Token returns the access token to show; nil, or "": none.
+	// Token returns the access token to send. If it is nil or returns "", none is sent.
 	Token func() string
-	// Denied is called when the server does not let whoever shows the token do something; it returns at once. nil: nobody wants to know.
+	// OnDenied, if set, is called when the server rejects a request as unauthorized or forbidden.
+	// It must not block.
 	Denied func()
-	// Header is sent with each request: the identity that nodes show each other, a User-Agent.
+	// Header is added to every request, for example the server identity or a User-Agent.
 	Header http.Header
-	// Timeout bounds how long a server may say nothing, not even a part of an answer; 0: 30 s.
+	// Timeout is an idle timeout: how long to wait for the next bytes of a response. The default is
+	// 30 s.
 	Timeout time.Duration
-	// Patience is for how long a request is repeated while a server that has answered before does
-	// not, or says that it cannot now. Requests must then be such that repeating them does no harm.
+	// RetryTimeout is how long a request is retried after a transport error or a 503, provided that
+	// the server has responded before. If it is set, all requests must be idempotent.
 	Patience time.Duration
-	// Stale lets a node that is not ready return the contents that it has, which may lack changes.
+	// Stale allows a node that is not ready to return its data, which may be out of date.
 	Stale bool
 	// HTTP sends the requests, so that short-lived clients can share connections. The default is a
 	// connection pool of the client's own, without a proxy.
 	HTTP *http.Client
-	// MaxResponse limits the size of a response body in bytes; 0: 64 MiB.
+	// MaxResponse limits the size of a response body in bytes. The default is 64 MiB.
 	MaxResponse int
 }
 
-// Client asks one server. Its methods may be called at the same time.
+// Client is a client of one server. It is safe for concurrent use.
 type Client struct {
 	base    string
 	name    string
 	options Options
-	reached atomic.Bool // it has answered
-	ahead   atomic.Int64
+	reached atomic.Bool // the server has responded at least once
+	offset  atomic.Int64
 }
 
-// contextPath is that of Nacos.
+// contextPath is Nacos's default context path.
 const contextPath = "/nacos"
 
-// How many requests are on their way at a time. A server writes all that it has to with one wait for
-// its disk.
+// Limits on concurrent requests. Writes get more, because a server commits concurrent writes with a
+// single disk sync.
 const (
-	reading = 16
-	writing = 64
+	readConcurrency  = 16
+	writeConcurrency = 64
 )
 
-// New returns a client of the server at "host:port" or at a URL. It connects when it is asked.
+// New returns a client for the server at "host:port" or a URL. It connects on the first request.
 func New(server string, o Options) *Client {
 	server = strings.TrimSuffix(server, "/")
 	if !strings.Contains(server, "://") {
@@ -72,12 +74,12 @@ func New(server string, o Options) *Client {
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	o.MaxResponse = cmp.Or(o.MaxResponse, 64<<20)
 	if o.HTTP == nil {
-		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writing, IdleConnTimeout: 30 * time.Second}}
+		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}}
 	}
 	return &Client{base: server + contextPath, name: name, options: o}
 }
 
-// With returns a client that sends a header more. It shares the connections.
+// WithHeader returns a client that sends one more header. It shares c's connections.
 func (c *Client) With(name, value string) *Client {
 	o := c.options
 	o.Header = http.Header{name: {value}}
@@ -85,39 +87,39 @@ func (c *Client) With(name, value string) *Client {
 	return &Client{base: c.base, name: c.name, options: o}
 }
 
-// Name returns the host and port of the server, for people.
+// Name returns the server's host and port, for use in messages.
 func (c *Client) Name() string { return c.name }
 
-// Ahead returns by how much the clock of the server is ahead of ours, as its answers have told. A difference of less than two seconds is
-// none.
+// ClockOffset returns how far the server's clock is ahead of the local one, estimated from the Date
+// headers of its responses. It returns 0 for a difference of less than two seconds.
 func (c *Client) Ahead() time.Duration {
-	ahead := time.Duration(c.ahead.Load())
-	if ahead.Abs() < 2*time.Second {
+	offset := time.Duration(c.offset.Load())
+	if offset.Abs() < 2*time.Second {
 		return 0
 	}
-	return ahead
+	return offset
 }
 
-// compareClocks takes note of the clock of the server, of which each answer has the whole seconds: the greatest difference is the truest, unless
-// a clock was set.
-func (c *Client) compareClocks(ahead time.Duration) {
-	if before := time.Duration(c.ahead.Load()); before == 0 || ahead > before || before-ahead > time.Second+slowAnswer {
-		c.ahead.Store(int64(ahead))
+// observeClock records a sample of the clock offset. The Date header is truncated to seconds, so
+// the largest sample is the most accurate, unless a clock has been set since.
+func (c *Client) observeClock(offset time.Duration) {
+	if before := time.Duration(c.offset.Load()); before == 0 || offset > before || before-offset > time.Second+maxResponseDelay {
+		c.offset.Store(int64(offset))
 	}
 }
 
-// slowAnswer is how long an answer takes at most that tells the time of a server.
-const slowAnswer = time.Second
+// maxResponseDelay is the assumed upper bound on the age of a Date header when it arrives.
+const maxResponseDelay = time.Second
 
-// Close ends the connections that are kept for the next request.
+// Close closes idle connections.
 func (c *Client) Close() { c.options.HTTP.CloseIdleConnections() }
 
-// Get returns the body of a successful answer.
+// Get sends a GET request and returns the body of a successful response.
 func (c *Client) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
 	return c.Do(ctx, http.MethodGet, path, query, "", nil)
 }
 
-// Post sends a value as JSON and returns the body of a successful answer.
+// Post sends a value as JSON and returns the body of a successful response.
 func (c *Client) Post(ctx context.Context, path string, value any) ([]byte, error) {
 	body, err := json.Marshal(value)
 	if err != nil {
@@ -126,33 +128,33 @@ func (c *Client) Post(ctx context.Context, path string, value any) ([]byte, erro
 	return c.Do(ctx, http.MethodPost, path, nil, "application/json", body)
 }
 
-// PutJSON sends a JSON text in place of what is there, and returns the body of a successful answer.
-func (c *Client) PutJSON(ctx context.Context, path string, text []byte) ([]byte, error) {
-	return c.Do(ctx, http.MethodPut, path, nil, "application/json", text)
+// PutJSON sends a PUT request with a JSON body and returns the body of a successful response.
+func (c *Client) PutJSON(ctx context.Context, path string, body []byte) ([]byte, error) {
+	return c.Do(ctx, http.MethodPut, path, nil, "application/json", body)
 }
 
-// Form sends values as a form and returns the body of a successful answer.
+// Form sends values as a form and returns the body of a successful response.
 func (c *Client) Form(ctx context.Context, method, path string, values url.Values) ([]byte, error) {
 	return c.Do(ctx, method, path, nil, "application/x-www-form-urlencoded", []byte(values.Encode()))
 }
 
-// Send sends values in the address and returns the body of a successful answer. Nacos from 1.4.4 on does not
-// read those of services and instances in the body of a POST.
+// Send sends values in the query string and returns the body of a successful response. Since 1.4.4,
+// Nacos ignores service and instance parameters in the body of a POST.
 func (c *Client) Send(ctx context.Context, method, path string, values url.Values) ([]byte, error) {
 	return c.Do(ctx, method, path, values, "", nil)
 }
 
-// retryInterval is how long to wait before a request is repeated.
+// retryInterval is the delay between retries.
 const retryInterval = 250 * time.Millisecond
 
-// Do sends a request to a path below /nacos and returns the body of a 200 response. Any other status
-// is a [Refusal], and a transport error is a [NoAnswer].
+// Do sends a request to a path below /nacos and returns the body of a 200 response. Any other
+// status is a [StatusError], and a failure to get a response is a [TransportError].
 func (c *Client) Do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
-	give := time.Now().Add(c.options.Patience)
+	deadline := time.Now().Add(c.options.Patience)
 	for {
-		answer, err := c.once(ctx, method, path, query, contentType, body)
-		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(give) {
-			return answer, err
+		respBody, err := c.doOnce(ctx, method, path, query, contentType, body)
+		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(deadline) {
+			return respBody, err
 		}
 		select {
 		case <-time.After(retryInterval):
@@ -162,25 +164,25 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 	}
 }
 
-// temporary reports whether an error may be gone when one asks again.
+// temporary reports whether a retry may succeed.
 func temporary(err error) bool {
-	if refusal, ok := errors.AsType[*Refusal](err); ok {
-		return refusal.Status == http.StatusServiceUnavailable
+	if statusErr, ok := errors.AsType[*Refusal](err); ok {
+		return statusErr.Status == http.StatusServiceUnavailable
 	}
 	_, ok := errors.AsType[*NoAnswer](err)
 	return ok
 }
 
-func (c *Client) once(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
+func (c *Client) doOnce(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
 	target := c.base + path
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	const slowest = 16 << 10 // bytes a second, of a line that a request goes over
-	silence := time.AfterFunc(c.options.Timeout+time.Duration(len(body)/slowest)*time.Second, func() { cancel(errSilent) })
-	defer silence.Stop()
+	const minUploadRate = 16 << 10 // bytes per second; extends the timeout for large bodies
+	idleTimer := time.AfterFunc(c.options.Timeout+time.Duration(len(body)/minUploadRate)*time.Second, func() { cancel(errIdleTimeout) })
+	defer idleTimer.Stop()
 	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -196,27 +198,27 @@ func (c *Client) once(ctx context.Context, method, path string, query url.Values
 	}
 	resp, err := c.options.HTTP.Do(req)
 	if err != nil {
-		return nil, c.noAnswer(late(ctx, err))
+		return nil, c.transportError(timeoutCause(ctx, err))
 	}
 	c.reached.Store(true)
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		c.compareClocks(time.Until(date))
+		c.observeClock(time.Until(date))
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(progress{resp.Body, func() { silence.Reset(c.options.Timeout) }}, int64(c.options.MaxResponse)+1))
+	respBody, err := io.ReadAll(io.LimitReader(progressReader{resp.Body, func() { idleTimer.Reset(c.options.Timeout) }}, int64(c.options.MaxResponse)+1))
 	if err != nil {
-		return nil, c.noAnswer(late(ctx, err))
+		return nil, c.transportError(timeoutCause(ctx, err))
 	}
-	if len(answer) > c.options.MaxResponse {
+	if len(respBody) > c.options.MaxResponse {
 		return nil, fmt.Errorf("the server at %s: %w (more than %d bytes)", c.name, errTooLarge, c.options.MaxResponse)
 	}
 	if resp.StatusCode == http.StatusForbidden || resp.StatusCode == http.StatusUnauthorized {
 		c.denied()
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(answer), Header: resp.Header}
+		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(respBody), Header: resp.Header}
 	}
-	return answer, nil
+	return respBody, nil
 }
 
 func (c *Client) token() string {
@@ -232,58 +234,58 @@ func (c *Client) denied() {
 	}
 }
 
-// progress tells of each part that passes.
-type progress struct {
+// progressReader calls onRead whenever it has read some bytes.
+type progressReader struct {
 	io.Reader
-	passed func()
+	onRead func()
 }
 
-func (p progress) Read(b []byte) (int, error) {
+func (p progressReader) Read(b []byte) (int, error) {
 	n, err := p.Reader.Read(b)
 	if n > 0 {
-		p.passed()
+		p.onRead()
 	}
 	return n, err
 }
 
-var errSilent = errors.New("it said nothing for too long")
+var errIdleTimeout = errors.New("it said nothing for too long")
 
-// late returns why a request was given up, if that was our doing.
-func late(ctx context.Context, err error) error {
-	if errors.Is(context.Cause(ctx), errSilent) {
-		return errSilent
+// timeoutCause returns errIdleTimeout if the idle timer canceled the request, and err otherwise.
+func timeoutCause(ctx context.Context, err error) error {
+	if errors.Is(context.Cause(ctx), errIdleTimeout) {
+		return errIdleTimeout
 	}
 	return err
 }
 
 var errTooLarge = errors.New("the response is too large")
 
-// ask reads a JSON answer into v.
-func (c *Client) ask(ctx context.Context, path string, query url.Values, v any) error {
+// getJSON sends a GET request and decodes the JSON response into v.
+func (c *Client) getJSON(ctx context.Context, path string, query url.Values, v any) error {
 	body, err := c.Get(ctx, path, query)
 	if err != nil {
 		return err
 	}
-	return c.understand(path, body, v)
+	return c.decode(path, body, v)
 }
 
-// understand reads the JSON of an answer.
-func (c *Client) understand(path string, body []byte, v any) error {
+// decode decodes a JSON response into v.
+func (c *Client) decode(path string, body []byte, v any) error {
 	if err := json.Unmarshal(body, v); err != nil {
 		return fmt.Errorf("the server at %s answers %s with something else than expected: %w; is it Nactor, or Nacos 1.4 or later?", c.name, path, err)
 	}
 	return nil
 }
 
-// NoAnswer says that a server could not be asked.
+// TransportError means that no complete response was received from a server.
 type NoAnswer struct {
 	Server string
 	err    error
 }
 
-func (c *Client) noAnswer(err error) error {
-	if about, ok := errors.AsType[*url.Error](err); ok {
-		err = about.Err // without the address, which is ours
+func (c *Client) transportError(err error) error {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		err = urlErr.Err // drop the request URL
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		err = fmt.Errorf("%w; name the file with the certificate of its authority in SSL_CERT_FILE", err)
@@ -296,7 +298,7 @@ func (e *NoAnswer) Error() string {
 }
 func (e *NoAnswer) Unwrap() error { return e.err }
 
-// Refusal is an answer that is an error.
+// StatusError is an error response from a server.
 type Refusal struct {
 	Server, Path string
 	Status       int
@@ -308,22 +310,22 @@ func (e *Refusal) Error() string {
 	return fmt.Sprintf("the server at %s says %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
 }
 
-// gone reports whether a server refused a question because what it is about is not there. The
-// versions of Nacos have different status codes for it, and these words.
-func gone(err error) bool {
-	refusal, ok := errors.AsType[*Refusal](err)
-	return ok && strings.Contains(refusal.Reason, "not found")
+// saysNotFound reports whether a server rejected a request because its subject does not exist.
+// Nacos versions use different status codes for that, but the same words.
+func saysNotFound(err error) bool {
+	statusErr, ok := errors.AsType[*Refusal](err)
+	return ok && strings.Contains(statusErr.Reason, "not found")
 }
 
-// reason returns what an error of Nacos's API has to say, without its wrapping.
+// reason extracts the message from an error response of Nacos.
 func reason(body []byte) string {
 	var page struct {
 		Message string
-		Data    any // often what the message is about
+		Data    any // often has the details
 	}
 	if json.Unmarshal(body, &page) == nil && page.Message != "" {
-		if about, ok := page.Data.(string); ok && about != "" {
-			return page.Message + ": " + about
+		if detail, ok := page.Data.(string); ok && detail != "" {
+			return page.Message + ": " + detail
 		}
 		return page.Message
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Answers have whole seconds, and the moment at which one ends tells more.
-func TestAhead(t *testing.T) {
+// The Date header has a resolution of one second, but repeated samples refine the offset.
+func TestClockOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const behind, step = time.Minute, 70 * time.Millisecond
 		c := New("late:8848", Options{})

@@ -13,22 +13,22 @@ import (
 	"nactor/internal/backup"
 )
 
-// contentsPath is where Nactor tells and takes contents. Nacos has nothing there.
+// contentsPath is Nactor's export and import endpoint. Nacos does not have it.
 const contentsPath = "/v1/core/ops/contents"
 
-// Contents yields the objects of a kind that a server keeps, in a stable order. It ends with the
-// first error that is not [backup.Untold]. It takes an administrator where the server requires sign-in.
+// Contents yields a server's objects of one kind, in a stable order. It stops at the first error
+// that is not a [backup.Untold]. With authentication enabled, it requires an administrator.
 func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		read := c.fromNactor
-		if _, err := c.page(ctx, backup.Switches, ""); isUnknown(err) {
-			from, err := c.generation(ctx)
+		if _, err := c.page(ctx, backup.Switches, ""); isNotFound(err) {
+			api, err := c.detectAPI(ctx)
 			if err != nil {
 				yield(nil, err)
 				return
 			}
 			read = func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-				return fromNacos(ctx, from, kind)
+				return fromNacos(ctx, api, kind)
 			}
 		} else if err != nil {
 			yield(nil, err)
@@ -46,50 +46,51 @@ func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*back
 	}
 }
 
-// generation finds out how a Nacos has to be asked.
-func (c *Client) generation(ctx context.Context) (generation, error) {
+// detectAPI returns the API that a Nacos server supports.
+func (c *Client) detectAPI(ctx context.Context) (exportAPI, error) {
 	_, err := c.Get(ctx, statePath3, nil)
-	if _, refused := errors.AsType[*Refusal](err); refused {
+	if _, rejected := errors.AsType[*Refusal](err); rejected {
 		return c, nil
 	}
 	return nacos3{c}, err
 }
 
-// isUnknown reports whether a server does not know what it was asked for.
-func isUnknown(err error) bool {
-	refusal, ok := errors.AsType[*Refusal](err)
-	return ok && refusal.Status == http.StatusNotFound
+// isNotFound reports whether err is a 404 response.
+func isNotFound(err error) bool {
+	statusErr, ok := errors.AsType[*Refusal](err)
+	return ok && statusErr.Status == http.StatusNotFound
 }
 
-// page returns the objects of a kind that come after an id.
+// page returns the next page of objects of a kind after an ID.
 func (c *Client) page(ctx context.Context, kind backup.Kind, after string) ([]*backup.Object, error) {
 	var page struct{ Data []*backup.Object }
 	query := url.Values{"kind": {string(kind)}, "after": {after}}
 	if c.options.Stale {
 		query.Set("stale", "true")
 	}
-	err := c.ask(ctx, contentsPath, query, &page)
+	err := c.getJSON(ctx, contentsPath, query, &page)
 	return page.Data, err
 }
 
-// Age returns how old the data of the server may be. Nacos and older releases do not say: then it is zero.
+// Age returns how stale the server's data may be. It is zero for Nacos and for older releases of
+// Nactor, which do not report it.
 func (c *Client) Age(ctx context.Context) (backup.Age, error) {
-	var answer struct{ Data backup.Age }
-	err := c.ask(ctx, contentsPath+"/age", nil, &answer)
-	if _, rejected := errors.AsType[*Refusal](err); rejected { // reading the contents reports what else is wrong
+	var resp struct{ Data backup.Age }
+	err := c.getJSON(ctx, contentsPath+"/age", nil, &resp)
+	if _, rejected := errors.AsType[*Refusal](err); rejected { // reading the contents reports any other problem
 		err = nil
 	}
-	return answer.Data, err
+	return resp.Data, err
 }
 
 func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return backup.Pages(func(after string) ([]*backup.Object, error) {
 		page, err := c.page(ctx, kind, after)
-		if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Status == http.StatusBadRequest {
+		if statusErr, ok := errors.AsType[*Refusal](err); ok && statusErr.Status == http.StatusBadRequest {
 			switch kind {
 			case backup.AllLimits:
-				return nil, &backup.Untold{What: "limits of configurations: the server is of a release that does not tell them"}
-			case backup.Histories: // an older release, whose backups never had it
+				return nil, &backup.Untold{What: "config limits: this release of the server does not export them"}
+			case backup.Histories: // an older release, whose backups never included history
 				return nil, nil
 			}
 		}
@@ -97,46 +98,46 @@ func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*ba
 	})
 }
 
-// Rules say how [Client.Put] treats what is there.
+// PutOptions control how [Client.Put] treats existing objects.
 type Rules struct {
-	Overwrite bool // what has other content takes the given one; else it stays
-	DryRun    bool // nothing is written
-	// WithHistory means that the history follows, so that creating a config must not begin one.
+	Overwrite bool // replace objects that differ instead of keeping them
+	DryRun    bool // write nothing
+	// WithHistory means that the history is imported too, so creating a config must not add an
+	// entry.
 	WithHistory bool
 }
 
-// Done is what became of an object that a server was given.
+// PutResult is the outcome of importing one object.
 type Done struct {
 	*backup.Object
 	backup.Result
-	Refused error // why the server cannot have it
+	Refused error // why the server rejected the object
 }
 
-// Put sees to it that a Nactor has objects, several at a time, and yields what became of them in
-// their order. It ends with the first error, which is not about a single object. Repeating it does
-// no harm.
-func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], rules Rules) iter.Seq2[*Done, error] {
-	query := url.Values{"overwrite": {strconv.FormatBool(rules.Overwrite)}, "dryRun": {strconv.FormatBool(rules.DryRun)}}
-	if rules.WithHistory {
+// Put imports objects into a Nactor server concurrently and yields their results in order. It stops
+// at the first error that is not specific to one object. It is idempotent.
+func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts Rules) iter.Seq2[*Done, error] {
+	query := url.Values{"overwrite": {strconv.FormatBool(opts.Overwrite)}, "dryRun": {strconv.FormatBool(opts.DryRun)}}
+	if opts.WithHistory {
 		query.Set("withHistory", "true")
 	}
-	return inOrder(ctx, writing, objects, func(ctx context.Context, o *backup.Object) (*Done, error) {
+	return inOrder(ctx, writeConcurrency, objects, func(ctx context.Context, o *backup.Object) (*Done, error) {
 		body, err := json.Marshal(o)
 		if err != nil {
 			return nil, err
 		}
-		answer, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
-		if isUnknown(err) {
-			return nil, fmt.Errorf("the server at %s is no Nactor, or an older one: %w", c.name, err)
+		resp, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
+		if isNotFound(err) {
+			return nil, fmt.Errorf("the server at %s is not Nactor, or is too old to import data: %w", c.name, err)
 		}
-		if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusBadRequest || refusal.Status == http.StatusInternalServerError) {
-			return &Done{Object: o, Refused: errors.New(refusal.Reason)}, nil
+		if statusErr, ok := errors.AsType[*Refusal](err); ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {
+			return &Done{Object: o, Refused: errors.New(statusErr.Reason)}, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("write %s of the %s: %w", o.ID(), o.Kind(), err)
 		}
 		var result struct{ Data backup.Result }
-		if err := c.understand(contentsPath, answer, &result); err != nil {
+		if err := c.decode(contentsPath, resp, &result); err != nil {
 			return nil, err
 		}
 		return &Done{Object: o, Result: result.Data}, nil

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/backup"
 )
 
-// What real servers have answered is read as these objects.
+// The recorded responses of real servers decode to these objects.
 func TestContentsOfNacos(t *testing.T) {
 	want := map[backup.Kind]string{
 		backup.Namespaces: `{"namespace":{"id":"dev","name":"Development","description":"for the team"}}
@@ -31,7 +31,7 @@ func TestContentsOfNacos(t *testing.T) {
 	}
 	const byTag = `{"configuration":{"namespace":"dev","group":"G","dataId":"app.json","release":"tag/blue","type":"json","content":"{\"a\":3}"}}
 `
-	// The one shows no tables, the other does.
+	// 1.4.2 does not expose its tables; 2.0.3 does.
 	for _, file := range []string{"nacos-1.4.2.json", "nacos-2.0.3.json"} {
 		c := recorded(t, file)
 		for kind, want := range want {
@@ -45,9 +45,10 @@ func TestContentsOfNacos(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "write what was read anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
-// What real servers of 2.5 and 3.0 have answered is read as these objects, or named as what they do not tell.
+// The recorded responses of Nacos 2.5 and 3.0 decode to the golden files, which also list what
+// cannot be exported.
 func TestContentsOfLaterNacos(t *testing.T) {
 	for _, version := range []string{"2.5.1", "3.0.3"} {
 		c := recorded(t, "nacos-"+version+".json")
@@ -72,9 +73,10 @@ func TestContentsOfLaterNacos(t *testing.T) {
 	}
 }
 
-// Nacos 3 does not list namespaces that nobody has created, but their persistent instances lead there.
-func TestStrayNamespace(t *testing.T) {
-	answers := map[string]string{
+// Nacos 3 does not list namespaces that were never created, but their persistent instances reveal
+// them.
+func TestImplicitNamespace(t *testing.T) {
+	responses := map[string]string{
 		"/core/state":          `{}`,
 		"/core/namespace/list": `[{"namespace":"public","type":0}]`,
 		"/ns/client/list":      `["10.0.0.1:80#false","10.0.0.2:80#true"]`,
@@ -89,18 +91,18 @@ func TestStrayNamespace(t *testing.T) {
 		if about := r.FormValue("namespaceId") + r.FormValue("clientId"); about != "" {
 			path += "?" + about
 		}
-		if answers[path] == "" || !ok {
+		if responses[path] == "" || !ok {
 			http.NotFound(w, r)
 			return
 		}
-		w.Write([]byte(`{"code":0,"data":` + answers[path] + `}`))
+		w.Write([]byte(`{"code":0,"data":` + responses[path] + `}`))
 	})
 	if got := contentsOf(t, c, backup.Services); !strings.Contains(got, `"namespace":"stray"`) || !strings.Contains(got, `"ip":"10.0.0.1"`) {
 		t.Errorf("got %s", got)
 	}
 }
 
-// A server that lists less than it says it has is not taken for complete.
+// A listing that is shorter than the reported total is an error.
 func TestCountsDiffer(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch path := r.URL.Path; {
@@ -150,39 +152,39 @@ func contentsOf(t *testing.T, c *Client, kind backup.Kind) string {
 	return out.String()
 }
 
-// A Nacos with MySQL does not tell its releases for tags, and may have a namespace that is called
-// public beside the public one: what cannot be taken is said, and the rest is read.
-func TestWhatNacosDoesNotTell(t *testing.T) {
+// A Nacos with MySQL does not list its tag gray releases, and may have a namespace named "public"
+// besides the default one. What cannot be exported is reported, and the rest is read.
+func TestUnexportableData(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
-		answer := ""
+		resp := ""
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/namespaces"):
-			answer = `{"code":200,"data":[{"namespace":"","type":0}]}`
+			resp = `{"code":200,"data":[{"namespace":"","type":0}]}`
 		case strings.HasSuffix(r.URL.Path, "/names"):
-			answer = `{"services":{}}`
+			resp = `{"services":{}}`
 		case strings.HasSuffix(r.URL.Path, "/derby"):
-			answer = `{"code":500,"message":"The current storage mode is not Derby","data":null}`
+			resp = `{"code":500,"message":"The current storage mode is not Derby","data":null}`
 		case q.Get("search") != "" && q.Get("tenant") == "":
-			answer = `{"totalCount":1,"pageItems":[{"dataId":"a","group":"G","tenant":""}]}`
+			resp = `{"totalCount":1,"pageItems":[{"dataId":"a","group":"G","tenant":""}]}`
 		case q.Get("search") != "":
-			answer = `{"totalCount":2,"pageItems":[{"dataId":"a","group":"G","tenant":"public"},{"dataId":"b","group":"G","tenant":"public"}]}`
+			resp = `{"totalCount":2,"pageItems":[{"dataId":"a","group":"G","tenant":"public"},{"dataId":"b","group":"G","tenant":"public"}]}`
 		case q.Get("show") != "":
-			answer = `{"dataId":"` + q.Get("dataId") + `","group":"G","content":"of ` + q.Get("tenant") + `","type":null}`
+			resp = `{"dataId":"` + q.Get("dataId") + `","group":"G","content":"of ` + q.Get("tenant") + `","type":null}`
 		case q.Get("beta") != "":
-			answer = `{"code":200,"data":null}`
+			resp = `{"code":200,"data":null}`
 		default:
 			http.NotFound(w, r)
 			return
 		}
-		w.Write([]byte(answer))
+		w.Write([]byte(resp))
 	})
-	var got, untold []string
+	var got, skipped []string
 	for o, err := range c.Contents(t.Context(), backup.Configurations) {
 		var lack *backup.Untold
 		switch {
 		case errors.As(err, &lack):
-			untold = append(untold, lack.What)
+			skipped = append(skipped, lack.What)
 		case err != nil:
 			t.Fatal(err)
 		default:
@@ -192,16 +194,16 @@ func TestWhatNacosDoesNotTell(t *testing.T) {
 	if strings.Join(got, ", ") != "public/G/a of , public/G/b of public" {
 		t.Errorf("got %q", got)
 	}
-	if len(untold) != 2 || !strings.Contains(untold[0], "public/G/a") || !strings.Contains(untold[1], "not Derby") {
-		t.Errorf("untold: %q", untold)
+	if len(skipped) != 2 || !strings.Contains(skipped[0], "public/G/a") || !strings.Contains(skipped[1], "not Derby") {
+		t.Errorf("skipped: %q", skipped)
 	}
 }
 
-// A server that is away for a moment ends nothing, one that has never answered is not waited for.
-func TestPatience(t *testing.T) {
-	asked := 0
+// A request is retried while a server is briefly unavailable, but not if it has never responded.
+func TestRetry(t *testing.T) {
+	requests := 0
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) {
-		if asked++; asked == 2 {
+		if requests++; requests == 2 {
 			http.Error(w, "no leader", http.StatusServiceUnavailable)
 		}
 	})
@@ -211,8 +213,8 @@ func TestPatience(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if asked != 3 {
-		t.Errorf("asked %d times", asked)
+	if requests != 3 {
+		t.Errorf("got %d requests", requests)
 	}
 	if _, err := New("127.0.0.1:1", Options{Patience: 1 << 40}).Get(t.Context(), "/x", nil); !errors.As(err, new(*NoAnswer)) {
 		t.Error(err)

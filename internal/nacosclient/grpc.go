@@ -21,10 +21,11 @@ import (
 )
 
 const (
-	setupTime  = 5 * time.Second // until a new connection is known to the server
-	setupPause = 20 * time.Millisecond
-	// aliveEvery is how often a connection is tried out: a server that stands still does not close it.
-	aliveEvery = 3 * time.Second
+	setupTimeout      = 5 * time.Second // for the server to register a new connection
+	setupPollInterval = 20 * time.Millisecond
+	// keepaliveInterval is how often the connection is probed, since a stalled server does not
+	// close it.
+	keepaliveInterval = 3 * time.Second
 )
 
 // Error codes of gRPC responses.
@@ -54,8 +55,8 @@ func HasCode(err error, code int) bool {
 type DialOptions struct {
 	Address       string // host:port of the gRPC port
 	TLS           bool
-	ClientVersion string // the server lists the connection under it
-	// Pushed, if set, receives the server's pushes one at a time. It must return soon.
+	ClientVersion string // shown in the server's list of connections
+	// OnPush, if set, receives the server's pushes one at a time. It must not block.
 	Pushed func(kind string, body []byte)
 }
 
@@ -64,43 +65,43 @@ type Conn struct {
 	client *Client
 	cc     *grpc.ClientConn
 	stream grpc.ClientStream
-	pushed func(kind string, body []byte)
+	onPush func(kind string, body []byte)
 
-	sending sync.Mutex // held while something is sent over the stream
-	wg      sync.WaitGroup
-	ended   context.Context
-	end     context.CancelCauseFunc
+	sendMu sync.Mutex // serializes sends on the stream
+	wg     sync.WaitGroup
+	ctx    context.Context
+	cancel context.CancelCauseFunc
 }
 
-// Dial opens a connection that lasts until ctx ends, and returns once the server accepts requests
-// over it. The client's Token, Denied, Timeout and MaxResponse options apply.
+// Dial opens a connection that lasts until ctx is done, and returns once the server accepts
+// requests over it. The client's Token, OnDenied, Timeout and MaxResponse options apply.
 func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
-	security := insecure.NewCredentials()
+	creds := insecure.NewCredentials()
 	if o.TLS {
-		security = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
+		creds = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
 	}
 	limit := c.options.MaxResponse
-	cc, err := grpc.NewClient("passthrough:///"+o.Address, grpc.WithTransportCredentials(security), grpc.WithNoProxy(),
+	cc, err := grpc.NewClient("passthrough:///"+o.Address, grpc.WithTransportCredentials(creds), grpc.WithNoProxy(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(limit), grpc.MaxCallSendMsgSize(limit)))
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{client: c, cc: cc, pushed: o.Pushed}
-	conn.ended, conn.end = context.WithCancelCause(ctx)
-	if err := conn.begin(o.ClientVersion); err != nil {
+	conn := &Conn{client: c, cc: cc, onPush: o.Pushed}
+	conn.ctx, conn.cancel = context.WithCancelCause(ctx)
+	if err := conn.setup(o.ClientVersion); err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return conn, nil
 }
 
-func (c *Conn) begin(clientVersion string) error {
-	// A request first: the stream belongs to the connection that this one makes.
+func (c *Conn) setup(clientVersion string) error {
+	// Send a unary request first: the stream is bound to the connection that it opens.
 	if err := c.Request("ServerCheckRequest", struct{}{}, nil); err != nil {
 		return err
 	}
 	var err error
-	c.stream, err = c.cc.NewStream(c.ended, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
+	c.stream, err = c.cc.NewStream(c.ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
 	if err != nil {
 		return err
 	}
@@ -110,69 +111,70 @@ func (c *Conn) begin(clientVersion string) error {
 		return err
 	}
 	c.wg.Go(c.receive)
-	// Not every version says when it knows the connection.
-	for late := time.Now().Add(setupTime); ; {
+	// Not every version acknowledges the setup, so poll until requests succeed.
+	for deadline := time.Now().Add(setupTimeout); ; {
 		err := c.Request("HealthCheckRequest", struct{}{}, nil)
 		if err == nil {
 			break
 		}
-		if _, starting := errors.AsType[*responseError](err); !starting || time.Now().After(late) {
+		if _, starting := errors.AsType[*responseError](err); !starting || time.Now().After(deadline) {
 			return err
 		}
 		select {
-		case <-time.After(setupPause):
-		case <-c.ended.Done():
-			return context.Cause(c.ended)
+		case <-time.After(setupPollInterval):
+		case <-c.ctx.Done():
+			return context.Cause(c.ctx)
 		}
 	}
-	c.wg.Go(c.stayAlive)
+	c.wg.Go(c.keepalive)
 	return nil
 }
 
-// Done is closed when the connection has ended. It must still be closed.
-func (c *Conn) Done() <-chan struct{} { return c.ended.Done() }
+// Done returns a channel that is closed when the connection has ended. Close must still be called.
+func (c *Conn) Done() <-chan struct{} { return c.ctx.Done() }
 
 // Err returns why the connection has ended, or nil.
-func (c *Conn) Err() error { return context.Cause(c.ended) }
+func (c *Conn) Err() error { return context.Cause(c.ctx) }
 
 // Abort ends the connection with an error, without waiting.
-func (c *Conn) Abort(why error) { c.end(why) }
+func (c *Conn) Abort(cause error) { c.cancel(cause) }
 
 // Close ends the connection and waits for its goroutines.
 func (c *Conn) Close() {
-	c.end(context.Canceled)
+	c.cancel(context.Canceled)
 	c.cc.Close()
 	c.wg.Wait()
 }
 
-// stayAlive ends the connection when the server does not answer any more.
-func (c *Conn) stayAlive() {
-	t := time.NewTicker(aliveEvery)
+// keepalive ends the connection when the server stops responding.
+func (c *Conn) keepalive() {
+	t := time.NewTicker(keepaliveInterval)
 	defer t.Stop()
 	for {
 		select {
 		case <-t.C:
 			err := c.Request("HealthCheckRequest", struct{}{}, nil)
-			if status.Code(err) == codes.DeadlineExceeded { // it may stand still for a moment, and what is registered would go with the connection
+			if status.Code(err) == codes.DeadlineExceeded { // retry once: closing on a brief stall would drop all registrations
 				err = c.Request("HealthCheckRequest", struct{}{}, nil)
 			}
 			if err != nil {
-				c.end(err)
+				c.cancel(err)
 				return
 			}
-		case <-c.ended.Done():
+		case <-c.ctx.Done():
 			return
 		}
 	}
 }
 
-// receive answers what the server sends. A request to reconnect elsewhere, for load balancing, is
-// acknowledged but ignored: registered instances would be missing for a moment.
+// receive acknowledges the server's pushes and passes them on. A request to reconnect elsewhere,
+// for load balancing, is acknowledged but ignored: registered instances would be missing for a
+// moment.
 func (c *Conn) receive() {
 	for {
 		m := &grpcpb.Payload{}
 		if err := c.stream.RecvMsg(m); err != nil {
-			c.end(fmt.Errorf("the connection has ended: %w", err))
+			c.cancel(fmt.Errorf("the connection has ended: %w", err))
 			return
 		}
 		kind, body := m.GetMetadata().GetType(), m.GetBody().GetValue()
@@ -180,18 +182,18 @@ func (c *Conn) receive() {
 			continue
 		}
 		var request struct{ RequestID string }
-		_ = json.Unmarshal(body, &request) // without an id the answer is of no use, and does no harm
+		_ = json.Unmarshal(body, &request) // an acknowledgment without an ID is useless but harmless
 		if err := c.send(strings.TrimSuffix(kind, "Request")+"Response", map[string]any{"requestId": request.RequestID, "resultCode": 200}); err != nil {
-			c.end(err)
+			c.cancel(err)
 			return
 		}
-		if c.pushed != nil {
-			c.pushed(kind, body)
+		if c.onPush != nil {
+			c.onPush(kind, body)
 		}
 	}
 }
 
-func (c *Conn) frame(kind string, value any) (*grpcpb.Payload, error) {
+func (c *Conn) encode(kind string, value any) (*grpcpb.Payload, error) {
 	body, err := json.Marshal(value)
 	metadata := &grpcpb.Metadata{Type: kind}
 	if token := c.client.token(); token != "" {
@@ -202,22 +204,22 @@ func (c *Conn) frame(kind string, value any) (*grpcpb.Payload, error) {
 
 // send sends a message over the stream.
 func (c *Conn) send(kind string, value any) error {
-	m, err := c.frame(kind, value)
+	m, err := c.encode(kind, value)
 	if err != nil {
 		return err
 	}
-	c.sending.Lock()
-	defer c.sending.Unlock()
+	c.sendMu.Lock()
+	defer c.sendMu.Unlock()
 	return c.stream.SendMsg(m)
 }
 
-// Request sends a request and reads the answer into answer, unless that is nil.
-func (c *Conn) Request(kind string, request, answer any) error {
-	m, err := c.frame(kind, request)
+// Request sends a request and decodes the result into response, unless that is nil.
+func (c *Conn) Request(kind string, request, response any) error {
+	m, err := c.encode(kind, request)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(c.ended, c.client.options.Timeout)
+	ctx, cancel := context.WithTimeout(c.ctx, c.client.options.Timeout)
 	defer cancel()
 	reply := &grpcpb.Payload{}
 	if err := c.cc.Invoke(ctx, "/Request/request", m, reply); err != nil {
@@ -237,8 +239,8 @@ func (c *Conn) Request(kind string, request, answer any) error {
 	if result.ResultCode != 200 {
 		return &responseError{result.ErrorCode, result.Message}
 	}
-	if answer == nil {
+	if response == nil {
 		return nil
 	}
-	return json.Unmarshal(body, answer)
+	return json.Unmarshal(body, response)
 }

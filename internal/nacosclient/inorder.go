@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// inOrder calls do for each element, at most so many at a time, and yields the results in the order of
-// the elements. It ends with the first error, and returns when the last call has.
-func inOrder[In, Out any](ctx context.Context, most int, in iter.Seq[In], do func(context.Context, In) (Out, error)) iter.Seq2[Out, error] {
+// inOrder calls do for each element, at most limit at a time, and yields the results in input
+// order. It stops at the first error, and waits for all running calls before it returns.
+func inOrder[In, Out any](ctx context.Context, limit int, in iter.Seq[In], do func(context.Context, In) (Out, error)) iter.Seq2[Out, error] {
 	type result struct {
 		out Out
 		err error
@@ -18,21 +18,21 @@ func inOrder[In, Out any](ctx context.Context, most int, in iter.Seq[In], do fun
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer cancel()
-		var results []chan result // the oldest first
+		var results []chan result // oldest first
 		next := func() bool {
 			r := <-results[0]
 			results = results[1:]
 			return yield(r.out, r.err) && r.err == nil
 		}
 		for x := range in {
-			if len(results) == most && !next() {
+			if len(results) == limit && !next() {
 				return
 			}
-			one := make(chan result, 1)
-			results = append(results, one)
+			ch := make(chan result, 1)
+			results = append(results, ch)
 			running.Go(func() {
 				out, err := do(ctx, x)
-				one <- result{out, err}
+				ch <- result{out, err}
 			})
 		}
 		for len(results) > 0 {

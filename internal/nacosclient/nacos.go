@@ -16,60 +16,60 @@ import (
 	"nactor/internal/naming"
 )
 
-// generation is how those versions of Nacos are asked that have the same API.
-type generation interface {
-	ask(ctx context.Context, path string, query url.Values, answer any) error
+// exportAPI abstracts over the APIs of Nacos 1.x and 2.x ([Client]) and of Nacos 3 ([nacos3]).
+type exportAPI interface {
+	getJSON(ctx context.Context, path string, query url.Values, v any) error
 	namespaces(context.Context) ([]*backup.Object, error)
 	Accounts(context.Context) (auth.Tables, error)
 	switches(context.Context) (*naming.Switches, error)
-	listServices(context.Context) (list []listed, told int, err error)
-	service(context.Context, listed) (*Service, error)
-	configurations(ctx context.Context, yield func(*backup.Object, error) bool)
+	listServices(context.Context) (list []serviceSummary, total int, err error)
+	service(context.Context, serviceSummary) (*Service, error)
+	yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool)
 	configCount(context.Context) (int, error)
 }
 
-// fromNacos reads the contents of a Nacos over the API that its console uses.
-func fromNacos(ctx context.Context, from generation, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+// fromNacos reads the data of a Nacos server through its console API.
+func fromNacos(ctx context.Context, api exportAPI, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	switch kind {
 	case backup.Namespaces:
-		return all(func() ([]*backup.Object, error) { return from.namespaces(ctx) })
+		return yieldAll(func() ([]*backup.Object, error) { return api.namespaces(ctx) })
 	case backup.Users:
-		return all(func() (out []*backup.Object, err error) {
-			t, err := from.Accounts(ctx)
+		return yieldAll(func() (out []*backup.Object, err error) {
+			t, err := api.Accounts(ctx)
 			for _, u := range backup.UsersOf(t) {
 				out = append(out, &backup.Object{User: u})
 			}
 			return out, err
 		})
 	case backup.Permissions:
-		return all(func() (out []*backup.Object, err error) {
-			t, err := from.Accounts(ctx)
+		return yieldAll(func() (out []*backup.Object, err error) {
+			t, err := api.Accounts(ctx)
 			for _, p := range t.Permissions {
 				out = append(out, &backup.Object{Permission: &p})
 			}
 			return out, err
 		})
 	case backup.Switches:
-		return all(func() (out []*backup.Object, err error) {
-			switches, err := from.switches(ctx)
+		return yieldAll(func() (out []*backup.Object, err error) {
+			switches, err := api.switches(ctx)
 			for _, s := range backup.SwitchesOf(switches) {
 				out = append(out, &backup.Object{Switch: s})
 			}
 			return out, err
 		})
 	case backup.Configurations:
-		return func(yield func(*backup.Object, error) bool) { from.configurations(ctx, yield) }
+		return func(yield func(*backup.Object, error) bool) { api.yieldConfigs(ctx, yield) }
 	case backup.Services:
 		return func(yield func(*backup.Object, error) bool) {
-			list, told, err := from.listServices(ctx)
-			if err == nil && len(list) < told { // one that was removed meanwhile is there the next time
-				err = fmt.Errorf("the server lists only %d of the %d services that it says it has; try again", len(list), told)
+			list, total, err := api.listServices(ctx)
+			if err == nil && len(list) < total { // a concurrent deletion causes this too; a retry succeeds
+				err = fmt.Errorf("the server lists only %d of the %d services that it reports; try again", len(list), total)
 			}
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			for s, err := range definitions(ctx, list, from.service) {
+			for s, err := range readServices(ctx, list, api.service) {
 				if err != nil {
 					yield(nil, err)
 					return
@@ -85,11 +85,11 @@ func fromNacos(ctx context.Context, from generation, kind backup.Kind) iter.Seq2
 
 func (c *Client) switches(ctx context.Context) (*naming.Switches, error) {
 	s := naming.DefaultSwitches()
-	return s, c.ask(ctx, "/v1/ns/operator/switches", nil, s)
+	return s, c.getJSON(ctx, "/v1/ns/operator/switches", nil, s)
 }
 
-// all yields the objects of a list.
-func all(read func() ([]*backup.Object, error)) iter.Seq2[*backup.Object, error] {
+// yieldAll yields the objects that read returns.
+func yieldAll(read func() ([]*backup.Object, error)) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		list, err := read()
 		if err != nil {
@@ -104,9 +104,10 @@ func all(read func() ([]*backup.Object, error)) iter.Seq2[*backup.Object, error]
 	}
 }
 
-// pages returns all items of a list. Nacos does not sort its lists: one that changes while it is read may leave some out
-// or have them twice. So it is read again until there are as many as the server says.
-func pages[T comparable](ctx context.Context, from generation, path string, query url.Values, size int) ([]T, error) {
+// readAllPages returns all items of a paged list. Nacos does not sort its lists, so pages may skip
+// or repeat items if the list changes meanwhile. The list is therefore read again until the number
+// of items reaches the reported total.
+func readAllPages[T comparable](ctx context.Context, api exportAPI, path string, query url.Values, size int) ([]T, error) {
 	q := maps.Clone(query)
 	if q == nil {
 		q = url.Values{}
@@ -122,11 +123,11 @@ func pages[T comparable](ctx context.Context, from generation, path string, quer
 				PageItems  []T
 			}
 			q.Set("pageNo", strconv.Itoa(no))
-			if err := from.ask(ctx, path, q, &page); err != nil {
+			if err := api.getJSON(ctx, path, q, &page); err != nil {
 				return nil, err
 			}
 			for _, item := range page.PageItems {
-				if _, twice := seen[item]; !twice {
+				if _, dup := seen[item]; !dup {
 					seen[item] = struct{}{}
 					out = append(out, item)
 				}
@@ -148,7 +149,7 @@ func pages[T comparable](ctx context.Context, from generation, path string, quer
 
 const configsPath = "/v1/cs/configs"
 
-// publicType is the type of the namespace that is always there.
+// publicType is the type of the built-in public namespace.
 const publicType = 0
 
 func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err error) {
@@ -159,7 +160,7 @@ func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err erro
 			Type      int
 		}
 	}
-	if err := c.ask(ctx, path, nil, &list); err != nil {
+	if err := c.getJSON(ctx, path, nil, &list); err != nil {
 		return nil, err
 	}
 	for _, ns := range list.Data {
@@ -167,7 +168,7 @@ func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err erro
 			continue
 		}
 		var detail struct{ NamespaceShowName, NamespaceDesc string }
-		if err := c.ask(ctx, path, url.Values{"show": {"all"}, "namespaceId": {ns.Namespace}}, &detail); err != nil {
+		if err := c.getJSON(ctx, path, url.Values{"show": {"all"}, "namespaceId": {ns.Namespace}}, &detail); err != nil {
 			return nil, err
 		}
 		out = append(out, &backup.Object{Namespace: &backup.Namespace{ID: ns.Namespace, Name: detail.NamespaceShowName, Description: detail.NamespaceDesc}})
@@ -175,74 +176,75 @@ func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err erro
 	return out, nil
 }
 
-// Accounts returns the users of a Nacos, their roles, and what these permit.
+// Accounts returns the users, roles and permissions of a Nacos server.
 func (c *Client) Accounts(ctx context.Context) (t auth.Tables, err error) {
-	exact := url.Values{"search": {"accurate"}} // Nacos from 2.1.2 on wants it, others do not read it
-	if t.Users, err = pages[auth.User](ctx, c, "/v1/auth/users", exact, pageSize); err != nil {
+	exact := url.Values{"search": {"accurate"}} // required since Nacos 2.1.2, ignored before
+	if t.Users, err = readAllPages[auth.User](ctx, c, "/v1/auth/users", exact, pageSize); err != nil {
 		return t, err
 	}
-	if t.Roles, err = pages[auth.Role](ctx, c, "/v1/auth/roles", exact, pageSize); err != nil {
+	if t.Roles, err = readAllPages[auth.Role](ctx, c, "/v1/auth/roles", exact, pageSize); err != nil {
 		return t, err
 	}
-	t.Permissions, err = pages[auth.Permission](ctx, c, "/v1/auth/permissions", exact, pageSize)
+	t.Permissions, err = readAllPages[auth.Permission](ctx, c, "/v1/auth/permissions", exact, pageSize)
 	return t, err
 }
 
-// configurations yields the configurations of all namespaces with their releases: from the tables of
-// the server where it shows them, which is quick and complete, else one by one.
-func (c *Client) configurations(ctx context.Context, yield func(*backup.Object, error) bool) {
+// yieldConfigs yields the configs of all namespaces with their gray releases. It reads the server's
+// tables if they are accessible, which is fast and complete; otherwise it reads the configs one by
+// one.
+func (c *Client) yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool) {
 	tenants, err := c.tenants(ctx)
 	if err != nil {
 		yield(nil, err)
 		return
 	}
-	known := tenantOf{}
-	why, ok := c.hidesTables(ctx)
-	if !ok {
-		c.tables(ctx, tenants, known, yield)
+	known := tenantIndex{}
+	reason, hidden := c.tablesUnavailable(ctx)
+	if !hidden {
+		c.yieldFromTables(ctx, tenants, known, yield)
 		return
 	}
-	if c.keepsHistoryOfTags(ctx) {
-		if oneByOne(ctx, tenants, known, c.listConfigs, c.configWithTags, yield) {
-			yield(nil, &backup.Untold{What: oldTags})
+	if c.hasGrayHistory(ctx) {
+		if yieldEachConfig(ctx, tenants, known, c.listConfigs, c.configWithTags, yield) {
+			yield(nil, &backup.Untold{What: expiredTagsNote})
 		}
 		return
 	}
-	if !oneByOne(ctx, tenants, known, c.listConfigs, c.config, yield) {
+	if !yieldEachConfig(ctx, tenants, known, c.listConfigs, c.config, yield) {
 		return
 	}
-	yield(nil, &backup.Untold{What: "releases of configurations for tags, if there are any: a Nacos lists them only if it has a database of its own (" + why + ")"})
+	yield(nil, &backup.Untold{What: "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"})
 }
 
-// oneByOne yields the configurations of some namespaces, which have to be asked for one after the other. It reports whether
-// that is to go on.
-func oneByOne(ctx context.Context, tenants []string, known tenantOf, list func(context.Context, string) ([]configName, error),
-	read func(context.Context, configName) (toldConfig, error), yield func(*backup.Object, error) bool) bool {
+// yieldEachConfig yields the configs of the given namespaces, reading each one separately. It
+// returns false if the iteration must stop.
+func yieldEachConfig(ctx context.Context, tenants []string, known tenantIndex, list func(context.Context, string) ([]configName, error),
+	read func(context.Context, configName) (configExport, error), yield func(*backup.Object, error) bool) bool {
 	for _, tenant := range tenants {
 		names, err := list(ctx, tenant)
 		if err != nil {
-			yield(nil, fmt.Errorf("list those of namespace %q: %w", tenant, err))
+			yield(nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err))
 			return false
 		}
 		var own []configName
 		for _, n := range names {
-			if err := known.take(n); err == nil {
+			if err := known.add(n); err == nil {
 				own = append(own, n)
 			} else if !yield(nil, err) {
 				return false
 			}
 		}
-		for told, err := range inOrder(ctx, reading, slices.Values(own), read) {
+		for export, err := range inOrder(ctx, readConcurrency, slices.Values(own), read) {
 			if err != nil {
 				yield(nil, err)
 				return false
 			}
-			for _, config := range told.all {
+			for _, config := range export.variants {
 				if !yield(&backup.Object{Config: config}, nil) {
 					return false
 				}
 			}
-			for _, what := range told.untold {
+			for _, what := range export.skipped {
 				if !yield(nil, &backup.Untold{What: what}) {
 					return false
 				}
@@ -252,26 +254,28 @@ func oneByOne(ctx context.Context, tenants []string, known tenantOf, list func(c
 	return true
 }
 
-// toldConfig is a configuration with its releases; it has nothing if that is gone.
-type toldConfig struct {
-	all    []*backup.Config // the configuration first
-	untold []string         // what the server does not tell of it
+// configExport is a config with its gray releases. It is empty if the config has been deleted.
+type configExport struct {
+	variants []*backup.Config // the main config first
+	skipped  []string         // the parts that could not be read
 }
 
-// tenantOf has the namespace that each configuration is from, as Nacos spells it.
-type tenantOf map[configs.Key]string
+// tenantIndex maps each config to its namespace as Nacos spells it. Nacos distinguishes "" from
+// "public"; Nactor does not.
+type tenantIndex map[configs.Key]string
 
-// take notes a configuration. The error is about one that has another of its name.
-func (t tenantOf) take(n configName) error {
-	if other, twice := t[n.key()]; twice && other != n.Tenant {
-		return &backup.Untold{What: fmt.Sprintf("configuration %s of the namespace that is called %q: the public one, which is the same here, has another of that name", n.key(), n.Tenant)}
+// add records a config. It returns an error if the other spelling of its namespace has a config of
+// the same name.
+func (t tenantIndex) add(n configName) error {
+	if other, dup := t[n.key()]; dup && other != n.Tenant {
+		return &backup.Untold{What: fmt.Sprintf("config %s of the namespace named %q: Nactor merges that namespace with the default one, which has a config of the same name", n.key(), n.Tenant)}
 	}
 	t[n.key()] = n.Tenant
 	return nil
 }
 
-// tenants returns the names of the namespaces that may have configurations: also those that
-// nobody has created, and "public", by which clients of Nacos 2.0 mean another one than "".
+// tenants returns the namespaces that may have configs. That includes those in use without having
+// been created, and "public", which Nacos 2.0 clients treat as distinct from "".
 func (c *Client) tenants(ctx context.Context) ([]string, error) {
 	created, err := c.namespaces(ctx)
 	if err != nil {
@@ -294,7 +298,7 @@ func (c *Client) tenants(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// configName is how Nacos names a configuration.
+// configName identifies a config in Nacos's API.
 type configName struct{ Tenant, Group, DataID string }
 
 func (n configName) key() configs.Key { return configs.NewKey(n.Tenant, n.Group, n.DataID) }
@@ -303,57 +307,57 @@ func (n configName) query(form, value string) url.Values {
 	return url.Values{form: {value}, "tenant": {n.Tenant}, "group": {n.Group}, "dataId": {n.DataID}}
 }
 
-// listConfigs returns the names of the configurations of a namespace. The lists have the texts too,
-// so the pages are small, and smaller if they have to be.
+// listConfigs returns the names of a namespace's configs. The listing includes their content, so it
+// uses small pages, and smaller ones if a response is too large.
 func (c *Client) listConfigs(ctx context.Context, tenant string) ([]configName, error) {
-	const usual, least = 100, 20
+	const defaultSize, minSize = 100, 20
 	query := configName{Tenant: tenant}.query("search", "accurate")
-	list, err := pages[configName](ctx, c, "/v1/cs/configs", query, usual)
+	list, err := readAllPages[configName](ctx, c, "/v1/cs/configs", query, defaultSize)
 	if errors.Is(err, errTooLarge) {
-		list, err = pages[configName](ctx, c, "/v1/cs/configs", query, least)
+		list, err = readAllPages[configName](ctx, c, "/v1/cs/configs", query, minSize)
 	}
 	slices.SortFunc(list, func(a, b configName) int { return a.key().Compare(b.key()) })
 	return slices.Compact(list), err
 }
 
-// config returns a configuration and its releases.
-func (c *Client) config(ctx context.Context, name configName) (told toldConfig, err error) {
+// config returns a config and its beta release.
+func (c *Client) config(ctx context.Context, name configName) (export configExport, err error) {
 	var main struct {
 		backup.Config
 		ConfigTags string
 	}
 	body, err := c.Get(ctx, configsPath, name.query("show", "all"))
 	if err != nil || len(body) == 0 {
-		return told, err
+		return export, err
 	}
-	if err := c.understand(configsPath, body, &main); err != nil {
-		return told, err
+	if err := c.decode(configsPath, body, &main); err != nil {
+		return export, err
 	}
 	key := name.key()
 	main.Namespace, main.Group, main.DataID, main.Tags = key.Namespace, key.Group, key.DataID, configs.SplitList(main.ConfigTags)
-	told.all = []*backup.Config{&main.Config}
+	export.variants = []*backup.Config{&main.Config}
 	var beta struct {
 		Data *struct{ Content, AppName, BetaIPs, EncryptedDataKey string }
 	}
-	if err := c.ask(ctx, configsPath, name.query("beta", "true"), &beta); err != nil {
-		return told, err
+	if err := c.getJSON(ctx, configsPath, name.query("beta", "true"), &beta); err != nil {
+		return export, err
 	}
 	if b := beta.Data; b != nil {
-		told.all = append(told.all, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
+		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
 			BetaIPs: configs.SplitList(b.BetaIPs), Type: main.Type, AppName: b.AppName, Content: b.Content, EncryptedDataKey: b.EncryptedDataKey})
 	}
-	return told, nil
+	return export, nil
 }
 
-// configWithTags does the same, with the releases for tags.
-func (c *Client) configWithTags(ctx context.Context, name configName) (toldConfig, error) {
-	told, err := c.config(ctx, name)
-	if err != nil || len(told.all) == 0 {
-		return told, err
+// configWithTags is like config, but includes the tag releases.
+func (c *Client) configWithTags(ctx context.Context, name configName) (configExport, error) {
+	export, err := c.config(ctx, name)
+	if err != nil || len(export.variants) == 0 {
+		return export, err
 	}
-	history, err := pages[release](ctx, c, "/v1/cs/history", name.query("search", "accurate"), historySize)
+	history, err := readAllPages[historyEntry](ctx, c, "/v1/cs/history", name.query("search", "accurate"), historyPageSize)
 	if err != nil {
-		return told, err
+		return export, err
 	}
-	return told, c.addTagReleases(ctx, name, &told, history)
+	return export, c.addTagReleases(ctx, name, &export, history)
 }

@@ -24,32 +24,33 @@ const (
 	historyPath3   = "/v3/admin/cs/history"
 )
 
-// nacos3 asks a Nacos 3, which tells the same as older ones at other addresses and under other names.
+// nacos3 is the client for Nacos 3, which serves the same data as older versions under different
+// paths and field names.
 type nacos3 struct{ *Client }
 
-// ask reads the data of an answer.
-func (n nacos3) ask(ctx context.Context, path string, query url.Values, data any) error {
+// getJSON sends a GET request and decodes the response's data field.
+func (n nacos3) getJSON(ctx context.Context, path string, query url.Values, data any) error {
 	body, err := n.Get(ctx, path, query)
 	if err != nil {
 		return err
 	}
-	return n.open(path, body, data)
+	return n.unwrap(path, body, data)
 }
 
-// open reads the data of an answer that has come.
-func (n nacos3) open(path string, body []byte, data any) error {
-	var answer struct {
+// unwrap checks the code of a response envelope and decodes its data field.
+func (n nacos3) unwrap(path string, body []byte, data any) error {
+	var resp struct {
 		Code    int
 		Message string
 		Data    json.RawMessage
 	}
-	if err := n.understand(path, body, &answer); err != nil {
+	if err := n.decode(path, body, &resp); err != nil {
 		return err
 	}
-	if answer.Code != 0 {
-		return &Refusal{Server: n.name, Path: path, Status: answer.Code, Reason: answer.Message}
+	if resp.Code != 0 {
+		return &Refusal{Server: n.name, Path: path, Status: resp.Code, Reason: resp.Message}
 	}
-	return n.understand(path, answer.Data, data)
+	return n.decode(path, resp.Data, data)
 }
 
 func (n nacos3) namespaces(ctx context.Context) (out []*backup.Object, err error) {
@@ -57,7 +58,7 @@ func (n nacos3) namespaces(ctx context.Context) (out []*backup.Object, err error
 		Namespace, NamespaceShowName, NamespaceDesc string
 		Type                                        int
 	}
-	err = n.ask(ctx, namespacePath3+"/list", nil, &list)
+	err = n.getJSON(ctx, namespacePath3+"/list", nil, &list)
 	for _, ns := range list {
 		if ns.Type != publicType {
 			out = append(out, &backup.Object{Namespace: &backup.Namespace{ID: ns.Namespace, Name: ns.NamespaceShowName, Description: ns.NamespaceDesc}})
@@ -67,22 +68,22 @@ func (n nacos3) namespaces(ctx context.Context) (out []*backup.Object, err error
 }
 
 func (n nacos3) Accounts(ctx context.Context) (t auth.Tables, err error) {
-	if t.Users, err = pages[auth.User](ctx, n, "/v3/auth/user/list", nil, pageSize); err != nil {
+	if t.Users, err = readAllPages[auth.User](ctx, n, "/v3/auth/user/list", nil, pageSize); err != nil {
 		return t, err
 	}
-	if t.Roles, err = pages[auth.Role](ctx, n, "/v3/auth/role/list", nil, pageSize); err != nil {
+	if t.Roles, err = readAllPages[auth.Role](ctx, n, "/v3/auth/role/list", nil, pageSize); err != nil {
 		return t, err
 	}
-	t.Permissions, err = pages[auth.Permission](ctx, n, "/v3/auth/permission/list", nil, pageSize)
+	t.Permissions, err = readAllPages[auth.Permission](ctx, n, "/v3/auth/permission/list", nil, pageSize)
 	return t, err
 }
 
 func (n nacos3) switches(ctx context.Context) (*naming.Switches, error) {
 	s := naming.DefaultSwitches()
-	return s, n.ask(ctx, "/v3/admin/ns/ops/switches", nil, s)
+	return s, n.getJSON(ctx, "/v3/admin/ns/ops/switches", nil, s)
 }
 
-// tenants returns the ids of the public namespace and of those that somebody has created. Others are not told.
+// tenants returns the IDs of the public namespace and of the created ones. Nacos 3 lists no others.
 func (n nacos3) tenants(ctx context.Context) ([]string, error) {
 	created, err := n.namespaces(ctx)
 	out := []string{naming.DefaultNamespace}
@@ -92,20 +93,20 @@ func (n nacos3) tenants(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// strays returns the namespaces that nobody has created, and that have persistent instances all the same: each address with
-// such instances counts as a client, which tells its services.
-func (n nacos3) strays(ctx context.Context, known []string) ([]string, error) {
+// implicitNamespaces returns the namespaces that were never created but have persistent instances.
+// Nacos treats each address of such an instance as a client, whose services can be listed.
+func (n nacos3) implicitNamespaces(ctx context.Context, known []string) ([]string, error) {
 	const path, persistent = "/v3/admin/ns/client", "#false"
 	var clients []string
-	if err := n.ask(ctx, path+"/list", nil, &clients); err != nil {
+	if err := n.getJSON(ctx, path+"/list", nil, &clients); err != nil {
 		return nil, err
 	}
 	clients = slices.DeleteFunc(clients, func(id string) bool { return !strings.HasSuffix(id, persistent) })
 	type service struct{ NamespaceID string }
 	var out []string
-	for services, err := range inOrder(ctx, reading, slices.Values(clients), func(ctx context.Context, id string) (list []service, err error) {
-		if err = n.ask(ctx, path+"/publish/list", url.Values{"clientId": {id}}, &list); isUnknown(err) {
-			err = nil // it has gone
+	for services, err := range inOrder(ctx, readConcurrency, slices.Values(clients), func(ctx context.Context, id string) (list []service, err error) {
+		if err = n.getJSON(ctx, path+"/publish/list", url.Values{"clientId": {id}}, &list); isNotFound(err) {
+			err = nil // the client is gone
 		}
 		return list, err
 	}) {
@@ -121,44 +122,44 @@ func (n nacos3) strays(ctx context.Context, known []string) ([]string, error) {
 	return out, nil
 }
 
-// namesOf3 names a service or configuration.
-func namesOf3(namespace, group, key, name string) url.Values {
+// keyParams3 returns the query parameters that identify a service or a config.
+func keyParams3(namespace, group, key, name string) url.Values {
 	return url.Values{"namespaceId": {cmp.Or(namespace, naming.DefaultNamespace)}, "groupName": {group}, key: {name}}
 }
 
-func (n nacos3) listServices(ctx context.Context) (out []listed, told int, err error) {
+func (n nacos3) listServices(ctx context.Context) (out []serviceSummary, total int, err error) {
 	namespaces, err := n.tenants(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
-	strays, err := n.strays(ctx, namespaces)
+	implicit, err := n.implicitNamespaces(ctx, namespaces)
 	if err != nil {
-		return nil, 0, fmt.Errorf("look for namespaces that nobody has created: %w", err)
+		return nil, 0, fmt.Errorf("find namespaces that are used but were never created: %w", err)
 	}
-	out, err = n.listNamespaces(ctx, append(namespaces, strays...))
+	out, err = n.listNamespaces(ctx, append(namespaces, implicit...))
 	return out, len(out), err
 }
 
-// listNamespaces returns the services of some namespaces, sorted.
-func (n nacos3) listNamespaces(ctx context.Context, namespaces []string) (out []listed, err error) {
+// listNamespaces returns the services of the given namespaces, sorted.
+func (n nacos3) listNamespaces(ctx context.Context, namespaces []string) (out []serviceSummary, err error) {
 	for _, namespace := range namespaces {
 		type item struct {
 			Name, GroupName string
 			IPCount         int
 		}
-		list, err := pages[item](ctx, n, "/v3/admin/ns/service/list", url.Values{"namespaceId": {namespace}}, pageSize)
+		list, err := readAllPages[item](ctx, n, "/v3/admin/ns/service/list", url.Values{"namespaceId": {namespace}}, pageSize)
 		if err != nil {
 			return nil, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
 		}
 		for _, s := range list {
-			out = append(out, listed{key: naming.Key{Namespace: namespace, Group: s.GroupName, Name: s.Name}, instances: s.IPCount})
+			out = append(out, serviceSummary{key: naming.Key{Namespace: namespace, Group: s.GroupName, Name: s.Name}, instances: s.IPCount})
 		}
 	}
-	slices.SortFunc(out, func(a, b listed) int { return a.key.Compare(b.key) })
+	slices.SortFunc(out, func(a, b serviceSummary) int { return a.key.Compare(b.key) })
 	return out, nil
 }
 
-func (n nacos3) service(ctx context.Context, l listed) (*Service, error) {
+func (n nacos3) service(ctx context.Context, l serviceSummary) (*Service, error) {
 	var detail struct {
 		ProtectThreshold float64
 		Selector         json.RawMessage
@@ -170,16 +171,16 @@ func (n nacos3) service(ctx context.Context, l listed) (*Service, error) {
 			Metadata                map[string]string
 		}
 	}
-	query := namesOf3(l.key.Namespace, l.key.Group, "serviceName", l.key.Name)
-	if err := n.ask(ctx, "/v3/admin/ns/service", query, &detail); err != nil {
-		if gone(err) {
+	query := keyParams3(l.key.Namespace, l.key.Group, "serviceName", l.key.Name)
+	if err := n.getJSON(ctx, "/v3/admin/ns/service", query, &detail); err != nil {
+		if saysNotFound(err) {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("read service %s: %w", l.key, err)
 	}
 	s := &Service{Key: l.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.ProtectThreshold, Metadata: naming.MetadataOf(detail.Metadata)}}
 	var err error
-	if s.Meta.Selector, err = wire.ParseSelector(orNone(detail.Selector)); err != nil {
+	if s.Meta.Selector, err = wire.ParseSelector(nullToEmpty(detail.Selector)); err != nil {
 		return nil, fmt.Errorf("read the selector of service %s: %w", l.key, err)
 	}
 	for name, d := range detail.ClusterMap {
@@ -196,15 +197,15 @@ func (n nacos3) service(ctx context.Context, l listed) (*Service, error) {
 	return s, nil
 }
 
-// listedText is a configuration as lists have it.
-type listedText struct{ GroupName, DataID, MD5 string }
+// configSummary is a config in a listing.
+type configSummary struct{ GroupName, DataID, MD5 string }
 
-func (n nacos3) listTexts(ctx context.Context, tenant string) ([]listedText, error) {
-	return pages[listedText](ctx, n, configsPath3+"/list", url.Values{"namespaceId": {tenant}}, pageSize)
+func (n nacos3) listSummaries(ctx context.Context, tenant string) ([]configSummary, error) {
+	return readAllPages[configSummary](ctx, n, configsPath3+"/list", url.Values{"namespaceId": {tenant}}, pageSize)
 }
 
 func (n nacos3) listConfigs(ctx context.Context, tenant string) ([]configName, error) {
-	list, err := n.listTexts(ctx, tenant)
+	list, err := n.listSummaries(ctx, tenant)
 	names := make([]configName, len(list))
 	for i, c := range list {
 		names[i] = configName{tenant, c.GroupName, c.DataID}
@@ -213,67 +214,68 @@ func (n nacos3) listConfigs(ctx context.Context, tenant string) ([]configName, e
 	return names, err
 }
 
-func (n nacos3) configurations(ctx context.Context, yield func(*backup.Object, error) bool) {
+func (n nacos3) yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool) {
 	tenants, err := n.tenants(ctx)
 	if err != nil {
 		yield(nil, err)
 		return
 	}
-	if oneByOne(ctx, tenants, tenantOf{}, n.listConfigs, n.config, yield) {
-		yield(nil, &backup.Untold{What: "the use, effect and schema of configurations, and configurations of namespaces that nobody has created, if there are any"})
-		yield(nil, &backup.Untold{What: oldTags})
+	if yieldEachConfig(ctx, tenants, tenantIndex{}, n.listConfigs, n.config, yield) {
+		yield(nil, &backup.Untold{What: "the fields use, effect and schema of configs, and any configs in namespaces that were never created"})
+		yield(nil, &backup.Untold{What: expiredTagsNote})
 	}
 }
 
-// config returns a configuration and its releases.
-func (n nacos3) config(ctx context.Context, name configName) (toldConfig, error) {
-	return n.withReleases(ctx, name, nil)
+// config returns a config and its gray releases.
+func (n nacos3) config(ctx context.Context, name configName) (configExport, error) {
+	return n.configWithGrays(ctx, name, nil)
 }
 
-// Releases implements [Live].
+// GrayReleases implements [SyncAPI].
 func (n nacos3) Releases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
-	told, err := n.withReleases(ctx, nameOf(k), tags)
-	return told.releases(err)
+	export, err := n.configWithGrays(ctx, nameOf(k), tags)
+	return export.grays(err)
 }
 
-// withReleases is config, which also looks for releases for some tags that the history may not know.
-func (n nacos3) withReleases(ctx context.Context, name configName, tags []string) (told toldConfig, err error) {
+// configWithGrays is like config, but also looks for the given tags, which the history may not
+// have.
+func (n nacos3) configWithGrays(ctx context.Context, name configName, tags []string) (export configExport, err error) {
 	key := name.key()
 	main, _, err := n.Config(ctx, key)
 	if err != nil || main == nil {
-		return told, err
+		return export, err
 	}
-	told.all = []*backup.Config{main}
-	query := namesOf3(name.Tenant, name.Group, "dataId", name.DataID)
+	export.variants = []*backup.Config{main}
+	query := keyParams3(name.Tenant, name.Group, "dataId", name.DataID)
 	var beta struct{ AppName, Content, EncryptedDataKey, GrayRule string }
-	err = n.ask(ctx, configsPath3+"/beta", query, &beta)
-	if err != nil && !isUnknown(err) {
-		return told, err
+	err = n.getJSON(ctx, configsPath3+"/beta", query, &beta)
+	if err != nil && !isNotFound(err) {
+		return export, err
 	}
 	if err == nil {
 		var rule struct{ Expr string }
 		if err := json.Unmarshal([]byte(beta.GrayRule), &rule); err != nil {
-			return told, fmt.Errorf("read whom the beta release of configuration %s is for: %w", key, err)
+			return export, fmt.Errorf("read whom the beta release of configuration %s is for: %w", key, err)
 		}
-		told.all = append(told.all, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
+		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
 			BetaIPs: configs.SplitList(rule.Expr), Type: main.Type, AppName: beta.AppName, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey})
 	}
-	history, err := pages[release](ctx, n, historyPath3+"/list", query, historySize)
+	history, err := readAllPages[historyEntry](ctx, n, historyPath3+"/list", query, historyPageSize)
 	if err != nil {
-		return told, err
+		return export, err
 	}
 	for i, h := range history {
-		if h.PublishType != gray {
+		if h.PublishType != publishTypeGray {
 			continue
 		}
 		q := maps.Clone(query)
 		q.Set("nid", h.ID)
-		if err := n.ask(ctx, historyPath3, q, &history[i]); err != nil && !isUnknown(err) { // it is deleted in time
-			return told, err
+		if err := n.getJSON(ctx, historyPath3, q, &history[i]); err != nil && !isNotFound(err) { // old entries expire
+			return export, err
 		}
 	}
 	if name.Tenant == naming.DefaultNamespace {
 		name.Tenant = ""
 	}
-	return told, n.addTagReleases(ctx, name, &told, append(history, releasesFor(tags)...))
+	return export, n.addTagReleases(ctx, name, &export, append(history, entriesForTags(tags)...))
 }

@@ -16,33 +16,32 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Service is what a server has written down of a service.
+// Service is the persistent definition of a service on a server.
 type Service struct {
 	Key       naming.Key
-	Meta      naming.ServiceMeta // with the clusters that differ from Nacos's defaults
-	Instances []*naming.Instance // the persistent ones, sorted by cluster, address and port
-	Ephemeral int                // how many ephemeral instances it has besides
+	Meta      naming.ServiceMeta // includes only clusters that differ from Nacos's defaults
+	Instances []*naming.Instance // persistent only, sorted by cluster, IP and port
+	Ephemeral int                // number of ephemeral instances
 }
 
-// Content returns the service as an object of a backup.
+// Content returns the service as a backup object.
 func (s *Service) Content() *backup.Service {
 	out := backup.ServiceOf(s.Key, s.Meta, s.Instances)
 	out.Ephemeral = s.Ephemeral
 	return out
 }
 
-// Persistent reports whether the service outlives its clients: it has persistent instances, or
-// settings of its own, or no instance at all, which is how a service begins that an operator
-// creates.
+// Persistent reports whether the service outlives its clients: it has persistent instances, its own
+// settings, or no instances at all, like a service that an operator has just created.
 func (s *Service) Persistent() bool { return s.Content().Persistent() }
 
-// Services returns the complete definition of every service, sorted by key. It ends with the
-// first error. A service that is removed meanwhile is left out.
+// Services yields the complete definition of every service, sorted by key. It stops at the first
+// error, and skips services that are deleted meanwhile.
 //
-// It takes a request for each thousand services, one for each service, and one for each cluster
-// that has instances; sixteen are on their way at a time. Who knows how many ephemeral instances
-// services have saves the last of these for services that have no others. Nacos 2.0 does not tell
-// the settings of clusters without instances.
+// It takes one request per thousand services, one per service, and one per cluster with instances,
+// 16 at a time. If the caller knows the number of ephemeral instances per service, the cluster
+// requests are skipped for services that have no others. Nacos 2.0 does not return the settings of
+// clusters without instances.
 func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) iter.Seq2[*Service, error] {
 	return func(yield func(*Service, error) bool) {
 		list, _, err := c.listServices(ctx)
@@ -53,16 +52,16 @@ func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) ite
 		for i, l := range list {
 			list[i].ephemeral = ephemeral[l.key]
 		}
-		definitions(ctx, list, c.service)(yield)
+		readServices(ctx, list, c.service)(yield)
 	}
 }
 
-// definitions yields the definitions of listed services.
-func definitions(ctx context.Context, list []listed, read func(context.Context, listed) (*Service, error)) iter.Seq2[*Service, error] {
+// readServices yields the definitions of the listed services.
+func readServices(ctx context.Context, list []serviceSummary, read func(context.Context, serviceSummary) (*Service, error)) iter.Seq2[*Service, error] {
 	return func(yield func(*Service, error) bool) {
-		for s, err := range inOrder(ctx, reading, slices.Values(list), read) {
+		for s, err := range inOrder(ctx, readConcurrency, slices.Values(list), read) {
 			if err == nil && s == nil {
-				continue // removed meanwhile
+				continue // deleted meanwhile
 			}
 			if !yield(s, err) {
 				return
@@ -71,8 +70,8 @@ func definitions(ctx context.Context, list []listed, read func(context.Context, 
 	}
 }
 
-// Counts returns how many instances each service has, of all namespaces. It takes a request for each
-// thousand services.
+// Counts returns the number of instances of each service in all namespaces. It takes one request
+// per thousand services.
 func (c *Client) Counts(ctx context.Context) (map[naming.Key]int, error) {
 	list, _, err := c.listServices(ctx)
 	counts := make(map[naming.Key]int, len(list))
@@ -84,21 +83,22 @@ func (c *Client) Counts(ctx context.Context) (map[naming.Key]int, error) {
 
 // Service returns the complete definition of one service, or nil when there is none.
 func (c *Client) Service(ctx context.Context, key naming.Key) (*Service, error) {
-	return c.service(ctx, listed{key: key, instances: unknown})
+	return c.service(ctx, serviceSummary{key: key, instances: unknownCount})
 }
 
-// listed is a service as lists have it.
-type listed struct {
+// serviceSummary is a service in a listing.
+type serviceSummary struct {
 	key       naming.Key
 	instances int
-	ephemeral int // how many of them are known to be
+	ephemeral int // how many of the instances are known to be ephemeral
 }
 
-// unknown stands for a number of instances that nobody has told.
-const unknown = -1
+// unknownCount means that the number of instances is not known.
+const unknownCount = -1
 
-// listServices returns the services of all namespaces, sorted, and how many the server says that there are.
-func (c *Client) listServices(ctx context.Context) (out []listed, told int, err error) {
+// listServices returns the services of all namespaces, sorted, and the total that the server
+// reports.
+func (c *Client) listServices(ctx context.Context) (out []serviceSummary, total int, err error) {
 	names, err := c.serviceNames(ctx)
 	if err != nil {
 		return nil, 0, fmt.Errorf("list the namespaces that have services: %w", err)
@@ -108,35 +108,35 @@ func (c *Client) listServices(ctx context.Context) (out []listed, told int, err 
 		if err != nil {
 			return nil, 0, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
 		}
-		out, told = append(out, list...), told+len(names[namespace])
+		out, total = append(out, list...), total+len(names[namespace])
 	}
-	return out, told, nil
+	return out, total, nil
 }
 
-// serviceNames returns the names of all services by namespace; some versions leave out the group.
+// serviceNames returns the names of all services by namespace. Some versions omit the group.
 func (c *Client) serviceNames(ctx context.Context) (map[string][]string, error) {
 	const path = "/v1/ns/service/names"
-	var answer map[string]json.RawMessage
-	if err := c.ask(ctx, path, nil, &answer); err != nil {
+	var resp map[string]json.RawMessage
+	if err := c.getJSON(ctx, path, nil, &resp); err != nil {
 		return nil, err
 	}
-	for _, key := range []string{"services", "META-INF/services"} { // the second one from Nacos 2.2.1 on
-		if list, ok := answer[key]; ok {
+	for _, key := range []string{"services", "META-INF/services"} { // the latter since Nacos 2.2.1
+		if list, ok := resp[key]; ok {
 			var names map[string][]string
-			return names, c.understand(path, list, &names)
+			return names, c.decode(path, list, &names)
 		}
 	}
 	return nil, fmt.Errorf("the server at %s answers %s without a list of services: this nactor does not know its version", c.name, path)
 }
 
-// Keys returns the names of all services. From Nacos 2 on it takes one request.
+// Keys returns the keys of all services. Since Nacos 2 that takes a single request.
 func (c *Client) Keys(ctx context.Context) ([]naming.Key, error) {
 	names, err := c.serviceNames(ctx)
 	var out []naming.Key
 	for namespace, grouped := range names {
 		for _, name := range grouped {
-			key, whole := naming.ParseIdentity(namespace + "@@" + name)
-			if !whole { // Nacos 1 leaves out the group
+			key, hasGroup := naming.ParseIdentity(namespace + "@@" + name)
+			if !hasGroup { // Nacos 1.x omits the group
 				list, err := c.listNamespace(ctx, namespace)
 				if err != nil {
 					return nil, err
@@ -150,7 +150,7 @@ func (c *Client) Keys(ctx context.Context) ([]naming.Key, error) {
 	return out, err
 }
 
-func keysOf(list []listed) []naming.Key {
+func keysOf(list []serviceSummary) []naming.Key {
 	out := make([]naming.Key, len(list))
 	for i, l := range list {
 		out[i] = l.key
@@ -160,9 +160,9 @@ func keysOf(list []listed) []naming.Key {
 
 const pageSize = 1000
 
-// listNamespace returns the services of a namespace, sorted. A list that changes while its pages
-// are read may leave some out: it is then read again.
-func (c *Client) listNamespace(ctx context.Context, namespace string) ([]listed, error) {
+// listNamespace returns the services of a namespace, sorted. Pages may skip services if the list
+// changes meanwhile, so an incomplete list is read again.
+func (c *Client) listNamespace(ctx context.Context, namespace string) ([]serviceSummary, error) {
 	found := map[naming.Key]int{}
 	for {
 		before, count := len(found), 0
@@ -175,7 +175,7 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]listed,
 				}
 			}
 			query := url.Values{"namespaceId": {namespace}, "pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
-			if err := c.ask(ctx, "/v1/ns/catalog/services", query, &page); err != nil {
+			if err := c.getJSON(ctx, "/v1/ns/catalog/services", query, &page); err != nil {
 				return nil, err
 			}
 			count = max(count, page.Count)
@@ -190,16 +190,16 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]listed,
 			break
 		}
 	}
-	out := make([]listed, 0, len(found))
+	out := make([]serviceSummary, 0, len(found))
 	for key, instances := range found {
-		out = append(out, listed{key: key, instances: instances})
+		out = append(out, serviceSummary{key: key, instances: instances})
 	}
-	slices.SortFunc(out, func(a, b listed) int { return a.key.Compare(b.key) })
+	slices.SortFunc(out, func(a, b serviceSummary) int { return a.key.Compare(b.key) })
 	return out, nil
 }
 
-// service returns the definition of one service; nil: it is gone.
-func (c *Client) service(ctx context.Context, l listed) (*Service, error) {
+// service returns the definition of one service, or nil if it does not exist.
+func (c *Client) service(ctx context.Context, l serviceSummary) (*Service, error) {
 	var detail struct {
 		Service struct {
 			ProtectThreshold float64
@@ -210,22 +210,22 @@ func (c *Client) service(ctx context.Context, l listed) (*Service, error) {
 			Name             string
 			HealthChecker    json.RawMessage
 			DefaultCheckPort int
-			DefCkport        int // the port in 1.x, which always says 80 above
+			DefCkport        int // the port in 1.x, where DefaultCheckPort is always 80
 			UseIPPort4Check  bool
 			Metadata         map[string]string
 		}
 	}
 	query := url.Values{"namespaceId": {l.key.Namespace}, "serviceName": {l.key.Grouped()}}
-	if err := c.ask(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
-		if gone(err) {
+	if err := c.getJSON(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
+		if saysNotFound(err) {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("read service %s: %w", l.key, err)
 	}
-	read := l.instances != l.ephemeral // else all of them are known
+	read := l.instances != l.ephemeral // otherwise all instances are known to be ephemeral
 	s := &Service{Key: l.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.Service.ProtectThreshold, Metadata: naming.MetadataOf(detail.Service.Metadata)}}
 	var err error
-	if s.Meta.Selector, err = wire.ParseSelector(orNone(detail.Service.Selector)); err != nil {
+	if s.Meta.Selector, err = wire.ParseSelector(nullToEmpty(detail.Service.Selector)); err != nil {
 		return nil, fmt.Errorf("read the selector of service %s: %w", l.key, err)
 	}
 	for _, d := range detail.Clusters {
@@ -247,7 +247,7 @@ func (c *Client) service(ctx context.Context, l listed) (*Service, error) {
 	return s, nil
 }
 
-// PutCluster sets what is said about a cluster of a service.
+// PutCluster updates the health check and metadata of a service's cluster.
 func (c *Client) PutCluster(ctx context.Context, key naming.Key, m naming.ClusterMeta) error {
 	_, err := c.Send(ctx, "PUT", "/v1/ns/cluster", url.Values{
 		"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {m.Name},
@@ -257,15 +257,15 @@ func (c *Client) PutCluster(ctx context.Context, key naming.Key, m naming.Cluste
 	return err
 }
 
-// addCluster adds a cluster that differs from Nacos's defaults.
+// addCluster adds a cluster if it differs from Nacos's defaults.
 func (s *Service) addCluster(c naming.ClusterMeta) {
 	if !backup.IsDefault(c) {
 		s.Meta.Clusters = append(s.Meta.Clusters, c)
 	}
 }
 
-// toldInstance is an instance as lists have it.
-type toldInstance struct {
+// instanceResponse is an instance in a listing.
+type instanceResponse struct {
 	IP                          string
 	Port                        int
 	Weight                      float64
@@ -273,7 +273,7 @@ type toldInstance struct {
 	Metadata                    map[string]string
 }
 
-func (s *Service) addInstance(cluster string, in toldInstance) {
+func (s *Service) addInstance(cluster string, in instanceResponse) {
 	if in.Ephemeral {
 		s.Ephemeral++
 		return
@@ -289,7 +289,7 @@ func (s *Service) sort() {
 	})
 }
 
-func orNone(selector json.RawMessage) string {
+func nullToEmpty(selector json.RawMessage) string {
 	if string(selector) == "null" {
 		return ""
 	}
@@ -301,12 +301,12 @@ func (c *Client) instances(ctx context.Context, s *Service, cluster string) erro
 	for no, seen := 1, 0; ; no++ {
 		var page struct {
 			Count int
-			List  []toldInstance
+			List  []instanceResponse
 		}
 		query := url.Values{"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "clusterName": {cluster},
 			"pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
-		if err := c.ask(ctx, "/v1/ns/catalog/instances", query, &page); err != nil {
-			if gone(err) {
+		if err := c.getJSON(ctx, "/v1/ns/catalog/instances", query, &page); err != nil {
+			if saysNotFound(err) {
 				return nil
 			}
 			return err

@@ -12,7 +12,7 @@ import (
 	"nactor/test/replaytest"
 )
 
-// recorded serves the answers that a real server has given to these very requests.
+// recorded returns a client of a server that replays the recorded responses of a real Nacos.
 func recorded(t *testing.T, file string) *Client {
 	t.Helper()
 	c := New(replaytest.Serve(t, "testdata/"+file), Options{})
@@ -84,7 +84,7 @@ func TestServices(t *testing.T) {
 	}
 }
 
-// A service that is removed while the others are read is no error.
+// A service that is deleted while the others are read is not an error.
 func TestServiceRemovedMeanwhile(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch path := r.URL.Path; {
@@ -103,7 +103,7 @@ func TestServiceRemovedMeanwhile(t *testing.T) {
 	}
 }
 
-func TestServicesSayWhatFails(t *testing.T) {
+func TestServicesErrorContext(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/names") {
 			w.Write([]byte(`{"services":{"public":[]}}`))

@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// slowLine is a server whose answer comes byte by byte, and then no more until the request is given up if it stalls.
-type slowLine struct{ stalls bool }
+// slowTransport delivers a response byte by byte. If stalls is set, it then blocks until the
+// request is canceled.
+type slowTransport struct{ stalls bool }
 
-func (l slowLine) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l slowTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	left := 7
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(readerFunc(func(b []byte) (int, error) {
 		if left--; left < 0 && l.stalls {
@@ -31,17 +32,18 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-// An answer may take longer than the time-out as long as it goes on. One that stands still is given up.
-func TestSlowAnswers(t *testing.T) {
+// A response may take longer than the timeout as long as it makes progress. A stalled one times
+// out.
+func TestSlowResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New("slow:8848", Options{})
-		c.options.HTTP.Transport = slowLine{}
-		if answer, err := c.Get(t.Context(), "/", nil); err != nil || string(answer) != "xxxxxxx" {
-			t.Errorf("a slow answer: %q, %v", answer, err)
+		c.options.HTTP.Transport = slowTransport{}
+		if body, err := c.Get(t.Context(), "/", nil); err != nil || string(body) != "xxxxxxx" {
+			t.Errorf("a slow response: %q, %v", body, err)
 		}
-		c.options.HTTP.Transport = slowLine{stalls: true}
+		c.options.HTTP.Transport = slowTransport{stalls: true}
 		if _, err := c.Get(t.Context(), "/", nil); err == nil || !strings.Contains(err.Error(), "it said nothing for too long") {
-			t.Errorf("one that stands still: %v", err)
+			t.Errorf("a stalled response: %v", err)
 		}
 	})
 }

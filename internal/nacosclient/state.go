@@ -7,65 +7,66 @@ import (
 	"net/http"
 )
 
-// State is what a server says of itself.
+// State is what a server reports about itself.
 type State struct {
-	Version    string // of Nacos
+	Version    string // Nacos version
 	Standalone bool
-	Bridge     string // id of the bridge that leads from it to another server; "": there is none
+	Bridge     string // ID of the server's bridge; "" if it runs none
 }
 
-// State asks what a server is: Nactor, or a Nacos of any version.
+// State returns the state of a server, which may be Nactor or any version of Nacos.
 func (c *Client) State(ctx context.Context) (State, error) {
-	var told struct {
+	var resp struct {
 		Version        string
 		StandaloneMode string `json:"standalone_mode"`
-		StartupMode    string `json:"startup_mode"` // the same from 2.2 on
+		StartupMode    string `json:"startup_mode"` // replaces standalone_mode since 2.2
 		Bridge         string
 	}
-	err := c.ask(ctx, "/v1/console/server/state", nil, &told)
-	if refusal, ok := errors.AsType[*Refusal](err); ok && (refusal.Status == http.StatusGone || refusal.Status == http.StatusNotFound) {
-		err = nacos3{c}.ask(ctx, statePath3, nil, &told)
+	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
+	if statusErr, ok := errors.AsType[*Refusal](err); ok && (statusErr.Status == http.StatusGone || statusErr.Status == http.StatusNotFound) {
+		err = nacos3{c}.getJSON(ctx, statePath3, nil, &resp)
 	}
-	return State{told.Version, cmp.Or(told.StartupMode, told.StandaloneMode) == "standalone", told.Bridge}, err
+	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge}, err
 }
 
-// Tally is how much a server keeps, in all namespaces.
+// Totals counts a server's data across all namespaces.
 type Tally struct{ Services, Instances, Configurations int }
 
-// Tally counts what a Nacos keeps. It takes an administrator where clients have to sign in.
+// Totals counts the data of a Nacos server. With authentication enabled, it requires an
+// administrator.
 func (c *Client) Tally(ctx context.Context) (t Tally, err error) {
-	from, err := c.generation(ctx)
+	api, err := c.detectAPI(ctx)
 	if err != nil {
 		return t, err
 	}
-	list, _, err := from.listServices(ctx)
+	list, _, err := api.listServices(ctx)
 	for _, s := range list {
 		t.Services, t.Instances = t.Services+1, t.Instances+s.instances
 	}
 	if err == nil {
-		t.Configurations, err = from.configCount(ctx)
+		t.Configurations, err = api.configCount(ctx)
 	}
 	return t, err
 }
 
-// namespace is one as lists have it.
-type namespace struct{ ConfigCount int }
+// namespaceSummary is a namespace in a listing.
+type namespaceSummary struct{ ConfigCount int }
 
-func sum(list []namespace) (all int) {
+func totalConfigs(list []namespaceSummary) (total int) {
 	for _, n := range list {
-		all += n.ConfigCount
+		total += n.ConfigCount
 	}
-	return all
+	return total
 }
 
 func (c *Client) configCount(ctx context.Context) (int, error) {
-	var list struct{ Data []namespace }
-	err := c.ask(ctx, "/v1/console/namespaces", nil, &list)
-	return sum(list.Data), err
+	var list struct{ Data []namespaceSummary }
+	err := c.getJSON(ctx, "/v1/console/namespaces", nil, &list)
+	return totalConfigs(list.Data), err
 }
 
 func (n nacos3) configCount(ctx context.Context) (int, error) {
-	var list []namespace
-	err := n.ask(ctx, namespacePath3+"/list", nil, &list)
-	return sum(list), err
+	var list []namespaceSummary
+	err := n.getJSON(ctx, namespacePath3+"/list", nil, &list)
+	return totalConfigs(list), err
 }

@@ -15,7 +15,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Live is what serves who keeps a server the same as another one. A [Client] is that of Nactor, and of Nacos from 1.4 to 2.5.
+// SyncAPI is the API needed to keep a server in sync with another. [Client] implements it for
+// Nactor and for Nacos 1.4 to 2.5; [Client.SyncAPI3] returns it for Nacos 3.
 type Live interface {
 	Keys(context.Context) ([]naming.Key, error)
 	Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error)
@@ -23,15 +24,16 @@ type Live interface {
 	PutConfig(ctx context.Context, x *backup.Config, sum string) error
 	RemoveConfig(context.Context, configs.Name) error
 	RemovedConfig(context.Context, configs.Key) (bool, error)
-	Releases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, whole bool, err error)
+	Releases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, complete bool, err error)
 	CreateNamespace(context.Context, naming.Namespace) error
 
 	Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
 	Recorded(context.Context, naming.Addr) (int64, error)
 }
 
-// Sums returns the checksums of the configurations in the namespaces that somebody has created, which it returns too, and in used ones:
-// clients may use any, and no server lists those. It takes a request for each hundred configurations and each namespace.
+// Checksums returns the checksums of the configs in the created namespaces, which it also returns,
+// and in the used ones. Clients may use a namespace without creating it, and no server lists those.
+// It takes one request per namespace and hundred configs.
 func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
 	var list struct {
 		Data []struct {
@@ -39,7 +41,7 @@ func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[confi
 			Type                         int
 		}
 	}
-	if err := c.ask(ctx, "/v1/console/namespaces", nil, &list); err != nil {
+	if err := c.getJSON(ctx, "/v1/console/namespaces", nil, &list); err != nil {
 		return nil, nil, err
 	}
 	tenants := map[string]bool{"": true}
@@ -50,13 +52,13 @@ func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[confi
 			tenants[ns.Namespace] = true
 		}
 	}
-	type text struct {
+	type item struct {
 		Tenant, Group, DataID string
 		Content               checksum
 	}
 	sums = map[configs.Key]string{}
 	for tenant := range tenants {
-		all, err := pages[text](ctx, c, configsPath, configName{Tenant: tenant}.query("search", "accurate"), 100)
+		all, err := readAllPages[item](ctx, c, configsPath, configName{Tenant: tenant}.query("search", "accurate"), 100)
 		if err != nil {
 			return nil, nil, fmt.Errorf("list the configurations of namespace %q: %w", tenant, err)
 		}
@@ -67,21 +69,23 @@ func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[confi
 	return sums, created, nil
 }
 
-// checksum is that of a text which is not kept: all texts of a server may need more memory than this one has.
+// checksum decodes a config's content as its MD5. The content is dropped, because all of a server's
+// configs may not fit in memory.
 type checksum string
 
 func (c *checksum) UnmarshalJSON(b []byte) error {
-	var text string
-	err := json.Unmarshal(b, &text)
-	*c = checksum(configs.MD5(text))
+	var content string
+	err := json.Unmarshal(b, &content)
+	*c = checksum(configs.MD5(content))
 	return err
 }
 
 func nameOf(k configs.Key) configName { return configName{k.Namespace, k.Group, k.DataID} }
 
-// Config returns a configuration without its releases, and when it was changed, in Unix ms; nil: there is none.
+// Config returns a config without its gray releases, and its modification time in Unix
+// milliseconds. It returns nil if the config does not exist.
 func (c *Client) Config(ctx context.Context, k configs.Key) (*backup.Config, int64, error) {
-	var told struct {
+	var resp struct {
 		backup.Config
 		ConfigTags string
 		ModifyTime int64
@@ -90,18 +94,18 @@ func (c *Client) Config(ctx context.Context, k configs.Key) (*backup.Config, int
 	if err != nil || len(body) == 0 || string(body) == "null" {
 		return nil, 0, err
 	}
-	if err := c.understand(configsPath, body, &told); err != nil {
+	if err := c.decode(configsPath, body, &resp); err != nil {
 		return nil, 0, err
 	}
-	told.Namespace, told.Group, told.DataID, told.Tags = k.Namespace, k.Group, k.DataID, configs.SplitList(told.ConfigTags)
-	return &told.Config, told.ModifyTime, nil
+	resp.Namespace, resp.Group, resp.DataID, resp.Tags = k.Namespace, k.Group, k.DataID, configs.SplitList(resp.ConfigTags)
+	return &resp.Config, resp.ModifyTime, nil
 }
 
-// PutConfig publishes a configuration, if the present one has a checksum; "": there is none, or it is a release. Nacos before 2.3 does not look
-// at that.
+// PutConfig publishes a config if the current one has the checksum sum (compare-and-swap), which
+// Nacos ignores before 2.3. sum is "" for a new config or a gray release.
 func (c *Client) PutConfig(ctx context.Context, x *backup.Config, sum string) error {
-	c = c.toPut(x, sum)
-	form := formOf(x)
+	c = c.withPublishHeaders(x, sum)
+	form := publishForm(x)
 	form.Set("tenant", x.Namespace)
 	form.Set("group", x.Group)
 	form.Set("config_tags", strings.Join(x.Tags, ","))
@@ -109,8 +113,8 @@ func (c *Client) PutConfig(ctx context.Context, x *backup.Config, sum string) er
 	return err
 }
 
-// toPut returns a client whose requests have the headers of a publication.
-func (c *Client) toPut(x *backup.Config, sum string) *Client {
+// withPublishHeaders returns a client that sends the headers of a publish request.
+func (c *Client) withPublishHeaders(x *backup.Config, sum string) *Client {
 	if sum != "" {
 		c = c.With("casMd5", sum)
 	}
@@ -120,8 +124,8 @@ func (c *Client) toPut(x *backup.Config, sum string) *Client {
 	return c
 }
 
-// formOf returns what all versions call the same.
-func formOf(x *backup.Config) url.Values {
+// publishForm returns the publish parameters that all versions name alike.
+func publishForm(x *backup.Config) url.Values {
 	form := url.Values{
 		"dataId": {x.DataID}, "content": {x.Content}, "type": {x.Type}, "desc": {x.Desc},
 		"appName": {x.AppName}, "use": {x.Use}, "effect": {x.Effect}, "schema": {x.Schema}, "encryptedDataKey": {x.EncryptedDataKey},
@@ -132,7 +136,7 @@ func formOf(x *backup.Config) url.Values {
 	return form
 }
 
-// RemoveConfig removes a configuration, or a release of it.
+// RemoveConfig deletes a config or one of its gray releases.
 func (c *Client) RemoveConfig(ctx context.Context, name configs.Name) error {
 	query := url.Values{"tenant": {name.Namespace}, "group": {name.Group}, "dataId": {name.DataID}}
 	remove := func() error {
@@ -148,27 +152,27 @@ func (c *Client) RemoveConfig(ctx context.Context, name configs.Name) error {
 	}
 	query.Set("tag", tag)
 	err := remove()
-	if _, refused := errors.AsType[*Refusal](err); refused {
-		query.Set("tag", tagged+tag) // as Nacos from 2.5 on wants it here, and only here
+	if _, rejected := errors.AsType[*Refusal](err); rejected {
+		query.Set("tag", tagPrefix+tag) // since 2.5, this endpoint alone expects the gray name
 		err = remove()
 	}
 	return err
 }
 
-// RemovedConfig reports whether somebody has removed a configuration, as the history tells.
+// WasDeleted reports whether the latest history entry of a config is a deletion.
 func (c *Client) RemovedConfig(ctx context.Context, k configs.Key) (bool, error) {
 	query := nameOf(k).query("search", "accurate")
 	query.Set("pageNo", "1")
 	query.Set("pageSize", "1")
-	var last changes
-	err := c.ask(ctx, "/v1/cs/history", query, &last)
+	var last historyPage
+	err := c.getJSON(ctx, "/v1/cs/history", query, &last)
 	return last.removed(), err
 }
 
-// changes is a page of a history, the newest change first.
-type changes struct{ PageItems []struct{ OpType string } }
+// historyPage is a page of a config's history, newest first.
+type historyPage struct{ PageItems []struct{ OpType string } }
 
-func (c changes) removed() bool {
+func (c historyPage) removed() bool {
 	return len(c.PageItems) > 0 && configs.Op(strings.TrimSpace(c.PageItems[0].OpType)) == configs.Deleted
 }
 

@@ -14,11 +14,11 @@ import (
 	"nactor/internal/configs"
 )
 
-// A Nacos that has a database of its own shows its tables to administrators.
+// derbyPath lets administrators query the tables of a Nacos that uses embedded storage (Derby).
 
-const tablesPath = "/v1/cs/ops/derby"
+const derbyPath = "/v1/cs/ops/derby"
 
-// row is one of the tables of configurations, which have most columns in common.
+// row is a row of any of the config tables, which share most columns.
 type row struct {
 	ID      int64
 	DataID  string `json:"DATA_ID"`
@@ -39,64 +39,64 @@ type row struct {
 
 func (r *row) name() configName { return configName{r.Tenant, r.Group, r.DataID} }
 
-func (r *row) config(release configs.Variant) *backup.Config {
+func (r *row) config(variant configs.Variant) *backup.Config {
 	key := r.name().key()
-	return &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(release), BetaIPs: configs.SplitList(r.BetaIPs),
+	return &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(variant), BetaIPs: configs.SplitList(r.BetaIPs),
 		Type: r.Type, AppName: r.AppName, Desc: r.Desc, Use: r.Use, Effect: r.Effect, Schema: r.Schema, Content: r.Content}
 }
 
-// query returns the rows that SQL selects.
+// query runs a SQL query and returns its rows.
 func query[Rows any](ctx context.Context, c *Client, sql string) (rows Rows, err error) {
-	var answer struct {
+	var resp struct {
 		Code    int
 		Message string
 		Data    Rows
 	}
-	if err := c.ask(ctx, tablesPath, url.Values{"sql": {sql}}, &answer); err != nil {
+	if err := c.getJSON(ctx, derbyPath, url.Values{"sql": {sql}}, &resp); err != nil {
 		return rows, err
 	}
-	if answer.Code != 200 {
-		return rows, &Refusal{Server: c.name, Path: tablesPath, Status: answer.Code, Reason: answer.Message}
+	if resp.Code != 200 {
+		return rows, &Refusal{Server: c.name, Path: derbyPath, Status: resp.Code, Reason: resp.Message}
 	}
-	return answer.Data, nil
+	return resp.Data, nil
 }
 
-// revision has what a change of namespaces or configurations changes. The history has a row for each change of a
-// configuration, but not of its releases.
-const revision = "SELECT (SELECT MAX(nid) FROM his_config_info) AS history," +
+// revisionSQL selects values that change with every write to a namespace or config. The history has
+// a row for each change of a config, but not of its gray releases.
+const revisionSQL = "SELECT (SELECT MAX(nid) FROM his_config_info) AS history," +
 	" (SELECT COUNT(*) FROM config_info) AS configs," +
 	" (SELECT COUNT(*) FROM config_info_beta) AS betas, (SELECT MAX(gmt_modified) FROM config_info_beta) AS beta," +
 	" (SELECT COUNT(*) FROM config_info_tag) AS tags, (SELECT MAX(gmt_modified) FROM config_info_tag) AS tag," +
 	" (SELECT COUNT(*) FROM tenant_info) AS tenants, (SELECT MAX(gmt_modified) FROM tenant_info) AS tenant" +
 	" FROM sysibm.sysdummy1"
 
-// Revision returns what differs whenever a namespace or configuration has changed in a Nacos that has a database of
-// its own.
+// Revision returns an opaque value that changes whenever a namespace or config changes. It requires
+// a Nacos that uses embedded storage.
 func (c *Client) Revision(ctx context.Context) (string, error) {
-	rows, err := query[json.RawMessage](ctx, c, revision)
+	rows, err := query[json.RawMessage](ctx, c, revisionSQL)
 	return string(rows), err
 }
 
-// hidesTables reports whether a server does not show its tables, and why.
-func (c *Client) hidesTables(ctx context.Context) (why string, hidden bool) {
+// tablesUnavailable reports whether the server rejects SQL queries, and why.
+func (c *Client) tablesUnavailable(ctx context.Context) (reason string, unavailable bool) {
 	_, err := query[[]*row](ctx, c, "SELECT id FROM config_info ORDER BY id OFFSET 0 ROWS FETCH NEXT 1 ROWS ONLY")
-	if refusal, ok := errors.AsType[*Refusal](err); ok {
-		return strings.TrimSpace(refusal.Reason), true
+	if statusErr, ok := errors.AsType[*Refusal](err); ok {
+		return strings.TrimSpace(statusErr.Reason), true
 	}
-	return "", false // another error comes again, where it is told
+	return "", false // any other error recurs in the next query and is reported there
 }
 
-// byNamespace is an order of rows with those of the public namespace first.
+// byNamespace orders rows with the public namespace first.
 const byNamespace = "tenant_id, id"
 
-// rows yields the rows of a table. No two may be equal in their order, else pages overlap.
+// rows yields the rows of a table. The order must be total, or pages would overlap.
 func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, error] {
 	return func(yield func(*row, error) bool) {
 		size := 200
 		for skip := 0; ; {
 			list, err := query[[]*row](ctx, c, fmt.Sprintf("SELECT * FROM %s ORDER BY %s OFFSET %d ROWS FETCH NEXT %d ROWS ONLY", table, order, skip, size))
 			if errors.Is(err, errTooLarge) && size > 10 {
-				size = 10 // of the largest texts so many fit
+				size = 10 // this many configs of the maximum size fit
 				continue
 			}
 			if err != nil {
@@ -116,16 +116,17 @@ func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, 
 	}
 }
 
-// tables yields the configurations of some namespaces, then their releases. Nacos keeps the rows of
-// namespaces and the releases of configurations that were removed; they are left out.
-func (c *Client) tables(ctx context.Context, tenants []string, known tenantOf, yield func(*backup.Object, error) bool) {
-	labels := map[int64][]string{}
+// yieldFromTables yields the configs of the given namespaces, then their gray releases. It skips
+// the rows that Nacos leaves behind: configs of deleted namespaces and gray releases of deleted
+// configs.
+func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known tenantIndex, yield func(*backup.Object, error) bool) {
+	tags := map[int64][]string{}
 	for r, err := range c.rows(ctx, "config_tags_relation", "nid") {
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		labels[r.ID] = append(labels[r.ID], r.Label)
+		tags[r.ID] = append(tags[r.ID], r.Label)
 	}
 	types := map[configs.Key]string{}
 	for r, err := range c.rows(ctx, "config_info", byNamespace) {
@@ -136,14 +137,14 @@ func (c *Client) tables(ctx context.Context, tenants []string, known tenantOf, y
 		if !slices.Contains(tenants, r.Tenant) {
 			continue
 		}
-		if err := known.take(r.name()); err != nil {
+		if err := known.add(r.name()); err != nil {
 			if !yield(nil, err) {
 				return
 			}
 			continue
 		}
 		config := r.config(configs.Main)
-		config.Tags = labels[r.ID]
+		config.Tags = tags[r.ID]
 		types[r.name().key()] = r.Type
 		if !yield(&backup.Object{Config: config}, nil) {
 			return
@@ -158,12 +159,12 @@ func (c *Client) tables(ctx context.Context, tenants []string, known tenantOf, y
 			if tenant, ok := known[r.name().key()]; !ok || tenant != r.Tenant {
 				continue
 			}
-			release := configs.Beta
+			variant := configs.Beta
 			if r.Tag != "" {
-				release = configs.TagRelease(r.Tag)
+				variant = configs.TagRelease(r.Tag)
 			}
 			r.Type = types[r.name().key()]
-			if !yield(&backup.Object{Config: r.config(release)}, nil) {
+			if !yield(&backup.Object{Config: r.config(variant)}, nil) {
 				return
 			}
 		}

@@ -13,10 +13,12 @@ import (
 	"nactor/internal/naming"
 )
 
-// Live3 returns the [Live] of a Nacos 3. It takes an administrator unless the server lets everybody be one.
+// SyncAPI3 returns the [SyncAPI] for Nacos 3. It requires an administrator unless the server's
+// admin API is open to everyone.
 func (c *Client) Live3() Live { return nacos3{c} }
 
-// Keys implements [Live], for namespaces that somebody has created: to find others takes a request for each client of the server.
+// Keys implements [SyncAPI]. It covers only explicitly created namespaces: finding the others would
+// take one request per client of the server.
 func (n nacos3) Keys(ctx context.Context) ([]naming.Key, error) {
 	namespaces, err := n.tenants(ctx)
 	if err != nil {
@@ -26,7 +28,7 @@ func (n nacos3) Keys(ctx context.Context) ([]naming.Key, error) {
 	return keysOf(list), err
 }
 
-// Sums implements [Live].
+// Checksums implements [SyncAPI].
 func (n nacos3) Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
 	list, err := n.namespaces(ctx)
 	if err != nil {
@@ -40,7 +42,7 @@ func (n nacos3) Sums(ctx context.Context, used map[string]bool) (sums map[config
 	}
 	sums = map[configs.Key]string{}
 	for tenant := range tenants {
-		all, err := n.listTexts(ctx, tenant)
+		all, err := n.listSummaries(ctx, tenant)
 		if err != nil {
 			return nil, nil, fmt.Errorf("list the configurations of namespace %q: %w", tenant, err)
 		}
@@ -51,74 +53,74 @@ func (n nacos3) Sums(ctx context.Context, used map[string]bool) (sums map[config
 	return sums, created, nil
 }
 
-// Config implements [Live].
+// Config implements [SyncAPI].
 func (n nacos3) Config(ctx context.Context, k configs.Key) (*backup.Config, int64, error) {
-	var told struct {
+	var resp struct {
 		backup.Config
 		ConfigTags string
 		ModifyTime int64
 	}
-	if err := n.ask(ctx, configsPath3, namesOf3(k.Namespace, k.Group, "dataId", k.DataID), &told); err != nil {
-		if isUnknown(err) {
+	if err := n.getJSON(ctx, configsPath3, keyParams3(k.Namespace, k.Group, "dataId", k.DataID), &resp); err != nil {
+		if isNotFound(err) {
 			err = nil
 		}
 		return nil, 0, err
 	}
-	told.Namespace, told.Group, told.DataID, told.Tags = k.Namespace, k.Group, k.DataID, configs.SplitList(told.ConfigTags)
-	return &told.Config, told.ModifyTime, nil
+	resp.Namespace, resp.Group, resp.DataID, resp.Tags = k.Namespace, k.Group, k.DataID, configs.SplitList(resp.ConfigTags)
+	return &resp.Config, resp.ModifyTime, nil
 }
 
-// PutConfig implements [Live].
+// PutConfig implements [SyncAPI].
 func (n nacos3) PutConfig(ctx context.Context, x *backup.Config, sum string) error {
-	n = nacos3{n.toPut(x, sum)}
-	form := formOf(x)
-	maps.Copy(form, namesOf3(x.Namespace, x.Group, "dataId", x.DataID))
+	n = nacos3{n.withPublishHeaders(x, sum)}
+	form := publishForm(x)
+	maps.Copy(form, keyParams3(x.Namespace, x.Group, "dataId", x.DataID))
 	form.Set("configTags", strings.Join(x.Tags, ","))
-	return n.change(ctx, http.MethodPost, configsPath3, form)
+	return n.write(ctx, http.MethodPost, configsPath3, form)
 }
 
-// RemoveConfig implements [Live].
+// RemoveConfig implements [SyncAPI].
 func (n nacos3) RemoveConfig(ctx context.Context, name configs.Name) error {
-	path, query := configsPath3, namesOf3(name.Namespace, name.Group, "dataId", name.DataID)
+	path, query := configsPath3, keyParams3(name.Namespace, name.Group, "dataId", name.DataID)
 	if name.Variant == configs.Beta {
 		path += "/beta"
 	}
 	if tag := name.Variant.Tag(); tag != "" {
-		query.Set("tag", tagged+tag) // here it wants its own name of the release
+		query.Set("tag", tagPrefix+tag) // this endpoint expects the gray name
 	}
-	return n.change(ctx, http.MethodDelete, path, query)
+	return n.write(ctx, http.MethodDelete, path, query)
 }
 
-// RemovedConfig implements [Live].
+// WasDeleted implements [SyncAPI].
 func (n nacos3) RemovedConfig(ctx context.Context, k configs.Key) (bool, error) {
-	query := namesOf3(k.Namespace, k.Group, "dataId", k.DataID)
+	query := keyParams3(k.Namespace, k.Group, "dataId", k.DataID)
 	query.Set("pageNo", "1")
 	query.Set("pageSize", "1")
-	var last changes
-	err := n.ask(ctx, historyPath3+"/list", query, &last)
+	var last historyPage
+	err := n.getJSON(ctx, historyPath3+"/list", query, &last)
 	return last.removed(), err
 }
 
-// CreateNamespace implements [Live].
+// CreateNamespace implements [SyncAPI].
 func (n nacos3) CreateNamespace(ctx context.Context, ns naming.Namespace) error {
-	return n.change(ctx, http.MethodPost, namespacePath3, url.Values{"namespaceId": {ns.ID}, "namespaceName": {ns.Name}, "namespaceDesc": {ns.Description}})
+	return n.write(ctx, http.MethodPost, namespacePath3, url.Values{"namespaceId": {ns.ID}, "namespaceName": {ns.Name}, "namespaceDesc": {ns.Description}})
 }
 
-// change has the server change something, which it answers with true.
-func (n nacos3) change(ctx context.Context, method, path string, values url.Values) error {
+// write sends a write request, to which the server responds with true on success.
+func (n nacos3) write(ctx context.Context, method, path string, values url.Values) error {
 	send := n.Form
-	if method == http.MethodDelete { // whose body nobody reads
+	if method == http.MethodDelete { // the server ignores the body of a DELETE
 		send = n.Send
 	}
 	body, err := send(ctx, method, path, values)
 	if err != nil {
 		return err
 	}
-	var done bool
-	if err := n.open(path, body, &done); err != nil {
+	var ok bool
+	if err := n.unwrap(path, body, &ok); err != nil {
 		return err
 	}
-	if !done {
+	if !ok {
 		return fmt.Errorf("the server at %s does not take it, and does not say why", n.name)
 	}
 	return nil

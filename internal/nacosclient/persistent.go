@@ -1,0 +1,69 @@
+package nacosclient
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+
+	"nactor/internal/naming"
+)
+
+// PersistentInstances returns the persistent instances in one cluster of a service, including
+// disabled ones.
+func (c *Client) Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+	s := &Service{Key: key}
+	err := c.instances(ctx, s, cluster)
+	return s.Instances, err
+}
+
+// PersistentInstances implements [SyncAPI].
+func (n nacos3) Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+	s := &Service{Key: key}
+	err := n.instances(ctx, s, cluster)
+	return s.Instances, err
+}
+
+// instances adds the instances of a cluster to a service.
+func (n nacos3) instances(ctx context.Context, s *Service, cluster string) error {
+	query := keyParams3(s.Key.Namespace, s.Key.Group, "serviceName", s.Key.Name)
+	query.Set("clusterName", cluster)
+	var list []instanceResponse
+	if err := n.getJSON(ctx, "/v3/admin/ns/instance/list", query, &list); err != nil && !saysNotFound(err) {
+		return err
+	}
+	for _, in := range list {
+		s.addInstance(cluster, in)
+	}
+	return nil
+}
+
+// LastModified returns the server's timestamp of the last registration or deregistration of a
+// persistent instance at an address, in any service, or 0 if the address has none. It needs Nacos
+// 2.2 or later, and reflects a change sooner than lists do.
+func (c *Client) Recorded(ctx context.Context, addr naming.Addr) (int64, error) {
+	var resp struct {
+		Data struct{ LastUpdatedTime int64 }
+	}
+	err := c.getJSON(ctx, "/v2/ns/client", clientIDParams(addr), &resp)
+	return resp.Data.LastUpdatedTime, ignoreNotFound(err)
+}
+
+// LastModified implements [SyncAPI].
+func (n nacos3) Recorded(ctx context.Context, addr naming.Addr) (int64, error) {
+	var resp struct{ LastUpdatedTime int64 }
+	err := n.getJSON(ctx, "/v3/admin/ns/client", clientIDParams(addr), &resp)
+	return resp.LastUpdatedTime, ignoreNotFound(err)
+}
+
+// clientIDParams identifies the client that Nacos derives from a persistent instance's address.
+func clientIDParams(addr naming.Addr) url.Values {
+	return url.Values{"clientId": {fmt.Sprintf("%s:%d#false", addr.IP, addr.Port)}}
+}
+
+// ignoreNotFound returns nil for a 404 response, and err otherwise.
+func ignoreNotFound(err error) error {
+	if isNotFound(err) {
+		return nil
+	}
+	return err
+}
