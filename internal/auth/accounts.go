@@ -6,65 +6,65 @@ import (
 	"nactor/internal/naming"
 )
 
-// AdminRole is the role of administrators, who may do everything.
+// AdminRole is the role of administrators, who have all permissions.
 const AdminRole = "ROLE_ADMIN"
 
-// User is somebody who can sign in.
+// User is an account that can log in.
 type User struct {
 	Name string `json:"username"`
 	Hash string `json:"password"` // bcrypt
-	// Since is when the password was set, in seconds since 1970; 0: not known.
+	// Since is when the password was set, in Unix seconds, or 0 if unknown.
 	Since int64 `json:"since,omitempty"`
 }
 
-// Role is the fact that a user has a role.
+// Role is the assignment of a role to a user.
 type Role struct {
 	Name string `json:"role"`
 	User string `json:"username"`
 }
 
-// Permission is what holders of a role may do.
+// Permission allows a role an action on a resource.
 type Permission struct {
 	Role     string `json:"role"`
-	Resource string `json:"resource"` // namespace:group:naming/service, with * for any text
+	Resource string `json:"resource"` // namespace:group:naming/service, with * as a wildcard
 	Action   string `json:"action"`   // r, w or rw
 }
 
-// Tables are all accounts as they are stored, in the order in which they were made: Nacos's
-// tables users, roles and permissions.
+// Tables hold all accounts as they are stored, in creation order. They correspond to Nacos's tables
+// users, roles and permissions.
 type Tables struct {
 	Users       []User       `json:"users"`
 	Roles       []Role       `json:"roles"`
 	Permissions []Permission `json:"permissions"`
 }
 
-// Store keeps the accounts of a cluster.
+// Store persists the accounts of a cluster.
 type Store interface {
-	// Accounts returns the newest accounts that this node knows, at once.
+	// Accounts returns the latest accounts known to this node. It does not block.
 	Accounts() *Accounts
-	// Change makes a change durable. When it returns, [Store.Accounts] shows it here; other
-	// nodes follow as soon as they have it. Errors: those of the change, and kind
-	// naming.KindUnavailable when the store refuses or ctx ends.
+	// Change persists a change. When it returns, [Store.Accounts] reflects the change on this node;
+	// other nodes see it once it has been replicated. It returns the change's own error, or one of
+	// kind naming.KindUnavailable if the store rejects the write or ctx is done.
 	Change(ctx context.Context, c Change) error
-	// Changed returns a channel that is closed when there are newer accounts.
+	// Changed returns a channel that is closed when the accounts next change.
 	Changed() <-chan struct{}
 }
 
-// Accounts are [Tables], ready to decide on requests. They do not change.
+// Accounts is an immutable snapshot of [Tables], indexed for authorization.
 type Accounts struct {
 	tables  Tables
 	members map[string]*member
 	admins  int
 }
 
-// member is a user with all rights.
+// member is a user with the permissions of all the user's roles.
 type member struct {
 	User
 	admin  bool
 	grants []grant
 }
 
-// NewAccounts takes tables over; they must not change afterwards.
+// NewAccounts indexes tables. The caller must not modify them afterwards.
 func NewAccounts(t Tables) *Accounts {
 	a := &Accounts{tables: t, members: make(map[string]*member, len(t.Users))}
 	for _, u := range t.Users {
@@ -88,10 +88,10 @@ func NewAccounts(t Tables) *Accounts {
 	return a
 }
 
-// Tables returns all accounts. Do not modify.
+// Tables returns all accounts. The caller must not modify them.
 func (a *Accounts) Tables() Tables { return a.tables }
 
-// User returns a user.
+// User looks up a user by name.
 func (a *Accounts) User(name string) (User, bool) {
 	if m := a.members[name]; m != nil {
 		return m.User, true
@@ -108,8 +108,8 @@ func (a *Accounts) Admin(user string) bool {
 // HasAdmin reports whether there is an administrator.
 func (a *Accounts) HasAdmin() bool { return a.admins > 0 }
 
-// Allows reports whether a user may do something with a resource.
-func (a *Accounts) Allows(user string, do Action, r Resource) bool {
+// Allows reports whether a user may perform an action on a resource.
+func (a *Accounts) Allows(user string, action Action, r Resource) bool {
 	m := a.members[user]
 	if m == nil {
 		return false
@@ -118,14 +118,14 @@ func (a *Accounts) Allows(user string, do Action, r Resource) bool {
 		return true
 	}
 	for i := range m.grants {
-		if m.grants[i].covers(do, r) {
+		if m.grants[i].covers(action, r) {
 			return true
 		}
 	}
 	return false
 }
 
-// Sees reports whether a user may do anything at all in a namespace.
+// CanAccessNamespace reports whether a user has any permission in a namespace.
 func (a *Accounts) Sees(user, namespace string) bool {
 	m := a.members[user]
 	if m == nil {

@@ -7,8 +7,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// world has an administrator, a reader of public, a writer of ns1 and somebody without a role.
-func world(t *testing.T, more ...Change) *Accounts {
+// newTestAccounts returns an administrator, a reader of public, a writer of ns1 and a user without
+// a role.
+func newTestAccounts(t *testing.T, more ...Change) *Accounts {
 	t.Helper()
 	a := NewAccounts(Tables{})
 	for _, c := range append([]Change{
@@ -26,48 +27,48 @@ func world(t *testing.T, more ...Change) *Accounts {
 }
 
 func TestAllows(t *testing.T) {
-	a := world(t)
+	a := newTestAccounts(t)
 	for _, tt := range []struct {
 		user              string
-		do                Action
+		action            Action
 		ns, group, name   string
 		want              bool
 		permission, about string
 		kind              Kind
 	}{
-		{user: "nacos", do: Write, ns: "any", group: "G", name: "s", want: true},
-		{user: "reader", do: Read, ns: "public", group: "G", name: "s", want: true},
-		{user: "reader", do: Write, ns: "public", group: "G", name: "s"},
-		{user: "reader", do: Read, ns: "ns1", group: "G", name: "s"},
-		{user: "writer", do: Write, ns: "ns1", group: "G", name: "s", want: true},
-		{user: "writer", do: Write, ns: "ns2", group: "GRP", name: "svc9", want: true},
-		{user: "writer", do: Read, ns: "ns2", group: "GRP", name: "svc9", about: "w does not include r"},
-		{user: "writer", do: Write, ns: "ns2", group: "GRP", name: "other"},
-		{user: "writer", do: Write, ns: "ns2", group: "OTHER", name: "svc"},
-		{user: "plain", do: Read, ns: "public", group: "G", name: "s"},
-		{user: "nobody", do: Read, ns: "public", group: "G", name: "s"},
-		{user: "plain", permission: "public:*:*", do: Read, ns: "public", group: "G", name: "s", want: true, about: "public is the empty namespace"},
-		{user: "plain", permission: "*", do: Read, ns: "x", group: "G", name: "s", want: true},
-		{user: "plain", permission: "*:*:*", do: Read, ns: "x", group: "G", name: "s", want: true},
-		{user: "plain", permission: "dev:*", do: Read, ns: "dev", group: "G", name: "s", want: true},
-		{user: "plain", permission: "dev:*", do: Read, ns: "de", group: "G", name: "s"},
-		{user: "plain", permission: "dev:a.c:*", do: Read, ns: "dev", group: "abc", name: "s", about: "a dot is a dot"},
-		{user: "plain", permission: "x(:*:*", do: Read, ns: "dev", group: "G", name: "s", about: "a bracket breaks nothing"},
-		{user: "plain", permission: "dev:G:naming/*", do: Read, ns: "dev", group: "G:naming/x", name: "s", about: "a group with a colon is another group"},
-		{user: "plain", permission: "dev:G:config/*", do: Read, ns: "dev", group: "G", name: "s"},
-		{user: "plain", permission: "dev:G:config/*", do: Read, ns: "dev", group: "G", name: "s", kind: Config, want: true},
-		{user: "plain", permission: "dev:G:naming/*", do: Read, ns: "dev", group: "G", name: "s", kind: Config},
+		{user: "nacos", action: Write, ns: "any", group: "G", name: "s", want: true},
+		{user: "reader", action: Read, ns: "public", group: "G", name: "s", want: true},
+		{user: "reader", action: Write, ns: "public", group: "G", name: "s"},
+		{user: "reader", action: Read, ns: "ns1", group: "G", name: "s"},
+		{user: "writer", action: Write, ns: "ns1", group: "G", name: "s", want: true},
+		{user: "writer", action: Write, ns: "ns2", group: "GRP", name: "svc9", want: true},
+		{user: "writer", action: Read, ns: "ns2", group: "GRP", name: "svc9", about: "w does not include r"},
+		{user: "writer", action: Write, ns: "ns2", group: "GRP", name: "other"},
+		{user: "writer", action: Write, ns: "ns2", group: "OTHER", name: "svc"},
+		{user: "plain", action: Read, ns: "public", group: "G", name: "s"},
+		{user: "nobody", action: Read, ns: "public", group: "G", name: "s"},
+		{user: "plain", permission: "public:*:*", action: Read, ns: "public", group: "G", name: "s", want: true, about: "public is the empty namespace"},
+		{user: "plain", permission: "*", action: Read, ns: "x", group: "G", name: "s", want: true},
+		{user: "plain", permission: "*:*:*", action: Read, ns: "x", group: "G", name: "s", want: true},
+		{user: "plain", permission: "dev:*", action: Read, ns: "dev", group: "G", name: "s", want: true},
+		{user: "plain", permission: "dev:*", action: Read, ns: "de", group: "G", name: "s"},
+		{user: "plain", permission: "dev:a.c:*", action: Read, ns: "dev", group: "abc", name: "s", about: "a dot is a dot"},
+		{user: "plain", permission: "x(:*:*", action: Read, ns: "dev", group: "G", name: "s", about: "a bracket breaks nothing"},
+		{user: "plain", permission: "dev:G:naming/*", action: Read, ns: "dev", group: "G:naming/x", name: "s", about: "a group with a colon is another group"},
+		{user: "plain", permission: "dev:G:config/*", action: Read, ns: "dev", group: "G", name: "s"},
+		{user: "plain", permission: "dev:G:config/*", action: Read, ns: "dev", group: "G", name: "s", kind: Config, want: true},
+		{user: "plain", permission: "dev:G:naming/*", action: Read, ns: "dev", group: "G", name: "s", kind: Config},
 	} {
 		a := a
 		if tt.permission != "" {
-			a = world(t, AddRole{Role{"P", tt.user}}, AddPermission{Permission{"P", tt.permission, "r"}})
+			a = newTestAccounts(t, AddRole{Role{"P", tt.user}}, AddPermission{Permission{"P", tt.permission, "r"}})
 		}
-		if got := a.Allows(tt.user, tt.do, Resource{tt.ns, tt.group, tt.name, tt.kind}); got != tt.want {
-			t.Errorf("%s %q %c %s:%s:%s: %t %s", tt.user, tt.permission, tt.do, tt.ns, tt.group, tt.name, got, tt.about)
+		if got := a.Allows(tt.user, tt.action, Resource{tt.ns, tt.group, tt.name, tt.kind}); got != tt.want {
+			t.Errorf("%s %q %c %s:%s:%s: %t %s", tt.user, tt.permission, tt.action, tt.ns, tt.group, tt.name, got, tt.about)
 		}
 	}
 	if !a.Sees("reader", "public") || a.Sees("reader", "ns1") || !a.Sees("writer", "ns2") || a.Sees("plain", "public") || !a.Sees("nacos", "x") {
-		t.Error("who sees which namespace")
+		t.Error("wrong namespace access")
 	}
 }
 
@@ -75,14 +76,14 @@ func TestChanges(t *testing.T) {
 	user := func(name string) User { return User{Name: name, Hash: "h"} }
 	for _, tt := range []struct {
 		c    Change
-		want string // an error
+		want string // error message
 	}{
 		{CreateUser{User: user("reader")}, "user 'reader' already exist!"},
 		{CreateUser{User: user("")}, "username must have 1 to 50 characters"},
 		{CreateUser{User: user(strings.Repeat("ä", 51))}, "username must have 1 to 50 characters"},
-		{CreateUser{User: user("a\nb")}, "username has characters that are no text"},
+		{CreateUser{User: user("a\nb")}, "username contains control characters or invalid UTF-8"},
 		{CreateUser{User: user("second"), Admin: true}, ""},
-		{FirstAdmin{user("other")}, "there is an administrator already, who can make more users"},
+		{FirstAdmin{user("other")}, "an administrator already exists and can create more users"},
 		{SetPassword{user("ghost")}, "user ghost not exist!"},
 		{SetPassword{user("plain")}, ""},
 		{RemoveUser{"nacos"}, "cannot delete admin: nacos"},
@@ -90,39 +91,39 @@ func TestChanges(t *testing.T) {
 		{AddRole{Role{"R", "ghost"}}, "user 'ghost' not found!"},
 		{AddRole{Role{AdminRole, "plain"}}, "role 'ROLE_ADMIN' is not permitted to create!"},
 		{AddRole{Role{"", "plain"}}, "role must have 1 to 50 characters"},
-		{RemoveRole{Role{AdminRole, "nacos"}}, "this is the last administrator: make another one first"},
-		{RemoveRole{Role{AdminRole, ""}}, "this is the last administrator: make another one first"},
+		{RemoveRole{Role{AdminRole, "nacos"}}, "this is the last administrator: create another one first"},
+		{RemoveRole{Role{AdminRole, ""}}, "this is the last administrator: create another one first"},
 		{RemoveRole{Role{"R", ""}}, ""},
 		{AddPermission{Permission{"none", "*", "r"}}, "role none not found!"},
 		{AddPermission{Permission{"R", "*", "123456789"}}, "action must be r, w or rw"},
 		{AddPermission{Permission{"R", "", "r"}}, "resource must have 1 to 255 characters"},
 		{RemovePermission{Permission{"R", "none", "r"}}, ""},
 	} {
-		_, err := world(t).Apply(tt.c)
+		_, err := newTestAccounts(t).Apply(tt.c)
 		if got := ""; err != nil {
 			if got = err.Error(); got != tt.want || naming.KindOf(err) != naming.KindInvalid {
 				t.Errorf("%+v: %v", tt.c, err)
 			}
 		} else if tt.want != "" {
-			t.Errorf("%+v is taken", tt.c)
+			t.Errorf("%+v was accepted", tt.c)
 		}
 	}
 }
 
-func TestChangesLast(t *testing.T) {
-	a := world(t)
-	if b := world(t, AddRole{Role{"R", "reader"}}, AddPermission{Permission{"R", ":*:*", "r"}}); len(b.Tables().Roles) != len(a.Tables().Roles) || len(b.Tables().Permissions) != len(a.Tables().Permissions) {
-		t.Error("what is there is not there twice")
+func TestChangeEffects(t *testing.T) {
+	a := newTestAccounts(t)
+	if b := newTestAccounts(t, AddRole{Role{"R", "reader"}}, AddPermission{Permission{"R", ":*:*", "r"}}); len(b.Tables().Roles) != len(a.Tables().Roles) || len(b.Tables().Permissions) != len(a.Tables().Permissions) {
+		t.Error("a repeated change added a duplicate")
 	}
 	public := Resource{Namespace: "public", Group: "G", Name: "s"}
-	if world(t, RemoveUser{"reader"}, CreateUser{User: User{Name: "reader"}}).Allows("reader", Read, public) {
+	if newTestAccounts(t, RemoveUser{"reader"}, CreateUser{User: User{Name: "reader"}}).Allows("reader", Read, public) {
 		t.Error("a new user has the roles of an earlier one")
 	}
-	if world(t, RemoveRole{Role{"R", "reader"}}).Allows("reader", Read, public) {
-		t.Error("a role that was taken away still counts")
+	if newTestAccounts(t, RemoveRole{Role{"R", "reader"}}).Allows("reader", Read, public) {
+		t.Error("a revoked role still applies")
 	}
-	if b := world(t, CreateUser{User{Name: "second"}, true}, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
-		t.Error("one of two administrators can go")
+	if b := newTestAccounts(t, CreateUser{User{Name: "second"}, true}, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
+		t.Error("cannot demote one of two administrators")
 	}
 	left := NewAccounts(Tables{Roles: []Role{{AdminRole, "ghost"}, {"R", "late"}}, Permissions: []Permission{{"R", "*", "r"}}})
 	if left.HasAdmin() || left.Admin("ghost") {

@@ -8,8 +8,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Change is a change of accounts: one of the types below. Errors are of kind
-// [naming.KindInvalid], in Nacos's words where Nacos has the rule.
+// Change is a change to the accounts: one of the types below. Its errors are of kind
+// [naming.KindInvalid], and use Nacos's wording where Nacos has the same rule.
 type Change interface{ apply(*Tables) error }
 
 // Apply returns the accounts after a change.
@@ -20,12 +20,12 @@ func (a *Accounts) Apply(c Change) (*Accounts, error) {
 	}
 	next := NewAccounts(t)
 	if a.HasAdmin() && !next.HasAdmin() {
-		return nil, naming.Invalid("this is the last administrator: make another one first")
+		return nil, naming.Invalid("this is the last administrator: create another one first")
 	}
 	return next, nil
 }
 
-// CreateUser makes a user.
+// CreateUser creates a user.
 type CreateUser struct {
 	User
 	Admin bool
@@ -39,15 +39,15 @@ func (c CreateUser) apply(t *Tables) error {
 		return naming.Invalid("user '%s' already exist!", c.Name)
 	}
 	t.Users = append(t.Users, c.User)
-	// What a Java node left behind of an earlier user of this name is not the new one's.
-	t.forget(c.Name)
+	// Drop any roles that a Java node left behind for an earlier user of this name.
+	t.removeRoles(c.Name)
 	if c.Admin {
 		t.Roles = append(t.Roles, Role{AdminRole, c.Name})
 	}
 	return nil
 }
 
-// FirstAdmin is [MakeAdmin] while there is none.
+// FirstAdmin is like [MakeAdmin], but fails if an administrator exists.
 type FirstAdmin struct{ User }
 
 func (c FirstAdmin) apply(t *Tables) error {
@@ -57,8 +57,8 @@ func (c FirstAdmin) apply(t *Tables) error {
 	return MakeAdmin(c).apply(t)
 }
 
-// MakeAdmin makes an administrator of a new user, or of one that is there, who gets this
-// password. It is for who may write to a node's home, and has lost all other ways in.
+// MakeAdmin creates an administrator, or promotes an existing user and resets the password. It is
+// the recovery path for an operator who is locked out but can write to a node's home directory.
 type MakeAdmin struct{ User }
 
 func (c MakeAdmin) apply(t *Tables) error {
@@ -76,10 +76,10 @@ func (c MakeAdmin) apply(t *Tables) error {
 	return nil
 }
 
-// ErrHasAdmin says that there is an administrator already.
-var ErrHasAdmin = naming.Invalid("there is an administrator already, who can make more users")
+// ErrHasAdmin means that an administrator already exists.
+var ErrHasAdmin = naming.Invalid("an administrator already exists and can create more users")
 
-// Adopt takes the accounts of another server in place of all that there are.
+// ReplaceAll replaces all accounts with those of another server.
 type Adopt struct{ Tables }
 
 func (c Adopt) apply(t *Tables) error {
@@ -87,7 +87,7 @@ func (c Adopt) apply(t *Tables) error {
 	return nil
 }
 
-// SetPassword gives a user another password.
+// SetPassword changes a user's password.
 type SetPassword struct{ User }
 
 func (c SetPassword) apply(t *Tables) error {
@@ -99,7 +99,7 @@ func (c SetPassword) apply(t *Tables) error {
 	return nil
 }
 
-// RemoveUser removes a user with all its roles; one that is not there is fine.
+// RemoveUser removes a user and the user's roles. It is not an error if the user does not exist.
 type RemoveUser struct{ Name string }
 
 func (c RemoveUser) apply(t *Tables) error {
@@ -107,11 +107,11 @@ func (c RemoveUser) apply(t *Tables) error {
 		return naming.Invalid("cannot delete admin: %s", c.Name)
 	}
 	t.Users = slices.DeleteFunc(t.Users, func(u User) bool { return u.Name == c.Name })
-	t.forget(c.Name)
+	t.removeRoles(c.Name)
 	return nil
 }
 
-// AddRole gives a user a role, which there is from then on.
+// AddRole assigns a role to a user, which implicitly creates the role.
 type AddRole struct{ Role }
 
 func (c AddRole) apply(t *Tables) error {
@@ -130,7 +130,7 @@ func (c AddRole) apply(t *Tables) error {
 	return nil
 }
 
-// RemoveRole takes a role from a user, or from everybody when User is empty.
+// RemoveRole revokes a role from a user, or from all users if User is empty.
 type RemoveRole struct{ Role }
 
 func (c RemoveRole) apply(t *Tables) error {
@@ -138,7 +138,7 @@ func (c RemoveRole) apply(t *Tables) error {
 	return nil
 }
 
-// AddPermission lets the holders of a role do something.
+// AddPermission grants a permission to a role.
 type AddPermission struct{ Permission }
 
 func (c AddPermission) apply(t *Tables) error {
@@ -157,7 +157,7 @@ func (c AddPermission) apply(t *Tables) error {
 	return nil
 }
 
-// RemovePermission is the reverse; one that is not there is fine.
+// RemovePermission revokes a permission. It is not an error if the permission does not exist.
 type RemovePermission struct{ Permission }
 
 func (c RemovePermission) apply(t *Tables) error {
@@ -169,41 +169,41 @@ func (t *Tables) user(name string) int {
 	return slices.IndexFunc(t.Users, func(u User) bool { return u.Name == name })
 }
 
-// forget removes the roles of a user.
-func (t *Tables) forget(user string) {
+// removeRoles removes all roles of a user.
+func (t *Tables) removeRoles(user string) {
 	t.Roles = slices.DeleteFunc(t.Roles, func(r Role) bool { return r.User == user })
 }
 
-// The columns of Nacos's tables have room for so many characters.
+// The column widths of Nacos's tables, in characters.
 const (
 	maxUserName = 50
 	maxRole     = 50
 	maxResource = 255
 )
 
-func checkName(what, name string, most int) error {
-	if name == "" || utf8.RuneCountInString(name) > most {
-		return naming.Invalid("%s must have 1 to %d characters", what, most)
+func checkName(field, name string, maxLen int) error {
+	if name == "" || utf8.RuneCountInString(name) > maxLen {
+		return naming.Invalid("%s must have 1 to %d characters", field, maxLen)
 	}
 	for _, c := range name {
 		if unicode.IsControl(c) || c == utf8.RuneError {
-			return naming.Invalid("%s has characters that are no text", what)
+			return naming.Invalid("%s contains control characters or invalid UTF-8", field)
 		}
 	}
 	return nil
 }
 
-// CheckPassword refuses a new password that everybody would try first.
+// CheckPassword rejects a new password that is trivial to guess.
 func CheckPassword(user, password string, admin bool) error {
 	switch {
 	case password == "":
 		return naming.Invalid("the password is empty")
 	case password == user:
-		return naming.Invalid("the password is the name of the user")
-	case admin && utf8.RuneCountInString(password) < leastAdminPassword:
-		return naming.Invalid("the password of an administrator needs at least %d characters", leastAdminPassword)
+		return naming.Invalid("the password must differ from the username")
+	case admin && utf8.RuneCountInString(password) < minAdminPasswordLen:
+		return naming.Invalid("the password of an administrator needs at least %d characters", minAdminPasswordLen)
 	}
 	return nil
 }
 
-const leastAdminPassword = 8
+const minAdminPasswordLen = 8

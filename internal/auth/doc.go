@@ -1,7 +1,7 @@
-// Package auth holds the rules of who may do what: users, roles, permissions, tokens and how
-// often somebody may guess a password. It follows Nacos, whose tables and tokens it
-// understands, without Nacos's holes (docs/security.md).
+// Package auth holds the rules for authentication and authorization: users, roles, permissions
+// (RBAC), tokens and login throttling. It is compatible with Nacos's tables and tokens, but avoids
+// Nacos's vulnerabilities (docs/security.md).
 //
-// There is no I/O and no clock here: time is an argument, and a [Store] keeps the accounts.
-// Package auth/access puts the rules to work on requests.
+// It does no I/O and reads no clock: time is an argument, and a [Store] persists the accounts.
+// Package auth/access applies the rules to requests.
 package auth

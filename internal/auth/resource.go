@@ -6,24 +6,24 @@ import (
 	"nactor/internal/naming"
 )
 
-// Action is what is done with a resource.
+// Action is an operation on a resource.
 type Action byte
 
-// The actions, as permissions spell them. To write does not include to read.
+// The actions, as spelled in permissions. Write does not imply Read.
 const (
 	Read  Action = 'r'
 	Write Action = 'w'
 )
 
-// Resource is what a request is about. A list is about the group or the name "*".
+// Resource is the target of a request. A listing uses "*" as the group or name.
 type Resource struct {
-	Namespace string // "public" is never empty here
+	Namespace string // "public", never "", for the default namespace
 	Group     string
-	Name      string // of a service or a configuration
-	Kind      Kind   // which of the two
+	Name      string // service name or dataId
+	Kind      Kind
 }
 
-// Kind tells the resources of the two APIs apart.
+// Kind distinguishes services from configs.
 type Kind uint8
 
 // The kinds.
@@ -32,7 +32,7 @@ const (
 	Config
 )
 
-// path returns the name as permissions spell it.
+// path returns the name as spelled in permissions.
 func (r Resource) path() string {
 	if r.Kind == Config {
 		return "config/" + r.Name
@@ -43,20 +43,20 @@ func (r Resource) path() string {
 // defaultNamespace is the namespace that requests and permissions may leave empty.
 const defaultNamespace = "public"
 
-// grant is a permission, ready to be compared.
+// grant is a parsed permission.
 type grant struct {
 	read, write            bool
 	namespace, group, name string // patterns; name as in [Resource.path]
-	whole                  string // a pattern that does not have these three parts; "": it has
+	whole                  string // set if the resource does not have these three parts
 }
 
-// newGrant reads a permission. Its resource is a text with * for any text. To Nacos it is a
-// regular expression, so that a "." means any character and one unclosed bracket breaks the
-// checks of everybody; only the * is left here.
+// newGrant parses a permission. The only wildcard in its resource is *. Nacos treats the resource
+// as a regular expression, so that "." matches any character and one unclosed bracket breaks
+// authorization for everyone.
 func newGrant(p Permission) grant {
 	g := grant{read: strings.Contains(p.Action, "r"), write: strings.Contains(p.Action, "w")}
-	// The parts are compared one by one: a group with a colon in it must not pass for
-	// another one's service.
+	// The parts are matched separately, so that a group containing a colon cannot pass for a
+	// service of another group.
 	parts := strings.SplitN(p.Resource, ":", 3)
 	if parts[0] == "" {
 		parts[0] = defaultNamespace
@@ -69,8 +69,8 @@ func newGrant(p Permission) grant {
 	return g
 }
 
-func (g *grant) covers(do Action, r Resource) bool {
-	if do == Read && !g.read || do == Write && !g.write {
+func (g *grant) covers(action Action, r Resource) bool {
+	if action == Read && !g.read || action == Write && !g.write {
 		return false
 	}
 	if g.whole != "" {

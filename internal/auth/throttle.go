@@ -5,37 +5,37 @@ import (
 	"time"
 )
 
-// Throttle slows down who guesses passwords: for each user and address, and for each address
-// whatever the user. It counts different guesses only, so an application that sends the same
-// outdated password all day keeps nobody else from signing in. Not safe for concurrent use.
-type Throttle struct{ failures map[Guesser]*failure }
+// Throttle slows down password guessing with exponential backoff, per user and address, and per
+// address across users. It counts only distinct guesses, so an application that keeps sending the
+// same outdated password locks nobody out. It is not safe for concurrent use.
+type Throttle struct{ failures map[Guesser]*failureState }
 
-// Guesser is who is slowed down. With an empty User it stands for all of an address.
+// ThrottleKey identifies who is throttled. An empty User stands for all users at the address.
 type Guesser struct{ User, Address string }
 
-// failure is what is known of one guesser.
-type failure struct {
+// failureState holds the failed logins of one key.
+type failureState struct {
 	guesses int
-	last    [2]Digest // the newest wrong passwords
-	until   time.Time // until then nothing is tried
-	forget  time.Time
+	last    [2]Digest // the latest wrong passwords
+	until   time.Time // attempts are blocked until then
+	expires time.Time
 }
 
-// Digest stands for a password that was tried.
+// Digest is the hash of an attempted password.
 type Digest [32]byte
 
 const (
-	freeGuesses        = 5  // of a user from an address
-	freeGuessesAddress = 50 // from an address
-	longestWait        = 5 * time.Minute
-	forgetAfter        = 15 * time.Minute
-	maxGuessers        = 20_000
+	freeGuesses        = 5  // per user and address
+	freeGuessesAddress = 50 // per address
+	maxBackoff         = 5 * time.Minute
+	failureTTL         = 15 * time.Minute
+	maxThrottleKeys    = 20_000
 )
 
-// Wait returns for how long nothing is tried of a user from an address; 0: now.
-func (t *Throttle) Wait(who Guesser, now time.Time) time.Duration {
+// Wait returns how long login attempts are still blocked for a key, or 0 if they are not.
+func (t *Throttle) Wait(key Guesser, now time.Time) time.Duration {
 	var wait time.Duration
-	for _, g := range []Guesser{who, {Address: who.Address}} {
+	for _, g := range []Guesser{key, {Address: key.Address}} {
 		if f := t.failures[g]; f != nil {
 			wait = max(wait, f.until.Sub(now))
 		}
@@ -43,47 +43,47 @@ func (t *Throttle) Wait(who Guesser, now time.Time) time.Duration {
 	return wait
 }
 
-// Known reports whether a password was wrong just before, and need not be tried again.
-func (t *Throttle) Known(who Guesser, guess Digest, now time.Time) bool {
-	f := t.failures[who]
-	return f != nil && now.Before(f.forget) && slices.Contains(f.last[:min(f.guesses, len(f.last))], guess)
+// KnownWrong reports whether a password has just failed, and so need not be checked again.
+func (t *Throttle) Known(key Guesser, guess Digest, now time.Time) bool {
+	f := t.failures[key]
+	return f != nil && now.Before(f.expires) && slices.Contains(f.last[:min(f.guesses, len(f.last))], guess)
 }
 
-// Failed notes a wrong password.
-func (t *Throttle) Failed(who Guesser, guess Digest, now time.Time) {
+// Failed records a wrong password.
+func (t *Throttle) Failed(key Guesser, guess Digest, now time.Time) {
 	if t.failures == nil {
-		t.failures = map[Guesser]*failure{}
+		t.failures = map[Guesser]*failureState{}
 	}
-	t.failed(who, guess, now, freeGuesses)
-	t.failed(Guesser{Address: who.Address}, guess, now, freeGuessesAddress)
+	t.failed(key, guess, now, freeGuesses)
+	t.failed(Guesser{Address: key.Address}, guess, now, freeGuessesAddress)
 }
 
-func (t *Throttle) failed(who Guesser, guess Digest, now time.Time, free int) {
-	f := t.failures[who]
-	if f == nil || now.After(f.forget) {
-		if f == nil && len(t.failures) >= maxGuessers {
+func (t *Throttle) failed(key Guesser, guess Digest, now time.Time, free int) {
+	f := t.failures[key]
+	if f == nil || now.After(f.expires) {
+		if f == nil && len(t.failures) >= maxThrottleKeys {
 			t.sweep(now)
 		}
-		f = &failure{}
-		t.failures[who] = f
+		f = &failureState{}
+		t.failures[key] = f
 	}
 	f.guesses++
 	f.last[1], f.last[0] = f.last[0], guess
-	f.forget = now.Add(forgetAfter)
+	f.expires = now.Add(failureTTL)
 	if over := f.guesses - free; over >= 0 {
-		f.until = now.Add(min(time.Second<<min(over, 10), longestWait))
+		f.until = now.Add(min(time.Second<<min(over, 10), maxBackoff))
 	}
 }
 
-// sweep makes room: what is over goes first, then who need not wait, then anybody.
+// sweep evicts entries: expired ones first, then those that are not blocked, then any.
 func (t *Throttle) sweep(now time.Time) {
-	for _, from := range []func(*failure) time.Time{
-		func(f *failure) time.Time { return f.forget },
-		func(f *failure) time.Time { return f.until },
-		func(*failure) time.Time { return time.Time{} },
+	for _, from := range []func(*failureState) time.Time{
+		func(f *failureState) time.Time { return f.expires },
+		func(f *failureState) time.Time { return f.until },
+		func(*failureState) time.Time { return time.Time{} },
 	} {
 		for g, f := range t.failures {
-			if len(t.failures) < maxGuessers*9/10 {
+			if len(t.failures) < maxThrottleKeys*9/10 {
 				return
 			}
 			if now.After(from(f)) {
@@ -93,5 +93,5 @@ func (t *Throttle) sweep(now time.Time) {
 	}
 }
 
-// Succeeded forgets the failures of a user from an address.
-func (t *Throttle) Succeeded(who Guesser) { delete(t.failures, who) }
+// Succeeded clears the failures of a key.
+func (t *Throttle) Succeeded(key Guesser) { delete(t.failures, key) }

@@ -10,12 +10,13 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// Refusal is why a request is refused, in Nacos's words: its console and its clients know them.
+// DeniedError is the reason for rejecting a request. It uses Nacos's exact wording, which its
+// console and clients match on.
 type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
 
-// The refusals.
+// The reasons for rejecting a request.
 const (
 	ErrUnknownUser  Refusal = "unknown user!"
 	ErrTokenExpired Refusal = "token expired!"
@@ -23,65 +24,64 @@ const (
 	ErrNotAllowed   Refusal = "authorization failed!"
 )
 
-// Secret is the key that tokens are signed with. All nodes of a cluster have the same.
+// Secret is the key that signs tokens. All nodes of a cluster share it.
 type Secret []byte
 
-const leastSecret = 32 // bytes, for HS256
+const minSecretLen = 32 // bytes, for HS256
 
-// ShippedSecret is the key that Nacos 1.4 was shipped with, as it stands in the settings.
+// DefaultNacosSecret is the default key of Nacos 1.4, as written in its settings.
 const ShippedSecret = "SecretKey012345678901234567890123456789012345678901234567890123456789"
 
-// Everybody knows these: the key that Nacos was shipped with, and that of its examples.
+// publicSecrets are fragments of well-known keys: Nacos's default and those in its examples.
 var publicSecrets = []string{"SecretKey0123456789", "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkw", "ThisIsMyCustomSecretKey"}
 
-// DecodeSecret reads a key as Nacos does, whatever it is worth: base64, whose padding may be missing;
-// what is none is taken as it is, as by Nacos from 2.2.1 on.
-func DecodeSecret(text string) Secret {
-	text = strings.TrimSpace(text)
-	bare := strings.TrimRight(text, "=")
-	if len(bare)%4 == 1 {
-		bare = bare[:len(bare)-1] // Java's decoder passes over it
+// DecodeSecret decodes a key as Nacos does, without checking its strength. The key is base64 with
+// optional padding; anything else is used verbatim, as in Nacos 2.2.1 and later.
+func DecodeSecret(encoded string) Secret {
+	encoded = strings.TrimSpace(encoded)
+	unpadded := strings.TrimRight(encoded, "=")
+	if len(unpadded)%4 == 1 {
+		unpadded = unpadded[:len(unpadded)-1] // Java's decoder ignores the extra character
 	}
-	secret, err := base64.RawStdEncoding.DecodeString(bare)
+	secret, err := base64.RawStdEncoding.DecodeString(unpadded)
 	if err != nil {
-		return Secret(text)
+		return Secret(encoded)
 	}
 	return secret
 }
 
-// ParseSecret is [DecodeSecret] for a key that tokens are to be signed with. It refuses those that can
-// be guessed.
-func ParseSecret(text string) (Secret, error) {
-	const advice = "the same on all nodes; nactor secret makes one"
-	if strings.TrimSpace(text) == "" {
+// ParseSecret is like [DecodeSecret], for a key that will sign tokens. It rejects guessable keys.
+func ParseSecret(encoded string) (Secret, error) {
+	const advice = "the same on all nodes; nactor secret generates one"
+	if strings.TrimSpace(encoded) == "" {
 		return nil, errors.New("is missing: set it to the base64 of at least 32 random bytes, " + advice)
 	}
 	for _, known := range publicSecrets {
-		if strings.Contains(text, known) {
-			return nil, errors.New("is a key from Nacos's files that everybody knows: set another one, " + advice)
+		if strings.Contains(encoded, known) {
+			return nil, errors.New("is a publicly known default key of Nacos: set another one, " + advice)
 		}
 	}
-	secret := DecodeSecret(text)
-	if len(secret) < leastSecret {
-		return nil, fmt.Errorf("is too short: it has %d bytes and needs %d, %s", len(secret), leastSecret, advice)
+	secret := DecodeSecret(encoded)
+	if len(secret) < minSecretLen {
+		return nil, fmt.Errorf("is too short: it has %d bytes and needs %d, %s", len(secret), minSecretLen, advice)
 	}
 	seen := map[byte]bool{}
 	for _, b := range secret {
 		seen[b] = true
 	}
-	if len(seen) < leastSecret/3 {
-		return nil, errors.New("repeats itself and could be guessed: set another one, " + advice)
+	if len(seen) < minSecretLen/3 {
+		return nil, errors.New("is too repetitive and could be guessed: set another one, " + advice)
 	}
 	return secret, nil
 }
 
-// Claims are what a token says.
+// Claims are the contents of a token.
 type Claims struct {
 	User    string
 	Expires time.Time
 }
 
-// Sign returns a token, a JWT that every node with the same key accepts, Java's too.
+// Sign returns a JWT that every node with the same key accepts, including Java nodes.
 func (s Secret) Sign(c Claims) string {
 	t := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.RegisteredClaims{Subject: c.User, ExpiresAt: jwt.NewNumericDate(c.Expires)})
 	delete(t.Header, "typ") // Java Nacos issues tokens without it
@@ -99,8 +99,8 @@ const maxToken = 4 << 10
 // parser checks format and signature only. Verify checks the claims, at the caller's time.
 var parser = jwt.NewParser(jwt.WithValidMethods([]string{"HS256", "HS384", "HS512"}), jwt.WithoutClaimsValidation())
 
-// Verify returns what a token says. Errors: [ErrTokenInvalid], also for one that would never
-// expire, and [ErrTokenExpired].
+// Verify checks a token and returns its claims. It returns [ErrTokenExpired] or [ErrTokenInvalid],
+// the latter also for a token that never expires.
 func (s Secret) Verify(token string, now time.Time) (Claims, error) {
 	if len(token) > maxToken {
 		return Claims{}, ErrTokenInvalid

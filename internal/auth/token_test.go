@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// A key of Nacos's form: 68 characters and one that Java's decoder passes over.
+// key69 has the form of Nacos's default key: 68 characters, plus one that Java's decoder ignores.
 const key69 = "Kx7Qm2ZtR9vLp4WcJ8nBf3HsYd6GaUe1TiOrVwXqNyMkDzPbSjCgFhEuAlK5o0I7q2XRa"
 
 // Tokens that jjwt 0.11.2, the library of Java Nacos, issued with key69.
@@ -38,10 +38,10 @@ func TestParseSecret(t *testing.T) {
 		err        string
 	}{
 		{"none", "", 0, "is missing"},
-		{"the one that Nacos was shipped with", "SecretKey012345678901234567890123456789012345678901234567890123456789", 0, "everybody knows"},
-		{"that of its examples", "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkwMTIzNDU2Nzg=", 0, "everybody knows"},
+		{"Nacos's default", "SecretKey012345678901234567890123456789012345678901234567890123456789", 0, "publicly known"},
+		{"from Nacos's examples", "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkwMTIzNDU2Nzg=", 0, "publicly known"},
 		{"short", "c2hvcnQ=", 0, "is too short: it has 5 bytes"},
-		{"one letter", strings.Repeat("a", 64), 0, "repeats itself"},
+		{"one letter", strings.Repeat("a", 64), 0, "too repetitive"},
 		{"padded", random, 32, ""},
 		{"without padding", strings.TrimRight(random, "="), 32, ""},
 		{"no base64", "a-secret_that is no base64 but long enough!", 43, ""},
@@ -81,8 +81,8 @@ func TestTokens(t *testing.T) {
 		{"none", encoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + encoding.EncodeToString([]byte(claims)) + ".", ErrTokenInvalid},
 		{"another key", other.Sign(Claims{"nacos", now.Add(time.Hour)}), ErrTokenInvalid},
 		{"expired", s.Sign(Claims{"nacos", now}), ErrTokenExpired},
-		{"for ever", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
-		{"nobody's", make(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
+		{"no expiry", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
+		{"no subject", make(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
 		{"none, but signed", make(sha256.New, `{"alg":"none"}`, claims), ErrTokenInvalid},
 		{"RS256", make(sha256.New, `{"alg":"RS256"}`, claims), ErrTokenInvalid},
 		{"no algorithm", make(sha256.New, `{}`, claims), ErrTokenInvalid},
@@ -117,7 +117,7 @@ func TestThrottle(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	guess := func(n int) (d Digest) { d[0], d[1] = byte(n), byte(n>>8); d[2] = 1; return d }
 	ann := Guesser{"ann", "10.0.0.1"}
-	// The first guesses are free, then each costs twice as much time.
+	// The first guesses are free; after that the backoff doubles with each.
 	for n, want := range []time.Duration{0, 0, 0, 0, time.Second, 2 * time.Second, 4 * time.Second} {
 		th.Failed(ann, guess(n), now)
 		if got := th.Wait(ann, now); got != want {
@@ -137,18 +137,18 @@ func TestThrottle(t *testing.T) {
 	if th.Wait(ann, now) != 0 {
 		t.Error("a success does not end it")
 	}
-	// One address that tries many users waits as a whole.
+	// An address that tries many users is throttled as a whole.
 	for n := range 60 {
 		th.Failed(Guesser{string(rune('a' + n)), "10.0.0.9"}, guess(n), now)
 	}
-	if got := th.Wait(Guesser{"fresh", "10.0.0.9"}, now); got != longestWait {
+	if got := th.Wait(Guesser{"fresh", "10.0.0.9"}, now); got != maxBackoff {
 		t.Errorf("after 60 users: %v", got)
 	}
 	// Memory is bounded.
-	for n := range 3 * maxGuessers {
+	for n := range 3 * maxThrottleKeys {
 		th.Failed(Guesser{"ann", base64.StdEncoding.EncodeToString([]byte{byte(n), byte(n >> 8), byte(n >> 16)})}, guess(n), now)
 	}
-	if len(th.failures) > maxGuessers+1 {
-		t.Errorf("%d guessers are remembered", len(th.failures))
+	if len(th.failures) > maxThrottleKeys+1 {
+		t.Errorf("%d keys are retained", len(th.failures))
 	}
 }

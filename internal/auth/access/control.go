@@ -13,42 +13,43 @@ import (
 	"nactor/internal/naming"
 )
 
-// Config is what a control is made from.
+// Config configures a [Control].
 type Config struct {
-	// Required says that clients have to sign in (nacos.core.auth.enabled). If not, everybody
-	// may do what clients do, and only what administrators do is guarded.
+	// Required means that clients must authenticate (nacos.core.auth.enabled). Otherwise client
+	// APIs are open to everyone, and only administrative APIs are protected.
 	Required bool
-	// Trusted are networks whose callers are administrators, unless sign-in is required.
+	// Trusted lists the networks whose callers are administrators, unless Required is set.
 	Trusted []netip.Prefix
 
-	// Cluster signs the tokens of administrators who have no account: operators who can read the settings
-	// of a node. nil: there are none.
+	// ClusterKey, if set, signs the tokens of administrators without an account: operators who can
+	// read a node's settings.
 	Cluster auth.Secret
 
 	Store  auth.Store
-	Secret func() (auth.Secret, error) // signs the tokens of users
-	// Java returns the key of Java nodes beside this one while their tokens are good here, else nil. sign:
-	// they must take those of this server too. nil: they have the same key, or there are none.
+	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
+	// JavaKey returns the key of the Java nodes in a mixed cluster while their tokens are accepted,
+	// and nil afterwards. If sign is true, new tokens are signed with it, so that the Java nodes
+	// accept them. JavaKey is nil if there are no Java nodes or they use the same key.
 	Java func() (key auth.Secret, sign bool)
-	TTL  time.Duration // of tokens; 0: five hours, as in Nacos
-	// Settle is how long a refusal waits for accounts that may be on their way from another
-	// node: a new user can sign in anywhere at once.
+	TTL  time.Duration // of tokens; default five hours, as in Nacos
+	// ReplicationWait is how long a failed authentication waits for account changes from other
+	// nodes, so that a new user can log in on any node at once.
 	Settle time.Duration
-	Cost   int              // of hashes of passwords; 0: 10, as in Nacos
-	Audit  *slog.Logger     // nil: nothing is written down
-	Now    func() time.Time // nil: time.Now
+	Cost   int              // default 10, as in Nacos
+	Audit  *slog.Logger     // nil disables the audit log
+	Now    func() time.Time // default time.Now
 }
 
-// Control decides on requests. Create it with New.
+// Control authenticates and authorizes requests. Create it with New.
 type Control struct {
 	cfg       Config
-	passwords *passwords
-	tokens    tokens
-	refusals  refusals
-	code      atomic.Pointer[string] // lets somebody make the first administrator
+	passwords *passwordChecker
+	tokens    tokenCache
+	denials   denialLog
+	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
 }
 
-// New returns a control.
+// New returns a Control.
 func New(cfg Config) *Control {
 	if cfg.TTL == 0 {
 		cfg.TTL = 5 * time.Hour
@@ -60,40 +61,40 @@ func New(cfg Config) *Control {
 		cfg.Now = time.Now
 	}
 	if cfg.Cost == 0 {
-		cfg.Cost = cost
+		cfg.Cost = defaultCost
 	}
-	return &Control{cfg: cfg, passwords: newPasswords(cfg.Cost)}
+	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.Cost)}
 }
 
-// Required reports whether clients have to sign in.
+// Required reports whether clients must authenticate.
 func (c *Control) Required() bool { return c.cfg.Required }
 
-// Accounts returns the accounts of this moment.
+// Accounts returns the current accounts.
 func (c *Control) Accounts() *auth.Accounts { return c.cfg.Store.Accounts() }
 
-// Credentials are what a request shows of its sender. Token wins.
+// Credentials identify the sender of a request. Token takes precedence over User and Password.
 type Credentials struct {
 	From           netip.Addr
 	Token          []byte
 	User, Password string
 }
 
-// Caller is who sends a request, with the rights of this moment.
+// Caller is the sender of a request, with a snapshot of the current permissions.
 type Caller struct {
-	Name     string // "": nobody who signed in
+	Name     string // "" if not logged in
 	accounts *auth.Accounts
-	trusted  string // why an administrator without an account: "by address"; "": none
+	trusted  string // why it is an administrator without an account, or ""
 }
 
 // Admin reports whether the caller is an administrator.
 func (c Caller) Admin() bool { return c.trusted != "" || c.accounts != nil && c.accounts.Admin(c.Name) }
 
-// Allows reports whether the caller may do something with a resource.
-func (c Caller) Allows(do auth.Action, r auth.Resource) bool {
-	return c.trusted != "" || c.accounts != nil && c.accounts.Allows(c.Name, do, r)
+// Allows reports whether the caller may perform an action on a resource.
+func (c Caller) Allows(action auth.Action, r auth.Resource) bool {
+	return c.trusted != "" || c.accounts != nil && c.accounts.Allows(c.Name, action, r)
 }
 
-// Sees reports whether the caller may do anything in a namespace.
+// CanAccessNamespace reports whether the caller has any permission in a namespace.
 func (c Caller) Sees(namespace string) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.Sees(c.Name, namespace)
 }
@@ -108,17 +109,17 @@ func (c Caller) String() string {
 	return c.Name
 }
 
-// ThisMachine is where callers are trusted from unless an operator says otherwise: not all of
-// 127.0.0.0/8, from which some proxies hand on what comes from outside.
+// Localhost is the default of [Config.Trusted]. It is not all of 127.0.0.0/8, because some proxies
+// forward external traffic from other addresses in that range.
 var ThisMachine = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128")}
 
-// Trusted returns the caller at an address that is enough to be an administrator.
+// Trusted returns an administrator, and whether the address alone entitles the caller to be one.
 func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
 	return Caller{trusted: "by address"}, !c.cfg.Required && slices.ContainsFunc(c.cfg.Trusted, func(p netip.Prefix) bool { return p.Contains(from) })
 }
 
-// Who returns who shows these credentials. The errors are those of package auth, and
-// [TooMany].
+// Authenticate returns the caller that the credentials identify. It returns the errors of package
+// auth, or [ThrottledError].
 func (c *Control) Who(ctx context.Context, cred Credentials) (Caller, error) {
 	if len(cred.Token) > 0 {
 		return c.byToken(ctx, cred.Token)
@@ -133,7 +134,7 @@ func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
 	claims, err := c.tokens.verify(token, c.cfg.Now(), c.cfg.Secret)
 	if err == auth.ErrTokenInvalid && c.cfg.Java != nil {
 		if key, _ := c.cfg.Java(); key != nil {
-			claims, err = key.Verify(string(token), c.cfg.Now()) // never remembered: soon it is invalid
+			claims, err = key.Verify(string(token), c.cfg.Now()) // not cached: it will soon be invalid
 		}
 	}
 	if err != nil && c.cfg.Cluster != nil {
@@ -144,27 +145,27 @@ func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
 	if err != nil {
 		return Caller{}, err
 	}
-	accounts, user, err := c.find(ctx, claims.User)
+	accounts, user, err := c.findUser(ctx, claims.User)
 	if err != nil {
 		return Caller{}, err
 	}
-	// An application keeps its token when the password is changed: its heartbeats would fail
-	// at once. An administrator has to sign in again.
+	// An application's token survives a password change, or its heartbeats would fail at once. An
+	// administrator must log in again.
 	if accounts.Admin(user.Name) && claims.Expires.Add(-c.cfg.TTL).Unix() < user.Since {
 		return Caller{}, auth.ErrTokenExpired
 	}
 	return Caller{Name: user.Name, accounts: accounts}, nil
 }
 
-// find returns a user that a valid token names. One who is not there has been removed, or was
-// made on another node just now.
-func (c *Control) find(ctx context.Context, name string) (*auth.Accounts, auth.User, error) {
+// findUser returns the user that a valid token names. An unknown user has either been deleted, or
+// just been created on another node.
+func (c *Control) findUser(ctx context.Context, name string) (*auth.Accounts, auth.User, error) {
 	accounts := c.Accounts()
 	user, found := accounts.User(name)
 	if found {
 		return accounts, user, nil
 	}
-	err := c.settled(ctx, func() error {
+	err := c.retryOnChange(ctx, func() error {
 		if user, found = c.Accounts().User(name); !found {
 			return auth.ErrNotAllowed
 		}
@@ -173,15 +174,16 @@ func (c *Control) find(ctx context.Context, name string) (*auth.Accounts, auth.U
 	return c.Accounts(), user, err
 }
 
-// settled tries again when the accounts change within the time that they may need to arrive.
-func (c *Control) settled(ctx context.Context, try func() error) error {
+// retryOnChange calls try, and retries it on every change of the accounts until it succeeds or
+// [Config.ReplicationWait] has passed.
+func (c *Control) retryOnChange(ctx context.Context, try func() error) error {
 	changed := c.cfg.Store.Changed()
 	err := try()
 	if err == nil || c.cfg.Settle == 0 {
 		return err
 	}
-	over := time.NewTimer(c.cfg.Settle)
-	defer over.Stop()
+	timeout := time.NewTimer(c.cfg.Settle)
+	defer timeout.Stop()
 	for {
 		select {
 		case <-changed:
@@ -189,7 +191,7 @@ func (c *Control) settled(ctx context.Context, try func() error) error {
 			if err = try(); err == nil {
 				return nil
 			}
-		case <-over.C:
+		case <-timeout.C:
 			return err
 		case <-ctx.Done():
 			return err
@@ -197,7 +199,7 @@ func (c *Control) settled(ctx context.Context, try func() error) error {
 	}
 }
 
-// Session is what a user gets for signing in.
+// Session is the result of a login.
 type Session struct {
 	User  string
 	Token string
@@ -205,7 +207,7 @@ type Session struct {
 	Admin bool
 }
 
-// SignIn checks a password and issues a token.
+// Login checks a password and issues a token.
 func (c *Control) SignIn(ctx context.Context, cred Credentials) (Session, error) {
 	caller, err := c.byPassword(ctx, cred)
 	if err != nil {
@@ -221,14 +223,14 @@ func (c *Control) SignIn(ctx context.Context, cred Credentials) (Session, error)
 		}
 	}
 	user, _ := caller.accounts.User(caller.Name)
-	// Not before the password was set, by the clock of whichever node did that.
-	from := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
+	// The token must not predate the password, which a node with a faster clock may have set.
+	issued := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
 	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", cred.From)
-	return Session{caller.Name, secret.Sign(auth.Claims{User: caller.Name, Expires: from.Add(c.cfg.TTL)}), c.cfg.TTL, caller.Admin()}, nil
+	return Session{caller.Name, secret.Sign(auth.Claims{User: caller.Name, Expires: issued.Add(c.cfg.TTL)}), c.cfg.TTL, caller.Admin()}, nil
 }
 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {
-	err = c.settled(ctx, func() error {
+	err = c.retryOnChange(ctx, func() error {
 		accounts := c.Accounts()
 		user, _ := accounts.User(cred.User)
 		if err := c.passwords.check(user, cred, c.cfg.Now()); err != nil {
@@ -241,17 +243,17 @@ func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Call
 		c.Refused(cred.User, cred.From, "sign in", err)
 	}
 	if errors.Is(err, auth.ErrUnknownUser) && !c.Accounts().HasAdmin() {
-		err = errNobody // who comes from Nacos tries nacos/nacos
+		err = errNoAdmin // Nacos users will try nacos/nacos
 	}
 	return caller, err
 }
 
-// Change carries out a change of the accounts for a caller who may do so.
+// Change applies a change to the accounts. The caller must have authorized it.
 func (c *Control) Change(ctx context.Context, change auth.Change) error {
 	return c.cfg.Store.Change(ctx, change)
 }
 
-// NewUser returns a user with a new password.
+// NewUser validates a password and returns a user with its hash.
 func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) {
 	if err := auth.CheckPassword(name, password, admin); err != nil {
 		return auth.User{}, err
@@ -260,21 +262,22 @@ func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) 
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}, err
 }
 
-// WithHash returns a user with the hash of a password that another server has stored.
+// NewUserWithHash returns a user with a password hash from another server.
 func (c *Control) WithHash(name, hash string) auth.User {
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}
 }
 
-// Done writes an administrative change to the audit log.
+// AuditChange writes an administrative change to the audit log.
 func (c *Control) Done(by Caller, from netip.Addr, what string, status int) {
 	c.cfg.Audit.Info("change", "user", by.String(), "from", from, "what", what, "status", status)
 }
 
-// Refused writes a refusal to the audit log: once a minute for each user, address and reason.
+// AuditDenial writes a rejected request to the audit log, at most once a minute per user, address
+// and reason.
 func (c *Control) Refused(user string, from netip.Addr, what string, reason error) {
-	if c.refusals.first(refusal{user, from, reason.Error()}, what, c.cfg.Now()) {
+	if c.denials.record(denialKey{user, from, reason.Error()}, what, c.cfg.Now()) {
 		c.cfg.Audit.Warn("refused", "user", user, "from", from, "what", what, "reason", reason)
 	}
 }
 
-var errNoCode = naming.Invalid("the code is wrong: it stands in nacos.log of this node, and in data/first-admin.code")
+var errWrongCode = naming.Invalid("the code is wrong: find it in this node's nacos.log or in data/first-admin.code")

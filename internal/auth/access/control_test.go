@@ -18,19 +18,19 @@ import (
 	"nactor/internal/auth/authtest"
 )
 
-var here = netip.MustParseAddr("10.0.0.1")
+var clientAddr = netip.MustParseAddr("10.0.0.1")
 
-// rig is a control with an administrator nacos and a user ann, and a clock that stands still.
-type rig struct {
+// fixture is a Control with the administrator nacos, the user ann, and a fake clock.
+type fixture struct {
 	*Control
 	store *authtest.Store
 	now   time.Time
 	audit *bytes.Buffer
 }
 
-func start(t *testing.T, change ...func(*Config)) *rig {
+func start(t *testing.T, change ...func(*Config)) *fixture {
 	t.Helper()
-	r := &rig{store: authtest.New(t), now: time.Unix(1_800_000_000, 0), audit: &bytes.Buffer{}}
+	r := &fixture{store: authtest.New(t), now: time.Unix(1_800_000_000, 0), audit: &bytes.Buffer{}}
 	secret := make(auth.Secret, 32)
 	rand.Read(secret)
 	cfg := Config{
@@ -46,14 +46,14 @@ func start(t *testing.T, change ...func(*Config)) *rig {
 }
 
 // user returns a user whose password was set now.
-func (r *rig) user(t *testing.T, name, password string) auth.User {
+func (r *fixture) user(t *testing.T, name, password string) auth.User {
 	t.Helper()
 	u := authtest.User(t, name, password)
 	u.Since = r.now.Unix()
 	return u
 }
 
-func (r *rig) change(t *testing.T, changes ...auth.Change) {
+func (r *fixture) change(t *testing.T, changes ...auth.Change) {
 	t.Helper()
 	for _, c := range changes {
 		if err := r.Change(t.Context(), c); err != nil {
@@ -62,38 +62,38 @@ func (r *rig) change(t *testing.T, changes ...auth.Change) {
 	}
 }
 
-func (r *rig) signIn(user, password string) (Session, error) {
-	return r.SignIn(context.Background(), Credentials{From: here, User: user, Password: password})
+func (r *fixture) login(user, password string) (Session, error) {
+	return r.SignIn(context.Background(), Credentials{From: clientAddr, User: user, Password: password})
 }
 
-func (r *rig) token(t *testing.T, user, password string) []byte {
+func (r *fixture) token(t *testing.T, user, password string) []byte {
 	t.Helper()
-	s, err := r.signIn(user, password)
+	s, err := r.login(user, password)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return []byte(s.Token)
 }
 
-func (r *rig) by(token []byte) (Caller, error) {
-	return r.Who(context.Background(), Credentials{From: here, Token: token})
+func (r *fixture) authenticate(token []byte) (Caller, error) {
+	return r.Who(context.Background(), Credentials{From: clientAddr, Token: token})
 }
 
-func TestSignIn(t *testing.T) {
+func TestLogin(t *testing.T) {
 	r := start(t)
-	s, err := r.signIn("nacos", "correct horse")
+	s, err := r.login("nacos", "correct horse")
 	if err != nil || s.User != "nacos" || !s.Admin || s.TTL != 5*time.Hour {
 		t.Fatalf("%+v %v", s, err)
 	}
-	if c, err := r.by([]byte(s.Token)); err != nil || c.Name != "nacos" || !c.Admin() {
+	if c, err := r.authenticate([]byte(s.Token)); err != nil || c.Name != "nacos" || !c.Admin() {
 		t.Errorf("%+v %v", c, err)
 	}
 	for _, tt := range []struct{ user, password string }{{"ann", "wrong"}, {"ann", ""}, {"nobody", "battery"}, {"", ""}, {"nacos", "nacos"}} {
-		if _, err := r.signIn(tt.user, tt.password); !errors.Is(err, auth.ErrUnknownUser) {
+		if _, err := r.login(tt.user, tt.password); !errors.Is(err, auth.ErrUnknownUser) {
 			t.Errorf("%+v: %v", tt, err)
 		}
 	}
-	if c, err := r.Who(t.Context(), Credentials{From: here, User: "ann", Password: "battery"}); err != nil || c.Name != "ann" || c.Admin() {
+	if c, err := r.Who(t.Context(), Credentials{From: clientAddr, User: "ann", Password: "battery"}); err != nil || c.Name != "ann" || c.Admin() {
 		t.Errorf("%+v %v", c, err)
 	}
 	log := r.audit.String()
@@ -105,67 +105,67 @@ func TestSignIn(t *testing.T) {
 	}
 }
 
-func TestSignInWithoutUsers(t *testing.T) {
+func TestLoginWithoutUsers(t *testing.T) {
 	r := start(t)
 	empty := New(Config{Required: true, Cost: bcrypt.MinCost, Store: authtest.New(t), Secret: r.cfg.Secret, Audit: r.cfg.Audit, Now: time.Now})
-	_, err := empty.SignIn(t.Context(), Credentials{From: here, User: "nacos", Password: "nacos"})
+	_, err := empty.SignIn(t.Context(), Credentials{From: clientAddr, User: "nacos", Password: "nacos"})
 	if !errors.Is(err, auth.ErrUnknownUser) || !strings.Contains(err.Error(), "nactor user create nacos --admin") {
 		t.Error(err)
 	}
 }
 
-func TestTokensEnd(t *testing.T) {
+func TestTokenExpiry(t *testing.T) {
 	r := start(t)
 	ann, nacos := r.token(t, "ann", "battery"), r.token(t, "nacos", "correct horse")
 	r.now = r.now.Add(time.Minute)
 	r.change(t, auth.SetPassword{User: r.user(t, "ann", "another")}, auth.SetPassword{User: r.user(t, "nacos", "long enough")})
-	if _, err := r.by(ann); err != nil {
+	if _, err := r.authenticate(ann); err != nil {
 		t.Errorf("an application has no token left after a change of its password: %v", err)
 	}
-	if _, err := r.by(nacos); !errors.Is(err, auth.ErrTokenExpired) {
+	if _, err := r.authenticate(nacos); !errors.Is(err, auth.ErrTokenExpired) {
 		t.Errorf("an administrator's token survives its password: %v", err)
 	}
-	if _, err := r.signIn("ann", "battery"); !errors.Is(err, auth.ErrUnknownUser) {
+	if _, err := r.login("ann", "battery"); !errors.Is(err, auth.ErrUnknownUser) {
 		t.Errorf("the old password still works: %v", err)
 	}
 	// The node that issues a token may have a slower clock than the one that set the password.
 	r.now = r.now.Add(-30 * time.Second)
 	nacos = r.token(t, "nacos", "long enough")
-	if _, err := r.by(nacos); err != nil {
+	if _, err := r.authenticate(nacos); err != nil {
 		t.Error(err)
 	}
 	r.change(t, auth.RemoveUser{Name: "ann"})
-	if _, err := r.by(ann); !errors.Is(err, auth.ErrNotAllowed) {
+	if _, err := r.authenticate(ann); !errors.Is(err, auth.ErrNotAllowed) {
 		t.Errorf("the token of a user that is gone: %v", err)
 	}
 	r.now = r.now.Add(6 * time.Hour)
-	if _, err := r.by(nacos); !errors.Is(err, auth.ErrTokenExpired) {
+	if _, err := r.authenticate(nacos); !errors.Is(err, auth.ErrTokenExpired) {
 		t.Errorf("after six hours: %v", err)
 	}
 }
 
-// Who has the key of the cluster is an administrator, with no account.
+// A token signed with the cluster key makes its holder an administrator without an account.
 func TestClusterKey(t *testing.T) {
 	key := make(auth.Secret, 32)
 	rand.Read(key)
 	r := start(t, func(c *Config) { c.Cluster = key })
 	token := key.Sign(auth.Claims{User: "operator", Expires: r.now.Add(time.Minute)})
-	if caller, err := r.by([]byte(token)); err != nil || !caller.Admin() {
+	if caller, err := r.authenticate([]byte(token)); err != nil || !caller.Admin() {
 		t.Errorf("%v, %v", caller, err)
 	}
 	r.now = r.now.Add(time.Minute)
-	if caller, err := r.by([]byte(token)); err == nil {
-		t.Errorf("after its end it is good for %v", caller)
+	if caller, err := r.authenticate([]byte(token)); err == nil {
+		t.Errorf("an expired token is accepted as %v", caller)
 	}
 	other := make(auth.Secret, 32)
 	rand.Read(other)
-	if caller, err := r.by([]byte(other.Sign(auth.Claims{User: "nacos", Expires: r.now.Add(time.Minute)}))); err == nil {
-		t.Errorf("with another key %v signs in", caller)
+	if caller, err := r.authenticate([]byte(other.Sign(auth.Claims{User: "nacos", Expires: r.now.Add(time.Minute)}))); err == nil {
+		t.Errorf("a token with another key is accepted as %v", caller)
 	}
 }
 
-// Java nodes may have another key. Its tokens are good for a time, and those of this server are made with it
-// as long as the Java nodes have to take them.
+// Java nodes may have a different key. Its tokens are accepted for a time, and it signs this
+// server's tokens for as long as the Java nodes must accept them.
 func TestJavaKey(t *testing.T) {
 	java := auth.DecodeSecret(auth.ShippedSecret)
 	good, sign := true, true
@@ -180,7 +180,7 @@ func TestJavaKey(t *testing.T) {
 	theirs := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(time.Hour)}))
 	ours := r.token(t, "ann", "battery")
 	if _, err := java.Verify(string(ours), r.now); err != nil {
-		t.Errorf("the Java nodes do not take our token: %v", err)
+		t.Errorf("the Java nodes reject our token: %v", err)
 	}
 	sign = false
 	later := r.token(t, "ann", "battery")
@@ -193,43 +193,43 @@ func TestJavaKey(t *testing.T) {
 			token []byte
 			ends  bool
 		}{"of a Java node": {theirs, true}, "for Java nodes": {ours, true}, "our own": {later, false}} {
-			if _, err := r.by(tt.token); (err == nil) == (end && tt.ends) {
+			if _, err := r.authenticate(tt.token); (err == nil) == (end && tt.ends) {
 				t.Errorf("the token %s, after the end of theirs %t: %v", name, end, err)
 			}
 		}
 	}
 }
 
-// A wrong password costs more and more time, from wherever its guesser sends them at once.
-func TestGuessing(t *testing.T) {
+// Wrong passwords are throttled, even if they are sent concurrently.
+func TestPasswordThrottling(t *testing.T) {
 	r := start(t)
-	var tried, refused int
+	var tried, throttled int
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for i := range 12 {
 		group.Go(func() {
-			_, err := r.signIn("ann", strings.Repeat("x", i+1))
+			_, err := r.login("ann", strings.Repeat("x", i+1))
 			mu.Lock()
 			defer mu.Unlock()
 			if errors.As(err, new(TooMany)) {
-				refused++
+				throttled++
 			} else {
 				tried++
 			}
 		})
 	}
 	group.Wait()
-	if tried != 5 || refused != 7 {
-		t.Errorf("%d guesses were tried, %d not", tried, refused)
+	if tried != 5 || throttled != 7 {
+		t.Errorf("%d guesses were tried, %d not", tried, throttled)
 	}
-	if _, err := r.signIn("ann", "battery"); !errors.As(err, new(TooMany)) {
-		t.Errorf("the right one passes meanwhile: %v", err)
+	if _, err := r.login("ann", "battery"); !errors.As(err, new(TooMany)) {
+		t.Errorf("the correct password bypasses the throttle: %v", err)
 	}
-	if _, err := r.signIn("nacos", "correct horse"); err != nil {
+	if _, err := r.login("nacos", "correct horse"); err != nil {
 		t.Errorf("another user waits too: %v", err)
 	}
 	r.now = r.now.Add(2 * time.Second)
-	if _, err := r.signIn("ann", "battery"); err != nil {
+	if _, err := r.login("ann", "battery"); err != nil {
 		t.Errorf("after the wait: %v", err)
 	}
 }
@@ -238,11 +238,11 @@ func TestGuessing(t *testing.T) {
 func TestSamePasswordAgain(t *testing.T) {
 	r := start(t)
 	for range 100 {
-		if _, err := r.signIn("ann", "outdated"); !errors.Is(err, auth.ErrUnknownUser) {
+		if _, err := r.login("ann", "outdated"); !errors.Is(err, auth.ErrUnknownUser) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := r.signIn("ann", "battery"); err != nil {
+	if _, err := r.login("ann", "battery"); err != nil {
 		t.Error(err)
 	}
 	if n := strings.Count(r.audit.String(), "refused"); n != 1 {
@@ -250,33 +250,33 @@ func TestSamePasswordAgain(t *testing.T) {
 	}
 }
 
-// Who was made on another node a moment ago can sign in here.
-func TestNewUserOnItsWay(t *testing.T) {
+// A user who was just created on another node can log in on this one.
+func TestLoginWaitsForReplication(t *testing.T) {
 	r := start(t, func(c *Config) { c.Settle = 10 * time.Second })
 	late := r.user(t, "late", "p")
-	answer := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
-		_, err := r.signIn("late", "p")
-		answer <- err
+		_, err := r.login("late", "p")
+		result <- err
 	}()
 	r.change(t, auth.CreateUser{User: late})
-	if err := <-answer; err != nil {
+	if err := <-result; err != nil {
 		t.Error(err)
 	}
 }
 
 func TestFirstAdmin(t *testing.T) {
-	r := &rig{store: authtest.New(t), audit: &bytes.Buffer{}}
+	r := &fixture{store: authtest.New(t), audit: &bytes.Buffer{}}
 	r.Control = New(Config{Required: true, Cost: bcrypt.MinCost, Store: r.store})
 	first := func(code, password string) error {
-		return r.FirstAdmin(t.Context(), Credentials{From: here, User: "nacos", Password: password}, code)
+		return r.FirstAdmin(t.Context(), Credentials{From: clientAddr, User: "nacos", Password: password}, code)
 	}
 	if err := first("", "correct horse"); err == nil {
-		t.Error("without a code that was offered")
+		t.Error("accepted before a code was issued")
 	}
 	code := r.OfferCode()
 	if first("x"+code, "correct horse") == nil || first("", "correct horse") == nil || first(code, "nacos") == nil || first(code, "short") == nil {
-		t.Error("with a wrong code, or a password that everybody tries")
+		t.Error("accepted a wrong code or a weak password")
 	}
 	if err := first(code, "correct horse"); err != nil || !r.Accounts().Admin("nacos") {
 		t.Errorf("%v", err)

@@ -1,4 +1,4 @@
-// Package access puts the rules of package auth to work: it finds out who sends a request,
-// slows down who guesses passwords, issues tokens, and writes the audit log. Both fronts, HTTP
-// and gRPC, ask the one [Control] of their node.
+// Package access applies the rules of package auth to requests: it authenticates callers, throttles
+// password guessing, issues tokens and writes the audit log. The HTTP and gRPC servers of a node
+// share one [Control].
 package access

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/auth"
 )
 
-// TooMany says that a user or an address has guessed too often.
+// ThrottledError means that a user or an address has had too many failed logins.
 type TooMany struct{ Wait time.Duration }
 
 func (e TooMany) Error() string {
@@ -23,75 +23,77 @@ func (e TooMany) Error() string {
 }
 
 const (
-	cost        = 10 // as in Nacos
-	maxPassword = 72 // bytes that bcrypt looks at
+	defaultCost = 10 // as in Nacos
+	maxPassword = 72 // bcrypt ignores further bytes
 )
 
-// Hash returns the hash of a password as Nacos stores it.
-func Hash(password string) (string, error) { return hash(password, cost) }
+// Hash returns the bcrypt hash of a password, as Nacos stores it.
+func Hash(password string) (string, error) { return hash(password, defaultCost) }
 
 func hash(password string, cost int) (string, error) {
-	b, err := bcrypt.GenerateFromPassword(cutPassword(password), cost)
+	b, err := bcrypt.GenerateFromPassword(truncatePassword(password), cost)
 	if err != nil {
 		return "", fmt.Errorf("hash a password: %w", err)
 	}
 	return string(b), nil
 }
 
-// IsHash reports whether a text is a hash that passwords can be compared with.
-func IsHash(text string) bool {
-	_, err := bcrypt.Cost([]byte(text))
-	return err == nil && len(text) == hashLength
+// IsHash reports whether s is a valid bcrypt hash.
+func IsHash(s string) bool {
+	_, err := bcrypt.Cost([]byte(s))
+	return err == nil && len(s) == hashLength
 }
 
 const hashLength = 60
 
-// HasPassword reports whether a hash is that of a password.
+// MatchesHash reports whether a password matches a hash.
 func HasPassword(hash, password string) bool {
-	return bcrypt.CompareHashAndPassword([]byte(hash), cutPassword(password)) == nil
+	return bcrypt.CompareHashAndPassword([]byte(hash), truncatePassword(password)) == nil
 }
 
-// cutPassword does what Java's bcrypt does without a word.
-func cutPassword(password string) []byte { return []byte(password[:min(len(password), maxPassword)]) }
+// truncatePassword truncates a long password, as Java's bcrypt silently does.
+func truncatePassword(password string) []byte {
+	return []byte(password[:min(len(password), maxPassword)])
+}
 
-// passwords checks passwords. One check takes some 50 ms of a processor, on purpose, so those
-// that were right or wrong just now are remembered, as sums with a salt of this process.
-type passwords struct {
+// passwordChecker verifies passwords. A bcrypt comparison deliberately takes about 50 ms of CPU, so
+// recent results are cached, as digests with a per-process salt.
+type passwordChecker struct {
 	salt  [16]byte
 	seed  maphash.Seed
-	turns [64]sync.Mutex // one guess at a time for who guesses
-	slots chan struct{}  // the processors that may check
-	decoy func() string  // a hash that takes as long as a real one, for users that are not there
+	locks [64]sync.Mutex // striped; serializes the attempts of a throttle key
+	sem   chan struct{}  // limits the CPUs that bcrypt may use
+	decoy func() string  // a hash for unknown users, so that they take as long
 
 	mu       sync.Mutex
 	throttle auth.Throttle
-	right    map[string]auth.Digest // by user
+	verified map[string]auth.Digest // by user
 }
 
-func newPasswords(cost int) *passwords {
-	p := &passwords{seed: maphash.MakeSeed(), slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), right: map[string]auth.Digest{}}
+func newPasswordChecker(cost int) *passwordChecker {
+	p := &passwordChecker{seed: maphash.MakeSeed(), sem: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), verified: map[string]auth.Digest{}}
 	rand.Read(p.salt[:]) // never fails
 	p.decoy = sync.OnceValue(func() string {
 		h, err := hash(rand.Text(), cost)
 		if err != nil {
-			panic(err) // a password of letters has a hash
+			panic(err) // hashing a short random string cannot fail
 		}
 		return h
 	})
 	return p
 }
 
-// check returns nil for the right password. A user without a name is not there.
-func (p *passwords) check(user auth.User, cred Credentials, now time.Time) error {
-	who := auth.Guesser{User: cred.User, Address: network(cred.From)}
-	turn := &p.turns[maphash.Comparable(p.seed, who)%uint64(len(p.turns))]
-	turn.Lock()
-	defer turn.Unlock()
+// check returns nil if the password is correct. A user with an empty name does not exist.
+func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time) error {
+	key := auth.Guesser{User: cred.User, Address: throttleAddress(cred.From)}
+	lock := &p.locks[maphash.Comparable(p.seed, key)%uint64(len(p.locks))]
+	lock.Lock()
+	defer lock.Unlock()
 
 	digest := p.digest(user.Hash, cred.Password)
 	p.mu.Lock()
-	wait, wrong := p.throttle.Wait(who, now), p.throttle.Known(who, digest, now)
-	known, ok := p.right[user.Name]
+	wait, wrong := p.throttle.Wait(key, now), p.throttle.Known(key, digest, now)
+	known, ok := p.verified[user.Name]
 	p.mu.Unlock()
 	switch {
 	case wrong:
@@ -101,21 +103,21 @@ func (p *passwords) check(user auth.User, cred Credentials, now time.Time) error
 	case ok && known == digest:
 		return nil
 	}
-	right := p.compare(user, cred.Password)
+	matches := p.compare(user, cred.Password)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !right {
-		p.throttle.Failed(who, digest, now)
+	if !matches {
+		p.throttle.Failed(key, digest, now)
 		return auth.ErrUnknownUser
 	}
-	p.throttle.Succeeded(who)
-	p.right[user.Name] = digest // of users that exist: their number bounds it
+	p.throttle.Succeeded(key)
+	p.verified[user.Name] = digest // bounded by the number of users
 	return nil
 }
 
-func (p *passwords) compare(user auth.User, password string) bool {
-	p.slots <- struct{}{}
-	defer func() { <-p.slots }()
+func (p *passwordChecker) compare(user auth.User, password string) bool {
+	p.sem <- struct{}{}
+	defer func() { <-p.sem }()
 	stored := user.Hash
 	if user.Name == "" {
 		stored = p.decoy()
@@ -123,13 +125,14 @@ func (p *passwords) compare(user auth.User, password string) bool {
 	return HasPassword(stored, password) && user.Name != ""
 }
 
-// digest stands for a password and the hash that it was compared with.
-func (p *passwords) digest(hash, password string) auth.Digest {
+// digest returns the cache key for a password and the hash it is compared with.
+func (p *passwordChecker) digest(hash, password string) auth.Digest {
 	return sha256.Sum256(fmt.Appendf(p.salt[:len(p.salt):len(p.salt)], "%s\x00%s", hash, password))
 }
 
-// network is what counts as one address: who has an IPv6 address has the 2⁶⁴ beside it.
-func network(a netip.Addr) string {
+// throttleAddress returns the address to throttle. For IPv6 that is the /64 prefix, because a host
+// typically controls all of it.
+func throttleAddress(a netip.Addr) string {
 	if a = a.Unmap(); a.Is6() {
 		if p, err := a.Prefix(64); err == nil {
 			return p.String()

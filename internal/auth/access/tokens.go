@@ -7,15 +7,15 @@ import (
 	"nactor/internal/auth"
 )
 
-// tokens remembers what valid tokens say: each heartbeat brings one.
-type tokens struct {
+// tokenCache caches the claims of valid tokens, because every heartbeat carries one.
+type tokenCache struct {
 	mu    sync.RWMutex
 	known map[string]auth.Claims
 }
 
-const maxTokens = 50_000 // that are remembered
+const maxCachedTokens = 50_000
 
-func (t *tokens) verify(token []byte, now time.Time, secret func() (auth.Secret, error)) (auth.Claims, error) {
+func (t *tokenCache) verify(token []byte, now time.Time, secret func() (auth.Secret, error)) (auth.Claims, error) {
 	t.mu.RLock()
 	claims, ok := t.known[string(token)]
 	t.mu.RUnlock()
@@ -34,7 +34,7 @@ func (t *tokens) verify(token []byte, now time.Time, secret func() (auth.Secret,
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.known == nil || len(t.known) >= maxTokens {
+	if t.known == nil || len(t.known) >= maxCachedTokens {
 		t.known = map[string]auth.Claims{}
 	}
 	t.known[string(token)] = claims

@@ -1,4 +1,4 @@
-// Package authtest has accounts in memory, for tests.
+// Package authtest provides an in-memory account store for tests.
 package authtest
 
 import (
@@ -14,16 +14,16 @@ import (
 
 // Store is an [auth.Store]. Create it with New.
 type Store struct {
-	mu      sync.Mutex
-	now     *auth.Accounts
-	changed wake.Change
-	Err     error // what changes fail with; nil: nothing
+	mu       sync.Mutex
+	accounts *auth.Accounts
+	changed  wake.Change
+	Err      error // if set, Change fails with it
 }
 
-// New returns a store after some changes.
+// New returns a store with the given changes applied.
 func New(t testing.TB, changes ...auth.Change) *Store {
 	t.Helper()
-	s := &Store{now: auth.NewAccounts(auth.Tables{})}
+	s := &Store{accounts: auth.NewAccounts(auth.Tables{})}
 	for _, c := range changes {
 		if err := s.Change(t.Context(), c); err != nil {
 			t.Fatalf("%+v: %v", c, err)
@@ -36,7 +36,7 @@ func New(t testing.TB, changes ...auth.Change) *Store {
 func (s *Store) Accounts() *auth.Accounts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.now
+	return s.accounts
 }
 
 // Changed implements [auth.Store].
@@ -49,16 +49,16 @@ func (s *Store) Change(_ context.Context, c auth.Change) error {
 	if s.Err != nil {
 		return s.Err
 	}
-	next, err := s.now.Apply(c)
+	next, err := s.accounts.Apply(c)
 	if err != nil {
 		return err
 	}
-	s.now = next
+	s.accounts = next
 	s.changed.Tell()
 	return nil
 }
 
-// User returns a user with a password, whose hash costs next to nothing.
+// User returns a user whose password is hashed at the minimum cost.
 func User(t testing.TB, name, password string) auth.User {
 	t.Helper()
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)

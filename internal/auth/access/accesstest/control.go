@@ -1,4 +1,5 @@
-// Package accesstest has a control with a few users, for tests of the fronts.
+// Package accesstest provides an [access.Control] with a few users, for tests of the HTTP and gRPC
+// APIs.
 package accesstest
 
 import (
@@ -13,7 +14,7 @@ import (
 	"nactor/internal/auth/authtest"
 )
 
-// People are the users of [Control], with one password for all.
+// The users of [Control], and the password that they share.
 const (
 	Admin    = "nacos"
 	Reader   = "reader" // reads public
@@ -22,7 +23,7 @@ const (
 	Password = "correct horse"
 )
 
-// Control returns a control of a server with these users, and a function that signs one in.
+// Control returns an [access.Control] with these users, and a function that issues a token for one.
 func Control(t testing.TB, change func(*access.Config)) (c *access.Control, token func(user string) string) {
 	t.Helper()
 	secret := make(auth.Secret, 32)

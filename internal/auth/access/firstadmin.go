@@ -9,22 +9,22 @@ import (
 	"nactor/internal/auth"
 )
 
-// OfferCode returns a new code with which somebody can make the first administrator here.
+// NewSetupCode returns a new one-time code for creating the first administrator on this node.
 func (c *Control) OfferCode() string {
 	code := rand.Text()
-	c.code.Store(&code)
+	c.setupCode.Store(&code)
 	return code
 }
 
-// FirstAdmin makes the first administrator for who knows the code of this node.
+// FirstAdmin creates the first administrator, if code is this node's setup code.
 func (c *Control) FirstAdmin(ctx context.Context, cred Credentials, code string) error {
 	if c.Accounts().HasAdmin() {
 		return auth.ErrHasAdmin
 	}
-	want := c.code.Load()
+	want := c.setupCode.Load()
 	if want == nil || subtle.ConstantTimeCompare([]byte(code), []byte(*want)) != 1 {
-		c.Refused(cred.User, cred.From, "make the first administrator", errNoCode)
-		return errNoCode
+		c.Refused(cred.User, cred.From, "make the first administrator", errWrongCode)
+		return errWrongCode
 	}
 	user, err := c.NewUser(cred.User, cred.Password, true)
 	if err != nil {
@@ -33,10 +33,10 @@ func (c *Control) FirstAdmin(ctx context.Context, cred Credentials, code string)
 	if err := c.Change(ctx, auth.FirstAdmin{User: user}); err != nil {
 		return err
 	}
-	c.code.Store(nil)
+	c.setupCode.Store(nil)
 	c.cfg.Audit.Info("first administrator", "user", cred.User, "from", cred.From)
 	return nil
 }
 
-// errNobody begins as any refusal does, since clients know it by its beginning.
-var errNobody = fmt.Errorf("%w This server has no administrator yet. To make one, run this on its machine: nactor user create nacos --admin", auth.ErrUnknownUser)
+// errNoAdmin starts with the usual message, because clients match on that prefix.
+var errNoAdmin = fmt.Errorf("%w This server has no administrator yet. To create one, run this on its machine: nactor user create nacos --admin", auth.ErrUnknownUser)
