@@ -1,3 +1,3 @@
-// Package notify tells the Java nodes that share the database which configurations have changed here. They
-// serve copies of their own and never look by themselves.
+// Package notify notifies the Java nodes that share the database of configs changed on this node.
+// They serve configs from their own caches and do not watch the database.
 package notify

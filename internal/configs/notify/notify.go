@@ -16,58 +16,59 @@ import (
 	"nactor/internal/wake"
 )
 
-// Config is what a [Notifier] needs.
+// Config configures a [Notifier].
 type Config struct {
-	// Nodes returns the Java nodes as ip:port. It is asked again and again. Those that come are told of what
-	// has changed lately, those that go are forgotten.
+	// Nodes returns the Java nodes as ip:port, and is polled. A new node is notified of recent
+	// changes; one that has left is dropped.
 	Nodes  func() []string
-	Header http.Header // of each call, such as the identity that servers show each other; may be nil
+	Header http.Header // added to each request, e.g. the server identity; may be nil
 	Logger *slog.Logger
-	// MaxPending bounds what a node that does not answer is still to be told; 0: 10,000 texts.
+	// MaxPending limits the notifications queued for an unresponsive node. The default is 10,000.
 	MaxPending int
 }
 
-// Notifier tells Java nodes of changes until they have understood. Safe for concurrent use.
+// Notifier notifies Java nodes of config changes, retrying until they acknowledge. It is safe for
+// concurrent use.
 type Notifier struct {
 	cfg    Config
 	client http.Client
 
 	mu     sync.Mutex
 	nodes  map[string]*node
-	recent map[configs.Name]time.Time // when each has changed
+	recent map[configs.Name]time.Time // time of each recent change
 }
 
-// New returns a notifier. [Notifier.Run] has to run for anybody to be told.
+// New returns a notifier. Nothing is sent until [Notifier.Run] is called.
 func New(cfg Config) *Notifier {
 	if cfg.MaxPending == 0 {
 		cfg.MaxPending = 10_000
 	}
-	return &Notifier{cfg: cfg, client: http.Client{Timeout: callTime}, nodes: map[string]*node{}, recent: map[configs.Name]time.Time{}}
+	return &Notifier{cfg: cfg, client: http.Client{Timeout: requestTimeout}, nodes: map[string]*node{}, recent: map[configs.Name]time.Time{}}
 }
 
 const (
-	callTime  = 8 * time.Second // as Java nodes give each other
-	lookEvery = 2 * time.Second
-	firstWait = 500 * time.Millisecond // after a failure
-	longWait  = 30 * time.Second
+	requestTimeout  = 8 * time.Second // as between Java nodes
+	refreshInterval = 2 * time.Second
+	minBackoff      = 500 * time.Millisecond
+	maxBackoff      = 30 * time.Second
 
-	// lately is for how long a Java node may have been starting when it is found. It reads everything at the
-	// beginning of that.
-	lately = 10 * time.Minute
+	// replayWindow is how far back changes are replayed to a newly found node. A Java node reads
+	// all configs early in its startup, which may have begun that long ago.
+	replayWindow = 10 * time.Minute
 )
 
-// node is a Java node, and what it is still to be told.
+// node is a Java node with its pending notifications.
 type node struct {
 	address string
 	wake    wake.Signal
 	stop    context.CancelFunc
 
-	mu      sync.Mutex
-	pending map[configs.Name]struct{}
-	lost    bool // there was more than it could be told
+	mu         sync.Mutex
+	pending    map[configs.Name]struct{}
+	overflowed bool // notifications have been dropped
 }
 
-// Changed takes down texts that have changed: written or removed, that makes no difference. It returns at once.
+// Changed queues notifications for configs that were written or deleted. It does not block.
 func (n *Notifier) Changed(names ...configs.Name) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -78,18 +79,18 @@ func (n *Notifier) Changed(names ...configs.Name) {
 	}
 	for _, to := range n.nodes {
 		if to.add(n.cfg.MaxPending, names) {
-			n.cfg.Logger.Warn("a Java node does not answer and misses changes of configurations: restart it, or some stay old there", "node", to.address)
+			n.cfg.Logger.Warn("a Java node is unresponsive and has missed config changes: restart it, or it will serve stale configs", "node", to.address)
 		}
 	}
 }
 
-// add reports whether there is too much for the first time.
-func (t *node) add(most int, names []configs.Name) (full bool) {
+// add queues notifications, and reports whether the queue has overflowed for the first time.
+func (t *node) add(limit int, names []configs.Name) (full bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, name := range names {
-		if _, there := t.pending[name]; !there && len(t.pending) >= most {
-			full, t.lost = !t.lost, true
+		if _, ok := t.pending[name]; !ok && len(t.pending) >= limit {
+			full, t.overflowed = !t.overflowed, true
 			break
 		}
 		t.pending[name] = struct{}{}
@@ -98,14 +99,14 @@ func (t *node) add(most int, names []configs.Name) (full bool) {
 	return full
 }
 
-// Run tells the nodes, until ctx ends.
+// Run sends notifications until ctx is done.
 func (n *Notifier) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	t := time.NewTicker(lookEvery)
+	t := time.NewTicker(refreshInterval)
 	defer t.Stop()
 	for {
-		n.follow(ctx, &wg)
+		n.refreshNodes(ctx, &wg)
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -114,36 +115,36 @@ func (n *Notifier) Run(ctx context.Context) {
 	}
 }
 
-// follow makes the nodes that are told those that are there.
-func (n *Notifier) follow(ctx context.Context, wg *sync.WaitGroup) {
-	here := map[string]bool{}
+// refreshNodes starts a sender for each new node and stops those of nodes that have left.
+func (n *Notifier) refreshNodes(ctx context.Context, wg *sync.WaitGroup) {
+	current := map[string]bool{}
 	for _, address := range n.cfg.Nodes() {
-		here[address] = true
+		current[address] = true
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	maps.DeleteFunc(n.recent, func(_ configs.Name, at time.Time) bool { return time.Since(at) > lately })
+	maps.DeleteFunc(n.recent, func(_ configs.Name, at time.Time) bool { return time.Since(at) > replayWindow })
 	for address, t := range n.nodes {
-		if !here[address] {
+		if !current[address] {
 			t.stop()
 			delete(n.nodes, address)
 		}
 	}
-	for address := range here {
+	for address := range current {
 		if n.nodes[address] == nil {
 			t := &node{address: address, wake: wake.New(), pending: map[configs.Name]struct{}{}}
 			n.nodes[address] = t
 			t.add(n.cfg.MaxPending, slices.Collect(maps.Keys(n.recent)))
-			var running context.Context
-			running, t.stop = context.WithCancel(ctx)
-			wg.Go(func() { n.serve(running, t) })
+			var nodeCtx context.Context
+			nodeCtx, t.stop = context.WithCancel(ctx)
+			wg.Go(func() { n.serve(nodeCtx, t) })
 		}
 	}
 }
 
-// serve tells one node, one change after the other.
+// serve sends one node's notifications in sequence, retrying with exponential backoff.
 func (n *Notifier) serve(ctx context.Context, t *node) {
-	wait := firstWait
+	backoff := minBackoff
 	for {
 		name, ok := t.take()
 		if !ok {
@@ -154,28 +155,28 @@ func (n *Notifier) serve(ctx context.Context, t *node) {
 				return
 			}
 		}
-		err := n.tell(ctx, t.address, name)
+		err := n.notify(ctx, t.address, name)
 		if err == nil {
-			wait = firstWait
+			backoff = minBackoff
 			continue
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		if wait == firstWait {
-			n.cfg.Logger.Info("a Java node cannot be told of changed configurations yet", "node", t.address, "err", err)
+		if backoff == minBackoff {
+			n.cfg.Logger.Info("cannot notify a Java node of config changes; retrying", "node", t.address, "err", err)
 		}
 		t.add(n.cfg.MaxPending, []configs.Name{name})
 		select {
-		case <-time.After(wait):
+		case <-time.After(backoff):
 		case <-ctx.Done():
 			return
 		}
-		wait = min(2*wait, longWait)
+		backoff = min(2*backoff, maxBackoff)
 	}
 }
 
-// take returns a change that the node is to be told now.
+// take removes and returns a pending notification.
 func (t *node) take() (name configs.Name, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -183,12 +184,12 @@ func (t *node) take() (name configs.Name, ok bool) {
 		delete(t.pending, name)
 		return name, true
 	}
-	t.lost = false
+	t.overflowed = false
 	return name, false
 }
 
-// tell has a node read a text again.
-func (n *Notifier) tell(ctx context.Context, address string, name configs.Name) error {
+// notify asks a node to reload a config from the database.
+func (n *Notifier) notify(ctx context.Context, address string, name configs.Name) error {
 	q := url.Values{"dataId": {name.DataID}, "group": {name.Group}}
 	if name.Namespace != "" {
 		q.Set("tenant", name.Namespace)

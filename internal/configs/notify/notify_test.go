@@ -15,15 +15,15 @@ import (
 	"nactor/internal/configs"
 )
 
-// start runs a notifier that tells a node, and returns what that was told. The node refuses the first request
-// if refuse is not nil, as soon as that is closed.
-func start(t *testing.T, most int, refuse <-chan struct{}) (n *Notifier, told <-chan string) {
+// start runs a notifier with one fake Java node, and returns the requests that the node receives.
+// If reject is not nil, the node holds the first request until reject is closed, then fails it.
+func start(t *testing.T, maxPending int, reject <-chan struct{}) (n *Notifier, requests <-chan string) {
 	t.Helper()
 	c := make(chan string, 100)
-	var asked atomic.Bool
+	var called atomic.Bool
 	java := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if refuse != nil && !asked.Swap(true) {
-			<-refuse
+		if reject != nil && !called.Swap(true) {
+			<-reject
 			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
@@ -36,7 +36,7 @@ func start(t *testing.T, most int, refuse <-chan struct{}) (n *Notifier, told <-
 	t.Cleanup(java.Close)
 	n = New(Config{
 		Nodes: func() []string { return []string{java.Listener.Addr().String()} }, Header: http.Header{"Who": {"me"}},
-		Logger: slog.New(slog.DiscardHandler), MaxPending: most,
+		Logger: slog.New(slog.DiscardHandler), MaxPending: maxPending,
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
@@ -45,20 +45,20 @@ func start(t *testing.T, most int, refuse <-chan struct{}) (n *Notifier, told <-
 	return n, c
 }
 
-func next(t *testing.T, told <-chan string) string {
+func next(t *testing.T, requests <-chan string) string {
 	t.Helper()
 	select {
-	case s := <-told:
+	case s := <-requests:
 		return s
 	case <-time.After(time.Minute):
-		t.Fatal("the node was told of nothing")
+		t.Fatal("the node received no notification")
 	}
 	return ""
 }
 
-// A Java node is told in its own words.
-func TestWords(t *testing.T) {
-	n, told := start(t, 0, nil)
+// Notifications use the request format of Java Nacos.
+func TestRequestFormat(t *testing.T) {
+	n, requests := start(t, 0, nil)
 	key := configs.Key{Group: "G", DataID: "a.b"}
 	const path = "me /nacos/v1/cs/communication/dataChange "
 	for _, tt := range []struct {
@@ -71,26 +71,26 @@ func TestWords(t *testing.T) {
 		{configs.Name{Key: key, Variant: configs.TagRelease("t")}, "dataId=a.b&group=G&tag=t"},
 	} {
 		n.Changed(tt.name)
-		if got := next(t, told); got != path+tt.want {
-			t.Errorf("%v: told %q, want %q", tt.name, got, path+tt.want)
+		if got := next(t, requests); got != path+tt.want {
+			t.Errorf("%v: got %q, want %q", tt.name, got, path+tt.want)
 		}
 	}
 }
 
-// A node that refuses is told later, of each text once; of too many it is told no more.
-func TestLater(t *testing.T) {
-	refuse := make(chan struct{})
-	n, told := start(t, 2, refuse)
+// Failed notifications are retried, once per config; those beyond MaxPending are dropped.
+func TestRetry(t *testing.T) {
+	reject := make(chan struct{})
+	n, requests := start(t, 2, reject)
 	for range 3 {
 		for _, id := range []string{"a", "b", "c"} {
 			n.Changed(configs.Name{Key: configs.Key{Group: "G", DataID: id}})
 		}
 	}
-	close(refuse)
-	if one, two := next(t, told), next(t, told); one == two {
-		t.Errorf("told twice of %q", one)
+	close(reject)
+	if one, two := next(t, requests), next(t, requests); one == two {
+		t.Errorf("notified twice of %q", one)
 	}
 	n.Changed(configs.Name{Key: configs.Key{Group: "G", DataID: "last"}})
-	for !strings.Contains(next(t, told), "last") { // one of the others may have been on its way
+	for !strings.Contains(next(t, requests), "last") { // one of the others may have been in flight
 	}
 }
