@@ -48,7 +48,7 @@ func TestUsageErrors(t *testing.T) {
 		{"server -m cluster -p embedded --home " + home, "cluster mode needs to know its nodes"},
 		{"server -m standalone -p external --home " + home, "none is named: set db.url"},
 		{"server -m standalone --set nacos.core.auth.enabled=true --home " + home, "nacos.core.auth.plugin.nacos.token.secret.key: \"\" is missing: set it to the base64 of at least 32 random bytes"},
-		{"server -m standalone --set nacos.core.auth.enabled=true --set nacos.core.auth.default.token.secret.key=SecretKey012345678901234567890123456789012345678901234567890123456789 --home " + home, "everybody knows"},
+		{"server -m standalone --set nacos.core.auth.enabled=true --set nacos.core.auth.default.token.secret.key=SecretKey012345678901234567890123456789012345678901234567890123456789 --home " + home, "publicly known"},
 		{"server -m standalone --set nactor.auth.admin-password=nacos --home " + home, "nactor.auth.admin-password: \"******\" is rejected"},
 		{"server -m standalone --set server.port=abc --home " + home, `server.port: "abc" is not a port number (--set)`},
 		{"server -m standalone --home " + home + "/none", "does not exist"},

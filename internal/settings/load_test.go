@@ -248,7 +248,7 @@ func TestJavaNodeTokenSecret(t *testing.T) {
 	if err != nil || !slices.Equal(c.Access.Secret, auth.DecodeSecret(own)) || !slices.Equal(c.Access.JavaSecret, auth.DecodeSecret(auth.ShippedSecret)) {
 		t.Errorf("both keys: %v", err)
 	}
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "everybody knows") {
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "publicly known") {
 		t.Errorf("no warning about the default key: %q", c.Warnings)
 	}
 	if c, err = load("nacos.core.auth.default.token.secret.key=" + own); err != nil || c.Access.Secret == nil || c.Access.JavaSecret != nil {
