@@ -1,9 +1,7 @@
 package console
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/base64"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,209 +12,111 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
 	"nactor/test/proctest"
 )
 
-// browser is a Chromium without a window, driven by its DevTools protocol: JSON messages on two
-// pipes, each ended by a zero byte.
+// browser is a headless Chromium.
 type browser struct {
-	t    *testing.T
-	send *os.File
-
-	mu      sync.Mutex
-	last    int
-	answers map[int]chan message
-	pages   map[string]*page // by session
-}
-
-type message struct {
-	ID      int             `json:"id,omitempty"`
-	Method  string          `json:"method,omitempty"`
-	Params  json.RawMessage `json:"params,omitempty"`
-	Session string          `json:"sessionId,omitempty"`
-	Result  json.RawMessage `json:"result,omitempty"`
-	Error   *struct {
-		Message string `json:"message"`
-	} `json:"error,omitempty"`
+	t   *testing.T
+	ctx context.Context
 }
 
 // startBrowser starts a Chromium that ends with the test.
 func startBrowser(t *testing.T) *browser {
 	t.Helper()
-	bin := ""
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if at, err := exec.LookPath(name); err == nil {
-			bin = at
-			break
-		}
-	}
-	if bin == "" {
+	ctx, stop := chromedp.NewContext(context.Background(), chromedp.WithAllocatorOptions(
+		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.Flag("lang", "en"),
+		chromedp.Flag("host-resolver-rules", "MAP nactor.test 127.0.0.1")))
+	t.Cleanup(stop)
+	err := start(ctx, stop)
+	if errors.Is(err, exec.ErrNotFound) {
 		proctest.Require(t, errors.New("there is no Chromium for the web console (Debian: chromium)"))
 	}
-	theirs, send, err := os.Pipe()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("start Chromium: %v", err)
 	}
-	receive, theirs2, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	profile, err := os.MkdirTemp("", "nactor-chromium-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(bin, "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-first-run",
-		"--user-data-dir="+profile, "--remote-debugging-pipe", "--lang=en", "--host-resolver-rules=MAP nactor.test 127.0.0.1")
-	cmd.ExtraFiles = []*os.File{theirs, theirs2} // 3 and 4
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	theirs.Close()
-	theirs2.Close()
-	b := &browser{t: t, send: send, answers: map[int]chan message{}, pages: map[string]*page{}}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		b.read(receive)
-	}()
-	t.Cleanup(func() {
-		b.post(message{Method: "Browser.close"})
-		ended := time.AfterFunc(5*time.Second, func() { cmd.Process.Kill() })
-		cmd.Wait()
-		ended.Stop()
-		send.Close()
-		<-done
-		receive.Close()
-		os.RemoveAll(profile) // no t.TempDir: what outlives the browser for a moment may still write there
-	})
-	return b
+	return &browser{t, ctx}
 }
 
-func (b *browser) read(from *os.File) {
-	r := bufio.NewReader(from)
-	for {
-		line, err := r.ReadBytes(0)
-		if err != nil {
-			return
-		}
-		var m message
-		if err := json.Unmarshal(bytes.TrimSuffix(line, []byte{0}), &m); err != nil {
-			continue // of a later protocol
-		}
-		b.mu.Lock()
-		if answer := b.answers[m.ID]; answer != nil {
-			delete(b.answers, m.ID)
-			answer <- m
-		} else if p := b.pages[m.Session]; p != nil {
-			p.note(m)
-		}
-		b.mu.Unlock()
-	}
+// start starts the browser or the tab of a new context. That lives as long as the context of its
+// first action, which therefore cannot have a deadline.
+func start(ctx context.Context, stop context.CancelFunc) error {
+	defer time.AfterFunc(proctest.Timeout, stop).Stop()
+	return chromedp.Do(ctx)
 }
-
-// post sends a command and returns where its answer will be.
-func (b *browser) post(m message) <-chan message {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.last++
-	m.ID = b.last
-	answer := make(chan message, 1)
-	b.answers[m.ID] = answer
-	line, _ := json.Marshal(m)
-	b.send.Write(append(line, 0)) // an error shows as an answer that does not come
-	return answer
-}
-
-func (b *browser) call(session, method string, params, result any) {
-	b.t.Helper()
-	raw, err := json.Marshal(params)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	select {
-	case m := <-b.post(message{Method: method, Params: raw, Session: session}):
-		if m.Error != nil {
-			b.t.Fatalf("%s: %s", method, m.Error.Message)
-		}
-		if result != nil {
-			if err := json.Unmarshal(m.Result, result); err != nil {
-				b.t.Fatalf("%s: %v", method, err)
-			}
-		}
-	case <-time.After(proctest.Timeout):
-		b.t.Fatalf("%s: the browser does not answer", method)
-	}
-}
-
-type params map[string]any
 
 // page is a tab with a profile of its own. The test fails when it reports an error, be it a
 // script's or a breach of the content policy.
 type page struct {
-	*browser
-	session string
-	origin  string
-	errors  []string // guarded by browser.mu
+	t     *testing.T
+	ctx   context.Context
+	close context.CancelFunc
 }
 
 // open opens a tab at an address below the console of a server, such as "#/services".
 func (b *browser) open(server, at string) *page {
 	b.t.Helper()
-	var context struct{ BrowserContextID string }
-	var target struct{ TargetID string }
-	var attached struct{ SessionID string }
-	b.call("", "Target.createBrowserContext", params{}, &context)
-	b.call("", "Target.createTarget", params{"url": "about:blank", "browserContextId": context.BrowserContextID}, &target)
-	b.call("", "Target.attachToTarget", params{"targetId": target.TargetID, "flatten": true}, &attached)
-	p := &page{browser: b, session: attached.SessionID, origin: "http://" + server + "/nacos/"}
-	b.mu.Lock()
-	b.pages[p.session] = p
-	b.mu.Unlock()
-	for _, domain := range []string{"Runtime", "Log", "Page"} {
-		p.do(domain+".enable", params{})
-	}
-	p.do("Page.navigate", params{"url": p.origin + at})
+	ctx, stop := chromedp.NewContext(b.ctx, chromedp.WithNewBrowserContext())
+	var watch sync.WaitGroup
 	b.t.Cleanup(func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		for _, e := range p.errors {
-			b.t.Errorf("the page reports: %s", e)
+		stop()
+		watch.Wait()
+	})
+	if err := start(ctx, stop); err != nil {
+		b.t.Fatalf("open a tab: %v", err)
+	}
+	messages := chromedp.Console(ctx)
+	watch.Go(func() {
+		for m, err := range messages {
+			switch {
+			case err != nil && ctx.Err() == nil:
+				b.t.Errorf("read the browser's console: %v", err)
+			case m.IsException(), m.Type == chromedp.ConsoleError && m.Source != "network": // tests provoke rejected requests
+				b.t.Errorf("the page reports: %s (%s:%d)", m.Text, m.URL, m.Line+1)
+			}
 		}
 	})
+	p := &page{b.t, ctx, stop}
+	run(p, "open "+at, chromedp.Navigate("http://"+server+"/nacos/"+at))
 	return p
 }
 
-func (p *page) do(method string, v params) { p.t.Helper(); p.call(p.session, method, v, nil) }
+// run runs an action in a tab. An error or a hang ends the test.
+func run[T any](p *page, what string, action chromedp.Action[T]) T {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.ctx, proctest.Timeout)
+	defer cancel()
+	result, err := chromedp.Run(ctx, action)
+	if err != nil {
+		p.t.Fatalf("%.500s: %v", what, err)
+	}
+	return result
+}
 
-// note keeps the errors that a page reports, but for refusals of requests, which it may provoke.
-func (p *page) note(m message) {
-	var e struct {
-		Entry            struct{ Level, Source, Text string }
-		ExceptionDetails struct{ Exception struct{ Description string } }
-	}
-	if json.Unmarshal(m.Params, &e) != nil {
-		return
-	}
-	if m.Method == "Runtime.exceptionThrown" {
-		p.errors = append(p.errors, e.ExceptionDetails.Exception.Description)
-	}
-	if m.Method == "Log.entryAdded" && e.Entry.Level == "error" && e.Entry.Source != "network" {
-		p.errors = append(p.errors, e.Entry.Text)
-	}
+// call runs a DevTools command for which chromedp has no action.
+func call[P, R any](p *page, command cdp.Command[P, R], params P) {
+	p.t.Helper()
+	run(p, command.Method, func(ctx context.Context, tab *chromedp.Target) (R, error) { return cdp.Call(ctx, tab, command, params) })
 }
 
 // eval returns the value of an expression, after it has settled if it is a promise.
 func (p *page) eval(expression string) any {
 	p.t.Helper()
-	var r struct {
-		Result           struct{ Value any }
-		ExceptionDetails *struct{ Exception struct{ Description string } }
-	}
-	p.call(p.session, "Runtime.evaluate", params{"expression": expression, "awaitPromise": true, "returnByValue": true, "userGesture": true}, &r)
-	if r.ExceptionDetails != nil {
-		p.t.Fatalf("%s: %s", expression, r.ExceptionDetails.Exception.Description)
-	}
-	return r.Result.Value
+	asUser := func(e *runtime.EvaluateParams) { e.UserGesture = new(true) }
+	return run(p, expression, chromedp.Evaluate[any](expression, chromedp.EvalAwaitPromise, asUser))
+}
+
+// reload loads the page again.
+func (p *page) reload() {
+	p.t.Helper()
+	run(p, "reload", chromedp.Reload())
 }
 
 // sees waits until a text is on the page.
@@ -259,7 +159,7 @@ func (p *page) fill(label, text string) {
 		found?.select?.()
 		return found
 	})()`)
-	p.do("Input.insertText", params{"text": text})
+	p.insert(text)
 }
 
 // write replaces the text of the editor.
@@ -270,43 +170,35 @@ func (p *page) write(text string) {
 	p.eval("(() => { const e = document.querySelector('.editor textarea'); e.focus(); e.select(); document.execCommand('insertText', false, " + quoted(text) + ") })()")
 }
 
-// press presses keys such as "Tab" or "Enter".
+// insert types into the field that has the focus.
+func (p *page) insert(text string) {
+	p.t.Helper()
+	call(p, input.InsertText, input.InsertTextParams{Text: text})
+}
+
+// press presses "Tab", "Enter" or "Escape".
 func (p *page) press(keys ...string) {
 	p.t.Helper()
-	codes := map[string]int{"Tab": 9, "Enter": 13, "Escape": 27}
 	for _, key := range keys {
-		text := ""
-		if key == "Enter" {
-			text = "\r"
-		}
-		event := params{"type": "keyDown", "key": key, "code": key, "windowsVirtualKeyCode": codes[key], "text": text}
-		p.do("Input.dispatchKeyEvent", event)
-		event["type"] = "keyUp"
-		p.do("Input.dispatchKeyEvent", event)
+		run(p, "press "+key, chromedp.KeyEvent(map[string]string{"Tab": kb.Tab, "Enter": kb.Enter, "Escape": kb.Escape}[key]))
 	}
 }
 
 // look sets the size of the window, and whether the user prefers dark.
-func (p *page) look(width, height int, dark bool) {
+func (p *page) look(width, height int64, dark bool) {
 	p.t.Helper()
 	scheme := "light"
 	if dark {
 		scheme = "dark"
 	}
-	p.do("Emulation.setDeviceMetricsOverride", params{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
-	p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
+	call(p, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: height, DeviceScaleFactor: 1, Mobile: width < 600})
+	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
 }
 
 // shoot writes a picture of the page.
 func (p *page) shoot(file string) {
 	p.t.Helper()
-	var shot struct{ Data string }
-	p.call(p.session, "Page.captureScreenshot", params{"format": "png"}, &shot)
-	b, err := base64.StdEncoding.DecodeString(shot.Data)
-	if err == nil {
-		err = os.WriteFile(file, b, 0o644)
-	}
-	if err != nil {
+	if err := os.WriteFile(file, run(p, "take a screenshot", chromedp.CaptureScreenshot()), 0o644); err != nil {
 		p.t.Fatal(err)
 	}
 }

@@ -73,7 +73,7 @@ func TestSignIn(t *testing.T) {
 	p.click("Sign out")
 	p.fill("User", "nacos")
 	p.press("Tab")
-	p.do("Input.insertText", params{"text": "wrong"})
+	p.insert("wrong")
 	p.press("Enter")
 	p.sees("The user or the password is wrong.")
 	p.fill("Password", "correct horse")

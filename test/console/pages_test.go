@@ -127,7 +127,7 @@ func TestPages(t *testing.T) {
 			p.until("the charts have something to show", `/[23]\d seconds ago/.test(document.body.innerText)`)
 		}
 		p.eval(script + "; true")
-		for size, wide := range map[string][2]int{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}} {
+		for size, wide := range map[string][2]int64{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}} {
 			for look, dark := range map[string]bool{"light": false, "dark": true} {
 				p.look(wide[0], wide[1], dark)
 				name := fmt.Sprintf("%s-%s-%s", what.name, size, look)
@@ -145,12 +145,13 @@ func TestPages(t *testing.T) {
 		}
 		if *screenshots != "" {
 			p.eval("localStorage.setItem('nactor-language', 'zh')")
-			p.do("Page.reload", params{})
+			p.reload()
 			p.until("the page is there in Chinese", "document.documentElement?.lang === 'zh' && document.querySelector('main h1') && !document.body.innerText.includes('加载中')")
 			for look, dark := range map[string]bool{"light": false, "dark": true} {
 				p.look(1440, 900, dark)
 				p.shoot(filepath.Join(*screenshots, what.name+"-chinese-"+look+".png"))
 			}
 		}
+		p.close() // it would go on polling and rendering
 	}
 }
