@@ -19,17 +19,27 @@ func actorsCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "actors [identity]",
-		Short: "List the actors of a running server, or show one",
-		Long: "List the actors of a running cluster, or show one: a service with both its data models, a 2.x client,\n" +
-			"or the upgrade coordinator, whose identity is cluster. Inspection activates no actor.",
-		Example: "  nactor actors --name orders\n" +
-			"  nactor actors --kind service --state active\n" +
-			"  nactor actors public@@DEFAULT_GROUP@@orders\n" +
-			"  nactor actors cluster",
+		Short: "List or inspect the actors of a cluster",
+		Long: `Lists the actors of a running cluster or, given an identity, shows one in detail.
+Inspecting an actor does not activate it.
+
+There are three kinds of actors:
+  service  a service, in both data models (identity: namespace@@group@@service)
+  client   a connected 2.x client
+  upgrade  the upgrade coordinator (identity: cluster)`,
+		Example: `  # List actors whose identity contains "orders"
+  nactor actors --name orders
+
+  # List active services
+  nactor actors --kind service --state active
+
+  # Inspect a service, and the upgrade coordinator
+  nactor actors public@@DEFAULT_GROUP@@orders
+  nactor actors cluster`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if page < 1 || size < 1 {
-				return &coded{exitUsage, errors.New("--page and --size count from 1")}
+				return &exitError{exitUsage, errors.New("--page and --size must be at least 1")}
 			}
 			path := "/v1/core/ops/actors"
 			query := url.Values{"pageNo": {strconv.Itoa(page)}, "pageSize": {strconv.Itoa(size)}}
@@ -53,21 +63,21 @@ func actorsCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	server.flag(c)
-	f.StringVar(&kind, "kind", "", "actors of this kind only: service, client or upgrade")
-	f.StringVar(&state, "state", "", "actors in this state only: active or passivated")
-	f.StringVar(&node, "node", "", "actors on this node only")
-	f.StringVar(&name, "name", "", "actors whose identity contains this `text`")
-	f.IntVar(&page, "page", 1, "page to show")
-	f.IntVar(&size, "size", 50, "actors a page")
-	f.BoolVar(&asJSON, "json", false, "print the answer as JSON")
+	server.addFlag(c)
+	f.StringVar(&kind, "kind", "", "filter by `kind`: service, client or upgrade")
+	f.StringVar(&state, "state", "", "filter by `state`: active or passivated")
+	f.StringVar(&node, "node", "", "filter by node, as `host:port`")
+	f.StringVar(&name, "name", "", "filter by identities that contain `text`")
+	f.IntVar(&page, "page", 1, "page number")
+	f.IntVar(&size, "size", 50, "actors per page")
+	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
 	return c
 }
 
 func printJSON(w io.Writer, body []byte) error {
 	var b bytes.Buffer
 	if err := json.Indent(&b, body, "", "  "); err != nil {
-		return fmt.Errorf("the answer is not JSON: %w", err)
+		return fmt.Errorf("the response is not JSON: %w", err)
 	}
 	_, err := fmt.Fprintln(w, b.String())
 	return err

@@ -23,85 +23,99 @@ func backupCommand() *cobra.Command {
 	var only []string
 	c := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write the data of a running server or a stopped home to a file",
-		Long: "Writes namespaces, users, permissions, switches, configurations with their limits and history, and services\n" +
-			"to a file: gzipped text with an object on each line, which zcat shows. The server may be Nactor, or Nacos\n" +
-			"from 1.4 to 3 (without the history). The file has the hashes of all passwords, so only you may read it. An\n" +
-			"older file of that name is replaced when the new one is complete.\n\n" +
-			"It also works on a node without a leader and, with --home, on a stopped server. It then says how old the\n" +
-			"data may be.\n\n" +
-			"Left out on purpose: ephemeral instances, which their clients register; switches about single nodes and\n" +
-			"about an upgrade; settings in files.",
-		Example: "  nactor backup nactor-$(date +%F).gz\n" +
-			"  nactor backup survivor.gz --home /srv/nacos\n" +
-			"  nactor backup old-nacos.gz --server http://old-nacos:8848",
+		Short: "Back up a running or stopped server to a file",
+		Long: `Saves namespaces, users, permissions, switches, configs (with their limits and
+history) and persistent services to FILE, as gzipped JSON lines that zcat can show.
+The server can be Nactor, or Nacos 1.4 to 3 (without config history).
+
+The file contains all password hashes, so only its owner can read it. An existing
+file is replaced only when the new backup is complete.
+
+A backup also works on a node that has no leader and, with --home, on a stopped
+server. The output then says how stale the data may be.
+
+A backup does not include:
+  - ephemeral instances, which their clients register again
+  - switches that apply to a single node or to the upgrade
+  - configuration files such as conf/application.properties
+
+Exits with 6 if some data could not be backed up; the output lists it.`,
+		Example: `  # Back up the local server
+  nactor backup nactor-$(date +%F).gz
+
+  # Back up a stopped server
+  nactor backup survivor.gz --home /srv/nacos
+
+  # Back up a Java Nacos server
+  nactor backup old-nacos.gz --server http://old-nacos:8848`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			kinds, err := kindsOf(only, backup.BackupKinds)
+			kinds, err := parseKinds(only, backup.BackupKinds)
 			if err != nil {
 				return err
 			}
-			stopped := ""
+			stoppedDir := ""
 			if cmd.Flags().Changed("home") {
-				if server.server, stopped, err = locateHome(home, server); err != nil {
+				if server.server, stoppedDir, err = locateHome(home, server); err != nil {
 					return err
 				}
 			}
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
 			b := backupRun{cmd: cmd, path: args[0], kinds: kinds}
-			if stopped != "" {
-				err = b.fromHome(ctx, stopped)
+			if stoppedDir != "" {
+				err = b.fromHome(ctx, stoppedDir)
 			} else {
 				err = b.fromServer(ctx, server.address())
 			}
 			if err != nil {
-				return fmt.Errorf("no backup was made: %w", err)
+				return fmt.Errorf("backup failed: %w", err)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "\nWritten to %s\nnactor backup --help says what is left out on purpose.\n", args[0])
-			if b.partly {
-				return &coded{exitPartly, errSilent}
+			fmt.Fprintf(cmd.OutOrStdout(), "\nWritten to %s\nSee nactor backup --help for what a backup does not include.\n", args[0])
+			if b.incomplete {
+				return &exitError{exitPartial, errSilent}
 			}
 			return nil
 		},
 	}
-	server.flag(c)
-	c.Flags().StringVar(&home, "home", "", "`directory` of the server; if that is stopped, its files are read and not changed")
+	server.addFlag(c)
+	c.Flags().StringVar(&home, "home", "", "server home `directory`; a stopped server's files are only read")
 	kindsFlag(c, &only, backup.BackupKinds)
 	return c
 }
 
-// locateHome returns the address of the server that runs in a home, or else its data directory.
-func locateHome(home string, server target) (address, stopped string, err error) {
+// locateHome returns the address of the server running in home or, if it is stopped, its data
+// directory.
+func locateHome(home string, server target) (address, stoppedDir string, err error) {
 	if home == "" || server.server != "" {
-		return "", "", &coded{exitUsage, errors.New("give either --home with a directory or --server")}
+		return "", "", &exitError{exitUsage, errors.New("specify either --home with a directory or --server")}
 	}
-	dir, err := dataDir(home)
+	dir, err := findDataDir(home)
 	if err != nil {
 		return "", "", err
 	}
-	pid, address, err := servedBy(dir)
+	pid, address, err := runningServer(dir)
 	switch {
 	case err != nil:
-		return "", "", &coded{exitData, err}
+		return "", "", &exitError{exitData, err}
 	case pid == 0:
 		return "", dir, nil
 	case address == "":
-		return "", "", &coded{exitData, fmt.Errorf("process %d is starting in %s and does not respond yet: try again", pid, home)}
+		return "", "", &exitError{exitData, fmt.Errorf("process %d is starting in %s and does not respond yet: try again", pid, home)}
 	}
 	return dialable(address), "", nil
 }
 
-// backupRun is one run of nactor backup.
+// backupRun holds the state of one nactor backup command.
 type backupRun struct {
-	cmd    *cobra.Command
-	path   string
-	kinds  []backup.Kind
-	partly bool // something is missing, and the report says what
+	cmd        *cobra.Command
+	path       string
+	kinds      []backup.Kind
+	incomplete bool // data was omitted; the output says what
 }
 
 func (b *backupRun) fromServer(ctx context.Context, address string) error {
-	from := newClientWith(address, api.Options{Patience: patience, Stale: true})
+	from := newClientWith(address, api.Options{Patience: retryTimeout, Stale: true})
 	defer from.Close()
 	age, err := from.Age(ctx)
 	if err == nil {
@@ -114,13 +128,13 @@ func (b *backupRun) fromServer(ctx context.Context, address string) error {
 		})
 	}
 	if err != nil || age.LastChange.IsZero() {
-		return from.explain(err)
+		return from.withLoginHint(err)
 	}
 	out := b.cmd.OutOrStdout()
-	fmt.Fprintf(out, "\nWarning: the data of this node may be stale: %s.\n", plain(age.Stale))
+	fmt.Fprintf(out, "\nWarning: the data of this node may be stale: %s.\n", sanitize(age.Stale))
 	fmt.Fprintf(out, "Its last change is from %s. Later changes in its cluster may be missing.\n", ago(age.LastChange))
 	if age.Unapplied > 0 {
-		fmt.Fprintf(out, "Its raft log has %d more writes that it does not know to be committed. To include them, stop it and use --home.\n", age.Unapplied)
+		fmt.Fprintf(out, "Its raft log has %d more writes that are not known to be committed. To include them, stop it and use --home.\n", age.Unapplied)
 	}
 	return nil
 }
@@ -130,39 +144,40 @@ func (b *backupRun) fromHome(ctx context.Context, dir string) error {
 		if err := b.write(ctx, dir, from, func() error { return nil }); err != nil {
 			return err
 		}
-		b.partly = b.partly || len(found.Damage) > 0
+		b.incomplete = b.incomplete || len(found.Damage) > 0
 		fmt.Fprintf(b.cmd.OutOrStdout(), "\nThis is the data of a stopped server.\n")
-		printFound(b.cmd.OutOrStdout(), found)
+		printDataAge(b.cmd.OutOrStdout(), found)
 		return nil
 	})
 }
 
-// write calls check after all is read, and before an older file is replaced.
+// write writes the backup file. It calls check after everything has been read and before an
+// existing file is replaced.
 func (b *backupRun) write(ctx context.Context, name string, from source, check func() error) error {
-	return writeFile(b.path, func(w io.Writer) (err error) {
-		if b.partly, err = runBackup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
+	return writePrivateFile(b.path, func(w io.Writer) (err error) {
+		if b.incomplete, err = runBackup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
 			return err
 		}
 		return check()
 	})
 }
 
-// runBackup writes the contents of a server. It reports whether the server has not told all.
-func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []backup.Kind, w io.Writer) (untold bool, err error) {
+// runBackup writes the objects of the source to w. It reports whether the source omitted any.
+func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []backup.Kind, w io.Writer) (incomplete bool, err error) {
 	b, err := backup.NewWriter(w, name, time.Now())
 	if err != nil {
 		return false, err
 	}
-	line := progressOn(cmd.ErrOrStderr())
+	line := newProgress(cmd.ErrOrStderr())
 	for _, kind := range kinds {
 		n := 0
 		for o, err := range from(ctx, kind) {
-			var lack *backup.Untold
+			var omitted *backup.Untold
 			switch {
-			case errors.As(err, &lack):
-				untold = true
-				b.Lack(lack.What)
-				fmt.Fprintf(cmd.OutOrStdout(), "not told by the server: %s\n", plain(lack.What))
+			case errors.As(err, &omitted):
+				incomplete = true
+				b.Lack(omitted.What)
+				fmt.Fprintf(cmd.OutOrStdout(), "not provided by the server: %s\n", sanitize(omitted.What))
 				continue
 			case err != nil:
 				return false, err
@@ -178,12 +193,12 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 		line.clear()
 		fmt.Fprintf(cmd.OutOrStdout(), "%-16s%10d\n", kind, n)
 	}
-	return untold, b.Close()
+	return incomplete, b.Close()
 }
 
-// writeFile has a file written that only its owner may read, and gives it its name when it is
-// complete and on the disk.
-func writeFile(path string, write func(io.Writer) error) error {
+// writePrivateFile atomically writes a file with mode 0600. The file gets its name only once it is
+// complete and synced.
+func writePrivateFile(path string, write func(io.Writer) error) error {
 	f, err := files.Begin(path, 0o600)
 	if err != nil {
 		return err
@@ -196,15 +211,20 @@ func writeFile(path string, write func(io.Writer) error) error {
 }
 
 func restoreCommand() *cobra.Command {
-	m := mover{all: backup.BackupKinds}
+	m := copier{all: backup.BackupKinds}
 	c := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Bring back what a backup has",
-		Long: "Brings what a backup has to a running server, after it has checked the whole file. What is there already\n" +
-			"stays as it is, unless --overwrite is given; nothing is ever removed. Run it again to continue after an\n" +
-			"interruption.",
-		Example: "  nactor restore nactor-2026-01-31.gz --dry-run\n" +
-			"  nactor restore nactor-2026-01-31.gz --overwrite",
+		Short: "Restore a backup to a running server",
+		Long: `Verifies FILE, then restores its contents to a running server. Existing objects are
+left unchanged unless --overwrite is given, and nothing is ever deleted. If the
+restore is interrupted, run it again to resume.
+
+Exits with 6 if some objects were skipped or rejected; the output lists them.`,
+		Example: `  # Show what would be restored
+  nactor restore nactor-2026-01-31.gz --dry-run
+
+  # Restore, overwriting objects that have changed since the backup
+  nactor restore nactor-2026-01-31.gz --overwrite`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := os.Open(args[0])
@@ -218,17 +238,17 @@ func restoreCommand() *cobra.Command {
 				}
 				m.rules.WithHistory = m.rules.WithHistory || o.History != nil
 			}
-			return m.move(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-				return ofKind(f, kind)
+			return m.run(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+				return readKind(f, kind)
 			})
 		},
 	}
-	m.flags(c)
+	m.addFlags(c)
 	return c
 }
 
-// ofKind yields the objects of a kind that a backup has.
-func ofKind(f io.ReadSeeker, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+// readKind yields the objects of one kind from a backup file.
+func readKind(f io.ReadSeeker, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		if _, err := f.Seek(0, io.SeekStart); err != nil {
 			yield(nil, err)

@@ -23,11 +23,11 @@ import (
 )
 
 // withStoppedHome calls use with the contents of the stopped server whose data directory is dir. It
-// works on a temporary copy, to which the rest of the raft log is applied.
+// works on a temporary copy, to which it applies the rest of the raft log.
 func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err error) {
 	temp, err := os.MkdirTemp("", "nactor-backup-")
 	if err != nil {
-		return fmt.Errorf("%w; set TMPDIR to a directory with room for a copy of the data", err)
+		return fmt.Errorf("%w; set TMPDIR to a directory with enough space for a copy of the data", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
 	found, err := recovery.Export(dir, temp)
@@ -39,7 +39,7 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	s, err := serverOf(store)
+	s, err := contentsServer(store)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 	return use(func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 		return func(yield func(*backup.Object, error) bool) {
 			if external && !slices.Contains([]backup.Kind{backup.Switches, backup.Services}, kind) &&
-				!yield(nil, &backup.Untold{What: fmt.Sprintf("%s in the external database: back that up with its own tools", kind)}) {
+				!yield(nil, &backup.Untold{What: fmt.Sprintf("%s in the external database: back it up with its own tools", kind)}) {
 				return
 			}
 			for o, err := range s.Contents(kind) {
@@ -63,8 +63,8 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 	}, found)
 }
 
-// serverOf returns what lists the contents of a store.
-func serverOf(store *alone.Store) (*server.Server, error) {
+// contentsServer returns a Server that lists the contents of store.
+func contentsServer(store *alone.Store) (*server.Server, error) {
 	settings, err := store.Settings()
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func serverOf(store *alone.Store) (*server.Server, error) {
 		return nil, err
 	}
 	views := replica.New(func() naming.Instant { return 0 }, func(replica.Notice) {})
-	views.Reshape(naming.V1) // it can hold all instances; 2.0 has an address in one cluster only
+	views.Reshape(naming.V1) // v1 can hold every instance; v2 allows an address in only one cluster
 	for saved, err := range store.Services() {
 		if err != nil {
 			return nil, err
@@ -88,8 +88,8 @@ func serverOf(store *alone.Store) (*server.Server, error) {
 	return &server.Server{Reader: views, Settings: settings, Configs: configs, Access: access.New(access.Config{Store: accounts}), NoClients: true}, nil
 }
 
-// printFound says how old the data of a stopped server is.
-func printFound(out io.Writer, found *recovery.Found) {
+// printDataAge prints any damage found in the data of a stopped server, and how old the data is.
+func printDataAge(out io.Writer, found *recovery.Found) {
 	for _, damage := range found.Damage {
 		fmt.Fprintf(out, "Warning: %s.\n", damage)
 	}

@@ -10,8 +10,8 @@ import (
 	"nactor/internal/settings"
 )
 
-// banner prints what is about to run.
-func banner(w io.Writer, cfg *settings.Config, pid int) {
+// printBanner prints the startup banner.
+func printBanner(w io.Writer, cfg *settings.Config, pid int) {
 	fmt.Fprintf(w, `
 Nactor %s, as Nacos %s
 Running in %s mode, `+modules(cfg.Functions)+`
@@ -23,7 +23,8 @@ Console: http://%s/nacos/
 `, version, cfg.AsVersion, modeName(cfg.Mode), cfg.Port, pid, cfg.Home, cfg.LogDir(), net.JoinHostPort(cmp.Or(cfg.BindAddress, "localhost"), strconv.Itoa(cfg.Port)))
 }
 
-// startedLine is the line that operators and scripts of Nacos wait for, to the letter.
+// startedLine returns the log line that Nacos operators and scripts wait for. It must match Nacos
+// exactly.
 func startedLine(cfg *settings.Config) string {
 	return fmt.Sprintf("Nacos started successfully in %s mode. use %s storage", modeName(cfg.Mode), cfg.Storage)
 }
@@ -35,7 +36,7 @@ func modeName(m settings.Mode) string {
 	return string(m)
 }
 
-// modules tells what is served, as Nacos does.
+// modules describes the function mode in Nacos's words.
 func modules(functions string) string {
 	switch functions {
 	case "naming":

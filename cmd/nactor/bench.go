@@ -9,19 +9,19 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// benchCommand starts nactor-bench in place of this process: scripts call it by its former name.
+// benchCommand replaces this process with nactor-bench, for scripts that still call "nactor bench".
 func benchCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "bench", Short: "Start nactor-bench, which measures servers", Hidden: true,
-		DisableFlagParsing: true, // nactor-bench reads them
+		Use: "bench", Short: "Run nactor-bench, the benchmark tool", Hidden: true,
+		DisableFlagParsing: true, // nactor-bench parses them
 		RunE: func(_ *cobra.Command, args []string) error {
 			self, err := os.Executable()
 			if err != nil {
-				return fmt.Errorf("find the program of this process: %w", err)
+				return fmt.Errorf("locate this executable: %w", err)
 			}
 			program := filepath.Join(filepath.Dir(self), "nactor-bench")
 			err = syscall.Exec(program, append([]string{program, "--nactor=" + self}, args...), os.Environ())
-			return fmt.Errorf("start %s, which measures servers: %w; make build builds it", program, err)
+			return fmt.Errorf("start the benchmark tool %s: %w; build it with make build", program, err)
 		},
 	}
 }

@@ -19,90 +19,110 @@ import (
 
 const (
 	bridgePath = "/v1/core/ops/bridge"
-	// previewTime is longer than a server takes at most to read what a large one lists.
-	previewTime = 6 * time.Minute
+	// previewTimeout exceeds the longest time that a server may spend reading a large remote
+	// server.
+	previewTimeout = 6 * time.Minute
 )
 
 func bridgeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "bridge", Short: "Show the same as another Nacos while applications move here", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	c := &cobra.Command{
+		Use:   "bridge",
+		Short: "Sync with another Nacos during a live migration",
+		Long: `A bridge syncs instances and configs in both directions between this server and a
+remote Nacos, so that applications can migrate one at a time without downtime.
+
+Start the bridge, point your applications at this server, and stop the bridge when
+"nactor bridge status" shows that all of them have migrated.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
 	c.AddCommand(bridgeStartCommand(), bridgeStatusCommand(), bridgeMissingCommand(), bridgeStopCommand())
 	return c
 }
 
 func bridgeStartCommand() *cobra.Command {
 	var server target
-	var is bridge.Settings
+	var opts bridge.Settings
 	var preview bool
 	c := &cobra.Command{
 		Use:   "start --to http://old-nacos:8848",
-		Short: "Begin to show the same as another Nacos",
-		Long: "From then on, this server and the other one list the same instances: applications find each other whichever of the two they use,\n" +
-			"and move when they like, also back. Run it again to change what is chosen.\n\n" +
-			"Where the other server requires sign-in, name a user with --user. The password is asked for, or taken from NACTOR_BRIDGE_PASSWORD. This\n" +
-			"server keeps it, as it signs in again and again.",
-		Example: "  nactor bridge start --to http://old-nacos:8848\n" +
-			"  nactor bridge start --to http://old-nacos:8848 --namespaces public,dev --services 'order-*'",
+		Short: "Start syncing with a remote Nacos",
+		Long: `Starts a two-way sync with a remote Nacos. Both servers then list the same
+instances, so applications discover each other through either one, and can migrate
+or roll back at any time. Run it again to change the options.
+
+If the remote server requires authentication, pass --user. The password is read from
+NACTOR_BRIDGE_PASSWORD, a prompt or stdin. This server stores it, because it has to
+log in again whenever its token expires.`,
+		Example: `  # Show what would be synced
+  nactor bridge start --to http://old-nacos:8848 --preview
+
+  # Sync everything
+  nactor bridge start --to http://old-nacos:8848
+
+  # Sync only some namespaces and services
+  nactor bridge start --to http://old-nacos:8848 \
+    --namespaces public,dev --services 'order-*'`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if is.To == "" {
-				return &coded{exitUsage, errors.New("--to is missing: the address of the other server, such as http://old-nacos:8848")}
+			if opts.To == "" {
+				return &exitError{exitUsage, errors.New("--to is required: the address of the remote server, such as http://old-nacos:8848")}
 			}
-			if is.User != "" {
-				password, err := readPassword(cmd, "NACTOR_BRIDGE_PASSWORD", "Password of "+plain(is.User)+" at the other server: ")
+			if opts.User != "" {
+				password, err := readPassword(cmd, "NACTOR_BRIDGE_PASSWORD", "Password for "+sanitize(opts.User)+" on the remote server: ")
 				if err != nil {
 					return err
 				}
-				is.Password = password
+				opts.Password = password
 			}
-			text, err := json.Marshal(is)
+			payload, err := json.Marshal(opts)
 			if err != nil {
 				return err
 			}
-			c := newClientWith(server.address(), api.Options{Timeout: previewTime})
+			c := newClientWith(server.address(), api.Options{Timeout: previewTimeout})
 			if preview {
-				body, err := c.PutJSON(cmd.Context(), bridgePath+"?preview=true", text)
+				body, err := c.PutJSON(cmd.Context(), bridgePath+"?preview=true", payload)
 				if err != nil {
-					return c.explain(err)
+					return c.withLoginHint(err)
 				}
 				return printPreview(cmd.OutOrStdout(), body)
 			}
-			if _, err := c.PutJSON(cmd.Context(), bridgePath, text); err != nil {
-				return c.explain(err)
+			if _, err := c.PutJSON(cmd.Context(), bridgePath, payload); err != nil {
+				return c.withLoginHint(err)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "The bridge begins. See how it is with nactor bridge status")
+			fmt.Fprintln(cmd.OutOrStdout(), "Bridge started. Check its progress with nactor bridge status")
 			return nil
 		},
 	}
-	server.flag(c)
+	server.addFlag(c)
 	f := c.Flags()
-	f.StringVar(&is.To, "to", "", "`address` of the other server; several with commas between are a cluster")
-	f.BoolVar(&preview, "preview", false, "change nothing, and say what would be listed and copied where")
-	f.StringVar(&is.User, "user", "", "`name` of a user who signs in there")
-	f.BoolVar(&is.GRPCTLS, "grpc-tls", false, "the gRPC port of the other server wants TLS")
-	f.StringSliceVar(&is.Namespaces, "namespaces", nil, "only these `namespaces`, with commas between; a * stands for any characters")
-	f.StringSliceVar(&is.Groups, "groups", nil, "only these `groups`")
-	f.StringSliceVar(&is.Services, "services", nil, "only `services` of these names")
+	f.StringVar(&opts.To, "to", "", "`address` of the remote server; comma-separated for a cluster")
+	f.BoolVar(&preview, "preview", false, "show what would be synced, without changing anything")
+	f.StringVar(&opts.User, "user", "", "user `name` on the remote server")
+	f.BoolVar(&opts.GRPCTLS, "grpc-tls", false, "use TLS for the remote server's gRPC port")
+	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces` (comma-separated; * is a wildcard)")
+	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")
+	f.StringSliceVar(&opts.Services, "services", nil, "sync only these `services`")
 	return c
 }
 
 func printPreview(w io.Writer, body []byte) error {
-	var a struct{ Data bridge.Preview }
-	if err := json.Unmarshal(body, &a); err != nil {
-		return fmt.Errorf("the answer is not a preview: %w", err)
+	var resp struct{ Data bridge.Preview }
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return fmt.Errorf("invalid preview response: %w", err)
 	}
-	p := a.Data
+	p := resp.Data
 	for _, part := range []struct {
 		what string
 		bridge.Previewed
 	}{
-		{"services whose instances would be listed here, too", p.ServicesHere}, {"services whose instances would be listed on the other server, too", p.ServicesThere},
-		{"configurations that would be copied here", p.ConfigurationsHere}, {"configurations whose text here would be replaced", p.ConfigurationsReplaced},
-		{"configurations that would be copied to the other server", p.ConfigurationsThere},
+		{"services would be mirrored to this server", p.ServicesHere}, {"services would be mirrored to the remote server", p.ServicesThere},
+		{"configs would be copied to this server", p.ConfigurationsHere}, {"configs would be overwritten on this server", p.ConfigurationsReplaced},
+		{"configs would be copied to the remote server", p.ConfigurationsThere},
 	} {
 		fmt.Fprintf(w, "%d %s\n", part.Count, part.what)
 		for _, name := range part.Names {
-			fmt.Fprintf(w, "  %s\n", plain(name))
+			fmt.Fprintf(w, "  %s\n", sanitize(name))
 		}
 	}
 	fmt.Fprintln(w, "Nothing was changed.")
@@ -114,7 +134,7 @@ func bridgeStatusCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show whether both servers show the same, and who has not moved yet",
+		Short: "Show the sync state and which instances have not migrated yet",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body, err := bridgeStatus(cmd.Context(), &server)
@@ -127,67 +147,68 @@ func bridgeStatusCommand() *cobra.Command {
 			return printBridge(cmd.OutOrStdout(), body)
 		},
 	}
-	server.flag(c)
-	c.Flags().BoolVar(&asJSON, "json", false, "print the answer as JSON")
+	server.addFlag(c)
+	c.Flags().BoolVar(&asJSON, "json", false, "print the response as JSON")
 	return c
 }
 
-type bridgeAnswer struct{ Data bridge.Status }
+type bridgeResponse struct{ Data bridge.Status }
 
-// bridgeStatus asks the node that leads the bridge.
+// bridgeStatus returns the status as the bridge leader reports it or, if the leader is unreachable,
+// as server does.
 func bridgeStatus(ctx context.Context, server *target) ([]byte, error) {
 	body, err := server.get(ctx, bridgePath, nil)
 	if err != nil {
 		return nil, err
 	}
-	var a bridgeAnswer
-	if err := json.Unmarshal(body, &a); err == nil && a.Data.Leader != "" {
-		if told, err := newClient(a.Data.Leader).get(ctx, bridgePath, nil); err == nil {
-			return told, nil
+	var resp bridgeResponse
+	if err := json.Unmarshal(body, &resp); err == nil && resp.Data.Leader != "" {
+		if fromLeader, err := newClient(resp.Data.Leader).get(ctx, bridgePath, nil); err == nil {
+			return fromLeader, nil
 		}
 	}
 	return body, nil
 }
 
 func printBridge(w io.Writer, body []byte) error {
-	var a bridgeAnswer
-	if err := json.Unmarshal(body, &a); err != nil {
-		return fmt.Errorf("the answer is not the state of a bridge: %w", err)
+	var resp bridgeResponse
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return fmt.Errorf("invalid bridge status response: %w", err)
 	}
-	s := a.Data
+	s := resp.Data
 	if !s.On {
-		fmt.Fprintln(w, "There is no bridge. Begin one with nactor bridge start --to http://old-nacos:8848")
+		fmt.Fprintln(w, "No bridge is running. Start one with nactor bridge start --to http://old-nacos:8848")
 		return nil
 	}
-	fmt.Fprintf(w, "Bridge to %s, Nacos %s\n", plain(s.To), cmp.Or(plain(s.Version), "(not reached yet)"))
-	for _, only := range []struct {
+	fmt.Fprintf(w, "Bridge to %s, Nacos %s\n", sanitize(s.To), cmp.Or(sanitize(s.Version), "(not reached yet)"))
+	for _, filter := range []struct {
 		what  string
 		names []string
 	}{{"namespaces", s.Namespaces}, {"groups", s.Groups}, {"services", s.Services}} {
-		if len(only.names) > 0 {
-			fmt.Fprintf(w, "Only %s %s\n", only.what, plain(strings.Join(only.names, ", ")))
+		if len(filter.names) > 0 {
+			fmt.Fprintf(w, "Only %s %s\n", filter.what, sanitize(strings.Join(filter.names, ", ")))
 		}
 	}
 	if s.Problem != "" {
-		fmt.Fprintf(w, "Not all is the same at the moment: %s\n", plain(s.Problem))
+		fmt.Fprintf(w, "Not in sync: %s\n", sanitize(s.Problem))
 	}
 	if s.Missing > 0 {
-		fmt.Fprintf(w, "%d configurations have vanished from the other server at once. They stay here until you say what that means: nactor bridge missing --help\n", s.Missing)
+		fmt.Fprintf(w, "%d configs disappeared from the remote server at once. They are kept on this server until you decide: see nactor bridge missing --help\n", s.Missing)
 	}
-	fmt.Fprintf(w, "%d configurations\n", s.Configurations)
+	fmt.Fprintf(w, "%d configs\n", s.Configurations)
 	for _, conflict := range s.Conflicts {
-		fmt.Fprintf(w, "  changed on both sides: %s\n", plain(conflict))
+		fmt.Fprintf(w, "  changed on both sides: %s\n", sanitize(conflict))
 	}
-	fmt.Fprintf(w, "%d instances are registered here, %d only on the other server\n", s.Here, s.There)
+	fmt.Fprintf(w, "%d instances are registered here, %d only on the remote server\n", s.Here, s.There)
 	for _, key := range s.Remain {
-		fmt.Fprintf(w, "  %s\n", plain(key))
+		fmt.Fprintf(w, "  %s\n", sanitize(key))
 	}
 	if s.Leader != "" {
-		fmt.Fprintf(w, "The node at %[1]s leads the bridge, and knows more: nactor bridge status --server %[1]s\n", plain(s.Leader))
+		fmt.Fprintf(w, "The bridge leader is %[1]s. For details, run nactor bridge status --server %[1]s\n", sanitize(s.Leader))
 		return nil
 	}
 	if s.There == 0 && s.Here > 0 && s.Problem == "" {
-		fmt.Fprintln(w, "All applications have moved. End the bridge with nactor bridge stop, then stop the other server.")
+		fmt.Fprintln(w, "All applications have migrated. Run nactor bridge stop, then shut down the remote server.")
 	}
 	return nil
 }
@@ -196,23 +217,25 @@ func bridgeMissingCommand() *cobra.Command {
 	var server target
 	c := &cobra.Command{
 		Use:   "missing " + bridge.MissingRemoved + "|" + bridge.MissingLost,
-		Short: "Say what has become of configurations that the other server lacks",
-		Long: "When many configurations vanish from the other server at once, they stay here until you say what that means:\n\n" +
-			"  removed  somebody has removed them there: they go here too\n" +
-			"  lost     they are to be there again: they are copied back",
+		Short: "Resolve configs that disappeared from the remote server",
+		Long: `If many configs disappear from the remote server at once, the bridge does not sync
+the deletions until you say what happened:
+
+  removed  they were deleted on purpose: delete them on this server too
+  lost     they were lost: copy them back to the remote server`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{bridge.MissingRemoved, bridge.MissingLost},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := json.Marshal(map[string]string{"missing": args[0]})
+			payload, err := json.Marshal(map[string]string{"missing": args[0]})
 			if err != nil {
 				return err
 			}
 			c := newClientWith(server.address(), api.Options{})
-			_, err = c.PutJSON(cmd.Context(), bridgePath, text)
-			return c.explain(err)
+			_, err = c.PutJSON(cmd.Context(), bridgePath, payload)
+			return c.withLoginHint(err)
 		},
 	}
-	server.flag(c)
+	server.addFlag(c)
 	return c
 }
 
@@ -220,17 +243,18 @@ func bridgeStopCommand() *cobra.Command {
 	var server target
 	c := &cobra.Command{
 		Use:   "stop",
-		Short: "End the bridge: each server lists again what is registered there",
+		Short: "Stop syncing",
+		Long:  `Stops the bridge. Each server then lists only the instances registered with it.`,
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c := newClientWith(server.address(), api.Options{})
 			if _, err := c.Send(cmd.Context(), http.MethodDelete, bridgePath, nil); err != nil {
-				return c.explain(err)
+				return c.withLoginHint(err)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "The bridge has ended.")
+			fmt.Fprintln(cmd.OutOrStdout(), "Bridge stopped.")
 			return nil
 		},
 	}
-	server.flag(c)
+	server.addFlag(c)
 	return c
 }

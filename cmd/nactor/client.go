@@ -13,17 +13,17 @@ import (
 	"nactor/internal/settings"
 )
 
-// client asks a running server for an operator, who is told what to do about a refusal.
+// client is the API client of the CLI commands. It adds a login hint to permission errors.
 type client struct {
 	*api.Client
-	server string // as an operator names it
+	server string // as the user would pass it to --server
 }
 
 func newClient(server string) *client {
 	return newClientWith(server, api.Options{Timeout: 5 * time.Second})
 }
 
-// newClientWith shows the token that is kept for the server, unless the options have one.
+// newClientWith returns a client that sends the token saved for server, unless o provides one.
 func newClientWith(server string, o api.Options) *client {
 	server = strings.TrimSuffix(strings.TrimSuffix(server, "/"), settings.ContextPath)
 	c := &client{server: strings.TrimPrefix(server, "http://")}
@@ -34,29 +34,29 @@ func newClientWith(server string, o api.Options) *client {
 	return c
 }
 
-// get returns the body of a successful answer.
+// get returns the body of a successful response.
 func (c *client) get(ctx context.Context, path string, query url.Values) ([]byte, error) {
 	body, err := c.Get(ctx, path, query)
-	return body, c.explain(err)
+	return body, c.withLoginHint(err)
 }
 
-// post sends a value as JSON and returns the body of a successful answer.
+// post sends value as JSON and returns the body of a successful response.
 func (c *client) post(ctx context.Context, path string, value any) ([]byte, error) {
 	body, err := c.Post(ctx, path, value)
-	return body, c.explain(err)
+	return body, c.withLoginHint(err)
 }
 
-// form sends values as a form and returns the body of a successful answer.
+// form sends values as a form and returns the body of a successful response.
 func (c *client) form(ctx context.Context, method, path string, values url.Values) ([]byte, error) {
 	body, err := c.Form(ctx, method, path, values)
-	return body, c.explain(err)
+	return body, c.withLoginHint(err)
 }
 
-// explain tells who is refused what to do.
-func (c *client) explain(err error) error {
-	var refusal *api.Refusal
-	if errors.As(err, &refusal) && refusal.Server == c.Name() && refusal.Status == http.StatusForbidden {
-		return fmt.Errorf("the server at %s refuses this (%.500s): sign in as an administrator with nactor login --server %s", c.Name(), refusal.Reason, c.server)
+// withLoginHint rewrites a 403 from this server so that it says how to log in.
+func (c *client) withLoginHint(err error) error {
+	var statusErr *api.Refusal
+	if errors.As(err, &statusErr) && statusErr.Server == c.Name() && statusErr.Status == http.StatusForbidden {
+		return fmt.Errorf("the server at %s denied the request (%.500s): log in as an administrator with nactor login --server %s", c.Name(), statusErr.Reason, c.server)
 	}
 	return err
 }

@@ -8,12 +8,12 @@ import (
 	"nactor/persistence/recovery"
 )
 
-// isData reports whether err says that the data directory cannot be used as it is.
-func isData(err error) bool {
-	for _, refusal := range []error{
+// isDataError reports whether err means that the data directory is unusable in its current state.
+func isDataError(err error) bool {
+	for _, target := range []error{
 		persistence.ErrCorrupt, persistence.ErrNewer, persistence.ErrLost, persistence.ErrLocked, persistence.ErrMode, node.ErrCopied, persistence.ErrRemoved, recovery.ErrNoData,
 	} {
-		if errors.Is(err, refusal) {
+		if errors.Is(err, target) {
 			return true
 		}
 	}

@@ -24,73 +24,79 @@ func doctorCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Look at a server for what an experienced operator would mend",
-		Long: "Looks at a home, at the server that runs there, and at all nodes of its cluster: settings that are\n" +
-			"misspelt or ignored, disk, ports, clocks, limits, members that disagree, passwords and keys that\n" +
-			"everybody knows. It says what to do about each, and changes nothing. It looks with the settings that\n" +
-			"the server was started with, where the system tells them.\n\n" +
-			"The exit code is 0 if nothing is wrong, else 1.",
-		Example: "  nactor doctor\n" +
-			"  nactor doctor --home /opt/nacos\n" +
-			"  nactor doctor --server nacos.example.com:8848    # as clients see it, a load balancer too",
+		Short: "Check a server and its cluster for common misconfigurations",
+		Long: `Checks a home directory, the server running in it and all nodes of its cluster, and
+suggests a fix for each problem. It changes nothing.
+
+It checks for misspelled or ignored settings, low disk space, closed ports, clock
+skew, resource limits, nodes that disagree, and default passwords and keys. On Linux
+it uses the flags and environment that the running server was started with.
+
+Exits with 1 if any finding has the level "wrong", and with 0 otherwise.`,
+		Example: `  # Check the server in the default home directory, or in another one
+  nactor doctor
+  nactor doctor --home /opt/nacos
+
+  # Check a cluster as its clients see it, also through a load balancer
+  nactor doctor --server nacos.example.com:8848`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var findings []doctor.Finding
 			switch {
 			case server != "" && home != "":
-				return &coded{exitUsage, errors.New("--server and --home both say which server: give one")}
+				return &exitError{exitUsage, errors.New("--server and --home are mutually exclusive")}
 			case server != "":
-				findings = examine(cmd.Context(), server)
+				findings = checkCluster(cmd.Context(), server)
 			default:
 				dir, err := settings.FindHome(home)
 				if err != nil {
-					return &coded{exitUsage, err}
+					return &exitError{exitUsage, err}
 				}
-				if findings, err = examineHome(cmd.Context(), dir); err != nil {
+				if findings, err = checkHome(cmd.Context(), dir); err != nil {
 					return err
 				}
 			}
-			var ill error
+			var failed error
 			if slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Level == doctor.Wrong }) {
-				ill = errSilent
+				failed = errSilent
 			}
 			if asJSON {
 				body, err := json.Marshal(findings)
-				return cmp.Or(err, printJSON(cmd.OutOrStdout(), body), ill)
+				return cmp.Or(err, printJSON(cmd.OutOrStdout(), body), failed)
 			}
-			return cmp.Or(printFindings(cmd.OutOrStdout(), findings), ill)
+			return cmp.Or(printFindings(cmd.OutOrStdout(), findings), failed)
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&server, "server", "", "`host:port` of a server, or of what stands in front of it")
-	f.StringVar(&home, "home", "", "`directory` of a server (default as for nactor server)")
+	f.StringVar(&server, "server", "", "`host:port` of a server or load balancer")
+	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	return c
 }
 
-// examine looks at a cluster from here.
-func examine(ctx context.Context, server string) []doctor.Finding {
+// checkCluster checks a cluster over the network from this machine.
+func checkCluster(ctx context.Context, server string) []doctor.Finding {
 	name := newClient(server).Name()
 	return doctor.Cluster(ctx, server, api.Options{Token: func() string { return tokenFor(name) }})
 }
 
-// examineHome looks at a home, and at the cluster if a server runs there.
-func examineHome(ctx context.Context, home string) ([]doctor.Finding, error) {
-	pid, addr, err := servedBy(dataOf(home))
+// checkHome checks a home directory and, if a server is running in it, its cluster.
+func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
+	pid, addr, err := runningServer(dataDirOf(home))
 	if err != nil {
 		return nil, err
 	}
-	o, told := startedWith(pid)
+	o, known := processOptions(pid)
 	o.Home = home
 	cfg, err := settings.Load(o)
-	if err == nil && told {
-		err = incomplete(cfg)
+	if err == nil && known {
+		err = checkRequired(cfg)
 	}
 	findings := doctor.Home(cfg, err)
 	if err != nil {
 		return findings, nil
 	}
-	if !told { // what flags would say
+	if !known { // guess the flags that it would be started with
 		if len(cfg.Database.Servers) == 0 {
 			cfg.Storage = settings.Embedded
 		}
@@ -98,23 +104,23 @@ func examineHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 			cfg.Mode = settings.Standalone
 		}
 	}
-	findings = append(findings, doctor.Between(ctx, cfg, others(ctx, cfg))...)
+	findings = append(findings, doctor.Between(ctx, cfg, runningPeers(ctx, cfg))...)
 	switch {
 	case pid == 0:
-		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "no server runs in " + home, ToDo: "start it, and run this again: there is more to look at"})
+		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "no server is running in " + home, ToDo: "start it and run this again for the remaining checks"})
 	case addr == "":
-		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "the server is starting and does not answer yet", ToDo: "wait for it with nactor ready --timeout 60s"})
+		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "the server is starting and does not respond yet", ToDo: "wait for it with nactor ready --timeout 60s"})
 	default:
 		if changedSinceStart(cfg) {
-			findings = append(findings, doctor.Finding{Check: "settings", Level: doctor.Note, Found: "they have changed since the server was started", ToDo: "restart it to use them"})
+			findings = append(findings, doctor.Finding{Check: "settings", Level: doctor.Note, Found: "the configuration files have changed since the server was started", ToDo: "restart it to apply them"})
 		}
-		findings = append(findings, examine(ctx, dialable(addr))...)
+		findings = append(findings, checkCluster(ctx, dialable(addr))...)
 	}
 	return findings, nil
 }
 
-// others returns the listed nodes of Nactor that run, without the one of these settings.
-func others(ctx context.Context, cfg *settings.Config) (running []string) {
+// runningPeers returns the addresses of the other configured members that are running Nactor.
+func runningPeers(ctx context.Context, cfg *settings.Config) (running []string) {
 	for _, p := range cfg.Peers {
 		if p == (settings.Peer{Host: cfg.IP, Port: cfg.Port}) {
 			continue
@@ -126,8 +132,8 @@ func others(ctx context.Context, cfg *settings.Config) (running []string) {
 	return running
 }
 
-// startedWith returns the flags and the environment that a server was started with, where the system tells them.
-func startedWith(pid int) (o settings.Options, told bool) {
+// processOptions returns the flags and environment of a running server, if /proc provides them.
+func processOptions(pid int) (o settings.Options, known bool) {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	environ, err2 := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
@@ -138,8 +144,8 @@ func startedWith(pid int) (o settings.Options, told bool) {
 	var replace bool
 	serverFlags(f, &o, &replace)
 	if f.Parse(args[2:]) != nil {
-		return settings.Options{}, false // of another release
+		return settings.Options{}, false // the flags of another release
 	}
-	o.Clustered, o.Environ = clustered(f, o), strings.Split(string(environ), "\x00")
+	o.Clustered, o.Environ = hasClusterFlags(f, o), strings.Split(string(environ), "\x00")
 	return o, true
 }

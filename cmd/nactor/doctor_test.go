@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestDoctorOfAHome(t *testing.T) {
+func TestDoctorChecksHome(t *testing.T) {
 	home := t.TempDir()
 	settings := filepath.Join(home, "conf", "application.properties")
 	if err := os.Mkdir(filepath.Dir(settings), 0o755); err != nil {
@@ -18,13 +18,13 @@ func TestDoctorOfAHome(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"sever.port=8858\nmanagement.port=1\n", exitOK, []string{"did you mean server.port?", "no meaning for this server: management.port", "no server runs in " + home}},
+		{"sever.port=8858\nmanagement.port=1\n", exitOK, []string{"did you mean server.port?", "ignored by this server: management.port", "no server is running in " + home}},
 		{"server.port=abc\nnactor.log.max-files=0\n", exitFailure, []string{`wrong  settings  server.port: "abc" is not a port number`, `wrong  settings  nactor.log.max-files`}},
 	} {
 		if err := os.WriteFile(settings, []byte(tt.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		code, stdout, stderr := runHere("doctor", "--home", home)
+		code, stdout, stderr := runCLI("doctor", "--home", home)
 		if code != tt.code || stderr != "" {
 			t.Errorf("exit %d, %s\n%s", code, stderr, stdout)
 		}

@@ -8,8 +8,7 @@ import (
 	"nactor/cmd/nactor/node"
 )
 
-// What the exit codes mean is part of the outside view: scripts and docs/operations.md
-// rely on it.
+// The exit codes are a public interface: scripts and docs/operations.md rely on them.
 const (
 	exitOK      = 0
 	exitFailure = 1
@@ -17,33 +16,33 @@ const (
 	exitBind    = 3
 	exitData    = 4
 	exitStorage = 5
-	exitPartly  = 6
+	exitPartial = 6
 )
 
 const exitCodesHelp = `Exit codes:
   0  success
-  1  failure; logs/nacos.log says why
-  2  wrong flag or setting
-  3  cannot listen: the port is taken, or the address is not one of this machine
-  4  cannot use the data directory: it is in use, damaged, copied, or from another mode or version
-  5  writing to the disk failed
-  6  import, backup, restore: done, but something was left out or left alone; the report says what`
+  1  failure; for a server, see logs/nacos.log
+  2  invalid flag or setting
+  3  cannot listen: the port is in use, or the address is not local
+  4  cannot use the data directory: in use, corrupt, copied, or wrong mode or version
+  5  a disk write failed
+  6  import, backup or restore finished but skipped some data; see its output`
 
-// coded is an error that decides the exit code.
-type coded struct {
+// exitError is an error with an explicit exit code.
+type exitError struct {
 	code int
 	err  error
 }
 
-func (e *coded) Error() string { return e.err.Error() }
-func (e *coded) Unwrap() error { return e.err }
+func (e *exitError) Error() string { return e.err.Error() }
+func (e *exitError) Unwrap() error { return e.err }
 
-// errSilent ends a command that has already said what there is to say.
+// errSilent fails a command that has already printed its own explanation.
 var errSilent = errors.New("")
 
-// exitCode returns the code that err ends the process with.
+// exitCode returns the process exit code for err.
 func exitCode(err error) int {
-	var c *coded
+	var c *exitError
 	var settings *node.SettingsError
 	switch {
 	case err == nil:
@@ -52,9 +51,9 @@ func exitCode(err error) int {
 		return c.code
 	case errors.As(err, &settings):
 		return exitUsage
-	case isBind(err):
+	case isBindError(err):
 		return exitBind
-	case isData(err):
+	case isDataError(err):
 		return exitData
 	case errors.As(err, new(*node.DiskError)):
 		return exitStorage
@@ -62,8 +61,7 @@ func exitCode(err error) int {
 	return exitFailure
 }
 
-// isBind reports whether err is a failure to listen.
-func isBind(err error) bool {
+func isBindError(err error) bool {
 	var op *net.OpError
 	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EADDRNOTAVAIL) ||
 		errors.As(err, &op) && op.Op == "listen"

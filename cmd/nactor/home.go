@@ -16,50 +16,49 @@ import (
 	"nactor/internal/settings"
 )
 
-// The files that tell which process serves a home. The first one is locked while the
-// process lives, so a file that a killed server left, or a process id that has gone to
-// another program since, deceives nobody. It is emptied at the end, never removed: a
-// lock on a removed file would exclude nobody.
+// These files identify the server running in a home. pidFile is locked for the life of the process,
+// so a file left by a killed server, or a reused pid, is not mistaken for a running server. It is
+// truncated on exit but never removed, because a lock on an unlinked file excludes no one.
 const (
 	pidFile  = "nactor.pid"
 	addrFile = "nactor.addr"
 )
 
-// takenHome is a home that this process has for itself.
-type takenHome struct {
+// homeLock is this process's exclusive lock on a data directory.
+type homeLock struct {
 	dir  string
 	lock *os.File
 }
 
-// takeHome locks the data directory dir, which it makes when it is missing.
-func takeHome(dir string) (*takenHome, error) {
+// lockHome locks the data directory dir, creating it if necessary.
+func lockHome(dir string) (*homeLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, &coded{exitData, fmt.Errorf("data directory: %w", err)}
+		return nil, &exitError{exitData, fmt.Errorf("data directory: %w", err)}
 	}
 	f, err := os.OpenFile(filepath.Join(dir, pidFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, &coded{exitData, fmt.Errorf("data directory: %w", err)}
+		return nil, &exitError{exitData, fmt.Errorf("data directory: %w", err)}
 	}
-	free, err := claim(f)
+	free, err := tryLock(f)
 	if err == nil && !free {
-		pid, _, _ := servedBy(dir)
+		pid, _, _ := runningServer(dir)
 		f.Close()
-		return nil, &coded{exitData, fmt.Errorf("process %d is already serving from %s: stop it with bin/shutdown.sh, or give this one another --home", pid, dir)}
+		return nil, &exitError{exitData, fmt.Errorf("process %d is already serving from %s: stop it with bin/shutdown.sh, or use a different --home", pid, dir)}
 	}
 	if err == nil {
-		err = dropStaleInstances(dir, f)
+		err = removeStaleSnapshots(dir, f)
 	}
 	if err == nil {
 		err = writePID(f)
 	}
 	if err == nil {
-		err = removeIfThere(filepath.Join(dir, addrFile))
+		err = removeIfExists(filepath.Join(dir, addrFile))
 	}
 	if err != nil {
 		f.Close()
-		return nil, &coded{exitData, fmt.Errorf("data directory: %w", err)}
+		return nil, &exitError{exitData, fmt.Errorf("data directory: %w", err)}
 	}
-	return &takenHome{dir, f}, nil
+	return &homeLock{dir, f}, nil
 }
 
 func writePID(f *os.File) error {
@@ -70,45 +69,49 @@ func writePID(f *os.File) error {
 	return err
 }
 
-// announce writes down where the server answers.
-func (h *takenHome) announce(addr string) error {
+// writeAddr records the server's listen address for the other commands.
+func (h *homeLock) writeAddr(addr string) error {
 	if err := files.Write(filepath.Join(h.dir, addrFile), []byte(addr+"\n"), 0o644); err != nil {
-		return fmt.Errorf("announce the address: %w", err)
+		return fmt.Errorf("write the address file: %w", err)
 	}
 	return nil
 }
 
-// leave gives the home back.
-func (h *takenHome) leave() {
-	// Errors change nothing: the lock ends with the file, and it is the lock that counts.
-	_ = removeIfThere(filepath.Join(h.dir, addrFile))
+// release unlocks the data directory.
+func (h *homeLock) release() {
+	// Errors are harmless: only the lock matters, and closing the file releases it.
+	_ = removeIfExists(filepath.Join(h.dir, addrFile))
 	_ = h.lock.Truncate(0)
 	backdate(h.dir)
 	_ = h.lock.Close()
 }
 
-// The ephemeral instances that a server writes down when it stops count only if no other one has
-// run since. Releases before 8325df055b83 do not know that file and leave it lying there: what is
-// deregistered meanwhile would come back. But each release writes to the file with its process id
-// when it begins and when it ends. So both files get the same time at the end, which is apart from
-// what another process can give the one. A server of 8325df055b83 needs less than that from the
-// one file to the other.
-const apart = 5 * time.Second
+// backdateBy helps to detect a stale snapshot of ephemeral instances. The snapshot that a server
+// writes on shutdown is valid only if no other server has run since. Releases before 8325df055b83
+// do not know the file and leave it in place, so instances deregistered in the meantime would
+// reappear.
+//
+// Every release does write pidFile on startup and on exit. So on exit both files get the same
+// modification time, backdateBy in the past, and any later server leaves pidFile at least that much
+// newer than the snapshot. Release 8325df055b83 does not backdate, but it writes the two files less
+// than backdateBy apart.
+const backdateBy = 5 * time.Second
 
 func backdate(dir string) {
-	instances, t := filepath.Join(dir, node.InstancesFile), time.Now().Add(-apart)
+	instances, t := filepath.Join(dir, node.InstancesFile), time.Now().Add(-backdateBy)
 	if os.Chtimes(instances, t, t) == nil {
 		_ = os.Chtimes(filepath.Join(dir, pidFile), t, t)
 	}
 }
 
-func dropStaleInstances(dir string, pid *os.File) error {
-	// What a server wrote while it ran is younger than its process id, and counts only if it was killed.
-	return errors.Join(dropOlder(filepath.Join(dir, node.InstancesFile), pid, apart), dropOlder(filepath.Join(dir, node.ChangesFile), pid, 1))
+func removeStaleSnapshots(dir string, pid *os.File) error {
+	// The change log that a server writes while running is valid only after a kill, when it is
+	// still newer than the pid file.
+	return errors.Join(removeIfOlder(filepath.Join(dir, node.InstancesFile), pid, backdateBy), removeIfOlder(filepath.Join(dir, node.ChangesFile), pid, 1))
 }
 
-// dropOlder removes a file that is older than pid by so much.
-func dropOlder(path string, pid *os.File, by time.Duration) error {
+// removeIfOlder removes the file at path if it is at least minAge older than the pid file.
+func removeIfOlder(path string, pid *os.File, minAge time.Duration) error {
 	written, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -117,20 +120,20 @@ func dropOlder(path string, pid *os.File, by time.Duration) error {
 		return err
 	}
 	last, err := pid.Stat()
-	if err == nil && last.ModTime().Sub(written.ModTime()) >= by {
+	if err == nil && last.ModTime().Sub(written.ModTime()) >= minAge {
 		err = os.Remove(path)
 	}
 	return err
 }
 
-func removeIfThere(path string) error {
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// changedSinceStart reports whether settings have changed since the server of a home has started.
+// changedSinceStart reports whether the configuration files were modified after the server started.
 func changedSinceStart(cfg *settings.Config) bool {
 	started, err := os.Stat(filepath.Join(cfg.DataDir(), pidFile))
 	if err != nil {
@@ -145,9 +148,9 @@ func changedSinceStart(cfg *settings.Config) bool {
 	return false
 }
 
-// servedBy returns the process that serves the data directory dir, 0 for none, and the
-// address that it answers at, empty while it does not yet.
-func servedBy(dir string) (pid int, addr string, err error) {
+// runningServer returns the pid and listen address of the server that uses the data directory dir.
+// The pid is 0 if there is none, and the address is empty until the server is listening.
+func runningServer(dir string) (pid int, addr string, err error) {
 	f, err := os.Open(filepath.Join(dir, pidFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, "", nil
@@ -156,20 +159,20 @@ func servedBy(dir string) (pid int, addr string, err error) {
 		return 0, "", err
 	}
 	defer f.Close()
-	pid, free, err := claimedBy(f)
+	pid, free, err := lockHolder(f)
 	if err != nil {
 		return 0, "", fmt.Errorf("%s: %w", f.Name(), err)
 	}
 	if free {
 		return 0, "", nil
 	}
-	if pid <= 0 { // the lock does not tell
+	if pid <= 0 { // the lock does not identify its holder
 		text, err := io.ReadAll(io.LimitReader(f, 32))
 		if err != nil {
 			return 0, "", err
 		}
 		if pid, err = strconv.Atoi(strings.TrimSpace(string(text))); err != nil {
-			return 0, "", fmt.Errorf("%s is locked, but by whom it does not say: %w", f.Name(), err)
+			return 0, "", fmt.Errorf("%s is locked but contains no valid pid: %w", f.Name(), err)
 		}
 	}
 	text, err := os.ReadFile(filepath.Join(dir, addrFile))

@@ -9,24 +9,24 @@ import (
 	"nactor/cmd/nactor/node"
 )
 
-// The ephemeral instances of before a stop are listed again, unless another release, which does not
-// know their file, has run meanwhile.
+// The snapshot of ephemeral instances is restored, unless an older release that does not know the
+// file has run in between.
 func TestStaleInstances(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		stop   func(t *testing.T, dir string, home *takenHome)
-		listed bool
+		name     string
+		stop     func(t *testing.T, dir string, home *homeLock)
+		restored bool
 	}{
-		{"by this release", func(t *testing.T, _ string, home *takenHome) { home.leave() }, true},
-		{"an older one ran since", func(t *testing.T, dir string, home *takenHome) {
-			home.leave()
+		{"by this release", func(t *testing.T, _ string, home *homeLock) { home.release() }, true},
+		{"an older one ran since", func(t *testing.T, dir string, home *homeLock) {
+			home.release()
 			ended := time.Now().Add(time.Second)
 			if err := os.Chtimes(filepath.Join(dir, pidFile), ended, ended); err != nil {
 				t.Fatal(err)
 			}
 		}, false},
-		{"by 8325df055b83", func(t *testing.T, dir string, home *takenHome) {
-			home.leave()
+		{"by 8325df055b83", func(t *testing.T, dir string, home *homeLock) {
+			home.release()
 			before := time.Now().Add(-time.Second) // it closes the store between the two files
 			if err := os.Chtimes(filepath.Join(dir, node.InstancesFile), before, before); err != nil {
 				t.Fatal(err)
@@ -38,7 +38,7 @@ func TestStaleInstances(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			home, err := takeHome(dir)
+			home, err := lockHome(dir)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,23 +47,23 @@ func TestStaleInstances(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.stop(t, dir, home)
-			if home, err = takeHome(dir); err != nil {
+			if home, err = lockHome(dir); err != nil {
 				t.Fatal(err)
 			}
-			defer home.leave()
-			if _, err := os.Stat(file); (err == nil) != c.listed {
-				t.Errorf("listed again: %v", err == nil)
+			defer home.release()
+			if _, err := os.Stat(file); (err == nil) != c.restored {
+				t.Errorf("snapshot kept: %v", err == nil)
 			}
 		})
 	}
 }
 
-// What a killed server wrote as it ran counts for the next one only.
-func TestInstancesOfAKilledServer(t *testing.T) {
+// The change log of a killed server is valid for the next start only.
+func TestInstancesAfterKill(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, node.ChangesFile)
 	start := func() {
-		home, err := takeHome(dir)
+		home, err := lockHome(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,19 +73,19 @@ func TestInstancesOfAKilledServer(t *testing.T) {
 	if err := os.WriteFile(file, []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if start(); !there(file) {
-		t.Error("the next server does not have them")
+	if start(); !exists(file) {
+		t.Error("the change log was removed on the next start")
 	}
-	later := time.Now().Add(time.Second) // of an older release, that does not know the file
+	later := time.Now().Add(time.Second) // written by an older release that does not know the file
 	if err := os.Chtimes(filepath.Join(dir, pidFile), later, later); err != nil {
 		t.Fatal(err)
 	}
-	if start(); there(file) {
-		t.Error("the next but one has them")
+	if start(); exists(file) {
+		t.Error("a stale change log was kept")
 	}
 }
 
-func there(path string) bool {
+func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }

@@ -27,55 +27,61 @@ func loginCommand() *cobra.Command {
 	var user string
 	c := &cobra.Command{
 		Use:   "login",
-		Short: "Sign in for the other commands",
-		Long: "Signs in to all nodes of a cluster. The other commands then send the token, until it expires.\n" +
-			"Type the password, or give it on the input or in NACTOR_PASSWORD. Scripts that have a token set\n" +
-			"NACTOR_TOKEN and need no login.",
+		Short: "Log in and save a token for the other commands",
+		Long: `Logs in and saves the access token for all nodes of the cluster. The other commands
+send it until it expires.
+
+The password is read from NACTOR_PASSWORD, a prompt or stdin. Scripts that already
+have a token can set NACTOR_TOKEN instead of logging in.`,
+		Example: `  nactor login
+  nactor login --server 10.0.0.1:8848 --user alice`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			password, err := readPassword(cmd, passwordVariable, "Password of "+plain(user)+": ")
+			password, err := readPassword(cmd, passwordEnv, "Password for "+sanitize(user)+": ")
 			if err != nil {
 				return err
 			}
-			c := newClientWith(server.address(), api.Options{}) // a Nacos that has just started takes its time
-			return signIn(cmd.Context(), c, user, password, cmd.OutOrStdout())
+			c := newClientWith(server.address(), api.Options{}) // longer timeout: a newly started Nacos is slow
+			return login(cmd.Context(), c, user, password, cmd.OutOrStdout())
 		},
 	}
-	server.flag(c)
-	c.Flags().StringVar(&user, "user", "nacos", "`name` of the user")
+	server.addFlag(c)
+	c.Flags().StringVar(&user, "user", "nacos", "user `name`")
 	return c
 }
 
-func signIn(ctx context.Context, c *client, user, password string, out io.Writer) error {
+func login(ctx context.Context, c *client, user, password string, out io.Writer) error {
 	session, err := c.Login(ctx, user, password)
 	if err != nil {
 		return err
 	}
-	if err := keepToken(session.AccessToken, c.Name()); err != nil {
+	if err := saveToken(session.AccessToken, c.Name()); err != nil {
 		return err
 	}
-	// The same token is good on all nodes. Who may not see them has it for this one.
+	// The token is valid on all nodes. A user who may not list them gets it saved for this node
+	// only.
 	var nodes struct{ Data []struct{ Address string } }
 	if body, err := c.get(ctx, "/v1/core/cluster/nodes", nil); err == nil && json.Unmarshal(body, &nodes) == nil {
 		for _, n := range nodes.Data {
-			if err := keepToken(session.AccessToken, n.Address); err != nil {
+			if err := saveToken(session.AccessToken, n.Address); err != nil {
 				return err
 			}
 		}
 	}
-	role := "a user"
+	role := "user"
 	if session.GlobalAdmin {
-		role = "an administrator"
+		role = "administrator"
 	}
-	_, err = fmt.Fprintf(out, "Signed in as %s, %s, for %d minutes\n", plain(user), role, session.TokenTTL/60)
+	_, err = fmt.Fprintf(out, "Logged in as %s (%s). The token expires in %d minutes.\n", sanitize(user), role, session.TokenTTL/60)
 	return err
 }
 
-// tokensFile keeps tokens by the server that they are for; no other is sent one.
+// tokensFile returns the path of the saved tokens. They are keyed by server, so that a token is
+// never sent to another one.
 func tokensFile() (string, error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", fmt.Errorf("no place to keep a token: %w; set NACTOR_TOKEN instead", err)
+		return "", fmt.Errorf("cannot save the token: %w; set NACTOR_TOKEN instead", err)
 	}
 	return filepath.Join(dir, "nactor", "tokens.json"), nil
 }
@@ -96,74 +102,74 @@ func readTokens() (path string, tokens map[string]string, err error) {
 	return path, tokens, err
 }
 
-func keepToken(token, server string) error {
+func saveToken(token, server string) error {
 	path, tokens, err := readTokens()
 	if path == "" {
 		return err
 	}
-	tokens[sameServer(server)] = token // a damaged file is written anew
+	tokens[canonicalServer(server)] = token // a corrupt file is overwritten
 	text, err := json.Marshal(tokens)
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("keep the token: %w", err)
+		return fmt.Errorf("save the token: %w", err)
 	}
 	if err := files.Write(path, text, 0o600); err != nil {
-		return fmt.Errorf("keep the token: %w", err)
+		return fmt.Errorf("save the token: %w", err)
 	}
 	return nil
 }
 
-// tokenFor returns the token to show a server, "" for none.
+// tokenFor returns the token to send to server, or "" if there is none.
 func tokenFor(server string) string {
 	if token := os.Getenv("NACTOR_TOKEN"); token != "" {
 		return token
 	}
 	_, tokens, _ := readTokens()
-	return tokens[sameServer(server)]
+	return tokens[canonicalServer(server)]
 }
 
-// sameServer returns one name for a server of this machine.
-func sameServer(name string) string {
+// canonicalServer maps localhost to 127.0.0.1, so that both names share a token.
+func canonicalServer(name string) string {
 	if port, ok := strings.CutPrefix(name, "localhost:"); ok {
 		return "127.0.0.1:" + port
 	}
 	return name
 }
 
-// passwordVariable has the password of a user of this server.
-const passwordVariable = "NACTOR_PASSWORD"
+// passwordEnv is the environment variable that holds a user's password.
+const passwordEnv = "NACTOR_PASSWORD"
 
-// readPassword takes a password from a variable of the environment, the terminal or the input.
+// readPassword reads a password from the given environment variable, the terminal or stdin.
 func readPassword(cmd *cobra.Command, variable, prompt string) (string, error) {
 	if password := os.Getenv(variable); password != "" {
 		return password, nil
 	}
 	if terminal(cmd) != nil {
-		return typed(cmd, prompt)
+		return promptPassword(cmd, prompt)
 	}
 	line, _ := bufio.NewReader(textfile.Reader(cmd.InOrStdin())).ReadString('\n')
 	if line = strings.TrimRight(line, "\r\n"); line == "" {
-		return "", &coded{exitUsage, errors.New("no password: type it, give it on the input, or set " + variable)}
+		return "", &exitError{exitUsage, errors.New("no password given: enter it at the prompt, pass it on stdin, or set " + variable)}
 	}
 	return line, nil
 }
 
-// readNewPassword is readPassword for a password that nobody knows yet: who types it types it twice.
+// readNewPassword is like readPassword, but asks for confirmation on a terminal.
 func readNewPassword(cmd *cobra.Command, prompt string) (string, error) {
-	password, err := readPassword(cmd, passwordVariable, prompt)
-	if err != nil || os.Getenv(passwordVariable) != "" || terminal(cmd) == nil {
+	password, err := readPassword(cmd, passwordEnv, prompt)
+	if err != nil || os.Getenv(passwordEnv) != "" || terminal(cmd) == nil {
 		return password, err
 	}
-	again, err := typed(cmd, "The same again: ")
+	again, err := promptPassword(cmd, "Confirm password: ")
 	if err == nil && again != password {
-		err = &coded{exitUsage, errors.New("these were two different passwords, and nothing was changed: run the command again")}
+		err = &exitError{exitUsage, errors.New("the passwords do not match; nothing was changed")}
 	}
 	return password, err
 }
 
-// terminal returns the terminal that a command reads from; nil: it reads from something else.
+// terminal returns the command's stdin if it is a terminal, and nil otherwise.
 func terminal(cmd *cobra.Command) *os.File {
 	if in, ok := cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		return in
@@ -171,8 +177,8 @@ func terminal(cmd *cobra.Command) *os.File {
 	return nil
 }
 
-// typed asks at the terminal, and shows nothing of what is typed.
-func typed(cmd *cobra.Command, prompt string) (string, error) {
+// promptPassword reads a password from the terminal without echo.
+func promptPassword(cmd *cobra.Command, prompt string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), prompt)
 	password, err := term.ReadPassword(int(terminal(cmd).Fd()))
 	fmt.Fprintln(cmd.ErrOrStderr())
@@ -182,9 +188,9 @@ func typed(cmd *cobra.Command, prompt string) (string, error) {
 func secretCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "secret",
-		Short: "Print a new random key",
-		Long: "Prints a new random key, for nacos.core.auth.plugin.nacos.token.secret.key or nactor.cluster.key.\n" +
-			"All nodes of a cluster need the same key.",
+		Short: "Generate a random token key or cluster key",
+		Long: `Prints a random base64 key for nacos.core.auth.plugin.nacos.token.secret.key or
+nactor.cluster.key. Each setting must have the same value on all nodes of a cluster.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var b [32]byte

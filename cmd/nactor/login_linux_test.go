@@ -12,7 +12,7 @@ import (
 	"nactor/test/proctest"
 )
 
-func TestNewPasswordIsTypedTwice(t *testing.T) {
+func TestNewPasswordIsConfirmed(t *testing.T) {
 	for _, tt := range []struct {
 		typed string
 		code  int
@@ -22,17 +22,17 @@ func TestNewPasswordIsTypedTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 		var cmd cobra.Command
-		var asked strings.Builder
+		var prompts strings.Builder
 		cmd.SetIn(screen)
-		cmd.SetErr(&asked)
+		cmd.SetErr(&prompts)
 		password, err := readNewPassword(&cmd, "Password: ")
-		if exitCode(err) != tt.code || password != "a good one" || asked.String() != "Password: \nThe same again: \n" {
-			t.Errorf("%q: %q, %v, asked %q", tt.typed, password, err, asked.String())
+		if exitCode(err) != tt.code || password != "a good one" || prompts.String() != "Password: \nConfirm password: \n" {
+			t.Errorf("%q: %q, %v, prompts %q", tt.typed, password, err, prompts.String())
 		}
 	}
 }
 
-// openTerminal returns both ends of a new terminal.
+// openTerminal returns both ends of a new pseudo-terminal.
 func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 	t.Helper()
 	open := func(name string) *os.File {

@@ -1,5 +1,4 @@
-// Command nactor is a naming server that Nacos clients take for Nacos, and the tool that
-// operates it.
+// Command nactor is a drop-in replacement for the Nacos server, and the CLI that operates it.
 package main
 
 import (
@@ -14,13 +13,13 @@ import (
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// run carries out a command line and returns the exit code.
+// run executes a command line and returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	root := rootCommand()
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	// What fails before a command begins to run is wrong on the command line.
+	// An error before the command starts running is a usage error.
 	running := false
 	root.PersistentPreRun = func(*cobra.Command, []string) { running = true }
 	err := root.ExecuteContext(context.Background())
@@ -40,19 +39,48 @@ func run(args []string, stdout, stderr io.Writer) int {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "nactor",
-		Short: "A server that takes the place of Nacos",
-		Long: "Nactor takes the place of a Nacos server. \"nactor server\" runs a node; the other commands ask a\n" +
-			"running one.\n\n" +
-			"Messages name pages in docs/. Find that directory in the server's home (archive, container image),\n" +
-			"in /usr/share/doc/nactor (deb, rpm), in PREFIX/share/doc/nactor (make install), or in the sources.\n\n" +
-			exitCodesHelp,
+		Short: "A drop-in replacement for the Nacos server",
+		Long: `Nactor is a drop-in replacement for the Nacos server: service discovery and
+configuration management for Nacos 1.x and 2.x clients.
+
+"nactor server" runs a node. The other commands operate a server, which they find
+by its address (--server) or by its home directory (--home), the directory that
+contains conf, data and logs.
+
+Some messages refer to pages in docs/. That directory is in the home directory
+(archive, container image), /usr/share/doc/nactor (deb, rpm),
+PREFIX/share/doc/nactor (make install) or the source tree.
+
+Environment variables:
+  NACTOR_TOKEN     access token to use instead of the one saved by nactor login
+  NACTOR_PASSWORD  password for nactor login and nactor user
+
+` + exitCodesHelp,
+		Example: `  # Start a standalone server on port 8848
+  nactor server -m standalone
+
+  # Check it for common misconfigurations
+  nactor doctor`,
 		Version:       versionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(serverCommand(), versionCommand(), actorsCommand(), membersCommand(), upgradeCommand(), readyCommand(), pidCommand(), doctorCommand(), loginCommand(), userCommand(), secretCommand(),
-		importCommand(), bridgeCommand(), backupCommand(), restoreCommand(), recoverCommand(), benchCommand(), manualCommand())
+	addGroup(root, "Server", serverCommand(), readyCommand(), pidCommand(), doctorCommand())
+	addGroup(root, "Cluster", membersCommand(), actorsCommand())
+	addGroup(root, "Authentication", loginCommand(), userCommand(), secretCommand())
+	addGroup(root, "Backup and Recovery", backupCommand(), restoreCommand(), recoverCommand())
+	addGroup(root, "Migration", importCommand(), bridgeCommand(), upgradeCommand())
+	root.AddCommand(versionCommand(), benchCommand(), manualCommand())
 	return root
+}
+
+// addGroup adds commands to root, under a heading of their own in its help.
+func addGroup(root *cobra.Command, name string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: name, Title: name + " Commands:"})
+	for _, c := range commands {
+		c.GroupID = name
+		root.AddCommand(c)
+	}
 }

@@ -14,8 +14,8 @@ import (
 	"nactor/persistence"
 )
 
-// TestMain lets the test binary stand for the program, so that tests can run it as a
-// process of its own without building it first.
+// TestMain lets the test binary act as nactor, so that tests can run it as a subprocess without
+// building it first.
 func TestMain(m *testing.M) {
 	if os.Getenv("NACTOR_TEST_RUN_MAIN") == "1" {
 		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
@@ -23,8 +23,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// runHere runs a command line in this process.
-func runHere(args ...string) (code int, stdout, stderr string) {
+// runCLI runs a command line in this process.
+func runCLI(args ...string) (code int, stdout, stderr string) {
 	var out, err bytes.Buffer
 	code = run(args, &out, &err)
 	return code, out.String(), err.String()
@@ -42,11 +42,11 @@ func TestUsageErrors(t *testing.T) {
 		{"version extra", `unknown command "extra"`},
 		{"actors a b", "accepts at most 1 arg(s)"},
 		{"actors --page x", "invalid argument"},
-		{"actors --page 0", "--page and --size count from 1"},
+		{"actors --page 0", "--page and --size must be at least 1"},
 		{"server -m alone --home " + home, `-m: "alone" is not a mode: standalone or cluster`},
-		{"server --home " + home, "none is named: set db.url, db.user and db.password in conf/application.properties, or start with -p embedded"},
-		{"server -m cluster -p embedded --home " + home, "cluster mode needs to know its nodes"},
-		{"server -m standalone -p external --home " + home, "none is named: set db.url"},
+		{"server --home " + home, "no database is configured: set db.url, db.user and db.password in conf/application.properties, or start with -p embedded"},
+		{"server -m cluster -p embedded --home " + home, "cluster mode requires a member list"},
+		{"server -m standalone -p external --home " + home, "no database is configured: set db.url"},
 		{"server -m standalone --set nacos.core.auth.enabled=true --home " + home, "nacos.core.auth.plugin.nacos.token.secret.key: \"\" is missing: set it to the base64 of at least 32 random bytes"},
 		{"server -m standalone --set nacos.core.auth.enabled=true --set nacos.core.auth.default.token.secret.key=SecretKey012345678901234567890123456789012345678901234567890123456789 --home " + home, "publicly known"},
 		{"server -m standalone --set nactor.auth.admin-password=nacos --home " + home, "nactor.auth.admin-password: \"******\" is rejected"},
@@ -56,23 +56,23 @@ func TestUsageErrors(t *testing.T) {
 		{"server -m standalone --join x:1 --home " + home, "names nodes of a cluster"},
 		{"server -m cluster -p embedded --join 127.0.0.1 --home " + home, "has no port: write 127.0.0.1:8848"},
 		{"upgrade bogus", `unknown command "bogus"`},
-		{"upgrade status --watch --json", "--watch goes with neither --json nor --wait"},
-		{"upgrade status --wait v3", `"v3" is not a mode: v1 or v2`},
+		{"upgrade status --watch --json", "--watch cannot be combined with --json or --wait"},
+		{"upgrade status --wait v3", `"v3" is not a mode: use v1 or v2`},
 		{"pid --home " + home + "/none", "does not exist"},
-		{"ready --home " + home + " --server x", "give one"},
+		{"ready --home " + home + " --server x", "mutually exclusive"},
 	} {
-		code, _, stderr := runHere(strings.Fields(tt.args)...)
+		code, _, stderr := runCLI(strings.Fields(tt.args)...)
 		if code != exitUsage || !strings.Contains(stderr, tt.want) {
 			t.Errorf("%s: exit %d, stderr %q, want %q", tt.args, code, stderr, tt.want)
 		}
 	}
 	if entries, err := os.ReadDir(home); err != nil || len(entries) > 0 {
-		t.Error("a refused start left something in the home:", entries, err)
+		t.Error("a failed start left files in the home:", entries, err)
 	}
 }
 
-// Refusals of a node that has got as far as its data directory.
-func TestRefusals(t *testing.T) {
+// These errors occur after the node has locked its data directory.
+func TestStartupErrors(t *testing.T) {
 	cluster := func(home string, more ...string) []string {
 		return append([]string{"server", "-m", "cluster", "-p", "embedded", "--home", home, "-c", "10.255.0.1:18848,10.255.0.2:18848"}, more...)
 	}
@@ -85,18 +85,18 @@ func TestRefusals(t *testing.T) {
 		{"no key", cluster(t.TempDir()), exitUsage, "members are not all on loopback: set nactor.cluster.key"},
 		{"short key", cluster(t.TempDir(), "--set", "nactor.cluster.key=short"), exitUsage, "nactor.cluster.key has 5 characters"},
 		{"guessable key", cluster(t.TempDir(), "--set", "nactor.cluster.key=aaaaaaaaaaaaaaaaaaaa"), exitUsage, "is easy to guess"},
-		{"address of nobody here", []string{"server", "-m", "standalone", "--home", t.TempDir(), "--set", "server.address=192.0.2.1", "--set", "server.port=0"}, exitBind,
+		{"non-local address", []string{"server", "-m", "standalone", "--home", t.TempDir(), "--set", "server.address=192.0.2.1", "--set", "server.port=0"}, exitBind,
 			"set server.address to an address of this machine"},
 	} {
-		if code, _, stderr := runHere(tt.args...); code != tt.code || !strings.Contains(stderr, tt.text) || strings.Contains(stderr, "server.port") {
+		if code, _, stderr := runCLI(tt.args...); code != tt.code || !strings.Contains(stderr, tt.text) || strings.Contains(stderr, "server.port") {
 			t.Errorf("%s: exit %d, %s", tt.name, code, stderr)
 		}
 	}
 }
 
-func TestHelpNamesExitCodes(t *testing.T) {
+func TestHelpListsExitCodes(t *testing.T) {
 	for _, args := range []string{"--help", "server --help", ""} {
-		code, stdout, _ := runHere(strings.Fields(args)...)
+		code, stdout, _ := runCLI(strings.Fields(args)...)
 		if code != 0 || !strings.Contains(stdout, "4  cannot use the data directory") {
 			t.Errorf("%q: exit %d\n%s", args, code, stdout)
 		}
@@ -110,7 +110,7 @@ func TestExitCodes(t *testing.T) {
 	}
 	defer ln.Close()
 	_, taken := net.Listen("tcp", ln.Addr().String())
-	_, foreign := net.Listen("tcp", "192.0.2.1:0") // a documentation address: nobody's
+	_, foreign := net.Listen("tcp", "192.0.2.1:0") // a documentation address, never local
 	for _, tt := range []struct {
 		err  error
 		want int
@@ -120,8 +120,8 @@ func TestExitCodes(t *testing.T) {
 		{fmt.Errorf("http: %w", taken), exitBind},
 		{fmt.Errorf("http: %w", foreign), exitBind},
 		{fmt.Errorf("udp: %w", os.NewSyscallError("bind", syscall.EADDRINUSE)), exitBind},
-		{errors.Join(errors.New("x"), &coded{exitStorage, errors.New("y")}), exitStorage},
-		{&coded{exitData, taken}, exitData},
+		{errors.Join(errors.New("x"), &exitError{exitStorage, errors.New("y")}), exitStorage},
+		{&exitError{exitData, taken}, exitData},
 		{fmt.Errorf("data/naming.db: %w: restore it", persistence.ErrCorrupt), exitData},
 		{fmt.Errorf("x: %w", persistence.ErrNewer), exitData},
 		{fmt.Errorf("x: %w", persistence.ErrLost), exitData},

@@ -10,25 +10,24 @@ import (
 	"github.com/spf13/cobra/doc"
 )
 
-// manualCommand writes what packages bring beside the program: manual pages, and the files by which shells
-// complete commands.
+// manualCommand generates the man pages and shell completion scripts that packages ship.
 func manualCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "manual DIRECTORY",
-		Short:  "Write the manual pages and the completion of shells, laid out as below /usr/share",
+		Short:  "Generate man pages and shell completions, laid out like /usr/share",
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := cmd.Root()
 			pages := filepath.Join(args[0], "man", "man1")
-			// The date would make each package another one.
+			// A zero date keeps packages reproducible.
 			header := &doc.GenManHeader{Section: "1", Source: "Nactor", Manual: "Nactor", Date: &time.Time{}}
 			root.DisableAutoGenTag = true
 			if err := os.MkdirAll(pages, 0o755); err != nil {
 				return err
 			}
 			if err := doc.GenManTree(root, header, pages); err != nil {
-				return fmt.Errorf("write the manual pages: %w", err)
+				return fmt.Errorf("write the man pages: %w", err)
 			}
 			for path, write := range map[string]func(string) error{
 				"bash-completion/completions/nactor":    func(p string) error { return root.GenBashCompletionFileV2(p, true) },
@@ -40,7 +39,7 @@ func manualCommand() *cobra.Command {
 					return err
 				}
 				if err := write(path); err != nil {
-					return fmt.Errorf("write the completion of a shell: %w", err)
+					return fmt.Errorf("write the shell completions: %w", err)
 				}
 			}
 			return nil

@@ -17,14 +17,15 @@ func membersCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members",
 		Short: "List the nodes of a cluster",
-		Long: "Lists the nodes of a cluster, as one of them sees the others.\n\n" +
-			"  VERSION           the Nacos version that the node reports\n" +
-			"  READY TO UPGRADE  whether the node is ready to switch to 2.0; - when it has nothing to upgrade\n" +
-			"  STORE             whether the node leads the store of persistent data (raft) or follows\n" +
-			"  HEARD             when the node was last known to be alive\n" +
-			"  NACTOR            the node's Nactor version; - for a Java node or one not seen yet, and for\n" +
-			"                    all nodes if the queried one is older than 0.2.0",
-		Example: "  nactor members --server 10.0.0.1:8848",
+		Long: `Lists the nodes of a cluster, as the queried node sees them.
+
+  VERSION           the Nacos version that the node reports
+  READY TO UPGRADE  whether it is ready to switch to 2.0; - if not applicable
+  STORE             its raft role: leader or follower
+  HEARD             when it was last known to be alive
+  NACTOR            its Nactor version; - for a Java node or one not seen yet,
+                    and for all nodes if the queried one is older than 0.2.0`,
+		Example: `  nactor members --server 10.0.0.1:8848`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body, err := server.get(cmd.Context(), "/v1/core/cluster/nodes", nil)
@@ -38,15 +39,15 @@ func membersCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	server.flag(c)
-	f.BoolVar(&asJSON, "json", false, "print the answer as JSON")
+	server.addFlag(c)
+	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
 	c.AddCommand(removeMemberCommand())
 	return c
 }
 
-// printMembers prints Nacos's list of members as a table.
+// printMembers prints a Nacos member list response as a table.
 func printMembers(w io.Writer, body []byte, now time.Time) error {
-	var answer struct {
+	var resp struct {
 		Data []struct {
 			Address, State string
 			ExtendInfo     struct {
@@ -62,14 +63,14 @@ func printMembers(w io.Writer, body []byte, now time.Time) error {
 			}
 		}
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return fmt.Errorf("the answer is not a list of members: %w", err)
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return fmt.Errorf("invalid member list response: %w", err)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD\tNACTOR")
-	for _, m := range answer.Data {
+	for _, m := range resp.Data {
 		e := m.ExtendInfo
-		ready, store, heard := "-", "-", "-"
+		ready, store, lastSeen := "-", "-", "-"
 		if e.ReadyToUpgrade != nil {
 			ready = fmt.Sprint(*e.ReadyToUpgrade)
 		}
@@ -80,16 +81,16 @@ func printMembers(w io.Writer, body []byte, now time.Time) error {
 			}
 		}
 		if e.LastRefreshTime > 0 {
-			heard = now.Sub(time.UnixMilli(e.LastRefreshTime)).Round(time.Second).String() + " ago"
+			lastSeen = now.Sub(time.UnixMilli(e.LastRefreshTime)).Round(time.Second).String() + " ago"
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", plain(m.Address), plain(m.State), or(plain(e.Version), "-"), ready, store, heard, or(plain(e.NactorVersion), "-"))
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", sanitize(m.Address), sanitize(m.State), or(sanitize(e.Version), "-"), ready, store, lastSeen, or(sanitize(e.NactorVersion), "-"))
 	}
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	for _, m := range answer.Data {
+	for _, m := range resp.Data {
 		if m.ExtendInfo.Problem != "" {
-			fmt.Fprintf(w, "\n%s\n", plain(m.ExtendInfo.Problem))
+			fmt.Fprintf(w, "\n%s\n", sanitize(m.ExtendInfo.Problem))
 		}
 	}
 	return nil

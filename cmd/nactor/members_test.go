@@ -28,13 +28,13 @@ ADDRESS        STATE  VERSION  READY TO UPGRADE  STORE   HEARD   NACTOR
 		t.Errorf("got\n%swant\n%s", b.String(), want)
 	}
 	if err := printMembers(&b, []byte("<html>"), time.Now()); err == nil {
-		t.Error("a page is taken for a list")
+		t.Error("HTML was accepted as a member list")
 	}
 }
 
 func TestRemoveMember(t *testing.T) {
 	var sent []string
-	answers := map[string]string{
+	responses := map[string]string{
 		"GET /nacos/v1/core/cluster/nodes":         `{"code":200,"message":null,"data":[{"address":"10.0.0.1:8848","state":"UP"},{"address":"10.0.0.2:8848","state":"DOWN"}]}`,
 		"POST /nacos/v1/core/cluster/server/leave": `{"code":200,"message":null,"data":"ok"}`,
 	}
@@ -43,29 +43,29 @@ func TestRemoveMember(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		sent = append(sent, strings.TrimSpace(r.Method+" "+string(body)))
 		w.WriteHeader(status)
-		io.WriteString(w, answers[r.Method+" "+r.URL.Path])
+		io.WriteString(w, responses[r.Method+" "+r.URL.Path])
 	}))
 	defer s.Close()
 	for _, c := range []struct {
-		args string
-		code int
-		say  string
-		sent string
+		args   string
+		code   int
+		output string
+		sent   string
 	}{
 		{"10.0.0.2:8848", exitUsage, "is DOWN; it may only be slow", "GET"},
 		{"10.0.0.9:8848", exitFailure, "no member has that address", "GET"},
-		{"10.0.0.2:8848 --yes", exitOK, "10.0.0.2:8848 is removed for good", `POST ["10.0.0.2:8848"]`},
+		{"10.0.0.2:8848 --yes", exitOK, "10.0.0.2:8848 was removed permanently", `POST ["10.0.0.2:8848"]`},
 		{"", exitUsage, "accepts 1 arg", ""},
 	} {
 		sent = nil
-		code, stdout, stderr := runHere(strings.Fields("members remove --server " + s.URL + " " + c.args)...)
-		if code != c.code || !strings.Contains(stdout+stderr, c.say) || strings.Join(sent, ",") != c.sent {
+		code, stdout, stderr := runCLI(strings.Fields("members remove --server " + s.URL + " " + c.args)...)
+		if code != c.code || !strings.Contains(stdout+stderr, c.output) || strings.Join(sent, ",") != c.sent {
 			t.Errorf("%q: %d %s%s, sent %q", c.args, code, stdout, stderr, sent)
 		}
 	}
 	status = http.StatusBadRequest
-	answers["POST /nacos/v1/core/cluster/server/leave"] = "caused: cannot remove 10.0.0.1:8848: it is alive; stop it first;"
-	if code, _, stderr := runHere("members", "remove", "10.0.0.1:8848", "--yes", "--server", s.URL); code != exitFailure || !strings.Contains(stderr, "it is alive; stop it first") {
+	responses["POST /nacos/v1/core/cluster/server/leave"] = "caused: cannot remove 10.0.0.1:8848: it is alive; stop it first;"
+	if code, _, stderr := runCLI("members", "remove", "10.0.0.1:8848", "--yes", "--server", s.URL); code != exitFailure || !strings.Contains(stderr, "it is alive; stop it first") {
 		t.Errorf("%d %s", code, stderr)
 	}
 }

@@ -13,16 +13,18 @@ func pidCommand() *cobra.Command {
 	var home string
 	c := &cobra.Command{
 		Use:   "pid",
-		Short: "Print the process id of the server that runs in a home",
-		Long: "Prints the process id of the server that runs in a home. If none runs, it prints nothing and the exit\n" +
-			"code is 1. If there is no such home, the exit code is 2.",
+		Short: "Print the process ID of a running server",
+		Long: `Prints the process ID of the server running in a home directory.
+
+Exits with 1, printing nothing, if no server is running, and with 2 if the directory
+does not exist.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			dir, err := dataDir(home)
+			dir, err := findDataDir(home)
 			if err != nil {
 				return err
 			}
-			pid, _, err := servedBy(dir)
+			pid, _, err := runningServer(dir)
 			if err != nil {
 				return err
 			}
@@ -33,16 +35,16 @@ func pidCommand() *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().StringVar(&home, "home", "", "`directory` of the server (default as for nactor server)")
+	c.Flags().StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
 	return c
 }
 
-func dataDir(home string) (string, error) {
+func findDataDir(home string) (string, error) {
 	home, err := settings.FindHome(home)
 	if err != nil {
-		return "", &coded{exitUsage, err}
+		return "", &exitError{exitUsage, err}
 	}
-	return dataOf(home), nil
+	return dataDirOf(home), nil
 }
 
-func dataOf(home string) string { return filepath.Join(home, "data") }
+func dataDirOf(home string) string { return filepath.Join(home, "data") }

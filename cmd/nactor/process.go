@@ -10,37 +10,37 @@ import (
 	"time"
 )
 
-// stopTime is how long a graceful stop may take.
-const stopTime = 30 * time.Second
+// stopTimeout limits a graceful shutdown.
+const stopTimeout = 30 * time.Second
 
-// echo is the time within which a second signal is the first one again: who passes a signal on to a process often
-// sends it to the group of that process, too.
-const echo = 100 * time.Millisecond
+// duplicateSignalWindow is the time within which a second signal counts as a duplicate of the
+// first. A parent that forwards a signal to a process often sends it to the process group too.
+const duplicateSignalWindow = 100 * time.Millisecond
 
-// runner is a node that has been started.
+// runner is a started node.
 type runner interface {
 	Stop(ctx context.Context) error
-	Done() <-chan struct{} // closed when the node ended by itself
-	Err() error            // why
+	Done() <-chan struct{} // closed when the node has failed
+	Err() error            // the cause of the failure
 }
 
-// process starts a node, waits for its end or a signal, and stops it.
+// process starts a node, waits until it fails or a signal arrives, and stops it.
 type process struct {
 	start   func(ctx context.Context) (runner, error)
 	signals <-chan os.Signal
-	ready   func() // called once, when the node serves
-	say     func(text string)
+	ready   func() // called once, when the node is ready
+	log     func(text string)
 
-	asked time.Time // when the first signal came
+	signaledAt time.Time // when the first signal arrived
 }
 
-// errAtOnce ends the process without waiting for anything.
-var errAtOnce = errors.New("stopped at once by a second Ctrl+C")
+// errForcedStop exits the process without waiting for the shutdown.
+var errForcedStop = errors.New("shutdown aborted by a second Ctrl+C")
 
-// impatient reports whether a further signal cuts the stop short. Only somebody at a terminal can mean that: service
-// managers and timeout(1) send SIGTERM twice.
-func (p *process) impatient(sig os.Signal) bool {
-	return sig == os.Interrupt && time.Since(p.asked) >= echo
+// forcesStop reports whether a further signal aborts the graceful shutdown. Only Ctrl+C does,
+// because service managers and timeout(1) routinely send SIGTERM twice.
+func (p *process) forcesStop(sig os.Signal) bool {
+	return sig == os.Interrupt && time.Since(p.signaledAt) >= duplicateSignalWindow
 }
 
 func (p *process) run(ctx context.Context) error {
@@ -50,18 +50,18 @@ func (p *process) run(ctx context.Context) error {
 		node runner
 		err  error
 	}
-	begun := make(chan started, 1)
+	result := make(chan started, 1)
 	go func() {
 		node, err := p.start(ctx)
-		begun <- started{node, err}
+		result <- started{node, err}
 	}()
 
 	var node runner
 	stopping := false
-	var late <-chan time.Time
+	var timeout <-chan time.Time
 	for node == nil {
 		select {
-		case s := <-begun:
+		case s := <-result:
 			if s.err != nil {
 				if stopping && errors.Is(s.err, context.Canceled) {
 					return nil
@@ -71,45 +71,45 @@ func (p *process) run(ctx context.Context) error {
 			node = s.node
 		case sig := <-p.signals:
 			if stopping {
-				if p.impatient(sig) {
-					return errAtOnce
+				if p.forcesStop(sig) {
+					return errForcedStop
 				}
 				continue
 			}
-			stopping, p.asked, late = true, time.Now(), time.After(stopTime)
-			p.say(fmt.Sprintf("Nacos received %s while starting, stopping", signalName(sig)))
+			stopping, p.signaledAt, timeout = true, time.Now(), time.After(stopTimeout)
+			p.log(fmt.Sprintf("Nacos received %s while starting, stopping", signalName(sig)))
 			cancel()
-		case <-late:
-			return fmt.Errorf("the start did not end within %v after it was asked to", stopTime)
+		case <-timeout:
+			return fmt.Errorf("startup did not stop within %v of the signal", stopTimeout)
 		}
 	}
 	if !stopping {
 		p.ready()
 		select {
 		case <-node.Done():
-			err := endedBy(node)
-			if isData(err) {
+			err := exitReason(node)
+			if isDataError(err) {
 				return err
 			}
-			return &coded{exitStorage, err}
+			return &exitError{exitStorage, err}
 		case sig := <-p.signals:
-			p.asked = time.Now()
-			p.say(fmt.Sprintf("Nacos received %s, stopping", signalName(sig)))
+			p.signaledAt = time.Now()
+			p.log(fmt.Sprintf("Nacos received %s, stopping", signalName(sig)))
 		}
 	}
 	return p.stop(node)
 }
 
-func endedBy(node runner) error {
+func exitReason(node runner) error {
 	if err := node.Err(); err != nil {
 		return err
 	}
-	return errors.New("the node ended by itself and did not say why")
+	return errors.New("the node stopped unexpectedly without an error")
 }
 
-// stop stops the node, unless somebody is impatient.
+// stop shuts the node down gracefully, unless a second Ctrl+C aborts that.
 func (p *process) stop(node runner) error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	stopped := make(chan error, 1)
 	go func() { stopped <- node.Stop(ctx) }()
@@ -117,19 +117,19 @@ func (p *process) stop(node runner) error {
 		select {
 		case err := <-stopped:
 			if err == nil {
-				p.say("Nacos stopped")
+				p.log("Nacos stopped")
 			}
 			return err
 		case sig := <-p.signals:
-			if p.impatient(sig) {
-				return errAtOnce
+			if p.forcesStop(sig) {
+				return errForcedStop
 			}
 		}
 	}
 }
 
-// stopSignals returns the signals that ask for the end. SIGINT stays ignored when the
-// process was started with it ignored, as the background jobs of a script are.
+// stopSignals subscribes to the shutdown signals. SIGINT stays ignored if the process was started
+// with it ignored, as a script's background jobs are.
 func stopSignals() (<-chan os.Signal, func()) {
 	c := make(chan os.Signal, 2)
 	signal.Notify(c, syscall.SIGTERM)

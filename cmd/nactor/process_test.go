@@ -28,17 +28,17 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 func (n *fakeNode) Done() <-chan struct{} { return n.done }
 func (n *fakeNode) Err() error            { return n.err }
 
-// scene runs a process in virtual time and tells what came of it.
-type scene struct {
+// scenario holds the inputs and results of a process run in virtual time.
+type scenario struct {
 	node    *fakeNode
 	signals chan os.Signal
-	said    []string
+	logged  []string
 	ready   bool
 	err     error
 	took    time.Duration
 }
 
-func play(t *testing.T, s *scene, start func(context.Context) (runner, error), script func()) {
+func runScenario(t *testing.T, s *scenario, start func(context.Context) (runner, error), script func()) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s.node.done = make(chan struct{})
@@ -50,7 +50,7 @@ func play(t *testing.T, s *scene, start func(context.Context) (runner, error), s
 			start:   start,
 			signals: s.signals,
 			ready:   func() { s.ready = true },
-			say:     func(text string) { s.said = append(s.said, text) },
+			log:     func(text string) { s.logged = append(s.logged, text) },
 		}
 		go func() {
 			synctest.Wait()
@@ -59,22 +59,22 @@ func play(t *testing.T, s *scene, start func(context.Context) (runner, error), s
 		begin := time.Now()
 		s.err = p.run(t.Context())
 		s.took = time.Since(begin)
-		<-time.After(2 * time.Hour) // virtual: whoever still waits gets to the end
+		<-time.After(2 * time.Hour) // virtual time: lets the remaining goroutines finish
 	})
 }
 
 func TestGracefulStop(t *testing.T) {
-	s := &scene{node: &fakeNode{}}
-	play(t, s, nil, func() { s.signals <- syscall.SIGTERM })
+	s := &scenario{node: &fakeNode{}}
+	runScenario(t, s, nil, func() { s.signals <- syscall.SIGTERM })
 	if s.err != nil || !s.ready || s.node.stops != 1 {
 		t.Errorf("%+v", s)
 	}
-	if got := strings.Join(s.said, "; "); got != "Nacos received SIGTERM, stopping; Nacos stopped" {
+	if got := strings.Join(s.logged, "; "); got != "Nacos received SIGTERM, stopping; Nacos stopped" {
 		t.Error(got)
 	}
 }
 
-// Only a second Ctrl+C cuts a stop short. Service managers and timeout(1) send a signal twice.
+// Only a second Ctrl+C aborts the shutdown. Service managers and timeout(1) send a signal twice.
 func TestSecondSignal(t *testing.T) {
 	for _, tt := range []struct {
 		name          string
@@ -82,13 +82,13 @@ func TestSecondSignal(t *testing.T) {
 		pause, took   time.Duration
 		err           error
 	}{
-		{"Ctrl+C twice", syscall.SIGINT, syscall.SIGINT, echo, echo, errAtOnce},
-		{"Ctrl+C after SIGTERM", syscall.SIGTERM, syscall.SIGINT, echo, echo, errAtOnce},
+		{"Ctrl+C twice", syscall.SIGINT, syscall.SIGINT, duplicateSignalWindow, duplicateSignalWindow, errForcedStop},
+		{"Ctrl+C after SIGTERM", syscall.SIGTERM, syscall.SIGINT, duplicateSignalWindow, duplicateSignalWindow, errForcedStop},
 		{"SIGTERM twice", syscall.SIGTERM, syscall.SIGTERM, time.Second, 10 * time.Second, nil},
-		{"a SIGINT that is passed on twice", syscall.SIGINT, syscall.SIGINT, 0, 10 * time.Second, nil},
+		{"a SIGINT that is forwarded twice", syscall.SIGINT, syscall.SIGINT, 0, 10 * time.Second, nil},
 	} {
-		s := &scene{node: &fakeNode{stop: func(context.Context) error { time.Sleep(10 * time.Second); return nil }}}
-		play(t, s, nil, func() { s.signals <- tt.first; time.Sleep(tt.pause); s.signals <- tt.second })
+		s := &scenario{node: &fakeNode{stop: func(context.Context) error { time.Sleep(10 * time.Second); return nil }}}
+		runScenario(t, s, nil, func() { s.signals <- tt.first; time.Sleep(tt.pause); s.signals <- tt.second })
 		if !errors.Is(s.err, tt.err) || s.took != tt.took || (exitCode(s.err) == exitOK) != (tt.err == nil) {
 			t.Errorf("%s: %v after %v", tt.name, s.err, s.took)
 		}
@@ -96,58 +96,58 @@ func TestSecondSignal(t *testing.T) {
 }
 
 func TestStopIsBounded(t *testing.T) {
-	s := &scene{node: &fakeNode{stop: func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }}}
-	play(t, s, nil, func() { s.signals <- syscall.SIGTERM })
-	if !errors.Is(s.err, context.DeadlineExceeded) || s.took != stopTime || exitCode(s.err) != exitFailure {
+	s := &scenario{node: &fakeNode{stop: func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }}}
+	runScenario(t, s, nil, func() { s.signals <- syscall.SIGTERM })
+	if !errors.Is(s.err, context.DeadlineExceeded) || s.took != stopTimeout || exitCode(s.err) != exitFailure {
 		t.Error(s.err, s.took)
 	}
 }
 
-func TestNodeEndsByItself(t *testing.T) {
-	s := &scene{node: &fakeNode{err: errors.New("fsync: input/output error")}}
-	play(t, s, nil, func() { close(s.node.done) })
+func TestNodeFails(t *testing.T) {
+	s := &scenario{node: &fakeNode{err: errors.New("fsync: input/output error")}}
+	runScenario(t, s, nil, func() { close(s.node.done) })
 	if exitCode(s.err) != exitStorage || !strings.Contains(s.err.Error(), "fsync") || s.node.stops != 0 {
 		t.Error(s.err, s.node.stops)
 	}
 }
 
-func TestNodeEndsWithoutAReason(t *testing.T) {
-	s := &scene{node: &fakeNode{}}
-	play(t, s, nil, func() { close(s.node.done) })
+func TestNodeFailsWithoutError(t *testing.T) {
+	s := &scenario{node: &fakeNode{}}
+	runScenario(t, s, nil, func() { close(s.node.done) })
 	if exitCode(s.err) != exitStorage || s.err.Error() == "" {
 		t.Error(s.err)
 	}
 }
 
 func TestStartFails(t *testing.T) {
-	s := &scene{node: &fakeNode{}}
-	play(t, s, func(context.Context) (runner, error) { return nil, syscall.EADDRINUSE }, func() {})
+	s := &scenario{node: &fakeNode{}}
+	runScenario(t, s, func(context.Context) (runner, error) { return nil, syscall.EADDRINUSE }, func() {})
 	if exitCode(s.err) != exitBind || s.ready {
 		t.Error(s.err, s.ready)
 	}
 }
 
 func TestSignalWhileStarting(t *testing.T) {
-	s := &scene{node: &fakeNode{}}
-	play(t, s, func(ctx context.Context) (runner, error) { <-ctx.Done(); return nil, ctx.Err() },
+	s := &scenario{node: &fakeNode{}}
+	runScenario(t, s, func(ctx context.Context) (runner, error) { <-ctx.Done(); return nil, ctx.Err() },
 		func() { s.signals <- syscall.SIGTERM })
 	if s.err != nil || s.ready {
-		t.Error("a start that gives up when asked to is a clean stop:", s.err, s.ready)
+		t.Error("a canceled start should be a clean stop:", s.err, s.ready)
 	}
 
-	s = &scene{node: &fakeNode{}} // a start that does not notice
-	play(t, s, func(context.Context) (runner, error) { <-time.After(time.Second); return s.node, nil },
+	s = &scenario{node: &fakeNode{}} // a start that ignores cancellation
+	runScenario(t, s, func(context.Context) (runner, error) { <-time.After(time.Second); return s.node, nil },
 		func() { s.signals <- syscall.SIGTERM })
 	if s.err != nil || s.node.stops != 1 || s.ready {
-		t.Error("the node that started all the same was not stopped:", s.err, s.node.stops, s.ready)
+		t.Error("the node that started anyway was not stopped:", s.err, s.node.stops, s.ready)
 	}
 
-	for second, took := range map[syscall.Signal]time.Duration{syscall.SIGINT: echo, syscall.SIGTERM: stopTime} {
-		s = &scene{node: &fakeNode{}}
-		play(t, s, func(context.Context) (runner, error) { <-time.After(time.Hour); return nil, errors.New("late") },
-			func() { s.signals <- syscall.SIGTERM; time.Sleep(echo); s.signals <- second })
+	for second, took := range map[syscall.Signal]time.Duration{syscall.SIGINT: duplicateSignalWindow, syscall.SIGTERM: stopTimeout} {
+		s = &scenario{node: &fakeNode{}}
+		runScenario(t, s, func(context.Context) (runner, error) { <-time.After(time.Hour); return nil, errors.New("late") },
+			func() { s.signals <- syscall.SIGTERM; time.Sleep(duplicateSignalWindow); s.signals <- second })
 		if exitCode(s.err) != exitFailure || s.took != took {
-			t.Errorf("%v: the start that does not end is left after %v: %v", second, s.took, s.err)
+			t.Errorf("%v: a hung start was abandoned after %v: %v", second, s.took, s.err)
 		}
 	}
 }

@@ -21,11 +21,11 @@ import (
 	"nactor/internal/settings"
 )
 
-var update = flag.Bool("update", false, "add what is new to testdata/promises.txt: for a release")
+var update = flag.Bool("update", false, "add new entries to testdata/promises.txt (for a release)")
 
-// Programs are written against commands, flags, settings, routes with their parameters, and metrics.
-// testdata/promises.txt has those of the last release; none of them may go. One that has nothing left
-// to do is accepted and does nothing.
+// TestPromises checks backward compatibility. Programs depend on commands, flags, settings, routes
+// with their parameters, and metrics. testdata/promises.txt lists those of the last release, and
+// none may be removed. An obsolete one must still be accepted as a no-op.
 func TestPromises(t *testing.T) {
 	const file = "testdata/promises.txt"
 	b, err := os.ReadFile(file)
@@ -44,7 +44,7 @@ func TestPromises(t *testing.T) {
 	offerMetrics(t, offer)
 	for _, p := range promised {
 		if !offered[p] {
-			t.Errorf("%s has gone: programs that rely on it break", p)
+			t.Errorf("%s was removed, which breaks programs that rely on it", p)
 		}
 		offered[p] = true
 	}
@@ -57,7 +57,7 @@ func TestPromises(t *testing.T) {
 
 func offerCommands(c *cobra.Command, name string, offer func(...string)) {
 	offer("command", name)
-	if name == "nactor bench" { // it passes everything on
+	if name == "nactor bench" { // it forwards all arguments
 		c = bench.Command()
 	}
 	flags := func(f *pflag.Flag) {
@@ -73,7 +73,7 @@ func offerCommands(c *cobra.Command, name string, offer func(...string)) {
 	}
 }
 
-// offerRoutes reads the description of the API. Tests of package http call each operation in it.
+// offerRoutes reads the OpenAPI spec. The tests of package http call every operation in it.
 func offerRoutes(t *testing.T, offer func(...string)) {
 	type parameter struct {
 		Ref  string `yaml:"$ref"`
@@ -101,7 +101,7 @@ func offerRoutes(t *testing.T, offer func(...string)) {
 
 func offerMetrics(t *testing.T, offer func(...string)) {
 	label := regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
-	for line := range bytes.Lines(metrics(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
+	for line := range bytes.Lines(scrapeMetrics(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
 		name, rest, found := strings.Cut(string(line), "{")
 		if strings.HasPrefix(name, "#") {
 			continue
@@ -114,14 +114,14 @@ func offerMetrics(t *testing.T, offer func(...string)) {
 		for _, l := range label.FindAllStringSubmatch(rest, -1) {
 			offer("metric", name, l[1])
 		}
-		if name == "nacos_monitor" { // the label says which
+		if name == "nacos_monitor" { // the labels identify the metric
 			offer("metric", strings.TrimSpace(string(line[:bytes.IndexByte(line, '}')+1])))
 		}
 	}
 }
 
-// metrics asks a server with these settings, the second time also for what it tells of requests.
-func metrics(t *testing.T, o settings.Options) []byte {
+// scrapeMetrics starts a server and scrapes it twice, so that the result includes request metrics.
+func scrapeMetrics(t *testing.T, o settings.Options) []byte {
 	t.Helper()
 	o.Home = t.TempDir()
 	cfg, err := settings.Load(o)

@@ -15,47 +15,54 @@ func readyCommand() *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use:   "ready",
-		Short: "Tell whether a server is ready to serve",
-		Long: "Asks a server whether it is ready. The exit code is 0 if it is, else 1, and the reason is printed.\n" +
-			"With --timeout it waits until the server is ready. Without --server it asks the server of the home.",
+		Short: "Check whether a server is ready, or wait until it is",
+		Long: `Checks whether a server is ready to serve requests. Without --server, it checks the
+server running in the home directory.
+
+Exits with 0 if the server is ready. Otherwise it prints the reason and exits with 1.`,
+		Example: `  # Wait up to a minute for the local server
+  nactor ready --timeout 60s
+
+  # Check another server once
+  nactor ready --server 10.0.0.1:8848`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if server != "" && home != "" {
-				return &coded{exitUsage, errors.New("--server and --home both say which server: give one")}
+				return &exitError{exitUsage, errors.New("--server and --home are mutually exclusive")}
 			}
 			find := func() (string, error) { return server, nil }
 			if server == "" {
-				dir, err := dataDir(home)
+				dir, err := findDataDir(home)
 				if err != nil {
 					return err
 				}
-				find = func() (string, error) { return addressOf(dir) }
+				find = func() (string, error) { return serverAddress(dir) }
 			}
 			return waitReady(cmd.Context(), find, wait)
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", "", "`host:port` of the server")
-	f.StringVar(&home, "home", "", "`directory` of the server (default as for nactor server)")
-	f.DurationVar(&wait, "timeout", 0, "how long to wait, such as 60s; 0: ask once")
+	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
+	f.DurationVar(&wait, "timeout", 0, "how long to wait, such as 60s (default: check once)")
 	return c
 }
 
-// addressOf returns where the server of a data directory answers on this machine.
-func addressOf(dir string) (string, error) {
-	pid, addr, err := servedBy(dir)
+// serverAddress returns the local address of the server that uses the data directory dir.
+func serverAddress(dir string) (string, error) {
+	pid, addr, err := runningServer(dir)
 	switch {
 	case err != nil:
 		return "", err
 	case pid == 0:
-		return "", errors.New("no server runs in this home")
+		return "", errors.New("no server is running in this home")
 	case addr == "":
-		return "", fmt.Errorf("the server (%d) is still starting and does not answer yet", pid)
+		return "", fmt.Errorf("the server (%d) is still starting and does not respond yet", pid)
 	}
 	return dialable(addr), nil
 }
 
-// dialable turns the address that a server listens on into one to connect to.
+// dialable converts a listen address to one that can be dialed.
 func dialable(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -69,7 +76,7 @@ func dialable(addr string) string {
 
 const readyInterval = 100 * time.Millisecond
 
-// waitReady asks until the server is ready or the time is over, at least once.
+// waitReady polls until the server is ready or wait has elapsed. It polls at least once.
 func waitReady(ctx context.Context, find func() (string, error), wait time.Duration) error {
 	deadline := time.Now().Add(wait)
 	for {

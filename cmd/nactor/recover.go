@@ -30,56 +30,63 @@ func recoverCommand() *cobra.Command {
 	var standalone, yes bool
 	c := &cobra.Command{
 		Use:   "recover --home DIR",
-		Short: "Make a stopped node a new cluster of one, with its data",
-		Long: "Makes a stopped server the only member of a new cluster, which nodes with empty homes then join. Use it\n" +
-			"when a cluster has lost its quorum permanently, or to make a standalone server the first node of a cluster.\n\n" +
-			"Stop all surviving nodes and run it on one of them only: the one whose last raft entry has the highest\n" +
-			"term, then index. Without --yes it shows these and asks first. The old files are kept in\n" +
-			"data/before-recovery-TIME. It is safe to interrupt.\n\n" +
-			"All old members are removed permanently: changes that only they have are lost, and they exit when they meet\n" +
-			"the new cluster. docs/backup.md has the whole procedure.",
-		Example: "  nactor recover --home /srv/nacos\n" +
-			"  nactor recover --home /srv/nacos --standalone --yes",
+		Short: "Recover from a permanent loss of quorum",
+		Long: `Makes a stopped server the only member of a new cluster, keeping its data. Nodes with
+empty home directories can then join it. Use it when a cluster has permanently lost
+its quorum, or to convert a standalone server into the first node of a cluster.
+
+Stop all surviving nodes and run it on only one of them: the one whose last raft entry
+has the highest term, then index. Without --yes, it shows both and asks for
+confirmation. The old files are kept in data/before-recovery-TIME. It is safe to
+interrupt.
+
+All old members are removed permanently. Writes that only they have are lost, and
+they exit when they contact the new cluster. See docs/backup.md for the procedure.`,
+		Example: `  # Recover as the first node of a new cluster
+  nactor recover --home /srv/nacos
+
+  # Recover as a standalone server, without a prompt
+  nactor recover --home /srv/nacos --standalone --yes`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if home == "" {
-				return &coded{exitUsage, errors.New("--home is missing: the directory with conf and data of the stopped server")}
+				return &exitError{exitUsage, errors.New("--home is required: the home directory of the stopped server")}
 			}
-			dir, err := dataDir(home)
+			dir, err := findDataDir(home)
 			if err != nil {
 				return err
 			}
-			if pid, _, err := servedBy(dir); err != nil {
-				return &coded{exitData, err}
+			if pid, _, err := runningServer(dir); err != nil {
+				return &exitError{exitData, err}
 			} else if pid != 0 {
-				return &coded{exitData, fmt.Errorf("nothing was changed: process %d is serving from %s; stop it first", pid, dir)}
+				return &exitError{exitData, fmt.Errorf("nothing was changed: process %d is serving from %s; stop it first", pid, dir)}
 			}
 			return recoverHome(cmd, dir, standalone, yes)
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&home, "home", "", "`directory` of the stopped server")
-	f.BoolVar(&standalone, "standalone", false, "make it a standalone server instead of a cluster of one")
-	f.BoolVar(&yes, "yes", false, "do not ask")
+	f.StringVar(&home, "home", "", "home `directory` of the stopped server")
+	f.BoolVar(&standalone, "standalone", false, "recover as a standalone server instead of a single-node cluster")
+	f.BoolVar(&yes, "yes", false, "skip the confirmation prompt")
 	return c
 }
 
-var errStandaloneAlready = errors.New("this is a standalone server already")
+var errAlreadyStandalone = errors.New("this is already a standalone server")
 
 func recoverHome(cmd *cobra.Command, dir string, standalone, yes bool) error {
 	out := cmd.OutOrStdout()
-	kept, err := recovery.Finish(dir)
+	archiveDir, err := recovery.Finish(dir)
 	if err != nil {
-		return &coded{exitData, err}
+		return &exitError{exitData, err}
 	}
-	if kept != "" {
+	if archiveDir != "" {
 		fmt.Fprintln(out, "An interrupted recovery was completed.")
-		printNextSteps(out, kept, !quorum.IsMember(dir))
+		printNextSteps(out, archiveDir, !quorum.IsMember(dir))
 		return nil
 	}
-	kept, err = recovery.Recover(dir, recovery.Options{Standalone: standalone, Prepare: func(found *recovery.Found, store document.Store) error {
+	archiveDir, err = recovery.Recover(dir, recovery.Options{Standalone: standalone, Prepare: func(found *recovery.Found, store document.Store) error {
 		if standalone && !found.Member {
-			return errStandaloneAlready
+			return errAlreadyStandalone
 		}
 		printPlan(out, dir, found, standalone)
 		if !yes {
@@ -96,12 +103,12 @@ func recoverHome(cmd *cobra.Command, dir string, standalone, yes bool) error {
 		return removeOldMembers(cmd.Context(), store, found)
 	}})
 	switch {
-	case errors.Is(err, errStandaloneAlready):
-		fmt.Fprintf(out, "Nothing to do: %v.\n", errStandaloneAlready)
+	case errors.Is(err, errAlreadyStandalone):
+		fmt.Fprintf(out, "Nothing to do: %v.\n", errAlreadyStandalone)
 	case err != nil:
-		return fmt.Errorf("not recovered: %w", err)
+		return fmt.Errorf("recovery failed: %w", err)
 	default:
-		printNextSteps(out, kept, standalone)
+		printNextSteps(out, archiveDir, standalone)
 	}
 	return nil
 }
@@ -115,7 +122,7 @@ func printPlan(out io.Writer, dir string, found *recovery.Found, standalone bool
 		was = "a cluster member"
 	}
 	fmt.Fprintf(out, "%s holds the data of %s. It will become %s.\n", dir, was, becomes)
-	printFound(out, found)
+	printDataAge(out, found)
 	var others []string
 	for id, address := range found.Members {
 		if id != found.ID {
@@ -130,18 +137,18 @@ func printPlan(out io.Writer, dir string, found *recovery.Found, standalone bool
 func confirm(cmd *cobra.Command) error {
 	in := terminal(cmd)
 	if in == nil {
-		return &coded{exitUsage, errors.New("there is no terminal to ask at, and nothing was changed; repeat this with --yes")}
+		return &exitError{exitUsage, errors.New("cannot ask for confirmation without a terminal, so nothing was changed; repeat this with --yes")}
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), "Type yes to continue: ")
-	answer, _ := bufio.NewReader(in).ReadString('\n') // no answer is no yes
+	answer, _ := bufio.NewReader(in).ReadString('\n') // a read error counts as no
 	if !strings.EqualFold(strings.TrimSpace(answer), "yes") {
 		return errors.New("canceled, and nothing was changed")
 	}
 	return nil
 }
 
-func printNextSteps(out io.Writer, kept string, standalone bool) {
-	fmt.Fprintf(out, "\nRecovered. The old files are in %s; delete them when all is well.\n\nNext:\n", kept)
+func printNextSteps(out io.Writer, archiveDir string, standalone bool) {
+	fmt.Fprintf(out, "\nRecovered. The old files are in %s; delete them once you have verified the data.\n\nNext:\n", archiveDir)
 	if standalone {
 		fmt.Fprint(out, "  1. Start this server with -m standalone; it ignores conf/cluster.conf.\n"+
 			"  2. Keep the old members stopped, and take them out of load balancers and client settings. A standalone\n"+
@@ -156,8 +163,9 @@ func printNextSteps(out io.Writer, kept string, standalone bool) {
 		"  4. Check with nactor members.\n")
 }
 
-// renewClusterID keeps the new cluster apart from nodes with other data that the survivor does not
-// know of: a second recovered home, or a member that joined while the survivor was away.
+// renewClusterID gives the new cluster a new ID. That keeps out nodes with diverged data that the
+// survivor does not know about: a second recovered home, or a member that joined while the survivor
+// was down.
 func renewClusterID(ctx context.Context, store document.Store) error {
 	_, version, err := store.Document(voters.ClusterDocument)
 	if err == nil {
@@ -166,8 +174,8 @@ func renewClusterID(ctx context.Context, store document.Store) error {
 	return err
 }
 
-// removeOldMembers lists all old members as removed, the old id of this node included. The store
-// then rejects their messages, and they exit when gossip tells them.
+// removeOldMembers marks all old members as removed, including this node's old ID. The store then
+// rejects their messages, and they exit when they learn of the removal by gossip.
 func removeOldMembers(ctx context.Context, store document.Store, found *recovery.Found) error {
 	value, version, err := store.Document(voters.RemovedDocument)
 	if err != nil {
@@ -187,8 +195,8 @@ func removeOldMembers(ctx context.Context, store document.Store, found *recovery
 	return err
 }
 
-// closeUpgrade keeps the data model that a standalone server has. A new cluster would begin as 1.X,
-// which would interrupt the clients of 2.x.
+// closeUpgrade keeps a standalone server on the 2.0 data model. A new cluster would start in 1.x
+// mode, which would interrupt 2.x clients.
 func closeUpgrade(ctx context.Context, store document.Store) error {
 	value, version, err := store.Document(upgrade.Document)
 	if err != nil {
@@ -203,11 +211,11 @@ func closeUpgrade(ctx context.Context, store document.Store) error {
 	return err
 }
 
-// httpAddress returns the address by which operators know the node with a raft address.
+// httpAddress converts a node's raft address to its HTTP address, by which operators know it.
 func httpAddress(raft string) string {
 	host, port, err := net.SplitHostPort(raft)
-	p, bad := strconv.Atoi(port)
-	if err != nil || bad != nil {
+	p, portErr := strconv.Atoi(port)
+	if err != nil || portErr != nil {
 		return raft
 	}
 	return net.JoinHostPort(host, strconv.Itoa(settings.PortOfRaftPort(p)))

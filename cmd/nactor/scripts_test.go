@@ -21,8 +21,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// scriptHome is a home like the one that make dist packs: the scripts and a program.
-// The program is this test binary.
+// scriptHome is a home laid out like a make dist archive. Its nactor binary is this test binary.
 type scriptHome struct {
 	t    *testing.T
 	dir  string
@@ -57,7 +56,7 @@ func newScriptHome(t *testing.T) *scriptHome {
 	}
 	h.write("conf/application.properties", fmt.Sprintf("server.port=%d\nserver.address=127.0.0.1\n", h.port))
 	t.Cleanup(func() {
-		if pid, _, _ := servedBy(filepath.Join(h.dir, "data")); pid != 0 {
+		if pid, _, _ := runningServer(filepath.Join(h.dir, "data")); pid != 0 {
 			syscall.Kill(pid, syscall.SIGKILL)
 		}
 	})
@@ -80,18 +79,18 @@ func (h *scriptHome) read(name string) string {
 	return string(b)
 }
 
-// result is what came of a script.
+// result is the outcome of a script.
 type result struct {
 	code        int
 	out, errors string
 }
 
-// run runs a script of the home: shell is sh or bash, cwd where it is called from.
+// run runs a script with shell (sh or bash) in the working directory cwd.
 func (h *scriptHome) run(shell, cwd, script string, args ...string) result {
 	h.t.Helper()
 	cmd := exec.Command(shell, append([]string{script}, args...)...)
 	cmd.Dir = cwd
-	// A bare environment: nothing of the machine's reaches the server.
+	// A minimal environment, so that the machine's variables do not affect the server.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "NACTOR_TEST_RUN_MAIN=1", "STARTUP_TIMEOUT=30",
 		"GORACE=atexit_sleep_ms=0"}
 	var out, errs bytes.Buffer
@@ -115,7 +114,7 @@ func (r result) want(t *testing.T, code int, texts ...string) {
 		}
 	}
 	if t.Failed() {
-		t.Fatalf("the script said:\n%s%s", r.out, r.errors)
+		t.Fatalf("script output:\n%s%s", r.out, r.errors)
 	}
 }
 
@@ -133,9 +132,9 @@ func TestStartAndShutdown(t *testing.T) {
 			r := h.run(shell, bin, "startup.sh", "-m", "standalone", "-p", "embedded", "-f", "naming", "-s", "nacos-server")
 			r.want(t, 0, "nacos is starting with standalone",
 				"nacos is starting，you can check the "+h.dir+"/logs/start.out", "nacos is ready, pid ")
-			pid, _, err := servedBy(filepath.Join(h.dir, "data"))
+			pid, _, err := runningServer(filepath.Join(h.dir, "data"))
 			if err != nil || pid == 0 {
-				t.Fatal("nobody serves the home:", pid, err)
+				t.Fatal("no server is running in the home:", pid, err)
 			}
 			if got := strings.TrimSpace(h.read("data/nactor.pid")); got != strconv.Itoa(pid) {
 				t.Errorf("nactor.pid says %q, the process is %d", got, pid)
@@ -162,12 +161,12 @@ func TestStartAndShutdown(t *testing.T) {
 				t.Errorf("what was registered is not listed: %s %v", list, err)
 			}
 
-			if code, found, errs := runHere("doctor", "--home", h.dir); code != 0 || !strings.Contains(found, "this server is alone, and ready") ||
-				!strings.Contains(found, "clients of 1.x and 2.x reach") {
+			if code, found, errs := runCLI("doctor", "--home", h.dir); code != 0 || !strings.Contains(found, "the single node is ready") ||
+				!strings.Contains(found, "1.x and 2.x clients can reach") {
 				t.Errorf("doctor: exit code %d\n%s%s", code, found, errs)
 			}
 
-			// From another directory, through a link to the script: the same home.
+			// Called through a symlink from another directory, the script finds the same home.
 			link := filepath.Join(t.TempDir(), "start me")
 			if err := os.Symlink(filepath.Join(bin, "startup.sh"), link); err != nil {
 				t.Fatal(err)
@@ -177,22 +176,23 @@ func TestStartAndShutdown(t *testing.T) {
 			h.run(shell, "/", filepath.Join(bin, "shutdown.sh")).want(t, 0,
 				fmt.Sprintf("The nacosServer(%d) is running...\nSend shutdown request to nacosServer(%d) OK\n", pid, pid),
 				fmt.Sprintf("nacosServer(%d) has stopped", pid))
-			if pid, _, _ := servedBy(filepath.Join(h.dir, "data")); pid != 0 {
+			if pid, _, _ := runningServer(filepath.Join(h.dir, "data")); pid != 0 {
 				t.Error("still served by", pid)
 			}
 			h.run(shell, bin, "shutdown.sh").want(t, 255, "No nacosServer running.")
 
-			// The next run continues the logs. Without a mode the server is alone, too, as nothing speaks of a cluster.
+			// The next run appends to the logs. Without -m it is standalone too, because no cluster
+			// is configured.
 			h.run(shell, bin, "startup.sh", "-p", "embedded").want(t, 0)
 			if n := strings.Count(h.read("logs/start.out"), started); n != 2 {
-				t.Errorf("start.out tells of %d starts, want 2", n)
+				t.Errorf("start.out shows %d starts, want 2", n)
 			}
 			h.run(shell, bin, "shutdown.sh").want(t, 0)
 		})
 	}
 }
 
-func TestStartupSaysWhyNot(t *testing.T) {
+func TestStartupReportsErrors(t *testing.T) {
 	proctest.Long(t)
 	h := newScriptHome(t)
 	start := filepath.Join(h.dir, "bin", "startup.sh")
@@ -215,14 +215,14 @@ func TestStartupSaysWhyNot(t *testing.T) {
 	ln.Close()
 }
 
-// A server that was killed leaves its process id behind; the next start must not mind,
-// nor the shutdown take it for running, even when the id has gone to another process.
+// A killed server leaves its pid file behind. Neither script may mistake it for a running server,
+// even if the pid has been reused.
 func TestStalePID(t *testing.T) {
 	proctest.Long(t)
 	h := newScriptHome(t)
 	start, shutdown := filepath.Join(h.dir, "bin", "startup.sh"), filepath.Join(h.dir, "bin", "shutdown.sh")
 	h.run("sh", "/", start, "-m", "standalone").want(t, 0)
-	pid, _, _ := servedBy(filepath.Join(h.dir, "data"))
+	pid, _, _ := runningServer(filepath.Join(h.dir, "data"))
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -233,16 +233,16 @@ func TestStalePID(t *testing.T) {
 	h.run("sh", "/", shutdown).want(t, 0)
 }
 
-// waitGone waits until nobody holds the lock of the home any more.
+// waitGone waits until the home is unlocked.
 func waitGone(t *testing.T, h *scriptHome) {
 	t.Helper()
 	proctest.Eventually(t, time.Minute, "the killed server releases its lock", func() bool {
-		pid, _, _ := servedBy(filepath.Join(h.dir, "data"))
+		pid, _, _ := runningServer(filepath.Join(h.dir, "data"))
 		return pid == 0
 	})
 }
 
-// Two starts at once: one serves, the other says so and leaves it alone.
+// Of several concurrent starts, one wins and the others report that a server is running.
 func TestStartsRace(t *testing.T) {
 	proctest.Long(t)
 	h := newScriptHome(t)
@@ -259,11 +259,11 @@ func TestStartsRace(t *testing.T) {
 		case r.code == 0:
 			won++
 		case !strings.Contains(r.errors, "is already"):
-			t.Errorf("exit %d without a word about the other:\n%s%s", r.code, r.out, r.errors)
+			t.Errorf("exit %d without mentioning the running server:\n%s%s", r.code, r.out, r.errors)
 		}
 	}
 	if won != 1 {
-		t.Errorf("%d starts were told that they serve", won)
+		t.Errorf("%d starts succeeded", won)
 	}
 	h.run("sh", "/", filepath.Join(h.dir, "bin", "shutdown.sh")).want(t, 0)
 }

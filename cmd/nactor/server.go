@@ -24,17 +24,38 @@ func serverCommand() *cobra.Command {
 	var replace bool
 	c := &cobra.Command{
 		Use:   "server",
-		Short: "Run a node in the foreground",
-		Long: "Runs a node until SIGTERM or SIGINT. bin/startup.sh does this in the background.\n\n" +
-			"Settings come from conf/application.properties in the home, the environment, --set and flags. If a\n" +
-			"setting is in several of these, the last one counts. docs/settings.md lists all settings.\n\n" + exitCodesHelp,
-		Example: "  nactor server -m standalone\n" +
-			"  nactor server -m cluster -p embedded -c 10.0.0.1:8848,10.0.0.2:8848,10.0.0.3:8848 --set nactor.cluster.key=…\n" +
-			"  nactor server -m cluster -p embedded --join 10.0.0.1:8848 --set nactor.cluster.key=…\n" +
-			"  nactor server -m standalone --home /srv/nacos --set server.port=8858",
+		Short: "Run a server in the foreground",
+		Long: `Runs a server until it receives SIGTERM or SIGINT. To run it in the background,
+use bin/startup.sh.
+
+The default mode is cluster, as in Nacos. With -p embedded, the server starts
+standalone if no cluster is configured. Embedded storage keeps configs, users and
+namespaces on the nodes; external storage keeps them in the database set by db.url.
+
+The default home directory is the one that contains target/nactor if the binary is
+installed that way, and otherwise the current directory.
+
+Settings are read from these sources; later ones override earlier ones:
+conf/application.properties, environment variables, --set, other flags.
+See docs/settings.md for all settings.
+
+` + exitCodesHelp,
+		Example: `  # Start a standalone server
+  nactor server -m standalone
+
+  # Use another home directory and port
+  nactor server -m standalone --home /srv/nacos --set server.port=8858
+
+  # Start a node of a three-node cluster; all nodes share a key from nactor secret
+  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
+    -c 10.0.0.1:8848,10.0.0.2:8848,10.0.0.3:8848
+
+  # Add a node to a running cluster
+  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
+    --join 10.0.0.1:8848`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.Clustered = clustered(cmd.Flags(), o)
+			o.Clustered = hasClusterFlags(cmd.Flags(), o)
 			return runServer(cmd.Context(), o, replace, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
@@ -44,82 +65,83 @@ func serverCommand() *cobra.Command {
 }
 
 func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
-	f.StringVarP(&o.Mode, "mode", "m", "", "standalone or cluster (default cluster, as in Nacos; with -p embedded standalone, if nothing speaks of a cluster)")
-	f.StringVarP(&o.Storage, "storage", "p", "", "embedded: keep configurations, users and namespaces in the home; external: in the database that is configured")
-	f.StringVarP(&o.Members, "members", "c", "", "nodes of the cluster, `ip:port,ip:port`; replaces conf/cluster.conf")
-	f.StringSliceVar(&o.Join, "join", nil, "join the cluster of this node, `host:port`; may be given several times")
-	f.BoolVar(replace, "replace-node", false, "move damaged data of this node away, and join the cluster as a new node")
-	f.StringVar(&o.Home, "home", "", "`directory` with conf, data and logs (default: the directory above target/nactor, else the current one)")
-	f.StringVar(&o.AsVersion, "as-version", "", "run as this `version` of Nacos, such as 1.4.2")
-	f.StringArrayVar(&o.Set, "set", nil, "set a property, `key=value`; may be given several times")
+	f.StringVarP(&o.Mode, "mode", "m", "", "server `mode`: standalone or cluster (default: see above)")
+	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external")
+	f.StringVarP(&o.Members, "members", "c", "", "cluster members as `ip:port,ip:port`; overrides conf/cluster.conf")
+	f.StringSliceVar(&o.Join, "join", nil, "join the cluster of the node at `host:port` (repeatable)")
+	f.BoolVar(replace, "replace-node", false, "archive this node's data and join the cluster as a new node")
+	f.StringVar(&o.Home, "home", "", "home `directory` with conf, data and logs (default: see above)")
+	f.StringVar(&o.AsVersion, "as-version", "", "run as this Nacos `version`, such as 1.4.2")
+	f.StringArrayVar(&o.Set, "set", nil, "set a property as `key=value` (repeatable)")
 }
 
-// clustered reports whether a flag of clusters is given, maybe with nothing in it: a list that was forgotten.
-func clustered(f *pflag.FlagSet, o settings.Options) bool {
+// hasClusterFlags reports whether a cluster flag was passed, even with an empty value: that usually
+// means a forgotten member list.
+func hasClusterFlags(f *pflag.FlagSet, o settings.Options) bool {
 	return f.Changed("members") || f.Changed("join") || f.Changed("mode") && o.Mode == ""
 }
 
-// runServer is the life of a server process: settings, home, logs, node.
+// runServer loads the settings, locks the home, opens the logs and runs the node until it stops.
 func runServer(ctx context.Context, o settings.Options, replace bool, stdout, stderr io.Writer) error {
 	cfg, err := settings.Load(o)
 	if err == nil {
-		err = incomplete(cfg)
+		err = checkRequired(cfg)
 	}
 	if err != nil {
-		return &coded{exitUsage, err}
+		return &exitError{exitUsage, err}
 	}
-	home, err := takeHome(cfg.DataDir())
+	home, err := lockHome(cfg.DataDir())
 	if err != nil {
 		return err
 	}
-	defer home.leave()
-	if kept, err := recovery.Finish(cfg.DataDir()); err != nil {
-		return &coded{exitData, err}
-	} else if kept != "" {
-		fmt.Fprintf(stdout, "An interrupted recovery was completed; the old files are in %s\n", kept)
+	defer home.release()
+	if archiveDir, err := recovery.Finish(cfg.DataDir()); err != nil {
+		return &exitError{exitData, err}
+	} else if archiveDir != "" {
+		fmt.Fprintf(stdout, "An interrupted recovery was completed; the old files are in %s\n", archiveDir)
 	}
 	if replace {
 		if cfg.Mode != settings.Cluster {
-			return &coded{exitUsage, errors.New("--replace-node is for a node of a cluster: a server on its own has nobody to get its data from")}
+			return &exitError{exitUsage, errors.New("--replace-node requires cluster mode: a standalone server has no peers to copy its data from")}
 		}
-		aside, err := quorum.ReplaceNode(cfg.DataDir())
+		archiveDir, err := quorum.ReplaceNode(cfg.DataDir())
 		if err != nil {
-			return &coded{exitData, err}
+			return &exitError{exitData, err}
 		}
-		fmt.Fprintf(stdout, "The data of this node was moved to %s; it joins the cluster as a new node\n", aside)
+		fmt.Fprintf(stdout, "The data of this node was moved to %s; it joins the cluster as a new node\n", archiveDir)
 	}
 	logs, err := logging.Open(cfg.LogDir(), cfg.Logging)
 	if err != nil {
 		return err
 	}
 	defer logs.Close()
-	slog.SetDefault(logs.Main)                // for libraries that log by themselves
-	if _, err := memlimit.Set(); err != nil { // GOMEMLIMIT, unless it is set: 0.9 of what the cgroup allows
-		logs.Main.Warn("it is not known how much memory this process may use: set GOMEMLIMIT if there is a limit", "err", err)
+	slog.SetDefault(logs.Main)                // for libraries that use the default logger
+	if _, err := memlimit.Set(); err != nil { // GOMEMLIMIT defaults to 90% of the cgroup limit
+		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
 	}
-	var pacing sync.WaitGroup
-	defer pacing.Wait()
-	paced, unpace := context.WithCancel(context.Background())
-	defer unpace()
-	pacing.Go(func() { paceCollector(paced) })
+	var gcTuner sync.WaitGroup
+	defer gcTuner.Wait()
+	gcCtx, stopGCTuner := context.WithCancel(context.Background())
+	defer stopGCTuner()
+	gcTuner.Go(func() { tuneGC(gcCtx) })
 
-	banner(stdout, cfg, os.Getpid())
+	printBanner(stdout, cfg, os.Getpid())
 	for _, w := range cfg.Warnings {
 		logs.Main.Warn(w)
 		fmt.Fprintln(stdout, "Warning:", w)
 	}
 	signals, stop := stopSignals()
 	defer stop()
-	say := func(text string) {
+	log := func(text string) {
 		logs.Main.Info(text)
 		fmt.Fprintln(stdout, text)
 	}
 	p := process{
 		start: func(ctx context.Context) (runner, error) {
-			if err := succeedJava(ctx, cfg, say); err != nil {
+			if err := awaitJavaPorts(ctx, cfg, log); err != nil {
 				return nil, err
 			}
-			return startNode(ctx, cfg, logs, home.announce)
+			return startNode(ctx, cfg, logs, home.writeAddr)
 		},
 		signals: signals,
 		ready: func() {
@@ -127,7 +149,7 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 			logs.Main.Info(started)
 			fmt.Fprintln(stdout, started)
 		},
-		say: say,
+		log: log,
 	}
 	err = p.run(ctx)
 	if err != nil {
@@ -137,21 +159,21 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 	return err
 }
 
-// incomplete refuses settings that lack something.
-func incomplete(cfg *settings.Config) error {
+// checkRequired returns an error if the storage or cluster mode lacks a required setting.
+func checkRequired(cfg *settings.Config) error {
 	switch {
 	case cfg.Storage == settings.External && len(cfg.Database.Servers) == 0:
 		instead := "start with -p embedded"
 		if cfg.Database.Platform != "" {
 			instead = "remove spring.datasource.platform and " + instead
 		}
-		return errors.New("configurations, users and namespaces are to be in a database, and none is named: set db.url, db.user and db.password in conf/application.properties, or " + instead + " to keep them on the nodes")
+		return errors.New("external storage is selected but no database is configured: set db.url, db.user and db.password in conf/application.properties, or " + instead + " to store configs, users and namespaces on the nodes")
 	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0:
 		why := ""
 		if cfg.ClusterSign != "" {
 			why = " (" + cfg.ClusterSign + ")"
 		}
-		return errors.New("cluster mode needs to know its nodes" + why + ": list them in conf/cluster.conf or with -c, or name a living one with --join; a node that is to be alone starts with -m standalone")
+		return errors.New("cluster mode requires a member list" + why + ": set it in conf/cluster.conf or with -c, or join a running node with --join; for a single server, use -m standalone")
 	}
 	return nil
 }

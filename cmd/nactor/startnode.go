@@ -8,11 +8,11 @@ import (
 	"nactor/internal/settings"
 )
 
-// startNode boots the node of a server process.
+// startNode starts the node of a server process.
 func startNode(ctx context.Context, cfg *settings.Config, logs *logging.Logs, serving func(addr string) error) (runner, error) {
 	n, err := node.Start(ctx, node.Options{Config: cfg, Logs: logs, Serving: serving, Version: version, Commit: commit})
 	if err != nil {
-		return nil, err // not n: a nil *Node is no nil runner
+		return nil, err // not n: a nil *Node would be a non-nil runner
 	}
 	return n, nil
 }

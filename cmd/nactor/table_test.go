@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-const listAnswer = `{"code":200,"message":null,"data":{"count":2,"actors":[
+const listResponse = `{"code":200,"message":null,"data":{"count":2,"actors":[
 	{"kind":"service","identity":"public@@g@@orders","pid":"a/1","mailbox":0},
 	{"kind":"service","identity":"public@@g@@\u001b[31m","mailbox":12,"busy":true}]}}`
 
 func TestPrintTable(t *testing.T) {
 	for _, tt := range []struct{ in, want string }{
-		{listAnswer, `count  2
+		{listResponse, `count  2
 
 KIND     IDENTITY                   PID  MAILBOX  BUSY
 service  public@@g@@orders          a/1  0        -
@@ -40,7 +40,7 @@ service  "public@@g@@\x1b[31m"      -    12       true
 	}
 }
 
-// squeeze makes comparison independent of how wide a column came out.
+// squeeze collapses spaces, so that comparisons ignore column widths.
 func squeeze(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, l := range lines {
@@ -50,14 +50,14 @@ func squeeze(s string) string {
 }
 
 func TestActors(t *testing.T) {
-	var asked string
+	var requested string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked = r.URL.String()
+		requested = r.URL.String()
 		switch r.URL.Query().Get("identity") {
 		case "none":
 			http.Error(w, "service none is not active on this node", http.StatusNotFound)
 		case "":
-			w.Write([]byte(listAnswer))
+			w.Write([]byte(listResponse))
 		default:
 			w.Write([]byte(`{"identity":"x","handled":7}`))
 		}
@@ -65,8 +65,8 @@ func TestActors(t *testing.T) {
 	defer s.Close()
 	addr := strings.TrimPrefix(s.URL, "http://")
 	for _, tt := range []struct {
-		args, asked, out, errors string
-		code                     int
+		args, requested, out, errors string
+		code                         int
 	}{
 		{"--kind service --node n1 --name or --page 2 --size 5", "/nacos/v1/core/ops/actors?kind=service&name=or&node=n1&pageNo=2&pageSize=5", "public@@g@@orders", "", 0},
 		{"--state active", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&state=active", "public@@g@@orders", "", 0},
@@ -74,36 +74,36 @@ func TestActors(t *testing.T) {
 		{"public@@g@@x", "/nacos/v1/core/ops/actors/detail?identity=public%40%40g%40%40x", "handled   7", "", 0},
 		{"none", "/nacos/v1/core/ops/actors/detail?identity=none", "", "the server at " + addr + " says 404 Not Found: service none is not active", exitFailure},
 	} {
-		code, stdout, stderr := runHere(append([]string{"actors", "--server", addr}, strings.Fields(tt.args)...)...)
-		if code != tt.code || asked != tt.asked || !strings.Contains(stdout, tt.out) || !strings.Contains(stderr, tt.errors) {
-			t.Errorf("%s: exit %d, asked %s\n%s%s", tt.args, code, asked, stdout, stderr)
+		code, stdout, stderr := runCLI(append([]string{"actors", "--server", addr}, strings.Fields(tt.args)...)...)
+		if code != tt.code || requested != tt.requested || !strings.Contains(stdout, tt.out) || !strings.Contains(stderr, tt.errors) {
+			t.Errorf("%s: exit %d, requested %s\n%s%s", tt.args, code, requested, stdout, stderr)
 		}
 	}
-	// A server may be named as its users name it.
-	if code, _, stderr := runHere("actors", "--server", s.URL+"/nacos/"); code != 0 {
+	// --server also accepts a URL with the context path.
+	if code, _, stderr := runCLI("actors", "--server", s.URL+"/nacos/"); code != 0 {
 		t.Error(stderr)
 	}
 	s.Close()
-	if code, _, stderr := runHere("actors", "--server", addr); code != exitFailure || !strings.Contains(stderr, "connection refused") {
+	if code, _, stderr := runCLI("actors", "--server", addr); code != exitFailure || !strings.Contains(stderr, "connection refused") {
 		t.Error(code, stderr)
 	}
 }
 
 func TestReady(t *testing.T) {
-	answers := 0
+	requests := 0
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if answers++; answers < 3 || r.URL.Path != "/nacos/v1/console/health/readiness" {
+		if requests++; requests < 3 || r.URL.Path != "/nacos/v1/console/health/readiness" {
 			http.Error(w, "Naming is not in readiness", http.StatusInternalServerError)
 		}
 	}))
 	defer s.Close()
-	if code, _, stderr := runHere("ready", "--server", s.URL); code != 1 || !strings.Contains(stderr, "Naming is not in readiness") {
+	if code, _, stderr := runCLI("ready", "--server", s.URL); code != 1 || !strings.Contains(stderr, "Naming is not in readiness") {
 		t.Error(code, stderr)
 	}
-	if code, _, stderr := runHere("ready", "--server", s.URL, "--timeout", "20s"); code != 0 || answers != 3 {
-		t.Error(code, stderr, answers)
+	if code, _, stderr := runCLI("ready", "--server", s.URL, "--timeout", "20s"); code != 0 || requests != 3 {
+		t.Error(code, stderr, requests)
 	}
-	if code, _, stderr := runHere("ready", "--home", t.TempDir()); code != 1 || !strings.Contains(stderr, "no server runs in this home") {
+	if code, _, stderr := runCLI("ready", "--home", t.TempDir()); code != 1 || !strings.Contains(stderr, "no server is running in this home") {
 		t.Error(code, stderr)
 	}
 }

@@ -15,37 +15,37 @@ import (
 	"nactor/internal/settings"
 )
 
-// usualServer is asked when nothing says which server is meant.
-const usualServer = "127.0.0.1:8848"
+// defaultServer is used if there is no --server flag and no server is running in the home.
+const defaultServer = "127.0.0.1:8848"
 
-// target is the server that a command asks: the first of those that --server names which answers,
-// else the one that runs in the home, else the usual one.
+// target selects the server that a command talks to: the first reachable one in --server, else the
+// one running in the home directory, else defaultServer.
 type target struct{ server string }
 
-func (t *target) flag(c *cobra.Command) {
-	c.Flags().StringVar(&t.server, "server", "", "`host:port` to ask, or several with commas between: the first that answers is asked (default: the server of this home, else "+usualServer+")")
+func (t *target) addFlag(c *cobra.Command) {
+	c.Flags().StringVar(&t.server, "server", "", "server `host:port`, or a comma-separated list to try in order\n(default: the server running in the home directory, else "+defaultServer+")")
 }
 
-// address returns where the server is: the first that takes connections, if there are several.
+// address returns the server's address. Of several, it picks the first that accepts connections.
 func (t *target) address() string {
 	if t.server != "" {
 		servers := strings.Split(t.server, ",")
 		for _, server := range servers {
-			if len(servers) == 1 || takesConnections(server) {
+			if len(servers) == 1 || acceptsConnections(server) {
 				return server
 			}
 		}
 		return servers[0]
 	}
 	if dir, err := settings.FindHome(""); err == nil {
-		if addr, err := addressOf(dataOf(dir)); err == nil {
+		if addr, err := serverAddress(dataDirOf(dir)); err == nil {
 			return addr
 		}
 	}
-	return usualServer
+	return defaultServer
 }
 
-func takesConnections(server string) bool {
+func acceptsConnections(server string) bool {
 	conn, err := net.DialTimeout("tcp", newClient(server).Name(), 2*time.Second)
 	if err != nil {
 		return false
@@ -55,19 +55,19 @@ func takesConnections(server string) bool {
 }
 
 func (t *target) get(ctx context.Context, path string, query url.Values) ([]byte, error) {
-	var none *api.NoAnswer
+	var transportErr *api.NoAnswer
 	if t.server == "" {
 		body, err := newClient(t.address()).get(ctx, path, query)
-		if errors.As(err, &none) {
+		if errors.As(err, &transportErr) {
 			home, _ := settings.FindHome("")
-			return nil, fmt.Errorf("%w; name a server with --server host:port (the home here is %s)", err, home)
+			return nil, fmt.Errorf("%w; specify a server with --server host:port (the home directory is %s)", err, home)
 		}
 		return body, err
 	}
 	var errs []error
 	for server := range strings.SplitSeq(t.server, ",") {
 		body, err := newClient(server).get(ctx, path, query)
-		if !errors.As(err, &none) {
+		if !errors.As(err, &transportErr) {
 			return body, err
 		}
 		errs = append(errs, err)

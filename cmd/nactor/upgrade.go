@@ -19,8 +19,17 @@ import (
 )
 
 func upgradeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "upgrade", Short: "Upgrade a cluster from 1.X to 2.0, and back", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	c := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Upgrade a Nacos 1.x cluster to 2.0 in place, or roll it back",
+		Long: `Upgrades a running cluster of Java Nacos 1.x nodes to Nactor and 2.0, node by node.
+
+Run "preflight" once, then "replace" on each machine in turn, and follow the switch
+to 2.0 with "status". Until double write is closed, "return" rolls a node back to
+Java. See docs/upgrade.md for the procedure.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
 	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeReturnCommand())
 	return c
 }
@@ -32,25 +41,31 @@ func upgradeStatusCommand() *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show how far the upgrade is and what it waits for",
-		Long: "Shows how far the upgrade is and what it waits for, then a line for each node:\n\n" +
-			"  READY     whether the node is ready to switch to 2.0\n" +
-			"  MODE      what the node serves by: v1, the logic of 1.X, or v2, that of 2.0\n" +
-			"  EPOCH     the number of the decision that the node follows; each switch has a higher one\n" +
-			"  SERVICES  how many services the node owns\n" +
-			"  PENDING   in how many services the two structures differ, as an operator repairs one; only the release before\n" +
-			"            tells in OLDEST for how long\n" +
-			"  HEARD     how old the report of the node is",
-		Example: "  nactor upgrade status --server 10.0.0.1:8848\n" +
-			"  nactor upgrade status --server 10.0.0.1:8848 --watch\n" +
-			"  nactor upgrade status --wait v2 --timeout 60s",
+		Short: "Show the progress of the upgrade",
+		Long: `Shows the progress of the upgrade and what it is waiting for, then a row per node:
+
+  READY     whether the node is ready to switch to 2.0
+  MODE      the data model that it serves: v1 (1.x) or v2 (2.0)
+  EPOCH     the cluster decision that it has applied; each switch increments it
+  SERVICES  the number of services that it owns
+  PENDING   services whose two data models differ, during an operator's repair
+  OLDEST    how long they have differed; reported only by the previous release
+  HEARD     the age of its last report
+
+With --wait, exits with 1 if the cluster is not in that mode by the timeout.`,
+		Example: `  # Show the status once, or continuously
+  nactor upgrade status --server 10.0.0.1:8848
+  nactor upgrade status --server 10.0.0.1:8848 --watch
+
+  # Wait for the switch to 2.0 in a script
+  nactor upgrade status --wait v2 --timeout 60s`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case wait != "" && wait != "v1" && wait != "v2":
-				return &coded{exitUsage, fmt.Errorf("--wait: %q is not a mode: v1 or v2", wait)}
+				return &exitError{exitUsage, fmt.Errorf("--wait: %q is not a mode: use v1 or v2", wait)}
 			case watch && (asJSON || wait != ""):
-				return &coded{exitUsage, errors.New("--watch goes with neither --json nor --wait")}
+				return &exitError{exitUsage, errors.New("--watch cannot be combined with --json or --wait")}
 			case watch:
 				return watchUpgrade(cmd.Context(), cmd.OutOrStdout(), &server)
 			}
@@ -65,134 +80,134 @@ func upgradeStatusCommand() *cobra.Command {
 			return cmp.Or(show(cmd.OutOrStdout(), body), err)
 		},
 	}
-	server.flag(c)
+	server.addFlag(c)
 	f := c.Flags()
-	f.BoolVar(&watch, "watch", false, "show it every second until Ctrl-C; while the server is away, other members are asked")
-	f.BoolVar(&asJSON, "json", false, "print the answer as JSON")
-	f.StringVar(&wait, "wait", "", "wait until the whole cluster serves by this `mode`, v1 or v2; exit code 1 if it does not in time")
-	f.DurationVar(&timeout, "timeout", time.Minute, "how long --wait waits")
+	f.BoolVar(&watch, "watch", false, "refresh every second until Ctrl+C, failing over to other members")
+	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
+	f.StringVar(&wait, "wait", "", "wait until all nodes are in this `mode`: v1 or v2")
+	f.DurationVar(&timeout, "timeout", time.Minute, "time limit for --wait")
 	return c
 }
 
 const explainPath = "/v1/ns/upgrade/ops/explain"
 
-// waitUpgrade returns where the upgrade stands, and when a mode is given not before the cluster
-// goes by it. An error may come with the state that it is about.
+// waitUpgrade returns the upgrade status. If mode is set, it first waits until the cluster has
+// switched to that mode. On timeout it returns the last status, if any, along with the error.
 func waitUpgrade(ctx context.Context, server *target, mode string, timeout time.Duration) (body []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if mode == "" {
-		ctx = context.WithoutCancel(ctx) // each question has its own time-out
+		ctx = context.WithoutCancel(ctx) // the request has its own timeout
 	}
 	t := time.NewTicker(waitInterval)
 	defer t.Stop()
 	for {
-		answer, err := server.get(ctx, explainPath, nil)
-		if refusal, ok := errors.AsType[*api.Refusal](err); ok && (refusal.Status == http.StatusNotImplemented || refusal.Status == http.StatusNotFound) {
-			err = fmt.Errorf("%s is a Java node: name one of Nactor with --server; before there is one, use nactor upgrade preflight", refusal.Server)
+		resp, err := server.get(ctx, explainPath, nil)
+		if statusErr, ok := errors.AsType[*api.Refusal](err); ok && (statusErr.Status == http.StatusNotImplemented || statusErr.Status == http.StatusNotFound) {
+			err = fmt.Errorf("%s is a Java node: specify a Nactor node with --server or, if there is none yet, use nactor upgrade preflight", statusErr.Server)
 		}
 		if mode == "" {
-			return answer, err
+			return resp, err
 		}
 		if err == nil {
-			body = answer
+			body = resp
 			var e switchover.Explanation
 			if err := json.Unmarshal(body, &e); err != nil {
-				return nil, notExplained(err)
+				return nil, invalidStatusError(err)
 			}
-			if goesBy(&e, mode) {
+			if hasSwitchedTo(&e, mode) {
 				return body, nil
 			}
-			err = errors.New("see what it waits for")
+			err = errors.New("the status shows what it is waiting for")
 		}
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return body, fmt.Errorf("the cluster does not serve by %s after %v: %w", mode, timeout, err)
+			return body, fmt.Errorf("the cluster is not in mode %s after %v: %w", mode, timeout, err)
 		}
 	}
 }
 
 const waitInterval = 200 * time.Millisecond
 
-func notExplained(err error) error {
-	return fmt.Errorf("the answer is not the state of an upgrade: %w", err)
+func invalidStatusError(err error) error {
+	return fmt.Errorf("invalid upgrade status response: %w", err)
 }
 
-// goesBy reports whether a mode is decided and all members that are here follow it.
-func goesBy(e *switchover.Explanation, mode string) bool {
+// hasSwitchedTo reports whether the cluster has decided on mode and all live members have applied
+// it.
+func hasSwitchedTo(e *switchover.Explanation, mode string) bool {
 	return e.Mode.String() == mode && e.Phase != switchover.Committing && e.Phase != switchover.Switching
 }
 
-// phases says what each phase means.
-var phases = map[switchover.Phase]string{
-	switchover.Waiting:    "serves by the logic of 1.X and waits to switch to 2.0",
-	switchover.Confirming: "all members are ready and are asked once more",
-	switchover.Committing: "a decision is being written",
-	switchover.Switching:  "decided; members are following",
-	switchover.Done:       "serves by 2.0; double write is on, so a downgrade is possible",
-	switchover.Closed:     "serves by 2.0 for good; there is nothing to do",
+var phaseDescriptions = map[switchover.Phase]string{
+	switchover.Waiting:    "running in 1.x mode, waiting to switch to 2.0",
+	switchover.Confirming: "all members are ready; confirming their votes",
+	switchover.Committing: "committing the decision",
+	switchover.Switching:  "decided; members are switching",
+	switchover.Done:       "running in 2.0 mode; double write is on, so a downgrade is possible",
+	switchover.Closed:     "running in 2.0 mode permanently; there is nothing to do",
 }
 
-// printUpgrade prints where the upgrade stands: the decision, a bar over the members, what
-// it waits for, and a line for each member.
+// printUpgrade prints the upgrade status: a progress bar of ready members, the current decision,
+// what the upgrade is waiting for, and a table of members.
 func printUpgrade(w io.Writer, body []byte) error {
 	var e switchover.Explanation
 	if err := json.Unmarshal(body, &e); err != nil {
-		return notExplained(err)
+		return invalidStatusError(err)
 	}
-	if e.Phase != switchover.Closed { // else nobody votes any more
+	if e.Phase != switchover.Closed { // voting ends when double write is closed
 		ready := 0
 		for _, m := range e.Members {
 			if vote(m) == "yes" {
 				ready++
 			}
 		}
-		fmt.Fprintf(w, "%s  %d of %d members ready\n\n", bar(ready, len(e.Members)), ready, len(e.Members))
+		fmt.Fprintf(w, "%s  %d of %d members ready\n\n", progressBar(ready, len(e.Members)), ready, len(e.Members))
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	if e.Lead != nil {
-		who := map[string]string{"java": "the Java nodes decide about services", "nactor": "this cluster decides about services"}[e.Lead.By]
-		fmt.Fprintf(tw, "lead\t%s\t%s, since %s: %s\n", plain(e.Lead.By), who, e.Lead.Since.Local().Format(time.DateTime), plain(e.Lead.Cause))
+		who := map[string]string{"java": "the Java nodes own the services", "nactor": "the Nactor nodes own the services"}[e.Lead.By]
+		fmt.Fprintf(tw, "lead\t%s\t%s, since %s: %s\n", sanitize(e.Lead.By), who, e.Lead.Since.Local().Format(time.DateTime), sanitize(e.Lead.Cause))
 	}
 	fmt.Fprintf(tw, "mode\t%s\tepoch %d\n", e.Mode, e.Epoch)
-	fmt.Fprintf(tw, "phase\t%s\t%s\n", plain(string(e.Phase)), phases[e.Phase])
+	fmt.Fprintf(tw, "phase\t%s\t%s\n", sanitize(string(e.Phase)), phaseDescriptions[e.Phase])
 	fmt.Fprintf(tw, "double write\t%s\t\n", onOff(e.DoubleWrite))
 	since := ""
 	if !e.DecidedAt.IsZero() {
 		since = "since " + e.DecidedAt.Local().Format(time.DateTime)
 	}
-	fmt.Fprintf(tw, "cause\t%s\t%s\n", plain(or(e.Cause, "-")), since)
+	fmt.Fprintf(tw, "cause\t%s\t%s\n", sanitize(or(e.Cause, "-")), since)
 	if err := tw.Flush(); err != nil {
 		return err
 	}
 	if len(e.WaitsFor) > 0 {
 		fmt.Fprintln(w, "\nwaits for")
 		for _, s := range e.WaitsFor {
-			fmt.Fprintf(w, "  %s\n", plain(s))
+			fmt.Fprintf(w, "  %s\n", sanitize(s))
 		}
 	}
 	fmt.Fprintln(w)
 	fmt.Fprintln(tw, "ADDRESS\tVERSION\tSTATUS\tREADY\tMODE\tEPOCH\tSERVICES\tPENDING\tOLDEST\tHEARD")
 	for _, m := range e.Members {
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\n", plain(m.Address), plain(or(m.Version, "-")), plain(or(m.Status, "-")), vote(m),
-			plain(or(m.Mode, "-")), m.Epoch, m.Services, m.Pending, plain(or(m.Oldest, "-")), plain(or(m.ReportAge, "-")))
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\n", sanitize(m.Address), sanitize(or(m.Version, "-")), sanitize(or(m.Status, "-")), vote(m),
+			sanitize(or(m.Mode, "-")), m.Epoch, m.Services, m.Pending, sanitize(or(m.Oldest, "-")), sanitize(or(m.ReportAge, "-")))
 	}
 	if err := tw.Flush(); err != nil {
 		return err
 	}
 	for _, m := range e.Members {
 		for _, d := range m.Differing {
-			fmt.Fprintf(w, "\n%s on %s differs:\n", plain(d.Service), plain(m.Address))
+			fmt.Fprintf(w, "\n%s on %s differs:\n", sanitize(d.Service), sanitize(m.Address))
 			for _, s := range d.Differences {
-				fmt.Fprintf(w, "  %s\n", plain(s))
+				fmt.Fprintf(w, "  %s\n", sanitize(s))
 			}
 		}
 	}
 	return nil
 }
 
-// vote returns what a member said last; of one that is away it tells nothing any more.
+// vote returns a member's latest vote, or "-" if it has none or is not alive.
 func vote(m switchover.MemberExplanation) string {
 	switch {
 	case m.Ready == nil || m.Status != "alive":
@@ -206,10 +221,10 @@ func vote(m switchover.MemberExplanation) string {
 // barWidth is the length of a progress bar in characters.
 const barWidth = 30
 
-func bar(done, all int) string {
+func progressBar(done, total int) string {
 	full := 0
-	if all > 0 {
-		full = barWidth * done / all
+	if total > 0 {
+		full = barWidth * done / total
 	}
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", barWidth-full) + "]"
 }

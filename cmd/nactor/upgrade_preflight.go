@@ -21,11 +21,13 @@ func upgradePreflightCommand() *cobra.Command {
 	var identity identityFlag
 	c := &cobra.Command{
 		Use:   "preflight",
-		Short: "Tell whether a cluster of Java Nacos 1.x can be replaced node by node",
-		Long: "Looks at a running cluster of Java Nacos nodes and changes nothing. It tells whether Nactor can take\n" +
-			"their place one by one, what will not come along, and what to do about it.\n\n" +
-			"The exit code is 0 if no check says stop, else 1.",
-		Example: "  nactor upgrade preflight --server 10.0.0.1:8848",
+		Short: "Check whether a Java Nacos 1.x cluster can be replaced in place",
+		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster one by
+one. It reports what would not be migrated and what to do about it, and changes
+nothing.
+
+Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
+		Example: `  nactor upgrade preflight --server 10.0.0.1:8848`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			client, err := identity.client()
@@ -35,7 +37,7 @@ func upgradePreflightCommand() *cobra.Command {
 			client.Token = tokenFor(newClient(server).Name())
 			members, err := handover.Survey(cmd.Context(), client, server)
 			if err != nil {
-				return fmt.Errorf("no Java node tells its cluster: %w", err)
+				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}
 			findings := handover.Preflight(cmd.Context(), client, members)
 			if asJSON {
@@ -43,23 +45,24 @@ func upgradePreflightCommand() *cobra.Command {
 				if err == nil {
 					err = printJSON(cmd.OutOrStdout(), body)
 				}
-				return cmp.Or(err, stopped(findings))
+				return cmp.Or(err, blockerError(findings))
 			}
-			return cmp.Or(printFindings(cmd.OutOrStdout(), findings), stopped(findings))
+			return cmp.Or(printFindings(cmd.OutOrStdout(), findings), blockerError(findings))
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&server, "server", usualServer, "`host:port` of any Java node")
+	f.StringVar(&server, "server", defaultServer, "`host:port` of any Java node")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
-	identity.flag(c)
+	identity.addFlag(c)
 	return c
 }
 
-// identityFlag is how Java nodes know each other where clients have to sign in.
+// identityFlag is the server identity with which Java nodes authenticate to each other when
+// authentication is enabled.
 type identityFlag struct{ text string }
 
-func (i *identityFlag) flag(c *cobra.Command) {
-	c.Flags().StringVar(&i.text, "identity", "", "`key=value` by which the Java nodes know each other: their nacos.core.auth.server.identity.key and .value")
+func (i *identityFlag) addFlag(c *cobra.Command) {
+	c.Flags().StringVar(&i.text, "identity", "", "server identity of the Java nodes as `key=value`\n(nacos.core.auth.server.identity.key and .value)")
 }
 
 func (i *identityFlag) client() (*distro.Client, error) {
@@ -68,13 +71,13 @@ func (i *identityFlag) client() (*distro.Client, error) {
 	}
 	key, value, ok := strings.Cut(i.text, "=")
 	if !ok || key == "" {
-		return nil, &coded{exitUsage, errors.New("--identity is not key=value")}
+		return nil, &exitError{exitUsage, errors.New("--identity must have the form key=value")}
 	}
 	return &distro.Client{IdentityKey: key, IdentityValue: value}, nil
 }
 
-// stopped is an error when a finding forbids to replace a node.
-func stopped(findings []handover.Finding) error {
+// blockerError returns errSilent if any finding blocks the replacement of a node.
+func blockerError(findings []handover.Finding) error {
 	for _, f := range findings {
 		if f.Level == handover.Stop {
 			return errSilent
@@ -86,9 +89,9 @@ func stopped(findings []handover.Finding) error {
 func printFindings(w io.Writer, findings []handover.Finding) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range findings {
-		fmt.Fprintf(tw, "%s\t%s\t%s\n", f.Level, f.Check, plain(f.Found))
+		fmt.Fprintf(tw, "%s\t%s\t%s\n", f.Level, f.Check, sanitize(f.Found))
 		if f.ToDo != "" {
-			fmt.Fprintf(tw, "\t\t→ %s\n", plain(f.ToDo))
+			fmt.Fprintf(tw, "\t\t→ %s\n", sanitize(f.ToDo))
 		}
 	}
 	return tw.Flush()

@@ -32,12 +32,15 @@ func upgradeReplaceCommand() *cobra.Command {
 	var skipCopy bool
 	c := &cobra.Command{
 		Use:   "replace",
-		Short: "Take the place of the Java node that runs in a home",
-		Long: "Replaces the Java node of Nacos 1.4 that runs in a home on this machine by Nactor, at the same address.\n" +
-			"Clients cannot reach this node for about a second. All instances stay listed. Run it as the user of the\n" +
-			"Java node, on one machine after the other.\n\n" +
-			"It can be interrupted. Run it again to go on, or nactor upgrade return to go back.",
-		Example: "  nactor upgrade replace --home /opt/nacos",
+		Short: "Replace a Java Nacos node with Nactor",
+		Long: `Replaces the Java Nacos 1.4 node running in a home directory on this machine with
+Nactor, at the same address. The node is unreachable for about a second, and all
+instances stay registered. Run it as the user that runs the Java node, on one machine
+at a time.
+
+It is safe to interrupt. Run it again to resume, or run "nactor upgrade return" to
+roll back.`,
+		Example: `  nactor upgrade replace --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
@@ -46,11 +49,11 @@ func upgradeReplaceCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.Home, "home", "", "`directory` of the Java node (default: the directory above target/nactor)")
-	f.StringVarP(&o.Storage, "storage", "p", "", "embedded: keep persistent data in the home (default: as the Java node was started)")
-	f.StringVar(&restart, "restart", "", "`command` that stops the Java node and starts what is in the home then, for a node that systemd looks after")
-	f.BoolVar(&skipCopy, "skip-copy", false, "go on although the last Java node does not tell its configurations and users")
-	identity.flag(c)
+	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
+	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
+	f.StringVar(&restart, "restart", "", "`command` that restarts the node, if systemd manages it")
+	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
+	identity.addFlag(c)
 	return c
 }
 
@@ -60,14 +63,17 @@ func upgradeReturnCommand() *cobra.Command {
 	var stop string
 	c := &cobra.Command{
 		Use:   "return",
-		Short: "Give the place of a node back to Java",
-		Long: "Starts the Java node of a home again, in place of the Nactor that has replaced it. It gets everything,\n" +
-			"ephemeral and persistent, and the configurations and users if it keeps those in itself. From the first\n" +
-			"Java node on, the Java nodes lead again and clients of 2.x are refused. This works until double write is\n" +
-			"closed. Return one node after the other.\n\n" +
-			"After an interrupted nactor upgrade replace it leaves the home as it was before.\n\n" +
-			"It can be interrupted. Run it again to go on.",
-		Example: "  nactor upgrade return --home /opt/nacos",
+		Short: "Roll a node back to Java Nacos",
+		Long: `Stops Nactor and restarts the Java node that it replaced. The Java node receives all
+ephemeral and persistent instances and, with embedded storage, the configs and users.
+Roll back one node at a time. This is possible until double write is closed.
+
+As soon as one Java node is back, the Java nodes lead the cluster again and 2.x
+clients are rejected.
+
+After an interrupted "nactor upgrade replace", it restores the home directory to its
+previous state. It is safe to interrupt; run it again to resume.`,
+		Example: `  nactor upgrade return --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
@@ -76,39 +82,40 @@ func upgradeReturnCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.Home, "home", "", "`directory` of the node (default: the directory above target/nactor)")
-	f.StringVarP(&o.Storage, "storage", "p", "", "embedded: the Java node keeps configurations in itself (default: as before it was replaced)")
-	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, where systemd looks after it")
-	identity.flag(c)
+	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
+	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
+	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
+	identity.addFlag(c)
 	return c
 }
 
-// runProcedure completes the options of a procedure of package replace and runs it.
+// runProcedure fills in the remaining options and runs a replacement or rollback.
 func runProcedure(cmd *cobra.Command, identity *identityFlag, o replace.Options, run func(context.Context, replace.Options) error) (err error) {
 	if o.Java, err = identity.client(); err != nil {
 		return err
 	}
 	o.Out, o.Env = cmd.OutOrStdout(), replaceEnv
-	// The reader of the output may go, as head does. The procedure must not end halfway.
+	// The output may be piped to a command that exits early, such as head. SIGPIPE must not abort
+	// the procedure halfway.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	err = run(ctx, o)
 	if _, ok := errors.AsType[*replace.UsageError](err); ok {
-		return &coded{exitUsage, err}
+		return &exitError{exitUsage, err}
 	}
 	return err
 }
 
 var replaceEnv = &replace.Env{
-	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(incomplete(cfg), node.CheckKey(cfg)) },
+	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(checkRequired(cfg), node.CheckKey(cfg)) },
 	CanJoin:       node.Check,
 	OperatorKey:   operatorKey,
 
-	ServedBy:  servedBy,
-	AddressOf: addressOf,
+	ServedBy:  runningServer,
+	AddressOf: serverAddress,
 	Ready: func(ctx context.Context, dir string) error {
-		return waitReady(ctx, func() (string, error) { return addressOf(dir) }, 0)
+		return waitReady(ctx, func() (string, error) { return serverAddress(dir) }, 0)
 	},
 	SettingsChanged: changedSinceStart,
 
@@ -117,10 +124,10 @@ var replaceEnv = &replace.Env{
 	RemoveMember: removeMember,
 
 	SavedToken: tokenFor,
-	Explain:    func(c *api.Client, err error) error { return (&client{c, c.Name()}).explain(err) },
+	Explain:    func(c *api.Client, err error) error { return (&client{c, c.Name()}).withLoginHint(err) },
 	CopyUsers: func(ctx context.Context, from *api.Client, to string, token func() string) error {
-		m := mover{all: backup.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: token}
-		return m.bring(ctx, []backup.Kind{backup.Users, backup.Permissions}, from.Contents, &report{out: io.Discard, rules: m.rules})
+		m := copier{all: backup.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: token}
+		return m.copyAll(ctx, []backup.Kind{backup.Users, backup.Permissions}, from.Contents, &report{out: io.Discard, rules: m.rules})
 	},
 	PrintFindings: printFindings,
 }
@@ -142,7 +149,7 @@ func removeMember(ctx context.Context, via *api.Client, member string) (retry bo
 	return ok && strings.Contains(rejected.Reason, voters.StopFirst), err
 }
 
-// succeedJava waits for the ports of a Java node that runs in the same home.
-func succeedJava(ctx context.Context, cfg *settings.Config, say func(text string)) error {
-	return replace.AwaitPorts(ctx, cfg, node.CheckKey, say)
+// awaitJavaPorts waits until a Java node running in the same home has released its ports.
+func awaitJavaPorts(ctx context.Context, cfg *settings.Config, log func(text string)) error {
+	return replace.AwaitPorts(ctx, cfg, node.CheckKey, log)
 }

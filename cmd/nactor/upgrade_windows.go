@@ -9,20 +9,21 @@ import (
 	"nactor/internal/settings"
 )
 
-// errNotHere says why Java nodes are replaced on other systems only: their processes are looked into and stopped.
-var errNotHere = errors.New("this works on Linux only: on Windows, stop Nacos and start this server in its home, as docs/upgrade.md describes")
+// errUnsupported is returned on Windows: replacing a Java node requires inspecting and signaling
+// its process.
+var errUnsupported = errors.New("this command is supported on Linux only; on Windows, stop Nacos and start this server in its home, as docs/upgrade.md describes")
 
 func upgradeReplaceCommand() *cobra.Command {
-	return notHere("replace", "Take the place of the Java node that runs in a home (on Linux)")
+	return unsupportedCommand("replace", "Replace a Java Nacos node with Nactor (Linux only)")
 }
 
 func upgradeReturnCommand() *cobra.Command {
-	return notHere("return", "Give the place back to the Java node (on Linux)")
+	return unsupportedCommand("return", "Roll a node back to Java Nacos (Linux only)")
 }
 
-func notHere(use, short string) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errNotHere }}
+func unsupportedCommand(use, short string) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errUnsupported }}
 }
 
-// succeedJava waits for no Java node: none can be found here.
-func succeedJava(context.Context, *settings.Config, func(string)) error { return nil }
+// awaitJavaPorts does nothing, because Java nodes cannot be detected on Windows.
+func awaitJavaPorts(context.Context, *settings.Config, func(string)) error { return nil }

@@ -33,16 +33,20 @@ func createUserCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a user or an administrator",
-		Long: "Creates a user. You have to be signed in as an administrator (nactor login).\n\n" +
-			"Create the first administrator with --admin in the home of a node; this needs no login. If all\n" +
-			"administrators have lost their passwords, stop a node, run the same there, and start the node: the\n" +
-			"administrator has the new password.",
-		Example: "  nactor user create nacos --admin\n" +
-			"  nactor user create orders --server 10.0.0.1:8848",
+		Long: `Creates a user. You must be logged in as an administrator (nactor login).
+
+To create the first administrator, run it with --admin in the home directory of a
+node; this needs no login. To reset a lost administrator password, stop a node, run
+the same command in its home directory, and start the node again.`,
+		Example: `  # Create the first administrator
+  nactor user create nacos --admin
+
+  # Create a user for an application
+  nactor user create orders --server 10.0.0.1:8848`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if password == "" {
-				if password, err = readNewPassword(cmd, "Password for "+plain(args[0])+": "); err != nil {
+				if password, err = readNewPassword(cmd, "Password for "+sanitize(args[0])+": "); err != nil {
 					return err
 				}
 			}
@@ -54,27 +58,29 @@ func createUserCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	server.flag(c)
-	f.StringVar(&password, "password", "", "`password`; other accounts of this machine can see it. Without this flag you are asked")
-	f.StringVar(&home, "home", "", "`directory` of the node (default as for nactor server)")
+	server.addFlag(c)
+	f.StringVar(&password, "password", "", "`password`, visible to other users of this machine (default: prompt)")
+	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
 	f.BoolVar(&admin, "admin", false, "create an administrator")
 	return c
 }
 
-// createUser makes a user where it can be made, and returns what has been done.
+// createUser creates a user and returns the message to print. An administrator is written to the
+// home if its server is stopped, or created with the setup code if there is one. Otherwise it uses
+// the regular API.
 func createUser(ctx context.Context, server target, home, name, password string, admin bool) (string, error) {
-	done := plain(name) + " can sign in now"
+	message := sanitize(name) + " can now log in"
 	if server.server == "" {
-		dir, err := dataDir(home)
+		dir, err := findDataDir(home)
 		if err != nil {
 			return "", err
 		}
-		pid, addr, err := servedBy(dir)
+		pid, addr, err := runningServer(dir)
 		if err != nil {
 			return "", err
 		}
 		if pid == 0 && admin && (home != "" || isHome(dir)) {
-			return leaveAdmin(dir, name, password)
+			return writePendingAdmin(dir, name, password)
 		}
 		if pid != 0 {
 			server.server = dialable(addr)
@@ -84,7 +90,7 @@ func createUser(ctx context.Context, server target, home, name, password string,
 			if err == nil {
 				_, err = newClient(server.address()).form(ctx, http.MethodPost, "/v1/auth/users/admin",
 					url.Values{"username": {name}, "password": {password}, "code": {strings.TrimSpace(string(code))}})
-				return done, err
+				return message, err
 			}
 			if !errors.Is(err, fs.ErrNotExist) {
 				return "", err
@@ -93,11 +99,11 @@ func createUser(ctx context.Context, server target, home, name, password string,
 	}
 	_, err := newClient(server.address()).form(ctx, http.MethodPost, "/v1/auth/users",
 		url.Values{"username": {name}, "password": {password}, "admin": {strconv.FormatBool(admin)}})
-	return done, err
+	return message, err
 }
 
-// isHome reports whether the directory above a data directory is a home, and not just where somebody
-// happens to work.
+// isHome reports whether the parent of a data directory is a server home rather than an arbitrary
+// working directory.
 func isHome(data string) bool {
 	for _, name := range []string{data, filepath.Join(filepath.Dir(data), "conf")} {
 		if info, err := os.Stat(name); err == nil && info.IsDir() {
@@ -107,10 +113,10 @@ func isHome(data string) bool {
 	return false
 }
 
-// leaveAdmin leaves an administrator for the next start of the node.
-func leaveAdmin(dir, name, password string) (string, error) {
+// writePendingAdmin writes an administrator to a file, which the node applies on its next start.
+func writePendingAdmin(dir, name, password string) (string, error) {
 	if err := auth.CheckPassword(name, password, true); err != nil {
-		return "", &coded{exitUsage, err}
+		return "", &exitError{exitUsage, err}
 	}
 	hash, err := access.Hash(password)
 	if err != nil {
@@ -125,29 +131,32 @@ func leaveAdmin(dir, name, password string) (string, error) {
 		err = os.WriteFile(filepath.Join(dir, node.NewAdminFile), text, 0o600)
 	}
 	if err != nil {
-		return "", fmt.Errorf("leave the administrator for the next start: %w", err)
+		return "", fmt.Errorf("save the administrator for the next start: %w", err)
 	}
-	return fmt.Sprintf("%s becomes an administrator when the node with its data in %s starts", plain(name), dir), nil
+	return fmt.Sprintf("%s will be an administrator after the next start of the node with data directory %s", sanitize(name), dir), nil
 }
 
 func passwordCommand() *cobra.Command {
 	var server target
 	c := &cobra.Command{
 		Use:   "password NAME",
-		Short: "Change a password; administrators can change everybody's",
-		Args:  cobra.ExactArgs(1),
+		Short: "Change a user's password",
+		Long: `Changes a user's password. Users can change their own, and administrators anyone's.
+The new password is read from NACTOR_PASSWORD, a prompt or stdin.`,
+		Example: `  nactor user password nacos`,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			password, err := readNewPassword(cmd, "New password of "+plain(args[0])+": ")
+			password, err := readNewPassword(cmd, "New password for "+sanitize(args[0])+": ")
 			if err != nil {
 				return err
 			}
 			_, err = newClient(server.address()).form(cmd.Context(), http.MethodPut, "/v1/auth/users", url.Values{"username": {args[0]}, "newPassword": {password}})
 			if err == nil {
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s has a new password\n", plain(args[0]))
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Password changed for %s\n", sanitize(args[0]))
 			}
 			return err
 		},
 	}
-	server.flag(c)
+	server.addFlag(c)
 	return c
 }

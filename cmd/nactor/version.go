@@ -14,7 +14,7 @@ import (
 
 // The Makefile overrides both through the linker. The defaults serve a plain go build.
 var (
-	// A test holds this equal to the file VERSION.
+	// A test checks that this matches the VERSION file.
 	version = "0.2.0"
 	// git archive substitutes the commit, see .gitattributes. A comment at the end of these lines
 	// would be misaligned afterwards, and fail the gofmt check.
@@ -42,9 +42,9 @@ func versionCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "version",
-		Short: "Print the version of this program",
-		Long: "Prints the version of this binary and the Nacos version that it reports by default.\n" +
-			"\"nactor members\" shows the versions of running nodes.",
+		Short: "Print the Nactor version",
+		Long: `Prints the version of this binary and the Nacos version that it reports by default.
+"nactor members" shows the versions of running nodes.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !asJSON {

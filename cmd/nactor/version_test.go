@@ -20,11 +20,11 @@ func TestVersion(t *testing.T) {
 		t.Fatalf("version.go has %s and VERSION has %s: change both", version, want)
 	}
 	for _, args := range []string{"version", "--version"} {
-		if code, stdout, _ := runHere(args); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
+		if code, stdout, _ := runCLI(args); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
 			t.Errorf("%s: exit %d: %s", args, code, stdout)
 		}
 	}
-	code, stdout, _ := runHere("version", "--json")
+	code, stdout, _ := runCLI("version", "--json")
 	var got map[string]string
 	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != 0 ||
 		got["nactorVersion"] != want || got["nacosVersion"] != settings.NacosVersion || got["commit"] != commit {

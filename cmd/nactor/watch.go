@@ -14,8 +14,8 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// watchUpgrade shows where the upgrade stands every second, until it is interrupted. The server
-// that it asks may be the one that is being replaced: then it asks the members that it has seen.
+// watchUpgrade prints the upgrade status every second until it is interrupted. The server may be
+// the node that is being replaced, so it falls back to the members in the last status.
 func watchUpgrade(ctx context.Context, w io.Writer, server *target) error {
 	ctx, stop := interruptible(ctx)
 	defer stop()
@@ -24,7 +24,7 @@ func watchUpgrade(ctx context.Context, w io.Writer, server *target) error {
 	var members []string
 	for {
 		body, err := server.get(ctx, explainPath, nil)
-		away := err
+		serverErr := err
 		for _, m := range members {
 			if err == nil {
 				break
@@ -36,14 +36,14 @@ func watchUpgrade(ctx context.Context, w io.Writer, server *target) error {
 		}
 		var text bytes.Buffer
 		if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-			text.WriteString("\x1b[H\x1b[2J") // in place of what it shows
+			text.WriteString("\x1b[H\x1b[2J") // clear the screen
 		}
 		fmt.Fprintln(&text, time.Now().Format(time.TimeOnly))
-		if away != nil {
-			fmt.Fprintln(&text, plain(away.Error()))
+		if serverErr != nil {
+			fmt.Fprintln(&text, sanitize(serverErr.Error()))
 		}
 		if err == nil {
-			members = membersIn(body)
+			members = aliveMembers(body)
 			if err := printUpgrade(&text, body); err != nil {
 				return err
 			}
@@ -59,8 +59,8 @@ func watchUpgrade(ctx context.Context, w io.Writer, server *target) error {
 	}
 }
 
-// membersIn returns the members that live, as the state of an upgrade names them.
-func membersIn(body []byte) (addrs []string) {
+// aliveMembers returns the addresses of the live members in an upgrade status response.
+func aliveMembers(body []byte) (addrs []string) {
 	var e switchover.Explanation
 	if json.Unmarshal(body, &e) != nil {
 		return nil

@@ -1,4 +1,5 @@
-// Package doctor looks at a server as an experienced operator would, and says what to do. It changes nothing.
+// Package doctor checks a server and its cluster for common misconfigurations and suggests fixes.
+// It changes nothing.
 package doctor
 
 import (
@@ -19,68 +20,68 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// askTime is how long a node may say nothing.
-const askTime = 3 * time.Second
+// requestTimeout limits each request to a node.
+const requestTimeout = 3 * time.Second
 
-// member is what is known of a node of a cluster, from itself and from the others.
+// member is what a node reports about itself, and what the other nodes report about it.
 type member struct {
 	address string
-	listed  bool   // a node of the cluster; false: a load balancer in front of it
-	version string // of Nacos, that it presents itself as
-	state   string // as the node sees it that was asked first
-	problem string // the same
+	listed  bool   // in the member list; false for a load balancer
+	version string // the Nacos version that it reports
+	state   string // according to the first node queried
+	problem string // according to the first node queried
 
-	silent   error // it does not answer here
-	refused  bool  // it wants to know who asks
-	notReady string
-	unheard  error         // clients of 2.x do not reach it
-	ahead    time.Duration // its clock, compared with the one here
-	sees     map[string]string
-	release  string // "": it does not say
-	metrics  map[string]float64
-	setup
+	unreachable error // why it does not respond from this machine
+	denied      bool  // listing its members returned 403
+	notReady    string
+	grpcErr     error         // why its gRPC port is unreachable
+	clockOffset time.Duration // how far its clock is ahead of the local one
+	peerStates  map[string]string
+	release     string // the Nactor version; empty if not reported
+	metrics     map[string]float64
+	serverState
 }
 
-// setup is what a node tells everybody of its settings.
-type setup struct {
-	Functions   string `json:"function_mode"`
-	SignIn      string `json:"auth_enabled"`
-	WantsAdmin  string `json:"auth_admin_request"`
-	shippedKey  bool   // it takes tokens that everybody can make
-	shippedUser bool   // nacos signs in as nacos
+// serverState holds the settings that a node reveals without authentication.
+type serverState struct {
+	Functions       string `json:"function_mode"`
+	SignIn          string `json:"auth_enabled"`
+	WantsAdmin      string `json:"auth_admin_request"`
+	defaultKey      bool   // it accepts tokens signed with Nacos's default key
+	defaultPassword bool   // the user nacos has the password nacos
 }
 
-// Cluster looks at a running server and at all nodes of its cluster. The server may also be a load balancer in front of them.
+// Cluster checks a running server and all nodes of its cluster. The server may be a load balancer.
 func Cluster(ctx context.Context, server string, o nacosclient.Options) []Finding {
-	o.Timeout = askTime
-	first := look(ctx, server, o)
-	if first.silent != nil {
-		return []Finding{say("server", Wrong, first.silent.Error(), "start it, or name another one with --server host:port")}
+	o.Timeout = requestTimeout
+	first := probe(ctx, server, o)
+	if first.unreachable != nil {
+		return []Finding{finding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
-	first.tryShipped(ctx, server)
-	list, err := nodes(ctx, server, o)
+	first.checkDefaultCredentials(ctx, server)
+	list, err := listNodes(ctx, server, o)
 	if err != nil {
-		return judge([]member{first})
+		return runChecks([]member{first})
 	}
 	all := make([]member, len(list))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, n := range list {
-		wait.Go(func() {
+		wg.Go(func() {
 			if all[i] = first; n.Address != first.address {
-				all[i] = look(ctx, n.Address, o)
+				all[i] = probe(ctx, n.Address, o)
 			}
 			all[i].listed, all[i].version, all[i].state, all[i].problem = true, n.ExtendInfo.Version, n.State, n.ExtendInfo.Problem
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	if !slices.ContainsFunc(all, func(m member) bool { return m.address == first.address }) {
-		all = append(all, member{address: first.address, unheard: first.unheard, setup: first.setup}) // what else there is, its node has told
+		all = append(all, member{address: first.address, grpcErr: first.grpcErr, serverState: first.serverState}) // the rest is covered by the node behind it
 	}
-	return judge(all)
+	return runChecks(all)
 }
 
-// shownNode is a node on the list that another one gives.
-type shownNode struct {
+// nodeResponse is an entry in a server's member list.
+type nodeResponse struct {
 	Address, State string
 	ExtendInfo     struct {
 		Version, Problem string
@@ -88,100 +89,101 @@ type shownNode struct {
 	}
 }
 
-func nodes(ctx context.Context, server string, o nacosclient.Options) ([]shownNode, error) {
+func listNodes(ctx context.Context, server string, o nacosclient.Options) ([]nodeResponse, error) {
 	c := nacosclient.New(server, o)
 	defer c.Close()
-	var answer struct{ Data []shownNode }
+	var resp struct{ Data []nodeResponse }
 	body, err := c.Get(ctx, "/v1/core/cluster/nodes", nil)
 	if err == nil {
-		err = json.Unmarshal(body, &answer)
+		err = json.Unmarshal(body, &resp)
 	}
-	return answer.Data, err
+	return resp.Data, err
 }
 
-// look asks a node everything that is asked of each.
-func look(ctx context.Context, server string, o nacosclient.Options) member {
+// probe collects the state of one node.
+func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	c := nacosclient.New(server, o)
 	defer c.Close()
 	m := member{address: c.Name()}
 	_, err := c.Get(ctx, "/v1/console/health/readiness", nil)
-	if refusal, ok := errors.AsType[*nacosclient.Refusal](err); ok {
-		m.notReady = refusal.Reason
+	if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok {
+		m.notReady = statusErr.Reason
 	} else if err != nil {
-		m.silent = err
+		m.unreachable = err
 		return m
 	}
-	m.unheard = reach(ctx, m.address)
+	m.grpcErr = dialGRPC(ctx, m.address)
 	if body, err := c.Get(ctx, "/v1/console/server/state", nil); err == nil {
-		_ = json.Unmarshal(body, &m.setup) // a Nacos tells less
+		_ = json.Unmarshal(body, &m.serverState) // Nacos returns fewer fields
 	}
 	if body, err := c.Get(ctx, "/actuator/prometheus", nil); err == nil {
-		m.metrics, m.release = read(string(body))
+		m.metrics, m.release = parseMetrics(string(body))
 	}
-	asked := time.Now()
-	list, err := nodes(ctx, server, o)
-	here := asked.Add(time.Since(asked) / 2)
-	refusal, ok := errors.AsType[*nacosclient.Refusal](err)
-	m.refused = ok && refusal.Status == http.StatusForbidden
-	m.sees = map[string]string{}
+	sent := time.Now()
+	list, err := listNodes(ctx, server, o)
+	midpoint := sent.Add(time.Since(sent) / 2)
+	statusErr, ok := errors.AsType[*nacosclient.Refusal](err)
+	m.denied = ok && statusErr.Status == http.StatusForbidden
+	m.peerStates = map[string]string{}
 	for _, n := range list {
-		m.sees[n.Address] = n.State
-		if n.Address == m.address || len(list) == 1 { // each node has just heard of itself
-			m.ahead = time.UnixMilli(n.ExtendInfo.LastRefreshTime).Sub(here)
+		m.peerStates[n.Address] = n.State
+		if n.Address == m.address || len(list) == 1 { // a node reports its current time for itself
+			m.clockOffset = time.UnixMilli(n.ExtendInfo.LastRefreshTime).Sub(midpoint)
 		}
 	}
 	return m
 }
 
-// reach connects to the port of a server that clients of 2.x use.
-func reach(ctx context.Context, address string) error {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// dialGRPC checks that the server's port for 2.x clients accepts connections.
+func dialGRPC(ctx context.Context, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", clientPort(address))
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", grpcAddress(address))
 	if err == nil {
 		conn.Close()
 	}
 	return err
 }
 
-// clientPort returns where clients of 2.x connect that were given an address.
-func clientPort(address string) string {
+// grpcAddress returns the address that 2.x clients derive from a server's HTTP address.
+func grpcAddress(address string) string {
 	host, text, err := net.SplitHostPort(address)
-	port, bad := strconv.Atoi(text)
-	if err != nil || bad != nil {
+	port, portErr := strconv.Atoi(text)
+	if err != nil || portErr != nil {
 		return address + ":1080" // a URL without a port
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port+1000))
 }
 
-var info = regexp.MustCompile(`^nactor_info\{commit="([^"]*)",version="([^"]*)"\}`)
+var infoMetric = regexp.MustCompile(`^nactor_info\{commit="([^"]*)",version="([^"]*)"\}`)
 
-// read returns the metrics without labels, and the release that they tell of.
-func read(text string) (metrics map[string]float64, release string) {
+// parseMetrics returns the values of the metrics by name, and the release from nactor_info.
+func parseMetrics(text string) (metrics map[string]float64, release string) {
 	metrics = map[string]float64{}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if v, err := strconv.ParseFloat(value, 64); err == nil {
 			metrics[name] = v
 		}
-		if m := info.FindStringSubmatch(line); m != nil {
+		if m := infoMetric.FindStringSubmatch(line); m != nil {
 			release = m[2] + " (" + m[1] + ")"
 		}
 	}
 	return metrics, release
 }
 
-// tryShipped signs in with what everybody knows of Nacos.
-func (m *member) tryShipped(ctx context.Context, server string) {
-	stranger := nacosclient.New(server, nacosclient.Options{Timeout: askTime})
-	defer stranger.Close()
-	m.shippedUser = stranger.HasDefaultPassword(ctx)
+// checkDefaultCredentials tests whether the server accepts Nacos's well-known default password or
+// token key.
+func (m *member) checkDefaultCredentials(ctx context.Context, server string) {
+	anonymous := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout})
+	defer anonymous.Close()
+	m.defaultPassword = anonymous.HasDefaultPassword(ctx)
 	if m.SignIn != "true" {
 		return
 	}
 	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
-	forger := nacosclient.New(server, nacosclient.Options{Timeout: askTime, Token: func() string { return token }})
+	forger := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
 	defer forger.Close()
 	_, err := forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
-	m.shippedKey = err == nil
+	m.defaultKey = err == nil
 }

@@ -10,60 +10,61 @@ import (
 	"nactor/internal/settings"
 )
 
-// Home looks at the settings and the disk of a home. cfg and err are what reading the settings has led to.
+// Home checks the settings and the disk space of a home. cfg and err are the results of loading the
+// settings.
 func Home(cfg *settings.Config, err error) (out []Finding) {
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
-			out = append(out, say("settings", Wrong, strings.TrimSpace(line), "the server does not start with it: mend it"))
+			out = append(out, finding("settings", Wrong, strings.TrimSpace(line), "fix this setting; the server cannot start with it"))
 		}
 		return out
 	}
 	for _, w := range cfg.Warnings {
-		out = append(out, say("settings", Note, w, ""))
+		out = append(out, finding("settings", Note, w, ""))
 	}
 	if names := cfg.Raw.Ignored(); len(names) > 0 {
-		out = append(out, say("settings", Note, "these have no meaning for this server: "+strings.Join(names, ", "), ""))
+		out = append(out, finding("settings", Note, "these are ignored by this server: "+strings.Join(names, ", "), ""))
 	}
 	if id := cfg.Access.Identity; cfg.Access.Required && id.Header == "serverIdentity" && id.Value == "security" {
-		out = append(out, say("settings", Note, "nacos.core.auth.server.identity.value is the one that Nacos was shipped with", "it is needed beside Java nodes only: remove it when there are none"))
+		out = append(out, finding("settings", Note, "nacos.core.auth.server.identity.value has the Nacos default value", "only Java nodes need it; remove it once they are gone"))
 	}
 	if len(out) == 0 {
-		out = append(out, say("settings", OK, "all of them are understood", ""))
+		out = append(out, finding("settings", OK, "all settings are valid", ""))
 	}
-	return append(out, disk(cfg)...)
+	return append(out, checkDisk(cfg)...)
 }
 
-// logFiles is how many files of logs grow.
+// logFiles is the number of logs that grow and rotate.
 const logFiles = 5
 
-func disk(cfg *settings.Config) []Finding {
+func checkDisk(cfg *settings.Config) []Finding {
 	free, err := files.Free(cfg.Home)
 	logs := int64(cfg.Logging.MaxSizeMB) << 20 * int64(cfg.Logging.MaxFiles+1) * logFiles
-	found := fmt.Sprintf("%d MB are free for %s", free>>20, cfg.Home)
+	found := fmt.Sprintf("%d MB free for %s", free>>20, cfg.Home)
 	switch {
 	case err != nil:
-		return []Finding{say("disk", Wrong, err.Error(), "")}
+		return []Finding{finding("disk", Wrong, err.Error(), "")}
 	case free < cfg.StoreMinFree:
-		return []Finding{say("disk", Wrong, found+": persistent changes are refused", "free some space")}
+		return []Finding{finding("disk", Wrong, found+": persistent writes are rejected", "free up disk space")}
 	case free < logs:
-		return []Finding{say("disk", Note, found+fmt.Sprintf(", and logs may take %d MB", logs>>20), "free some space, or set nactor.log.max-files")}
+		return []Finding{finding("disk", Note, found+fmt.Sprintf(", but logs can grow to %d MB", logs>>20), "free up disk space, or lower nactor.log.max-files")}
 	}
-	return []Finding{say("disk", OK, found, "")}
+	return []Finding{finding("disk", OK, found, "")}
 }
 
-// Between tries whether a node with these settings could work with others, which are named by their HTTP addresses, and with its
-// database.
+// Connectivity checks that a node with these settings can connect to its database and to the other
+// nodes, given by their HTTP addresses.
 func Between(ctx context.Context, cfg *settings.Config, others []string) (out []Finding) {
 	if err := node.Check(ctx, cfg, nil); err != nil {
-		return []Finding{say("settings", Wrong, err.Error(), "")}
+		return []Finding{finding("settings", Wrong, err.Error(), "")}
 	}
 	for _, other := range others {
 		if err := node.Check(ctx, cfg, []string{other}); err != nil {
-			out = append(out, say("ports", Wrong, fmt.Sprintf("this node cannot work with %s: %v", other, err), "nodes need all ports of each other, and the same nactor.cluster.key"))
+			out = append(out, finding("ports", Wrong, fmt.Sprintf("this node cannot connect to %s: %v", other, err), "open all ports between the nodes, and use the same nactor.cluster.key on all of them"))
 		}
 	}
 	if len(others) > 0 && len(out) == 0 {
-		out = append(out, say("ports", OK, "this node reaches the others on all ports between nodes", ""))
+		out = append(out, finding("ports", OK, "this node can reach the other nodes on all cluster ports", ""))
 	}
 	return out
 }

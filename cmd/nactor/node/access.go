@@ -20,7 +20,7 @@ import (
 	"nactor/persistence"
 )
 
-// openAccess decides who may do what.
+// openAccess sets up authentication and authorization.
 func (p *platform) openAccess() {
 	secret := &sharedSecret{documents: p.storage.store}
 	cfg := access.Config{
@@ -33,17 +33,18 @@ func (p *platform) openAccess() {
 	if p.cfg.Access.JavaSecret != nil {
 		cfg.Java = p.javaSecret
 	}
-	if configured(p.cfg) {
-		cfg.Settle = settleTime
+	if clustered(p.cfg) {
+		cfg.Settle = replicationWait
 	}
 	p.access = access.New(cfg)
 }
 
-// javaSecret returns the key of the Java nodes while their tokens are good. As long as there is a way back to
-// them, this cluster signs with it too: clients keep a token for hours, and all nodes must take it.
+// javaSecret returns the Java nodes' token key for as long as their tokens can be valid. While a
+// rollback to Java is possible, this cluster also signs with it, because clients keep a token for
+// hours and every node must accept it.
 func (p *platform) javaSecret() (key auth.Secret, sign bool) {
 	if p.migration.java == nil || len(p.migration.java.Java()) == 0 && !p.migration.java.Observer.Lead().Decided() {
-		return nil, false // there are none, and there never were
+		return nil, false // this cluster has never had Java nodes
 	}
 	state := p.migration.upgrade.Stored()
 	if state.Closed() && time.Since(state.DecidedAt) > p.cfg.Access.TokenTTL {
@@ -52,20 +53,20 @@ func (p *platform) javaSecret() (key auth.Secret, sign bool) {
 	return p.cfg.Access.JavaSecret, !state.Closed()
 }
 
-// settleTime is how long a change that a majority of nodes has may need to reach this one.
-const settleTime = 300 * time.Millisecond
+// replicationWait is how long a committed write may take to reach this node.
+const replicationWait = 300 * time.Millisecond
 
-// sharedSecret signs tokens where nobody has to sign in and no key is set: the nodes agree on
-// one when the first user signs in.
+// sharedSecret is the token key used when authentication is off and no key is configured. The nodes
+// agree on a random one at the first login.
 type sharedSecret struct {
 	documents document.Store
-	known     atomic.Pointer[auth.Secret]
+	cached    atomic.Pointer[auth.Secret]
 }
 
 const secretDocument = "token-secret"
 
 func (s *sharedSecret) get() (auth.Secret, error) {
-	if k := s.known.Load(); k != nil {
+	if k := s.cached.Load(); k != nil {
 		return *k, nil
 	}
 	value, version, err := s.documents.Document(secretDocument)
@@ -75,57 +76,59 @@ func (s *sharedSecret) get() (auth.Secret, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 		defer cancel()
 		_, err = s.documents.PutDocument(ctx, secretDocument, 0, value)
-		if errors.Is(err, persistence.ErrConflict) { // another node was first
+		if errors.Is(err, persistence.ErrConflict) { // another node won the race
 			value, version, err = s.documents.Document(secretDocument)
 			if err == nil && version == 0 {
-				err = naming.Unavailable("the key for tokens is on its way from another node: try again")
+				err = naming.Unavailable("the token key has not been replicated to this node yet; try again")
 			}
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("key for tokens: %w", err)
+		return nil, fmt.Errorf("token key: %w", err)
 	}
 	k := auth.Secret(value)
-	s.known.Store(&k)
+	s.cached.Store(&k)
 	return k, nil
 }
 
-// Files in the data directory: an administrator whom nactor user create left there while the
-// server did not run, and the code that it shows a running server to make the first one.
+// Files in the data directory. NewAdminFile holds an administrator that nactor user create wrote
+// while the server was stopped. SetupCodeFile holds the code that the command sends to a running
+// server to create the first administrator.
 const (
 	NewAdminFile  = "new-admin.json"
 	FirstCodeFile = "first-admin.code"
 )
 
-// appointAdmin makes the administrator that somebody has asked for in the home or the settings, before the
-// node says that it is ready: who has set a password signs in with it at once. What cannot be done yet is
-// left to awaitAdmin.
-func (p *platform) appointAdmin(ctx context.Context) {
-	if change, err := p.newAdmin(); err == nil && change != nil && p.appoint(ctx, change) {
-		p.forgetNewAdmin()
+// bootstrapAdmin creates the administrator requested by NewAdminFile or the settings. It runs
+// before the node reports ready, so that the password works immediately. If it cannot succeed yet,
+// awaitAdmin retries.
+func (p *platform) bootstrapAdmin(ctx context.Context) {
+	if change, err := p.pendingAdmin(); err == nil && change != nil && p.applyAdmin(ctx, change) {
+		p.removeAdminFiles()
 	}
 }
 
-// appoint reports whether the matter is settled: it is not while users cannot be changed.
-func (p *platform) appoint(ctx context.Context, change auth.Change) bool {
+// applyAdmin applies change. It returns false if the user store is unavailable and the caller
+// should retry.
+func (p *platform) applyAdmin(ctx context.Context, change auth.Change) bool {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	err := p.access.Change(ctx, change)
 	switch {
 	case naming.KindOf(err) == naming.KindUnavailable:
 		return false
-	case err != nil: // another node was first
-		p.logs.Main.Info("the administrator whom the settings or the home ask for is not made", "reason", err)
+	case err != nil: // another node won the race
+		p.logs.Main.Info("did not create the administrator requested by the settings or by nactor user create", "reason", err)
 	default:
-		p.logs.Main.Info("made the administrator whom the settings or the home ask for")
+		p.logs.Main.Info("created the administrator requested by the settings or by nactor user create")
 	}
 	return true
 }
 
-// awaitAdmin goes on until there is an administrator, or the node ends. While nobody has asked for one it
-// offers a code to make one.
+// awaitAdmin runs until an administrator exists or the node stops. If none has been requested, it
+// issues a setup code for creating one.
 func (p *platform) awaitAdmin() {
-	t := time.NewTicker(readyPause)
+	t := time.NewTicker(readyPollInterval)
 	defer t.Stop()
 	next := func() bool {
 		select {
@@ -141,43 +144,44 @@ func (p *platform) awaitAdmin() {
 		}
 	}
 	t.Reset(time.Second)
-	change, err := p.newAdmin()
+	change, err := p.pendingAdmin()
 	if err != nil {
-		p.logs.Main.Error("cannot make an administrator", "err", err)
+		p.logs.Main.Error("cannot create the administrator", "err", err)
 	}
-	for offered := false; change != nil || p.cfg.Access.Required && !p.access.Accounts().HasAdmin(); {
+	for codeWritten := false; change != nil || p.cfg.Access.Required && !p.access.Accounts().HasAdmin(); {
 		if change != nil {
-			if p.appoint(context.Background(), change) {
+			if p.applyAdmin(context.Background(), change) {
 				break
 			}
-		} else if !offered {
-			offered = true
-			p.offerCode()
+		} else if !codeWritten {
+			codeWritten = true
+			p.writeSetupCode()
 		}
 		if !next() {
 			return
 		}
 	}
-	p.forgetNewAdmin()
+	p.removeAdminFiles()
 }
 
-// forgetNewAdmin removes the files that have served to make an administrator.
-func (p *platform) forgetNewAdmin() {
+// removeAdminFiles removes NewAdminFile and SetupCodeFile.
+func (p *platform) removeAdminFiles() {
 	for _, name := range []string{NewAdminFile, FirstCodeFile} {
 		if err := os.Remove(filepath.Join(p.cfg.DataDir(), name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			p.logs.Main.Warn("cannot remove a file that is of no use any more", "err", err)
+			p.logs.Main.Warn("cannot remove an obsolete administrator setup file", "err", err)
 		}
 	}
 }
 
-// newAdmin returns what makes the administrator that is asked for; nil: none is.
-func (p *platform) newAdmin() (auth.Change, error) {
+// pendingAdmin returns the change that creates the requested administrator, or nil if none is
+// requested.
+func (p *platform) pendingAdmin() (auth.Change, error) {
 	path := filepath.Join(p.cfg.DataDir(), NewAdminFile)
 	text, err := os.ReadFile(path)
 	if err == nil {
 		u := auth.User{}
 		if err := json.Unmarshal(text, &u); err != nil {
-			return nil, fmt.Errorf("%s is damaged: remove it, and run nactor user create again: %w", path, err)
+			return nil, fmt.Errorf("%s is corrupt: remove it and run nactor user create again: %w", path, err)
 		}
 		return auth.MakeAdmin{User: u}, nil
 	}
@@ -194,11 +198,11 @@ func (p *platform) newAdmin() (auth.Change, error) {
 	return auth.FirstAdmin{User: u}, nil
 }
 
-func (p *platform) offerCode() {
+func (p *platform) writeSetupCode() {
 	code := p.access.OfferCode()
 	path := filepath.Join(p.cfg.DataDir(), FirstCodeFile)
 	if err := os.WriteFile(path, []byte(code+"\n"), 0o600); err != nil {
-		p.logs.Main.Warn("cannot write the code for the first administrator", "err", err)
+		p.logs.Main.Warn("cannot write the setup code for the first administrator", "err", err)
 	}
 	p.logs.Main.Warn("there is no administrator yet: run nactor user create nacos --admin in this home, or send this code to POST /nacos/v1/auth/users/admin", "code", code, "home", p.cfg.Home)
 }

@@ -8,12 +8,12 @@ import (
 	"nactor/internal/backup"
 )
 
-// age says how old this node's data may be.
+// age reports whether this node's data may be stale, and how old it is.
 func (rd *readiness) age() (a backup.Age) {
 	if rd.storage.raft == nil {
 		return a
 	}
-	a.Stale = rd.storage.storeReady()
+	a.Stale = rd.storage.notReadyReason()
 	if rd.storage.raft.Leaderless() > 0 {
 		a.Stale = cmp.Or(a.Stale, "it has no contact with the raft leader")
 		a.LastResort = rd.lastResort()
@@ -21,17 +21,18 @@ func (rd *readiness) age() (a backup.Age) {
 	if st := rd.Status(); st.State != "UP" {
 		a.Stale = cmp.Or(a.Stale, st.Reason, "it is not ready")
 	}
-	if a.Stale != "" && rd.storage.raft.Index() > 1 { // the first entry only names the members
+	if a.Stale != "" && rd.storage.raft.Index() > 1 { // the first entry is only the raft configuration
 		a.LastChange, a.Unapplied = rd.storage.raft.LastChange()
 	}
 	return a
 }
 
-// lastResort reports whether this node has no leader to catch up with, and no other node serves
-// with one. Otherwise its data may be far from complete, and its users may have been deleted.
+// lastResort reports whether neither this node nor any other ready node has a leader. Otherwise
+// there is a better source: this node's data may be far from complete, and may include users that
+// have been deleted.
 func (rd *readiness) lastResort() bool {
 	m := rd.membership.gossip()
-	if _, led := rd.storage.raft.Leader(); led || m == nil {
+	if _, hasLeader := rd.storage.raft.Leader(); hasLeader || m == nil {
 		return false
 	}
 	return !slices.ContainsFunc(m.Members().All(), func(o *cluster.Member) bool {

@@ -12,15 +12,16 @@ import (
 
 var _ http.Bridge = (*migration)(nil)
 
-// openBridge makes this node's part of a bridge to another registry.
+// openBridge creates this node's part of a bridge to another registry.
 func (mg *migration) openBridge() {
 	mg.bridge = bridge.New(bridge.Config{
-		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, Process: mg.registry.services.Table.Process, Turn: mg.bridgeTurn, Alone: !configured(mg.cfg),
+		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, Process: mg.registry.services.Table.Process, Turn: mg.bridgeRole, Alone: !clustered(mg.cfg),
 	})
 	mg.registry.views.Watch(mg.bridge.Changed)
 }
 
-// bridgeNodes returns the ids of the nodes that a bridge runs on, the leader first: two that serve and know bridges.
+// bridgeNodes returns the IDs of the nodes that run the bridge, leader first: up to two ready nodes
+// that support bridges.
 func (mg *migration) bridgeNodes() (ids []string) {
 	members := mg.membership.gossip().Members()
 	for _, id := range members.Ring().Owners() {
@@ -31,12 +32,12 @@ func (mg *migration) bridgeNodes() (ids []string) {
 	return ids
 }
 
-// bridgeTurn returns what is this node's to do.
-func (mg *migration) bridgeTurn() bridge.Turn {
+// bridgeRole returns this node's role in the bridge.
+func (mg *migration) bridgeRole() bridge.Turn {
 	if mg.readiness.Status().State != "UP" || mg.java.Lead() {
 		return bridge.Rests
 	}
-	if !configured(mg.cfg) {
+	if !clustered(mg.cfg) {
 		return bridge.Leads
 	}
 	for i, id := range mg.bridgeNodes() {
@@ -49,14 +50,14 @@ func (mg *migration) bridgeTurn() bridge.Turn {
 
 // BridgeID implements http.Bridge.
 func (mg *migration) BridgeID() string {
-	is, _ := mg.bridge.Settings() // it is asked for again
-	return is.ID
+	current, _ := mg.bridge.Settings() // on error the ID is empty, and the caller asks again
+	return current.ID
 }
 
 // BridgeStatus implements http.Bridge.
 func (mg *migration) BridgeStatus() (any, error) {
 	leader := ""
-	if configured(mg.cfg) {
+	if clustered(mg.cfg) {
 		if ids := mg.bridgeNodes(); len(ids) > 0 && ids[0] != mg.storage.id() {
 			if m := mg.membership.gossip().Members().Find(ids[0]); m != nil {
 				leader = m.Addr()

@@ -12,11 +12,12 @@ import (
 	"nactor/persistence/database"
 )
 
-// checkTime is how long a port of another node may take to answer.
-const checkTime = 3 * time.Second
+// checkTimeout limits the port checks of one node.
+const checkTimeout = 3 * time.Second
 
-// Check returns why a node could not serve with these settings beside others of its cluster, which are named by their
-// HTTP addresses. Whoever is to take the place of a node that serves finds it out beforehand.
+// Check verifies that a node with these settings could use its database and connect to the other
+// nodes, given by their HTTP addresses. It lets a replacement fail before the running node is
+// stopped.
 func Check(ctx context.Context, cfg *settings.Config, others []string) error {
 	key, err := clusterKey(cfg)
 	if err != nil {
@@ -35,7 +36,8 @@ func Check(ctx context.Context, cfg *settings.Config, others []string) error {
 	return nil
 }
 
-// checkPorts connects to all ports that a node uses at another one. A peer with another key does not get past raft's.
+// checkPorts connects to all cluster ports of another node. The raft handshake also detects a
+// different cluster key.
 func checkPorts(ctx context.Context, cfg *settings.Config, key guard.Key, address string) error {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
@@ -45,18 +47,18 @@ func checkPorts(ctx context.Context, cfg *settings.Config, key guard.Key, addres
 	if err != nil {
 		return err
 	}
-	at := func(own int) string { return net.JoinHostPort(host, strconv.Itoa(port+own-cfg.Port)) }
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	peerAddr := func(localPort int) string { return net.JoinHostPort(host, strconv.Itoa(port+localPort-cfg.Port)) }
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	conn, err := guard.Dial(ctx, at(cfg.RaftPort()), key)
+	conn, err := guard.Dial(ctx, peerAddr(cfg.RaftPort()), key)
 	if err != nil {
 		return err
 	}
 	conn.Close()
-	for _, own := range []int{cfg.RemotePort(), cfg.SerfPort()} {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", at(own))
+	for _, localPort := range []int{cfg.RemotePort(), cfg.SerfPort()} {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", peerAddr(localPort))
 		if err != nil {
-			return fmt.Errorf("nodes of Nactor use this port between them, so it has to be open: %w", err)
+			return fmt.Errorf("this port has to be open between Nactor nodes: %w", err)
 		}
 		conn.Close()
 	}

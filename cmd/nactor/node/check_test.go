@@ -11,14 +11,14 @@ import (
 	"nactor/internal/settings"
 )
 
-// peer stands for another node of ours: it listens at the ports that a node uses at others, at all but one of these.
-func peer(t *testing.T, key, closed string) (address string) {
+// fakePeer listens on the cluster ports of a Nactor node, except for the one named by closed.
+func fakePeer(t *testing.T, key, closed string) (address string) {
 	t.Helper()
 	k, err := guard.ParseKey(key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	const first, last = 12000, 30000 // below the ports that the system gives to connections
+	const first, last = 12000, 30000 // below the ephemeral port range
 	for port := first; port < last; port += 7 {
 		raft, err := guard.Listen(net.JoinHostPort("127.0.0.1", strconv.Itoa(port-1000)), k, guard.Filter{})
 		if err != nil {
@@ -45,19 +45,19 @@ func peer(t *testing.T, key, closed string) (address string) {
 	return ""
 }
 
-// Whoever replaces a node learns before it stops that the new one could not join the others.
+// Check detects that a replacement node could not join, before the old node is stopped.
 func TestCheck(t *testing.T) {
 	const key = "0123456789-the-same-key"
 	cfg := &settings.Config{Mode: settings.Cluster, Storage: settings.Embedded, IP: "127.0.0.1", Port: 8848, ClusterKey: key,
 		Peers: []settings.Peer{{Host: "127.0.0.1", Port: 8848}}}
-	if err := Check(t.Context(), cfg, []string{peer(t, key, "")}); err != nil {
+	if err := Check(t.Context(), cfg, []string{fakePeer(t, key, "")}); err != nil {
 		t.Error(err)
 	}
-	if err := Check(t.Context(), cfg, []string{peer(t, "0123456789-another-key", "")}); !errors.Is(err, guard.ErrKeyDiffers) {
+	if err := Check(t.Context(), cfg, []string{fakePeer(t, "0123456789-another-key", "")}); !errors.Is(err, guard.ErrKeyDiffers) {
 		t.Errorf("another key: %v", err)
 	}
 	for _, closed := range []string{"actors", "gossip"} {
-		if err := Check(t.Context(), cfg, []string{peer(t, key, closed)}); err == nil || !strings.Contains(err.Error(), "has to be open") {
+		if err := Check(t.Context(), cfg, []string{fakePeer(t, key, closed)}); err == nil || !strings.Contains(err.Error(), "has to be open") {
 			t.Errorf("the port of %s is closed: %v", closed, err)
 		}
 	}

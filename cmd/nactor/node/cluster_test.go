@@ -6,27 +6,28 @@ import (
 	"nactor/cluster"
 )
 
-// Whoever stood still believes what others have forgotten, also when it did not serve at that moment.
-func TestJoinsAnewAfterAStandstill(t *testing.T) {
+// A stalled node may hold state that the others have dropped, even if it was not serving at the
+// time.
+func TestRejoinAfterStall(t *testing.T) {
 	for _, c := range []struct {
-		state         cluster.State
-		alone         bool
-		joins, serves bool
+		state           cluster.State
+		noPeers         bool
+		rejoin, serving bool
 	}{
 		{cluster.Ready, false, true, true},
-		{cluster.Joining, false, true, false}, // it starts, or has stepped back
+		{cluster.Joining, false, true, false}, // starting or unready
 		{cluster.Leaving, false, false, false},
 		{cluster.Ready, true, false, false},
 		{cluster.Joining, true, false, false},
 	} {
-		if joins, serves := joinsAnew(c.state, c.alone); joins != c.joins || serves != c.serves {
-			t.Errorf("%s, alone %v: joins %v, serves %v", c.state, c.alone, joins, serves)
+		if rejoin, serving := mustRejoin(c.state, c.noPeers); rejoin != c.rejoin || serving != c.serving {
+			t.Errorf("%s, no peers %v: rejoin %v, serving %v", c.state, c.noPeers, rejoin, serving)
 		}
 	}
 }
 
-func TestMemberWithoutARelease(t *testing.T) {
-	if got := member(&cluster.Member{Version: "2.0.3"}); got.Release != "0.1.0-dev" || got.Version != "2.0.3" {
+func TestMemberWithoutRelease(t *testing.T) {
+	if got := toHTTPMember(&cluster.Member{Version: "2.0.3"}); got.Release != "0.1.0-dev" || got.Version != "2.0.3" {
 		t.Errorf("got Nactor %q as Nacos %q", got.Release, got.Version)
 	}
 }

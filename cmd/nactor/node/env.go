@@ -15,32 +15,32 @@ import (
 	"nactor/internal/settings"
 )
 
-// env is what all parts of a node share: its settings, its logs and its end.
+// env is the state shared by all components of a node: settings, logs and lifecycle.
 type env struct {
 	cfg     *settings.Config
 	logs    *logging.Logs
 	release prometheus.Labels // version and commit of this binary
 	key     guard.Key
 
-	stopping context.Context // ends when Stop is called, before any part stops
-	ended    chan struct{}   // closed when the node ended by itself
-	endOnce  sync.Once
-	err      error // valid once ended is closed
+	stopping context.Context // canceled when Stop is called, before any component stops
+	failed   chan struct{}   // closed when the node has failed
+	failOnce sync.Once
+	err      error // valid once failed is closed
 }
 
-// configured reports whether the node is one of several.
-func configured(c *settings.Config) bool { return c.Mode == settings.Cluster }
+// clustered reports whether the node runs in cluster mode.
+func clustered(c *settings.Config) bool { return c.Mode == settings.Cluster }
 
-// diskFailed ends the node with a [DiskError].
-func (e *env) diskFailed(err error) { e.end(&DiskError{err}) }
+// diskFailed fails the node with a [DiskError].
+func (e *env) diskFailed(err error) { e.fail(&DiskError{err}) }
 
-func (e *env) listed(addr string) bool {
+func (e *env) inMemberList(addr string) bool {
 	return slices.ContainsFunc(e.cfg.Peers, func(p settings.Peer) bool { return p.String() == addr })
 }
 
-// every calls f now and then until the node stops.
-func (e *env) every(pause time.Duration, f func()) {
-	t := time.NewTicker(pause)
+// every calls f at the given interval until the node stops.
+func (e *env) every(interval time.Duration, f func()) {
+	t := time.NewTicker(interval)
 	defer t.Stop()
 	for {
 		select {
@@ -52,30 +52,29 @@ func (e *env) every(pause time.Duration, f func()) {
 	}
 }
 
-// Err returns why the node ended by itself, nil while it has not.
+// Err returns the error that made the node fail, or nil.
 func (e *env) Err() error {
 	select {
-	case <-e.ended:
+	case <-e.failed:
 		return e.err
 	default:
 		return nil
 	}
 }
 
-// end takes note that the node cannot go on.
-func (e *env) end(err error) {
-	e.endOnce.Do(func() {
+// fail records a fatal error. Only the first call has an effect.
+func (e *env) fail(err error) {
+	e.failOnce.Do(func() {
 		e.err = err
-		close(e.ended)
+		close(e.failed)
 	})
 }
 
-// httpAddr returns the address under which operators know the node with its store at an
-// address.
+// httpAddr converts a node's raft address to its HTTP address, by which operators know it.
 func (e *env) httpAddr(raftAddr string) string {
 	host, port, err := net.SplitHostPort(raftAddr)
-	p, bad := strconv.Atoi(port)
-	if err != nil || bad != nil {
+	p, portErr := strconv.Atoi(port)
+	if err != nil || portErr != nil {
 		return raftAddr
 	}
 	return net.JoinHostPort(host, strconv.Itoa(p+e.cfg.Port-e.cfg.RaftPort()))

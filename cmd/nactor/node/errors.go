@@ -2,17 +2,17 @@ package node
 
 import "errors"
 
-// ErrCopied says that another node lives on a copy of this one's data, or this one on a copy of
-// that one's.
+// ErrCopied means that two nodes have the same ID, because one runs on a copy of the other's data
+// directory.
 var ErrCopied = errors.New("its home was copied")
 
-// SettingsError says that a setting cannot be used, and what to do about it.
+// SettingsError reports an invalid setting and how to fix it.
 type SettingsError struct{ err error }
 
 func (e *SettingsError) Error() string { return e.err.Error() }
 func (e *SettingsError) Unwrap() error { return e.err }
 
-// DiskError says that a write to the disk has failed. The process must exit at once.
+// DiskError reports a failed disk write. The process must exit immediately.
 type DiskError struct{ err error }
 
 func (e *DiskError) Error() string { return e.err.Error() }

@@ -2,5 +2,5 @@
 
 package node
 
-// faultPoint is where tests make a node fail; see faultpoint_on.go.
+// faultPoint injects faults in test builds and is nil otherwise; see faultpoint_on.go.
 var faultPoint func(string)

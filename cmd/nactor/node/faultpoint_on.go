@@ -14,7 +14,7 @@ var (
 	faultPoints = parseFaults(os.Getenv("NACTOR_FAULT"))
 )
 
-// parseFaults reads "point=action,…".
+// parseFaults parses "point=action,…".
 func parseFaults(text string) map[string]string {
 	out := map[string]string{}
 	for _, f := range strings.Split(text, ",") {
@@ -25,8 +25,8 @@ func parseFaults(text string) map[string]string {
 	return out
 }
 
-// faultPoint does what NACTOR_FAULT says of a point, once: exit as if killed, stop until
-// SIGCONT, or panic.
+// faultPoint performs the action that NACTOR_FAULT assigns to point, at most once: exit as if
+// killed, stop until SIGCONT, or panic.
 func faultPoint(point string) {
 	faultMutex.Lock()
 	action := faultPoints[point]

@@ -84,7 +84,7 @@ func millis(d time.Duration) *int64 {
 	return new(d.Milliseconds())
 }
 
-// Actor implements http.Inspector. The form of the identity tells the kind.
+// Actor implements http.Inspector. The format of the identity determines the kind.
 func (in *inspector) Actor(ctx context.Context, identity string) (http.ActorDetail, error) {
 	if _, ok := naming.ParseIdentity(identity); ok {
 		return in.service(ctx, identity)
@@ -134,7 +134,7 @@ func serviceState(v *naming.View, serves bool) *http.ServiceState {
 }
 
 func (in *inspector) coordinator(ctx context.Context) (http.ActorDetail, error) {
-	if !configured(in.cfg) {
+	if !clustered(in.cfg) {
 		return http.ActorDetail{}, naming.NotFound("a standalone server has no upgrade coordinator")
 	}
 	a, err := in.upgrade.Actor(ctx)

@@ -8,22 +8,24 @@ import (
 	"nactor/persistence/records"
 )
 
-// isolationTime is for how long a node without a leader must keep reaching a node that has one
-// before it becomes unready. After a partition, gossip may recover before raft does.
+// isolationTime is how long a leaderless node must keep reaching a node that has a leader before it
+// becomes unready. After a partition, gossip may recover before raft does.
 const isolationTime = 3 * time.Second
 
-// isolation decides whether a node is isolated: cut off from the leader, but not from other nodes
-// that have one. A node that is cut off from all of those is the best that its clients have.
+// isolation detects that a node is cut off from the raft leader, but not from other nodes that have
+// one. A node that is cut off from all of them stays ready, because its clients have no better
+// option.
 type isolation struct {
-	since    time.Time // of the first of the consecutive probes that succeeded
+	since    time.Time // start of the current run of successful probes
 	isolated bool
 }
 
-// look is given the nodes that have a leader while this one has none. Gossip takes seconds to
-// notice a partition, so they count only if they respond to a probe.
-func (i *isolation) look(now time.Time, better []*cluster.Member, responds func(*cluster.Member) bool) bool {
+// update reports whether this node is isolated. withLeader lists the nodes that have a leader while
+// this one has none. Gossip takes seconds to detect a partition, so they count only if they respond
+// to a probe.
+func (i *isolation) update(now time.Time, withLeader []*cluster.Member, responds func(*cluster.Member) bool) bool {
 	switch {
-	case len(better) == 0, !i.isolated && !slices.ContainsFunc(better, responds):
+	case len(withLeader) == 0, !i.isolated && !slices.ContainsFunc(withLeader, responds):
 		*i = isolation{}
 	case i.since.IsZero():
 		i.since = now
@@ -33,13 +35,13 @@ func (i *isolation) look(now time.Time, better []*cluster.Member, responds func(
 	return i.isolated
 }
 
-// withLeader returns the other nodes that serve and have a leader.
+// withLeader returns the other ready nodes that have a leader.
 func (mb *membership) withLeader() []*cluster.Member {
 	return mb.gossip().Members().WithLeader(mb.storage.id(), mb.storage.voterIDs())
 }
 
-// current reports whether this node has applied all that was committed before the call, by passing
-// an empty write through the log. It takes as long as a write.
-func (rd *readiness) current() bool {
+// caughtUp reports whether this node has applied everything committed before the call. It sends a
+// barrier through the raft log, so it takes as long as a write.
+func (rd *readiness) caughtUp() bool {
 	return records.Barrier(rd.tasks.ctx, rd.storage.raft) == nil
 }

@@ -11,9 +11,9 @@ func TestIsolation(t *testing.T) {
 	var i isolation
 	now, peer := time.Now(), []*cluster.Member{{}}
 	for _, step := range []struct {
-		what               string
+		name               string
 		after              time.Duration
-		better             []*cluster.Member
+		withLeader         []*cluster.Member
 		responds, isolated bool
 	}{
 		{"cut off from all, before gossip knows", 0, peer, false, false},
@@ -25,8 +25,8 @@ func TestIsolation(t *testing.T) {
 		{"nobody has a leader", time.Second, nil, true, false},
 	} {
 		now = now.Add(step.after)
-		if got := i.look(now, step.better, func(*cluster.Member) bool { return step.responds }); got != step.isolated {
-			t.Errorf("%s: isolated %v", step.what, got)
+		if got := i.update(now, step.withLeader, func(*cluster.Member) bool { return step.responds }); got != step.isolated {
+			t.Errorf("%s: isolated %v", step.name, got)
 		}
 	}
 }

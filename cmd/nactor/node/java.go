@@ -21,96 +21,97 @@ import (
 	"nactor/internal/settings"
 )
 
-// javaNodes are the Java nodes among the listed ones, and this node's part among them.
+// javaNodes tracks the Java Nacos nodes in the member list, and this node's role among them.
 type javaNodes struct {
 	*observer.Observer
-	mg    *migration
-	since atomic.Int64                            // naming.Instant; from then on this cluster receives all heartbeats
-	hosts atomic.Pointer[map[string][]netip.Addr] // machines of the listed nodes, by their names
+	mg         *migration
+	checkSince atomic.Int64                            // naming.Instant since which this cluster receives all heartbeats
+	hosts      atomic.Pointer[map[string][]netip.Addr] // resolved addresses of the member list, by host name
 }
 
 var _ http.JavaNodes = (*javaNodes)(nil)
 
-// openJavaNodes reads from the store who leads.
+// openJavaNodes creates the observer, which reads from the store whether Java or Nactor leads.
 func (mg *migration) openJavaNodes() error {
 	j := &javaNodes{mg: mg}
 	j.resolve()
 	client := &nethttp.Client{Transport: &nethttp.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	o, err := observer.New(observer.Config{
-		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Listed: j.listed, Others: j.others,
+		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Listed: j.memberList, Others: j.others,
 		Client: &distro.Client{HTTP: client, IdentityKey: mg.cfg.Access.Identity.Header, IdentityValue: mg.cfg.Access.Identity.Value}, HTTP: client,
-		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, Decides: mg.storage.raft.IsLeader, New: j.unused, Served: j.served,
-		MayFollow: j.mayFollow, Follow: func(observer.Lead) { j.judge() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
+		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, Decides: mg.storage.raft.IsLeader, New: j.isNew, Served: j.anyReady,
+		MayFollow: j.checkHandover, Follow: func(observer.Lead) { j.onLeadChange() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
 		Owns: func(key naming.Key) bool { return mg.registry.services.Owner(key) == mg.storage.id() },
 	})
 	j.Observer, mg.java = o, j
 	return err
 }
 
-// runJavaNodes looks after them until ctx ends.
+// runJavaNodes starts the tasks that watch the Java nodes and sync from them until ctx is done.
 func (mg *migration) runJavaNodes(ctx context.Context) {
 	mg.tasks.Go(func() { mg.java.Run(ctx) })
-	mg.tasks.Go(func() { mg.every(resolveEvery, mg.java.resolve) })
-	mg.tasks.Go(func() { mg.every(accountsEvery, func() { mg.java.copyAccounts(ctx) }) })
-	mg.tasks.Go(func() { mg.every(configsEvery, func() { mg.java.copyConfigurations(ctx) }) })
+	mg.tasks.Go(func() { mg.every(resolveInterval, mg.java.resolve) })
+	mg.tasks.Go(func() { mg.every(accountsInterval, func() { mg.java.copyAccounts(ctx) }) })
+	mg.tasks.Go(func() { mg.every(configsInterval, func() { mg.java.copyConfigs(ctx) }) })
 	mg.tasks.Go(func() {
-		mg.every(switchesEvery, func() {
+		mg.every(switchesInterval, func() {
 			if err := mg.java.CopySwitches(ctx, mg.storage.settings); err != nil && ctx.Err() == nil {
-				mg.logs.Naming.Warn("the switches are not yet those of the Java nodes; it is tried again", "err", err)
+				mg.logs.Naming.Warn("cannot sync the switches from the Java nodes; will retry", "err", err)
 			}
 		})
 	})
 }
 
-// accountsEvery is how often users are compared. Java nodes themselves look every 15 s.
-const accountsEvery = 10 * time.Second
+// accountsInterval is how often users are synced. Java nodes reload theirs every 15 s.
+const accountsInterval = 10 * time.Second
 
-// copyAccounts has this cluster know the users that the Java nodes keep in themselves. The leader of the
-// store does it for all.
+// copyAccounts copies the users from the Java nodes' embedded storage. Only the raft leader does
+// this.
 func (j *javaNodes) copyAccounts(ctx context.Context) {
 	if !j.KeepAccounts() || !j.Decides() {
 		return
 	}
-	wait, cancel := context.WithTimeout(ctx, accountsEvery)
+	copyCtx, cancel := context.WithTimeout(ctx, accountsInterval)
 	defer cancel()
-	if err := j.CopyAccounts(wait, j.mg.platform.data.Accounts()); err != nil && ctx.Err() == nil {
-		j.mg.logs.Main.Warn("the users are not yet those of the Java nodes; it is tried again", "err", err)
+	if err := j.CopyAccounts(copyCtx, j.mg.platform.data.Accounts()); err != nil && ctx.Err() == nil {
+		j.mg.logs.Main.Warn("cannot sync the users from the Java nodes; will retry", "err", err)
 	}
 }
 
-// How often configurations are compared, and how long it may take to copy all of them.
+// How often configs are synced, and the timeout for copying all of them.
 const (
-	configsEvery = time.Second
-	configsTime  = 10 * time.Minute
+	configsInterval = time.Second
+	configsTimeout  = 10 * time.Minute
 )
 
-// copyConfigurations does the same for configurations and namespaces.
-func (j *javaNodes) copyConfigurations(ctx context.Context) {
+// copyConfigs is like copyAccounts, for configs and namespaces.
+func (j *javaNodes) copyConfigs(ctx context.Context) {
 	if !j.KeepConfigurations() || !j.Decides() {
 		return
 	}
-	wait, cancel := context.WithTimeout(ctx, configsTime)
+	copyCtx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	if err := j.CopyConfigurations(wait, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
-		j.mg.logs.Main.Warn("the configurations are not yet those of the Java nodes; it is tried again", "err", err)
+	if err := j.CopyConfigurations(copyCtx, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
+		j.mg.logs.Main.Warn("cannot sync the configs from the Java nodes; will retry", "err", err)
 	}
 }
 
-// switchesEvery is how often switches are compared. Who sets one here looks at it soon.
-const switchesEvery = 2 * time.Second
+// switchesInterval is how often switches are synced. It is short because an operator who sets a
+// switch on this node reads it back soon.
+const switchesInterval = 2 * time.Second
 
-// resolveEvery is how often the addresses of listed host names are looked up.
-const resolveEvery = 30 * time.Second
+// resolveInterval is how often the host names in the member list are resolved.
+const resolveInterval = 30 * time.Second
 
 func (j *javaNodes) resolve() {
 	all := map[string][]netip.Addr{}
 	if old := j.hosts.Load(); old != nil {
-		maps.Copy(all, *old) // they stay when a lookup fails
+		maps.Copy(all, *old) // keep the old addresses if a lookup fails
 	}
 	for _, p := range j.mg.cfg.Peers {
 		ips, err := net.LookupIP(p.Host)
 		if err != nil {
-			j.mg.logs.Main.Debug("a listed node was not looked up; its last address counts", "node", p, "err", err)
+			j.mg.logs.Main.Debug("cannot resolve a member; using its last known address", "node", p, "err", err)
 			continue
 		}
 		all[p.Host] = nil
@@ -123,8 +124,8 @@ func (j *javaNodes) resolve() {
 	j.hosts.Store(&all)
 }
 
-// Listed implements http.JavaNodes. All addresses of loopback are one machine. Once double write is
-// closed no Java node can be a member any more, so whoever calls is none.
+// Listed implements http.JavaNodes. All loopback addresses count as one machine. Once double write
+// is closed no Java node can be a member, so it returns false for every caller.
 func (j *javaNodes) Listed(a netip.Addr) bool {
 	if j.mg.upgrade.Stored().Closed() {
 		return false
@@ -137,7 +138,7 @@ func (j *javaNodes) Listed(a netip.Addr) bool {
 	return false
 }
 
-func (j *javaNodes) listed() []string {
+func (j *javaNodes) memberList() []string {
 	var out []string
 	for _, p := range j.mg.cfg.Peers {
 		out = append(out, p.String())
@@ -145,23 +146,23 @@ func (j *javaNodes) listed() []string {
 	return out
 }
 
-// others returns the other listed addresses at which no node of ours is.
+// others returns the addresses in the member list that no live Nactor node occupies.
 func (j *javaNodes) others() []string {
 	ms := j.mg.membership.gossip().Members()
-	return slices.DeleteFunc(j.listed(), func(a string) bool {
+	return slices.DeleteFunc(j.memberList(), func(a string) bool {
 		m := ms.At(a)
 		return a == j.Self || m != nil && m.Up()
 	})
 }
 
-// unused reports whether nothing was ever done with this cluster.
-func (j *javaNodes) unused() bool {
+// isNew reports whether this cluster has never been used.
+func (j *javaNodes) isNew() bool {
 	_, decided, err := j.mg.storage.raft.Document(upgrade.Document)
 	return err == nil && decided == 0 && j.mg.registry.views.Counts().Services == 0 && len(j.mg.membership.gossip().Members().Ring().Owners()) == 0
 }
 
-// served reports whether a node of ours has everything and serves it.
-func (j *javaNodes) served() bool {
+// anyReady reports whether any Nactor node is fully synced and serving.
+func (j *javaNodes) anyReady() bool {
 	owners := j.mg.membership.gossip().Members().Ring().Owners()
 	return j.mg.readiness.Status().State == "UP" || slices.ContainsFunc(owners, func(id string) bool { return id != j.mg.storage.id() })
 }
@@ -169,7 +170,8 @@ func (j *javaNodes) served() bool {
 // Lead implements http.JavaNodes.
 func (j *javaNodes) Lead() bool { return j != nil && j.Observer.Lead().Java }
 
-// Substitute implements http.JavaNodes. Before this node has looked there may be some.
+// Substitute implements http.JavaNodes. Until the first probe, it assumes that Java nodes may
+// exist.
 func (j *javaNodes) Substitute() bool {
 	if j == nil || j.Seats() != nil && len(j.Java()) == 0 {
 		return false
@@ -183,40 +185,41 @@ func (j *javaNodes) KeepConfigurations() bool {
 	return j.Lead() && j.mg.cfg.Storage == settings.Embedded
 }
 
-// awaited returns the address of a Java node that has gone by itself and may come back, "" if there is none.
+// awaited returns the address of a Java node that went down without being replaced and may come
+// back, or "" if there is none.
 func (j *javaNodes) awaited() string {
 	if j == nil {
 		return ""
 	}
 	ms := j.mg.membership.gossip().Members()
 	for _, address := range j.Observer.Lead().Awaited {
-		if ms.At(address) == nil && slices.Contains(j.listed(), address) {
+		if ms.At(address) == nil && slices.Contains(j.memberList(), address) {
 			return address
 		}
 	}
 	return ""
 }
 
-// KeepAccounts implements http.JavaNodes. Where nobody has to sign in, users are of use only to operators,
-// and each make has its own.
+// KeepAccounts implements http.JavaNodes. With authentication off, only operators need users, so
+// Java and Nactor nodes each keep their own.
 func (j *javaNodes) KeepAccounts() bool {
 	return (j.Lead() || j.Substitute()) && j.mg.cfg.Storage == settings.Embedded && j.mg.cfg.Access.Required
 }
 
-// judge has this node judge the health of instances, or leave it to the Java nodes.
-func (j *javaNodes) judge() {
-	j.since.Store(int64(j.mg.registry.clock.Now()))
+// onLeadChange turns this node's health checks on or off, depending on whether the Java nodes lead.
+func (j *javaNodes) onLeadChange() {
+	j.checkSince.Store(int64(j.mg.registry.clock.Now()))
 	j.mg.registry.applySwitches(j.mg.storage.settings.Switches())
 }
 
-// mayFollow returns why the Java nodes must not lead now: this cluster runs as 2.0, or they lack users or configurations
-// that it has.
-func (j *javaNodes) mayFollow(ctx context.Context) error {
+// checkHandover returns an error if the Java nodes must not take the lead now: the cluster is in
+// 2.0 mode, or they lack some of its users or configs.
+func (j *javaNodes) checkHandover(ctx context.Context) error {
 	if state := j.mg.upgrade.Stored(); state.Mode != switchover.V1 {
 		if state.Closed() {
-			return naming.Invalid("double write has been closed: this cluster cannot go back to 1.X")
+			return naming.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
 		}
-		return naming.Unavailable("the cluster runs as 2.0; it goes back to 1.X by itself some seconds after a Java node of 1.X has started at a listed address; try again then")
+		return naming.Unavailable("the cluster is in 2.0 mode; it downgrades automatically a few seconds after a Java 1.x node starts at an address in the member list; try again then")
 	}
 	if j.mg.cfg.Storage != settings.Embedded {
 		return nil
@@ -227,12 +230,12 @@ func (j *javaNodes) mayFollow(ctx context.Context) error {
 		}
 	}
 	if len(j.Observer.Lead().Awaited) > 0 {
-		return nil // none has changed here since they led
+		return nil // configs have been read-only since the Java nodes last led
 	}
 	return j.KnowConfigurations(ctx, j.contents())
 }
 
-// contents are the namespaces and configurations of this cluster.
+// contents gives access to the namespaces and configs of this cluster.
 func (j *javaNodes) contents() *server.Server {
 	return &server.Server{Settings: j.mg.storage.settings, Configs: j.mg.platform.configs}
 }
@@ -240,8 +243,8 @@ func (j *javaNodes) contents() *server.Server {
 // Store implements http.JavaNodes.
 func (j *javaNodes) Store() string { return string(j.StoreState()) }
 
-// reconciled waits until the services of this node are what the Java nodes hold, where those lead.
-func (mg *migration) reconciled(ctx context.Context) error {
+// reconcile waits until this node's services match those of the Java nodes, if they lead.
+func (mg *migration) reconcile(ctx context.Context) error {
 	for {
 		err := mg.java.Reconcile(ctx)
 		if err == nil && mg.java.KeepAccounts() && !mg.platform.access.Accounts().HasAdmin() {
@@ -250,16 +253,16 @@ func (mg *migration) reconciled(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		mg.readiness.setStatus("STARTING", "taking over what the Java nodes hold: "+err.Error())
+		mg.readiness.setStatus("STARTING", "syncing from the Java nodes: "+err.Error())
 		select {
-		case <-time.After(readyPause):
+		case <-time.After(readyPollInterval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// at returns the Java node at a listed address, nil if there is none. While the Java nodes lead, one that has stopped
-// answering still counts.
+// at returns the Java node at address, or nil if there is none. While the Java nodes lead, one that
+// has stopped responding still counts.
 func (j *javaNodes) at(address string) *observer.Seat {
 	for _, s := range j.Seats() {
 		if s.Address == address && (s.Kind == observer.Java || j.Lead() && !s.Seen.IsZero() && s.Kind != observer.Ours) {
@@ -269,7 +272,7 @@ func (j *javaNodes) at(address string) *observer.Seat {
 	return nil
 }
 
-// member shows a Java node in the list of members.
+// member converts a Java node to an entry of the member list.
 func (j *javaNodes) member(s *observer.Seat) http.Member {
 	host, port, _ := net.SplitHostPort(s.Address)
 	p, _ := strconv.Atoi(port)
@@ -280,9 +283,9 @@ func (j *javaNodes) member(s *observer.Seat) http.Member {
 	case observer.Silent:
 		m.State = "SUSPICIOUS"
 	}
-	for _, told := range s.Members {
-		if told.Address == s.Address && told.Extend.Raft != nil {
-			for name, g := range told.Extend.Raft.Groups {
+	for _, reported := range s.Members {
+		if reported.Address == s.Address && reported.Extend.Raft != nil {
+			for name, g := range reported.Extend.Raft.Groups {
 				m.RaftGroups = append(m.RaftGroups, http.RaftGroup{Name: name, Leader: g.Leader, Members: g.Members, Term: g.Term})
 			}
 		}
@@ -290,10 +293,10 @@ func (j *javaNodes) member(s *observer.Seat) http.Member {
 	return m
 }
 
-// upgradeMembers returns the Java nodes as the upgrade sees them: members of 1.X.
+// upgradeMembers returns the Java nodes as 1.x members of the upgrade.
 func (j *javaNodes) upgradeMembers() []upgrade.Member {
 	var out []upgrade.Member
-	for _, address := range j.listed() {
+	for _, address := range j.memberList() {
 		s := j.at(address)
 		if s == nil {
 			continue
@@ -309,8 +312,8 @@ func (j *javaNodes) upgradeMembers() []upgrade.Member {
 	return out
 }
 
-// explain tells who leads.
-func (j *javaNodes) explain() *switchover.Lead {
+// leadStatus reports whether Java or Nactor leads. It returns nil if that is undecided.
+func (j *javaNodes) leadStatus() *switchover.Lead {
 	lead := j.Observer.Lead()
 	switch {
 	case !lead.Decided():

@@ -17,20 +17,20 @@ import (
 	"nactor/internal/textfile"
 )
 
-// limitRule is Nacos's file of limits for clients of 2.x, data/loader/limitRule, over the
-// properties. It is read again when it changes.
+// limitRule holds the connection limits for 2.x clients. They come from Nacos's file
+// data/loader/limitRule, which overrides the properties and is reloaded when it changes.
 type limitRule struct {
 	path string
 	base grpc.Limits
 	log  *slog.Logger
 
 	text    []byte
-	trouble string // what was last said of it
+	lastErr string // the last error logged, to avoid repeats
 	current atomic.Pointer[grpc.Limits]
 }
 
-// ruleEvery is how often the file is looked at.
-const ruleEvery = 3 * time.Second
+// limitRuleInterval is how often the file is checked for changes.
+const limitRuleInterval = 3 * time.Second
 
 func newLimitRule(cfg *settings.Config, log *slog.Logger) *limitRule {
 	r := &limitRule{
@@ -38,14 +38,15 @@ func newLimitRule(cfg *settings.Config, log *slog.Logger) *limitRule {
 		base: grpc.Limits{Total: cfg.GRPCMaxClients, PerAddress: cfg.GRPCMaxPerIP},
 	}
 	r.current.Store(&r.base)
-	r.read()
+	r.reload()
 	return r
 }
 
-func (r *limitRule) now() *grpc.Limits { return r.current.Load() }
+func (r *limitRule) limits() *grpc.Limits { return r.current.Load() }
 
-// read takes the file as it is now. What cannot be read changes nothing.
-func (r *limitRule) read() {
+// reload applies the file's current content. If it is unreadable or invalid, the limits stay
+// unchanged.
+func (r *limitRule) reload() {
 	text, err := os.ReadFile(r.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		text, err = nil, nil
@@ -54,24 +55,24 @@ func (r *limitRule) read() {
 		return
 	}
 	next := r.base
-	if err == nil && len(bytes.TrimSpace(text)) > 0 { // Nacos makes an empty file
+	if err == nil && len(bytes.TrimSpace(text)) > 0 { // Nacos creates an empty file
 		var rule string
 		if rule, err = textfile.Decode(text); err == nil {
 			err = json.Unmarshal([]byte(rule), &next)
 		}
 		if err != nil {
-			err = fmt.Errorf("it is no JSON of limits: %w", err)
+			err = fmt.Errorf("invalid JSON: %w", err)
 		}
 	}
 	r.text = text
 	if err != nil {
-		if r.trouble != err.Error() {
-			r.trouble = err.Error()
-			r.log.Warn("the limits of 2.x clients stay as they are", "file", r.path, "error", err)
+		if r.lastErr != err.Error() {
+			r.lastErr = err.Error()
+			r.log.Warn("cannot load the connection limits for 2.x clients; keeping the previous ones", "file", r.path, "error", err)
 		}
 		return
 	}
-	r.trouble = ""
+	r.lastErr = ""
 	r.current.Store(&next)
-	r.log.Info("limits of 2.x clients", "file", r.path, "all", next.Total, "at one address", next.PerAddress, "addresses", len(next.Addresses), "applications", len(next.Apps))
+	r.log.Info("loaded the connection limits for 2.x clients", "file", r.path, "all", next.Total, "at one address", next.PerAddress, "addresses", len(next.Addresses), "applications", len(next.Apps))
 }

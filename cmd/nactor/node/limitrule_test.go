@@ -10,44 +10,43 @@ import (
 	"nactor/internal/settings"
 )
 
-// Nacos's file of limits lies over the properties, and is followed; one that cannot be read
-// changes nothing.
+// The limitRule file overrides the properties and is reloaded. An invalid file changes nothing.
 func TestLimitRule(t *testing.T) {
 	cfg := &settings.Config{Home: t.TempDir(), GRPCMaxClients: 100, GRPCMaxPerIP: 7}
 	var log strings.Builder
 	r := newLimitRule(cfg, slog.New(slog.NewTextHandler(&log, nil)))
 	const none = `{"monitorIpList":[],"countLimit":100,"countLimitPerClientIpDefault":7,"countLimitPerClientIp":{},"countLimitPerClientApp":{}}`
 	const some = `{"monitorIpList":["10.0.0.1"],"countLimit":5,"countLimitPerClientIpDefault":-1,"countLimitPerClientIp":{"10.0.0.2":3},"countLimitPerClientApp":{"a":1}}`
-	if got := r.now().String(); got != none {
+	if got := r.limits().String(); got != none {
 		t.Errorf("without a file: %s", got)
 	}
 	if err := os.MkdirAll(filepath.Dir(r.path), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct{ text, want, log string }{
-		{"", none, ""}, // as Nacos makes it
-		{some, some, "limits of 2.x clients"},
-		{`{"countLimit":`, some, "stay as they are"},
-		{`{"countLimit":9,"unknown":1}`, strings.Replace(none, "100", "9", 1), "limits of 2.x clients"},
-		{some, some, "limits of 2.x clients"},
+		{"", none, ""}, // as Nacos creates it
+		{some, some, "loaded the connection limits"},
+		{`{"countLimit":`, some, "keeping the previous ones"},
+		{`{"countLimit":9,"unknown":1}`, strings.Replace(none, "100", "9", 1), "loaded the connection limits"},
+		{some, some, "loaded the connection limits"},
 	} {
 		log.Reset()
 		if err := os.WriteFile(r.path, []byte(tt.text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		before := r.now()
-		r.read()
-		if got := r.now().String(); got != tt.want || !strings.Contains(log.String(), tt.log) {
+		before := r.limits()
+		r.reload()
+		if got := r.limits().String(); got != tt.want || !strings.Contains(log.String(), tt.log) {
 			t.Errorf("%s: %s, logged %s", tt.text, got, &log)
 		}
-		if r.read(); tt.log == "" && r.now() != before {
-			t.Error("the same again is new")
+		if r.reload(); tt.log == "" && r.limits() != before {
+			t.Error("an unchanged file replaced the limits")
 		}
 	}
 	if err := os.Remove(r.path); err != nil {
 		t.Fatal(err)
 	}
-	if r.read(); r.now().String() != none {
-		t.Errorf("after the file: %s", r.now())
+	if r.reload(); r.limits().String() != none {
+		t.Errorf("after removing the file: %s", r.limits())
 	}
 }

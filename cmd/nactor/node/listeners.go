@@ -34,43 +34,43 @@ type listeners struct {
 	readiness  *readiness
 	tasks      *tasks
 
-	listener        net.Listener
-	front           *http.Server
-	clientsListener net.Listener                // nil: a node of 1.X
-	clientFront     atomic.Pointer[grpc.Server] // likewise
-	clientRequests  *prometheus.SummaryVec
-	limitRule       *limitRule
-	memory          *budget.Budget // for large requests
+	httpListener net.Listener
+	httpServer   *http.Server
+	grpcListener net.Listener                // nil when running as 1.x
+	grpcServer   atomic.Pointer[grpc.Server] // nil when running as 1.x
+	grpcRequests *prometheus.SummaryVec
+	limitRule    *limitRule
+	memory       *budget.Budget // for large requests
 }
 
 // open binds the ports.
 func (l *listeners) open(context.Context) (err error) {
-	if l.listener, err = l.listen("HTTP", l.cfg.Port, l.cfg.HTTP); err != nil {
+	if l.httpListener, err = l.listen("HTTP", l.cfg.Port, l.cfg.HTTP); err != nil {
 		return err
 	}
-	return l.listenForClients()
+	return l.listenGRPC()
 }
 
 func (l *listeners) start(context.Context) error {
-	l.front = http.New(l.httpConfig())
-	l.front.NoteFigures()
-	l.tasks.Go(func() { l.every(http.FiguresEvery, l.front.NoteFigures) })
+	l.httpServer = http.New(l.httpConfig())
+	l.httpServer.NoteFigures()
+	l.tasks.Go(func() { l.every(http.FiguresEvery, l.httpServer.NoteFigures) })
 	l.tasks.Go(func() {
-		if err := l.front.Serve(l.listener); err != nil {
-			l.end(err)
+		if err := l.httpServer.Serve(l.httpListener); err != nil {
+			l.fail(err)
 		}
 	})
-	l.serveClients()
+	l.serveGRPC()
 	return nil
 }
 
-// stop ends the HTTP server. dismissClients has ended the gRPC server before.
+// stop shuts down the HTTP server. drainGRPC has already shut down the gRPC server.
 func (l *listeners) stop(ctx context.Context) (err error) {
-	if l.front != nil {
-		err = l.front.Shutdown(ctx)
+	if l.httpServer != nil {
+		err = l.httpServer.Shutdown(ctx)
 	}
-	if l.listener != nil {
-		_ = l.listener.Close() // Shutdown closes it only if Serve has begun
+	if l.httpListener != nil {
+		_ = l.httpListener.Close() // Shutdown closes it only if Serve has started
 	}
 	l.tasks.stop()
 	return err
@@ -85,13 +85,13 @@ func (l *listeners) httpConfig() http.Config {
 		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
 
 		Registry: r.services.Router, Reader: r.views, Subscriptions: r.views,
-		Structures: r.services.Asker, Audience: r.services.Asker, Pushes: l.pushes, Checks: r.checks,
+		Structures: r.services.Asker, Audience: r.services.Asker, Pushes: l.pushStats, Checks: r.checkStats,
 		Configs: p.configs, Listeners: p.configListeners(), SyncConfigs: p.sync,
 		Settings: p.data.Settings(mg.upgradeSettings()),
 		Database: l.storage.store.Writable, SyncStore: l.storage.syncStore, Age: l.readiness.age,
 
 		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner,
-		Upgrade: mg, Bridge: mg, By1X: mg.by1X,
+		Upgrade: mg, Bridge: mg, By1X: mg.in1XMode,
 		Inspector: &inspector{l.env, l.membership, r, mg.upgrade}, Loader: loader{l},
 	}
 	if mg.java != nil {
@@ -103,76 +103,75 @@ func (l *listeners) httpConfig() http.Config {
 	return c
 }
 
-// listenForClients takes the port of 2.x clients. A node of 1.X has none.
-func (l *listeners) listenForClients() (err error) {
+// listenGRPC binds the port for 2.x clients. A node running as 1.x has none.
+func (l *listeners) listenGRPC() (err error) {
 	if switchover.Old(l.cfg.AsVersion) {
 		return nil
 	}
-	l.clientsListener, err = l.listen("2.x clients (gRPC)", l.cfg.GRPCPort(), l.cfg.GRPC)
+	l.grpcListener, err = l.listen("2.x clients (gRPC)", l.cfg.GRPCPort(), l.cfg.GRPC)
 	return err
 }
 
-// listen takes a port of clients. The error names the setting that is at fault.
+// listen binds a client port. Its errors name the setting to change.
 func (l *listeners) listen(what string, port int, t settings.TLS) (net.Listener, error) {
-	var encrypted *tls.Config
+	var tlsConfig *tls.Config
 	if t.Enabled {
 		var err error
-		if encrypted, err = tlsport.Load(t.Files, l.logs.Main); err != nil {
+		if tlsConfig, err = tlsport.Load(t.Files, l.logs.Main); err != nil {
 			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", what, err)}
 		}
 	}
 	ln, err := net.Listen("tcp", net.JoinHostPort(l.cfg.BindAddress, strconv.Itoa(port)))
 	switch {
-	case err == nil && encrypted != nil:
-		return &tlsport.Listener{Listener: ln, Config: encrypted, Plain: func(from net.Addr) bool { return t.Plain || t.Local && l.onThisMachine(from) }}, nil
+	case err == nil && tlsConfig != nil:
+		return &tlsport.Listener{Listener: ln, Config: tlsConfig, Plain: func(from net.Addr) bool { return t.Plain || t.Local && l.isLocal(from) }}, nil
 	case err == nil:
 		return ln, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; stop what uses it, or set another server.port", what, port, err)
+		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another server.port", what, port, err)
 	case errors.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("listen for %s on port %d: %w; set another server.port", what, port, err)
 	}
-	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or leave it out to listen on all", what, err)
+	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or unset it to listen on all addresses", what, err)
 }
 
-// onThisMachine reports whether a connection is of this machine. Where the server listens on one
-// address only, that is where its own commands come from.
-func (l *listeners) onThisMachine(from net.Addr) bool {
+// isLocal reports whether a connection comes from this machine. If the server is bound to one
+// address, local CLI commands connect from that address.
+func (l *listeners) isLocal(from net.Addr) bool {
 	tcp, ok := from.(*net.TCPAddr)
 	return ok && (tcp.IP.IsLoopback() || tcp.IP.Equal(net.ParseIP(l.cfg.BindAddress)))
 }
 
-// serveClients starts the front for 2.x clients. They are told to try later until the node
-// serves.
-func (l *listeners) serveClients() {
-	if l.clientsListener == nil {
+// serveGRPC starts the server for 2.x clients. It tells them to retry until the node is ready.
+func (l *listeners) serveGRPC() {
+	if l.grpcListener == nil {
 		return
 	}
 	l.limitRule = newLimitRule(l.cfg, l.logs.Main)
-	l.tasks.Go(func() { l.every(ruleEvery, l.limitRule.read) })
+	l.tasks.Go(func() { l.every(limitRuleInterval, l.limitRule.reload) })
 	server := grpc.New(grpc.Config{
-		Answered: func(kind string, took time.Duration) { l.clientRequests.WithLabelValues(kind).Observe(took.Seconds()) },
+		Answered: func(kind string, took time.Duration) { l.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
 		Logger:   l.logs.Main, Registry: l.registry.services.Router, Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
-		Starting: func() bool { return l.readiness.Status().State != "UP" }, By1X: l.migration.by1X, MaxMessage: l.cfg.GRPCMaxMessage,
-		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.now, Memory: l.memory,
+		Starting: func() bool { return l.readiness.Status().State != "UP" }, By1X: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
+		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.limits, Memory: l.memory,
 	})
-	l.clientFront.Store(server)
-	l.registry.clients.Announce(front{l})
+	l.grpcServer.Store(server)
+	l.registry.clients.Announce(localConnections{l})
 	l.tasks.Go(func() {
-		if err := server.Serve(l.clientsListener); err != nil {
-			l.end(err)
+		if err := server.Serve(l.grpcListener); err != nil {
+			l.fail(err)
 		}
 	})
 }
 
-// dismissClients sends 2.x clients to another node, and takes no more.
-func (l *listeners) dismissClients(ctx context.Context) {
+// drainGRPC sends 2.x clients to other nodes and stops accepting new ones.
+func (l *listeners) drainGRPC(ctx context.Context) {
 	if l.registry.clients != nil {
 		l.registry.clients.Leave()
 	}
-	if f := l.clientFront.Load(); f != nil {
+	if f := l.grpcServer.Load(); f != nil {
 		_ = f.Shutdown(ctx)
-	} else if l.clientsListener != nil {
-		l.clientsListener.Close()
+	} else if l.grpcListener != nil {
+		l.grpcListener.Close()
 	}
 }

@@ -10,17 +10,17 @@ import (
 	"nactor/internal/naming"
 )
 
-// loader is the node as http.Loader, for operators.
+// loader implements http.Loader, with which operators inspect and rebalance client connections.
 type loader struct{ listeners *listeners }
 
 var (
 	_ http.Loader       = loader{}
-	_ connections.Front = front{}
+	_ connections.Front = localConnections{}
 )
 
 // Clients implements http.Loader.
 func (l loader) Clients() []http.Client {
-	f := l.listeners.clientFront.Load()
+	f := l.listeners.grpcServer.Load()
 	if f == nil {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (l loader) Loads(ctx context.Context) []http.ClientLoad {
 
 // Reset implements http.Loader.
 func (l loader) Reset(id, redirect string) {
-	if f := l.listeners.clientFront.Load(); f != nil {
+	if f := l.listeners.grpcServer.Load(); f != nil {
 		f.Reset(id, grpc.Redirect(redirect))
 	}
 }
@@ -57,28 +57,29 @@ func (l loader) Shrink(ctx context.Context, address string, keep int, redirect s
 	id := l.listeners.storage.id()
 	if address != l.listeners.membership.Self().Address() {
 		if id = l.listeners.membership.idOf(address); id == "" {
-			return naming.NotFound("%s is no node of this cluster", address)
+			return naming.NotFound("%s is not a member of this cluster", address)
 		}
 	}
 	return l.listeners.registry.clients.Shrink(ctx, id, keep, redirect)
 }
 
-// front is the node as connections.Front, for the other nodes.
-type front struct{ listeners *listeners }
+// localConnections implements connections.Front, through which other nodes query and shed this
+// node's client connections.
+type localConnections struct{ listeners *listeners }
 
 // Load implements connections.Front.
-func (f front) Load() connections.Load {
-	out := connections.Load{Load: http.HostLoad(), Limits: f.listeners.limitRule.now().String(), Release: f.listeners.release["version"]}
-	out.DiskFree, _ = files.Free(f.listeners.cfg.DataDir()) // else it is not known
-	if s := f.listeners.clientFront.Load(); s != nil {
+func (f localConnections) Load() connections.Load {
+	out := connections.Load{Load: http.HostLoad(), Limits: f.listeners.limitRule.limits().String(), Release: f.listeners.release["version"]}
+	out.DiskFree, _ = files.Free(f.listeners.cfg.DataDir()) // zero if unknown
+	if s := f.listeners.grpcServer.Load(); s != nil {
 		out.All, out.SDK = s.Count()
 	}
 	return out
 }
 
 // Shrink implements connections.Front.
-func (f front) Shrink(keep int, redirect string) {
-	if s := f.listeners.clientFront.Load(); s != nil {
+func (f localConnections) Shrink(keep int, redirect string) {
+	if s := f.listeners.grpcServer.Load(); s != nil {
 		s.Shrink(keep, grpc.Redirect(redirect))
 	}
 }

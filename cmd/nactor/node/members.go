@@ -23,11 +23,11 @@ type members struct {
 // Self implements http.Members.
 func (mb *membership) Self() http.Member {
 	if m := mb.gossip(); m != nil {
-		self := mb.withStore(m.Self())
+		self := mb.withRaftInfo(m.Self())
 		self.Problem = mb.problem(m.Members(), m.Self())
 		return self
 	}
-	port, problem := mb.listeners.listener.Addr().(*net.TCPAddr).Port, ""
+	port, problem := mb.listeners.httpListener.Addr().(*net.TCPAddr).Port, ""
 	if err := mb.storage.store.Writable(); err != nil {
 		problem = err.Error()
 	}
@@ -37,7 +37,8 @@ func (mb *membership) Self() http.Member {
 	}
 }
 
-// problem returns what is wrong with a member: why it cannot take part, or what its store cannot do.
+// problem describes what is wrong with a member: why it is incompatible, or why its store is
+// degraded.
 func (mb *membership) problem(ms *cluster.Members, m *cluster.Member) string {
 	text := cmp.Or(ms.Apart(m.ID), m.Problem())
 	if err := mb.storage.store.Writable(); m.ID == mb.storage.id() && err != nil {
@@ -46,42 +47,42 @@ func (mb *membership) problem(ms *cluster.Members, m *cluster.Member) string {
 	return text
 }
 
-// Members implements http.Members: all that were seen and have not left, those that are
-// listed, and the members of the store; without those that were removed for good.
+// Members implements http.Members. It returns the nodes seen in gossip that have not left, the
+// configured members and the raft peers, except those that were removed permanently.
 func (mb *membership) Members() []http.Member {
 	ms := mb.gossip()
 	if ms == nil {
 		return []http.Member{mb.Self()}
 	}
 	var out []http.Member
-	shown := map[string]bool{}
-	for _, up := range []bool{true, false} { // of a dead one whose address another has taken nothing is shown
+	added := map[string]bool{}
+	for _, up := range []bool{true, false} { // live nodes first: they hide a dead node with the same address
 		for _, m := range ms.Members().All() {
-			if m.Up() == up && !mb.storage.isRemoved(m.ID) && !shown[m.Addr()] && (m.Status != cluster.Left || mb.listed(m.Addr())) {
-				shows := mb.withStore(m)
-				shows.Problem = mb.problem(ms.Members(), m)
-				out = append(out, shows)
-				shown[m.Addr()] = true
+			if m.Up() == up && !mb.storage.isRemoved(m.ID) && !added[m.Addr()] && (m.Status != cluster.Left || mb.inMemberList(m.Addr())) {
+				entry := mb.withRaftInfo(m)
+				entry.Problem = mb.problem(ms.Members(), m)
+				out = append(out, entry)
+				added[m.Addr()] = true
 			}
 		}
 	}
-	unseen := func(addr string) {
+	addUnseen := func(addr string) {
 		host, port, err := net.SplitHostPort(addr)
-		if p, bad := strconv.Atoi(port); err == nil && bad == nil && !shown[addr] {
+		if p, portErr := strconv.Atoi(port); err == nil && portErr == nil && !added[addr] {
 			out = append(out, http.Member{IP: host, Port: p, State: "DOWN"})
-			shown[addr] = true
+			added[addr] = true
 		}
 	}
 	for _, p := range mb.cfg.Peers {
-		if s := mb.migration.java.at(p.String()); s != nil && !shown[s.Address] {
+		if s := mb.migration.java.at(p.String()); s != nil && !added[s.Address] {
 			out = append(out, mb.migration.java.member(s))
-			shown[s.Address] = true
+			added[s.Address] = true
 		}
-		unseen(p.String())
+		addUnseen(p.String())
 	}
 	for _, v := range mb.storage.raft.Peers() {
 		if ms.Members().Find(v.ID) == nil && !mb.storage.isRemoved(v.ID) {
-			unseen(mb.httpAddr(v.Addr))
+			addUnseen(mb.httpAddr(v.Addr))
 		}
 	}
 	return out
@@ -96,13 +97,13 @@ func (mb *membership) Store() http.StoreState {
 	return http.StoreState{Role: strings.ToUpper(st.State), Leader: mb.addrOf(st.Leader.ID), Term: st.Term}
 }
 
-// raftGroups are the names under which Nacos 2.0 shows its raft groups of naming. Here they
-// are one.
+// raftGroups are the names of Nacos 2.0's naming raft groups. Nactor reports its single group under
+// each of them.
 var raftGroups = []string{"naming_instance_metadata", "naming_persistent_service", "naming_persistent_service_v2", "naming_service_metadata"}
 
-// withStore adds what this node knows of the store that the member takes part in.
-func (mb *membership) withStore(of *cluster.Member) http.Member {
-	m := member(of)
+// withRaftInfo converts a member and adds the raft state as this node knows it.
+func (mb *membership) withRaftInfo(of *cluster.Member) http.Member {
+	m := toHTTPMember(of)
 	leader, ok := mb.storage.raft.Leader()
 	if !ok || m.State == "DOWN" || of.Leaderless {
 		return m
@@ -118,11 +119,11 @@ func (mb *membership) withStore(of *cluster.Member) http.Member {
 	return m
 }
 
-// unreportedRelease is the version of every release whose nodes do not gossip theirs.
+// unreportedRelease is the version of all releases that do not gossip their version.
 const unreportedRelease = "0.1.0-dev"
 
-// member shows a member in Nacos's words.
-func member(m *cluster.Member) http.Member {
+// toHTTPMember converts a gossip member to Nacos's representation.
+func toHTTPMember(m *cluster.Member) http.Member {
 	state := "DOWN"
 	switch {
 	case m.Status == cluster.Suspect:
@@ -136,7 +137,7 @@ func member(m *cluster.Member) http.Member {
 	}
 	seen := m.Seen
 	if m.Up() || m.Status == cluster.Apart {
-		seen = time.Now() // gossip probes all members all the time, and would have told
+		seen = time.Now() // gossip probes continuously and would have reported a failure
 	}
 	return http.Member{
 		IP: m.Host, Port: m.HTTPPort, State: state, Version: m.Version, RaftPort: m.RaftPort, LastRefresh: seen, ReadyToUpgrade: m.Ready,
@@ -144,7 +145,7 @@ func member(m *cluster.Member) http.Member {
 	}
 }
 
-// idOf returns the id of the node at an address, or "".
+// idOf returns the ID of the node at addr, or "".
 func (mb *membership) idOf(addr string) string {
 	if m := mb.gossip(); m != nil {
 		if found := m.Members().At(addr); found != nil {
@@ -158,7 +159,7 @@ func (mb *membership) idOf(addr string) string {
 	return ""
 }
 
-// addrOf returns the address of the node with an id.
+// addrOf returns the address of the node with the given ID.
 func (mb *membership) addrOf(id string) string {
 	if m := mb.gossip(); m != nil {
 		if found := m.Members().Find(id); found != nil {
@@ -169,7 +170,7 @@ func (mb *membership) addrOf(id string) string {
 	return mb.Self().Address()
 }
 
-// owner returns the address of the node that a service lives on; "" when it is not known.
+// owner returns the address of the node that owns a service, or "" if it is unknown.
 func (mb *membership) owner(key naming.Key) string {
 	ms := mb.gossip()
 	if ms == nil {

@@ -30,11 +30,11 @@ type membership struct {
 	listeners *listeners
 
 	cluster *cluster.Cluster
-	remote  *guard.Remote // nil: standalone
+	remote  *guard.Remote // nil if standalone
 }
 
 func (mb *membership) start(context.Context) error {
-	if configured(mb.cfg) {
+	if clustered(mb.cfg) {
 		return mb.join()
 	}
 	if err := mb.cluster.StartStandalone(cluster.Config{Logger: mb.logs.Main, Hosts: []cluster.Host{mb.registry.services.Host}}); err != nil {
@@ -46,28 +46,28 @@ func (mb *membership) start(context.Context) error {
 
 func (mb *membership) stop(ctx context.Context) error { return mb.cluster.Stop(ctx) }
 
-// ports between nodes, as this node advertises them.
+// self returns this node as it advertises itself in gossip.
 func (mb *membership) self() cluster.Member {
 	return cluster.Member{
-		ID: mb.storage.id(), Host: mb.cfg.IP, HTTPPort: mb.listeners.listener.Addr().(*net.TCPAddr).Port,
+		ID: mb.storage.id(), Host: mb.cfg.IP, HTTPPort: mb.listeners.httpListener.Addr().(*net.TCPAddr).Port,
 		RemotePort: mb.cfg.RemotePort(), RaftPort: mb.cfg.RaftPort(), SerfPort: mb.cfg.SerfPort(), Version: mb.cfg.AsVersion,
 		Release: mb.release["version"],
 		Full:    mb.storage.store.Writable() != nil,
 		Cluster: mb.storage.clusterID(),
-		Settled: mb.storage.raft.Begun(), // from the first word on: else a new node could make a cluster of its own with those that restart
+		Settled: mb.storage.raft.Begun(), // in the first message, or a new node could bootstrap a second cluster with restarting ones
 	}
 }
 
-// CheckKey is an error when the nodes of a cluster could not trust each other. A server that waits for its
-// ports finds out beforehand.
+// CheckKey returns an error if the cluster key is invalid, or is required and missing. A server
+// that has to wait for its ports calls it first, to fail early.
 func CheckKey(cfg *settings.Config) error {
 	_, err := clusterKey(cfg)
 	return err
 }
 
-// clusterKey returns the key by which the nodes trust each other.
+// clusterKey returns the key with which the nodes authenticate each other.
 func clusterKey(cfg *settings.Config) (key guard.Key, err error) {
-	if !configured(cfg) {
+	if !clustered(cfg) {
 		return key, nil
 	}
 	if cfg.ClusterKey != "" {
@@ -85,7 +85,7 @@ func clusterKey(cfg *settings.Config) (key guard.Key, err error) {
 	return key, nil
 }
 
-// join starts the actors and the membership. The node is not ready afterwards.
+// join starts the actor system and gossip. It does not make the node ready.
 func (mb *membership) join() error {
 	self := mb.self()
 	var err error
@@ -115,7 +115,7 @@ func (mb *membership) join() error {
 	if err != nil {
 		return err
 	}
-	if err := reach(self.RemoteAddr()); err != nil {
+	if err := checkReachable(self.RemoteAddr()); err != nil {
 		return err
 	}
 	mb.registry.services.Host.Place(mb.cluster.System())
@@ -123,21 +123,21 @@ func (mb *membership) join() error {
 	return nil
 }
 
-// reach checks that this node's own address leads to it, as the others will be told.
-func reach(addr string) error {
-	conn, err := net.DialTimeout("tcp", addr, reachTime)
+// checkReachable checks that this node can be reached at the address that it advertises.
+func checkReachable(addr string) error {
+	conn, err := net.DialTimeout("tcp", addr, reachTimeout)
 	if err != nil {
 		return fmt.Errorf("other nodes would not reach this one at %s: %w; set nacos.inetutils.ip-address to an address of this machine that they can use", addr, err)
 	}
 	return conn.Close()
 }
 
-const reachTime = 3 * time.Second
+const reachTimeout = 3 * time.Second
 
-// gossip returns who is here; nil while this node has not joined, or is alone.
+// gossip returns the gossip membership, or nil if this node is standalone or has not joined yet.
 func (mb *membership) gossip() *cluster.Membership { return mb.cluster.Membership() }
 
-// seeds returns the gossip ports of the nodes to join.
+// seeds returns the gossip addresses of the nodes to join.
 func (mb *membership) seeds() []string {
 	var out []string
 	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
@@ -146,10 +146,10 @@ func (mb *membership) seeds() []string {
 	return out
 }
 
-// membersChanged acts on a new state of the membership.
+// membersChanged applies a new membership view.
 func (mb *membership) membersChanged(ms *cluster.Members) {
 	if ms.Rival() != nil {
-		return // becomeReady waits whether it is an earlier life; a copy must not speak in this node's name
+		return // becomeReady waits to see if it is a previous incarnation; a copy must not act as this node
 	}
 	id := mb.storage.id()
 	ring := ms.Ring()
@@ -168,7 +168,7 @@ func (mb *membership) membersChanged(ms *cluster.Members) {
 	mb.peers.wake.Send()
 }
 
-// owners returns the ids of the other nodes that own services.
+// owners returns the IDs of the other nodes that own services.
 func (mb *membership) owners() []string {
 	var ids []string
 	for _, m := range mb.gossip().Members().All() {
@@ -179,7 +179,7 @@ func (mb *membership) owners() []string {
 	return ids
 }
 
-// missing returns the listed nodes that are not here, of either make.
+// missing returns the configured members that are up neither as Nactor nor as Java nodes.
 func (mb *membership) missing() []string {
 	var out []string
 	ms := mb.gossip().Members()
@@ -191,8 +191,8 @@ func (mb *membership) missing() []string {
 	return out
 }
 
-// alone reports whether no other node is here.
-func (mb *membership) alone() bool {
+// noLivePeers reports whether no other node is up.
+func (mb *membership) noLivePeers() bool {
 	for _, m := range mb.gossip().Members().All() {
 		if m.ID != mb.storage.id() && m.Up() {
 			return false
@@ -201,9 +201,9 @@ func (mb *membership) alone() bool {
 	return true
 }
 
-// heirs reports whether there are nodes that may take over what this one owns: others that are
-// not about to stop too.
-func (mb *membership) heirs() bool {
+// hasSuccessors reports whether another node that is not leaving could take over this node's
+// services.
+func (mb *membership) hasSuccessors() bool {
 	for _, m := range mb.gossip().Members().All() {
 		if m.ID != mb.storage.id() && m.State != cluster.Leaving && (m.Up() || m.Status == cluster.Suspect) {
 			return true

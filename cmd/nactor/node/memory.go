@@ -9,14 +9,14 @@ import (
 	"nactor/internal/budget"
 )
 
-// memoryForRequests returns the budget of large requests: half of what this process may use. The other half is for the
-// registry, and for what the collector has not found yet.
+// memoryForRequests returns the memory budget for large requests: half of the process's limit. The
+// other half is for the registry and for uncollected garbage.
 func memoryForRequests() *budget.Budget {
-	limit := debug.SetMemoryLimit(-1) // as it is
+	limit := debug.SetMemoryLimit(-1) // reads the limit without changing it
 	if limit == math.MaxInt64 {
 		total, err := memlimit.FromSystem()
 		if err != nil {
-			return nil // nobody knows of a limit
+			return nil // no known limit
 		}
 		limit = int64(total)
 	}

@@ -7,8 +7,8 @@ import (
 	"nactor/internal/migrate/bridge"
 )
 
-// migration is the upgrade from 1.X to 2.0 (upgrade.go), the replacement of Java nodes (java.go)
-// and the bridge to another registry (bridge.go).
+// migration covers the 1.x to 2.0 upgrade (upgrade.go), the replacement of Java nodes (java.go) and
+// the bridge to another registry (bridge.go).
 type migration struct {
 	*env
 	storage    *storage
@@ -19,14 +19,14 @@ type migration struct {
 	tasks      *tasks
 
 	upgrade *upgrade.Upgrade
-	java    *javaNodes // nil: standalone
+	java    *javaNodes // nil if standalone
 	bridge  *bridge.Bridge
 }
 
-// open runs before the services do: their rules depend on whether Java nodes lead.
+// open must run before the services start, because their rules depend on whether Java nodes lead.
 func (mg *migration) open(context.Context) error {
 	mg.openBridge()
-	if !configured(mg.cfg) {
+	if !clustered(mg.cfg) {
 		return nil
 	}
 	return mg.openJavaNodes()
@@ -34,7 +34,7 @@ func (mg *migration) open(context.Context) error {
 
 func (mg *migration) start(context.Context) error {
 	mg.tasks.run(mg.bridge.Run)
-	if configured(mg.cfg) {
+	if clustered(mg.cfg) {
 		mg.configureUpgrade()
 		mg.tasks.run(mg.upgrade.Run)
 		mg.runJavaNodes(mg.tasks.ctx)

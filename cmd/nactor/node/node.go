@@ -15,21 +15,21 @@ import (
 	"nactor/internal/wake"
 )
 
-// Options are what a node is made from.
+// Options configure a node.
 type Options struct {
 	Config *settings.Config
 	Logs   *logging.Logs
-	// Serving is called once, when HTTP is answered, if only to say what the node waits for. An
-	// error ends the start. nil: nobody wants to know.
+	// Serving, if set, is called once when the HTTP server is up, which may be before the node is
+	// ready. An error aborts the start.
 	Serving func(addr string) error
-	// Version and Commit are those of this program, for its metrics.
+	// Version and Commit identify this binary in metrics.
 	Version, Commit string
 }
 
-// Node is a running node. It wires its parts, and starts and stops them in order.
+// Node is a running node. It wires its components together, and starts and stops them in order.
 type Node struct {
 	*env
-	beginStop context.CancelFunc // ends env.stopping
+	beginStop context.CancelFunc // cancels env.stopping
 
 	storage    storage
 	peers      raftPeers
@@ -42,8 +42,8 @@ type Node struct {
 	snapshot   snapshot
 }
 
-// Start boots a node and returns when it serves. The error says what an operator can do;
-// nothing is left running then, except after a [DiskError].
+// Start starts a node and returns when it is ready. On error nothing is left running, except after
+// a [DiskError].
 func Start(ctx context.Context, o Options) (*Node, error) {
 	key, err := clusterKey(o.Config)
 	if err != nil {
@@ -61,7 +61,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 
 func (n *Node) start(ctx context.Context, serving func(addr string) error) error {
 	for _, step := range []func(context.Context) error{
-		n.listeners.open, // first: it is the cheapest way to find out that another server is there
+		n.listeners.open, // first: the cheapest way to detect another running server
 		n.storage.start,
 		n.platform.start,
 		n.registry.open,
@@ -84,22 +84,22 @@ func (n *Node) start(ctx context.Context, serving func(addr string) error) error
 			return err
 		}
 	}
-	if configured(n.cfg) {
+	if clustered(n.cfg) {
 		return n.readiness.becomeReady(ctx)
 	}
 	n.registry.tasks.run(n.registry.services.Resume)
 	return nil
 }
 
-// Stop ends the node: requests that were accepted are answered, what was promised is
-// written. It returns when all is done or ctx ends.
+// Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
+// returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {
 	n.beginStop()
-	n.listeners.dismissClients(ctx)
+	n.listeners.drainGRPC(ctx)
 	if n.Err() == nil {
 		n.readiness.leaveCluster(ctx)
 	}
-	// The reverse of start. After a failed start, some of the parts have nothing to stop.
+	// The reverse order of start. After a failed start, some components have nothing to stop.
 	for _, stop := range []func(context.Context) error{
 		n.listeners.stop,
 		n.readiness.stop,
@@ -117,17 +117,17 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 }
 
 // Addr returns the address of the HTTP server.
-func (n *Node) Addr() string { return n.listeners.listener.Addr().String() }
+func (n *Node) Addr() string { return n.listeners.httpListener.Addr().String() }
 
-// Done is closed when the node has ended by itself; Err then says why. Stop is still to be
-// called.
-func (n *Node) Done() <-chan struct{} { return n.ended }
+// Done returns a channel that is closed when the node has failed; Err then returns the cause. The
+// caller must still call Stop.
+func (n *Node) Done() <-chan struct{} { return n.failed }
 
-// newNode gives each part the others that it calls. Nothing runs yet.
+// newNode wires the components to each other without starting them.
 func newNode(o Options, key guard.Key) *Node {
 	stopping, beginStop := context.WithCancel(context.Background())
 	e := &env{
-		cfg: o.Config, logs: o.Logs, key: key, stopping: stopping, ended: make(chan struct{}),
+		cfg: o.Config, logs: o.Logs, key: key, stopping: stopping, failed: make(chan struct{}),
 		release: prometheus.Labels{"version": o.Version, "commit": o.Commit},
 	}
 	n := &Node{env: e, beginStop: beginStop}

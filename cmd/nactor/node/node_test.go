@@ -12,7 +12,7 @@ import (
 )
 
 // A start that fails at any step releases the ports and the store, so the next one works.
-func TestFailedStartStopsAllParts(t *testing.T) {
+func TestFailedStartStopsAllComponents(t *testing.T) {
 	port := proctest.FreePort(t)
 	address := func(offset int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)) }
 	for mode, offsets := range map[string][]int{

@@ -22,7 +22,8 @@ import (
 	"nactor/persistence/records"
 )
 
-// platform is configs, accounts and namespaces, in the node's store or in an external database.
+// platform manages configs, accounts and namespaces, in the node's store or in an external
+// database.
 type platform struct {
 	*env
 	storage    *storage
@@ -32,11 +33,11 @@ type platform struct {
 	readiness  *readiness
 	tasks      *tasks
 
-	data     platformData
-	database *database.Store  // nil: the data is in the node's store
-	tellJava *notify.Notifier // of changes in the database; nil: there is none
-	access   *access.Control
-	configs  *service.Service
+	data         platformData
+	database     *database.Store  // nil with embedded storage
+	javaNotifier *notify.Notifier // notifies Java nodes of database changes; nil with embedded storage
+	access       *access.Control
+	configs      *service.Service
 }
 
 func (p *platform) start(ctx context.Context) error {
@@ -45,7 +46,7 @@ func (p *platform) start(ctx context.Context) error {
 	}
 	p.openAccess()
 	if p.database != nil {
-		p.tasks.Go(p.warnOfShippedPassword)
+		p.tasks.Go(p.warnIfDefaultPassword)
 	}
 	return p.openConfigs()
 }
@@ -58,17 +59,17 @@ func (p *platform) stop(context.Context) error {
 	return p.database.Close()
 }
 
-// platformData keeps what is not about services: configurations, accounts and namespaces.
+// platformData stores everything other than services: configs, accounts and namespaces.
 type platformData interface {
 	Configurations() configs.Store
 	Accounts() auth.Store
-	// Settings returns the switches of own, and the namespaces of the platform.
-	Settings(own naming.Settings) naming.Settings
-	// reload puts the accounts in force that this node has after a sync of its configurations.
+	// Settings combines the switches of local with the platform's namespaces.
+	Settings(local naming.Settings) naming.Settings
+	// reload applies the accounts that this node has after a config sync.
 	reload() error
 }
 
-// sync does the same for what the platform keeps.
+// sync is like storage.syncStore, for configs, accounts and namespaces.
 func (p *platform) sync(ctx context.Context) error {
 	if err := p.configs.Sync(ctx); err != nil {
 		return err
@@ -76,8 +77,7 @@ func (p *platform) sync(ctx context.Context) error {
 	return errors.Join(p.data.reload(), p.storage.settings.Reload(ctx))
 }
 
-// openData opens the database that is configured, or finds the place for platform data in the node's own
-// store.
+// openData opens the external database if one is configured, and otherwise uses the node's store.
 func (p *platform) openData(ctx context.Context) error {
 	if p.cfg.Storage != settings.External {
 		accounts, err := records.OpenAccounts(p.storage.store)
@@ -92,9 +92,9 @@ func (p *platform) openData(ctx context.Context) error {
 	}
 	p.database = db
 	p.data = external{p}
-	p.tellJava = notify.New(notify.Config{Nodes: p.javaMembers, Header: p.asServer(), Logger: p.logs.Main})
+	p.javaNotifier = notify.New(notify.Config{Nodes: p.javaMembers, Header: p.serverHeader(), Logger: p.logs.Main})
 	p.tasks.Go(func() { db.Run(p.stopping) })
-	p.tasks.Go(func() { p.tellJava.Run(p.stopping) })
+	p.tasks.Go(func() { p.javaNotifier.Run(p.stopping) })
 	return nil
 }
 
@@ -103,36 +103,37 @@ func databaseOptions(cfg *settings.Config) database.Options {
 	return database.Options{Platform: database.Platform(d.Platform), Servers: d.Servers, MaxOpen: d.MaxOpen, MaxIdle: d.MaxIdle, ConnectTimeout: d.ConnectTimeout, IdleTime: d.IdleTime, LifeTime: d.LifeTime}
 }
 
-// warnOfShippedPassword looks for the administrator that the tables of a Nacos come with.
-func (p *platform) warnOfShippedPassword() {
-	const shipped = "nacos"
-	u, found := p.access.Accounts().User(shipped)
-	if found && bcrypt.CompareHashAndPassword([]byte(u.Hash), []byte(shipped)) == nil {
-		p.logs.Main.Warn("the administrator nacos in the database has the password that Nacos is shipped with, which everybody knows: change it")
+// warnIfDefaultPassword warns if the administrator from Nacos's database schema still has the
+// default password.
+func (p *platform) warnIfDefaultPassword() {
+	const defaultAdmin = "nacos"
+	u, found := p.access.Accounts().User(defaultAdmin)
+	if found && bcrypt.CompareHashAndPassword([]byte(u.Hash), []byte(defaultAdmin)) == nil {
+		p.logs.Main.Warn("the administrator nacos in the database still has the Nacos default password; change it")
 	}
 }
 
-// embedded is the node's own store.
+// embedded is the platformData in the node's own store.
 type embedded struct {
 	configurations configs.Store
 	accounts       *records.Accounts
 }
 
-func (e embedded) Configurations() configs.Store                { return e.configurations }
-func (e embedded) Accounts() auth.Store                         { return e.accounts }
-func (e embedded) Settings(own naming.Settings) naming.Settings { return own }
-func (e embedded) reload() error                                { return e.accounts.Reload() }
+func (e embedded) Configurations() configs.Store                  { return e.configurations }
+func (e embedded) Accounts() auth.Store                           { return e.accounts }
+func (e embedded) Settings(local naming.Settings) naming.Settings { return local }
+func (e embedded) reload() error                                  { return e.accounts.Reload() }
 
-// external is a database that other nodes use too. They are told at once what this one has written. What they
-// miss, they find by themselves a little later.
+// external is the platformData in a database shared with other nodes. They are notified of this
+// node's writes immediately, and pick up missed ones later by polling.
 type external struct{ p *platform }
 
 func (e external) Configurations() configs.Store {
 	return sharedConfigs{e.p.database.Configurations(), e.p}
 }
 func (e external) Accounts() auth.Store { return sharedAccounts{e.p.database.Accounts(), e.p} }
-func (e external) Settings(own naming.Settings) naming.Settings {
-	return sharedSettings{own, e.p.database.Namespaces(), e.p}
+func (e external) Settings(local naming.Settings) naming.Settings {
+	return sharedSettings{local, e.p.database.Namespaces(), e.p}
 }
 
 func (external) reload() error { return nil }
@@ -144,7 +145,7 @@ type sharedConfigs struct {
 
 // Change implements [configs.Store].
 func (s sharedConfigs) Change(ctx context.Context, names []configs.Name, change func([]*configs.Config) (configs.Changes, error)) error {
-	releases := map[configs.Name][]configs.Name{} // that go with a configuration
+	grayReleases := map[configs.Name][]configs.Name{} // removed together with their config
 	for _, name := range names {
 		e, err := s.Entry(name.Key)
 		if err != nil {
@@ -156,24 +157,24 @@ func (s sharedConfigs) Change(ctx context.Context, names []configs.Name, change 
 				all = append(all, n)
 			}
 		}
-		releases[configs.Name{Key: name.Key}] = all
+		grayReleases[configs.Name{Key: name.Key}] = all
 	}
-	var done configs.Changes
-	err := s.Store.Change(ctx, names, func(now []*configs.Config) (_ configs.Changes, err error) {
-		done, err = change(now)
-		return done, err
+	var applied configs.Changes
+	err := s.Store.Change(ctx, names, func(current []*configs.Config) (_ configs.Changes, err error) {
+		applied, err = change(current)
+		return applied, err
 	})
-	if err != nil && naming.KindOf(err) != naming.KindUnavailable { // what is unavailable may have been done
+	if err != nil && naming.KindOf(err) != naming.KindUnavailable { // after an unavailable error, the write may have been applied
 		return err
 	}
 	var changed []configs.Name
-	for _, c := range done.Write {
+	for _, c := range applied.Write {
 		changed = append(changed, c.Name)
 	}
-	for _, name := range done.Remove {
-		changed = append(append(changed, name), releases[name]...)
+	for _, name := range applied.Remove {
+		changed = append(append(changed, name), grayReleases[name]...)
 	}
-	s.p.tellOfConfigs(changed)
+	s.p.notifyConfigsChanged(changed)
 	return err
 }
 
@@ -184,41 +185,41 @@ type sharedAccounts struct {
 
 // Change implements [auth.Store].
 func (s sharedAccounts) Change(ctx context.Context, c auth.Change) error {
-	return s.p.told(s.Store.Change(ctx, c))
+	return s.p.notifyOnSuccess(s.Store.Change(ctx, c))
 }
 
-// sharedSettings are the namespaces of the database and the switches of this cluster.
+// sharedSettings combines the database's namespaces with this cluster's switches.
 type sharedSettings struct {
 	naming.Settings
-	all naming.Namespaces
-	p   *platform
+	namespaces naming.Namespaces
+	p          *platform
 }
 
-func (s sharedSettings) Namespaces() []naming.Namespace { return s.all.Namespaces() }
+func (s sharedSettings) Namespaces() []naming.Namespace { return s.namespaces.Namespaces() }
 
 func (s sharedSettings) CreateNamespace(ctx context.Context, ns naming.Namespace) (bool, error) {
-	created, err := s.all.CreateNamespace(ctx, ns)
-	return created, s.p.told(err)
+	created, err := s.namespaces.CreateNamespace(ctx, ns)
+	return created, s.p.notifyOnSuccess(err)
 }
 
 func (s sharedSettings) UpdateNamespace(ctx context.Context, ns naming.Namespace) error {
-	return s.p.told(s.all.UpdateNamespace(ctx, ns))
+	return s.p.notifyOnSuccess(s.namespaces.UpdateNamespace(ctx, ns))
 }
 
 func (s sharedSettings) RemoveNamespace(ctx context.Context, id string) error {
-	return s.p.told(s.all.RemoveNamespace(ctx, id))
+	return s.p.notifyOnSuccess(s.namespaces.RemoveNamespace(ctx, id))
 }
 
-// javaMembers returns the Java nodes of this cluster, also one that does not answer at the moment.
+// javaMembers returns the addresses of this cluster's Java nodes, including unresponsive ones.
 func (p *platform) javaMembers() []string {
-	if s := p.registry.live.Load(); s == nil || p.migration.java == nil { // with the services there is who finds them
+	if s := p.registry.live.Load(); s == nil || p.migration.java == nil { // migration.java is safe to read once live is set
 		return nil
 	}
-	return slices.DeleteFunc(p.migration.java.listed(), func(address string) bool { return p.migration.java.at(address) == nil })
+	return slices.DeleteFunc(p.migration.java.memberList(), func(address string) bool { return p.migration.java.at(address) == nil })
 }
 
-// asServer returns the headers by which Nacos's servers know each other.
-func (p *platform) asServer() http.Header {
+// serverHeader returns the headers that identify a request as coming from a Nacos server.
+func (p *platform) serverHeader() http.Header {
 	h := http.Header{"User-Agent": {"Nacos-Server:v" + p.cfg.AsVersion}, "Ophandleip": {p.cfg.IP}}
 	if id := p.cfg.Access.Identity; id.Value != "" {
 		h.Set(id.Header, id.Value)
@@ -226,15 +227,15 @@ func (p *platform) asServer() http.Header {
 	return h
 }
 
-// databaseInbox takes what other nodes have changed in the common database.
+// databaseInbox receives other nodes' notifications of changes in the shared database.
 const databaseInbox = "database"
 
-// maxTold is how many configurations there are in one message.
-const maxTold = 1000
+// maxKeysPerMessage limits the config keys in one notification.
+const maxKeysPerMessage = 1000
 
-// tellOfConfigs tells all who use the database which configurations this node has changed.
-func (p *platform) tellOfConfigs(names []configs.Name) {
-	p.tellJava.Changed(names...)
+// notifyConfigsChanged tells the Java and Nactor nodes which configs this node has changed.
+func (p *platform) notifyConfigsChanged(names []configs.Name) {
+	p.javaNotifier.Changed(names...)
 	var keys []*actorpb.Key
 	seen := map[configs.Key]bool{}
 	for _, name := range names {
@@ -243,20 +244,21 @@ func (p *platform) tellOfConfigs(names []configs.Name) {
 			keys = append(keys, &actorpb.Key{Namespace: name.Namespace, Group: name.Group, Name: name.DataID})
 		}
 	}
-	for some := range slices.Chunk(keys, maxTold) {
-		p.tellNodes(&actorpb.DatabaseChanged{Configurations: some})
+	for chunk := range slices.Chunk(keys, maxKeysPerMessage) {
+		p.broadcast(&actorpb.DatabaseChanged{Configurations: chunk})
 	}
 }
 
-// told tells the other nodes to look at accounts and namespaces, unless a change has failed.
-func (p *platform) told(err error) error {
+// notifyOnSuccess tells the other nodes to reload accounts and namespaces if err is nil. It returns
+// err.
+func (p *platform) notifyOnSuccess(err error) error {
 	if err == nil {
-		p.tellNodes(&actorpb.DatabaseChanged{})
+		p.broadcast(&actorpb.DatabaseChanged{})
 	}
 	return err
 }
 
-func (p *platform) tellNodes(message proto.Message) {
+func (p *platform) broadcast(message proto.Message) {
 	ms := p.membership.gossip()
 	if ms == nil {
 		return
@@ -268,7 +270,7 @@ func (p *platform) tellNodes(message proto.Message) {
 	}
 }
 
-// databaseChanged takes what another node tells.
+// databaseChanged handles another node's change notification.
 func (p *platform) databaseChanged(_ string, message proto.Message) {
 	m, ok := message.(*actorpb.DatabaseChanged)
 	if !ok || p.database == nil {

@@ -14,8 +14,8 @@ import (
 	"nactor/persistence/voters"
 )
 
-// raftPeers keeps the raft configuration in line with the membership: it bootstraps the cluster,
-// adds the nodes that join, and removes those that are gone for good.
+// raftPeers keeps the raft configuration in sync with the membership: it bootstraps the cluster,
+// adds nodes that join, and removes those that are permanently gone.
 type raftPeers struct {
 	*env
 	storage    *storage
@@ -23,14 +23,14 @@ type raftPeers struct {
 	migration  *migration
 	tasks      *tasks
 
-	wake    wake.Signal  // the configuration may have to change
-	away    voters.Watch // used only by run
-	started time.Time
-	parting atomic.Int32 // requests that may remove this node: it responds before it exits
+	wake         wake.Signal  // the configuration may have to change
+	absence      voters.Watch // used only by run
+	started      time.Time
+	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
 }
 
 func (rp *raftPeers) start(context.Context) error {
-	if configured(rp.cfg) {
+	if clustered(rp.cfg) {
 		rp.tasks.run(rp.run)
 	}
 	return nil
@@ -41,35 +41,36 @@ func (rp *raftPeers) stop(context.Context) error {
 	return nil
 }
 
-// makeStore makes the store's cluster, if that is for this node to do.
-func (rp *raftPeers) makeStore(ctx context.Context) {
+// maybeBootstrap bootstraps the raft cluster if it is this node's turn. The first Nactor node among
+// Java nodes bootstraps a single-node cluster.
+func (rp *raftPeers) maybeBootstrap(ctx context.Context) {
 	if !rp.migration.java.First(ctx) {
 		rp.bootstrap()
 		return
 	}
 	self := rp.membership.gossip().Self()
 	if err := rp.storage.raft.Bootstrap([]quorum.Server{{ID: self.ID, Addr: self.RaftAddr()}}); err != nil {
-		rp.logs.Main.Warn("cannot make the store's cluster", "err", err)
+		rp.logs.Main.Warn("cannot bootstrap the raft cluster", "err", err)
 	}
 }
 
-// storePause is how often the members of the store are compared with those of the cluster,
-// should no event tell.
-const storePause = time.Second
+// reconcileInterval is how often the raft configuration is compared with the membership, in case an
+// event was missed.
+const reconcileInterval = time.Second
 
-// run makes the members of the store follow those of the cluster, until ctx ends.
+// run reconciles the raft configuration with the membership until ctx is done.
 func (rp *raftPeers) run(ctx context.Context) {
-	t := time.NewTicker(storePause)
+	t := time.NewTicker(reconcileInterval)
 	defer t.Stop()
 	for {
-		// First: the leader of the cluster before a recovery must not add anybody.
-		if err := rp.expelled(); err != nil {
-			rp.end(errors.Join(err, rp.storage.rememberExpelled()))
+		// Check this first: the leader of a pre-recovery cluster must not add any nodes.
+		if err := rp.checkRemoved(); err != nil {
+			rp.fail(errors.Join(err, rp.storage.persistRemoved()))
 			return
 		}
 		switch {
 		case !rp.storage.raft.HasState():
-			rp.makeStore(ctx)
+			rp.maybeBootstrap(ctx)
 		case rp.storage.raft.IsLeader():
 			rp.adjustVoters(ctx)
 		}
@@ -86,13 +87,13 @@ func (rp *raftPeers) run(ctx context.Context) {
 	}
 }
 
-// bootstrap makes the store's cluster of the listed nodes, once all of them are here.
+// bootstrap creates the raft cluster from the member list, once all of its nodes are up.
 func (rp *raftPeers) bootstrap() {
 	var list []string
 	for _, p := range rp.cfg.Peers {
 		list = append(list, p.String())
 	}
-	first := voters.First(list, rp.known().Nodes, rp.storage.id())
+	first := voters.First(list, rp.clusterState().Nodes, rp.storage.id())
 	if first == nil {
 		return
 	}
@@ -101,42 +102,42 @@ func (rp *raftPeers) bootstrap() {
 		servers[i] = quorum.Server(v)
 	}
 	if err := rp.storage.raft.Bootstrap(servers); err != nil {
-		rp.logs.Main.Warn("cannot make the store's cluster", "err", err)
+		rp.logs.Main.Warn("cannot bootstrap the raft cluster", "err", err)
 	}
 }
 
-// adjustVoters makes the members of the store fit, of which this node is the leader: nodes that are here become
-// members or get their new address; nodes that left permanently are removed.
+// adjustVoters runs on the leader. It adds live nodes as voters or updates their addresses, and
+// removes nodes that have left permanently.
 func (rp *raftPeers) adjustVoters(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	known := rp.known()
-	for _, m := range known.Missing() {
+	state := rp.clusterState()
+	for _, m := range state.Missing() {
 		if err := rp.storage.raft.AddVoter(ctx, m.ID, m.Addr); err != nil {
-			rp.logs.Raft.Info("cannot make a node a member of the store yet", "node", m.Address, "err", err)
+			rp.logs.Raft.Info("cannot add a node as a raft voter yet", "node", m.Address, "err", err)
 		}
 	}
-	v, reason := rp.away.Obsolete(known, time.Now())
+	v, reason := rp.absence.Obsolete(state, time.Now())
 	if reason == "" {
 		return
 	}
-	rp.logs.Main.Info("a node is no longer a member of the store", "id", v.ID, "address", v.Addr, "reason", reason)
+	rp.logs.Main.Info("removing a raft voter", "id", v.ID, "address", v.Addr, "reason", reason)
 	if err := rp.storage.raft.Remove(ctx, v.ID); err != nil {
-		rp.logs.Main.Warn("cannot remove a node from the store", "id", v.ID, "err", err)
+		rp.logs.Main.Warn("cannot remove a raft voter", "id", v.ID, "err", err)
 		return
 	}
-	rp.wake.Send() // one at a time, and a new node may wait for its place
+	rp.wake.Send() // one change at a time; a new node may be waiting to replace it
 }
 
-// known gathers what the members of the store are decided by.
-func (rp *raftPeers) known() *voters.Cluster {
+// clusterState returns the input for decisions about the raft configuration.
+func (rp *raftPeers) clusterState() *voters.Cluster {
 	c := &voters.Cluster{
-		Listed: rp.listed, HasList: len(rp.cfg.Peers) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, Patience: rp.cfg.DeadServer, Started: rp.started,
+		Listed: rp.inMemberList, HasList: len(rp.cfg.Peers) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, Patience: rp.cfg.DeadServer, Started: rp.started,
 	}
 	for _, m := range rp.membership.gossip().Members().All() {
 		c.Nodes = append(c.Nodes, voters.Node{
 			Voter: voters.Voter{ID: m.ID, Addr: m.RaftAddr()}, Address: m.Addr(), Status: string(m.Status),
-			Leaving: m.State == cluster.Leaving, Settled: m.Settled, Barred: rp.refuses(m),
+			Leaving: m.State == cluster.Leaving, Settled: m.Settled, Barred: rp.excludes(m),
 		})
 	}
 	for _, v := range rp.storage.raft.Peers() {
@@ -145,8 +146,8 @@ func (rp *raftPeers) known() *voters.Cluster {
 	return c
 }
 
-// refuses reports whether a node may not become a member of the store: one of 1.X, after
-// double write has been closed, or one that was removed for good.
-func (rp *raftPeers) refuses(m *cluster.Member) bool {
+// excludes reports whether a node must not become a voter: it runs as 1.x after double write was
+// closed, or it was removed permanently.
+func (rp *raftPeers) excludes(m *cluster.Member) bool {
 	return rp.migration.upgrade.Stored().Closed() && switchover.Old(m.Version) || rp.storage.isRemoved(m.ID)
 }

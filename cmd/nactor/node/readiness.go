@@ -13,8 +13,8 @@ import (
 	"nactor/http"
 )
 
-// readiness decides whether the node serves: it joins, becomes unready while another node can do
-// better (fitness.go), and hands its services over when it leaves.
+// readiness decides whether the node serves requests. It joins the cluster, makes the node unready
+// while a healthier one is available (health.go), and hands off its services on shutdown.
 type readiness struct {
 	*env
 	storage    *storage
@@ -25,15 +25,15 @@ type readiness struct {
 	listeners  *listeners
 	tasks      *tasks
 
-	status    atomic.Pointer[http.Status]
-	stepsBack atomic.Bool // while another node can do better
-	isolated  atomic.Bool // from the raft leader, while other nodes have one
+	status   atomic.Pointer[http.Status]
+	degraded atomic.Bool // unready because a healthier node is available
+	isolated atomic.Bool // cut off from the raft leader while other nodes are not
 }
 
-// start makes a standalone node ready at once. In a cluster, becomeReady does that later.
+// start makes a standalone node ready immediately. In a cluster, becomeReady does that later.
 func (rd *readiness) start(ctx context.Context) error {
-	if !configured(rd.cfg) {
-		rd.platform.appointAdmin(ctx)
+	if !clustered(rd.cfg) {
+		rd.platform.bootstrapAdmin(ctx)
 		rd.setStatus("UP", "")
 	}
 	rd.tasks.Go(rd.platform.awaitAdmin)
@@ -46,15 +46,15 @@ func (rd *readiness) stop(context.Context) error {
 	return nil
 }
 
-// becomeReady takes this node into service: after it holds what the others hold.
+// becomeReady waits until this node has synced with the others, then puts it into service.
 func (rd *readiness) becomeReady(ctx context.Context) error {
 	m := rd.membership.gossip()
-	logged, alone := time.Now(), time.Now()
+	logged, lastNoConflict := time.Now(), time.Now()
 	for {
-		wait, cancel := context.WithTimeout(ctx, readyPause)
-		err := rd.inSync(wait)
+		wait, cancel := context.WithTimeout(ctx, readyPollInterval)
+		err := rd.awaitSync(wait)
 		cancel()
-		if err := rd.migration.tooLate(); err != nil {
+		if err := rd.migration.checkCanJoinAs1X(); err != nil {
 			return err
 		}
 		if err := rd.Err(); err != nil {
@@ -63,17 +63,17 @@ func (rd *readiness) becomeReady(ctx context.Context) error {
 		other := m.Conflict()
 		switch {
 		case other == nil && err == nil:
-			if err := rd.migration.goAlong(ctx); err != nil {
+			if err := rd.migration.adoptClusterMode(ctx); err != nil {
 				return err
 			}
-			return rd.serveShare(ctx)
+			return rd.startServing(ctx)
 		case other == nil:
-			alone = time.Now()
-		case time.Since(alone) > conflictPatience:
+			lastNoConflict = time.Now()
+		case time.Since(lastNoConflict) > idConflictTimeout:
 			return fmt.Errorf("node %s at %s has the same id %s as this one: %w; move %s away on one of them and start it again",
 				other.Process, other.Addr(), other.ID, ErrCopied, rd.cfg.DataDir())
 		default:
-			err = fmt.Errorf("another node, at %s, has this one's id: waiting whether it is an earlier life of this one", other.Addr())
+			err = fmt.Errorf("the node at %s has the same id: waiting to see whether it is a previous incarnation of this node", other.Addr())
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -86,100 +86,101 @@ func (rd *readiness) becomeReady(ctx context.Context) error {
 	}
 }
 
-// conflictPatience is for how long another node with this one's id may be an earlier life
-// of it, killed, that gossip still believes in.
-const conflictPatience = 8 * time.Second
+// idConflictTimeout is how long to wait when another node has this node's ID. It may be a killed
+// previous incarnation that gossip has not yet declared dead.
+const idConflictTimeout = 8 * time.Second
 
-// serveShare makes this node an owner.
-func (rd *readiness) serveShare(ctx context.Context) error {
+// startServing makes this node an owner of services and marks it ready.
+func (rd *readiness) startServing(ctx context.Context) error {
 	rd.membership.gossip().Announce(func(self *cluster.Member) {
-		if self.State == cluster.Joining { // it may have begun to leave
+		if self.State == cluster.Joining { // it may already be leaving
 			self.State = cluster.Ready
 		}
 	})
 	if err := rd.registry.services.AwaitOpen(ctx); err != nil {
 		return err
 	}
-	if err := rd.migration.reconciled(ctx); err != nil {
+	if err := rd.migration.reconcile(ctx); err != nil {
 		return err
 	}
 	if err := rd.migration.awaitSwitch(ctx); err != nil {
 		return err
 	}
-	rd.platform.appointAdmin(ctx)
+	rd.platform.bootstrapAdmin(ctx)
 	rd.setStatus("UP", "")
 	return nil
 }
 
-// stoodStill has this node join anew after it has not run for a while, unless it was alone.
-// It reports whether it does.
-func (rd *readiness) stoodStill(d time.Duration) bool {
+// onStall makes this node rejoin the cluster after the process was paused, unless no other node is
+// up. It reports whether the node rejoins.
+func (rd *readiness) onStall(d time.Duration) bool {
 	m := rd.membership.gossip()
 	if m == nil {
 		return false
 	}
-	joins, serves := joinsAnew(m.Self().State, rd.membership.alone())
-	if !serves {
-		return joins
+	rejoin, serving := mustRejoin(m.Self().State, rd.membership.noLivePeers())
+	if !serving {
+		return rejoin
 	}
-	rd.logs.Main.Warn("this node stood still; it joins again, as others may have taken over", "for", d.Round(time.Millisecond))
-	rd.setStatus("STARTING", "this node stood still and has to hear first what happened meanwhile")
+	rd.logs.Main.Warn("this node stalled; rejoining, because other nodes may have taken over its services", "for", d.Round(time.Millisecond))
+	rd.setStatus("STARTING", "this node stalled and is resyncing with the cluster")
 	rd.tasks.Go(func() {
 		m.Announce(func(self *cluster.Member) { self.State = cluster.Joining })
 		if err := rd.becomeReady(rd.tasks.ctx); err != nil && rd.tasks.ctx.Err() == nil {
-			rd.end(fmt.Errorf("join again after a standstill: %w", err))
+			rd.fail(fmt.Errorf("rejoin after a stall: %w", err))
 		}
 	})
 	return true
 }
 
-// joinsAnew tells whether a node that stood still has to hear what happened meanwhile before it serves again, and
-// whether it still serves: one that starts, or has stepped back, waits for the others in any case.
-func joinsAnew(s cluster.State, alone bool) (joins, serves bool) {
-	joins = !alone && s != cluster.Leaving
-	return joins, joins && s == cluster.Ready
+// mustRejoin reports whether a stalled node must resync before it serves again, and whether it is
+// currently serving. A node that is starting or unready waits for the others anyway.
+func mustRejoin(s cluster.State, noPeers bool) (rejoin, serving bool) {
+	rejoin = !noPeers && s != cluster.Leaving
+	return rejoin, rejoin && s == cluster.Ready
 }
 
-// inSync waits until this node holds what the others do. The error says what is missing.
-func (rd *readiness) inSync(ctx context.Context) error {
-	if why := rd.membership.gossip().Members().Apart(rd.storage.id()); why != "" {
+// awaitSync waits until this node has synced with the others. The error says what it is still
+// waiting for.
+func (rd *readiness) awaitSync(ctx context.Context) error {
+	if reason := rd.membership.gossip().Members().Apart(rd.storage.id()); reason != "" {
 		<-ctx.Done()
-		return errors.New(why)
+		return errors.New(reason)
 	}
 	err := rd.registry.services.AwaitSync(ctx, func() ([]string, bool) {
-		return rd.membership.owners(), !rd.membership.alone() || len(rd.membership.missing()) == 0 || rd.migration.java.Lead() || len(rd.storage.raft.Peers()) == 1
+		return rd.membership.owners(), !rd.membership.noLivePeers() || len(rd.membership.missing()) == 0 || rd.migration.java.Lead() || len(rd.storage.raft.Peers()) == 1
 	})
-	switch waits := cmp.Or(rd.storage.storeReady(), rd.migration.java.Waits()); {
-	case waits != "":
+	switch reason := cmp.Or(rd.storage.notReadyReason(), rd.migration.java.Waits()); {
+	case reason != "":
 		<-ctx.Done()
-		return errors.New(waits)
+		return errors.New(reason)
 	case err == nil:
 		return nil
-	case rd.membership.alone():
-		return fmt.Errorf("waiting for other nodes: none of %s answers", strings.Join(rd.membership.missing(), ", "))
+	case rd.membership.noLivePeers():
+		return fmt.Errorf("waiting for other nodes: none of %s responds", strings.Join(rd.membership.missing(), ", "))
 	}
-	return errors.New("waiting for the other nodes to tell what they hold")
+	return errors.New("waiting for the initial sync from the other nodes")
 }
 
-// leaveCluster hands over what this node owns. Requests are still answered meanwhile, by
-// the new owners.
+// leaveCluster hands off this node's services. Meanwhile, requests are still served by the new
+// owners.
 func (rd *readiness) leaveCluster(ctx context.Context) {
 	m := rd.membership.gossip()
 	if m == nil {
 		return
 	}
 	m.Announce(func(self *cluster.Member) { self.State = cluster.Leaving })
-	ctx, cancel := context.WithTimeout(ctx, handOverTime)
+	ctx, cancel := context.WithTimeout(ctx, handoffTimeout)
 	defer cancel()
 	released := make(chan error, 1)
-	go func() { released <- rd.registry.services.AwaitReleased(ctx) }() // ends with ctx
-	t := time.NewTicker(readyPause)
+	go func() { released <- rd.registry.services.AwaitReleased(ctx) }() // returns when ctx is done
+	t := time.NewTicker(readyPollInterval)
 	defer t.Stop()
-	for rd.membership.heirs() {
+	for rd.membership.hasSuccessors() {
 		select {
 		case err := <-released:
 			if err != nil {
-				rd.logs.Main.Warn("left without handing everything over; the other nodes go on from their replicas", "err", err)
+				rd.logs.Main.Warn("left the cluster before the handoff finished; the other nodes continue from their replicas", "err", err)
 			}
 			return
 		case <-t.C:
@@ -187,16 +188,16 @@ func (rd *readiness) leaveCluster(ctx context.Context) {
 	}
 	cancel()
 	<-released
-	rd.logs.Main.Info("left; there is no other node to hand over to")
+	rd.logs.Main.Info("left the cluster; there is no other node to hand off to")
 }
 
-// readyPause is how often it is looked at what a node that starts still waits for.
-const readyPause = 100 * time.Millisecond
+// readyPollInterval is how often a starting node rechecks what it is waiting for.
+const readyPollInterval = 100 * time.Millisecond
 
-// handOverTime bounds the hand-over at a graceful stop.
-const handOverTime = 10 * time.Second
+// handoffTimeout limits the handoff during a graceful shutdown.
+const handoffTimeout = 10 * time.Second
 
-// Status implements http.Members. A node serves only once it is up.
+// Status implements http.Members. A node serves requests only in state UP.
 func (rd *readiness) Status() http.Status {
 	if err := rd.Err(); err != nil {
 		return http.Status{State: "DOWN", Reason: err.Error()}

@@ -29,12 +29,12 @@ type registry struct {
 	views    *replica.Views
 	prober   *healthcheck.Prober
 	services *actors.Services
-	live     atomic.Pointer[actors.Services] // services, for callbacks that may run before start
+	live     atomic.Pointer[actors.Services] // same as services, for callbacks that may run before start
 	push     *push.Push
 	clients  *connections.Clients
 }
 
-// open creates the services, which migration needs before they run.
+// open creates the services without starting them, because migration.open needs them.
 func (r *registry) open(context.Context) error {
 	r.clock = clock.NewSteady(nil)
 	r.tasks.Go(func() { r.every(clock.ObserveEvery, r.clock.Observe) })
@@ -56,12 +56,12 @@ func (r *registry) open(context.Context) error {
 	})
 	services := actors.Config{
 		Logger: r.logs.Naming, Clock: r.clock, Store: r.storage.store, Views: r.views, Rules: &rules,
-		Self: r.storage.id(), Health: r.prober, Begin: r.migration.beginning(), Saved: r.storage.store.Saved,
+		Self: r.storage.id(), Health: r.prober, Begin: r.migration.initialLayout(), Saved: r.storage.store.Saved,
 	}
-	if configured(r.cfg) {
+	if clustered(r.cfg) {
 		services.Log, services.Members = r.storage.raft, r.storage.voterIDs
 		services.Peers, services.Silent = r.membership.cluster, r.membership.cluster.Doubt
-		services.MinAcks, services.Stood = r.cfg.MinAcks, r.readiness.stoodStill
+		services.MinAcks, services.Stood = r.cfg.MinAcks, r.readiness.onStall
 	}
 	r.services = actors.NewServices(services)
 	return nil
@@ -69,9 +69,9 @@ func (r *registry) open(context.Context) error {
 
 func (r *registry) start(ctx context.Context) error {
 	r.live.Store(r.services)
-	r.services.Host.SetRules(r.rules(r.storage.settings.Switches())) // they may have changed meanwhile
-	if configured(r.cfg) {
-		// What the store held is visible before any other node asks for it.
+	r.services.Host.SetRules(r.rules(r.storage.settings.Switches())) // they may have changed since open
+	if clustered(r.cfg) {
+		// Load the stored services before any other node can request them.
 		if err := r.load(ctx); err != nil {
 			return err
 		}
@@ -87,12 +87,12 @@ func (r *registry) load(ctx context.Context) error {
 	return nil
 }
 
-// startClients starts the actors of UDP push and of 2.x clients, which need the actor system.
+// startClients starts the actors for UDP push and for 2.x clients, which need the actor system.
 func (r *registry) startClients(context.Context) (err error) {
 	system := r.membership.cluster.System()
 	r.push, err = push.Start(system, push.Config{
 		Logger: r.logs.Push, Views: r.views, Subscribers: r.views, Switches: r.storage.settings.Switches,
-		Delay: r.cfg.PushDelay, Bind: r.cfg.BindAddress, Packet: packet,
+		Delay: r.cfg.PushDelay, Bind: r.cfg.BindAddress, Packet: appendPushPacket,
 	})
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (r *registry) stop(ctx context.Context) error {
 	return r.push.Stop(ctx)
 }
 
-// applySwitches puts changed switches in force, once the services run.
+// applySwitches applies changed switches. It does nothing until the services are running.
 func (r *registry) applySwitches(sw *naming.Switches) {
 	if s := r.live.Load(); s != nil {
 		s.Host.SetRules(r.rules(sw))
@@ -127,12 +127,12 @@ func (r *registry) applySwitches(sw *naming.Switches) {
 	}
 }
 
-// rules joins switches and properties.
+// rules derives the naming rules from the switches and the settings.
 func (r *registry) rules(sw *naming.Switches) naming.Rules {
 	rules := naming.DefaultRules()
 	rules.HealthCheck = sw.HealthCheckEnabled && !r.migration.java.Lead()
 	if r.migration.java != nil {
-		rules.Since = naming.Instant(r.migration.java.since.Load())
+		rules.Since = naming.Instant(r.migration.java.checkSince.Load())
 	}
 	rules.Expire = r.cfg.ExpireInstance
 	rules.EmptyService = r.cfg.EmptyService
@@ -140,10 +140,11 @@ func (r *registry) rules(sw *naming.Switches) naming.Rules {
 	return rules
 }
 
-// checkSwitches returns the switches that checks of instances go by: where Java nodes lead, those check.
+// checkSwitches returns the switches for active health checks. The checks are off while Java nodes
+// lead, because those nodes run them.
 func (r *registry) checkSwitches() *naming.Switches {
 	sw := r.storage.settings.Switches()
-	if r.live.Load() == nil || !r.migration.java.Lead() { // checks are prepared before it is known who leads
+	if r.live.Load() == nil || !r.migration.java.Lead() { // checks are set up before the lead is known
 		return sw
 	}
 	off := *sw
@@ -151,7 +152,7 @@ func (r *registry) checkSwitches() *naming.Switches {
 	return &off
 }
 
-// packet renders what a subscriber is pushed.
-func packet(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte {
+// appendPushPacket appends the UDP push payload for a subscriber to dst.
+func appendPushPacket(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte {
 	return wire.AppendPush(dst, v, wire.Query{Clusters: clusters, CacheMillis: cacheMillis, Now: now}, ref)
 }

@@ -17,31 +17,32 @@ import (
 	"nactor/persistence/voters"
 )
 
-// readRemoved reads which nodes were removed, and follows it from now on.
-func (s *storage) readRemoved() error {
+// watchRemoved loads the list of removed nodes and watches it for changes.
+func (s *storage) watchRemoved() error {
 	return document.Follow(s.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
 		next, err := voters.DecodeRemoved(value, version)
 		if err == nil && s.removed.Note(next, version) {
 			s.peers.wake.Send()
 		}
 		return err
-	}, func(err error) { s.logs.Main.Error("a change in the store is not understood", "err", err) })
+	}, func(err error) { s.logs.Main.Error("cannot decode the list of removed nodes", "err", err) })
 }
 
 // removedNodes returns the nodes that were removed permanently.
 func (s *storage) removedNodes() *voters.RemovedNodes {
-	now, _ := s.removed.Newest()
-	return now
+	current, _ := s.removed.Newest()
+	return current
 }
 
 func (s *storage) isRemoved(id string) bool { return s.removedNodes().Find(id) != nil }
 
-// nextRemoved returns the removed node that this one names in gossip after last, "" for none. There is
-// room for one id, so those that are running take turns.
+// nextRemoved returns the ID of the removed node to announce in gossip after last, or "" if there
+// is none. Gossip has room for one ID, so it rotates through the removed nodes that are still
+// running.
 func (rp *raftPeers) nextRemoved(last string) string {
 	var ids []string
 	for _, m := range rp.membership.gossip().Members().All() {
-		if m.Present() && rp.storage.isRemoved(m.ID) && !rp.known().LastTwo(m.ID) {
+		if m.Present() && rp.storage.isRemoved(m.ID) && !rp.clusterState().LastTwo(m.ID) {
 			ids = append(ids, m.ID)
 		}
 	}
@@ -51,110 +52,111 @@ func (rp *raftPeers) nextRemoved(last string) string {
 	return ids[(slices.Index(ids, last)+1)%len(ids)]
 }
 
-// expelled tells that this node was removed permanently. Its own store need not know: it hears
-// it from those that are members.
-func (rp *raftPeers) expelled() error {
-	if rp.parting.Load() > 0 {
+// checkRemoved returns an error if this node was removed permanently. Its own store may not have
+// the removal, so it also checks what the other members gossip.
+func (rp *raftPeers) checkRemoved() error {
+	if rp.selfRemovals.Load() > 0 {
 		return nil
 	}
-	self, by := rp.storage.id(), ""
+	self, source := rp.storage.id(), ""
 	for _, m := range rp.membership.gossip().Members().All() {
 		if m.Present() && m.Removed == self {
-			by = m.Addr()
+			source = m.Addr()
 		}
 	}
 	switch r := rp.storage.removedNodes().Find(self); {
-	case r != nil && !rp.known().LastTwo(self): // the other one needs it to commit the removal
-		by = "an operator did so at " + r.At.Format(time.RFC3339)
-	case by != "":
-		by = "reported by " + by
+	case r != nil && !rp.clusterState().LastTwo(self): // of the last two, the other needs this node to commit the removal
+		source = "by an operator at " + r.At.Format(time.RFC3339)
+	case source != "":
+		source = "reported by " + source
 	default:
 		return nil
 	}
-	return errExpelled(by)
+	return removedError(source)
 }
 
-func errExpelled(by string) error {
-	return fmt.Errorf("%w (%s): start it with --replace-node, which puts its data aside and has it join as a new node, or not at all", persistence.ErrRemoved, by)
+func removedError(source string) error {
+	return fmt.Errorf("%w (%s): keep it stopped, or start it with --replace-node to archive its data and join as a new node", persistence.ErrRemoved, source)
 }
 
-// expelledFile holds the id of a node that was told that it is removed. Without it, the old majority
-// of a recovered cluster could serve again whenever the new cluster is out of reach.
-const expelledFile = "removed"
+// removedFile holds the node's ID once it has learned of its removal. Without it, the old majority
+// of a recovered cluster could serve again whenever the new cluster is unreachable.
+const removedFile = "removed"
 
-func (s *storage) rememberExpelled() error {
-	return files.Write(filepath.Join(s.cfg.DataDir(), expelledFile), []byte(s.id()), 0o600)
+func (s *storage) persistRemoved() error {
+	return files.Write(filepath.Join(s.cfg.DataDir(), removedFile), []byte(s.id()), 0o600)
 }
 
-// expelledBefore returns an error if this node was told at an earlier start that it is removed.
-func (s *storage) expelledBefore() error {
-	path := filepath.Join(s.cfg.DataDir(), expelledFile)
+// checkRemovedFile returns an error if this node learned of its removal in an earlier run.
+func (s *storage) checkRemovedFile() error {
+	path := filepath.Join(s.cfg.DataDir(), removedFile)
 	if id, err := os.ReadFile(path); err != nil || string(id) != s.id() {
 		return nil
 	}
-	return errExpelled("recorded in " + path)
+	return removedError("recorded in " + path)
 }
 
-// RemoveMembers implements http.Members. What is decided is in the store, and carried out by
-// its leader.
+// RemoveMembers implements http.Members. It records the removal in the store, and the raft leader
+// executes it.
 func (rp *raftPeers) RemoveMembers(ctx context.Context, names []string) error {
 	if rp.storage.raft == nil {
-		return naming.Invalid("a server on its own has no other members to remove")
+		return naming.Invalid("a standalone server has no other members to remove")
 	}
-	known := rp.known()
-	// Only now, while it lives, can the last two part: the other one alone is no majority.
-	goes := len(known.Voters) == 2 || rp.migration.java.Lead()
-	if goes {
-		rp.parting.Add(1)
-		defer rp.parting.Add(-1)
+	state := rp.clusterState()
+	// One of the last two voters can be removed only while it is running, because the other is not
+	// a quorum by itself.
+	allowSelf := len(state.Voters) == 2 || rp.migration.java.Lead()
+	if allowSelf {
+		rp.selfRemovals.Add(1)
+		defer rp.selfRemovals.Add(-1)
 	}
-	spare := func(id string) error { return rp.storage.raft.Spare(ctx, id) }
-	var dead []voters.Removed
+	checkRemovable := func(id string) error { return rp.storage.raft.Spare(ctx, id) }
+	var removing []voters.Removed
 	for _, name := range names {
-		found, err := known.Removable(name, rp.storage.id(), goes, spare, rp.storage.removedNodes(), time.Now())
+		found, err := state.Removable(name, rp.storage.id(), allowSelf, checkRemovable, rp.storage.removedNodes(), time.Now())
 		if err != nil {
 			return err
 		}
-		dead = append(dead, found...)
+		removing = append(removing, found...)
 	}
 	stays := func(v voters.Voter) bool {
-		return !rp.storage.isRemoved(v.ID) && !slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
+		return !rp.storage.isRemoved(v.ID) && !slices.ContainsFunc(removing, func(d voters.Removed) bool { return d.ID == v.ID })
 	}
-	if len(known.Voters) == 2 && !slices.ContainsFunc(known.Voters, stays) {
+	if len(state.Voters) == 2 && !slices.ContainsFunc(state.Voters, stays) {
 		return naming.Invalid("nothing was removed: one of the last two members has to stay")
 	}
-	for len(dead) > 0 {
-		now := rp.storage.removedNodes()
-		value, err := now.With(dead)
+	for len(removing) > 0 {
+		current := rp.storage.removedNodes()
+		value, err := current.With(removing)
 		if err != nil {
-			return fmt.Errorf("remember which nodes were removed: %w", err)
+			return fmt.Errorf("encode the list of removed nodes: %w", err)
 		}
-		_, err = rp.storage.raft.PutDocument(ctx, voters.RemovedDocument, now.Version, value)
+		_, err = rp.storage.raft.PutDocument(ctx, voters.RemovedDocument, current.Version, value)
 		if err == nil {
 			break
 		}
-		if naming.KindOf(err) == naming.KindUnavailable && len(known.Voters) == 2 {
+		if naming.KindOf(err) == naming.KindUnavailable && len(state.Voters) == 2 {
 			return naming.Unavailable("%w; one of two members can be removed only while both run: start it again, or see nactor recover --help", err)
 		}
 		if !errors.Is(err, persistence.ErrConflict) {
 			return err
 		}
-		if ctx.Err() != nil { // others remove nodes too
+		if ctx.Err() != nil { // otherwise retry: the conflict was a concurrent removal
 			return naming.Unavailable("nothing was removed: %w", ctx.Err())
 		}
 	}
-	for _, d := range dead {
+	for _, d := range removing {
 		rp.logs.Main.Warn("an operator has removed a node permanently", "node", d.Address, "id", d.ID)
 	}
-	return rp.awaitRemoval(ctx, dead)
+	return rp.awaitRemoval(ctx, removing)
 }
 
-// awaitRemoval waits until the store goes on without them.
-func (rp *raftPeers) awaitRemoval(ctx context.Context, dead []voters.Removed) error {
-	t := time.NewTicker(readyPause / 5)
+// awaitRemoval waits until the nodes have left the raft configuration.
+func (rp *raftPeers) awaitRemoval(ctx context.Context, removing []voters.Removed) error {
+	t := time.NewTicker(readyPollInterval / 5)
 	defer t.Stop()
 	for slices.ContainsFunc(rp.storage.raft.Peers(), func(v quorum.Server) bool {
-		return slices.ContainsFunc(dead, func(d voters.Removed) bool { return d.ID == v.ID })
+		return slices.ContainsFunc(removing, func(d voters.Removed) bool { return d.ID == v.ID })
 	}) {
 		select {
 		case <-t.C:

@@ -16,75 +16,80 @@ import (
 	"nactor/internal/naming"
 )
 
-// snapshot keeps the ephemeral instances of a standalone node across a restart.
+// snapshot preserves the ephemeral instances of a standalone node across a restart.
 type snapshot struct {
 	*env
 	storage  *storage
 	registry *registry
 
-	remembered chan struct{} // closed when keepInstances has ended; nil: it never ran
+	logDone chan struct{} // closed when logChanges has returned; nil if it never ran
 }
 
 func (sn *snapshot) start(ctx context.Context) error {
-	if configured(sn.cfg) {
+	if clustered(sn.cfg) {
 		return nil
 	}
 	if err := sn.registry.load(ctx); err != nil {
 		return err
 	}
-	sn.recall()
-	sn.remembered = make(chan struct{})
-	go sn.keepInstances()
+	sn.restore()
+	sn.logDone = make(chan struct{})
+	go sn.logChanges()
 	return nil
 }
 
 func (sn *snapshot) stop(context.Context) error {
-	if sn.remembered == nil {
+	if sn.logDone == nil {
 		return nil
 	}
-	<-sn.remembered
+	<-sn.logDone
 	if sn.Err() != nil {
 		return nil
 	}
-	return sn.remember()
+	return sn.save()
 }
 
-// A standalone server writes its ephemeral instances down for its next start: all of them to InstancesFile when it stops,
-// and changes to ChangesFile as long as it runs, since it may be killed. Release 8325df055b83 reads the first one, and
-// would fail on instances that have ended.
+// A standalone server persists its ephemeral instances for the next start. It writes a full
+// snapshot to InstancesFile on shutdown, and logs changes to ChangesFile while running in case it
+// is killed. The files are separate because release 8325df055b83 reads InstancesFile and would fail
+// on tombstones.
 const (
 	InstancesFile = "instances"
 	ChangesFile   = "instances.log"
 )
 
 const (
-	// rememberEvery is how often changes are written down: so much is lost when the server is killed.
-	rememberEvery = 200 * time.Millisecond
-	// rememberPause is how much longer than the writing the pause after it is: a server with many instances that change
-	// writes less often, but before an instance that has ended is forgotten.
-	rememberPause = 50
-	rememberLeast = naming.DefaultDeleteTimeout / 3
-	// maxAppended is by how much the file may be longer than twice what it was when it was new.
+	// minFlushInterval is how often changes are normally flushed, and so how much a kill can lose.
+	minFlushInterval = 200 * time.Millisecond
+	// flushPauseFactor is the ratio of the pause after a flush to its duration, so that a server
+	// with heavy churn flushes less often. maxFlushInterval caps the pause, so that a removal is
+	// flushed before its tombstone expires.
+	flushPauseFactor = 50
+	maxFlushInterval = naming.DefaultDeleteTimeout / 3
+	// maxAppended is how far the file may grow beyond twice its initial size before it is
+	// rewritten.
 	maxAppended = 1 << 20
-	// touchEvery is how often a file without changes is marked as still true.
-	touchEvery = naming.DefaultDeleteTimeout / 6
+	// touchInterval is how often the modification time of an unchanged file is updated to show that
+	// it is still current.
+	touchInterval = naming.DefaultDeleteTimeout / 6
 )
 
-// instances is one of these files. Changes are appended, and it is made anew when it has grown too much.
-type instances struct {
+// instanceFile is InstancesFile or ChangesFile. Changes are appended to it, and it is rewritten
+// when it has grown too large.
+type instanceFile struct {
 	path     string
 	services *actors.Services
 
-	file    *os.File // nil: it has to be made anew
-	size    int64
-	whole   int64 // its size when it was new
-	touched time.Time
+	file     *os.File // nil if the file must be rewritten
+	size     int64
+	baseSize int64 // the size after the last rewrite
+	touched  time.Time
 }
 
-// update writes down what has changed.
-func (i *instances) update() error {
-	if i.file == nil || i.size > 2*i.whole+maxAppended {
-		return i.renew()
+// flush appends the changes since the last flush.
+func (i *instanceFile) flush() error {
+	if i.file == nil || i.size > 2*i.baseSize+maxAppended {
+		return i.rewrite()
 	}
 	size, err := appendTo(i.file, i.services.RememberChanges)
 	if err != nil {
@@ -92,28 +97,28 @@ func (i *instances) update() error {
 	}
 	if now := time.Now(); size != i.size {
 		i.size, i.touched = size, now
-	} else if now.Sub(i.touched) > touchEvery {
+	} else if now.Sub(i.touched) > touchInterval {
 		i.touched = now
 		return os.Chtimes(i.path, now, now)
 	}
 	return nil
 }
 
-// renew puts a file with all instances in the place of the old one.
-func (i *instances) renew() error {
+// rewrite atomically replaces the file with a snapshot of all instances.
+func (i *instanceFile) rewrite() error {
 	i.close()
 	p, err := files.Begin(i.path, 0o600)
 	if err != nil {
 		return err
 	}
 	defer p.Drop()
-	if i.whole, err = appendTo(p.File, i.services.Remember); err != nil {
+	if i.baseSize, err = appendTo(p.File, i.services.Remember); err != nil {
 		return err
 	}
 	if err := p.Commit(); err != nil {
 		return err
 	}
-	i.size, i.touched = i.whole, time.Now()
+	i.size, i.touched = i.baseSize, time.Now()
 	i.file, err = os.OpenFile(i.path, os.O_WRONLY|os.O_APPEND, 0)
 	return err
 }
@@ -126,67 +131,67 @@ func appendTo(f *os.File, write func(io.Writer) error) (size int64, err error) {
 	return f.Seek(0, io.SeekEnd)
 }
 
-func (i *instances) close() {
+func (i *instanceFile) close() {
 	if i.file != nil {
 		i.file.Close()
 		i.file = nil
 	}
 }
 
-func (sn *snapshot) instancesFile(name string) *instances {
-	return &instances{path: filepath.Join(sn.cfg.DataDir(), name), services: sn.registry.services}
+func (sn *snapshot) newInstanceFile(name string) *instanceFile {
+	return &instanceFile{path: filepath.Join(sn.cfg.DataDir(), name), services: sn.registry.services}
 }
 
-// keepInstances writes down the ephemeral instances as they change, until the node stops: it may be killed.
-func (sn *snapshot) keepInstances() {
-	defer close(sn.remembered)
-	file, failed := sn.instancesFile(ChangesFile), false
+// logChanges writes changes of ephemeral instances to ChangesFile until the node stops.
+func (sn *snapshot) logChanges() {
+	defer close(sn.logDone)
+	file, failed := sn.newInstanceFile(ChangesFile), false
 	defer file.close()
 	for {
-		begun := time.Now()
-		err := sn.storage.store.Writable() // a full disk is not for this
+		start := time.Now()
+		err := sn.storage.store.Writable() // leave a nearly full disk to the store
 		if err == nil {
-			err = file.update()
+			err = file.flush()
 		}
 		if err != nil {
 			file.close()
-			_ = os.Remove(file.path) // what it has will not be true for long
+			_ = os.Remove(file.path) // its content would soon be stale
 			if !failed {
-				sn.logs.Naming.Warn("ephemeral instances are not written down: clients have to register again if this server is killed", "err", err)
+				sn.logs.Naming.Warn("cannot persist ephemeral instances; clients will have to register again if this server is killed", "err", err)
 			}
 		}
 		failed = err != nil
 		select {
-		case <-time.After(min(max(rememberEvery, rememberPause*time.Since(begun)), rememberLeast)):
+		case <-time.After(min(max(minFlushInterval, flushPauseFactor*time.Since(start)), maxFlushInterval)):
 		case <-sn.stopping.Done():
 			return
 		}
 	}
 }
 
-// remember writes down the ephemeral instances when the server stops.
-func (sn *snapshot) remember() error {
-	file := sn.instancesFile(InstancesFile)
+// save writes the snapshot on shutdown.
+func (sn *snapshot) save() error {
+	file := sn.newInstanceFile(InstancesFile)
 	defer file.close()
-	if err := file.renew(); err != nil {
-		return fmt.Errorf("write down the ephemeral instances: %w", err)
+	if err := file.rewrite(); err != nil {
+		return fmt.Errorf("persist the ephemeral instances: %w", err)
 	}
-	_ = os.Remove(filepath.Join(sn.cfg.DataDir(), ChangesFile)) // it says the same
+	_ = os.Remove(filepath.Join(sn.cfg.DataDir(), ChangesFile)) // superseded by the snapshot
 	return nil
 }
 
-// recall lists the ephemeral instances again that were there when the server ended, unless they would
-// have expired since. A server starts without them, too.
-func (sn *snapshot) recall() {
-	unfinished, _ := filepath.Glob(filepath.Join(sn.cfg.DataDir(), "."+InstancesFile+"*")) // the pattern is sound
-	for _, path := range unfinished {
-		_ = os.Remove(path) // it only takes space
+// restore loads the ephemeral instances of the previous run, unless they would have expired by now.
+// Errors are only logged, because the server can start without them.
+func (sn *snapshot) restore() {
+	tempFiles, _ := filepath.Glob(filepath.Join(sn.cfg.DataDir(), "."+InstancesFile+"*")) // the pattern is valid
+	for _, path := range tempFiles {
+		_ = os.Remove(path) // best effort: it only wastes space
 	}
-	sn.recallFrom(filepath.Join(sn.cfg.DataDir(), InstancesFile))
-	sn.recallFrom(filepath.Join(sn.cfg.DataDir(), ChangesFile))
+	sn.restoreFrom(filepath.Join(sn.cfg.DataDir(), InstancesFile))
+	sn.restoreFrom(filepath.Join(sn.cfg.DataDir(), ChangesFile))
 }
 
-func (sn *snapshot) recallFrom(path string) {
+func (sn *snapshot) restoreFrom(path string) {
 	before := sn.registry.views.Counts().Instances
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -200,12 +205,12 @@ func (sn *snapshot) recallFrom(path string) {
 		}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil // the server was killed as it wrote, and what it wrote last is lost
+		err = nil // the server was killed mid-write, so the last record is lost
 	}
 	if err = errors.Join(err, os.Remove(path)); err != nil {
-		sn.logs.Naming.Warn("not all ephemeral instances of before the restart are listed", "err", err)
+		sn.logs.Naming.Warn("cannot restore all ephemeral instances of the previous run", "err", err)
 	}
-	if listed := sn.registry.views.Counts().Instances - before; listed > 0 {
-		sn.logs.Naming.Info("ephemeral instances of before the restart are listed again, until their heartbeats fail to come", "instances", listed)
+	if restored := sn.registry.views.Counts().Instances - before; restored > 0 {
+		sn.logs.Naming.Info("restored the ephemeral instances of the previous run; they expire unless heartbeats resume", "instances", restored)
 	}
 }

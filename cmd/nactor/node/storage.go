@@ -31,10 +31,10 @@ type storage struct {
 	registry   *registry
 
 	store    store
-	raft     *quorum.Store // the same; nil: standalone
+	raft     *quorum.Store // same as store; nil if standalone
 	settings *records.Settings
 	removed  document.Watched[*voters.RemovedNodes]
-	missed   wake.Signal // the store had no room for a change
+	missed   wake.Signal // the store lacked the disk space for a write
 }
 
 func (s *storage) start(context.Context) (err error) {
@@ -52,11 +52,11 @@ func (s *storage) stop(context.Context) error {
 	return s.store.Close()
 }
 
-// id returns the id of this node.
+// id returns this node's ID.
 func (s *storage) id() string { return s.store.NodeID() }
 
-// syncStore returns when this node shows every write to services, switches and documents that was
-// acknowledged before the call.
+// syncStore waits until this node has applied every write to services, switches and documents that
+// was acknowledged before the call.
 func (s *storage) syncStore(ctx context.Context) error {
 	if s.raft == nil {
 		return nil
@@ -67,7 +67,7 @@ func (s *storage) syncStore(ctx context.Context) error {
 	return s.settings.Reload(ctx)
 }
 
-// store is what a node keeps its durable data in.
+// store is what the standalone store and the raft store have in common.
 type store interface {
 	persistence.Store
 	records.Documents
@@ -75,12 +75,12 @@ type store interface {
 	Settings(onChange ...func(*naming.Switches)) (*records.Settings, error)
 }
 
-// openStore opens this node's own database, or its part of the cluster's.
+// openStore opens the standalone store or this node's raft replica.
 func (s *storage) openStore() error {
-	if !configured(s.cfg) {
+	if !clustered(s.cfg) {
 		bolt, err := alone.Open(alone.Options{
 			Dir: s.cfg.DataDir(), Logger: s.logs.Raft, MinFree: s.cfg.StoreMinFree, Fatal: s.diskFailed,
-			OnApply: func(records []naming.Record) { s.applied(records, false) },
+			OnApply: func(records []naming.Record) { s.onApply(records, false) },
 		})
 		if err == nil {
 			s.store = bolt
@@ -94,13 +94,13 @@ func (s *storage) openStore() error {
 	}
 	stream, err := guard.NewStream(listener, net.JoinHostPort(s.cfg.IP, strconv.Itoa(s.cfg.RaftPort())))
 	if err != nil {
-		return fmt.Errorf("listen for the stores of other nodes: %w", err)
+		return fmt.Errorf("listen for raft connections: %w", err)
 	}
 	s.raft, err = quorum.Open(quorum.Options{
 		Dir: s.cfg.DataDir(), Logger: s.logs.Raft, MinFree: s.cfg.StoreMinFree, Fatal: s.diskFailed, Stream: stream,
 		SnapshotEntries: s.cfg.StoreSnapshot, TrailingEntries: min(s.cfg.StoreSnapshot, trailingEntries),
-		AddressOf: s.raftAddress, Apart: s.apart, Heartbeat: storeHeartbeat, Lease: storeHeartbeat,
-		OnApply: s.applied,
+		AddressOf: s.raftAddress, Apart: s.checkPeer, Heartbeat: raftHeartbeatTimeout, Lease: raftHeartbeatTimeout,
+		OnApply: s.onApply,
 		OnRestore: func(keys []naming.Key) {
 			if live := s.registry.live.Load(); live != nil {
 				live.Restored(keys)
@@ -113,20 +113,21 @@ func (s *storage) openStore() error {
 		return err
 	}
 	s.store = s.raft
-	if err := s.expelledBefore(); err != nil {
+	if err := s.checkRemovedFile(); err != nil {
 		return err
 	}
-	return s.readRemoved()
+	return s.watchRemoved()
 }
 
-// applied shows readers what the store has written. Before there are services they are loaded with it.
-func (s *storage) applied(records []naming.Record, unasked bool) {
+// onApply publishes applied records to readers. Records applied before the services start are
+// picked up by the initial load.
+func (s *storage) onApply(records []naming.Record, unsolicited bool) {
 	if live := s.registry.live.Load(); live != nil {
-		live.Applied(records, unasked)
+		live.Applied(records, unsolicited)
 	}
 }
 
-// clusterID returns the id of the cluster whose data this node holds, "" while it has none.
+// clusterID returns the ID of the cluster whose data this node holds, or "" if it has none yet.
 func (s *storage) clusterID() string {
 	if !s.raft.Begun() {
 		return ""
@@ -139,7 +140,7 @@ func (s *storage) clusterID() string {
 	return cmp.Or(string(id), voters.OriginalCluster)
 }
 
-// voterIDs returns the members of the store.
+// voterIDs returns the IDs of the raft voters.
 func (s *storage) voterIDs() (ids []string) {
 	for _, v := range s.raft.Peers() {
 		ids = append(ids, v.ID)
@@ -147,8 +148,9 @@ func (s *storage) voterIDs() (ids []string) {
 	return ids
 }
 
-// raftAddress returns where the store of a node is now: addresses may change, ids do not. A removed
-// node is unknown, so that the store rejects its messages: it may lead the cluster of before a recovery.
+// raftAddress returns a node's current raft address; addresses can change, but IDs cannot. A
+// removed node is reported as unknown so that the store rejects its messages: it may be the leader
+// of a pre-recovery cluster.
 func (s *storage) raftAddress(id string) (string, bool) {
 	m := s.membership.gossip()
 	if m == nil || s.isRemoved(id) {
@@ -160,8 +162,9 @@ func (s *storage) raftAddress(id string) (string, bool) {
 	return "", false
 }
 
-// apart returns why the stores of this node and another one must not speak, nil if they may.
-func (s *storage) apart(id string) error {
+// checkPeer returns an error if the given node is incompatible and must not exchange raft messages
+// with this one.
+func (s *storage) checkPeer(id string) error {
 	m := s.membership.gossip()
 	if m == nil {
 		return nil
@@ -173,27 +176,27 @@ func (s *storage) apart(id string) error {
 	return errors.New(cmp.Or(ms.Apart(id), ms.Apart(s.id())))
 }
 
-// trailingEntries of the log are kept for members that lag behind.
+// trailingEntries is the number of log entries kept after a snapshot, for lagging followers.
 const trailingEntries = 1024
 
-// storeHeartbeat is how long a follower waits for the leader before it asks for an election:
-// persistent writes work again 1 to 2 s after a leader has stopped responding.
-const storeHeartbeat = 600 * time.Millisecond
+// raftHeartbeatTimeout is how long a follower waits for the leader before it starts an election.
+// Persistent writes resume 1 to 2 s after a leader stops responding.
+const raftHeartbeatTimeout = 600 * time.Millisecond
 
-// storeReady returns what the store waits for, "" when it serves.
-func (s *storage) storeReady() string {
+// notReadyReason returns what the store is waiting for, or "" if it is ready.
+func (s *storage) notReadyReason() string {
 	if !s.raft.HasState() {
 		if missing := s.membership.missing(); len(missing) > 0 {
-			return fmt.Sprintf("the first start of a cluster needs every listed node once: waiting for %s", strings.Join(missing, ", "))
+			return fmt.Sprintf("the first start of a cluster requires all configured members: waiting for %s", strings.Join(missing, ", "))
 		}
-		return "waiting to become a member of the store"
+		return "waiting to be added to the raft cluster"
 	}
 	if leader, ok := s.raft.Leader(); !ok || leader.ID == "" {
-		why := "the store has no leader: waiting for a majority of its members"
+		reason := "the store has no leader: waiting for a majority of its members"
 		if s.raft.Abstains() {
-			why += ", without this one, whose raft log is torn"
+			reason += ", without this one, whose raft log is torn"
 		}
-		return why + " (if they are lost permanently, see nactor recover --help)"
+		return reason + " (if they are lost permanently, see nactor recover --help)"
 	}
 	if !s.raft.CaughtUp() {
 		return "the store is catching up with its leader"

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// tasks are the goroutines of one part.
+// tasks manages the goroutines of one component.
 type tasks struct {
-	ctx    context.Context // ends when the part stops
+	ctx    context.Context // canceled when the component stops
 	cancel context.CancelFunc
-	mu     sync.Mutex // orders Go and stop
+	mu     sync.Mutex // serializes Go and stop
 	wg     sync.WaitGroup
 }
 
@@ -18,7 +18,8 @@ func newTasks() *tasks {
 	return &tasks{ctx: ctx, cancel: cancel}
 }
 
-// Go runs f in a goroutine, unless the part has stopped: parts that stop later may still call it.
+// Go runs f in a goroutine. It does nothing once the component has stopped, because components that
+// stop later may still call it.
 func (t *tasks) Go(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -27,7 +28,7 @@ func (t *tasks) Go(f func()) {
 	}
 }
 
-// run is Go for a function that returns when its context ends.
+// run is like Go, for a function that runs until its context is done.
 func (t *tasks) run(f func(context.Context)) { t.Go(func() { f(t.ctx) }) }
 
 // stop cancels the tasks and waits for them.

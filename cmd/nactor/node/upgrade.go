@@ -18,33 +18,34 @@ import (
 
 var _ http.Upgrade = (*migration)(nil)
 
-// beginning is what services go by before the store has told what the cluster has decided.
-func (mg *migration) beginning() naming.Layout {
+// initialLayout returns the data model layout to use until the cluster's decision has been read
+// from the store.
+func (mg *migration) initialLayout() naming.Layout {
 	switch {
 	case switchover.Old(mg.cfg.AsVersion):
 		return naming.Layout{Serves: naming.V1}
-	case !configured(mg.cfg):
+	case !clustered(mg.cfg):
 		return naming.Layout{}
 	}
 	return naming.Layout{Serves: naming.V1, DoubleWrite: true}
 }
 
-// configureUpgrade tells the upgrade, whose actors are started already, about this node.
+// configureUpgrade configures the upgrade actors, which are already running, for this node.
 func (mg *migration) configureUpgrade() {
 	rules := switchover.DefaultRules()
 	rules.Check = mg.cfg.UpgradeCheck
 	mg.upgrade.Configure(upgrade.Config{
 		Logger: mg.logs.Naming, Clock: mg.registry.clock, Self: mg.storage.id(), Process: mg.membership.gossip().Self().Process, Version: mg.cfg.AsVersion,
 		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.membership.cluster, Place: mg.membership.cluster,
-		Topology: mg.upgradeTopology, Lacks: mg.lacks, Reached: faultPoint,
+		Topology: mg.upgradeTopology, Lacks: mg.upgradeBlockers, Reached: faultPoint,
 		Announce: func(ready *bool, closed bool) {
 			mg.membership.gossip().Announce(func(self *cluster.Member) { self.Ready, self.Closed = ready, closed })
 		},
 	})
 }
 
-// upgradeTopology returns who takes part in the upgrade: who is here, and who is expected
-// back, which are the members of the store.
+// upgradeTopology returns the participants in the upgrade: the live nodes, and the raft voters,
+// which are expected to come back.
 func (mg *migration) upgradeTopology() *upgrade.Topology {
 	ms := mg.membership.gossip().Members()
 	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity))}
@@ -75,37 +76,37 @@ func (mg *migration) upgradeTopology() *upgrade.Topology {
 	return t
 }
 
-// lacks tells what this node itself waits for before it is ready for 2.0.
-func (mg *migration) lacks() []string {
+// upgradeBlockers returns the reasons why this node is not ready for 2.0.
+func (mg *migration) upgradeBlockers() []string {
 	var out []string
 	if mg.java.Lead() {
 		out = append(out, "Java nodes lead this cluster")
 	}
-	if waits := mg.storage.storeReady(); waits != "" {
-		out = append(out, waits)
+	if reason := mg.storage.notReadyReason(); reason != "" {
+		out = append(out, reason)
 	}
 	if !mg.registry.services.Settled() {
-		out = append(out, "it is taking over services, or handing them over")
+		out = append(out, "a service handoff is in progress")
 	}
 	return out
 }
 
-// goAlong takes up what the cluster has decided. A 1.X node waits until the cluster has gone
-// back to 1.X for it.
-func (mg *migration) goAlong(ctx context.Context) error {
+// adoptClusterMode applies the cluster's upgrade decision. A 1.x node then waits until the cluster
+// has downgraded for it.
+func (mg *migration) adoptClusterMode(ctx context.Context) error {
 	if err := mg.upgrade.Begin(ctx); err != nil {
-		return fmt.Errorf("take up what the cluster has decided: %w", err)
+		return fmt.Errorf("apply the cluster's upgrade decision: %w", err)
 	}
 	if !switchover.Old(mg.cfg.AsVersion) {
 		return nil
 	}
-	t := time.NewTicker(readyPause)
+	t := time.NewTicker(readyPollInterval)
 	defer t.Stop()
 	for mg.upgrade.Stored().Mode != switchover.V1 {
-		if err := mg.tooLate(); err != nil {
+		if err := mg.checkCanJoinAs1X(); err != nil {
 			return err
 		}
-		mg.readiness.setStatus("STARTING", "the cluster runs as 2.0: waiting for it to go back to 1.X for this node")
+		mg.readiness.setStatus("STARTING", "the cluster is in 2.0 mode: waiting for it to downgrade to 1.x for this node")
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -115,20 +116,21 @@ func (mg *migration) goAlong(ctx context.Context) error {
 	return nil
 }
 
-// awaitSwitch keeps a new cluster without 1.X from serving before its first decision. Until then it
-// runs by the rules of 1.X, where an operator's change to an ephemeral instance is not stored.
+// awaitSwitch keeps a new cluster that has 1.x support turned off from serving before its first
+// decision. Until then it runs in 1.x mode, in which operator overrides of ephemeral instances are
+// not persisted.
 func (mg *migration) awaitSwitch(ctx context.Context) error {
-	t := time.NewTicker(readyPause / 5)
+	t := time.NewTicker(readyPollInterval / 5)
 	defer t.Stop()
-	var explained time.Time
+	var lastUpdate time.Time
 	for !mg.cfg.UpgradeFrom1X && mg.upgrade.State().Epoch == 0 && !mg.has1X() {
-		if time.Since(explained) > time.Second {
-			explained = time.Now()
-			mg.readiness.setStatus("STARTING", mg.switchWaitsFor(ctx))
+		if time.Since(lastUpdate) > time.Second {
+			lastUpdate = time.Now()
+			mg.readiness.setStatus("STARTING", mg.switchWaitReason(ctx))
 		}
 		select {
 		case <-t.C:
-		case <-mg.ended:
+		case <-mg.failed:
 			return mg.Err()
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -137,25 +139,26 @@ func (mg *migration) awaitSwitch(ctx context.Context) error {
 	return nil
 }
 
-// switchWaitsFor says why the cluster has not switched to 2.0 yet.
-func (mg *migration) switchWaitsFor(ctx context.Context) string {
-	const waits = "nacos.core.support.upgrade.from.1x is false: waiting for the cluster to switch to 2.0"
-	ctx, cancel := context.WithTimeout(ctx, readyPause)
+// switchWaitReason explains why the cluster has not switched to 2.0 yet.
+func (mg *migration) switchWaitReason(ctx context.Context) string {
+	const reason = "nacos.core.support.upgrade.from.1x is false: waiting for the cluster to switch to 2.0"
+	ctx, cancel := context.WithTimeout(ctx, readyPollInterval)
 	defer cancel()
 	e, err := mg.upgrade.Explain(ctx)
 	if err != nil || len(e.WaitsFor) == 0 {
-		return waits
+		return reason
 	}
-	return waits + ": " + strings.Join(e.WaitsFor, "; ")
+	return reason + ": " + strings.Join(e.WaitsFor, "; ")
 }
 
-// has1X reports whether the cluster has a member of 1.X, and so has to serve by its rules.
+// has1X reports whether the cluster has a 1.x member, and so must run in 1.x mode.
 func (mg *migration) has1X() bool {
 	return mg.java.Lead() || slices.ContainsFunc(mg.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Old(m.Version) })
 }
 
-// tooLate tells why a 1.X node cannot join any more.
-func (mg *migration) tooLate() error {
+// checkCanJoinAs1X returns an error if this node runs as 1.x and the cluster has closed double
+// write.
+func (mg *migration) checkCanJoinAs1X() error {
 	if !switchover.Old(mg.cfg.AsVersion) {
 		return nil
 	}
@@ -163,22 +166,22 @@ func (mg *migration) tooLate() error {
 	by := ""
 	for _, m := range mg.membership.gossip().Members().All() {
 		if m.Up() && m.Closed {
-			closed, by = true, " (says "+m.Addr()+")"
+			closed, by = true, " (reported by "+m.Addr()+")"
 		}
 	}
 	if !closed {
 		return nil
 	}
-	return fmt.Errorf("this node presents itself as %s, but the cluster has closed double write%s: it cannot go back to 1.X any more. "+
+	return fmt.Errorf("this node runs as Nacos %s, but the cluster has closed double write%s and can no longer be downgraded to 1.x. "+
 		"Start this node without --as-version and %s", mg.cfg.AsVersion, by, "nactor.as-version")
 }
 
-// by1X reports whether the logic of 1.X is in force here.
-func (mg *migration) by1X() bool { return mg.mode() == switchover.V1 }
+// in1XMode reports whether this node currently runs in 1.x mode.
+func (mg *migration) in1XMode() bool { return mg.mode() == switchover.V1 }
 
 func (mg *migration) mode() switchover.Mode {
 	switch {
-	case configured(mg.cfg):
+	case clustered(mg.cfg):
 		return mg.upgrade.State().Mode
 	case switchover.Old(mg.cfg.AsVersion):
 		return switchover.V1
@@ -186,16 +189,16 @@ func (mg *migration) mode() switchover.Mode {
 	return switchover.V2
 }
 
-// doubleWrite shows the switch doubleWriteEnabled as the cluster has decided, and has the
-// cluster decide when it is set.
-type doubleWrite struct {
+// doubleWriteSettings maps the doubleWriteEnabled switch to the cluster's upgrade decision: reading
+// it returns the decision, and turning it off closes double write.
+type doubleWriteSettings struct {
 	*records.Settings
 	mg    *migration
-	shown atomic.Pointer[shownSwitches]
+	cache atomic.Pointer[cachedSwitches]
 }
 
-// shownSwitches are the store's switches with another doubleWriteEnabled.
-type shownSwitches struct{ stored, shown *naming.Switches }
+// cachedSwitches pairs the stored switches with a copy that has the cluster's doubleWriteEnabled.
+type cachedSwitches struct{ stored, visible *naming.Switches }
 
 const (
 	entryDoubleWrite = "doubleWriteEnabled"
@@ -203,22 +206,22 @@ const (
 )
 
 // Switches implements naming.Settings.
-func (d *doubleWrite) Switches() *naming.Switches {
+func (d *doubleWriteSettings) Switches() *naming.Switches {
 	stored, on := d.Settings.Switches(), d.mg.upgrade.State().DoubleWrite
 	if stored.DoubleWriteEnabled == on {
 		return stored
 	}
-	if s := d.shown.Load(); s != nil && s.stored == stored && s.shown.DoubleWriteEnabled == on {
-		return s.shown
+	if s := d.cache.Load(); s != nil && s.stored == stored && s.visible.DoubleWriteEnabled == on {
+		return s.visible
 	}
-	shown := *stored
-	shown.DoubleWriteEnabled = on
-	d.shown.Store(&shownSwitches{stored, &shown})
-	return &shown
+	visible := *stored
+	visible.DoubleWriteEnabled = on
+	d.cache.Store(&cachedSwitches{stored, &visible})
+	return &visible
 }
 
 // SetSwitch implements naming.Settings.
-func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug bool) error {
+func (d *doubleWriteSettings) SetSwitch(ctx context.Context, entry, value string, debug bool) error {
 	if entry != entryDoubleWrite && entry != entryBatch {
 		return d.Settings.SetSwitch(ctx, entry, value, debug)
 	}
@@ -232,7 +235,7 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 	}
 	wanted, err := d.Switches().Set(entry, value)
 	if err == nil && entry == entryDoubleWrite {
-		err = mistyped(value)
+		err = checkBool(value)
 	}
 	state := d.mg.upgrade.State()
 	closes := err == nil && !wanted.DoubleWriteEnabled && !state.Closed()
@@ -240,9 +243,9 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 	case err != nil:
 		return err
 	case debug && (closes || entry == entryDoubleWrite):
-		return naming.Invalid("%s is a decision of the whole cluster: set it without debug", entryDoubleWrite)
+		return naming.Invalid("%s applies to the whole cluster: set it without debug", entryDoubleWrite)
 	case entry == entryBatch:
-		// First what may be refused: then nothing has changed. The rest can be tried again.
+		// Close first: if that is rejected, nothing has changed, and the rest can be retried.
 		if closes {
 			if err := d.mg.upgrade.Close(ctx); err != nil {
 				return err
@@ -250,38 +253,38 @@ func (d *doubleWrite) SetSwitch(ctx context.Context, entry, value string, debug 
 		}
 		return d.Settings.SetSwitch(ctx, entry, value, debug)
 	case wanted.DoubleWriteEnabled && state.Closed():
-		return naming.Invalid("double write has been closed at %s, which is for good: the cluster cannot go back to 1.X", state.DecidedAt.Format(time.RFC3339))
+		return naming.Invalid("double write was closed permanently at %s: the cluster cannot be downgraded to 1.x", state.DecidedAt.Format(time.RFC3339))
 	case wanted.DoubleWriteEnabled:
 		return nil
 	}
 	return d.mg.upgrade.Close(ctx)
 }
 
-// yes and no are the words that Nacos's BooleanUtils knows for either.
+// trueWords and falseWords are the values that Nacos's BooleanUtils recognizes.
 var (
-	yes = []string{"true", "t", "yes", "y", "on"}
-	no  = []string{"false", "f", "no", "n", "off"}
+	trueWords  = []string{"true", "t", "yes", "y", "on"}
+	falseWords = []string{"false", "f", "no", "n", "off"}
 )
 
-// mistyped refuses what is neither. Nacos takes all that is not a yes for a no; here that no is for
-// good, and a mistyped word is none.
-func mistyped(value string) error {
-	if word := strings.ToLower(value); slices.Contains(yes, word) || slices.Contains(no, word) {
+// checkBool rejects a value that is neither true nor false. Nacos treats anything but true as
+// false, but false closes double write permanently, and a typo must not do that.
+func checkBool(value string) error {
+	if word := strings.ToLower(value); slices.Contains(trueWords, word) || slices.Contains(falseWords, word) {
 		return nil
 	}
-	return naming.Invalid("%s is closed for good: say false to close it; %.40q is neither true nor false", entryDoubleWrite, value)
+	return naming.Invalid("turning %s off is permanent and requires the value false; %.40q is neither true nor false", entryDoubleWrite, value)
 }
 
 // ExplainUpgrade implements http.Upgrade.
 func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation, error) {
-	if configured(mg.cfg) {
+	if clustered(mg.cfg) {
 		e, err := mg.upgrade.Explain(ctx)
-		e.Lead = mg.java.explain()
+		e.Lead = mg.java.leadStatus()
 		return e, err
 	}
 	self, mode := mg.membership.Self(), mg.mode()
 	return switchover.Explanation{
-		State: switchover.State{Mode: mode, Cause: "a server on its own has nothing to upgrade"}, Phase: switchover.Closed, WaitsFor: []string{},
+		State: switchover.State{Mode: mode, Cause: "a standalone server has nothing to upgrade"}, Phase: switchover.Closed, WaitsFor: []string{},
 		Members: []switchover.MemberExplanation{{
 			ID: mg.storage.id(), Address: self.Address(), Version: self.Version, Status: "alive", Mode: mode.String(),
 			Reasons: []string{}, Differing: []switchover.Differing{}, Services: int(mg.registry.services.Stats().Grains),
@@ -293,7 +296,7 @@ func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation
 func (mg *migration) UpgradeMetrics() http.UpgradeMetrics {
 	state := switchover.State{Mode: mg.mode()}
 	all20 := !switchover.Old(mg.cfg.AsVersion)
-	if configured(mg.cfg) {
+	if clustered(mg.cfg) {
 		state = mg.upgrade.State()
 		for _, m := range mg.upgradeTopology().Members {
 			all20 = all20 && !switchover.Old(m.Version)
@@ -312,10 +315,10 @@ func (mg *migration) UpgradeMetrics() http.UpgradeMetrics {
 	}
 }
 
-// upgradeSettings returns the settings that the front is to show.
+// upgradeSettings returns the settings that the HTTP API exposes.
 func (mg *migration) upgradeSettings() naming.Settings {
-	if !configured(mg.cfg) {
+	if !clustered(mg.cfg) {
 		return mg.storage.settings
 	}
-	return &doubleWrite{Settings: mg.storage.settings, mg: mg}
+	return &doubleWriteSettings{Settings: mg.storage.settings, mg: mg}
 }

@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-func TestGrowthOfTheHeap(t *testing.T) {
+func TestGCPercent(t *testing.T) {
 	for name, tt := range map[string]struct {
 		live, allocated uint64 // MiB
 		want            int
@@ -13,7 +13,7 @@ func TestGrowthOfTheHeap(t *testing.T) {
 		"large":                       {500, 1000, 100},
 		"before the first collection": {0, 1000, 1600},
 	} {
-		if got := growth(tt.live<<20, tt.allocated<<20); got != tt.want {
+		if got := gcPercent(tt.live<<20, tt.allocated<<20); got != tt.want {
 			t.Errorf("%s: %d %%, want %d", name, got, tt.want)
 		}
 	}

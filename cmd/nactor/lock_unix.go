@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// claim takes a file for this process until it ends. False: another one has it.
-func claim(f *os.File) (bool, error) {
+// tryLock locks f until this process exits. It returns false if another process holds the lock.
+func tryLock(f *os.File) (bool, error) {
 	err := unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		return false, nil
@@ -18,14 +18,15 @@ func claim(f *os.File) (bool, error) {
 	return err == nil, err
 }
 
-// claimedBy returns which process has claimed a file: 0 if that is one of another container.
-func claimedBy(f *os.File) (pid int, free bool, err error) {
+// lockHolder returns the process that has locked f. The pid is 0 if that process is in another
+// container.
+func lockHolder(f *os.File) (pid int, free bool, err error) {
 	lock := unix.Flock_t{Type: unix.F_WRLCK}
 	err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
 	return int(lock.Pid), lock.Type == unix.F_UNLCK, err
 }
 
-// signalName returns SIGTERM where String would say "terminated".
+// signalName returns a name such as "SIGTERM", for which String returns "terminated".
 func signalName(s os.Signal) string {
 	if n, ok := s.(unix.Signal); ok && unix.SignalName(n) != "" {
 		return unix.SignalName(n)

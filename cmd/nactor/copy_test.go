@@ -15,8 +15,8 @@ import (
 	"nactor/internal/backup"
 )
 
-// keeper is a server that keeps what it is given, and says no to everybody without its token.
-type keeper struct {
+// fakeServer stores the objects that it is sent, and rejects requests without its token.
+type fakeServer struct {
 	token string
 
 	mu      sync.Mutex
@@ -24,15 +24,15 @@ type keeper struct {
 	puts    int
 }
 
-func startKeeper(t *testing.T, token string, objects ...*backup.Object) (*keeper, string) {
+func startFakeServer(t *testing.T, token string, objects ...*backup.Object) (*fakeServer, string) {
 	t.Helper()
-	k := &keeper{token: token, objects: objects}
+	k := &fakeServer{token: token, objects: objects}
 	s := httptest.NewServer(k)
 	t.Cleanup(s.Close)
 	return k, strings.TrimPrefix(s.URL, "http://")
 }
 
-func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (k *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if r.URL.Path != "/nacos/v1/core/ops/contents" {
@@ -43,7 +43,7 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "unknown user!", http.StatusForbidden)
 		return
 	}
-	var answer struct {
+	var resp struct {
 		Data any `json:"data"`
 	}
 	if r.Method == http.MethodGet {
@@ -53,7 +53,7 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				list = append(list, o)
 			}
 		}
-		answer.Data = list
+		resp.Data = list
 	} else {
 		var o backup.Object
 		b, _ := io.ReadAll(r.Body)
@@ -71,21 +71,21 @@ func (k *keeper) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "caused: its name is bad;", http.StatusBadRequest)
 			return
 		case i < 0:
-			answer.Data = backup.Result{Outcome: backup.Created}
+			resp.Data = backup.Result{Outcome: backup.Created}
 			if r.FormValue("dryRun") != "true" {
 				k.objects = append(k.objects, &o)
 				k.puts++
 			}
 		case string(have) != string(b):
-			answer.Data = backup.Result{Differs: []string{"it is another one"}}
+			resp.Data = backup.Result{Differs: []string{"it is another one"}}
 		default:
-			answer.Data = backup.Result{}
+			resp.Data = backup.Result{}
 		}
 	}
-	json.NewEncoder(w).Encode(answer)
+	json.NewEncoder(w).Encode(resp)
 }
 
-func aConfig(dataID, content string) *backup.Object {
+func configObject(dataID, content string) *backup.Object {
 	return &backup.Object{Config: &backup.Config{Group: "G", DataID: dataID, Content: content}}
 }
 
@@ -93,8 +93,8 @@ func TestImport(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("NACTOR_TOKEN", "new")
 	t.Setenv("NACTOR_FROM_TOKEN", "old")
-	_, old := startKeeper(t, "old", aConfig("a", "1"), aConfig("b", "1"), &backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
-	k, here := startKeeper(t, "new")
+	_, src := startFakeServer(t, "old", configObject("a", "1"), configObject("b", "1"), &backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
+	k, dst := startFakeServer(t, "new")
 	for _, tt := range []struct {
 		args string
 		code int
@@ -102,11 +102,11 @@ func TestImport(t *testing.T) {
 		puts int
 	}{
 		{"--dry-run", exitOK, []string{"configurations 2 0 0 0 0", "services 0 0 0 0 0", "3 ephemeral instances of 1 services were not copied", "nothing was written, 2 would be"}, 0},
-		{"--only services", exitOK, []string{"Nothing was to be done"}, 0},
+		{"--only services", exitOK, []string{"Nothing to do"}, 0},
 		{"", exitOK, []string{"configurations 2 0 0 0 0", "Done: 2 written"}, 2},
-		{"", exitOK, []string{"configurations 0 0 2 0 0", "Nothing was to be done"}, 2},
+		{"", exitOK, []string{"configurations 0 0 2 0 0", "Nothing to do"}, 2},
 	} {
-		code, out, errs := runHere(append([]string{"import", "--from", "http://" + old + "/nacos/", "--server", here}, strings.Fields(tt.args)...)...)
+		code, out, errs := runCLI(append([]string{"import", "--from", "http://" + src + "/nacos/", "--server", dst}, strings.Fields(tt.args)...)...)
 		if code != tt.code || k.puts != tt.puts {
 			t.Errorf("%q: exit code %d, %d written: %s%s", tt.args, code, k.puts, out, errs)
 		}
@@ -118,43 +118,43 @@ func TestImport(t *testing.T) {
 	}
 }
 
-func TestImportTellsWhatIsLeft(t *testing.T) {
+func TestImportReportsSkippedObjects(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	_, old := startKeeper(t, "", aConfig("a", "1"), aConfig("bad", "1"), aConfig("c", "1"))
-	_, here := startKeeper(t, "", aConfig("a", "2"))
-	code, out, errs := runHere("import", "--from", old, "--server", here)
+	_, src := startFakeServer(t, "", configObject("a", "1"), configObject("bad", "1"), configObject("c", "1"))
+	_, dst := startFakeServer(t, "", configObject("a", "2"))
+	code, out, errs := runCLI("import", "--from", src, "--server", dst)
 	for _, want := range []string{"configurations 1 0 0 1 1", "configurations public/G/a: it is another one", "configurations public/G/bad: its name is bad"} {
 		if !strings.Contains(squeeze(out), want) {
 			t.Errorf("%q is not in\n%s", want, out)
 		}
 	}
-	if code != exitPartly || errs != "" {
+	if code != exitPartial || errs != "" {
 		t.Error(code, errs)
 	}
 }
 
-func TestMoveSaysWhatToDo(t *testing.T) {
+func TestCopyErrorMessages(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	t.Setenv("NACTOR_TOKEN", "new") // which is for the server that is written to
-	_, old := startKeeper(t, "old", aConfig("a", "1"))
-	_, here := startKeeper(t, "new")
+	t.Setenv("NACTOR_TOKEN", "new") // valid for the destination only
+	_, src := startFakeServer(t, "old", configObject("a", "1"))
+	_, dst := startFakeServer(t, "new")
 	file := filepath.Join(t.TempDir(), "b.gz")
-	if code, _, errs := runHere("backup", file, "--server", here); code != exitOK {
+	if code, _, errs := runCLI("backup", file, "--server", dst); code != exitOK {
 		t.Fatal(errs)
 	}
 	for _, tt := range []struct {
 		args, err string
 		code      int
 	}{
-		{"import --from " + old + " --server " + here, "sign in as an administrator with nactor login --server " + old, exitFailure},
-		{"import --from 127.0.0.1:1 --server " + here, "no answer from the server at 127.0.0.1:1", exitFailure},
-		{"import --from " + old + " --only everything", "is none of", exitUsage},
-		{"import", "--from is missing", exitUsage},
+		{"import --from " + src + " --server " + dst, "log in as an administrator with nactor login --server " + src, exitFailure},
+		{"import --from 127.0.0.1:1 --server " + dst, "no answer from the server at 127.0.0.1:1", exitFailure},
+		{"import --from " + src + " --only everything", "is not one of", exitUsage},
+		{"import", "--from is required", exitUsage},
 		{"restore " + file + "x", "no such file", exitFailure},
-		{"restore move_test.go --server " + here, "not a backup file", exitFailure},
-		{"backup " + file + "/x --server " + here, "no backup was made", exitFailure},
+		{"restore copy_test.go --server " + dst, "not a backup file", exitFailure},
+		{"backup " + file + "/x --server " + dst, "backup failed", exitFailure},
 	} {
-		if code, out, errs := runHere(strings.Fields(tt.args)...); code != tt.code || !strings.Contains(errs, tt.err) {
+		if code, out, errs := runCLI(strings.Fields(tt.args)...); code != tt.code || !strings.Contains(errs, tt.err) {
 			t.Errorf("%s: exit code %d: %s%s, want %d: %s", tt.args, code, out, errs, tt.code, tt.err)
 		}
 	}
@@ -162,14 +162,14 @@ func TestMoveSaysWhatToDo(t *testing.T) {
 
 func TestBackupAndRestore(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	full, old := startKeeper(t, "", aConfig("a", "1"), aConfig("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
+	full, src := startFakeServer(t, "", configObject("a", "1"), configObject("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
 		&backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "ephemeral", Ephemeral: 3}})
-	k, here := startKeeper(t, "")
+	k, dst := startFakeServer(t, "")
 	file := filepath.Join(t.TempDir(), "backup.gz")
 	if err := os.WriteFile(file, []byte("an older one"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, errs := runHere("backup", file, "--server", old); code != exitOK {
+	if code, out, errs := runCLI("backup", file, "--server", src); code != exitOK {
 		t.Fatal(code, out, errs)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
@@ -182,18 +182,18 @@ func TestBackupAndRestore(t *testing.T) {
 	if err := os.WriteFile(file, whole[:len(whole)-30], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errs := runHere("restore", file, "--server", here); code != exitFailure || k.puts != 0 || !strings.Contains(errs, "nothing was restored") {
-		t.Errorf("a file that was cut off: exit code %d, %d written: %s", code, k.puts, errs)
+	if code, _, errs := runCLI("restore", file, "--server", dst); code != exitFailure || k.puts != 0 || !strings.Contains(errs, "nothing was restored") {
+		t.Errorf("truncated file: exit code %d, %d written: %s", code, k.puts, errs)
 	}
 	if err := os.WriteFile(file, whole, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, errs := runHere("restore", file, "--server", here); code != exitOK || k.puts != 3 {
+	if code, out, errs := runCLI("restore", file, "--server", dst); code != exitOK || k.puts != 3 {
 		t.Errorf("exit code %d, %d written: %s%s", code, k.puts, out, errs)
 	}
-	// A server that does not answer leaves the older backup alone.
+	// A failed backup leaves the existing file intact.
 	full.token = "other"
-	if code, _, _ := runHere("backup", file, "--server", old); code != exitFailure {
+	if code, _, _ := runCLI("backup", file, "--server", src); code != exitFailure {
 		t.Error(code)
 	}
 	if now, err := os.ReadFile(file); err != nil || string(now) != string(whole) {

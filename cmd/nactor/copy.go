@@ -1,0 +1,270 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"nactor/internal/backup"
+	api "nactor/internal/nacosclient"
+)
+
+// retryTimeout is how long a copy retries a server that has responded before, so that it survives a
+// leader election or a restart.
+const retryTimeout = 20 * time.Second
+
+// source yields the objects of a kind, and a [backup.OmittedError] for data that it cannot provide.
+type source func(context.Context, backup.Kind) iter.Seq2[*backup.Object, error]
+
+// copier copies the contents of a source to a running server, for import and restore.
+type copier struct {
+	server target
+	all    []backup.Kind // the kinds that the source can contain
+	kinds  []string
+	rules  api.Rules
+	token  func() string // for the destination; nil uses the saved token
+}
+
+func (m *copier) addFlags(c *cobra.Command) {
+	m.server.addFlag(c)
+	f := c.Flags()
+	f.BoolVar(&m.rules.Overwrite, "overwrite", false, "overwrite objects that differ (default: skip and report them)")
+	f.BoolVar(&m.rules.DryRun, "dry-run", false, "show what would be done, without writing anything")
+	kindsFlag(c, &m.kinds, m.all)
+}
+
+func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
+	c.Flags().StringSliceVar(kinds, "only", nil, fmt.Sprintf("include only these `kinds` (comma-separated): %s", strings.Trim(fmt.Sprint(all), "[]")))
+}
+
+// parseKinds returns the kinds selected by --only, in the order of all. No names select all kinds.
+func parseKinds(names []string, all []backup.Kind) ([]backup.Kind, error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+	for _, name := range names {
+		if !slices.Contains(all, backup.Kind(name)) {
+			return nil, &exitError{exitUsage, fmt.Errorf("--only: %q is not one of %v", name, all)}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(k backup.Kind) bool { return !slices.Contains(names, string(k)) }), nil
+}
+
+// interruptible returns a context that is canceled by SIGINT, SIGTERM or SIGHUP. A second signal
+// kills the process.
+func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(ctx, signals...)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}
+
+// run copies the selected kinds and prints a report.
+func (m *copier) run(cmd *cobra.Command, from source) error {
+	kinds, err := parseKinds(m.kinds, m.all)
+	if err != nil {
+		return err
+	}
+	m.rules.WithHistory = m.rules.WithHistory && slices.Contains(kinds, backup.Histories)
+	ctx, stop := interruptible(cmd.Context())
+	defer stop()
+	r := newReport(cmd, m.rules)
+	return r.summarize(ctx, m.copyAll(ctx, kinds, from, r))
+}
+
+func (m *copier) copyAll(ctx context.Context, kinds []backup.Kind, from source, r *report) error {
+	to := newClientWith(m.server.address(), api.Options{Patience: retryTimeout, Token: m.token})
+	defer to.Close()
+	for _, kind := range kinds {
+		if err := m.copyKind(ctx, to, kind, from, r); err != nil {
+			return to.withLoginHint(err)
+		}
+	}
+	return nil
+}
+
+func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, from source, r *report) error {
+	var readErr error
+	objects := func(yield func(*backup.Object) bool) {
+		for o, err := range from(ctx, kind) {
+			var omitted *backup.Untold
+			switch {
+			case errors.As(err, &omitted):
+				r.omitted = append(r.omitted, omitted.What)
+			case err != nil:
+				readErr = err
+				return
+			case o.Service != nil && !r.keep(o.Service):
+			case !yield(o):
+				return
+			}
+		}
+	}
+	r.beginKind(kind)
+	for result, err := range to.Put(ctx, objects, m.rules) {
+		if err != nil {
+			return err
+		}
+		r.add(result)
+	}
+	r.endKind()
+	return readErr
+}
+
+// report collects and prints the outcome of a copy.
+type report struct {
+	out      io.Writer
+	progress progress
+	rules    api.Rules
+
+	kind                                             backup.Kind
+	created, updated, unchanged, different, rejected int
+	written                                          int // total over all kinds
+	conflicts, rejections, omitted                   []string
+	moreConflicts, moreRejections                    int
+	ephemeral, withEphemeral, overrides              int
+}
+
+func newReport(cmd *cobra.Command, rules api.Rules) *report {
+	r := &report{out: cmd.OutOrStdout(), progress: newProgress(cmd.ErrOrStderr()), rules: rules}
+	fmt.Fprintf(r.out, reportLine, "", "created", "updated", "unchanged", "different", "refused")
+	return r
+}
+
+const reportLine = "%-16s%10v%10v%10v%10v%10v\n"
+
+// keep reports whether a service has persistent data to copy, and counts its ephemeral instances
+// and their overrides.
+func (r *report) keep(s *backup.Service) bool {
+	if s.Ephemeral > 0 {
+		r.ephemeral += s.Ephemeral
+		r.withEphemeral++
+	}
+	r.overrides += len(s.Overrides)
+	return s.Persistent()
+}
+
+func (r *report) beginKind(kind backup.Kind) {
+	r.kind, r.created, r.updated, r.unchanged, r.different, r.rejected = kind, 0, 0, 0, 0, 0
+}
+
+func (r *report) add(d *api.Done) {
+	const maxListed = 1000
+	name := fmt.Sprintf("%s %s", r.kind, sanitize(d.ID()))
+	switch {
+	case d.Refused != nil:
+		r.rejected++
+		if len(r.rejections) == maxListed {
+			r.moreRejections++
+			break
+		}
+		r.rejections = append(r.rejections, name+": "+sanitize(d.Refused.Error()))
+	case len(d.Differs) > 0:
+		r.different++
+		if len(r.conflicts) == maxListed {
+			r.moreConflicts++
+			break
+		}
+		r.conflicts = append(r.conflicts, name+": "+sanitize(strings.Join(d.Differs, "; ")))
+	case d.Outcome == backup.Created:
+		r.created++
+	case d.Outcome == backup.Updated:
+		r.updated++
+	default:
+		r.unchanged++
+	}
+	if d.Outcome != "" {
+		r.written++
+	}
+	r.progress.show("%s: %d", r.kind, r.created+r.updated+r.unchanged+r.different+r.rejected)
+}
+
+func (r *report) endKind() {
+	r.progress.clear()
+	fmt.Fprintf(r.out, reportLine, r.kind, r.created, r.updated, r.unchanged, r.different, r.rejected)
+}
+
+// summarize prints the objects that were skipped and the total, and returns the command's result.
+func (r *report) summarize(ctx context.Context, err error) error {
+	r.progress.clear()
+	list := func(title string, lines []string, more int) {
+		if len(lines) == 0 {
+			return
+		}
+		fmt.Fprintf(r.out, "\n%s\n", title)
+		for _, l := range lines {
+			fmt.Fprintf(r.out, "  %s\n", l)
+		}
+		if more > 0 {
+			fmt.Fprintf(r.out, "  and %d more\n", more)
+		}
+	}
+	list("Skipped because the destination differs (use --overwrite to replace):", r.conflicts, r.moreConflicts)
+	list("Rejected by the server:", r.rejections, r.moreRejections)
+	list("Not provided by the source:", r.omitted, 0)
+	if r.ephemeral > 0 {
+		fmt.Fprintf(r.out, "\n%d ephemeral instances of %d services were not copied: their clients register them when they connect.\n", r.ephemeral, r.withEphemeral)
+	}
+	if r.overrides > 0 {
+		fmt.Fprintf(r.out, "The operator overrides of %d of them apply only if they register within a minute. If they register later, run this again then.\n", r.overrides)
+	}
+	fmt.Fprintln(r.out)
+	if err != nil {
+		if ctx.Err() != nil {
+			err = errors.New("interrupted")
+		}
+		return fmt.Errorf("%w\nThe copy is incomplete. Run the same command again to resume", err)
+	}
+	switch {
+	case r.rules.DryRun:
+		fmt.Fprintf(r.out, "Dry run: nothing was written, %d would be.\n", r.written)
+	case r.written == 0:
+		fmt.Fprintln(r.out, "Nothing to do.")
+	default:
+		fmt.Fprintf(r.out, "Done: %d written.\n", r.written)
+	}
+	if len(r.conflicts)+len(r.rejections)+len(r.omitted) > 0 {
+		return &exitError{exitPartial, errSilent}
+	}
+	return nil
+}
+
+// progress is a status line that is updated in place on a terminal.
+type progress struct {
+	out  io.Writer // nil if the output is not a terminal
+	last time.Time
+}
+
+func newProgress(w io.Writer) progress {
+	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		return progress{out: w}
+	}
+	return progress{}
+}
+
+func (p *progress) show(format string, args ...any) {
+	if p.out != nil && time.Since(p.last) > 100*time.Millisecond {
+		p.last = time.Now()
+		fmt.Fprintf(p.out, "\r\x1b[K"+format, args...)
+	}
+}
+
+func (p *progress) clear() {
+	if p.out != nil {
+		fmt.Fprint(p.out, "\r\x1b[K")
+	}
+}

@@ -1,0 +1,234 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/naming/switchover"
+)
+
+// Finding is the result of one check. The upgrade preflight uses the same type.
+type Finding = handover.Finding
+
+// The levels of a finding. Wrong means that something is broken, or soon will be.
+const (
+	OK    = handover.OK
+	Note  = handover.Note
+	Wrong = handover.Level("wrong")
+)
+
+func finding(check string, level handover.Level, found, advice string) Finding {
+	return Finding{Check: check, Level: level, Found: found, ToDo: advice}
+}
+
+// The clock skew at which a finding gets each level. Nodes tolerate up to a minute.
+const (
+	clockSkewNote  = 2 * time.Second
+	clockSkewWrong = 30 * time.Second
+)
+
+// lowFileLimit is the open file limit below which a few thousand clients exhaust it: each needs a
+// descriptor.
+const lowFileLimit = 10_000
+
+// runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
+func runChecks(all []member) (out []Finding) {
+	for _, check := range []func([]member) []Finding{checkMembers, checkViews, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkAuth} {
+		out = append(out, check(all)...)
+	}
+	return out
+}
+
+func checkMembers(all []member) (out []Finding) {
+	count := 0
+	for _, m := range all {
+		if m.listed {
+			count++
+		}
+		switch {
+		case m.unreachable != nil && m.state != "" && m.state != "UP":
+			out = append(out, finding("members", Wrong, m.address+" is "+m.state, "start it or, if it is permanently lost, run nactor members remove "+m.address))
+		case m.unreachable != nil:
+			out = append(out, finding("members", Wrong, fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable), "make sure that clients can reach this address"))
+		case m.notReady != "":
+			out = append(out, finding("members", Wrong, m.address+" is not ready: "+m.notReady, "if this persists, see logs/nacos.log on that node"))
+		case m.problem != "":
+			out = append(out, finding("members", Wrong, m.problem, "see logs/nacos.log on that node"))
+		}
+	}
+	switch {
+	case count == 0 && all[0].denied:
+		out = append(out, finding("members", Note, "only administrators can list the members, so only "+all[0].address+" was checked", "log in with nactor login and run this again"))
+	case len(out) > 0:
+	case count == 0:
+		out = append(out, finding("members", Wrong, all[0].address+" responds but does not list its members", "check that it is a Nacos server, or specify another one with --server host:port"))
+	case count == 1:
+		out = append(out, finding("members", OK, "the single node is ready", ""))
+	default:
+		out = append(out, finding("members", OK, fmt.Sprintf("%d nodes are up and ready", count), ""))
+	}
+	if count == 2 {
+		out = append(out, finding("members", Note, "there are two nodes: if one is down, the other rejects persistent writes", "add a third node"))
+	}
+	return out
+}
+
+// checkViews reports nodes that some members see as up and others do not.
+func checkViews(all []member) (out []Finding) {
+	for _, subject := range all {
+		up, down := "", ""
+		for _, m := range all {
+			switch state, known := m.peerStates[subject.address]; {
+			case m.unreachable != nil || len(m.peerStates) == 0 || m.address == subject.address:
+			case state == "UP":
+				up = m.address
+			case known:
+				down = m.address
+			}
+		}
+		if up != "" && down != "" {
+			out = append(out, finding("members", Wrong, fmt.Sprintf("%s sees %s as up, but %s does not", up, subject.address, down), "check the network between the last two; all ports between nodes must be open"))
+		}
+	}
+	return out
+}
+
+func checkPorts(all []member) (out []Finding) {
+	for _, m := range all {
+		if m.unreachable == nil && m.grpcErr != nil && !(m.version != "" && switchover.Old(m.version)) {
+			out = append(out, finding("ports", Wrong, fmt.Sprintf("2.x clients cannot reach %s: %v", grpcAddress(m.address), m.grpcErr),
+				"open this gRPC port (always the HTTP port + 1000) in firewalls, containers and load balancers"))
+		}
+	}
+	if len(out) == 0 {
+		out = append(out, finding("ports", OK, "1.x and 2.x clients can reach all responding nodes", ""))
+	}
+	return out
+}
+
+func checkClocks(all []member) []Finding {
+	reporting := slices.DeleteFunc(slices.Clone(all), func(m member) bool { return len(m.peerStates) == 0 || !m.listed })
+	if len(reporting) < 2 {
+		return nil
+	}
+	byClock := func(a, b member) int { return int(a.clockOffset - b.clockOffset) }
+	slow, fast := slices.MinFunc(reporting, byClock), slices.MaxFunc(reporting, byClock)
+	skew := fast.clockOffset - slow.clockOffset
+	level := Note
+	switch {
+	case skew < clockSkewNote:
+		return []Finding{finding("clocks", OK, "the clocks of all nodes are in sync", "")}
+	case skew >= clockSkewWrong:
+		level = Wrong
+	}
+	return []Finding{finding("clocks", level, fmt.Sprintf("the clock of %s is %s ahead of %s", fast.address, skew.Round(time.Second), slow.address),
+		"sync all machines with the same NTP servers (chrony, systemd-timesyncd)")}
+}
+
+// checkReleases detects an unfinished rolling upgrade.
+func checkReleases(all []member) []Finding {
+	return reportMismatch(all, "release", Note, "finish the rolling upgrade: a mixed cluster works, but only with the features of the older release",
+		func(m member) string {
+			if m.release == "" {
+				return "an older release or Java Nacos"
+			}
+			return m.release
+		})
+}
+
+func checkSettings(all []member) []Finding {
+	const same = "make conf/application.properties the same on all nodes, and restart them one by one"
+	return slices.Concat(
+		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.core.auth.enabled=" + m.SignIn }),
+		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.functionMode=" + or(m.Functions, "all") }),
+		reportMismatch(all, "settings", Note, "finish the upgrade: nactor upgrade status shows what is left", func(m member) string { return "Nacos " + m.version }),
+		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: give all nodes the same nacos.core.auth.plugin.nacos.token.secret.key",
+			func(m member) string {
+				if m.denied {
+					return "token rejected"
+				}
+				return "token accepted"
+			}))
+}
+
+// reportMismatch returns a finding if value differs between the reachable nodes.
+func reportMismatch(all []member, check string, level handover.Level, advice string, value func(member) string) []Finding {
+	by := map[string][]string{}
+	for _, m := range all {
+		if m.listed && m.unreachable == nil {
+			by[value(m)] = append(by[value(m)], m.address)
+		}
+	}
+	if len(by) < 2 {
+		return nil
+	}
+	var parts []string
+	for _, what := range slices.Sorted(maps.Keys(by)) {
+		parts = append(parts, what+" on "+strings.Join(by[what], ", "))
+	}
+	return []Finding{finding(check, level, strings.Join(parts, "; "), advice)}
+}
+
+// checkLimits reports nodes that are short of file descriptors or memory, or have lost their
+// database.
+func checkLimits(all []member) (out []Finding) {
+	add := func(m member, check string, level handover.Level, found, advice string) {
+		out = append(out, finding(check, level, m.address+" "+found, advice))
+	}
+	for _, m := range all {
+		limit, open := m.metrics["process_max_fds"], m.metrics["process_open_fds"]
+		const raise = "raise the limit: LimitNOFILE= in a systemd unit, or ulimit -n. Each client needs one descriptor"
+		switch {
+		case limit > 0 && open > 0.8*limit:
+			add(m, "open files", Wrong, fmt.Sprintf("has %.0f open files and connections, of a limit of %.0f", open, limit), raise)
+		case limit > 0 && limit < lowFileLimit:
+			add(m, "open files", Note, fmt.Sprintf("is limited to %.0f open files and connections", limit), raise)
+		}
+		if n := m.metrics["nactor_request_memory_refused_total"]; n > 0 {
+			add(m, "memory", Note, fmt.Sprintf("has rejected %.0f large requests for lack of memory", n), "give it more memory")
+		}
+		if limit, used := m.metrics["go_gc_gomemlimit_bytes"], m.metrics["process_resident_memory_bytes"]; limit > 0 && used > 0.9*limit {
+			add(m, "memory", Note, fmt.Sprintf("uses %.0f MB of its %.0f MB limit, which slows it down", used/1e6, limit/1e6), "give it more memory")
+		}
+		if up, ok := m.metrics["nactor_database_up"]; ok && up == 0 {
+			add(m, "database", Wrong, "cannot reach its database: configs, users and namespaces cannot be changed", "see logs/nacos.log on that node")
+		}
+	}
+	return out
+}
+
+// checkAuth checks authentication. It takes the settings from the first member that reports them.
+func checkAuth(all []member) (out []Finding) {
+	i := max(0, slices.IndexFunc(all, func(m member) bool { return m.SignIn != "" }))
+	first := all[i]
+	if first.SignIn == "false" {
+		out = append(out, finding("sign-in", Note, "authentication is off: anyone who can reach the server can read and change configs and services", "set nacos.core.auth.enabled=true unless the network is trusted"))
+	}
+	if first.WantsAdmin == "true" {
+		out = append(out, finding("sign-in", Wrong, "there is no administrator", "run nactor user create nacos --admin on one of the nodes"))
+	}
+	for _, m := range all {
+		if m.defaultPassword {
+			out = append(out, finding("sign-in", Wrong, "the user nacos has the Nacos default password", "change it: nactor user password nacos"))
+		}
+		if m.defaultKey {
+			out = append(out, finding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
+				"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
+		}
+	}
+	if len(out) == 0 && first.SignIn == "true" {
+		out = append(out, finding("sign-in", OK, "authentication is on and no default credentials are in use", ""))
+	}
+	return out
+}
+
+func or(s, def string) string {
+	if s == "" {
+		return def
+	}
+	return s
+}

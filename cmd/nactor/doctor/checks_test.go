@@ -1,0 +1,97 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// healthy returns a cluster of count nodes that passes all checks.
+func healthy(count int) []member {
+	sees := map[string]string{}
+	for i := range count {
+		sees[fmt.Sprintf("10.0.0.%d:8848", i+1)] = "UP"
+	}
+	all := make([]member, count)
+	for i := range all {
+		all[i] = member{
+			address: fmt.Sprintf("10.0.0.%d:8848", i+1), listed: true, version: "2.0.3", state: "UP", peerStates: sees, release: "1.0 (abc)",
+			metrics: map[string]float64{"process_max_fds": 500_000, "process_open_fds": 100, "nactor_database_up": 1}, serverState: serverState{SignIn: "true"},
+		}
+	}
+	return all
+}
+
+func TestRunChecks(t *testing.T) {
+	refused := errors.New("connection refused")
+	for _, tt := range []struct {
+		name   string
+		count  int
+		mutate func(all []member)
+		want   string // prefix of the expected finding; empty for none
+	}{
+		{"a healthy cluster", 3, func([]member) {}, ""},
+		{"a standalone server", 1, func([]member) {}, ""},
+		{"two nodes", 2, func([]member) {}, "note members there are two nodes"},
+		{"a dead node", 3, func(all []member) { all[2].unreachable, all[2].state = refused, "DOWN" }, "wrong members 10.0.0.3:8848 is DOWN"},
+		{"a node behind a firewall", 3, func(all []member) { all[2].unreachable = refused }, "wrong members 10.0.0.3:8848 is up for the other nodes but unreachable"},
+		{"a node that is not ready", 3, func(all []member) { all[1].notReady = "it waits for 10.0.0.3" }, "wrong members 10.0.0.2:8848 is not ready: it waits"},
+		{"a full disk", 3, func(all []member) { all[1].problem = "10.0.0.2:8848 rejects persistent writes" }, "wrong members 10.0.0.2:8848 rejects"},
+		{"a partition between two nodes", 3, func(all []member) {
+			all[1].peerStates = map[string]string{"10.0.0.1:8848": "UP", "10.0.0.2:8848": "UP", "10.0.0.3:8848": "DOWN"}
+		}, "wrong members 10.0.0.1:8848 sees 10.0.0.3:8848 as up, but 10.0.0.2:8848 does not"},
+		{"gRPC is closed", 3, func(all []member) { all[0].grpcErr = refused }, "wrong ports 2.x clients cannot reach 10.0.0.1:9848: connection refused"},
+		{"a node of 1.X has no gRPC", 1, func(all []member) { all[0].grpcErr, all[0].version = refused, "1.4.2" }, ""},
+		{"a clock that is behind", 3, func(all []member) { all[1].clockOffset = -5 * time.Second }, "note clocks the clock of 10.0.0.1:8848 is 5s ahead of 10.0.0.2:8848"},
+		{"a clock that is far ahead", 3, func(all []member) { all[1].clockOffset = time.Hour }, "wrong clocks the clock of 10.0.0.2:8848 is 1h0m0s"},
+		{"an unfinished rolling upgrade", 3, func(all []member) { all[1].release = "1.1 (def)" }, "note release 1.0 (abc) on 10.0.0.1:8848, 10.0.0.3:8848; 1.1 (def) on 10.0.0.2:8848"},
+		{"authentication on some nodes only", 3, func(all []member) { all[1].SignIn = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
+		{"another key for tokens", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
+		{"not logged in", 1, func(all []member) { all[0].denied, all[0].listed = true, false }, "note members only administrators can list the members"},
+		{"another server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
+		{"few files", 3, func(all []member) {
+			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 10}
+		}, "note open files 10.0.0.2:8848 is limited to 1024"},
+		{"no files left", 3, func(all []member) {
+			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 1000}
+		}, "wrong open files 10.0.0.2:8848 has 1000"},
+		{"no memory", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_request_memory_refused_total": 7} }, "note memory 10.0.0.2:8848 has rejected 7 large requests"},
+		{"no database", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_database_up": 0} }, "wrong database 10.0.0.2:8848 cannot reach its database"},
+		{"authentication off", 1, func(all []member) { all[0].SignIn = "false" }, "note sign-in authentication is off"},
+		{"no administrator", 1, func(all []member) { all[0].WantsAdmin = "true" }, "wrong sign-in there is no administrator"},
+		{"nacos/nacos", 3, func(all []member) { all[0].defaultPassword = true }, "wrong sign-in the user nacos has the Nacos default password"},
+		{"SecretKey0123", 3, func(all []member) { all[0].defaultKey = true }, "wrong sign-in anyone can forge tokens"},
+	} {
+		all := healthy(tt.count)
+		tt.mutate(all)
+		bad := slices.DeleteFunc(runChecks(all), func(f Finding) bool { return f.Level == OK })
+		got := ""
+		for _, f := range bad {
+			got += fmt.Sprintf("%s %s %s\n", f.Level, f.Check, f.Found)
+			if f.ToDo == "" {
+				t.Errorf("%s: the finding has no advice", tt.name)
+			}
+		}
+		if !strings.HasPrefix(got, tt.want) || (tt.want == "") != (got == "") || len(bad) > 1 {
+			t.Errorf("%s: got\n%swant %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestParseMetrics(t *testing.T) {
+	metrics, release := parseMetrics("# HELP x y\nprocess_max_fds 1e+06\nnactor_info{commit=\"abc\",version=\"1.0\"} 1\nnacos_monitor{name=\"a b\"} 3\n")
+	if metrics["process_max_fds"] != 1e6 || release != "1.0 (abc)" {
+		t.Error(metrics, release)
+	}
+}
+
+func TestGRPCAddress(t *testing.T) {
+	for address, want := range map[string]string{"10.0.0.1:8848": "10.0.0.1:9848", "[fd00::1]:8848": "[fd00::1]:9848", "nacos.example.com": "nacos.example.com:1080"} {
+		if got := grpcAddress(address); got != want {
+			t.Errorf("%s: %s, want %s", address, got, want)
+		}
+	}
+}
