@@ -63,7 +63,7 @@ func (n *node) lacks() []string {
 		out = append(out, waits)
 	}
 	if !n.services.Settled() {
-		out = append(out, "it is taking over services, or handing them over")
+		out = append(out, "a service handoff is in progress")
 	}
 	return out
 }

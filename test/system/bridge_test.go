@@ -140,7 +140,7 @@ func TestBridge(t *testing.T) {
 			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours"}})
 			proctest.Eventually(t, proctest.Timeout, "the old server to list its application", func() bool { return s.there.Listed(bridged) != "" })
 			out, err := nactor(t, "bridge", "start", "--to", s.there.Addr, "--server", s.here.addr, "--preview")
-			if err != nil || !strings.Contains(out, "listed here, too\n  public@@DEFAULT_GROUP@@s: 1\n") || !strings.Contains(out, "copied here\n  public/g/old\n") || s.there.Config("new") != nil {
+			if err != nil || !strings.Contains(out, "mirrored to this server\n  public@@DEFAULT_GROUP@@s: 1\n") || !strings.Contains(out, "copied to this server\n  public/g/old\n") || s.there.Config("new") != nil {
 				t.Errorf("%v %s", err, out)
 			}
 			s.start()
@@ -155,7 +155,7 @@ func TestBridge(t *testing.T) {
 			time.Sleep(2 * nacostest.Lag)
 			end()
 			out, err = nactor(t, "bridge", "status", "--server", s.here.addr)
-			if err != nil || !strings.Contains(out, "1 only on the other server\n  public@@DEFAULT_GROUP@@s") {
+			if err != nil || !strings.Contains(out, "1 only on the remote server\n  public@@DEFAULT_GROUP@@s") {
 				t.Errorf("%v %s", err, out)
 			}
 
@@ -494,7 +494,7 @@ func (s *sides) missing() {
 		}
 		proctest.Eventually(s, proctest.Timeout, "the bridge to ask", func() bool {
 			out, err := nactor(s.T, "bridge", "status", "--server", s.here.addr)
-			return err == nil && strings.Contains(out, "12 configurations have vanished")
+			return err == nil && strings.Contains(out, "12 configs disappeared")
 		})
 	}
 	vanish()

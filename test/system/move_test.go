@@ -142,7 +142,7 @@ func TestBackupWipeRestore(t *testing.T) {
 	if got := kept(t, found.Addr, backup.BackupKinds...); got != want {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
-	if out := ran(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing was to be done") {
+	if out := ran(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
 	}
 	if audit := found.Log("audit.log"); !strings.Contains(audit, "users ann") || strings.Contains(audit, "$2a$") || strings.Contains(audit, "a=ü") {
@@ -230,7 +230,7 @@ func TestImportIsContinued(t *testing.T) {
 	if n := count(); n != all {
 		t.Errorf("%d of %d configurations are there", n, all)
 	}
-	if out := ran(t, 0, "", args...); !strings.Contains(out, "Nothing was to be done") {
+	if out := ran(t, 0, "", args...); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
 	}
 }
@@ -260,7 +260,7 @@ func TestImportFromNacos(t *testing.T) {
 				t.Errorf("imported\n%s\nwant\n%s", got, want)
 			}
 			newClient(t, here.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
-			if out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing was to be done") {
+			if out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing to do") {
 				t.Error(out)
 			}
 		})
@@ -277,7 +277,7 @@ func TestImportOfWhatWasRecorded(t *testing.T) {
 		if out := ran(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that does not come along
 			t.Errorf("%s: %s", version, out)
 		}
-		if out := ran(t, 6, "", args...); !strings.Contains(out, "Nothing was to be done") {
+		if out := ran(t, 6, "", args...); !strings.Contains(out, "Nothing to do") {
 			t.Errorf("%s, once more: %s", version, out)
 		}
 	}

@@ -29,7 +29,7 @@ func TestReadySaysWhatANodeWaitsFor(t *testing.T) {
 			if err == nil {
 				t.Fatal("half a cluster is ready")
 			}
-			return strings.Contains(out, "the first start of a cluster needs every listed node once: waiting for "+specs[1].Addr)
+			return strings.Contains(out, "the first start of a cluster requires all configured members: waiting for "+specs[1].Addr)
 		})
 	}
 	second := specs[1].Launch(t)
@@ -56,7 +56,7 @@ func TestStopOfAll(t *testing.T) {
 			t.Errorf("node %d: exit code %d", i+1, code)
 		}
 		_, ending, _ := strings.Cut(n.Log("nacos.log"), "Nacos received SIGTERM")
-		for _, bad := range []string{"left without handing everything over", "cannot reach these nodes yet"} {
+		for _, bad := range []string{"left the cluster before the handoff finished", "cannot reach these nodes yet"} {
 			if strings.Contains(ending, bad) {
 				t.Errorf("node %d says %s:\n%s", i+1, bad, ending)
 			}

@@ -44,12 +44,12 @@ func TestRunChecks(t *testing.T) {
 			all[1].peerStates = map[string]string{"10.0.0.1:8848": "UP", "10.0.0.2:8848": "UP", "10.0.0.3:8848": "DOWN"}
 		}, "wrong members 10.0.0.1:8848 sees 10.0.0.3:8848 as up, but 10.0.0.2:8848 does not"},
 		{"gRPC is closed", 3, func(all []member) { all[0].grpcErr = refused }, "wrong ports 2.x clients cannot reach 10.0.0.1:9848: connection refused"},
-		{"a node of 1.X has no gRPC", 1, func(all []member) { all[0].grpcErr, all[0].version = refused, "1.4.2" }, ""},
+		{"a 1.x node has no gRPC", 1, func(all []member) { all[0].grpcErr, all[0].version = refused, "1.4.2" }, ""},
 		{"a clock that is behind", 3, func(all []member) { all[1].clockOffset = -5 * time.Second }, "note clocks the clock of 10.0.0.1:8848 is 5s ahead of 10.0.0.2:8848"},
 		{"a clock that is far ahead", 3, func(all []member) { all[1].clockOffset = time.Hour }, "wrong clocks the clock of 10.0.0.2:8848 is 1h0m0s"},
 		{"an unfinished rolling upgrade", 3, func(all []member) { all[1].release = "1.1 (def)" }, "note release 1.0 (abc) on 10.0.0.1:8848, 10.0.0.3:8848; 1.1 (def) on 10.0.0.2:8848"},
 		{"authentication on some nodes only", 3, func(all []member) { all[1].SignIn = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
-		{"another key for tokens", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
+		{"a different token key", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
 		{"not logged in", 1, func(all []member) { all[0].denied, all[0].listed = true, false }, "note members only administrators can list the members"},
 		{"another server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
 		{"few files", 3, func(all []member) {

@@ -50,7 +50,7 @@ func (mg *migration) bridgeRole() bridge.Turn {
 
 // BridgeID implements http.Bridge.
 func (mg *migration) BridgeID() string {
-	current, _ := mg.bridge.Settings() // on error the ID is empty, and the caller asks again
+	current, _ := mg.bridge.Settings() // on error the ID is empty; the next request retries
 	return current.ID
 }
 

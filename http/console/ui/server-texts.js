@@ -88,6 +88,7 @@ const chinese = {
   'this server may lack changes, ask another one': '此服务器可能缺少变更，请访问其他节点',
   'this server has no memory left for large requests: try again later, or ask another node': '此服务器没有足够内存处理大请求：请稍后重试，或访问其他节点',
   '%s is no node of this cluster': '$1 不是此集群的节点',
+  '%s is not a member of this cluster': '$1 不是此集群的节点',
   'nothing was removed': '未移除任何节点',
 
   // The bridge
@@ -102,7 +103,7 @@ const chinese = {
 
   // The upgrade
   'no node is ready to coordinate the upgrade; try again later': '还没有节点可以协调升级，请稍后重试',
-  'a server on its own has nothing to upgrade': '单机模式无需升级',
+  'a standalone server has nothing to upgrade': '单机模式无需升级',
   'a new cluster starts in 1.X mode': '新集群从 1.X 的逻辑开始',
   'all %d members are ready': '全部 $1 个成员已就绪',
   '%s joined with version %s': '$1 以版本 $2 加入',
@@ -113,11 +114,11 @@ const chinese = {
   '%d services differ between 1.x and 2.0, such as %s': '$1 个服务在 1.x 与 2.0 之间不一致，例如 $2',
   'it has not followed the decision of epoch %d yet': '尚未执行第 $1 次决定',
   'has not reported for %v': '已 $1 没有报告',
-  'waiting to become a member of the store': '等待加入存储',
+  'waiting to be added to the raft cluster': '等待加入存储',
   'the store has no leader: waiting for a majority of its members': '存储没有领导者：等待多数成员',
   'the store is catching up with its leader': '存储正在追赶领导者',
-  'it is taking over services, or handing them over': '正在接管或移交服务',
-  'the first start of a cluster needs every listed node once: waiting for %s': '集群首次启动需要所有列出的节点：正在等待 $1',
+  'a service handoff is in progress': '正在接管或移交服务',
+  'the first start of a cluster requires all configured members: waiting for %s': '集群首次启动需要所有列出的节点：正在等待 $1',
   'Java nodes lead this cluster': '此集群由 Java 节点主导',
   ' is missing in v1': ' 在 v1 中缺失',
   ' is missing in v2': ' 在 v2 中缺失',
