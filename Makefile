@@ -165,7 +165,7 @@ packages: ## build a deb and an rpm for this machine's architecture in target/di
 
 .PHONY: packages-try
 packages-try: packages ## test installing, starting, upgrading and removing the deb in a namespace (needs root)
-	packaging/try-deb.sh
+	deploy/packaging/try-deb.sh
 
 .PHONY: generate
 generate: ## regenerate the protobuf code (needs protoc)
