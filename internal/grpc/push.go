@@ -234,10 +234,10 @@ func (c *client) nextPush(now time.Time) (*grpcpb.Payload, time.Duration) {
 	sub.dirty, sub.forceAt, sub.pendingID, sub.sentAt, sub.ackDeadline = false, time.Time{}, id, now, now.Add(ackTimeout)
 	c.queueOf(sub).update(sub)
 	c.acks[id] = sub
-	clusters := sub.clusters
+	clusters, config := sub.clusters, sub.config
 	c.mu.Unlock()
-	if sub.config != nil {
-		return sub.config.notification(id), 0
+	if config != nil {
+		return config.notification(id), 0
 	}
 	c.server.stats.sent.Add(1)
 	info := c.serviceInfo(sub.key, wire.Query{Clusters: clusters})
