@@ -10,18 +10,18 @@ info:
     unless the method is GET; a name that is in both has the query's value. A slash at the end of a path is
     taken. `docs/compatibility.md` tells what differs from Nacos.
 
-    While the logic of 1.X is in force some answers have the form of the 1.x structure, and a node of 1.X
-    (`--as-version 1.4.2`) answers as Nacos 1.4.2: those forms are among the schemas.
+    While in 1.X mode some responses use the v1 data model, and a 1.X node
+    (`--as-version 1.4.2`) responds like Nacos 1.4.2: those forms are among the schemas.
 
-    A request without permission gets 403, with the reason in `message`. `docs/security.md` says who may do what.
+    A request without permission gets 403, with the reason in `message`. `docs/security.md` describes authentication and permissions.
     A token goes into the header `Authorization: Bearer …` or the parameter `accessToken`.
 servers:
 - url: http://localhost:8848/nacos
 tags:
 - name: instances
-  description: What clients register and look up.
+  description: Instance registration and discovery.
 - name: services
-  description: What operators say of services.
+  description: Service management.
 - name: catalog
   description: What a console shows.
 - name: health
@@ -29,11 +29,11 @@ tags:
 - name: operator
   description: Switches, and the state of the nodes.
 - name: upgrade
-  description: The two structures, and the way from 1.X to 2.0.
+  description: The two data models, and the way from 1.X to 2.0.
 - name: configurations
-  description: Texts that clients are given, and told of when they change.
+  description: Config management and change notifications.
 - name: accounts
-  description: Who may do what. Users are also served under `/v1/auth`, as in Nacos.
+  description: Users, roles and permissions. Users are also served under `/v1/auth`, as in Nacos.
 - name: console
   description: Namespaces, and probes for load balancers.
 - name: core
@@ -47,7 +47,7 @@ tags:
 - name: targets
   description: What Prometheus is to scrape.
 - name: refused
-  description: Parts of Nacos that are not here, and why.
+  description: Nacos endpoints that are not supported, and why.
 paths:
   /v1/ns/instance:
     post:
@@ -68,7 +68,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -79,7 +79,7 @@ paths:
     delete:
       operationId: deregisterInstance
       tags: [instances]
-      summary: Removes an instance; one that is not there is fine.
+      summary: Removes an instance; succeeds if it does not exist.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -90,7 +90,7 @@ paths:
       - {$ref: '#/components/parameters/ephemeral'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -101,7 +101,7 @@ paths:
     put:
       operationId: updateInstance
       tags: [instances]
-      summary: Lays weight, enabled and metadata over an instance.
+      summary: Overrides the weight, enabled flag and metadata of an instance.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -116,7 +116,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -127,7 +127,7 @@ paths:
     patch:
       operationId: patchInstance
       tags: [instances]
-      summary: Changes some of what is laid over an instance; what is not given stays.
+      summary: Updates the overrides of an instance; omitted fields are unchanged.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -139,12 +139,12 @@ paths:
       - {$ref: '#/components/parameters/enabled'}
       - name: healthy
         in: query
-        description: Health, in the 1.x structure; the 2.0 one passes over it.
+        description: Health, in the v1 data model; ignored in v2.
         schema: {type: boolean}
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -165,7 +165,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InstanceDetail'}
@@ -197,15 +197,15 @@ paths:
         schema: {type: string}
       - name: isCheck
         in: query
-        description: On a node of 1.X an empty object is the answer if there are instances.
+        description: On a 1.X node an empty object is the answer if there are instances.
         schema: {type: boolean, default: false}
       - name: env
         in: query
-        description: Echoed by a node of 1.X.
+        description: Echoed by a 1.X node.
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -243,7 +243,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Beat'}
@@ -263,11 +263,11 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: by the logic of 1.X all instances of this kind, and without it and `instances` none; else without effect.'
+        description: '`ephemeral` or `persist`: in 1.X mode all instances of this kind, and without it and `instances` none; else without effect.'
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Updated'}
@@ -286,11 +286,11 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: by the logic of 1.X all instances of this kind, and without it and `instances` none; else without effect.'
+        description: '`ephemeral` or `persist`: in 1.X mode all instances of this kind, and without it and `instances` none; else without effect.'
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Updated'}
@@ -311,7 +311,7 @@ paths:
         example: public##DEFAULT_GROUP@@orders
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -344,7 +344,7 @@ paths:
       - {$ref: '#/components/parameters/selector'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -355,7 +355,7 @@ paths:
     delete:
       operationId: removeService
       tags: [services]
-      summary: Deletes a service without instances; one that is not there is fine.
+      summary: Deletes a service without instances; succeeds if it does not exist.
       parameters:
       - name: serviceName
         in: query
@@ -367,7 +367,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -388,7 +388,7 @@ paths:
       - {$ref: '#/components/parameters/selector'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -406,7 +406,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Service'}
@@ -423,16 +423,16 @@ paths:
       - {$ref: '#/components/parameters/pageSize'}
       - name: groupName
         in: query
-        description: The group; on a node of 1.X `*` for all.
+        description: The group; on a 1.X node `*` for all.
         schema: {type: string, default: DEFAULT_GROUP}
       - name: selector
         in: query
-        description: 'By the logic of 1.X: JSON `{"type":"label","expression":"E"}`, where E is `INSTANCE.metadata.k = ''v''` or `SERVICE.metadata.k = ''v''`.'
+        description: 'In 1.X mode: JSON `{"type":"label","expression":"E"}`, where E is `INSTANCE.metadata.k = ''v''` or `SERVICE.metadata.k = ''v''`.'
         schema: {type: string}
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ServiceList'}
@@ -453,7 +453,7 @@ paths:
       - {$ref: '#/components/parameters/responsibleOnly'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ServiceNames'}
@@ -471,11 +471,11 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       - name: pageNo
         in: query
-        description: Page, from 1.
+        description: Page number, starting at 1.
         schema: {type: integer, default: 1}
       - name: pageSize
         in: query
-        description: Length of a page.
+        description: Page size.
         schema: {type: integer, default: 1000}
       - name: aggregation
         in: query
@@ -483,7 +483,7 @@ paths:
         schema: {type: boolean, default: true}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Subscribers'}
@@ -501,7 +501,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/CatalogService'}
@@ -535,7 +535,7 @@ paths:
         schema: {type: string}
       - name: instance
         in: query
-        description: By the logic of 1.X only services with this `ip` or `ip:port`.
+        description: In 1.X mode only services with this `ip` or `ip:port`.
         schema: {type: string}
       - name: health
         in: query
@@ -547,7 +547,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -575,7 +575,7 @@ paths:
         schema: {type: string, enum: [unhealthy]}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -604,7 +604,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -657,7 +657,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -690,7 +690,7 @@ paths:
         example: false
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -723,7 +723,7 @@ paths:
         example: false
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -738,7 +738,7 @@ paths:
       summary: Whether this node answers.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -757,7 +757,7 @@ paths:
       summary: The checkers that there are.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -771,10 +771,10 @@ paths:
       operationId: showSwitches
       tags: [operator]
       summary: All switches.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Switches'}
@@ -785,7 +785,7 @@ paths:
       operationId: setSwitch
       tags: [operator]
       summary: Sets a switch on all nodes.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: entry
         in: query
@@ -801,11 +801,11 @@ paths:
         example: 'true'
       - name: debug
         in: query
-        description: Only on this node, until it ends.
+        description: Only on this node, until it restarts.
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -818,7 +818,7 @@ paths:
       operationId: operatorMetrics
       tags: [operator]
       summary: The state of this node and some numbers.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: onlyStatus
         in: query
@@ -827,7 +827,7 @@ paths:
         example: false
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OperatorMetrics'}
@@ -839,7 +839,7 @@ paths:
       operationId: operatorServers
       tags: [operator]
       summary: The nodes.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: healthy
         in: query
@@ -847,7 +847,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -866,10 +866,10 @@ paths:
       operationId: clusterState
       tags: [operator]
       summary: The part of this node in the store.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -891,7 +891,7 @@ paths:
       operationId: pushState
       tags: [operator]
       summary: Pushes over UDP, counted.
-      description: The same at `/v1/ns/ops`.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: detail
         in: query
@@ -904,7 +904,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -930,15 +930,15 @@ paths:
     get:
       operationId: responsibleForService
       tags: [operator]
-      summary: The node that a service lives on.
-      description: The same at `/v1/ns/ops`.
+      summary: The node that owns a service.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -954,8 +954,8 @@ paths:
     get:
       operationId: distroStatus
       tags: [operator]
-      summary: The nodes; only on a node of 1.X.
-      description: The same at `/v1/ns/ops`.
+      summary: The nodes; only on a 1.X node.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: action
         in: query
@@ -963,7 +963,7 @@ paths:
         schema: {type: string, default: view}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -980,8 +980,8 @@ paths:
     get:
       operationId: responsibleForClient
       tags: [operator]
-      summary: 'This node: clients belong to none. Not on a node of 1.X.'
-      description: The same at `/v1/ns/ops`.
+      summary: 'This node: clients belong to none. Not on a 1.X node.'
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: ip
         in: query
@@ -997,7 +997,7 @@ paths:
         example: 8080
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1014,8 +1014,8 @@ paths:
     put:
       operationId: setLogLevel
       tags: [operator]
-      summary: Sets the level of a log on this node, until it ends.
-      description: The same at `/v1/ns/ops`.
+      summary: Sets the level of a log on this node, until it restarts.
+      description: Also served at `/v1/ns/ops`.
       parameters:
       - name: logName
         in: query
@@ -1031,7 +1031,7 @@ paths:
         example: INFO
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1044,10 +1044,10 @@ paths:
       operationId: showSwitchesAlias
       tags: [operator]
       summary: All switches.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Switches'}
@@ -1058,7 +1058,7 @@ paths:
       operationId: setSwitchAlias
       tags: [operator]
       summary: Sets a switch on all nodes.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: entry
         in: query
@@ -1074,11 +1074,11 @@ paths:
         example: 'true'
       - name: debug
         in: query
-        description: Only on this node, until it ends.
+        description: Only on this node, until it restarts.
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1091,7 +1091,7 @@ paths:
       operationId: operatorMetricsAlias
       tags: [operator]
       summary: The state of this node and some numbers.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: onlyStatus
         in: query
@@ -1100,7 +1100,7 @@ paths:
         example: false
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OperatorMetrics'}
@@ -1112,7 +1112,7 @@ paths:
       operationId: operatorServersAlias
       tags: [operator]
       summary: The nodes.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: healthy
         in: query
@@ -1120,7 +1120,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1139,10 +1139,10 @@ paths:
       operationId: clusterStateAlias
       tags: [operator]
       summary: The part of this node in the store.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1164,7 +1164,7 @@ paths:
       operationId: pushStateAlias
       tags: [operator]
       summary: Pushes over UDP, counted.
-      description: The same at `/v1/ns/operator`.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: detail
         in: query
@@ -1177,7 +1177,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1203,15 +1203,15 @@ paths:
     get:
       operationId: responsibleForServiceAlias
       tags: [operator]
-      summary: The node that a service lives on.
-      description: The same at `/v1/ns/operator`.
+      summary: The node that owns a service.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1227,8 +1227,8 @@ paths:
     get:
       operationId: distroStatusAlias
       tags: [operator]
-      summary: The nodes; only on a node of 1.X.
-      description: The same at `/v1/ns/operator`.
+      summary: The nodes; only on a 1.X node.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: action
         in: query
@@ -1236,7 +1236,7 @@ paths:
         schema: {type: string, default: view}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1253,8 +1253,8 @@ paths:
     get:
       operationId: responsibleForClientAlias
       tags: [operator]
-      summary: 'This node: clients belong to none. Not on a node of 1.X.'
-      description: The same at `/v1/ns/operator`.
+      summary: 'This node: clients belong to none. Not on a 1.X node.'
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: ip
         in: query
@@ -1270,7 +1270,7 @@ paths:
         example: 8080
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1287,8 +1287,8 @@ paths:
     put:
       operationId: setLogLevelAlias
       tags: [operator]
-      summary: Sets the level of a log on this node, until it ends.
-      description: The same at `/v1/ns/operator`.
+      summary: Sets the level of a log on this node, until it restarts.
+      description: Also served at `/v1/ns/operator`.
       parameters:
       - name: logName
         in: query
@@ -1304,7 +1304,7 @@ paths:
         example: INFO
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1316,7 +1316,7 @@ paths:
     get:
       operationId: upgradeMetrics
       tags: [upgrade]
-      summary: What the two structures hold on this node, as lines or as JSON.
+      summary: What the two data models hold on this node, as lines or as JSON.
       parameters:
       - name: json
         in: query
@@ -1343,7 +1343,7 @@ paths:
       summary: Where the upgrade stands, and why.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Explanation'}
@@ -1364,7 +1364,7 @@ paths:
         example: nactor
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1393,7 +1393,7 @@ paths:
       - {$ref: '#/components/parameters/selector'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1418,7 +1418,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1441,7 +1441,7 @@ paths:
       - {$ref: '#/components/parameters/selector'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1461,7 +1461,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Service'}
@@ -1482,7 +1482,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ServiceList'}
@@ -1493,7 +1493,7 @@ paths:
     get:
       operationId: searchServicesIn
       tags: [upgrade]
-      summary: The services whose name contains something; of the 1.x structure without their groups.
+      summary: The services whose name contains something; of the v1 data model without their groups.
       description: On one structure, see `ver`; what that means is in docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
@@ -1505,7 +1505,7 @@ paths:
       - {$ref: '#/components/parameters/responsibleOnly'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ServiceNames'}
@@ -1533,7 +1533,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1557,7 +1557,7 @@ paths:
       - {$ref: '#/components/parameters/ephemeral'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1585,7 +1585,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -1608,7 +1608,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InstanceDetail'}
@@ -1630,7 +1630,7 @@ paths:
       - {$ref: '#/components/parameters/healthyOnly'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InstanceListOfOps'}
@@ -1780,7 +1780,7 @@ paths:
       summary: 'A server of another make reports, in a JSON body: it is no member; what is no report has code 400.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -1829,7 +1829,7 @@ paths:
         example: correct horse
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
@@ -1866,7 +1866,7 @@ paths:
         example: 2K7T…
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -1881,7 +1881,7 @@ paths:
       parameters:
       - name: pageNo
         in: query
-        description: 'Page, from 1.'
+        description: 'Page number, starting at 1.'
         required: true
         schema: {type: integer}
         example: 1
@@ -1893,7 +1893,7 @@ paths:
         example: 10
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Users'}
@@ -1923,7 +1923,7 @@ paths:
         schema: {type: boolean}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -1949,7 +1949,7 @@ paths:
         example: reader2
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -1959,7 +1959,7 @@ paths:
     delete:
       operationId: removeUser
       tags: [accounts]
-      summary: Removes a user and its roles; one that is not there is fine.
+      summary: Removes a user and its roles; succeeds if it does not exist.
       parameters:
       - name: username
         in: query
@@ -1969,7 +1969,7 @@ paths:
         example: reader
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -1990,7 +1990,7 @@ paths:
         example: reader
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: array, items: {type: string}}
@@ -2005,7 +2005,7 @@ paths:
       parameters:
       - name: pageNo
         in: query
-        description: 'Page, from 1.'
+        description: 'Page number, starting at 1.'
         required: true
         schema: {type: integer}
         example: 1
@@ -2021,7 +2021,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Roles'}
@@ -2047,7 +2047,7 @@ paths:
         example: reader
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -2071,7 +2071,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -2092,7 +2092,7 @@ paths:
         example: R_READ
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: array, items: {type: string}}
@@ -2106,7 +2106,7 @@ paths:
       summary: Who was refused something by this node in the last ten minutes, the newest first.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2138,7 +2138,7 @@ paths:
       parameters:
       - name: pageNo
         in: query
-        description: 'Page, from 1.'
+        description: 'Page number, starting at 1.'
         required: true
         schema: {type: integer}
         example: 1
@@ -2154,7 +2154,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Permissions'}
@@ -2186,7 +2186,7 @@ paths:
         example: r
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -2196,7 +2196,7 @@ paths:
     delete:
       operationId: removePermission
       tags: [accounts]
-      summary: The reverse; one that is not there is fine.
+      summary: The reverse; succeeds if it does not exist.
       parameters:
       - name: role
         in: query
@@ -2218,7 +2218,7 @@ paths:
         example: r
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Said'}
@@ -2404,7 +2404,7 @@ paths:
     delete:
       operationId: removeConfig
       tags: [configurations]
-      summary: Removes a configuration with its releases; one that is not there is fine.
+      summary: Removes a configuration with its releases; succeeds if it does not exist.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2448,7 +2448,7 @@ paths:
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object, required: [code, data]}
@@ -2479,7 +2479,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2511,7 +2511,7 @@ paths:
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2548,7 +2548,7 @@ paths:
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ConfigListeners'}
@@ -2600,7 +2600,7 @@ paths:
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ConfigListeners'}
@@ -2635,7 +2635,7 @@ paths:
         schema: {type: integer, minimum: 1, maximum: 500, default: 100}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object}
@@ -2659,7 +2659,7 @@ paths:
         example: 1
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object}
@@ -2680,7 +2680,7 @@ paths:
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object, required: [code, data]}
@@ -2723,7 +2723,7 @@ paths:
         schema: {type: integer, minimum: 0}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object, required: [code, data]}
@@ -2789,7 +2789,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2823,7 +2823,7 @@ paths:
         schema: {type: string, maxLength: 256}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: boolean}
@@ -2853,7 +2853,7 @@ paths:
         schema: {type: string, maxLength: 256}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: boolean}
@@ -2873,7 +2873,7 @@ paths:
         example: dev
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: boolean}
@@ -2912,7 +2912,7 @@ paths:
       summary: Version and mode.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2933,7 +2933,7 @@ paths:
       summary: What an operator should look at, of the services that the caller may read.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -2973,7 +2973,7 @@ paths:
       summary: What this node did in the last hour, every 20 seconds, and until this moment.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3014,15 +3014,15 @@ paths:
         schema: {type: string}
       - name: pageNo
         in: query
-        description: Page, from 1.
+        description: Page number, starting at 1.
         schema: {type: integer, default: 1}
       - name: pageSize
         in: query
-        description: Length of a page.
+        description: Page size.
         schema: {type: integer, default: 50, maximum: 1000}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3066,7 +3066,7 @@ paths:
         example: 10.0.0.5
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3132,7 +3132,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3155,7 +3155,7 @@ paths:
       summary: The addresses of the nodes that are up.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3178,7 +3178,7 @@ paths:
       summary: This node.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3199,7 +3199,7 @@ paths:
       summary: The state of this node.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/StringResult'}
@@ -3213,7 +3213,7 @@ paths:
       summary: 'How far this node is with the store of the cluster: none, claimed or made. Nodes that start beside Java nodes ask it.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3274,15 +3274,15 @@ paths:
         schema: {type: string}
       - name: pageNo
         in: query
-        description: Page, from 1.
+        description: Page number, starting at 1.
         schema: {type: integer, default: 1}
       - name: pageSize
         in: query
-        description: Length of a page.
+        description: Page size.
         schema: {type: integer, default: 50, maximum: 1000}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3318,7 +3318,7 @@ paths:
         example: public@@DEFAULT_GROUP@@orders
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3340,7 +3340,7 @@ paths:
       description: A bridge has this server and another one show the same; see docs/moving-in.md. One node leads it and knows whether it is connected.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3370,7 +3370,7 @@ paths:
             example: {to: 'http://old-nacos:8848', namespaces: [public]}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3394,7 +3394,7 @@ paths:
       description: What it has brought leaves both sides.
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3456,7 +3456,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3498,7 +3498,7 @@ paths:
             example: {namespace: {id: dev, name: Development}}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3527,7 +3527,7 @@ paths:
       summary: 'Generators of ids: there are none.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3547,7 +3547,7 @@ paths:
     put:
       operationId: setCoreLogLevel
       tags: [core]
-      summary: Sets the level of nacos.log on this node, until it ends.
+      summary: Sets the level of nacos.log on this node, until it restarts.
       parameters:
       - name: logName
         in: query
@@ -3563,7 +3563,7 @@ paths:
         example: INFO
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -3578,7 +3578,7 @@ paths:
       summary: The 2.x clients that are connected to this node, by connection id.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3594,7 +3594,7 @@ paths:
       summary: How many 2.x clients each node has.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3647,7 +3647,7 @@ paths:
         example: 10.0.0.2:8848
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -3674,7 +3674,7 @@ paths:
         example: 10.0.0.2:8848
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -3694,7 +3694,7 @@ paths:
         schema: {type: number, default: 0.1}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -3779,7 +3779,7 @@ paths:
     delete:
       operationId: deregisterInstanceV2
       tags: [v2]
-      summary: Removes an instance; one that is not there is fine.
+      summary: Removes an instance; succeeds if it does not exist.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3797,7 +3797,7 @@ paths:
     put:
       operationId: updateInstanceV2
       tags: [v2]
-      summary: 'Lays weight, enabled and metadata over an instance.'
+      summary: 'Overrides the weight, enabled flag and metadata of an instance.'
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3819,7 +3819,7 @@ paths:
     patch:
       operationId: patchInstanceV2
       tags: [v2]
-      summary: Changes some of what is laid over an instance; what is not given stays.
+      summary: Updates the overrides of an instance; omitted fields are unchanged.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3832,7 +3832,7 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       responses:
         '200':
-          description: Done.
+          description: Success.
           content:
             text/plain:
               schema: {type: string}
@@ -3854,7 +3854,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3896,7 +3896,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3936,7 +3936,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Beat'}
@@ -3961,7 +3961,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -3991,7 +3991,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4019,7 +4019,7 @@ paths:
         example: 'public##DEFAULT_GROUP@@orders'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object, properties: {ips: {type: array, items: {type: string}}}}
@@ -4096,7 +4096,7 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4128,7 +4128,7 @@ paths:
         schema: {type: integer, minimum: 1, maximum: 1000, default: 20}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4160,7 +4160,7 @@ paths:
         schema: {type: boolean, default: false}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4239,7 +4239,7 @@ paths:
       summary: 'The ids of clients that publish something, or are subscribed at this node: of a connection, or `ip:port#ephemeral`.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4267,7 +4267,7 @@ paths:
         example: '10.0.0.5:8080#true'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4295,7 +4295,7 @@ paths:
         example: '10.0.0.5:8080#true'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4323,7 +4323,7 @@ paths:
         example: '10.0.0.5:8080#true'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4356,7 +4356,7 @@ paths:
         schema: {type: integer}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4389,7 +4389,7 @@ paths:
         schema: {type: integer}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4410,7 +4410,7 @@ paths:
       summary: All switches.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4443,7 +4443,7 @@ paths:
         example: 'true'
       - name: debug
         in: query
-        description: 'Only on this node, until it ends.'
+        description: 'Only on this node, until it restarts.'
         schema: {type: boolean, default: false}
       responses:
         '200': {$ref: '#/components/responses/DoneV2'}
@@ -4463,7 +4463,7 @@ paths:
         schema: {type: boolean, default: true}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4484,7 +4484,7 @@ paths:
       summary: All switches.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4517,7 +4517,7 @@ paths:
         example: 'true'
       - name: debug
         in: query
-        description: 'Only on this node, until it ends.'
+        description: 'Only on this node, until it restarts.'
         schema: {type: boolean, default: false}
       responses:
         '200': {$ref: '#/components/responses/DoneV2'}
@@ -4537,7 +4537,7 @@ paths:
         schema: {type: boolean, default: true}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4570,7 +4570,7 @@ paths:
         schema: {type: string, maxLength: 16}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4711,7 +4711,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {type: object}}}}
@@ -4741,7 +4741,7 @@ paths:
         schema: {type: integer, minimum: 1, maximum: 500, default: 100}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4775,7 +4775,7 @@ paths:
         example: 1
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4809,7 +4809,7 @@ paths:
         example: 1
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4843,7 +4843,7 @@ paths:
         example: 1
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4871,7 +4871,7 @@ paths:
         example: public
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4892,7 +4892,7 @@ paths:
       summary: Whether the process answers.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4913,7 +4913,7 @@ paths:
       summary: Whether the node serves.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4934,7 +4934,7 @@ paths:
       summary: The namespaces in which the caller may do something.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -4962,7 +4962,7 @@ paths:
         example: public
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -5054,7 +5054,7 @@ paths:
       summary: This node.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -5075,7 +5075,7 @@ paths:
       summary: The state of this node.
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -5105,7 +5105,7 @@ paths:
         schema: {type: string}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema:
@@ -5136,7 +5136,7 @@ paths:
       summary: 'Generators of ids, of which there are none.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object}
@@ -5156,7 +5156,7 @@ paths:
             example: {logName: core, logLevel: INFO}
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: object}
@@ -5202,10 +5202,10 @@ paths:
       operationId: listTargets
       tags: [targets]
       summary: 'All instances, as Prometheus discovers targets over HTTP (`http_sd_configs`).'
-      description: 'With sign-in on, those that the caller may read; `basic_auth` or a token names the caller.'
+      description: 'With authentication enabled, those that the caller may read; `basic_auth` or a token names the caller.'
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: array, items: {type: object, properties: {targets: {type: array, items: {type: string}}, labels: {$ref: '#/components/schemas/Metadata'}}}}
@@ -5225,7 +5225,7 @@ paths:
         example: public
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: array, items: {type: object, properties: {targets: {type: array, items: {type: string}}, labels: {$ref: '#/components/schemas/Metadata'}}}}
@@ -5251,7 +5251,7 @@ paths:
         example: orders
       responses:
         '200':
-          description: The answer.
+          description: Success.
           content:
             application/json:
               schema: {type: array, items: {type: object, properties: {targets: {type: array, items: {type: string}}, labels: {$ref: '#/components/schemas/Metadata'}}}}
@@ -5361,14 +5361,14 @@ components:
     pageNo:
       name: pageNo
       in: query
-      description: Page, from 1.
+      description: Page number, starting at 1.
       required: true
       schema: {type: integer, minimum: 1}
       example: 1
     pageSize:
       name: pageSize
       in: query
-      description: Length of a page.
+      description: Page size.
       required: true
       schema: {type: integer, minimum: 0}
       example: 10
@@ -5390,12 +5390,12 @@ components:
     responsibleOnly:
       name: responsibleOnly
       in: query
-      description: By the logic of 1.X only services that live on the node that is asked; else without effect.
+      description: In 1.X mode only services that live on the node that is asked; else without effect.
       schema: {type: boolean, default: false}
     ver:
       name: ver
       in: query
-      description: 'The structure: `v2` is the 2.0 one, all else the 1.x one.'
+      description: 'The data model: `v2`, or any other value for v1.'
       schema: {type: string, default: v2}
       example: v2
     instances:
@@ -5425,36 +5425,36 @@ components:
           schema: {type: string}
           example: 'caused: Param ''serviceName'' is required.;'
     Refused:
-      description: The rules refuse it, or what it is about is not there.
+      description: The request was rejected, or the resource does not exist.
       content:
         text/plain:
           schema: {type: string}
           example: 'caused: no matched ip found!;'
     Unavailable:
-      description: It may succeed later, or on another node.
+      description: Temporarily unavailable. Retry later or on another node.
       content:
         text/plain:
           schema: {type: string}
           example: server is STARTINGnow, please try again later!
     NotImplemented:
-      description: There is no such thing here.
+      description: Not implemented.
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Refusal'}
     DoneV2:
-      description: Done.
+      description: Success.
       content:
         application/json:
           schema: {$ref: '#/components/schemas/StringResult'}
           example: {code: 0, message: success, data: ok}
     TrueV2:
-      description: Done.
+      description: Success.
       content:
         application/json:
           schema: {type: object, required: [code, message, data], properties: {code: {type: integer}, message: {type: string}, data: {type: boolean}}}
           example: {code: 0, message: success, data: true}
     FaultV2:
-      description: Why it is not done, with a code.
+      description: An error code and message.
       content:
         application/json:
           schema: {$ref: '#/components/schemas/StringResult'}
@@ -5464,7 +5464,7 @@ components:
       type: object
       properties:
         to: {type: string, description: Address of the other server.}
-        user: {type: string, description: Who signs in there.}
+        user: {type: string, description: User name for the remote server.}
         password: {type: string}
         grpcTls: {type: boolean, description: The gRPC port of the other server wants TLS.}
         namespaces: {type: array, items: {type: string}, description: 'Only these; a * stands for any characters.'}
@@ -5758,7 +5758,7 @@ components:
         valid]
       additionalProperties: false
     InstanceBy1X:
-      description: An instance as the 1.x structure has it.
+      description: An instance as the v1 data model has it.
       type: object
       properties:
         instanceId: {type: string}
@@ -5781,7 +5781,7 @@ components:
         instanceHeartBeatInterval, instanceHeartBeatTimeOut, ipDeleteTimeout, marked, app]
       additionalProperties: false
     InstanceListBy1X:
-      description: The list while the logic of 1.X is in force.
+      description: The list while in 1.X mode.
       type: object
       properties:
         name: {type: string, description: '`group@@name`'}
@@ -5801,7 +5801,7 @@ components:
       required: [name, clusters, cacheMillis, hosts, lastRefTime, checksum, allIPs, reachProtectionThreshold, valid]
       additionalProperties: false
     InstanceList142:
-      description: The list of a node of 1.X; of a service that is not known the first four members.
+      description: The list of a 1.X node; of a service that is not known the first four members.
       type: object
       properties:
         name: {type: string, description: '`group@@name`'}
@@ -5836,7 +5836,7 @@ components:
       required: [name, clusters, cacheMillis, hosts]
       additionalProperties: false
     Nothing:
-      description: The answer of a node of 1.X to isCheck.
+      description: The answer of a 1.X node to isCheck.
       type: object
       additionalProperties: false
     InstanceListOfOps:
@@ -5899,7 +5899,7 @@ components:
       properties:
         clientBeatInterval: {type: integer, description: milliseconds}
         code: {type: integer, description: '10200; 20404: not known, register'}
-        lightBeatEnabled: {type: boolean, description: not there when a node of 1.X does not know the instance}
+        lightBeatEnabled: {type: boolean, description: not there when a 1.X node does not know the instance}
       required: [clientBeatInterval, code]
       additionalProperties: false
     Updated:
@@ -5997,7 +5997,7 @@ components:
               defaultCheckPort: {type: integer}
               useIPPort4Check: {type: boolean}
               metadata: {$ref: '#/components/schemas/Metadata'}
-              sitegroup: {type: string, description: 'this and what follows: by the logic of 1.X'}
+              sitegroup: {type: string, description: 'this and what follows: in 1.X mode'}
               defCkport: {type: integer}
               defIPPort: {type: integer}
               empty: {type: boolean}
