@@ -1,21 +1,21 @@
-// Package actors wires the actors of a node, and what they need, into [Services].
+// Package actors wires a node's actors and their dependencies into [Services].
 //
 // The actors:
 //
 //	service      ServiceGrain, one for each service, with its v1 and v2 state
 //	upgrade      UpgradeCoordinator, the singleton that collects votes and broadcasts the switch
-//	connections  one actor for each client of 2.x
-//	push         UDP pushes to clients of 1.x
+//	connections  one actor for each 2.x client
+//	push         UDP pushes to 1.x clients
 //
-// Around them:
+// Supporting packages:
 //
 //	replica      this node's copy of the registry, which serves queries
-//	replication  changes and anti-entropy between the nodes
+//	replication  change feed and anti-entropy between nodes
 //	partitions   which services this node owns
-//	forward      commands and heartbeats on their way to the owner
-//	query        queries that need all nodes
+//	forward      forwarding of commands and heartbeats to the owner
+//	query        queries that fan out to all nodes
 //	actorpb      the messages between nodes
-//	clock        the time of a node and of the cluster
+//	clock        the node's monotonic clock and the cluster's hybrid clock
 //
-// docs/architecture.md follows a registration and the switch through them.
+// docs/architecture.md traces a registration and the switch through them.
 package actors

@@ -15,8 +15,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Inboxes returns what takes the messages of other nodes, by the name of the inbox. Each is
-// to be called for one message at a time.
+// Inboxes returns the handlers for messages from other nodes, by inbox name. A handler must not be
+// called concurrently.
 func (s *Services) Inboxes() map[string]func(from string, message proto.Message) {
 	return map[string]func(string, proto.Message){
 		replication.InboxReplica: s.replicator.Receive, replication.InboxMerged: s.replicator.Receive,
@@ -24,39 +24,38 @@ func (s *Services) Inboxes() map[string]func(from string, message proto.Message)
 	}
 }
 
-// Follow acts on a change of the membership. It is to be called for one at a time.
+// SetTopology applies a membership change. It must not be called concurrently.
 func (s *Services) Follow(t partitions.Topology) {
-	takes := s.Table.Follow(t)
-	s.replicator.Follow(t.Peers, takes)
-	here := map[string]bool{}
+	gained := s.Table.Follow(t)
+	s.replicator.Follow(t.Peers, gained)
+	present := map[string]bool{}
 	for _, p := range t.Peers {
-		here[p.ID] = true // also one that is doubted: it waits for answers
+		present[p.ID] = true // including a suspect peer, which still waits for responses
 	}
-	s.Router.Follow(here)
+	s.Router.Follow(present)
 }
 
-// How often this node looks whether it has stood still, and lets go of what it remembers of
-// instances that have ended.
+// How often this node checks whether it has stalled, and how often it prunes tombstones.
 const (
-	tickEvery   = 100 * time.Millisecond
-	forgetEvery = 5 * time.Second
+	tickEvery  = 100 * time.Millisecond
+	pruneEvery = 5 * time.Second
 )
 
-// Run looks after what nobody asks for, until ctx ends, and then ends what goes to other nodes.
+// Run does the background work until ctx is done, and then closes the links to other nodes.
 func (s *Services) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { s.Router.Run(ctx) })
 	wg.Go(func() { s.replicator.Run(ctx) })
-	tick, forget := time.NewTicker(tickEvery), time.NewTicker(forgetEvery)
+	tick, prune := time.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
-	defer forget.Stop()
+	defer prune.Stop()
 	for {
 		select {
 		case <-tick.C:
-			s.revive()
-		case <-forget.C:
+			s.recoverFromStall()
+		case <-prune.C:
 			s.cfg.Views.Forget(s.Host.Rules().EmptyService)
-			if s.memberAway() {
+			if s.memberUnreachable() {
 				s.Host.MemberAway()
 			}
 		case <-s.stale.wake:
@@ -74,8 +73,8 @@ func (s *Services) Run(ctx context.Context) {
 	}
 }
 
-// memberAway reports whether a member of the cluster is unreachable.
-func (s *Services) memberAway() bool {
+// memberUnreachable reports whether any cluster member is unreachable.
+func (s *Services) memberUnreachable() bool {
 	if s.cfg.Members == nil {
 		return false
 	}
@@ -85,40 +84,40 @@ func (s *Services) memberAway() bool {
 	})
 }
 
-// A node that has stood still, stopped by an operator or its host, may not be the owner any more, and
-// does not know it. What waited at its sockets is carried out by nobody: who sent it has given up, and
-// may have said something else since through another node.
+// A node that was stalled, paused by an operator or by its host, may have lost ownership without
+// knowing it. Requests that queued up in its sockets must not be executed: their senders have timed
+// out, and may have sent newer ones through another node.
 
-// stood reports whether this node has stood still and does not take part again yet.
-func (s *Services) stood() bool { return s.steady != nil && s.steady.Stood() > 0 }
+// stalled reports whether this node has stalled and not yet rejoined.
+func (s *Services) stalled() bool { return s.steady != nil && s.steady.Stood() > 0 }
 
-// revive has a node that stood still join anew.
-func (s *Services) revive() {
-	if !s.stood() {
+// recoverFromStall makes a node that has stalled rejoin the cluster.
+func (s *Services) recoverFromStall() {
+	if !s.stalled() {
 		return
 	}
 	d := s.steady.Stood()
-	if !s.rejoins {
-		s.rejoins = s.cfg.Stood != nil && s.cfg.Stood(d)
+	if !s.rejoining {
+		s.rejoining = s.cfg.Stood != nil && s.cfg.Stood(d)
 	}
-	if s.rejoins && (s.Table.Owned() > 0 || s.Table.Leaving()) {
+	if s.rejoining && (s.Table.Owned() > 0 || s.Table.Leaving()) {
 		return
 	}
-	if s.rejoins && d > naming.DefaultDeleteTimeout {
-		s.cfg.Views.Clear() // the others may have forgotten what was deregistered meanwhile
+	if s.rejoining && d > naming.DefaultDeleteTimeout {
+		s.cfg.Views.Clear() // the other nodes may have pruned the tombstones that it missed
 	}
-	s.rejoins = false
+	s.rejoining = false
 	s.replicator.Exchange()
 	s.steady.Revive()
 	s.Table.Tell()
 }
 
-// AwaitSync waits until every node that owners returns has told all that it knows; while it returns
-// false nothing is known about who they are. It is asked at each change of the membership. A node that
-// stood still has to give up what it owned first.
+// AwaitSync waits until this node has synced with every node that owners returns. owners is called
+// on each membership change, and returns false while the owners are unknown. A node that has
+// stalled must release its partitions first.
 func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)) error {
 	return s.Table.Await(ctx, func() bool {
-		if s.stood() {
+		if s.stalled() {
 			return false
 		}
 		ids, known := owners()
@@ -131,19 +130,19 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 	})
 }
 
-// AwaitOpen waits until this node owns its share.
+// AwaitOwnership waits until this node owns partitions.
 func (s *Services) AwaitOpen(ctx context.Context) error {
 	return s.Table.Await(ctx, func() bool { return s.Table.Owned() > 0 })
 }
 
-// AwaitReleased waits until all that this node does not own any more has left, and the other nodes
-// know all that it knew.
+// AwaitReleased waits until this node has handed over all its services, and the other nodes have
+// all its changes.
 func (s *Services) AwaitReleased(ctx context.Context) error {
 	t := time.NewTicker(tickEvery / 10)
 	defer t.Stop()
 	for {
-		nobody := s.Table.Owner(0) == "" // all are leaving
-		if s.Table.Owned() == 0 && !s.Table.Leaving() && (nobody || s.Router.Idle() && s.replicator.Idle()) {
+		noOwner := s.Table.Owner(0) == "" // all nodes are leaving
+		if s.Table.Owned() == 0 && !s.Table.Leaving() && (noOwner || s.Router.Idle() && s.replicator.Idle()) {
 			return nil
 		}
 		select {
@@ -154,6 +153,6 @@ func (s *Services) AwaitReleased(ctx context.Context) error {
 	}
 }
 
-// Settled reports whether this node knows all about the services that it owns, and all others are
-// gone.
+// Synced reports whether this node is up to date on the services that it owns, and has handed over
+// all others.
 func (s *Services) Settled() bool { return s.replicator.Settled() && !s.Table.Leaving() }

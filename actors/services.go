@@ -20,76 +20,75 @@ import (
 	"nactor/internal/wake"
 )
 
-// Peers is how the actors of a node reach those of other nodes. Package cluster implements it.
+// Peers is the transport to the actors of other nodes. Package cluster implements it.
 type Peers interface {
-	// Send sends a message to an inbox of another node. It returns at once; the message may
-	// be lost.
+	// Send sends a message to an inbox of another node. It does not block, and the message may be
+	// lost.
 	Send(to, inbox string, message proto.Message)
-	// Protocol returns the version in which nodes speak to each other now. A message that a later one brought must not
-	// be sent; package nactor/cluster/protocol has the steps.
+	// Protocol returns the protocol version that the cluster currently uses. Messages introduced by
+	// a later version must not be sent; package nactor/cluster/protocol lists the versions.
 	Protocol() int
 }
 
-// Log is the store of a cluster. Package quorum implements it.
+// Log is the replicated store of a cluster. Package quorum implements it.
 type Log interface {
 	forward.Log
 	// Revisions returns all records of kind [naming.RecordRevision].
 	Revisions() ([]naming.Record, error)
 }
 
-// Config is what services need of their node.
+// Config holds the dependencies of [Services].
 type Config struct {
 	Logger *slog.Logger // naming-server.log
 	Clock  clock.Clock
-	Wall   time.Time // what the wall clock shows; zero: it is read
+	Wall   time.Time // wall-clock time at startup; time.Now() if zero
 	Store  service.Committer
 	Views  *replica.Views
 	Rules  *naming.Rules
-	Health service.Health // nil: nothing is checked
+	Health service.Health // nil disables active health checks
 	Self   string         // id of this node
 
-	// Begin is what services go by until Relayout says otherwise.
+	// InitialLayout applies until SetLayout is called.
 	Begin naming.Layout
-	// Saved returns what the store holds of a service.
+	// Saved returns the stored records of a service.
 	Saved func(naming.Key) (naming.Saved, bool)
 
-	// The rest is for a node that is not alone.
+	// The remaining fields are for cluster mode.
 
-	Peers   Peers // nil: standalone
+	Peers   Peers // nil if standalone
 	MinAcks int   // other nodes that must have a change before it is acknowledged
 	Log     Log
-	// Members returns the ids of all nodes that belong to the cluster, reachable or not. nil: those
-	// that are here.
+	// Members returns the ids of all cluster members, reachable or not. If it is nil, the current
+	// peers are taken to be all.
 	Members func() []string
-	// Silent is told when a node stops answering, and when it does so again. It must return at
-	// once. nil: nobody wants to know.
-	Silent func(id string, silent bool)
-	// Stood is told when this node has stood still, see [clock.Steady], for so long that others
-	// may have taken over from it. It reports whether the node gives up what it owns, by a
-	// change of the membership that is soon followed, and joins anew. It must return at once.
-	// nil: never.
+	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
+	// not block, and may be nil.
+	Silent func(id string, unresponsive bool)
+	// OnStall is called when this node has stalled (see [clock.Steady]) for so long that others may
+	// have taken over. It returns true if the node will release its partitions, through a prompt
+	// membership change, and rejoin. It must not block, and may be nil.
 	Stood func(time.Duration) bool
 }
 
-// Services are all services, wherever they live: this is where the parts of a node that have to do
-// with them are put together.
+// Services wires together a node's components for service discovery. It gives access to all
+// services, whichever node owns them.
 type Services struct {
-	Host   *service.Host     // has the services that live on this node
-	Router *forward.Router   // takes commands to the owner of a service
-	Asker  *query.Asker      // asks the other nodes about services and actors
-	Table  *partitions.Table // tells who owns what
+	Host   *service.Host     // hosts the services that this node owns
+	Router *forward.Router   // routes commands to the owner of a service
+	Asker  *query.Asker      // queries other nodes about services and actors
+	Table  *partitions.Table // maps partitions to owners
 
 	cfg        Config
 	time       *clock.Cluster
 	replicator *replication.Replicator
 
-	storing sync.Mutex // one at a time brings the store's data into the replica
-	stale   staleKeys
-	steady  *clock.Steady // nil: this node's clock is another
-	rejoins bool          // after it stood still; Run's
+	storeMu   sync.Mutex // serializes updates of the replica from the store
+	stale     staleKeys
+	steady    *clock.Steady // nil if cfg.Clock is of another type
+	rejoining bool          // after a stall; used only by Run
 }
 
-// NewServices returns services that wait to be placed.
+// NewServices wires up the components. Call [service.Host.SetSystem] before using them.
 func NewServices(cfg Config) *Services {
 	if cfg.Wall.IsZero() {
 		cfg.Wall = time.Now()
@@ -97,9 +96,9 @@ func NewServices(cfg Config) *Services {
 	s := &Services{cfg: cfg}
 	s.stale.wake = wake.New()
 	s.steady, _ = cfg.Clock.(*clock.Steady)
-	alone := cfg.Peers == nil
+	standalone := cfg.Peers == nil
 	send := func(string, string, proto.Message) {}
-	if !alone {
+	if !standalone {
 		send = cfg.Peers.Send
 	}
 	s.time = clock.NewCluster(cfg.Self+cfg.Wall.String(), cfg.Wall)
@@ -111,16 +110,16 @@ func NewServices(cfg Config) *Services {
 		Changed: s.Host.Changed, Silent: cfg.Silent,
 	}, s.Table.Tell)
 	s.Host.Configure(service.Config{
-		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, Judges: s.judges,
-		Health: cfg.Health, Owns: s.owns, Present: s.Table.Present, Forward: s.forward, Alone: alone,
+		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, Judges: s.canCheckHealth,
+		Health: cfg.Health, Owns: s.owns, Present: s.Table.Present, Forward: s.forward, Alone: standalone,
 	})
 	s.Host.Relayout(cfg.Begin)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stood: s.stood,
+		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stood: s.stalled,
 	})
 	s.Asker = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
-	if alone {
+	if standalone {
 		s.Table.Alone()
 	}
 	return s
@@ -128,17 +127,17 @@ func NewServices(cfg Config) *Services {
 
 func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) == s.cfg.Self }
 
-// judges reports whether this node may judge the silence of a service's instances. Services leave one after the
-// other: some are still here when their heartbeats go to another node already.
-func (s *Services) judges(key naming.Key) bool {
-	return s.Owner(key) == s.cfg.Self && s.replicator.Settled() && !s.stood()
+// canCheckHealth reports whether this node may time out a service's instances. Services are handed
+// over one by one, so some are still hosted here when their heartbeats already go to another node.
+func (s *Services) canCheckHealth(key naming.Key) bool {
+	return s.Owner(key) == s.cfg.Self && s.replicator.Settled() && !s.stalled()
 }
 
-// forward takes heartbeats to the next owner of a service that leaves this node. Those that were
-// received before this node stood still are worth nothing any more.
-func (s *Services) forward(key naming.Key, heard []service.Heard) {
-	if !s.stood() {
-		s.Router.Forward(key, heard)
+// forward sends heartbeats to the next owner of a service that leaves this node. Heartbeats
+// received before a stall are stale, and are dropped.
+func (s *Services) forward(key naming.Key, beats []service.Heard) {
+	if !s.stalled() {
+		s.Router.Forward(key, beats)
 	}
 }
 
@@ -151,32 +150,32 @@ func (s *Services) nodes() []string {
 	return out
 }
 
-// Owner returns the id of the node that owns a service, "" when there is none.
+// Owner returns the id of the node that owns a service, or "" if there is none.
 func (s *Services) Owner(key naming.Key) string { return s.Table.Owner(key.Partition()) }
 
-// Census counts what the structures hold.
+// Census counts the contents of both data models.
 func (s *Services) Census() service.Census {
 	return s.Host.Census(func(key naming.Key) bool { return s.Owner(key) == s.cfg.Self })
 }
 
-// Stats are counters since the start, for metrics.
+// Stats holds counters since startup, for metrics.
 type Stats struct {
 	service.Stats
-	Alone        uint64 // changes acknowledged with fewer copies than asked for
-	BeatsDropped uint64 // heartbeats for other nodes, at full queues
+	Alone        uint64 // changes acknowledged with fewer copies than configured
+	BeatsDropped uint64 // heartbeats not forwarded because the queue was full
 }
 
-// Stats returns the present counters.
+// Stats returns the current counters.
 func (s *Services) Stats() Stats {
 	return Stats{Stats: s.Host.Stats(), Alone: s.replicator.Alone(), BeatsDropped: s.Router.Dropped()}
 }
 
-// Load shows what the store holds, at start. No service is activated: that is for its owner to do once that is
-// known, or for [Services.Resume].
+// Load loads the stored services into the replica at startup. It activates no service: the owner
+// does that once it is known, or [Services.Resume].
 func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error]) error {
-	s.storing.Lock()
-	defer s.storing.Unlock()
-	if err := s.loadRevisions(); err != nil { // first: the store keeps changing, and views may only be newer
+	s.storeMu.Lock()
+	defer s.storeMu.Unlock()
+	if err := s.loadRevisions(); err != nil { // first, because the store keeps changing and a view must not be older than its revision
 		return err
 	}
 	for sv, err := range saved {
@@ -197,13 +196,14 @@ func (s *Services) Resume(ctx context.Context) {
 	}
 }
 
-// Applied takes over what the store has written, in the order of its log, before anybody is told that
-// the write has succeeded. unasked: nobody on this node waits for it. It does not wait for anything.
-func (s *Services) Applied(records []naming.Record, unasked bool) {
-	s.storing.Lock()
+// Applied applies committed records to the replica. The store calls it in log order, before it
+// acknowledges the write. external means that no caller on this node waits for the write. Applied
+// does not block.
+func (s *Services) Applied(records []naming.Record, external bool) {
+	s.storeMu.Lock()
 	s.cfg.Views.Apply(records)
-	s.storing.Unlock()
-	if unasked {
+	s.storeMu.Unlock()
+	if external {
 		for _, r := range records {
 			if r.Kind != naming.RecordRevision {
 				s.stale.add(r.Key)
@@ -212,10 +212,10 @@ func (s *Services) Applied(records []naming.Record, unasked bool) {
 	}
 }
 
-// Restored takes over services that the store holds anew, in whatever way they have changed.
+// Restored reloads services whose stored records were replaced wholesale.
 func (s *Services) Restored(keys []naming.Key) {
-	s.storing.Lock()
-	defer s.storing.Unlock()
+	s.storeMu.Lock()
+	defer s.storeMu.Unlock()
 	for _, key := range keys {
 		saved, ok := s.cfg.Saved(key)
 		if !ok {
@@ -238,8 +238,8 @@ func (s *Services) loadRevisions() error {
 	return err
 }
 
-// staleKeys are services whose grains have to take over what the store has written. They are not told
-// on the store's goroutine: it must not do their work.
+// staleKeys is the set of services whose grains must reload after a write to the store. They are
+// not notified on the store's goroutine, which would then run them.
 type staleKeys struct {
 	mu   sync.Mutex
 	keys map[naming.Key]bool

@@ -7,7 +7,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// FromSubscriptions returns the answer to question id.
+// FromSubscriptions returns the response to the query with the given id.
 func FromSubscriptions(id uint64, list []naming.Subscription) *SubscribersAnswer {
 	out := &SubscribersAnswer{Id: id, Subscriptions: make([]*Subscription, 0, len(list))}
 	for _, s := range list {
@@ -18,7 +18,7 @@ func FromSubscriptions(id uint64, list []naming.Subscription) *SubscribersAnswer
 	return out
 }
 
-// Naming returns the subscriptions; an address that is none becomes the zero one.
+// Naming returns the subscriptions. An invalid address becomes the zero address.
 func (a *SubscribersAnswer) Naming() []naming.Subscription {
 	out := make([]naming.Subscription, 0, len(a.GetSubscriptions()))
 	for _, s := range a.GetSubscriptions() {
@@ -30,7 +30,7 @@ func (a *SubscribersAnswer) Naming() []naming.Subscription {
 	return out
 }
 
-// FromKey returns the message of a key.
+// FromKey converts a key to its message.
 func FromKey(k naming.Key) *Key { return &Key{Namespace: k.Namespace, Group: k.Group, Name: k.Name} }
 
 // Naming returns the key.
@@ -38,7 +38,7 @@ func (k *Key) Naming() naming.Key {
 	return naming.Key{Namespace: k.GetNamespace(), Group: k.GetGroup(), Name: k.GetName()}
 }
 
-// FromAddr returns the message of an address.
+// FromAddr converts an address to its message.
 func FromAddr(a naming.Addr) *Addr {
 	return &Addr{Ip: a.IP, Port: uint32(a.Port), Cluster: a.Cluster}
 }
@@ -59,7 +59,7 @@ func fromMetadata(m naming.Metadata) []string {
 	return out
 }
 
-// FromInstance returns the message of an instance.
+// FromInstance converts an instance, which may be nil, to its message.
 func FromInstance(in *naming.Instance) *Instance {
 	if in == nil {
 		return nil
@@ -74,7 +74,7 @@ func FromInstance(in *naming.Instance) *Instance {
 	return out
 }
 
-// Naming returns the instance; nil for nil.
+// Naming returns the instance, or nil if in is nil.
 func (in *Instance) Naming() *naming.Instance {
 	if in == nil {
 		return nil
@@ -105,7 +105,7 @@ func toInstances(list []*Instance) []*naming.Instance {
 	return out
 }
 
-func fromOverlay(a naming.Addr, o *naming.Overlay) *Overlay {
+func fromOverride(a naming.Addr, o *naming.Overlay) *Overlay {
 	return &Overlay{Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata)}
 }
 
@@ -113,15 +113,15 @@ func (o *Overlay) naming() *naming.Overlay {
 	return &naming.Overlay{Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata())}
 }
 
-func fromOverlays(m map[naming.Addr]*naming.Overlay) []*Overlay {
+func fromOverrides(m map[naming.Addr]*naming.Overlay) []*Overlay {
 	var out []*Overlay
 	for a, o := range m {
-		out = append(out, fromOverlay(a, o))
+		out = append(out, fromOverride(a, o))
 	}
 	return out
 }
 
-func toOverlays(list []*Overlay) map[naming.Addr]*naming.Overlay {
+func toOverrides(list []*Overlay) map[naming.Addr]*naming.Overlay {
 	if len(list) == 0 {
 		return nil
 	}
@@ -132,7 +132,7 @@ func toOverlays(list []*Overlay) map[naming.Addr]*naming.Overlay {
 	return out
 }
 
-// FromMeta returns the message of a service's metadata; nil for nil.
+// FromMeta converts a service's metadata, which may be nil, to its message.
 func FromMeta(m *naming.ServiceMeta) *Meta {
 	if m == nil {
 		return nil
@@ -147,7 +147,7 @@ func FromMeta(m *naming.ServiceMeta) *Meta {
 	return out
 }
 
-// Naming returns the metadata; nil for nil.
+// Naming returns the metadata, or nil if m is nil.
 func (m *Meta) Naming() *naming.ServiceMeta {
 	if m == nil {
 		return nil
@@ -162,7 +162,7 @@ func (m *Meta) Naming() *naming.ServiceMeta {
 	return out
 }
 
-// FromCluster returns the message of a service cluster's metadata.
+// FromCluster converts the metadata of a service cluster to its message.
 func FromCluster(c naming.ClusterMeta) *ClusterMeta {
 	h := c.Checker
 	return &ClusterMeta{
@@ -186,10 +186,10 @@ func (c *ClusterMeta) Naming() naming.ClusterMeta {
 	}
 }
 
-// FromView returns the message of a view.
+// FromView converts a view to its message.
 func FromView(v *naming.View) *View {
 	return &View{
-		Key: FromKey(v.Key), Structure: uint32(v.Structure), Meta: FromMeta(v.Meta), Instances: fromInstances(v.Instances), Overlays: fromOverlays(v.Overlays),
+		Key: FromKey(v.Key), Structure: uint32(v.Structure), Meta: FromMeta(v.Meta), Instances: fromInstances(v.Instances), Overlays: fromOverrides(v.Overlays),
 	}
 }
 
@@ -197,7 +197,7 @@ func FromView(v *naming.View) *View {
 func (v *View) Naming() *naming.View {
 	return &naming.View{
 		Key: v.GetKey().Naming(), Structure: naming.Structure(v.GetStructure()), Meta: v.GetMeta().Naming(),
-		Instances: toInstances(v.GetInstances()), Overlays: toOverlays(v.GetOverlays()),
+		Instances: toInstances(v.GetInstances()), Overlays: toOverrides(v.GetOverlays()),
 	}
 }
 
@@ -212,7 +212,8 @@ func (v *Version) naming() naming.Version {
 	return naming.Version{Time: v.GetTime(), Node: v.GetNode()}
 }
 
-// FromCommand returns the message of a command; false for one that never travels.
+// FromCommand converts a command to its message. It returns false for a command that is never
+// forwarded.
 func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.Version) (*Command, bool) {
 	out := &Command{Id: id, Key: FromKey(key), Version: fromVersion(version)}
 	switch c := cmd.(type) {
@@ -223,7 +224,7 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 	case naming.Beat:
 		out.Command = &Command_Beat{&Beat{Addr: FromAddr(c.Addr), Instance: FromInstance(c.Instance)}}
 	case naming.Update:
-		out.Command = &Command_Update{&Update{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Overlay: fromOverlay(c.Addr, &c.Overlay)}}
+		out.Command = &Command_Update{&Update{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Overlay: fromOverride(c.Addr, &c.Overlay)}}
 	case naming.Patch:
 		p := &Patch{Addr: FromAddr(c.Addr), Weight: c.Weight, Enabled: c.Enabled, Healthy: c.Healthy, HasMetadata: c.Metadata != nil}
 		if c.Metadata != nil {
@@ -261,10 +262,10 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 	return out, true
 }
 
-// Drawn returns the version of the command.
+// NamingVersion returns the version that the receiving node assigned to the command.
 func (c *Command) Drawn() naming.Version { return c.GetVersion().naming() }
 
-// Naming returns the command; nil for one that this build does not know.
+// Naming returns the command, or nil if this build does not know it.
 func (c *Command) Naming() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_In:
@@ -278,7 +279,7 @@ func (c *Command) Naming() naming.Command {
 	return c.plain()
 }
 
-// plain returns a command that names no structure.
+// plain converts the commands that do not specify a data model.
 func (c *Command) plain() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_Register:
@@ -337,7 +338,7 @@ func FromResult(id uint64, r naming.Result, err error) *Reply {
 	return out
 }
 
-// Naming returns the answer to a command.
+// Naming returns the command's result and error.
 func (r *Reply) Naming() (naming.Result, error) {
 	result := naming.Result{Known: r.GetKnown(), Interval: time.Duration(r.GetInterval())}
 	if list := r.GetUpdated(); len(list) > 0 {

@@ -11,7 +11,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// DecodeService is the inverse of [EncodeService]. What it returns shares no memory with b.
+// DecodeService is the inverse of [EncodeService]. The result does not alias b.
 func DecodeService(b []byte, now naming.Instant) (key naming.Key, list []naming.Registration, err error) {
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {
@@ -41,11 +41,11 @@ func decodeKey(b []byte) (key naming.Key, err error) {
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {
 		case 1:
-			key.Namespace = own(f.text(&err))
+			key.Namespace = intern(f.str(&err))
 		case 2:
-			key.Group = own(f.text(&err))
+			key.Group = intern(f.str(&err))
 		case 3:
-			key.Name = own(f.text(&err))
+			key.Name = intern(f.str(&err))
 		}
 	}
 	return key, err
@@ -53,7 +53,7 @@ func decodeKey(b []byte) (key naming.Key, err error) {
 
 func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, err error) {
 	var in naming.Instance
-	var health, ended uint32
+	var health, removedMillis uint32
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {
 		case 1:
@@ -65,13 +65,13 @@ func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, er
 		case 4:
 			r.Judged, _ = f.Fixed64()
 		case 5:
-			ended, _ = f.Uint32()
+			removedMillis, _ = f.Uint32()
 		}
 	}
 	r.Addr, r.Ephemeral, r.Health = in.Addr(), in.Ephemeral, naming.Health(min(health, uint32(naming.Expired)))
 	switch {
 	case r.Health == naming.Expired:
-		r.Ended = now.Add(-time.Duration(ended) * time.Millisecond)
+		r.Ended = now.Add(-time.Duration(removedMillis) * time.Millisecond)
 	case r.Ephemeral:
 		in.Healthy, in.Version, in.Judged, in.Clock = r.Health == naming.Healthy, r.Version, r.Judged, &naming.BeatClock{}
 		r.Instance = new(in)
@@ -91,19 +91,20 @@ func decodeVersion(b []byte) (v naming.Version, err error) {
 	return v, err
 }
 
-// decodeInstance decodes the instance of a registration, but for its health, which the registration tells.
+// decodeInstance decodes the instance of a registration, except for its health, which the
+// registration carries.
 func decodeInstance(b []byte) (in naming.Instance, err error) {
 	metadata := make([]string, 0, 32)
 	var client naming.Client
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {
 		case 1:
-			in.IP = own(f.text(&err))
+			in.IP = intern(f.str(&err))
 		case 2:
 			port, _ := f.Uint32()
 			in.Port = int(port)
 		case 3:
-			in.Cluster = own(f.text(&err))
+			in.Cluster = intern(f.str(&err))
 		case 4:
 			in.Weight, _ = f.Double()
 		case 5:
@@ -111,11 +112,11 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 		case 7:
 			in.Ephemeral, _ = f.Bool()
 		case 8:
-			metadata = append(metadata, f.text(&err))
+			metadata = append(metadata, f.str(&err))
 		case 10:
-			client.ID = own(f.text(&err))
+			client.ID = intern(f.str(&err))
 		case 11:
-			client.Node = own(f.text(&err))
+			client.Node = intern(f.str(&err))
 		}
 	}
 	if in.Metadata = toMetadata(metadata); client.ID != "" {
@@ -124,19 +125,20 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 	return in, err
 }
 
-// fields reads the fields of a message one after the other. One of another type than expected counts as empty.
+// fields iterates over the fields of a message. A field of an unexpected wire type reads as empty.
 type fields struct {
 	easyproto.FieldContext
 	rest []byte
 }
 
-// next goes to the next field. False: there is none, or err says what is wrong with this or an earlier one.
+// next advances to the next field. It returns false at the end, or if this or an earlier field has
+// set *err.
 func (f *fields) next(err *error) bool {
 	if len(f.rest) == 0 || *err != nil {
 		return false
 	}
 	if f.rest, *err = f.NextField(f.rest); *err == nil && f.FieldNum == 0 {
-		*err = errors.New("a field has the number 0") // as in a file whose end was never written
+		*err = errors.New("a field has the number 0") // as in a file with a zero-filled tail
 	}
 	return *err == nil
 }
@@ -146,18 +148,18 @@ func (f *fields) message() []byte {
 	return b
 }
 
-// text returns a text in the memory of the message.
-func (f *fields) text(err *error) string {
+// str returns a string field that aliases the message.
+func (f *fields) str(err *error) string {
 	s, _ := f.String()
 	if !utf8.ValidString(s) {
-		*err = errors.New("a text is not valid UTF-8")
+		*err = errors.New("a string field is not valid UTF-8")
 	}
 	return s
 }
 
-// own copies a text out of its message.
-func own(s string) string {
-	switch s { // most names are these
+// intern returns a copy of s that does not alias the message.
+func intern(s string) string {
+	switch s { // the most common names need no allocation
 	case naming.DefaultNamespace:
 		return naming.DefaultNamespace
 	case naming.DefaultGroup:

@@ -6,13 +6,14 @@ import (
 	"nactor/internal/naming"
 )
 
-// Registrations are most of what nodes send and what a standalone server writes down. They are encoded and decoded without
-// the generated types, which would take a dozen objects for each. The numbers are those of actorpb.proto. Texts were checked where
-// they came into the server: other nodes refuse what is not UTF-8.
+// Registrations are most of the traffic between nodes and of a standalone server's snapshot. They
+// are encoded and decoded by hand, because the generated types would allocate a dozen objects for
+// each. The field numbers are those of actorpb.proto. Strings were validated when they entered the
+// server; other nodes reject invalid UTF-8.
 
 var marshalers easyproto.MarshalerPool
 
-// EncodeService returns a [Service] on the wire, as it is at an instant.
+// EncodeService encodes a [Service]. The age of tombstones is relative to now.
 func EncodeService(key naming.Key, list []naming.Registration, now naming.Instant) []byte {
 	m := marshalers.Get()
 	defer marshalers.Put(m)
@@ -27,7 +28,8 @@ func EncodeService(key naming.Key, list []naming.Registration, now naming.Instan
 	return m.Marshal(nil)
 }
 
-// EncodeRegistrations returns each [Registration] on the wire, as it is at an instant.
+// EncodeRegistrations encodes each element as a [Registration]. The age of tombstones is relative
+// to now.
 func EncodeRegistrations(list []naming.Registration, now naming.Instant) [][]byte {
 	m := marshalers.Get()
 	defer marshalers.Put(m)
@@ -59,7 +61,7 @@ func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, no
 	}
 }
 
-// encodeInstance encodes an instance as it was registered: no overlay covers it.
+// encodeInstance encodes an instance as it was registered, without any override.
 func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance) {
 	m.AppendString(1, in.IP)
 	m.AppendUint32(2, uint32(in.Port))

@@ -8,13 +8,13 @@ import (
 	"nactor/internal/naming"
 )
 
-// shared has metadata that was read lately. The instances of an application have the same: they share its memory, which
-// is a quarter of what an instance takes.
+// shared caches recently decoded metadata. The instances of an application have equal metadata, so
+// they can share it, which saves a quarter of an instance's memory.
 var shared [256]atomic.Pointer[naming.Metadata]
 
 var sharedSeed = maphash.MakeSeed()
 
-// toMetadata reads keys and values in turn. It keeps none of their memory.
+// toMetadata converts alternating keys and values. The result does not alias them.
 func toMetadata(list []string) naming.Metadata {
 	if len(list) < 2 {
 		return nil
@@ -22,13 +22,13 @@ func toMetadata(list []string) naming.Metadata {
 	var h maphash.Hash
 	h.SetSeed(sharedSeed)
 	sorted, size := true, 0
-	for i, text := range list {
-		sorted = sorted && (i < 2 || i%2 == 1 || list[i-2] < text)
-		size += len(text)
-		h.WriteString(text)
+	for i, s := range list {
+		sorted = sorted && (i < 2 || i%2 == 1 || list[i-2] < s)
+		size += len(s)
+		h.WriteString(s)
 	}
-	kept := &shared[h.Sum64()%uint64(len(shared))]
-	if m := kept.Load(); m != nil && same(*m, list) {
+	slot := &shared[h.Sum64()%uint64(len(shared))]
+	if m := slot.Load(); m != nil && same(*m, list) {
 		return *m
 	}
 	m := make(naming.Metadata, 0, len(list)/2)
@@ -36,15 +36,15 @@ func toMetadata(list []string) naming.Metadata {
 		m = append(m, naming.Pair{Key: strings.Clone(list[i]), Value: strings.Clone(list[i+1])})
 	}
 	if !sorted {
-		return naming.MetadataOf(m.Map()) // not from a node of ours: metadata must be sorted
+		return naming.MetadataOf(m.Map()) // Nactor sends sorted metadata, but do not rely on it
 	}
 	if size <= maxShared {
-		kept.Store(&m)
+		slot.Store(&m)
 	}
 	return m
 }
 
-// maxShared bounds the texts of metadata that is kept, in bytes.
+// maxShared is the size limit, in bytes, for cached metadata.
 const maxShared = 1 << 10
 
 func same(m naming.Metadata, list []string) bool {

@@ -2,7 +2,7 @@ package actorpb
 
 import "google.golang.org/protobuf/proto"
 
-// Wire returns the names of the messages that nodes send each other.
+// MessageNames returns the names of the messages that nodes send each other.
 func Wire() []string {
 	var out []string
 	for _, m := range []proto.Message{&Changes{}, &Merged{}, &Digest{}, &Known{}, &Commands{}, &Replies{}, &Beats{}, &BeatsTaken{},

@@ -1,4 +1,4 @@
-// Package actorstest runs the services of a node under test without ports, so that they work in
+// Package actorstest runs a node's services in tests without opening ports, so that they work in
 // virtual time.
 package actorstest
 
@@ -22,34 +22,35 @@ import (
 	"nactor/internal/naming"
 )
 
-// Node has the services of one node. It ends with the test.
+// Node holds the services of one node. It stops when the test ends.
 type Node struct {
 	*actors.Services
 	Views *replica.Views
 	Clock clock.Clock
 }
 
-// Send takes what a node sends to others.
+// Send receives the messages that a node sends to its peers.
 type Send func(to, inbox string, message proto.Message)
 
-// Send implements actors.Peers. Messages are what they are after they have travelled.
+// Send implements actors.Peers. It passes on a copy that was marshaled and unmarshaled, as on the
+// wire.
 func (s Send) Send(to, inbox string, message proto.Message) {
 	if name := string(proto.MessageName(message)); !slices.Contains(actorpb.Wire(), name) {
-		panic(name + " is not among the messages that nodes take from each other")
+		panic(name + " is not a registered message between nodes")
 	}
 	b, err := proto.Marshal(message)
-	arrives := message.ProtoReflect().New().Interface()
-	if err := errors.Join(err, proto.Unmarshal(b, arrives)); err != nil {
+	decoded := message.ProtoReflect().New().Interface()
+	if err := errors.Join(err, proto.Unmarshal(b, decoded)); err != nil {
 		panic(err)
 	}
-	s(to, inbox, arrives)
+	s(to, inbox, decoded)
 }
 
 // Protocol implements actors.Peers.
 func (s Send) Protocol() int { return protocol.Spoken().Last }
 
-// Start starts the services of a node. What cfg leaves out is as in a fresh node "a". send nil: it
-// is alone.
+// Start starts the services of a node. Unset fields of cfg default to those of a new node "a". If
+// send is nil, the node is standalone.
 func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	rules := naming.DefaultRules()
 	cfg.Logger, cfg.Rules = slog.New(slog.DiscardHandler), &rules
@@ -58,7 +59,7 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	}
 	if cfg.Clock == nil {
 		cfg.Clock = clock.New()
-		time.Sleep(time.Millisecond) // nothing happens at the beginning of time
+		time.Sleep(time.Millisecond) // move off the clock's first instant
 	}
 	n := &Node{Views: replica.New(cfg.Clock.Now, nil), Clock: cfg.Clock}
 	cfg.Views = n.Views
@@ -70,19 +71,19 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	}
 	n.Services = actors.NewServices(cfg)
 	n.Host.Place(System(t))
-	ctx, end := context.WithCancel(context.Background())
-	over := make(chan struct{})
-	go func() { n.Run(ctx); close(over) }()
-	t.Cleanup(func() { end(); <-over })
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { n.Run(ctx); close(done) }()
+	t.Cleanup(func() { cancel(); <-done })
 	return n
 }
 
-// Do has a command carried out by the service, wherever it lives.
+// Do executes a command on the service's owner.
 func (n *Node) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	return n.Router.Do(ctx, key, cmd)
 }
 
-// store writes at once.
+// store commits synchronously.
 type store struct{ n *Node }
 
 func (s store) Commit(batch []naming.Record, done func(error)) {
@@ -90,7 +91,7 @@ func (s store) Commit(batch []naming.Record, done func(error)) {
 	done(nil)
 }
 
-// Listed returns an instance as readers of the node are shown it; nil: they are not.
+// Listed returns an instance as the node's readers see it, or nil if it is not listed.
 func (n *Node) Listed(key naming.Key, addr naming.Addr) *naming.Instance {
 	if v := n.Views.View(key); v != nil {
 		return v.Find(addr)
@@ -98,7 +99,7 @@ func (n *Node) Listed(key naming.Key, addr naming.Addr) *naming.Instance {
 	return nil
 }
 
-// OwnedBy is how node "a" sees a cluster in which one node owns everything.
+// OwnedBy returns node "a"'s topology of a cluster in which one node owns every partition.
 func OwnedBy(owner string, others ...string) partitions.Topology {
 	t := partitions.Topology{Process: "a1", Owner: func(int) string { return owner }}
 	for _, id := range others {

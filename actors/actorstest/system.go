@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// System returns an actor system that ends with the test.
+// System returns an actor system that shuts down when the test ends.
 func System(t testing.TB) *actor.ActorSystem {
 	system := actor.NewActorSystemWithConfig(actor.Configure(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }),
@@ -16,7 +16,7 @@ func System(t testing.TB) *actor.ActorSystem {
 	))
 	t.Cleanup(func() {
 		system.Shutdown()
-		time.Sleep(2 * time.Millisecond) // the framework counts dead letters for one interval
+		time.Sleep(2 * time.Millisecond) // let Proto.Actor's dead-letter throttle expire
 	})
 	return system
 }

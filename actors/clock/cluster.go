@@ -8,18 +8,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// Cluster draws the versions of registrations. It is a hybrid clock: it starts from the wall
-// clock, runs with the machine's monotonic one, and is put forward by every message of a node
-// that is ahead. So a version is greater than all that the node has seen, whatever the wall
-// clocks of the nodes show, and whether they jump.
+// Cluster issues the versions of registrations. It is a hybrid logical clock: it starts at the wall
+// clock, advances with the monotonic clock, and jumps forward on a message from a node that is
+// ahead. So a new version is greater than any that the node has seen, even if wall clocks are
+// skewed or jump.
 type Cluster struct {
 	began  time.Time
-	offset atomic.Int64 // of the cluster's time from the time since began
+	offset atomic.Int64 // cluster time minus the time since began
 	last   atomic.Uint64
 	node   uint32
 }
 
-// NewCluster returns the clock of a process. wall is read once.
+// NewCluster returns the clock of a process, starting at wall.
 func NewCluster(process string, wall time.Time) *Cluster {
 	h := fnv.New32a()
 	h.Write([]byte(process)) // never fails
@@ -31,7 +31,7 @@ func NewCluster(process string, wall time.Time) *Cluster {
 // Now returns the cluster's time.
 func (c *Cluster) Now() uint64 { return uint64(c.offset.Load() + int64(time.Since(c.began))) }
 
-// Date returns a time that is later than all that were drawn here, or observed.
+// Timestamp returns a time later than any that this clock has issued or observed.
 func (c *Cluster) Date() uint64 {
 	now := c.Now()
 	for {
@@ -43,10 +43,10 @@ func (c *Cluster) Date() uint64 {
 	}
 }
 
-// Next draws a version.
+// Next returns a new version.
 func (c *Cluster) Next() naming.Version { return naming.Version{Time: c.Date(), Node: c.node} }
 
-// Observe takes note of the time that another node's message tells.
+// Observe advances the clock past a timestamp received from another node.
 func (c *Cluster) Observe(at uint64) {
 	for {
 		offset := c.offset.Load()

@@ -1,3 +1,3 @@
-// Package clock is the time of a node: a monotonic clock that does not count the time in which
-// the process stood still, and the cluster's clock, which orders what different nodes say.
+// Package clock provides a node's clocks: a monotonic clock that excludes the time during which the
+// process was stalled, and a hybrid logical clock that orders events across nodes.
 package clock

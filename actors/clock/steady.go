@@ -8,39 +8,38 @@ import (
 	"nactor/internal/naming"
 )
 
-// Clock tells the instant that it is.
+// Clock returns the current instant.
 type Clock interface{ Now() naming.Instant }
 
-// New returns a clock that runs with the machine's monotonic clock and does not follow
-// the wall clock when that jumps.
-func New() Clock { return monotonic(time.Now().Add(-before)) }
+// New returns a monotonic clock, which is unaffected by jumps of the wall clock.
+func New() Clock { return monotonic(time.Now().Add(-headroom)) }
 
-// before is how much time there was before the process has started: silence may have begun then that others have noticed.
-const before = 24 * time.Hour
+// headroom is the clock's reading at startup. It leaves room for earlier instants, such as a last
+// heartbeat that another node reports.
+const headroom = 24 * time.Hour
 
 type monotonic time.Time
 
 func (m monotonic) Now() naming.Instant { return naming.Instant(time.Since(time.Time(m))) }
 
-// Steady is a clock that does not count the time in which the process did not run: one that was
-// stopped for a minute has not missed a minute of heartbeats, it was not there to receive them.
-// Observe must be called every [ObserveEvery].
+// Steady is a clock that excludes the time during which the process was not running. After a
+// one-minute pause, clients have not missed a minute of heartbeats: the server was not there to
+// receive them. Observe must be called every [ObserveEvery].
 type Steady struct {
 	machine Clock
 	mu      sync.Mutex
-	seen    atomic.Int64 // the machine's clock when it was last observed
-	lost    atomic.Int64 // how much of it does not count
-	stood   atomic.Int64 // length of a pause that nobody has dealt with
+	seen    atomic.Int64 // the machine's clock at the last observation
+	skipped atomic.Int64 // total time excluded
+	stall   atomic.Int64 // length of a stall that has not been handled yet
 }
 
-// ObserveEvery is how often a [Steady] must be observed. A gap of more than a second does not
-// count.
+// ObserveEvery is how often a [Steady] must be observed. A gap of more than a second is excluded.
 const (
 	ObserveEvery = 200 * time.Millisecond
-	stalled      = time.Second
+	maxGap       = time.Second
 )
 
-// NewSteady returns a steady clock over the machine's; nil: the monotonic one.
+// NewSteady returns a steady clock based on machine, or on the monotonic clock if machine is nil.
 func NewSteady(machine Clock) *Steady {
 	if machine == nil {
 		machine = New()
@@ -53,38 +52,38 @@ func NewSteady(machine Clock) *Steady {
 // Now implements [Clock].
 func (c *Steady) Now() naming.Instant {
 	now := int64(c.machine.Now())
-	if now-c.seen.Load() > int64(stalled) {
+	if now-c.seen.Load() > int64(maxGap) {
 		c.skip()
 	}
-	return naming.Instant(now - c.lost.Load())
+	return naming.Instant(now - c.skipped.Load())
 }
 
-// Observe notes that the process is running.
+// Observe records that the process is running.
 func (c *Steady) Observe() {
 	c.Now()
 	c.seen.Store(int64(c.machine.Now()))
 }
 
-// skip takes a pause out of the count.
+// skip excludes a pause from the clock.
 func (c *Steady) skip() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := int64(c.machine.Now())
-	if gap := now - c.seen.Load(); gap > int64(stalled) {
+	if gap := now - c.seen.Load(); gap > int64(maxGap) {
 		if gap > int64(Standstill) {
-			c.stood.Store(gap) // before anybody can read the clock again
+			c.stall.Store(gap) // before anybody can read the clock again
 		}
-		c.lost.Add(gap - int64(ObserveEvery))
+		c.skipped.Add(gap - int64(ObserveEvery))
 		c.seen.Store(now)
 	}
 }
 
-// Stood returns for how long the process has not run, if others may have taken over from it
-// meanwhile, until Revive is called.
+// Stalled returns the length of a stall long enough for other nodes to have taken over, or 0. It
+// keeps doing so until ClearStall is called.
 func (c *Steady) Stood() time.Duration {
-	c.Now() // whoever asks may be the first to run again
-	return time.Duration(c.stood.Load())
+	c.Now() // the caller may be the first goroutine to run after the stall
+	return time.Duration(c.stall.Load())
 }
 
-// Revive ends that: this node takes part again, as a new one.
-func (c *Steady) Revive() { c.stood.Store(0) }
+// ClearStall marks the stall as handled: the node has rejoined as a new member.
+func (c *Steady) Revive() { c.stall.Store(0) }

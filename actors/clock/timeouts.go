@@ -2,21 +2,21 @@ package clock
 
 import "time"
 
-// The time-outs of replication and ownership. Each has to be longer than the ones above it; a
-// test says so. docs/architecture.md explains them.
+// The timeouts of replication and ownership. Each must be longer than those above it, which a test
+// checks. docs/architecture.md explains them.
 const (
-	// BeatPause is for how long heartbeats that other nodes must hear of gather.
+	// BeatBatchDelay is how long heartbeats are batched before they are forwarded.
 	BeatPause = 50 * time.Millisecond
-	// MergedPause is for how long a node puts off to say that it has merged changes, when nobody waits for that.
+	// AckDelay is how long a node delays an acknowledgement that no caller waits for.
 	MergedPause = 100 * time.Millisecond
-	// Repeat is when a message is repeated that was not answered.
+	// RetryInterval is how long a node waits for a response before it resends a message.
 	Repeat = 500 * time.Millisecond
-	// Quiet is for how long after an exchange a new owner does not judge silence: heartbeats that
-	// the owner before received are on their way.
+	// HandoverGrace is how long after a sync a new owner times out no instance: heartbeats that the
+	// previous owner received may still be in flight.
 	Quiet = time.Second
-	// Standstill is for how long a process may not run and go on as if nothing had happened, and
-	// for how long a node that does not answer is waited for.
+	// MaxStall is the longest pause after which a process carries on without rejoining, and how
+	// long an unresponsive node is waited for.
 	Standstill = 2500 * time.Millisecond
-	// AckTime is how long a caller waits for a second node to have its change.
+	// AckTimeout is how long a caller waits for a second node to have its change.
 	AckTime = 3 * time.Second
 )

@@ -9,55 +9,55 @@ import (
 	"nactor/internal/naming"
 )
 
-// ClientKind is the kind of the actors of connections.
+// ClientKind is the kind of the connection actors.
 const ClientKind = "client"
 
-// client is the actor of one connection: what it publishes, as its client wants it, and what
-// has to be done to make it so. The registry is asked on goroutines of their own, for one
-// service at a time.
+// client is the actor of one connection. It holds the instances that the client wants published,
+// and reconciles the registry with them. Registry requests run in the background, one at a time for
+// each service.
 type client struct {
 	*Clients
 	*connection
-	ctx    actor.Context
-	pubs   map[naming.Key]*publication
-	closed bool
-	left   bool // what is published stays
+	ctx      actor.Context
+	pubs     map[naming.Key]*publication
+	closed   bool
+	detached bool // closed, but its instances stay registered
 }
 
 // publication is what a client publishes in one service.
 type publication struct {
-	wanted    []*naming.Instance
-	told      []*naming.Instance // what was wanted when the registry was last told, without an error
-	published []naming.Addr      // that may be registered by this connection
-	asked     uint64             // changes of wanted
-	busy      bool               // the registry is being asked
-	waiters   []waiter
+	wanted     []*naming.Instance
+	applied    []*naming.Instance // wanted, as of the last successful reconciliation
+	published  []naming.Addr      // addresses that this connection may have registered
+	generation uint64             // counts the changes to wanted
+	busy       bool               // a reconciliation is in flight
+	waiters    []waiter
 }
 
-// waiter waits until the registry has been told of a change.
+// waiter waits until a generation has been sent to the registry.
 type waiter struct {
-	asked uint64
-	reply func(error)
+	generation uint64
+	reply      func(error)
 }
 
-// Messages to a client. reply returns at once.
+// Messages to a client actor. reply must not block.
 type (
 	publish struct {
 		key    naming.Key
-		wanted []*naming.Instance // none: withdraw
+		wanted []*naming.Instance // empty to withdraw all
 		reply  func(error)
 	}
-	carried struct { // the registry was told
-		key   naming.Key
-		asked uint64
-		err   error
+	reconciled struct { // a reconciliation has finished
+		key        naming.Key
+		generation uint64
+		err        error
 	}
-	verify struct{} // what is listed is to be compared with what is wanted
-	stale  struct { // this is listed as the connection's
+	verify struct{} // compare the registry with what is wanted
+	stale  struct { // the registry lists this address as the connection's
 		key  naming.Key
 		addr naming.Addr
 	}
-	hangUp struct{ leave bool } // the connection has ended; leave: what it published stays
+	disconnect struct{ detach bool } // with detach, its instances stay registered
 )
 
 // Receive implements actor.Actor.
@@ -66,29 +66,29 @@ func (c *client) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *publish:
 		c.publish(m)
-	case *carried:
-		c.carried(m)
+	case *reconciled:
+		c.reconciled(m)
 	case *verify:
 		for key, p := range c.pubs {
-			if !p.busy && c.lacks(key, p) {
-				c.carry(key, p)
+			if !p.busy && c.anyMissing(key, p) {
+				c.reconcile(key, p)
 			}
 		}
 	case *stale:
 		c.stale(m)
-	case *hangUp:
-		c.hangUp(m.leave)
+	case *disconnect:
+		c.disconnect(m.detach)
 	case *describe:
 		m.reply <- c.publications()
 	case *actor.Restarting:
-		// Who waits hears nothing, and asks again: what is wanted is not known any more.
+		// The wanted instances are lost. Waiting callers time out and retry.
 		c.pubs = map[naming.Key]*publication{}
 	}
 }
 
 func (c *client) publish(m *publish) {
 	if c.closed {
-		m.reply(errHungUp)
+		m.reply(errClosed)
 		return
 	}
 	p := c.pubs[m.key]
@@ -101,15 +101,15 @@ func (c *client) publish(m *publish) {
 		c.pubs[m.key] = p
 	}
 	p.wanted = m.wanted
-	p.asked++
-	p.waiters = append(p.waiters, waiter{p.asked, m.reply})
+	p.generation++
+	p.waiters = append(p.waiters, waiter{p.generation, m.reply})
 	if !p.busy {
-		c.carry(m.key, p)
+		c.reconcile(m.key, p)
 	}
 }
 
-// carry has the registry make a service hold what is wanted.
-func (c *client) carry(key naming.Key, p *publication) {
+// reconcile sends the commands that make a service hold the wanted instances.
+func (c *client) reconcile(key naming.Key, p *publication) {
 	var commands []naming.Command
 	for _, addr := range p.published {
 		if !slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return in.Addr() == addr }) {
@@ -118,85 +118,85 @@ func (c *client) carry(key naming.Key, p *publication) {
 	}
 	view := c.cfg.Views.View(key)
 	for _, in := range p.wanted {
-		if slices.ContainsFunc(p.told, in.Same) && !c.misses(view, in) {
-			continue // each publication has all, whatever has changed
+		if slices.ContainsFunc(p.applied, in.Same) && !c.isMissing(view, in) {
+			continue // unchanged; every publish request repeats all instances
 		}
 		if !slices.Contains(p.published, in.Addr()) {
 			p.published = append(p.published, in.Addr())
 		}
-		own := *in // the registry keeps what it is given
-		own.Client = c.identity
-		commands = append(commands, naming.Register{Instance: &own})
+		clone := *in // the registry takes ownership of the instance
+		clone.Client = c.identity
+		commands = append(commands, naming.Register{Instance: &clone})
 	}
 	p.busy = true
-	root, self, asked := c.ctx.ActorSystem().Root, c.ctx.Self(), p.asked
+	root, self, generation := c.ctx.ActorSystem().Root, c.ctx.Self(), p.generation
 	c.background(func(ctx context.Context) {
 		var err error
 		for _, cmd := range commands {
-			wait, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
-			if _, e := c.cfg.Registry.Do(wait, key, cmd); e != nil && err == nil {
+			reqCtx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+			if _, e := c.cfg.Registry.Do(reqCtx, key, cmd); e != nil && err == nil {
 				err = e
 			}
 			cancel()
 		}
-		root.Send(self, &carried{key, asked, err})
+		root.Send(self, &reconciled{key, generation, err})
 	})
 }
 
-func (c *client) carried(m *carried) {
+func (c *client) reconciled(m *reconciled) {
 	p := c.pubs[m.key]
 	if p == nil {
 		return
 	}
-	p.busy, p.told = false, nil
+	p.busy, p.applied = false, nil
 	switch kind := naming.KindOf(m.err); {
-	case m.err == nil && m.asked == p.asked:
-		p.published, p.told = p.published[:0], p.wanted
+	case m.err == nil && m.generation == p.generation:
+		p.published, p.applied = p.published[:0], p.wanted
 		for _, in := range p.wanted {
 			p.published = append(p.published, in.Addr())
 		}
-	case m.err != nil && m.asked == p.asked && (kind == naming.KindInvalid || kind == naming.KindRejected || kind == naming.KindNotFound):
-		p.wanted = nil // it would be refused again and again
+	case m.err != nil && m.generation == p.generation && (kind == naming.KindInvalid || kind == naming.KindRejected || kind == naming.KindNotFound):
+		p.wanted = nil // retries would be rejected too
 	}
 	p.waiters = slices.DeleteFunc(p.waiters, func(w waiter) bool {
-		if w.asked > m.asked {
+		if w.generation > m.generation {
 			return false
 		}
 		w.reply(m.err)
 		return true
 	})
 	switch {
-	case c.left:
+	case c.detached:
 		delete(c.pubs, m.key)
-		c.rest()
+		c.stopIfDone()
 		return
-	case m.asked != p.asked:
-		c.carry(m.key, p)
+	case m.generation != p.generation:
+		c.reconcile(m.key, p)
 		return
 	}
 	if len(p.wanted) == 0 && (m.err == nil || c.closed) {
-		delete(c.pubs, m.key) // what may be left is found by who looks for it
+		delete(c.pubs, m.key) // sweep finds any leftovers
 	}
-	c.rest()
+	c.stopIfDone()
 }
 
-// lacks reports whether something that is wanted is not listed as this connection's: a node that died or was
-// cut off had it, an operator has removed it, or a bridge or a client that sends heartbeats has taken the address meanwhile.
-// What another connection publishes there, whose node is here, is left alone.
-func (c *client) lacks(key naming.Key, p *publication) bool {
+// anyMissing reports whether a wanted instance is not listed as this connection's: the node that
+// had it died or was partitioned, an operator removed it, or a bridge or a heartbeating client has
+// taken the address. An address that another connection on a live node publishes is left alone.
+func (c *client) anyMissing(key naming.Key, p *publication) bool {
 	view := c.cfg.Views.View(key)
-	return slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return c.misses(view, in) })
+	return slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return c.isMissing(view, in) })
 }
 
-func (c *client) misses(view *naming.View, in *naming.Instance) bool {
+func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
 	if view == nil {
 		return true
 	}
-	held := view.FindClient(in.IP, in.Port, true)
-	return held == nil || held.Client == nil || held.Client.StandsIn() || held.Client.ID != c.info.ID && !c.cfg.Present(held.Client.Node)
+	listed := view.FindClient(in.IP, in.Port, true)
+	return listed == nil || listed.Client == nil || listed.Client.StandsIn() || listed.Client.ID != c.info.ID && !c.cfg.Present(listed.Client.Node)
 }
 
-// stale withdraws what is listed and not wanted.
+// stale withdraws an instance that is listed but not wanted.
 func (c *client) stale(m *stale) {
 	p := c.pubs[m.key]
 	if p == nil {
@@ -209,26 +209,26 @@ func (c *client) stale(m *stale) {
 	if !slices.Contains(p.published, m.addr) {
 		p.published = append(p.published, m.addr)
 	}
-	c.carry(m.key, p)
+	c.reconcile(m.key, p)
 }
 
-func (c *client) hangUp(leave bool) {
-	c.closed, c.left = true, leave
+func (c *client) disconnect(detach bool) {
+	c.closed, c.detached = true, detach
 	for key, p := range c.pubs {
 		p.wanted = nil
-		p.asked++
+		p.generation++
 		switch {
-		case leave && !p.busy:
+		case detach && !p.busy:
 			delete(c.pubs, key)
 		case !p.busy:
-			c.carry(key, p)
+			c.reconcile(key, p)
 		}
 	}
-	c.rest()
+	c.stopIfDone()
 }
 
-// rest ends a client that has hung up and is done.
-func (c *client) rest() {
+// stopIfDone stops the actor once the connection is closed and no work is left.
+func (c *client) stopIfDone() {
 	if c.closed && len(c.pubs) == 0 {
 		c.ctx.Stop(c.ctx.Self())
 	}

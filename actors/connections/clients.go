@@ -14,7 +14,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Config is what clients need of their node.
+// Config holds the dependencies of [Clients].
 type Config struct {
 	Self     string
 	System   *actor.ActorSystem
@@ -22,24 +22,25 @@ type Config struct {
 	Views    *replica.Views
 	Clock    clock.Clock
 	Asker    *query.Asker
-	// Process names this start of this node; Present reports whether one of any node is here.
+	// Process identifies the current run of this node. ProcessAlive reports whether a process of
+	// any node is still in the cluster.
 	Process func() string
 	Present func(process string) bool
 }
 
-// Clients are the connections of this node, an actor each. What they publish is in the
-// services' grains, on whichever node; here is what they want.
+// Clients holds this node's connections, with one actor for each. The actors hold the desired
+// state; the published instances are in the service grains, on whichever node.
 type Clients struct {
 	cfg Config
 
-	mu     sync.Mutex
-	open   map[string]*connection
-	front  Front
-	left   map[string]naming.Instant // when connections ended whose clients go on elsewhere, by id
-	made   int                       // connections so far
-	ending bool                      // what is published is left to the next connection of its client
+	mu        sync.Mutex
+	open      map[string]*connection
+	server    Front
+	detached  map[string]naming.Instant // close times, by id, of connections whose clients move to another node
+	opened    int                       // connections since startup
+	detaching bool                      // closing connections leave their instances to the client's next one
 
-	tokens chan struct{} // bounds the requests of all clients that are under way
+	tokens chan struct{} // semaphore for the requests in flight, across all clients
 	quit   context.Context
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
@@ -47,14 +48,14 @@ type Clients struct {
 
 var _ naming.Connections = (*Clients)(nil)
 
-// connection is the front's side of a client.
+// connection is the handle through which the gRPC server talks to a client actor.
 type connection struct {
 	clients  *Clients
 	info     naming.ConnectionInfo
 	identity *naming.Client
 	pid      *actor.PID
 	meter    query.Meter
-	part     int // of verifyParts
+	part     int // in [0, verifyParts)
 
 	mu     sync.Mutex
 	subs   map[naming.Key]bool
@@ -62,24 +63,24 @@ type connection struct {
 }
 
 const (
-	// verifyEvery is how often what a client wants is compared with what is listed; each time it
-	// is the turn of one of verifyParts of them, so that thousands do not work at the same moment.
+	// verifyEvery is how often a client's wanted instances are compared with the registry. The
+	// clients are spread over verifyParts time slots, so that thousands do not run at once.
 	verifyEvery = 5 * time.Second
 	verifyParts = 50
-	// staleEvery is how often all that is listed is searched for what connections of this node
-	// have left behind, in rounds of verifyEvery, a part after the other too.
+	// staleEvery is how often, in multiples of verifyEvery, the registry is swept for instances
+	// that this node's connections left behind. The sweep is spread out in the same way.
 	staleEvery = 2
 
-	maxCarried = 512 // requests of clients under way
+	maxInFlight = 512 // registry requests, across all clients
 )
 
-var errHungUp = naming.Unavailable("the connection has ended")
+var errClosed = naming.Unavailable("the connection is closed")
 
-// New returns the connections of a node.
+// New returns an empty set of connections.
 func New(cfg Config) *Clients {
 	quit, stop := context.WithCancel(context.Background())
-	c := &Clients{cfg: cfg, open: map[string]*connection{}, left: map[string]naming.Instant{}, tokens: make(chan struct{}, maxCarried), quit: quit, stop: stop}
-	cfg.Asker.AnswerClients(c.answer)
+	c := &Clients{cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{}, tokens: make(chan struct{}, maxInFlight), quit: quit, stop: stop}
+	cfg.Asker.AnswerClients(c.handleQuery)
 	return c
 }
 
@@ -92,8 +93,8 @@ func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	conn.pid = c.cfg.System.Root.SpawnPrefix(props, ClientKind)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.made++
-	conn.part = c.made % verifyParts
+	c.opened++
+	conn.part = c.opened % verifyParts
 	c.open[info.ID] = conn
 	return conn
 }
@@ -105,7 +106,7 @@ func (c *Clients) Len() int {
 	return len(c.open)
 }
 
-// Notify tells the subscribed connections that a service has a newer view. It returns at once.
+// Notify tells the subscribed connections that a service has changed. It does not block.
 func (c *Clients) Notify(key naming.Key) {
 	for _, id := range c.cfg.Views.Followers(key) {
 		c.mu.Lock()
@@ -117,22 +118,22 @@ func (c *Clients) Notify(key naming.Key) {
 	}
 }
 
-// Leave has connections that end from now on leave what they published where it is: this node
-// stops, and their clients go on at another one, which takes it over.
+// DetachAll makes connections that close from now on leave their instances registered. This node is
+// shutting down, and its clients reconnect to another, which takes the instances over.
 func (c *Clients) Leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ending = true
+	c.detaching = true
 }
 
-// Run looks after what clients want until ctx ends.
+// Run verifies and sweeps the published instances until ctx is done.
 func (c *Clients) Run(ctx context.Context) {
 	t := time.NewTicker(verifyEvery / verifyParts)
 	defer t.Stop()
 	for part := 0; ; part = (part + 1) % (verifyParts * staleEvery) {
 		select {
 		case <-t.C:
-			for _, conn := range c.turn(part % verifyParts) {
+			for _, conn := range c.inPart(part % verifyParts) {
 				c.cfg.System.Root.Send(conn.pid, &verify{})
 			}
 			const parts = verifyParts * staleEvery
@@ -145,8 +146,8 @@ func (c *Clients) Run(ctx context.Context) {
 	}
 }
 
-// turn returns the connections whose turn it is.
-func (c *Clients) turn(part int) []*connection {
+// inPart returns the connections of one time slot.
+func (c *Clients) inPart(part int) []*connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []*connection
@@ -158,37 +159,36 @@ func (c *Clients) turn(part int) []*connection {
 	return out
 }
 
-// sweep withdraws what is listed, in some partitions, as published over a connection of this
-// process that has ended, or that does not publish it any more: the request to withdraw it was
-// lost.
+// sweep deregisters, in the partitions [from, to), instances whose connection to this process has
+// closed or no longer publishes them. The original deregistration was lost.
 func (c *Clients) sweep(from, to int) {
 	process := c.cfg.Process()
 	c.mu.Lock()
-	maps.DeleteFunc(c.left, func(_ string, since naming.Instant) bool {
+	maps.DeleteFunc(c.detached, func(_ string, since naming.Instant) bool {
 		return since.Add(naming.ConnectionGrace) <= c.cfg.Clock.Now()
 	})
 	c.mu.Unlock()
 	for p := from; p < to; p++ {
 		for _, v := range c.cfg.Views.Partition(p) {
 			for _, in := range v.Instances {
-				if in.Client == nil || in.Client.Node != process || in.Client.StandsIn() { // a bridge looks after its own
+				if in.Client == nil || in.Client.Node != process || in.Client.StandsIn() { // a bridge cleans up its own
 					continue
 				}
 				c.mu.Lock()
-				conn, ending := c.open[in.Client.ID], c.ending
-				if _, left := c.left[in.Client.ID]; left {
-					ending = true
+				conn, detaching := c.open[in.Client.ID], c.detaching
+				if _, left := c.detached[in.Client.ID]; left {
+					detaching = true
 				}
 				c.mu.Unlock()
 				switch {
 				case conn != nil:
 					c.cfg.System.Root.Send(conn.pid, &stale{v.Key, in.Addr()})
-				case !ending:
+				case !detaching:
 					key, cmd := v.Key, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
-					c.sweeping(func(ctx context.Context) {
-						wait, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+					c.tryBackground(func(ctx context.Context) {
+						reqCtx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 						defer cancel()
-						_, _ = c.cfg.Registry.Do(wait, key, cmd) // the next sweep repeats it
+						_, _ = c.cfg.Registry.Do(reqCtx, key, cmd) // the next sweep retries
 					})
 				}
 			}
@@ -196,8 +196,8 @@ func (c *Clients) sweep(from, to int) {
 	}
 }
 
-// background runs a request of a connection, not more than maxCarried at a time. One connection has
-// at most one for each service.
+// background runs a connection's request, at most maxInFlight at a time. A connection has at most
+// one for each service.
 func (c *Clients) background(request func(context.Context)) {
 	c.wg.Go(func() {
 		select {
@@ -209,8 +209,9 @@ func (c *Clients) background(request func(context.Context)) {
 	})
 }
 
-// sweeping runs a request that can wait for the next sweep, when maxCarried are under way.
-func (c *Clients) sweeping(request func(context.Context)) {
+// tryBackground runs a request unless maxInFlight are in flight, in which case it is left to the
+// next sweep.
+func (c *Clients) tryBackground(request func(context.Context)) {
 	select {
 	case c.tokens <- struct{}{}:
 		c.wg.Go(func() {
@@ -231,9 +232,9 @@ func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*n
 	case err := <-done:
 		return err
 	case <-timer.C:
-		return naming.Unavailable("service %s was not reached in time; it is tried on while the connection lasts", key.Grouped())
+		return naming.Unavailable("service %s did not respond in time; the server keeps retrying while the connection is open", key.Grouped())
 	case <-ctx.Done():
-		return naming.Unavailable("request to service %s given up: %w", key.Grouped(), ctx.Err())
+		return naming.Unavailable("request to service %s canceled: %w", key.Grouped(), ctx.Err())
 	}
 }
 
@@ -266,10 +267,10 @@ func (c *connection) Unsubscribe(key naming.Key) {
 // Close implements [naming.Connection].
 func (c *connection) Close() { c.close(false) }
 
-// Leave implements [naming.Connection].
+// Detach implements [naming.Connection].
 func (c *connection) Leave() { c.close(true) }
 
-func (c *connection) close(leave bool) {
+func (c *connection) close(detach bool) {
 	c.mu.Lock()
 	already := c.closed
 	c.closed = true
@@ -283,10 +284,10 @@ func (c *connection) close(leave bool) {
 	}
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
-	if leave {
-		c.clients.left[c.info.ID] = c.clients.cfg.Clock.Now()
+	if detach {
+		c.clients.detached[c.info.ID] = c.clients.cfg.Clock.Now()
 	}
-	leave = leave || c.clients.ending
+	detach = detach || c.clients.detaching
 	c.clients.mu.Unlock()
-	c.clients.cfg.System.Root.Send(c.pid, &hangUp{leave})
+	c.clients.cfg.System.Root.Send(c.pid, &disconnect{detach})
 }

@@ -225,7 +225,7 @@ func TestConnection(t *testing.T) {
 			if in := n.listed(1); in == nil || in.Client.ID != "c3" {
 				t.Errorf("listed is %+v", in)
 			}
-			if n.Listed(key(2), instance(2).Addr()) != nil || len(n.left) != 0 {
+			if n.Listed(key(2), instance(2).Addr()) != nil || len(n.detached) != 0 {
 				t.Error("who has not gone on is listed")
 			}
 		},

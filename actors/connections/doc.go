@@ -1,4 +1,4 @@
-// Package connections has the clients that stay connected, as those of Nacos 2.x do: an actor for each
-// knows what its client publishes, and sees to it that it is listed, after the death of an owner, a
-// network partition, a request that was lost.
+// Package connections manages clients with a long-lived connection, such as those of Nacos 2.x. An
+// actor for each knows what its client publishes, and keeps that registered despite a dead owner, a
+// network partition or a lost request.
 package connections

@@ -14,16 +14,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// maxShown is how many actors, publications or subscriptions there are in one response.
-const maxShown = 10_000
+// maxResults limits the actors, publications or subscriptions in one response.
+const maxResults = 10_000
 
-// Actors returns the client actors of all nodes; see [query.Asker.Actors].
+// Actors returns the client actors of all nodes; see [query.Querier.Actors].
 func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list []query.Actor) {
 	if f.Active != nil && !*f.Active {
 		return 0, nil // a client actor is active for as long as its connection lasts
 	}
-	limit := min(max(f.Limit, 1), maxShown) // with 0, a node does not count them
-	c.askAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
+	limit := min(max(f.Limit, 1), maxResults) // with 0, a node does not count them
+	c.queryAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
 		if f.Active != nil && len(a.Actors) > 0 && a.Actors[0].Stats == nil {
 			return
 		}
@@ -35,12 +35,12 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list [
 	return total, query.First(list, f.Limit)
 }
 
-// Inspect finds the actor of a connection on whichever node. state is nil if that node is an older
-// one, or the actor does not respond.
+// Inspect finds the actor of a connection on any node. state is nil if that node runs an older
+// release, or the actor does not respond.
 func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, state *actorpb.ClientState, found bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c.askAll(ctx, "", &actorpb.ClientsQuery{Name: id, Limit: maxShown, Inspect: true}, func(node string, a *actorpb.ClientsAnswer) {
+	c.queryAll(ctx, "", &actorpb.ClientsQuery{Name: id, Limit: maxResults, Inspect: true}, func(node string, a *actorpb.ClientsAnswer) {
 		for _, x := range a.Actors {
 			if x.Identity == id {
 				row, state, found = query.FromActivation(ClientKind, node, x), a.Client, true
@@ -51,10 +51,10 @@ func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, stat
 	return row, state, found
 }
 
-// askAll queries one node, or with "" all of them, this one included.
-func (c *Clients) askAll(ctx context.Context, node string, q *actorpb.ClientsQuery, add func(string, *actorpb.ClientsAnswer)) {
+// queryAll queries one node, or all nodes including this one if node is "".
+func (c *Clients) queryAll(ctx context.Context, node string, q *actorpb.ClientsQuery, add func(string, *actorpb.ClientsAnswer)) {
 	if node == "" || node == c.cfg.Self {
-		add(c.cfg.Self, c.answer(q))
+		add(c.cfg.Self, c.handleQuery(q))
 	}
 	query.All(ctx, c.cfg.Asker, node, func(id uint64) proto.Message {
 		numbered := proto.CloneOf(q)
@@ -105,7 +105,7 @@ func (c *Clients) inspect(id string, out *actorpb.ClientsAnswer) {
 			Addr: conn.info.Addr.String(), Agent: conn.info.Agent, App: conn.info.App,
 			Publications: published, Subscriptions: conn.subscriptions(),
 		}
-	case <-time.After(query.AskTime / 2): // in time for the row to reach the node that asked
+	case <-time.After(query.AskTime / 2): // so that the row still reaches the requesting node in time
 	}
 }
 
@@ -115,7 +115,7 @@ func (c *client) publications() (out []*actorpb.Publication) {
 			out = append(out, &actorpb.Publication{Key: actorpb.FromKey(key), Addr: actorpb.FromAddr(in.Addr())})
 		}
 	}
-	return out[:min(maxShown, len(out))]
+	return out[:min(maxResults, len(out))]
 }
 
 func (c *connection) subscriptions() (out []*actorpb.Key) {
@@ -124,5 +124,5 @@ func (c *connection) subscriptions() (out []*actorpb.Key) {
 	for _, key := range slices.SortedFunc(maps.Keys(c.subs), naming.Key.Compare) {
 		out = append(out, actorpb.FromKey(key))
 	}
-	return out[:min(maxShown, len(out))]
+	return out[:min(maxResults, len(out))]
 }

@@ -9,56 +9,56 @@ import (
 	"nactor/actors/query"
 )
 
-// Front is where clients of 2.x are connected to a node. Its methods return at once.
+// Server is the gRPC server that holds a node's 2.x connections. Its methods must not block.
 type Front interface {
-	// Load tells how many there are. Node is left empty.
+	// Load returns the connection counts. Node is left empty.
 	Load() Load
-	// Shrink sends so many clients to another server, at ip:port or any that they know, that
-	// keep are left.
+	// Shrink redirects clients until keep are left: to redirect (ip:port) or, if that is empty, to
+	// any server that they know.
 	Shrink(keep int, redirect string)
 }
 
-// Load is how many clients of 2.x a node has.
+// Load describes a node's 2.x connections and resources.
 type Load struct {
 	Node   string // id
-	Serves bool   // takes such clients
+	Serves bool   // the node accepts 2.x clients
 	All    int
-	SDK    int     // of them, those that say that they are an SDK
-	Limits string  // the rule of limits, Nacos's JSON
-	Load   float64 // of the host, a minute's average; negative: not known
+	SDK    int     // connections that identify as an SDK
+	Limits string  // the connection limit rule, in Nacos's JSON
+	Load   float64 // the host's one-minute load average; negative if unknown
 
-	Release  string // of the program; "": not known
-	DiskFree int64  // bytes that its data may still take; 0: not known
+	Release  string // Nactor version; "" if unknown
+	DiskFree int64  // bytes available for data; 0 if unknown
 }
 
-// Announce tells which front holds this node's connections.
-func (c *Clients) Announce(f Front) {
+// SetServer sets the server that holds this node's connections.
+func (c *Clients) Announce(srv Front) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.front = f
+	c.server = srv
 }
 
-func (c *Clients) announced() Front {
+func (c *Clients) currentServer() Front {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.front
+	return c.server
 }
 
-// Loads returns how many clients this node and those that answer have, this node first.
+// Loads returns the load of this node, followed by that of each node that responds.
 func (c *Clients) Loads(ctx context.Context) []Load {
-	out := []Load{loadOf(c.cfg.Self, c.answer(&actorpb.ClientsQuery{}))}
+	out := []Load{loadOf(c.cfg.Self, c.handleQuery(&actorpb.ClientsQuery{}))}
 	query.All(ctx, c.cfg.Asker, "", func(id uint64) proto.Message { return &actorpb.ClientsQuery{Id: id} }, func(node string, a *actorpb.ClientsAnswer) {
 		out = append(out, loadOf(node, a))
 	})
 	return out
 }
 
-// Shrink has a node send clients elsewhere, see [Front]. Kind [naming.KindUnavailable] when it
-// did not answer.
+// Shrink makes a node redirect clients; see [Server]. The error is of kind [naming.KindUnavailable]
+// if the node does not respond.
 func (c *Clients) Shrink(ctx context.Context, node string, keep int, redirect string) error {
 	if node == c.cfg.Self {
-		if f := c.announced(); f != nil {
-			f.Shrink(keep, redirect)
+		if srv := c.currentServer(); srv != nil {
+			srv.Shrink(keep, redirect)
 		}
 		return nil
 	}
@@ -68,8 +68,8 @@ func (c *Clients) Shrink(ctx context.Context, node string, keep int, redirect st
 	return err
 }
 
-// answer answers a question for this node's clients.
-func (c *Clients) answer(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
+// handleQuery responds to a query about this node's clients.
+func (c *Clients) handleQuery(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
 	out := &actorpb.ClientsAnswer{}
 	switch {
 	case q.Inspect:
@@ -77,14 +77,14 @@ func (c *Clients) answer(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
 	case q.Limit > 0:
 		c.list(q, out)
 	}
-	f := c.announced()
-	if f == nil {
+	srv := c.currentServer()
+	if srv == nil {
 		return out
 	}
 	if q.Shrink {
-		f.Shrink(int(q.Keep), q.Redirect)
+		srv.Shrink(int(q.Keep), q.Redirect)
 	}
-	l := f.Load()
+	l := srv.Load()
 	out.Serves, out.All, out.Sdk, out.Limits, out.Load = true, int64(l.All), int64(l.SDK), l.Limits, l.Load
 	out.Release, out.DiskFree = l.Release, l.DiskFree
 	return out

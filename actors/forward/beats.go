@@ -12,48 +12,49 @@ import (
 	"nactor/internal/wake"
 )
 
-// beats are heartbeats on their way to the owners of their services. Whom they go to is decided when
-// they leave, so they follow a service that moves.
+// beats queues heartbeats for the owners of their services. The owner is looked up at send time, so
+// they follow a service that moves.
 type beats struct {
 	mu      sync.Mutex
 	waiting map[naming.Key][]service.Heard
 	count   int
-	flights map[uint64]flight // messages that were not acknowledged
+	unacked map[uint64]beatBatch // by message id
 	wake    wake.Signal
 	dropped atomic.Uint64
 }
 
-// flight is a message of heartbeats.
-type flight struct {
+// beatBatch is the content of one sent message.
+type beatBatch struct {
 	sent  naming.Instant
 	beats map[naming.Key][]service.Heard
 }
 
-// maxBeats bounds the heartbeats that wait. One that is dropped costs an instance one of three.
+// maxBeats limits the queue. A dropped heartbeat is only one of the three that an instance may
+// miss.
 const maxBeats = 200_000
 
-// Forward brings heartbeats to the owner of a service, within [clock.BeatPause].
-func (r *Router) Forward(key naming.Key, late []service.Heard) { r.beats.add(key, late) }
+// Forward sends heartbeats to the owner of a service within [clock.BeatBatchDelay].
+func (r *Router) Forward(key naming.Key, list []service.Heard) { r.beats.add(key, list) }
 
-// Dropped returns how many heartbeats were dropped because too many waited.
+// Dropped returns how many heartbeats were dropped because the queue was full.
 func (r *Router) Dropped() uint64 { return r.beats.dropped.Load() }
 
-func (b *beats) add(key naming.Key, late []service.Heard) {
+func (b *beats) add(key naming.Key, list []service.Heard) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.count >= maxBeats {
-		b.dropped.Add(uint64(len(late)))
+		b.dropped.Add(uint64(len(list)))
 		return
 	}
 	if b.waiting == nil {
 		b.waiting = map[naming.Key][]service.Heard{}
 	}
-	b.waiting[key] = append(b.waiting[key], late...)
-	b.count += len(late)
+	b.waiting[key] = append(b.waiting[key], list...)
+	b.count += len(list)
 	b.wake.Send()
 }
 
-// flush sends the heartbeats that wait.
+// flush sends the queued heartbeats.
 func (r *Router) flush() {
 	b := &r.beats
 	b.mu.Lock()
@@ -62,32 +63,32 @@ func (r *Router) flush() {
 	b.mu.Unlock()
 	now := r.cfg.Clock.Now()
 	out := map[string]map[naming.Key][]service.Heard{}
-	for key, late := range waiting {
+	for key, list := range waiting {
 		switch owner := r.cfg.Owners.Owner(key.Partition()); owner {
 		case r.cfg.Self:
-			r.cfg.Services.Beats(key, late)
+			r.cfg.Services.Beats(key, list)
 		default:
 			if out[owner] == nil {
 				out[owner] = map[naming.Key][]service.Heard{}
 			}
-			out[owner][key] = late
+			out[owner][key] = list
 		}
 	}
 	for owner, all := range out {
 		id := r.ids.Add(1)
 		b.mu.Lock()
-		if b.flights == nil {
-			b.flights = map[uint64]flight{}
+		if b.unacked == nil {
+			b.unacked = map[uint64]beatBatch{}
 		}
-		b.flights[id] = flight{now, all}
+		b.unacked[id] = beatBatch{now, all}
 		b.mu.Unlock()
 		if owner == "" {
-			continue // nobody's at the moment: it is tried again
+			continue // no owner right now; requeue will retry
 		}
 		m := &actorpb.Beats{Id: id}
-		for key, late := range all {
+		for key, list := range all {
 			s := &actorpb.ServiceBeats{Key: actorpb.FromKey(key)}
-			for _, beat := range late {
+			for _, beat := range list {
 				s.Addrs = append(s.Addrs, actorpb.FromAddr(beat.Addr))
 				s.MillisAgo = append(s.MillisAgo, uint32(max(0, now.Since(beat.At)).Milliseconds()))
 			}
@@ -97,24 +98,24 @@ func (r *Router) flush() {
 	}
 }
 
-// arrived takes note that a message of heartbeats was taken.
-func (b *beats) arrived(id uint64) {
+// ack records that a batch was acknowledged.
+func (b *beats) ack(id uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delete(b.flights, id)
+	delete(b.unacked, id)
 }
 
-// again puts heartbeats back that were not taken in time: they may have been lost.
-func (b *beats) again(now naming.Instant) {
+// requeue queues heartbeats again that were not acknowledged in time and may have been lost.
+func (b *beats) requeue(now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for id, f := range b.flights {
+	for id, f := range b.unacked {
 		if now.Since(f.sent) < clock.Repeat {
 			continue
 		}
-		delete(b.flights, id)
-		for key, late := range f.beats {
-			for _, beat := range late {
+		delete(b.unacked, id)
+		for key, list := range f.beats {
+			for _, beat := range list {
 				if now.Since(beat.At) < naming.DefaultBeatTimeout && b.count < maxBeats {
 					if b.waiting == nil {
 						b.waiting = map[naming.Key][]service.Heard{}
@@ -130,29 +131,30 @@ func (b *beats) again(now naming.Instant) {
 	}
 }
 
-// taken credits heartbeats that another node has answered, or passes them on to the owner.
-func (r *Router) taken(m *actorpb.Beats) {
+// receiveBeats records heartbeats that another node has responded to, or forwards them to the
+// owner.
+func (r *Router) receiveBeats(m *actorpb.Beats) {
 	now := r.cfg.Clock.Now()
 	for _, s := range m.Services {
-		late := make([]service.Heard, 0, len(s.Addrs))
+		list := make([]service.Heard, 0, len(s.Addrs))
 		for i, a := range s.Addrs {
 			beat := service.Heard{Addr: a.Naming(), At: now}
 			if i < len(s.MillisAgo) {
 				beat.At = now.Add(-time.Duration(s.MillisAgo[i]) * time.Millisecond)
 			}
-			late = append(late, beat)
+			list = append(list, beat)
 		}
 		if key := s.Key.Naming(); r.cfg.Owners.Owner(key.Partition()) == r.cfg.Self {
-			r.cfg.Services.Beats(key, late)
+			r.cfg.Services.Beats(key, list)
 		} else {
-			r.Forward(key, late)
+			r.Forward(key, list)
 		}
 	}
 }
 
-// Idle reports whether no heartbeat is on its way.
+// Idle reports whether no heartbeat is queued or in flight.
 func (r *Router) Idle() bool {
 	r.beats.mu.Lock()
 	defer r.beats.mu.Unlock()
-	return r.beats.count == 0 && len(r.beats.flights) == 0
+	return r.beats.count == 0 && len(r.beats.unacked) == 0
 }

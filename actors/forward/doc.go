@@ -1,6 +1,7 @@
-// Package forward brings commands and heartbeats to the owner of their service, whichever node has
-// taken them.
+// Package forward routes commands and heartbeats from the node that received them to the owner of
+// their service.
 //
-// A heartbeat of an instance that is listed is answered at once; its owner learns of it in a batch.
-// A command is answered when its owner has carried it out and this node has what came of it.
+// The heartbeat of a listed instance gets an immediate response, and reaches the owner in a batch.
+// A command gets its response once the owner has executed it and this node has the resulting
+// changes.
 package forward

@@ -14,8 +14,8 @@ import (
 	"nactor/internal/wake"
 )
 
-// link is what goes to one node, and who waits for its answers. What gathers while a message is
-// being made travels together.
+// link holds the outgoing messages to one node and the requests that wait for its responses.
+// Whatever queues up while a message is being built is sent as one batch.
 type link struct {
 	r    *Router
 	to   string
@@ -23,28 +23,28 @@ type link struct {
 	quit chan struct{}
 
 	mu       sync.Mutex
-	out      bool // commands were sent a moment ago, and none of them was answered yet: others gather
+	batching bool // a batch was just sent and has no response yet; new commands queue up
 	commands []*actorpb.Command
 	replies  []*actorpb.Reply
-	waiting  map[uint64]*question
+	waiting  map[uint64]*request
 }
 
-// question is a command that waits for its answer.
-type question struct {
+// request is a command that waits for its response.
+type request struct {
 	*actorpb.Command
-	sent   time.Time
-	repeat bool                // when there is no answer
-	answer chan *actorpb.Reply // capacity 1; nil: the node was lost
+	sent     time.Time
+	resend   bool                // resend it if there is no response
+	response chan *actorpb.Reply // capacity 1; receives nil if the node was lost
 }
 
-// Bounds.
+// Limits for each link.
 const (
-	maxWaiting = 20_000 // commands that wait for one node's answer
-	atOnce     = 256    // commands or replies in a message
+	maxWaiting = 20_000 // commands that wait for a response
+	maxBatch   = 256    // commands or replies in a message
 )
 
-// gatherTime is for how long commands gather, if the node has not answered the ones before.
-const gatherTime = 5 * time.Millisecond
+// batchDelay is how long commands are batched while the previous batch has no response.
+const batchDelay = 5 * time.Millisecond
 
 // link returns the link to a node.
 func (r *Router) link(to string) *link {
@@ -52,9 +52,9 @@ func (r *Router) link(to string) *link {
 	defer r.mu.Unlock()
 	l := r.links[to]
 	if l == nil {
-		l = &link{r: r, to: to, wake: wake.New(), quit: make(chan struct{}), waiting: map[uint64]*question{}}
+		l = &link{r: r, to: to, wake: wake.New(), quit: make(chan struct{}), waiting: map[uint64]*request{}}
 		if r.closed {
-			return l // nothing leaves any more
+			return l // shutting down: the link never sends
 		}
 		r.links[to] = l
 		r.wg.Go(l.run)
@@ -62,15 +62,15 @@ func (r *Router) link(to string) *link {
 	return l
 }
 
-// ask has a command carried out on another node, and waits until this one has what came of it.
-func (r *Router) ask(ctx context.Context, to string, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
+// call executes a command on another node, and waits until this node has the resulting changes.
+func (r *Router) call(ctx context.Context, to string, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
 	id := r.ids.Add(1)
 	pb, ok := actorpb.FromCommand(id, key, cmd, version)
 	if !ok {
 		return naming.Result{}, service.ErrMoved
 	}
 	l := r.link(to)
-	q := &question{Command: pb, sent: time.Now(), repeat: !service.Durable(cmd), answer: make(chan *actorpb.Reply, 1)}
+	q := &request{Command: pb, sent: time.Now(), resend: !service.Durable(cmd), response: make(chan *actorpb.Reply, 1)}
 	l.mu.Lock()
 	if len(l.waiting) >= maxWaiting {
 		l.mu.Unlock()
@@ -93,17 +93,17 @@ func (r *Router) ask(ctx context.Context, to string, key naming.Key, cmd naming.
 			return naming.Result{}, errLost
 		}
 		select {
-		case reply := <-q.answer:
-			return r.learn(ctx, key, reply)
+		case reply := <-q.response:
+			return r.applyReply(ctx, key, reply)
 		case <-changed:
 		case <-ctx.Done():
-			return naming.Result{}, naming.Unavailable("service %s did not answer in time: %w; the request may still be carried out", key.Grouped(), ctx.Err())
+			return naming.Result{}, naming.Unavailable("service %s did not respond in time: %w; the request may still be executed", key.Grouped(), ctx.Err())
 		}
 	}
 }
 
-// learn takes over what an answer says has changed: its caller finds it here.
-func (r *Router) learn(ctx context.Context, key naming.Key, reply *actorpb.Reply) (naming.Result, error) {
+// applyReply merges the changes in a reply, so that the caller can read its own write on this node.
+func (r *Router) applyReply(ctx context.Context, key naming.Key, reply *actorpb.Reply) (naming.Result, error) {
 	switch {
 	case reply == nil:
 		return naming.Result{}, errLost
@@ -113,10 +113,10 @@ func (r *Router) learn(ctx context.Context, key naming.Key, reply *actorpb.Reply
 	if len(reply.Changes) > 0 {
 		changes, err := actorpb.DecodeRegistrations(reply.Changes, r.cfg.Clock.Now())
 		if err != nil {
-			return naming.Result{}, naming.Unavailable("the answer of service %s cannot be read: %w; the request may have been carried out", key.Grouped(), err)
+			return naming.Result{}, naming.Unavailable("cannot decode the response of service %s: %w; the request may have been executed", key.Grouped(), err)
 		}
 		r.cfg.Views.Merge(key, changes, replica.FromReplica, r.cfg.Time.Date)
-		if r.cfg.Owners.Owner(key.Partition()) == r.cfg.Self { // since a moment ago, and the service may be here already
+		if r.cfg.Owners.Owner(key.Partition()) == r.cfg.Self { // ownership just moved here, and the grain may be running already
 			r.cfg.Services.Changed(key)
 		}
 	}
@@ -128,57 +128,57 @@ func (r *Router) learn(ctx context.Context, key naming.Key, reply *actorpb.Reply
 	return reply.Naming()
 }
 
-// reply has an answer sent when the link is woken next.
+// reply queues a reply, to be sent when the link next wakes up.
 func (l *link) reply(m *actorpb.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.replies = append(l.replies, m)
 }
 
-func (l *link) answered(replies []*actorpb.Reply) {
+func (l *link) deliver(replies []*actorpb.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, m := range replies {
 		if q := l.waiting[m.Id]; q != nil {
 			delete(l.waiting, m.Id)
-			q.answer <- m
+			q.response <- m
 		}
 	}
-	if l.out = false; len(l.commands) > 0 {
+	if l.batching = false; len(l.commands) > 0 {
 		l.wake.Send()
 	}
 }
 
-// lost answers those who wait for a node that has gone, or whose connection broke.
-func (l *link) lost() {
+// failPending fails the requests to a node that has left or whose connection broke.
+func (l *link) failPending() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.commands, l.out = nil, false
+	l.commands, l.batching = nil, false
 	for id, q := range l.waiting {
 		delete(l.waiting, id)
-		q.answer <- nil
+		q.response <- nil
 	}
 }
 
-// run sends what gathers until quit is closed.
+// run sends batches until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.Repeat), time.NewTimer(gatherTime)
+	t, pause := time.NewTicker(clock.Repeat), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer pause.Stop()
 	for {
 		select {
 		case <-l.wake:
-			runtime.Gosched() // what others are about to say goes with it
+			runtime.Gosched() // let other goroutines add to the batch
 		case <-pause.C:
 			l.mu.Lock()
 			waiting := len(l.waiting) > 0
-			l.out = false
+			l.batching = false
 			l.mu.Unlock()
 			if waiting && l.r.cfg.Awaiting != nil {
 				l.r.cfg.Awaiting(l.to)
 			}
 		case now := <-t.C:
-			l.again(now)
+			l.resendOverdue(now)
 		case <-l.quit:
 			return
 		}
@@ -187,20 +187,20 @@ func (l *link) run() {
 	}
 }
 
-// again sends commands once more that were not answered and do no harm when they come twice.
-func (l *link) again(now time.Time) {
+// resendOverdue queues the commands again that have no response yet and are safe to duplicate.
+func (l *link) resendOverdue(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, q := range l.waiting {
-		if q.repeat && now.Sub(q.sent) >= clock.Repeat {
+		if q.resend && now.Sub(q.sent) >= clock.Repeat {
 			q.sent = now
 			l.commands = append(l.commands, q.Command)
 		}
 	}
 }
 
-// flush sends some of what waits and reports whether there may be more. pause tells when commands have gathered for long
-// enough, if none of those is answered that are sent.
+// flush sends one batch of commands and one of replies, and reports whether more may be queued. It
+// sets pause to end the batching if no response arrives first.
 func (l *link) flush(pause *time.Timer) bool {
 	l.mu.Lock()
 	var commands []*actorpb.Command
@@ -209,8 +209,8 @@ func (l *link) flush(pause *time.Timer) bool {
 		commands, more = shift(&l.commands)
 	}
 	if len(commands) > 0 {
-		l.out = true
-		pause.Reset(gatherTime)
+		l.batching = true
+		pause.Reset(batchDelay)
 	}
 	replies, moreReplies := shift(&l.replies)
 	l.mu.Unlock()
@@ -223,16 +223,17 @@ func (l *link) flush(pause *time.Timer) bool {
 	return more || moreReplies
 }
 
-// ready reports whether commands are to be sent now: they need not gather any more, or fill a message. The lock is held.
-func (l *link) ready() bool { return !l.out || len(l.commands) >= atOnce }
+// ready reports whether to send commands now: batching is over, or they fill a message. l.mu is
+// held.
+func (l *link) ready() bool { return !l.batching || len(l.commands) >= maxBatch }
 
-// shift takes the first of a queue.
+// shift removes up to maxBatch elements from the head of a queue, and reports whether any remain.
 func shift[T any](queue *[]T) ([]T, bool) {
 	all := *queue
-	if len(all) <= atOnce {
+	if len(all) <= maxBatch {
 		*queue = nil
 		return all, false
 	}
-	*queue = all[atOnce:]
-	return all[:atOnce:atOnce], true
+	*queue = all[maxBatch:]
+	return all[:maxBatch:maxBatch], true
 }

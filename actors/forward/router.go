@@ -17,19 +17,19 @@ import (
 	"nactor/internal/wake"
 )
 
-// Inbox is for what other nodes send.
+// Inbox is the inbox for forwarded commands and heartbeats, and their responses.
 const Inbox = "command"
 
-// Services are those that live on this node. Package service implements it.
+// Services hosts the services that this node owns. Package service implements it.
 type Services interface {
 	Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error)
 	DoAll([]service.Request)
 	Beats(naming.Key, []service.Heard)
-	// Changed tells that another node has changed a service that belongs to this one.
+	// Changed reports that another node has changed a service that this node owns.
 	Changed(naming.Key)
 }
 
-// Owners tells who owns what. Package partitions implements it.
+// Owners maps partitions to their owners. Package partitions implements it.
 type Owners interface {
 	Owner(partition int) string
 	Changed() <-chan struct{}
@@ -43,7 +43,7 @@ type Log interface {
 	AwaitIndex(ctx context.Context, index uint64) error
 }
 
-// Config is what forwarding needs of its node.
+// Config holds the dependencies of a [Router].
 type Config struct {
 	Self     string
 	Clock    clock.Clock
@@ -52,10 +52,10 @@ type Config struct {
 	Services Services
 	Owners   Owners
 	Send     func(to, inbox string, message proto.Message)
-	Log      Log // nil: this node is always up to date
+	Log      Log // nil if this node is always up to date
 	// Awaiting is called when a node has not responded to a command at once. It may be nil.
 	Awaiting func(id string)
-	// Stood reports whether this node has stood still and does not take part yet; nil: never.
+	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
 	Stood func() bool
 }
 
@@ -65,54 +65,53 @@ type Router struct {
 	ids   atomic.Uint64
 	beats beats
 
-	mu     sync.Mutex
-	links  map[string]*link // by node
-	closed bool
-	wg     sync.WaitGroup
-	idle   chan func()   // takes work for a goroutine that has none
-	idlers atomic.Int32  // such goroutines
-	ended  chan struct{} // closed when there will be no more work
+	mu          sync.Mutex
+	links       map[string]*link // by node
+	closed      bool
+	wg          sync.WaitGroup
+	jobs        chan func() // hands a job to an idle worker
+	idleWorkers atomic.Int32
+	done        chan struct{} // closed on shutdown
 }
 
 var _ naming.Registry = (*Router)(nil)
 
-// NewRouter returns a router that knows nobody yet.
+// NewRouter returns a router without peers.
 func NewRouter(cfg Config) *Router {
 	if cfg.Stood == nil {
 		cfg.Stood = func() bool { return false }
 	}
-	r := &Router{cfg: cfg, links: map[string]*link{}, idle: make(chan func()), ended: make(chan struct{})}
-	r.ids.Store(cfg.Time.Date()) // an answer to this node before its restart answers nothing of now
+	r := &Router{cfg: cfg, links: map[string]*link{}, jobs: make(chan func()), done: make(chan struct{})}
+	r.ids.Store(cfg.Time.Date()) // so that a reply from before a restart matches no new request
 	r.beats.wake = wake.New()
 	return r
 }
 
-// retryPause is how long a command waits before it is tried again while the nodes do not agree
-// about the owner.
-const retryPause = 50 * time.Millisecond
+// retryDelay is the wait before a command is retried while the nodes disagree about the owner.
+const retryDelay = 50 * time.Millisecond
 
-// renewTime is for how long a rejected command is retried with a new version.
+// renewTime is how long a rejected command is retried with a new version.
 const renewTime = time.Second
 
-// Errors that are not told to callers.
+// errLost is internal; callers get errStalled.
 var (
-	errLost  = errors.New("the node that the service lives on was lost")
-	errStill = naming.Unavailable("this node stood still and has to learn first what happened meanwhile; try again")
+	errLost    = errors.New("lost the node that owns the service")
+	errStalled = naming.Unavailable("this node was stalled and is catching up with the cluster; try again")
 )
 
 // Do implements [naming.Registry].
 func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if r.cfg.Stood() {
-		return naming.Result{}, errStill
+		return naming.Result{}, errStalled
 	}
 	partition := key.Partition()
-	here := r.cfg.Owners.Owner(partition) == r.cfg.Self
-	if b, ok := cmd.(naming.Beat); ok && !here {
-		if result, ok := r.credit(key, b); ok {
+	local := r.cfg.Owners.Owner(partition) == r.cfg.Self
+	if b, ok := cmd.(naming.Beat); ok && !local {
+		if result, ok := r.acceptBeat(key, b); ok {
 			return result, nil
 		}
 	}
-	if here {
+	if local {
 		result, err := r.cfg.Services.Do(ctx, key, cmd, naming.Version{})
 		if !errors.Is(err, service.ErrMoved) {
 			return result, err
@@ -133,16 +132,16 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 		case r.cfg.Self:
 			result, err = r.cfg.Services.Do(ctx, key, cmd, version)
 		default:
-			result, err = r.ask(ctx, owner, key, cmd, version)
+			result, err = r.call(ctx, owner, key, cmd, version)
 		}
 		switch {
-		case errors.Is(err, errLost) && !repeatable(cmd):
-			return result, naming.Unavailable("the node that service %s lives on was lost; the request may have been carried out", key.Grouped())
+		case errors.Is(err, errLost) && !idempotent(cmd):
+			return result, naming.Unavailable("lost the node that owns service %s; the request may have been executed", key.Grouped())
 		case !errors.Is(err, service.ErrMoved) && !errors.Is(err, errLost):
 			return result, err
 		}
 		lost = lost || errors.Is(err, errLost)
-		pause := time.NewTimer(retryPause)
+		pause := time.NewTimer(retryDelay)
 		select {
 		case <-changed:
 		case <-pause.C:
@@ -159,20 +158,21 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 	}
 }
 
-// repeatable reports whether carrying the command out twice is the same as once.
-func repeatable(cmd naming.Command) bool {
+// idempotent reports whether executing a command twice has the same effect as executing it once.
+func idempotent(cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.CreateService, naming.RemoveService:
 		return false
 	case naming.InStructure:
-		return repeatable(c.Command)
+		return idempotent(c.Command)
 	}
 	return true
 }
 
-// credit answers a heartbeat of an instance that is listed as healthy, and tells the owner of it. False: the owner
-// has to answer, as it alone knows whether a silent instance is still there.
-func (r *Router) credit(key naming.Key, b naming.Beat) (naming.Result, bool) {
+// acceptBeat responds to the heartbeat of an instance that is listed as healthy, and forwards it to
+// the owner. It returns false for any other: only the owner knows whether an instance that missed
+// heartbeats still exists.
+func (r *Router) acceptBeat(key naming.Key, b naming.Beat) (naming.Result, bool) {
 	in := r.cfg.Views.View(key).Beating(b.Addr)
 	if in == nil {
 		return naming.Result{}, false
@@ -181,12 +181,12 @@ func (r *Router) credit(key naming.Key, b naming.Beat) (naming.Result, bool) {
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 
-// Follow lets go of the nodes that are not here any more. here has the ids of the others.
-func (r *Router) Follow(here map[string]bool) {
+// SetPeers closes the links to all nodes whose ids are not in peers.
+func (r *Router) Follow(peers map[string]bool) {
 	r.mu.Lock()
 	var ended []*link
 	for id, l := range r.links {
-		if !here[id] {
+		if !peers[id] {
 			delete(r.links, id)
 			ended = append(ended, l)
 		}
@@ -194,47 +194,47 @@ func (r *Router) Follow(here map[string]bool) {
 	r.mu.Unlock()
 	for _, l := range ended {
 		close(l.quit)
-		l.lost()
+		l.failPending()
 	}
 }
 
-// Lost tells that the connection to a node broke: what was on its way is gone.
+// ConnectionLost reports that the connection to a node broke, and messages in flight were lost.
 func (r *Router) Lost(id string) {
 	r.mu.Lock()
 	l := r.links[id]
 	r.mu.Unlock()
 	if l != nil {
-		l.lost()
+		l.failPending()
 	}
 }
 
-// Receive takes what other nodes send. It is called for one message at a time.
+// Receive handles a message from another node. It must not be called concurrently.
 func (r *Router) Receive(from string, message proto.Message) {
 	switch m := message.(type) {
 	case *actorpb.Commands:
 		r.cfg.Time.Observe(m.Time)
-		// On a goroutine of its own, for the grains may work on it. A node sends no more than
-		// maxWaiting commands before they are answered.
-		r.start(func() { r.carryOut(from, m.Commands) })
+		// Use another goroutine, because the grains may run on it. A node has at most maxWaiting
+		// commands outstanding.
+		r.start(func() { r.execute(from, m.Commands) })
 	case *actorpb.Replies:
 		r.cfg.Time.Observe(m.Time)
-		r.link(from).answered(m.Replies)
+		r.link(from).deliver(m.Replies)
 	case *actorpb.Beats:
-		if !r.cfg.Stood() { // heartbeats of that time would keep the dead alive
-			r.taken(m)
+		if !r.cfg.Stood() { // heartbeats from during the stall would keep dead instances alive
+			r.receiveBeats(m)
 		}
 		r.cfg.Send(from, Inbox, &actorpb.BeatsTaken{Id: m.Id})
 	case *actorpb.BeatsTaken:
-		r.beats.arrived(m.Id)
+		r.beats.ack(m.Id)
 	}
 }
 
-// carryOut has the commands of another node carried out by the services of this one.
-func (r *Router) carryOut(from string, commands []*actorpb.Command) {
-	var begun atomic.Bool // all commands; what is answered before travels together
+// execute runs the commands of another node on the local services.
+func (r *Router) execute(from string, commands []*actorpb.Command) {
+	var submitted atomic.Bool // replies are batched until all commands are submitted
 	reply := func(m *actorpb.Reply) {
-		l := r.link(from) // looked up for each answer: meanwhile the node may have been taken for lost, and be back
-		if l.reply(m); begun.Load() {
+		l := r.link(from) // look it up each time: the node may have been lost and come back
+		if l.reply(m); submitted.Load() {
 			l.wake.Send()
 		}
 	}
@@ -243,15 +243,15 @@ func (r *Router) carryOut(from string, commands []*actorpb.Command) {
 		id, key, cmd := pb.Id, pb.Key.Naming(), pb.Naming()
 		switch {
 		case cmd == nil:
-			reply(actorpb.FromResult(id, naming.Result{}, naming.Invalid("node %s does not know this request: it is older than %s; upgrade it", r.cfg.Self, from)))
+			reply(actorpb.FromResult(id, naming.Result{}, naming.Invalid("node %s does not support this request: it is older than %s; upgrade it", r.cfg.Self, from)))
 			continue
 		case r.cfg.Time.Now() > pb.Drawn().Time+uint64(naming.MaxRequestTime):
-			// A network partition has held it up. Who sent it has given up, and may have said something else
-			// since; of durable data no version tells which was later.
-			reply(actorpb.FromResult(id, naming.Result{}, naming.Unavailable("the request came too late; try again")))
+			// A network partition delayed it. The sender has timed out and may have sent a newer
+			// command since, and durable data has no version to order the two.
+			reply(actorpb.FromResult(id, naming.Result{}, naming.Unavailable("the request expired in transit; try again")))
 			continue
 		case r.cfg.Stood(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:
-			reply(&actorpb.Reply{Id: id, Moved: true}) // the sender tries again, perhaps elsewhere
+			reply(&actorpb.Reply{Id: id, Moved: true}) // the sender retries, possibly on another node
 			continue
 		}
 		all = append(all, service.Request{From: from, Key: key, Command: cmd, Version: pb.Drawn(), Reply: func(result naming.Result, changes []naming.Registration, err error) {
@@ -268,15 +268,15 @@ func (r *Router) carryOut(from string, commands []*actorpb.Command) {
 		}})
 	}
 	r.cfg.Services.DoAll(all)
-	begun.Store(true)
+	submitted.Store(true)
 	r.link(from).wake.Send()
 }
 
-// start runs f on a goroutine that Run waits for: one that has ended its work, if there is one. Its stack is
-// as large already as commands need it.
+// start runs f on a worker goroutine that Run waits for. It prefers an idle worker, whose stack has
+// already grown to the size that commands need.
 func (r *Router) start(f func()) {
 	select {
-	case r.idle <- f:
+	case r.jobs <- f:
 		return
 	default:
 	}
@@ -288,28 +288,28 @@ func (r *Router) start(f func()) {
 	r.wg.Go(func() {
 		for f != nil {
 			f()
-			f = r.rest()
+			f = r.nextJob()
 		}
 	})
 }
 
-// maxIdle is how many goroutines wait for work.
+// maxIdle limits the idle workers.
 const maxIdle = 64
 
-// rest waits for work on a goroutine that has none. nil: there will be none, or others wait already.
-func (r *Router) rest() (f func()) {
-	defer r.idlers.Add(-1)
-	if r.idlers.Add(1) > maxIdle {
+// nextJob waits for a job. It returns nil on shutdown, or if enough workers are idle already.
+func (r *Router) nextJob() (f func()) {
+	defer r.idleWorkers.Add(-1)
+	if r.idleWorkers.Add(1) > maxIdle {
 		return nil
 	}
 	select {
-	case f = <-r.idle:
-	case <-r.ended:
+	case f = <-r.jobs:
+	case <-r.done:
 	}
 	return f
 }
 
-// Run forwards heartbeats until ctx ends, and then ends the links to other nodes.
+// Run forwards heartbeats until ctx is done, and then closes the links to other nodes.
 func (r *Router) Run(ctx context.Context) {
 	t := time.NewTicker(clock.Repeat)
 	defer t.Stop()
@@ -324,12 +324,12 @@ func (r *Router) Run(ctx context.Context) {
 				pause.Stop()
 			}
 		case <-t.C:
-			r.beats.again(r.cfg.Clock.Now())
+			r.beats.requeue(r.cfg.Clock.Now())
 		case <-ctx.Done():
 			r.mu.Lock()
 			r.closed = true
 			r.mu.Unlock()
-			close(r.ended)
+			close(r.done)
 			r.Follow(nil)
 			r.wg.Wait()
 			return

@@ -1,4 +1,4 @@
-// Package partitions knows which node owns which services. The services fall into partitions; a
-// partition has one owner, and moves as a whole when a node comes or goes. Its new owner takes
-// commands at once: what the old one knows, it learns by replication.
+// Package partitions tracks which node owns which services. Services are hashed into partitions;
+// each partition has one owner, and moves as a whole when a node joins or leaves. The new owner
+// accepts commands immediately, and gets the old owner's state through replication.
 package partitions

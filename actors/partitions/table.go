@@ -10,26 +10,26 @@ import (
 	"nactor/internal/wake"
 )
 
-// Topology is who is here and who owns what. Immutable.
+// Topology holds the live nodes and the owners of the partitions. It is immutable.
 type Topology struct {
-	Process string // this start of this node
+	Process string // identifies the current run of this node
 	Owner   func(partition int) string
-	Peers   []replication.Peer // all that are believed to live, without this node
+	Peers   []replication.Peer // the other nodes that are believed to be alive
 }
 
-// Services are those that live on this node. Package service implements it.
+// Services hosts the services that this node owns. Package service implements it.
 type Services interface {
 	// Adopt takes over the services of a partition.
 	Adopt(partition int)
-	// Release has the services of a partition leave; done is called once all have.
+	// Release hands over the services of a partition, and calls done once all have left.
 	Release(partition int, done func())
 }
 
-// Table is the distribution as this node acts on it.
+// Table is this node's view of the partition assignment.
 type Table struct {
 	self     string
 	services Services
-	now      atomic.Pointer[distribution]
+	current  atomic.Pointer[assignment]
 	changed  wake.Change
 
 	mu      sync.Mutex
@@ -40,7 +40,7 @@ type Table struct {
 	wg      sync.WaitGroup
 }
 
-type distribution struct {
+type assignment struct {
 	Topology
 	mine      [naming.Partitions]bool
 	owned     int
@@ -50,20 +50,20 @@ type distribution struct {
 // NewTable returns the table of a node that owns nothing yet.
 func NewTable(self string, services Services) *Table {
 	t := &Table{self: self, services: services}
-	t.now.Store(&distribution{Topology: Topology{Owner: func(int) string { return "" }}})
+	t.current.Store(&assignment{Topology: Topology{Owner: func(int) string { return "" }}})
 	return t
 }
 
-// Alone makes this node the owner of everything: there is no other.
+// SetStandalone makes this node the owner of all partitions.
 func (t *Table) Alone() {
-	t.now.Store(&distribution{Topology: Topology{Process: t.self, Owner: func(int) string { return t.self }}, owned: naming.Partitions, processes: map[string]bool{t.self: true}})
+	t.current.Store(&assignment{Topology: Topology{Process: t.self, Owner: func(int) string { return t.self }}, owned: naming.Partitions, processes: map[string]bool{t.self: true}})
 }
 
-// Follow acts on a new topology, and reports whether this node owns more than before. It is called for
-// one at a time.
-func (t *Table) Follow(topology Topology) (takes bool) {
-	old := t.now.Load()
-	next := &distribution{Topology: topology, processes: map[string]bool{topology.Process: true}}
+// SetTopology applies a new topology, and reports whether this node gained partitions. It must not
+// be called concurrently.
+func (t *Table) Follow(topology Topology) (gained bool) {
+	old := t.current.Load()
+	next := &assignment{Topology: topology, processes: map[string]bool{topology.Process: true}}
 	for _, p := range topology.Peers {
 		next.processes[p.Process] = true
 	}
@@ -72,24 +72,24 @@ func (t *Table) Follow(topology Topology) (takes bool) {
 		next.mine[p] = topology.Owner(p) == t.self
 		switch {
 		case next.mine[p] && !old.mine[p]:
-			moves = append(moves, func() { t.take(p) })
+			moves = append(moves, func() { t.adopt(p) })
 		case !next.mine[p] && old.mine[p]:
-			t.left(1)
-			moves = append(moves, func() { t.leave(p) })
+			t.addLeaving(1)
+			moves = append(moves, func() { t.release(p) })
 		}
 		if next.mine[p] {
 			next.owned++
-			takes = takes || !old.mine[p]
+			gained = gained || !old.mine[p]
 		}
 	}
-	t.now.Store(next)
+	t.current.Store(next)
 	t.move(moves)
 	t.Tell()
-	return takes
+	return gained
 }
 
-// move carries out moves on a goroutine of their own, one at a time: a mass move must not crowd out
-// requests, nor hold up the membership.
+// move runs moves one at a time in the background, so that a large rebalancing neither starves
+// requests nor blocks membership updates.
 func (t *Table) move(moves []func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -114,21 +114,21 @@ func (t *Table) move(moves []func()) {
 	})
 }
 
-func (t *Table) take(p int) {
-	if t.now.Load().mine[p] {
+func (t *Table) adopt(p int) {
+	if t.current.Load().mine[p] {
 		t.services.Adopt(p)
 	}
 }
 
-func (t *Table) leave(p int) {
-	if t.now.Load().mine[p] {
-		t.left(-1) // it is back already
+func (t *Table) release(p int) {
+	if t.current.Load().mine[p] {
+		t.addLeaving(-1) // the partition has moved back already
 		return
 	}
-	t.services.Release(p, func() { t.left(-1) })
+	t.services.Release(p, func() { t.addLeaving(-1) })
 }
 
-func (t *Table) left(n int) {
+func (t *Table) addLeaving(n int) {
 	t.mu.Lock()
 	t.leaving += n
 	last := t.leaving == 0
@@ -138,7 +138,7 @@ func (t *Table) left(n int) {
 	}
 }
 
-// Stop ends the moves.
+// Stop drops the queued moves and waits for the running one.
 func (t *Table) Stop() {
 	t.mu.Lock()
 	t.stopped, t.moves = true, nil
@@ -146,31 +146,31 @@ func (t *Table) Stop() {
 	t.wg.Wait()
 }
 
-// Tell wakes those who wait for a change.
+// Notify wakes the goroutines that wait for a change.
 func (t *Table) Tell() { t.changed.Tell() }
 
 // Changed returns a channel that is closed at the next change.
 func (t *Table) Changed() <-chan struct{} { return t.changed.Next() }
 
-// Await waits until cond holds; it is asked at each change.
+// Await waits until cond holds, evaluating it on each change.
 func (t *Table) Await(ctx context.Context, cond func() bool) error { return t.changed.Await(ctx, cond) }
 
-// Owner returns the id of the node that owns a partition, "" when there is none.
-func (t *Table) Owner(partition int) string { return t.now.Load().Owner(partition) }
+// Owner returns the id of the node that owns a partition, or "" if there is none.
+func (t *Table) Owner(partition int) string { return t.current.Load().Owner(partition) }
 
-// Topology returns who is here.
-func (t *Table) Topology() Topology { return t.now.Load().Topology }
+// Topology returns the current topology.
+func (t *Table) Topology() Topology { return t.current.Load().Topology }
 
-// Process names this start of this node; see [Topology].
-func (t *Table) Process() string { return t.now.Load().Process }
+// Process identifies the current run of this node.
+func (t *Table) Process() string { return t.current.Load().Process }
 
-// Present reports whether a process is here.
-func (t *Table) Present(process string) bool { return t.now.Load().processes[process] }
+// ProcessAlive reports whether a process is in the current topology.
+func (t *Table) Present(process string) bool { return t.current.Load().processes[process] }
 
 // Owned returns how many partitions this node owns.
-func (t *Table) Owned() int { return t.now.Load().owned }
+func (t *Table) Owned() int { return t.current.Load().owned }
 
-// Leaving reports whether services that belong to another node have not left yet.
+// Leaving reports whether services are still being handed over to another node.
 func (t *Table) Leaving() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,22 +9,22 @@ import (
 	"nactor/internal/naming"
 )
 
-// coalescer turns a burst of notices about one service into two: the first goes out at once,
-// the others as one when a fixed delay is over (Nacos's push delay, 500 ms, which Nacos also
-// keeps the first one for). A new subscriber, who has just been answered, is told after the
-// delay. At most one notice a service and one a new subscriber waits at any time.
+// coalescer turns a burst of notices about one service into two: the first is sent immediately, and
+// the rest as one after a fixed delay. That is Nacos's push delay of 500 ms, which Nacos also
+// applies to the first. A new subscriber has just received a response, so it is notified after the
+// delay. At most one notice is pending for each service and each new subscriber.
 type coalescer struct {
 	delay time.Duration
 	out   func([]replica.Notice)
 
 	mu      sync.Mutex
-	queue   []*pending // the delay is fixed: first in, first due
+	queue   []*pending // in due order, because the delay is fixed
 	waiting map[waiter]*pending
 	timer   *time.Timer
 	closed  bool
 }
 
-// pending is a notice that is told when it is due, if it is wanted until then.
+// pending is a notice that is sent when it is due, if wanted is set by then.
 type pending struct {
 	replica.Notice
 	due    time.Time
@@ -34,7 +34,7 @@ type pending struct {
 type waiter struct {
 	key      naming.Key
 	addr     netip.AddrPort // of a new subscriber; zero for all
-	clusters string         // that it has subscribed to
+	clusters string         // of the new subscription
 }
 
 func waiterFor(n replica.Notice) waiter {
@@ -45,13 +45,13 @@ func waiterFor(n replica.Notice) waiter {
 	return w
 }
 
-// newCoalescer returns a coalescer that calls out with the notices that are due, one call
-// at a time. out must return at once.
+// newCoalescer returns a coalescer that calls out with the notices that are due, one call at a
+// time. out must not block.
 func newCoalescer(delay time.Duration, out func([]replica.Notice)) *coalescer {
 	return &coalescer{delay: delay, out: out, waiting: map[waiter]*pending{}}
 }
 
-// Add takes a notice, unless the same one is waiting already. It returns at once.
+// Add queues a notice, unless an equal one is pending. It does not block.
 func (c *coalescer) Add(n replica.Notice) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,7 +68,7 @@ func (c *coalescer) Add(n replica.Notice) {
 	}
 }
 
-// wait begins the delay of a notice.
+// wait starts the delay of a notice.
 func (c *coalescer) wait(n replica.Notice, wanted bool, now time.Time) {
 	p := &pending{n, now.Add(c.delay), wanted}
 	c.waiting[waiterFor(n)] = p
@@ -78,7 +78,7 @@ func (c *coalescer) wait(n replica.Notice, wanted bool, now time.Time) {
 	}
 }
 
-// Close drops what waits; out is not called any more once it has returned.
+// Close drops the pending notices. out is not called after Close returns.
 func (c *coalescer) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,7 +110,7 @@ func (c *coalescer) fire() {
 		c.queue = c.queue[1:]
 		delete(c.waiting, waiterFor(p.Notice))
 		if !p.wanted {
-			continue // the service is quiet again
+			continue // no further change during the delay
 		}
 		due = append(due, p.Notice)
 		if p.New == nil {

@@ -1,5 +1,4 @@
-// Package push tells clients of Nacos 1.x over UDP what has changed in the services that they are
-// subscribed to.
+// Package push pushes service changes over UDP to subscribed Nacos 1.x clients.
 package push
 
 import (
@@ -21,31 +20,30 @@ import (
 
 // Rules of Nacos's UdpPushService.
 const (
-	ackTimeout   = 10 * time.Second // then once more, then never again
-	gzipFrom     = 1024             // bytes of JSON from which a packet is compressed
-	maxDatagram  = 65507            // what UDP over IPv4 carries; clients poll what does not fit
-	pushAttempts = 2
+	ackTimeout    = 10 * time.Second // followed by a single retry
+	gzipThreshold = 1024             // JSON size from which a packet is compressed
+	maxDatagram   = 65507            // UDP over IPv4; clients must poll anything larger
+	pushAttempts  = 2
 )
 
-// Config is what the push actor needs of its node.
+// Config configures the push actor.
 type Config struct {
 	Logger      *slog.Logger // naming-push.log
 	Views       naming.Reader
 	Subscribers naming.Subscriptions
 	Switches    func() *naming.Switches
-	Delay       time.Duration // from a change to its push; further changes meanwhile are one push
+	Delay       time.Duration // changes within this time are coalesced into one push
 	Bind        string        // local address of the socket; "" for all
-	AckTimeout  time.Duration // 0: 10 s, as in Nacos
+	AckTimeout  time.Duration // 10 s if zero, as in Nacos
 
 	// Packet appends the JSON of a push packet with the state of a service, filtered by the
 	// subscriber's clusters and numbered ref.
 	Packet func(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte
 }
 
-// Push tells subscribers over UDP what has changed, as Nacos does it: a packet, an
-// acknowledgement within 10 s, else the packet once more. A subscription has at most one
-// packet under way; a newer state replaces an older one. A service that this
-// node does not know is never pushed as empty.
+// Push pushes changes to subscribers over UDP as Nacos does: it sends a packet, and resends it once
+// if it is not acknowledged within 10 s. A subscription has at most one packet in flight; a newer
+// state replaces an older one. A service that this node does not know is never pushed as empty.
 type Push struct {
 	cfg       Config
 	system    *actor.ActorSystem
@@ -59,13 +57,13 @@ type counters struct {
 	sent, failed, acked, costs, maxCost, oversized atomic.Int64
 }
 
-// Stats are counters since the start, for metrics.
+// Stats holds counters since startup, for metrics.
 type Stats struct {
-	Sent, Failed     int64 // pushes; a repeated packet is one push
+	Sent, Failed     int64 // pushes, not counting retries
 	Acked            int64
 	AvgCost, MaxCost time.Duration // from sending to acknowledgement
 	Oversized        int64         // states too large for a datagram, not sent
-	Dropped          int64         // packets and acknowledgements that found a queue full
+	Dropped          int64         // packets and acknowledgements dropped at a full queue
 }
 
 // Start opens the socket and starts the actor.
@@ -88,10 +86,10 @@ func Start(system *actor.ActorSystem, cfg Config) (*Push, error) {
 	return p, nil
 }
 
-// Notify takes note that subscribers are to be told something. It returns at once.
+// Notify schedules a push. It does not block.
 func (p *Push) Notify(n replica.Notice) { p.coalescer.Add(n) }
 
-// Stop ends the pushing; what is under way is given up.
+// Stop stops pushing, and abandons the pushes in flight.
 func (p *Push) Stop(ctx context.Context) error {
 	p.coalescer.Close()
 	p.socket.close()
@@ -100,7 +98,7 @@ func (p *Push) Stop(ctx context.Context) error {
 
 func waitStopped(ctx context.Context, f *actor.Future) error {
 	done := make(chan error, 1)
-	go func() { done <- f.Wait() }() // ends with the future's own time-out at the latest
+	go func() { done <- f.Wait() }() // bounded by the future's own timeout
 	select {
 	case err := <-done:
 		return err
@@ -109,7 +107,7 @@ func waitStopped(ctx context.Context, f *actor.Future) error {
 	}
 }
 
-// Stats returns the present counters.
+// Stats returns the current counters.
 func (p *Push) Stats() Stats {
 	s := &p.stats
 	out := Stats{
@@ -126,12 +124,12 @@ type due struct{ notices []replica.Notice }
 
 type (
 	wakeForAcks struct{}
-	ackAlarm    struct{}
+	ackTimer    struct{}
 )
 
 var (
 	acksWaiting = &wakeForAcks{}
-	ackOverdue  = &ackAlarm{}
+	ackOverdue  = &ackTimer{}
 )
 
 // pusher is the actor behind Push.
@@ -155,14 +153,14 @@ type packet struct {
 	target
 	ref      int64
 	data     []byte
-	sent     time.Time // first time
+	sent     time.Time // time of the first attempt
 	due      time.Time
 	attempts int
-	over     bool // acknowledged, replaced or given up
+	done     bool // acknowledged, replaced or abandoned
 }
 
 func newPusher(p *Push) actor.Actor {
-	// A number that grows, also over restarts, and stays exact as a JavaScript number.
+	// ref increases across restarts, and stays exact as a JavaScript number.
 	return &pusher{Push: p, ref: time.Now().UnixMicro(), byAck: map[ack]*packet{}, byTarget: map[target]*packet{}}
 }
 
@@ -175,7 +173,7 @@ func (p *pusher) Receive(ctx actor.Context) {
 		}
 	case *wakeForAcks:
 		p.socket.drain(p.acknowledged)
-	case *ackAlarm:
+	case *ackTimer:
 		p.armed = false
 		p.retry(time.Now())
 	case *actor.Stopping, *actor.Restarting:
@@ -187,8 +185,8 @@ func (p *pusher) Receive(ctx actor.Context) {
 	p.arm()
 }
 
-// push sends the present state of a service to one new subscriber or to all. Those who
-// asked for the same clusters get the same packet.
+// push sends the current state of a service to one new subscriber or to all. Subscribers to the
+// same clusters share a packet.
 func (p *pusher) push(n replica.Notice) {
 	switches := p.cfg.Switches()
 	view := p.cfg.Views.View(n.Key)
@@ -200,14 +198,14 @@ func (p *pusher) push(n replica.Notice) {
 		subs = []naming.Subscriber{*n.New}
 	}
 	now := time.Now()
-	made := map[string]*packet{}
+	byClusters := map[string]*packet{}
 	for _, sub := range subs {
-		pkt := made[sub.Clusters]
+		pkt := byClusters[sub.Clusters]
 		if pkt == nil {
 			p.ref++
 			pkt = &packet{ref: p.ref}
 			pkt.data = compress(p.cfg.Packet(nil, view, sub.Clusters, switches.DefaultPushCacheMillis, now, p.ref))
-			made[sub.Clusters] = pkt
+			byClusters[sub.Clusters] = pkt
 		}
 		if len(pkt.data) > maxDatagram {
 			p.stats.oversized.Add(1)
@@ -237,7 +235,7 @@ func (p *pusher) send(pkt *packet, now time.Time) {
 }
 
 func (p *pusher) end(pkt *packet) {
-	pkt.over = true
+	pkt.done = true
 	delete(p.byAck, ack{pkt.addr, pkt.ref})
 	if p.byTarget[pkt.target] == pkt {
 		delete(p.byTarget, pkt.target)
@@ -257,12 +255,12 @@ func (p *pusher) acknowledged(a ack) {
 }
 
 func (p *pusher) retry(now time.Time) {
-	for len(p.overdue) > 0 && (p.overdue[0].over || !p.overdue[0].due.After(now)) {
+	for len(p.overdue) > 0 && (p.overdue[0].done || !p.overdue[0].due.After(now)) {
 		pkt := p.overdue[0]
 		p.overdue[0] = nil
 		p.overdue = p.overdue[1:]
 		switch {
-		case pkt.over:
+		case pkt.done:
 		case pkt.attempts < pushAttempts:
 			p.send(pkt, now)
 		default:
@@ -286,9 +284,9 @@ func (p *pusher) arm() {
 	p.timer.Reset(wait)
 }
 
-// compress gzips a packet as soon as Nacos would.
+// compress gzips a packet at the same size threshold as Nacos.
 func compress(packet []byte) []byte {
-	if len(packet) < gzipFrom {
+	if len(packet) < gzipThreshold {
 		return packet
 	}
 	var b bytes.Buffer

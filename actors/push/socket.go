@@ -12,14 +12,14 @@ import (
 	"github.com/valyala/fastjson"
 )
 
-// Queues between the socket's goroutines and the push actor. What does not fit is dropped
-// and counted: a lost packet is sent again, a lost acknowledgement costs one repetition.
+// Sizes of the queues between the socket's goroutines and the push actor. Overflow is dropped and
+// counted: a lost packet or acknowledgement only costs a retry.
 const (
 	sendQueue = 4096
 	ackQueue  = 4096
 )
 
-// ack is what a client acknowledges: who, and which packet.
+// ack identifies an acknowledgement by its sender and packet.
 type ack struct {
 	from netip.AddrPort
 	ref  int64
@@ -36,14 +36,14 @@ type socket struct {
 	conn    *net.UDPConn
 	out     chan datagram
 	acks    chan ack
-	waiting atomic.Bool // the actor has been told that there are acks
+	waiting atomic.Bool // the actor has been notified of queued acks
 	wake    func()
 	done    chan struct{}
 	wg      sync.WaitGroup
 	dropped atomic.Int64
 }
 
-// openSocket opens a socket on any port of addr; run makes it work.
+// openSocket opens a socket on an ephemeral port of addr. Call run to start it.
 func openSocket(addr string) (*socket, error) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(addr)})
 	if err != nil {
@@ -54,8 +54,8 @@ func openSocket(addr string) (*socket, error) {
 	}, nil
 }
 
-// run starts the goroutines; close ends them. wake is called when acknowledgements have
-// come: drain then hands them over.
+// run starts the goroutines; close stops them. wake is called when acknowledgements are ready for
+// drain.
 func (s *socket) run(wake func()) {
 	s.wake = wake
 	s.wg.Go(s.write)
@@ -70,7 +70,7 @@ func (s *socket) send(to netip.AddrPort, data []byte) {
 	}
 }
 
-// drain hands over the acknowledgements that have come.
+// drain calls each for every queued acknowledgement.
 func (s *socket) drain(each func(ack)) {
 	s.waiting.Store(false)
 	for {

@@ -18,17 +18,18 @@ import (
 type Actor struct {
 	service.Activation
 	Kind string
-	// Partial is set for the actors of an older node. It reports identity and PID, and in the
-	// detail view of a service also Mailbox and Handled. The other fields mean nothing.
+	// Partial is set for the actors of a node on an older release, which reports only identity and
+	// PID, and in the detail view of a service also Mailbox and Handled. The other fields are
+	// unset.
 	Partial bool
 }
 
 // Filter selects actors. The zero value of a field other than Limit matches all.
 type Filter struct {
-	Name   string // part of the identity
+	Name   string // substring of the identity
 	Node   string // id
-	Active *bool  // no actor of an older node matches: its state is not known
-	Limit  int    // of the list, from the first on
+	Active *bool  // never matches on an older node, which does not report it
+	Limit  int    // maximum length of the list
 }
 
 // ToActivation returns the message for a local actor.
@@ -56,7 +57,7 @@ func First(list []Actor, limit int) []Actor {
 // Actors returns how many services match, active or passivated, and the first of them by identity.
 // A node that does not respond is left out; the list of members shows its state.
 func (a *Asker) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
-	limit := min(f.Limit, maxShown)
+	limit := min(f.Limit, maxResults)
 	add := func(node string, m *actorpb.ActorsAnswer) {
 		if f.Active != nil && !m.Filtered {
 			return
@@ -66,13 +67,13 @@ func (a *Asker) Actors(ctx context.Context, f Filter) (total int, list []Actor) 
 			list = append(list, FromActivation(service.Kind, node, x))
 		}
 	}
-	question := func(id uint64) *actorpb.ActorsQuery {
+	newQuery := func(id uint64) *actorpb.ActorsQuery {
 		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Active: f.Active}
 	}
 	if f.Node == "" || f.Node == a.cfg.Self {
-		add(a.cfg.Self, a.actors(question(0)))
+		add(a.cfg.Self, a.actors(newQuery(0)))
 	}
-	All(ctx, a, f.Node, func(id uint64) proto.Message { return question(id) }, add)
+	All(ctx, a, f.Node, func(id uint64) proto.Message { return newQuery(id) }, add)
 	return total, First(list, limit)
 }
 
@@ -100,11 +101,11 @@ type Service struct {
 	Partial bool // see [Actor]; V1State and V2State are not known either
 }
 
-// maxInstances is how many instances of each data model a detail view has.
+// maxInstances limits the instances of each data model in a detail view.
 const maxInstances = 1000
 
-// Inspect describes a service, wherever it lives, without activating it. Kind
-// [naming.KindNotFound] when there is none, [naming.KindUnavailable] when it did not respond in time.
+// Inspect describes a service on any node without activating it. The error is of kind
+// [naming.KindNotFound] if there is no such service, and [naming.KindUnavailable] on a timeout.
 func (a *Asker) Inspect(ctx context.Context, identity string) (Service, error) {
 	key, err := parseIdentity(identity)
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package query answers what no node knows alone: which actors there are, who is subscribed, which
-// services one of the structures has. It asks the other nodes, and answers them.
+// Package query implements the queries that need all nodes: which actors exist, who is subscribed,
+// and which services a data model has. It both sends them and responds to them.
 package query

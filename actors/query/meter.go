@@ -22,7 +22,7 @@ type Meter struct {
 	busy     atomic.Int64 // 1 while a message is being processed
 	handled  atomic.Uint64
 	restarts atomic.Uint64
-	last     atomic.Int64 // Unix ns of the last message; 0: none
+	last     atomic.Int64 // Unix ns of the last message, or 0
 }
 
 // Props returns the props of a metered actor. Spawning one resets the meter.

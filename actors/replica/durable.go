@@ -7,7 +7,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Apply takes over what the node's own store has written, in the order of its log.
+// Apply applies records that the local store has committed, in log order.
 func (s *Views) Apply(records []naming.Record) {
 	for len(records) > 0 {
 		if r := records[0].Revision; r != nil {
@@ -24,11 +24,11 @@ func (s *Views) Apply(records []naming.Record) {
 	}
 }
 
-// Stored returns the revision of a service's durable records. A view that is read afterwards
-// includes that revision.
+// StoredRevision returns the revision of a service's durable records. A view that is read
+// afterwards includes that revision.
 func (s *Views) Stored(key naming.Key) *naming.Revision { return s.stored[key.Slot()].Load() }
 
-// apply takes over what was written about one service.
+// apply applies the records of one service.
 func (s *Views) apply(key naming.Key, records []naming.Record) {
 	sh := s.shard(key)
 	sh.Lock()
@@ -38,17 +38,17 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		old = &naming.View{Key: key, Structure: sh.serves()}
 	}
 	next := shallow(old)
-	laid := map[naming.Addr]bool{}
-	persistent := map[naming.Addr]*naming.Instance{} // nil: deleted
+	overridden := map[naming.Addr]bool{}
+	persistent := map[naming.Addr]*naming.Instance{} // nil if deleted
 	for _, r := range records {
 		switch r.Kind {
 		case naming.RecordService:
 			next.Meta = r.Service
 		case naming.RecordOverlay:
-			if len(laid) == 0 {
+			if len(overridden) == 0 {
 				next.Overlays = maps.Clone(next.Overlays)
 			}
-			laid[r.Addr] = true
+			overridden[r.Addr] = true
 			if r.Delete {
 				delete(next.Overlays, r.Addr)
 			} else if next.Overlays == nil {
@@ -67,29 +67,29 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	}
 	var put, drop []*naming.Instance
 	for addr, in := range persistent {
-		held := find(old.Instances, next.Structure, naming.Registration{Addr: addr})
-		if held != nil {
-			sh.sum -= sum(held)
+		listed := find(old.Instances, next.Structure, naming.Registration{Addr: addr})
+		if listed != nil {
+			sh.sum -= checksum(listed)
 		}
 		switch {
 		case in != nil:
-			shown := next.Overlays[addr].Cover(in)
-			sh.sum += sum(shown)
-			put = append(put, shown)
-		case held != nil:
-			drop = append(drop, held)
+			visible := next.Overlays[addr].Cover(in)
+			sh.sum += checksum(visible)
+			put = append(put, visible)
+		case listed != nil:
+			drop = append(drop, listed)
 			e.emptied = s.now()
 		}
 	}
 	if last := records[len(records)-1]; last.Kind == naming.RecordService && last.Delete {
 		e.emptied = 0 // the service was removed
 	}
-	for addr := range laid { // what lies under an overlay is shown anew
+	for addr := range overridden { // rebuild the instances whose override changed
 		for _, ephemeral := range []bool{true, false} {
-			held := find(old.Instances, naming.V1, naming.Registration{Addr: addr, Ephemeral: ephemeral})
-			if _, written := persistent[addr]; held != nil && (ephemeral || !written) {
-				in := *next.Overlays[addr].Cover(held.Base())
-				in.Healthy, in.Version, in.Judged, in.Clock = held.Healthy, held.Version, held.Judged, held.Clock
+			listed := find(old.Instances, naming.V1, naming.Registration{Addr: addr, Ephemeral: ephemeral})
+			if _, written := persistent[addr]; listed != nil && (ephemeral || !written) {
+				in := *next.Overlays[addr].Cover(listed.Base())
+				in.Healthy, in.Version, in.Judged, in.Clock = listed.Healthy, listed.Version, listed.Judged, listed.Clock
 				put = append(put, &in)
 			}
 		}
@@ -101,18 +101,18 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		next.Instances, surplus = next.Structure.Hold(all)
 		next.Surplus = append(next.Surplus, surplus...)
 		for _, addr := range surplus {
-			sh.sum -= sum(find(all, next.Structure, naming.Registration{Addr: addr}))
+			sh.sum -= checksum(find(all, next.Structure, naming.Registration{Addr: addr}))
 		}
 	}
-	told := s.show(key, sh, e, next, true)
+	notify := s.publish(key, sh, e, next, true)
 	sh.Unlock()
-	if told {
+	if notify {
 		s.onChange(Notice{Key: key})
 	}
 }
 
-// Load makes the durable part of a service what the store holds, whatever it was before. The
-// verdicts on the health of persistent instances stay: the store does not have them.
+// Load replaces the durable part of a service with what the store holds. The health state of
+// persistent instances is kept, because the store does not have it.
 func (s *Views) Load(saved naming.Saved) {
 	sh := s.shard(saved.Key)
 	sh.Lock()
@@ -120,65 +120,66 @@ func (s *Views) Load(saved naming.Saved) {
 	next := saved.View(sh.serves())
 	if e.view != nil {
 		var put []*naming.Instance
-		for _, held := range e.view.Instances {
-			base := held.Base()
-			if !held.Ephemeral {
-				sh.sum -= sum(held)
-				saved := find(next.Instances, next.Structure, held.Registration())
-				if saved == nil || held.Judged == 0 {
+		for _, listed := range e.view.Instances {
+			base := listed.Base()
+			if !listed.Ephemeral {
+				sh.sum -= checksum(listed)
+				saved := find(next.Instances, next.Structure, listed.Registration())
+				if saved == nil || listed.Judged == 0 {
 					continue
 				}
-				sh.sum += sum(held)
+				sh.sum += checksum(listed)
 				base = saved.Base()
 			}
-			in := *next.Overlays[held.Addr()].Cover(base)
-			in.Healthy, in.Version, in.Judged, in.Clock = held.Healthy, held.Version, held.Judged, held.Clock
+			in := *next.Overlays[listed.Addr()].Cover(base)
+			in.Healthy, in.Version, in.Judged, in.Clock = listed.Healthy, listed.Version, listed.Judged, listed.Clock
 			put = append(put, &in)
 		}
 		next.Instances = splice(next.Instances, put, nil)
 	}
-	told := s.show(saved.Key, sh, e, next, true)
+	notify := s.publish(saved.Key, sh, e, next, true)
 	sh.Unlock()
-	if told {
+	if notify {
 		s.onChange(Notice{Key: saved.Key})
 	}
 }
 
-// Reshape has all services shown by the rules of a structure. Readers are told where that makes a
-// difference. It returns the services that this structure could not hold whole.
-func (s *Views) Reshape(structure naming.Structure) (cut []naming.Key) {
-	if s.structure.Swap(uint32(structure)) == uint32(structure) {
+// SetDataModel converts all services to a data model, and notifies subscribers where that makes a
+// difference. It returns the services that lost instances in the conversion.
+func (s *Views) Reshape(model naming.Structure) (truncated []naming.Key) {
+	if s.model.Swap(uint32(model)) == uint32(model) {
 		return nil
 	}
 	var changed []naming.Key
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
-		sh.structure.Store(uint32(structure))
+		sh.model.Store(uint32(model))
 		for key, e := range sh.entries {
 			if e.view == nil {
 				continue
 			}
-			// What has ended in another cluster is another instance in 1.x alone.
-			e.ended = slices.DeleteFunc(e.ended, func(r naming.Registration) bool {
+			// Only in 1.x is a tombstone in another cluster about a different instance.
+			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool {
 				return slices.ContainsFunc(naming.AtHost(e.view.Instances, r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool { return in.Ephemeral })
 			})
-			next := e.view.As(structure)
-			news := len(next.Instances) < len(e.view.Instances)
-			if news {
-				cut = append(cut, key)
+			next := e.view.As(model)
+			visibleChange := len(next.Instances) < len(e.view.Instances)
+			if visibleChange {
+				truncated = append(truncated, key)
 				for _, in := range e.view.Instances {
-					sh.sum -= sum(in)
+					sh.sum -= checksum(in)
 				}
 				for _, in := range next.Instances {
-					sh.sum += sum(in)
+					sh.sum += checksum(in)
 				}
 			}
-			// 1.x protects every service, 2.0 only those with metadata.
+			// 1.x applies the protection threshold to every service, 2.0 only to those with
+			// metadata.
 			if healthy, all := next.Count(); next.Meta == nil && healthy < all {
-				news = true
+				visibleChange = true
 			}
-			if s.show(key, sh, e, next, news) {
+			if s.publish(key, sh, e, next, visibleChange) {
 				changed = append(changed, key)
 			}
 		}
@@ -187,5 +188,5 @@ func (s *Views) Reshape(structure naming.Structure) (cut []naming.Key) {
 	for _, key := range changed {
 		s.onChange(Notice{Key: key})
 	}
-	return cut
+	return truncated
 }

@@ -238,7 +238,7 @@ func TestTombstonesOfAnotherStructure(t *testing.T) {
 func TestDeregisteredBeforeItsServiceIsReshaped(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration())
-	r.structure.Store(uint32(naming.V2)) // Reshape begins with it
+	r.model.Store(uint32(naming.V2)) // Reshape begins with it
 	r.merge(FromOwner, r.tombstone("1.1.1.1", "b", 7))
 	if got := r.listed(); got != "1.1.1.1a" {
 		t.Errorf("listed: %s", got)
@@ -274,7 +274,7 @@ func TestBooks(t *testing.T) {
 			"clear":   func(t *rapid.T) { r.Clear() },
 			"reshape": func(t *rapid.T) { r.Reshape(r.Structure().Other()) },
 			"forget": func(t *rapid.T) {
-				r.clock = r.clock.Add(remember)
+				r.clock = r.clock.Add(tombstoneTTL)
 				r.Forget(0)
 			},
 		})

@@ -9,96 +9,97 @@ import (
 	"nactor/internal/naming"
 )
 
-// Source says where registrations come from, and so which verdicts on health count. Greater
-// versions always do.
+// Source says where registrations come from, which decides whose health state wins between equal
+// versions. A greater version always wins.
 type Source uint8
 
 // The sources.
 const (
-	// FromReplica: another node, which does not own the service. Its verdicts do not count.
+	// FromReplica is a node that does not own the service. Its health state is ignored.
 	FromReplica Source = iota
-	// FromNewOwner: the owner of the service, which is still learning what others know. Its later
-	// verdict counts if it is a better one.
+	// FromNewOwner is the service's owner while it is still syncing. Its health state wins if it is
+	// both later and better.
 	FromNewOwner
-	// FromOwner: the owner of the service. Its later verdict counts.
+	// FromOwner is the service's owner. Its health state wins if it is later.
 	FromOwner
-	// AtOwner: another node, and this one is the owner. This node repeats its own verdict.
+	// AtOwner is another node, when this node is the owner. This node reasserts its own health
+	// state.
 	AtOwner
-	// AtNewOwner: the same, while this owner is learning what others know. The better verdict
-	// counts: somebody has seen the instance alive.
+	// AtNewOwner is like AtOwner, while this node is still syncing. The better health state wins,
+	// because some node has seen the instance alive.
 	AtNewOwner
 )
 
-// Merged is what came of a merge.
+// MergeResult is the outcome of a merge.
 type Merged struct {
-	Taken []naming.Registration // what is held now and was not before
-	Newer []naming.Registration // what is held of instances that the sender is behind with
-	// Open: something does not count yet. The owner is still learning what others know, or the store has not told
-	// of the instance.
+	Taken []naming.Registration // registrations that changed the replica
+	Newer []naming.Registration // local registrations that are newer than the sender's
+	// Unresolved means that something could not be applied yet: the owner is still syncing, or the
+	// store has not delivered the instance.
 	Open bool
 }
 
-// remember is for how long a node knows that an instance has ended: as long as somebody else may
-// still list it, and hand it back. Then it would have expired there too.
-const remember = 2 * naming.DefaultDeleteTimeout
+// tombstoneTTL is how long a tombstone is kept: as long as another node may still list the instance
+// and replicate it back. After that it would have expired there too.
+const tombstoneTTL = 2 * naming.DefaultDeleteTimeout
 
-// maxEnded bounds how many such instances of one service are known; the oldest are forgotten. It is more
-// than large services have: all instances of one may be deregistered within a minute.
-const maxEnded = 16384
+// maxTombstones limits the tombstones of one service; the oldest are dropped. It exceeds the size
+// of a large service, all of whose instances may deregister within a minute.
+const maxTombstones = 16384
 
-// Merge brings what a node says of a service's instances into what is known here. It does not
-// matter in which order things are merged, nor how often. It takes over what it is given. date returns
-// a cluster time that is later than all that this node has seen.
-func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, date func() uint64) Merged {
+// Merge merges registrations of a service into the replica. It is commutative and idempotent, and
+// takes ownership of all. timestamp must return a cluster time later than any that this node has
+// seen.
+func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) Merged {
 	sh := s.shard(key)
 	sh.Lock()
 	all = latest(all, sh.serves())
-	m := merging{entry: sh.entry(key), structure: sh.serves(), now: s.now()}
-	m.Taken = all[:0] // what was looked at makes room
+	m := merger{entry: sh.entry(key), model: sh.serves(), now: s.now()}
+	m.Taken = all[:0] // filter in place
 	if m.view = m.entry.view; m.view == nil {
-		m.view = &naming.View{Key: key, Structure: m.structure}
+		m.view = &naming.View{Key: key, Structure: m.model}
 	}
 	for _, r := range all {
-		m.merge(r, from, date)
+		m.merge(r, from, timestamp)
 	}
 	if m.removed && m.entry.emptied != 0 {
-		m.entry.emptied, m.news = 0, true
+		m.entry.emptied, m.visibleChange = 0, true
 		m.Taken = append(slices.Clip(m.Taken), naming.Registration{Health: naming.Expired})
 	}
-	told := false
-	if len(m.put)+len(m.drop) > 0 || m.news {
+	notify := false
+	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
 		next := m.view
 		if m.entry.view != nil {
 			next = shallow(m.view)
 		}
 		next.Instances = splice(m.view.Instances, m.put, m.drop)
 		sh.sum += m.sum
-		told = s.show(key, sh, m.entry, next, m.news)
+		notify = s.publish(key, sh, m.entry, next, m.visibleChange)
 	} else {
 		sh.tidy(key, m.entry)
 	}
 	sh.Unlock()
-	if told {
+	if notify {
 		s.onChange(Notice{Key: key})
 	}
 	return m.Merged
 }
 
-// latest returns of each instance the registration that counts, in the order of views.
-func latest(all []naming.Registration, structure naming.Structure) []naming.Registration {
+// latest returns the winning registration of each instance, in view order.
+func latest(all []naming.Registration, model naming.Structure) []naming.Registration {
 	if len(all) < 2 {
 		return all
 	}
 	all = slices.Clone(all)
 	slices.SortFunc(all, func(a, b naming.Registration) int {
 		c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral))
-		if c == 0 && (structure == naming.V1 || !a.Ephemeral) {
+		if c == 0 && (model == naming.V1 || !a.Ephemeral) {
 			c = strings.Compare(a.Cluster, b.Cluster)
 		}
 		return cmp.Or(c, b.Version.Compare(a.Version), cmp.Compare(b.Judged, a.Judged))
 	})
 	return slices.CompactFunc(all, func(a, b naming.Registration) bool {
-		return a.Ephemeral == b.Ephemeral && (a.Ephemeral && structure.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
+		return a.Ephemeral == b.Ephemeral && (a.Ephemeral && model.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
 	})
 }
 
@@ -116,175 +117,176 @@ func compareKinds(a, b bool) int {
 	return 1
 }
 
-// merging is a merge under way.
-type merging struct {
+// merger holds the state of one merge.
+type merger struct {
 	Merged
-	entry     *entry
-	view      *naming.View
-	structure naming.Structure
-	now       naming.Instant
+	entry *entry
+	view  *naming.View
+	model naming.Structure
+	now   naming.Instant
 
-	put, drop []*naming.Instance
-	sum       uint64 // difference
-	removed   bool   // the owner has ended the service
-	news      bool   // readers can tell
+	put, drop     []*naming.Instance
+	sum           uint64 // change to the partition's checksum
+	removed       bool   // the owner has removed the service
+	visibleChange bool   // readers can see a difference
 }
 
 // merge merges one registration.
-func (m *merging) merge(r naming.Registration, from Source, date func() uint64) {
+func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint64) {
 	if r.Addr == (naming.Addr{}) {
 		m.removed = true
 		return
 	}
-	if r.Health == naming.Expired && m.now.Since(r.Ended) > remember {
+	if r.Health == naming.Expired && m.now.Since(r.Ended) > tombstoneTTL {
 		return
 	}
-	listed, held, known := m.held(r)
+	listed, current, known := m.lookup(r)
 	if !r.Ephemeral && listed == nil {
-		m.Open = r.Judged != 0 // or it is gone there
+		m.Open = r.Judged != 0 // otherwise the sender does not have it either
 		return
 	}
-	switch c := r.Version.Compare(held.Version); {
+	switch c := r.Version.Compare(current.Version); {
 	case c > 0 && m.outlives(listed, r):
 		// Just above the expired version, so that any later deregistration still wins.
-		held.Version, held.Judged = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, date()
-		r, m.Newer = held, append(m.Newer, held)
+		current.Version, current.Judged = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, timestamp()
+		r, m.Newer = current, append(m.Newer, current)
 	case !known || c > 0:
 	case c < 0:
-		m.Newer = append(m.Newer, held)
+		m.Newer = append(m.Newer, current)
 		return
-	// From here on the versions are equal, and only the verdicts may differ.
-	case r.Judged == held.Judged && r.Health == held.Health:
+	// From here on the versions are equal, and only the health states may differ.
+	case r.Judged == current.Judged && r.Health == current.Health:
 		return
 	case from == FromReplica:
 		return
 	case from == FromOwner || from == FromNewOwner:
-		if r.Judged < held.Judged {
+		if r.Judged < current.Judged {
 			return
 		}
-		if from == FromNewOwner && r.Health >= held.Health {
+		if from == FromNewOwner && r.Health >= current.Health {
 			m.Open = true
 			return
 		}
-	// From here on this node is the owner. What it believes gets a new date if the sender's is later, so
-	// that it wins everywhere.
-	case from == AtNewOwner && r.Health < held.Health:
-		r.Judged = date()
-	case r.Judged < held.Judged:
-		m.Newer = append(m.Newer, held)
+	// From here on this node is the owner. If the sender's health timestamp is later, the state
+	// that this node chooses gets a new one, so that it wins everywhere.
+	case from == AtNewOwner && r.Health < current.Health:
+		r.Judged = timestamp()
+	case r.Judged < current.Judged:
+		m.Newer = append(m.Newer, current)
 		return
 	default:
-		r = held
-		r.Judged = date()
+		r = current
+		r.Judged = timestamp()
 	}
-	m.take(listed, r)
+	m.accept(listed, r)
 }
 
 // outlives reports whether a listed instance still sends heartbeats although a later registration
 // of it has expired. During a partition a client may register on one side and go on with the other.
-func (m *merging) outlives(listed *naming.Instance, r naming.Registration) bool {
+func (m *merger) outlives(listed *naming.Instance, r naming.Registration) bool {
 	if r.Health != naming.Expired || r.Deregistered() || listed == nil || listed.Client != nil || listed.Clock == nil {
 		return false
 	}
-	heard := listed.Clock.Heard()
-	return heard != 0 && m.now.Since(heard) < naming.DeleteTimeout(listed.Metadata)
+	lastBeat := listed.Clock.Heard()
+	return lastBeat != 0 && m.now.Since(lastBeat) < naming.DeleteTimeout(listed.Metadata)
 }
 
-// held returns what is known of the instance that r is about, and the instance if it is listed.
-func (m *merging) held(r naming.Registration) (*naming.Instance, naming.Registration, bool) {
-	if in := find(m.view.Instances, m.structure, r); in != nil {
+// lookup returns the listed instance that r is about, if any, and its current registration or
+// tombstone.
+func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registration, bool) {
+	if in := find(m.view.Instances, m.model, r); in != nil {
 		return in, in.Registration(), true
 	}
-	if i := m.entry.find(m.structure, r); i >= 0 {
-		return nil, m.entry.ended[i], true
+	if i := m.entry.findTombstone(m.model, r); i >= 0 {
+		return nil, m.entry.tombstones[i], true
 	}
 	return nil, naming.Registration{}, false
 }
 
-// find returns the listed instance that r is about, or nil. The one in its cluster comes first: a view may
-// still be one of 1.x.
-func find(all []*naming.Instance, structure naming.Structure, r naming.Registration) (found *naming.Instance) {
+// find returns the listed instance that r is about, or nil. It prefers one in the same cluster,
+// because the view may still be in the 1.x data model.
+func find(all []*naming.Instance, model naming.Structure, r naming.Registration) (found *naming.Instance) {
 	for _, in := range naming.AtHost(all, r.IP, r.Port) {
 		switch {
 		case in.Ephemeral != r.Ephemeral:
 		case in.Cluster == r.Cluster:
 			return in
-		case r.Ephemeral && structure.SameInstance(in.Addr(), r.Addr):
+		case r.Ephemeral && model.SameInstance(in.Addr(), r.Addr):
 			found = in
 		}
 	}
 	return found
 }
 
-// find returns the place of an instance that has ended, or -1.
-func (e *entry) find(structure naming.Structure, r naming.Registration) int {
-	i, _ := slices.BinarySearchFunc(e.ended, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
-	for ; i < len(e.ended) && compareHosts(e.ended[i].Addr, r.Addr) == 0; i++ {
-		if structure.SameInstance(e.ended[i].Addr, r.Addr) {
+// findTombstone returns the index of an instance's tombstone, or -1.
+func (e *entry) findTombstone(model naming.Structure, r naming.Registration) int {
+	i, _ := slices.BinarySearchFunc(e.tombstones, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
+	for ; i < len(e.tombstones) && compareHosts(e.tombstones[i].Addr, r.Addr) == 0; i++ {
+		if model.SameInstance(e.tombstones[i].Addr, r.Addr) {
 			return i
 		}
 	}
 	return -1
 }
 
-// take makes r what is known of its instance.
-func (m *merging) take(listed *naming.Instance, r naming.Registration) {
+// accept makes r the current registration of its instance.
+func (m *merger) accept(listed *naming.Instance, r naming.Registration) {
 	m.Taken = append(m.Taken, r)
-	if i := m.entry.find(m.structure, r); i >= 0 && r.Ephemeral {
-		m.entry.ended = slices.Delete(m.entry.ended, i, i+1)
+	if i := m.entry.findTombstone(m.model, r); i >= 0 && r.Ephemeral {
+		m.entry.tombstones = slices.Delete(m.entry.tombstones, i, i+1)
 	}
 	if listed != nil {
-		m.sum -= sum(listed)
+		m.sum -= checksum(listed)
 	}
 	if r.Health == naming.Expired {
-		m.end(listed, r)
+		m.remove(listed, r)
 		return
 	}
 	in := m.instance(listed, r)
-	m.sum += sum(in)
-	m.news = m.news || listed == nil || !listed.Same(in)
+	m.sum += checksum(in)
+	m.visibleChange = m.visibleChange || listed == nil || !listed.Same(in)
 	if listed != nil && listed.Cluster != in.Cluster {
 		m.drop = append(m.drop, listed)
 	}
 	m.put = append(m.put, in)
 }
 
-// end takes an instance off the list.
-func (m *merging) end(listed *naming.Instance, r naming.Registration) {
+// remove replaces an instance with a tombstone.
+func (m *merger) remove(listed *naming.Instance, r naming.Registration) {
 	e := m.entry
 	if listed != nil {
 		m.drop = append(m.drop, listed)
-		m.news = true
+		m.visibleChange = true
 		e.emptied = m.now
 	}
-	if len(e.ended) >= maxEnded {
+	if len(e.tombstones) >= maxTombstones {
 		oldest := 0
-		for i := range e.ended {
-			if e.ended[i].Ended < e.ended[oldest].Ended {
+		for i := range e.tombstones {
+			if e.tombstones[i].Ended < e.tombstones[oldest].Ended {
 				oldest = i
 			}
 		}
-		e.ended = slices.Delete(e.ended, oldest, oldest+1)
+		e.tombstones = slices.Delete(e.tombstones, oldest, oldest+1)
 	}
-	i, _ := slices.BinarySearchFunc(e.ended, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
-	e.ended = slices.Insert(e.ended, i, r)
+	i, _ := slices.BinarySearchFunc(e.tombstones, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
+	e.tombstones = slices.Insert(e.tombstones, i, r)
 }
 
-// instance returns a registration as readers are shown it: under the operator's overlay.
-func (m *merging) instance(listed *naming.Instance, r naming.Registration) *naming.Instance {
+// instance returns a registration as readers see it, with the operator's override applied.
+func (m *merger) instance(listed *naming.Instance, r naming.Registration) *naming.Instance {
 	base := r.Instance
-	if base == nil { // only a verdict
+	if base == nil { // r carries only a health state
 		base = listed.Base()
 	}
-	shown := m.view.Overlays[r.Addr].Cover(base)
-	healthy, clock := r.Health == naming.Healthy, shown.Clock
-	if listed != nil && (listed.Client == nil) == (shown.Client == nil) {
+	visible := m.view.Overlays[r.Addr].Cover(base)
+	healthy, clock := r.Health == naming.Healthy, visible.Clock
+	if listed != nil && (listed.Client == nil) == (visible.Client == nil) {
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
-	if shown.Healthy == healthy && shown.Version == r.Version && shown.Judged == r.Judged && shown.Clock == clock {
-		return shown
+	if visible.Healthy == healthy && visible.Version == r.Version && visible.Judged == r.Judged && visible.Clock == clock {
+		return visible
 	}
-	in := *shown
+	in := *visible
 	in.Healthy, in.Version, in.Judged, in.Clock = healthy, r.Version, r.Judged, clock
 	return &in
 }
@@ -294,8 +296,8 @@ func shallow(v *naming.View) *naming.View {
 	return &naming.View{Key: v.Key, Structure: v.Structure, Meta: v.Meta, Overlays: v.Overlays, Surplus: v.Surplus}
 }
 
-// splice returns the instances of old without those to drop and with those to put, which replace
-// the ones at their address. All are sorted.
+// splice returns old without drop and with put, whose elements replace those at the same address.
+// The result is sorted, as old must be.
 func splice(old, put, drop []*naming.Instance) []*naming.Instance {
 	slices.SortFunc(put, (*naming.Instance).Compare)
 	slices.SortFunc(drop, (*naming.Instance).Compare)
@@ -304,7 +306,7 @@ func splice(old, put, drop []*naming.Instance) []*naming.Instance {
 	}
 	out := make([]*naming.Instance, 0, max(0, len(old)+len(put)-len(drop)))
 	for len(put)+len(drop) > 0 {
-		next := len(old) // up to where nothing changes
+		next := len(old) // length of the unchanged prefix
 		for _, change := range [][]*naming.Instance{put, drop} {
 			if len(change) > 0 {
 				i, _ := slices.BinarySearchFunc(old[:next], change[0], (*naming.Instance).Compare)
@@ -328,19 +330,19 @@ func splice(old, put, drop []*naming.Instance) []*naming.Instance {
 	return append(out, old...)
 }
 
-// Forget lets go of what is remembered of ended instances and of empty services that their owner
-// has not ended, which it does after empty. To be called every few seconds.
-func (s *Views) Forget(empty time.Duration) {
+// Prune drops old tombstones, and empty services that their owner should have removed after
+// emptyTTL. Call it every few seconds.
+func (s *Views) Forget(emptyTTL time.Duration) {
 	now := s.now()
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.expiring {
-			e.ended = slices.DeleteFunc(e.ended, func(r naming.Registration) bool { return now.Since(r.Ended) > remember })
-			if e.emptied != 0 && now.Since(e.emptied) > empty+remember {
+			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.Ended) > tombstoneTTL })
+			if e.emptied != 0 && now.Since(e.emptied) > emptyTTL+tombstoneTTL {
 				e.emptied = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {
-					s.show(key, sh, e, shallow(v), true)
+					s.publish(key, sh, e, shallow(v), true)
 				}
 			}
 			sh.tidy(key, e)
@@ -349,23 +351,23 @@ func (s *Views) Forget(empty time.Duration) {
 	}
 }
 
-// Clear forgets all that was learned from other nodes. What is in the store stays.
+// Clear drops all ephemeral instances and tombstones. Durable data stays.
 func (s *Views) Clear() {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.entries {
-			e.ended, e.emptied = nil, 0
+			e.tombstones, e.emptied = nil, 0
 			if v := e.view; v != nil {
 				next := shallow(v)
 				for _, in := range v.Instances {
 					if in.Ephemeral {
-						sh.sum -= sum(in)
+						sh.sum -= checksum(in)
 					} else {
 						next.Instances = append(next.Instances, in)
 					}
 				}
-				s.show(key, sh, e, next, true)
+				s.publish(key, sh, e, next, true)
 			} else {
 				sh.tidy(key, e)
 			}

@@ -286,10 +286,10 @@ func TestTombstonesAreForgotten(t *testing.T) {
 	r := newRig(naming.V2)
 	old, tomb := ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "a", 6)
 	r.merge(FromReplica, tomb)
-	r.clock = r.clock.Add(remember)
+	r.clock = r.clock.Add(tombstoneTTL)
 	r.Forget(0)
 	if m := r.merge(FromReplica, old); len(m.Newer) != 1 {
-		t.Errorf("after %v the tombstone is not known", remember)
+		t.Errorf("after %v the tombstone is not known", tombstoneTTL)
 	}
 	r.clock = r.clock.Add(1)
 	if m := r.merge(FromReplica, tomb); len(m.Taken)+len(m.Newer) > 0 {
@@ -311,16 +311,16 @@ func TestTombstonesAreForgotten(t *testing.T) {
 func TestTombstonesAreBounded(t *testing.T) {
 	r := newRig(naming.V2)
 	var all []naming.Registration
-	for i := range maxEnded + 2 {
+	for i := range maxTombstones + 2 {
 		tomb := r.tombstone("1.1.1.1", "a", 6)
-		tomb.Port = (i*7919)%(maxEnded+2) + 1 // in another order than that of the ports
+		tomb.Port = (i*7919)%(maxTombstones+2) + 1 // in another order than that of the ports
 		tomb.Ended = r.clock.Add(time.Duration(i))
 		all = append(all, tomb)
 	}
 	r.merge(FromReplica, all...)
 	known := r.Known(key.Partition())[key]
-	if len(known) != maxEnded {
-		t.Errorf("%d are known, want %d", len(known), maxEnded)
+	if len(known) != maxTombstones {
+		t.Errorf("%d are known, want %d", len(known), maxTombstones)
 	}
 	for i, tomb := range all {
 		if _, ok := r.Held(key, tomb.Addr); ok != (i >= 2) {
@@ -362,8 +362,8 @@ func TestEmptyServices(t *testing.T) {
 				t.Error("it ends twice")
 			}
 		}, false},
-		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + remember); r.Forget(empty) }, true},
-		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + remember + 1); r.Forget(empty) }, false},
+		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL); r.Forget(empty) }, true},
+		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL + 1); r.Forget(empty) }, false},
 		{"what was learned does not count", func(r *rig) { r.Clear() }, false},
 	} {
 		r := newRig(naming.V2)

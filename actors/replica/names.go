@@ -11,18 +11,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// batch is how many names are read at once. Registrations of new services wait meanwhile.
+// batch is the most names read under one lock. Registrations of new services wait meanwhile.
 const batch = 1024
 
 // names is the index of services by namespace. It stays sorted while services come and go, so
 // that a page costs the same however many there are.
 type names struct {
 	sync.RWMutex
-	by map[string]*index
+	byNamespace map[string]*index
 }
 
 // index has the services of a namespace.
-type index struct{ all, empty *tree } // empty: those of them that have no instances, mostly few
+type index struct{ all, empty *tree } // empty is the subset without instances, usually small
 
 type tree = btree.BTreeG[naming.Key]
 
@@ -30,17 +30,17 @@ func newTree() *tree {
 	return btree.NewBTreeGOptions(func(a, b naming.Key) bool { return a.Compare(b) < 0 }, btree.Options{NoLocks: true})
 }
 
-// add adds a service, or notes whether it has instances now.
+// add adds a service, or updates whether it is empty.
 func (n *names) add(key naming.Key, empty bool) {
 	n.Lock()
 	defer n.Unlock()
-	in := n.by[key.Namespace]
+	in := n.byNamespace[key.Namespace]
 	if in == nil {
-		if n.by == nil {
-			n.by = map[string]*index{}
+		if n.byNamespace == nil {
+			n.byNamespace = map[string]*index{}
 		}
 		in = &index{newTree(), newTree()}
-		n.by[key.Namespace] = in
+		n.byNamespace[key.Namespace] = in
 	}
 	in.all.Set(key)
 	if empty {
@@ -53,28 +53,28 @@ func (n *names) add(key naming.Key, empty bool) {
 func (n *names) remove(key naming.Key) {
 	n.Lock()
 	defer n.Unlock()
-	in := n.by[key.Namespace]
+	in := n.byNamespace[key.Namespace]
 	if in == nil {
 		return
 	}
 	in.all.Delete(key)
 	in.empty.Delete(key)
 	if in.all.Len() == 0 {
-		delete(n.by, key.Namespace)
+		delete(n.byNamespace, key.Namespace)
 	}
 }
 
-// page returns a page of the services of a group, or of all groups if group is "", and how many
-// there are. occupied: only those with instances count.
-func (n *names) page(namespace, group string, occupied bool, no, size int) ([]naming.Key, int) {
-	from, count, total := n.locate(namespace, group, occupied, no, size)
+// page returns a page of the services of a group, or of all groups if group is "", and their total.
+// With nonEmpty, only services with instances count.
+func (n *names) page(namespace, group string, nonEmpty bool, no, size int) ([]naming.Key, int) {
+	from, count, total := n.locate(namespace, group, nonEmpty, no, size)
 	if count == 0 {
 		return nil, total
 	}
 	out := make([]naming.Key, 0, count)
-	for k := range n.walk(from, occupied) {
+	for k := range n.walk(from, nonEmpty) {
 		if group != "" && k.Group != group {
-			break // some have gone meanwhile
+			break // some were removed meanwhile
 		}
 		if out = append(out, k); len(out) == count {
 			break
@@ -83,22 +83,22 @@ func (n *names) page(namespace, group string, occupied bool, no, size int) ([]na
 	return out, total
 }
 
-// locate returns from where on a page is to be read, how many services it has, and how many there are in all.
-func (n *names) locate(namespace, group string, occupied bool, no, size int) (from naming.Key, count, total int) {
+// locate returns the first key of a page, its length, and the total number of services.
+func (n *names) locate(namespace, group string, nonEmpty bool, no, size int) (from naming.Key, count, total int) {
 	n.RLock()
 	defer n.RUnlock()
-	in := n.by[namespace]
+	in := n.byNamespace[namespace]
 	if in == nil {
 		return from, 0, 0
 	}
-	before := func(k naming.Key) int { // how many that count come before k
-		if occupied {
+	before := func(k naming.Key) int { // number of matching services before k
+		if nonEmpty {
 			return rank(in.all, k) - rank(in.empty, k)
 		}
 		return rank(in.all, k)
 	}
 	first, total := 0, in.all.Len()
-	if occupied {
+	if nonEmpty {
 		total -= in.empty.Len()
 	}
 	if group != "" {
@@ -109,26 +109,26 @@ func (n *names) locate(namespace, group string, occupied bool, no, size int) (fr
 	if begin == end {
 		return from, 0, total
 	}
-	place := first + begin
-	if occupied && in.empty.Len() > 0 {
-		place = sort.Search(in.all.Len(), func(i int) bool {
+	pos := first + begin
+	if nonEmpty && in.empty.Len() > 0 {
+		pos = sort.Search(in.all.Len(), func(i int) bool {
 			k, _ := in.all.GetAt(i)
 			return before(next(k)) > first+begin
 		})
 	}
-	from, _ = in.all.GetAt(place)
+	from, _ = in.all.GetAt(pos)
 	return from, end - begin, total
 }
 
-// walk yields the services of a namespace, sorted, from a key on; occupied: those with instances. What is added or
-// removed meanwhile may be among them or not. Nothing is locked while it yields.
-func (n *names) walk(from naming.Key, occupied bool) iter.Seq[naming.Key] {
+// walk yields the services of a namespace in order, starting at from; with nonEmpty, only those
+// with instances. Concurrent changes may or may not be seen. No lock is held while it yields.
+func (n *names) walk(from naming.Key, nonEmpty bool) iter.Seq[naming.Key] {
 	return func(yield func(naming.Key) bool) {
-		var some []naming.Key
+		var keys []naming.Key
 		at := from
 		for size, more := 16, true; more; size = min(2*size, batch) {
-			some, at, more = n.read(some[:0], size, at, occupied)
-			for _, k := range some {
+			keys, at, more = n.read(keys[:0], size, at, nonEmpty)
+			for _, k := range keys {
 				if !yield(k) {
 					return
 				}
@@ -137,32 +137,33 @@ func (n *names) walk(from naming.Key, occupied bool) iter.Seq[naming.Key] {
 	}
 }
 
-// read appends services from a key on to some, having looked at size names, and returns where to go on.
-func (n *names) read(some []naming.Key, size int, from naming.Key, occupied bool) (_ []naming.Key, rest naming.Key, more bool) {
+// read scans up to size names starting at from, appends the matching ones to keys, and returns
+// where to continue.
+func (n *names) read(keys []naming.Key, size int, from naming.Key, nonEmpty bool) (_ []naming.Key, rest naming.Key, more bool) {
 	n.RLock()
 	defer n.RUnlock()
-	in := n.by[from.Namespace]
+	in := n.byNamespace[from.Namespace]
 	if in == nil {
-		return some, rest, false
+		return keys, rest, false
 	}
-	some = slices.Grow(some, min(size, in.all.Len()))
+	keys = slices.Grow(keys, min(size, in.all.Len()))
 	in.all.Ascend(from, func(k naming.Key) bool {
 		if size--; size < 0 {
 			rest, more = k, true
 			return false
 		}
-		if occupied {
+		if nonEmpty {
 			if _, empty := in.empty.Get(k); empty {
 				return true
 			}
 		}
-		some = append(some, k)
+		keys = append(keys, k)
 		return true
 	})
-	return some, rest, more
+	return keys, rest, more
 }
 
-// next returns what comes right behind a key.
+// next returns the smallest key greater than k.
 func next(k naming.Key) naming.Key {
 	k.Name += "\x00"
 	return k
@@ -176,7 +177,7 @@ func rank(keys *tree, key naming.Key) int {
 	})
 }
 
-// of yields the services of a namespace, of all for "", sorted.
+// of yields the services of a namespace, or of all namespaces for "", in order.
 func (n *names) of(namespace string) iter.Seq[naming.Key] {
 	if namespace != "" {
 		return n.walk(naming.Key{Namespace: namespace}, false)
@@ -195,8 +196,8 @@ func (n *names) of(namespace string) iter.Seq[naming.Key] {
 func (n *names) namespaces() []string {
 	n.RLock()
 	defer n.RUnlock()
-	out := make([]string, 0, len(n.by))
-	for name := range n.by {
+	out := make([]string, 0, len(n.byNamespace))
+	for name := range n.byNamespace {
 		out = append(out, name)
 	}
 	slices.Sort(out)

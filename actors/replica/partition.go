@@ -9,8 +9,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Sum returns a digest of the instances that are listed in a partition: two nodes that list the
-// same registrations, with the same verdicts, have the same sum.
+// Checksum returns a digest of the listed instances of a partition. It is equal on two nodes that
+// list the same registrations with the same health states.
 func (s *Views) Sum(partition int) uint64 {
 	sh := &s.shards[partition]
 	sh.RLock()
@@ -18,9 +18,9 @@ func (s *Views) Sum(partition int) uint64 {
 	return sh.sum
 }
 
-// sum is an instance's share of its partition's sum. A persistent one has a share once it was
-// judged: the rest of it is in the store.
-func sum(in *naming.Instance) uint64 {
+// checksum is an instance's term in its partition's checksum. A persistent instance contributes
+// only once it has a health timestamp; the store replicates the rest of it.
+func checksum(in *naming.Instance) uint64 {
 	if in.Judged == 0 {
 		return 0
 	}
@@ -48,26 +48,27 @@ func (s *Views) Partition(partition int) []*naming.View {
 	return out
 }
 
-// Known returns all that is known of the instances of a partition, by service: those that are
-// listed, and those that have ended not long ago.
+// Registrations returns the listed instances and the tombstones of a partition, by service.
 func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
-	return known(maps.All(sh.entries), len(sh.entries))
+	return collectRegistrations(maps.All(sh.entries), len(sh.entries))
 }
 
-// TakeChanged is [Views.Known] for the services that have changed since it was called last; for all of them the first
-// time, after very many changes, or if all is set. It forgets what it has told, so there can be only one caller.
+// TakeChanged is like [Views.Registrations] for the services that have changed since the last call.
+// It returns all services on the first call, after very many changes, or if all is set. It resets
+// the change list, so there can be only one caller.
 func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.Lock()
 	changed := sh.changed
-	all = all || !sh.noting
-	sh.changed, sh.noting = nil, true
+	all = all || !sh.tracking
+	sh.changed, sh.tracking = nil, true
 	sh.round++
 	sh.Unlock()
-	// Readers need not wait for the copy. What changes before it is made is told again next time.
+	// Copy without the write lock, so that readers need not wait. A change before the copy is
+	// returned again next time.
 	if all {
 		return s.Known(partition)
 	}
@@ -76,7 +77,7 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}
 	sh.RLock()
 	defer sh.RUnlock()
-	return known(func(yield func(naming.Key, *entry) bool) {
+	return collectRegistrations(func(yield func(naming.Key, *entry) bool) {
 		for _, key := range changed {
 			if e := sh.entries[key]; e != nil && !yield(key, e) {
 				return
@@ -85,23 +86,25 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}, len(changed))
 }
 
-// note notes a change for [Views.TakeChanged]. If nobody calls that while services come and go, the list would grow without
-// end. So it is dropped when it is longer than there are services, and the next call returns all of them.
-func (sh *shard) note(key naming.Key, e *entry) {
+// markChanged records a change for [Views.TakeChanged]. If that is never called while services come
+// and go, the list would grow without bound. So it is dropped once it is longer than the number of
+// services, and the next call returns them all.
+func (sh *shard) markChanged(key naming.Key, e *entry) {
 	switch {
-	case !sh.noting || e.noted == sh.round:
+	case !sh.tracking || e.changedRound == sh.round:
 	case len(sh.changed) > len(sh.entries):
-		sh.changed, sh.noting = nil, false
+		sh.changed, sh.tracking = nil, false
 	default:
-		sh.changed, e.noted = append(sh.changed, key), sh.round
+		sh.changed, e.changedRound = append(sh.changed, key), sh.round
 	}
 }
 
-// known returns what is known of some services, which are n at most. The shard is locked.
-func known(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming.Registration {
+// collectRegistrations returns the listed instances and tombstones of up to n services. The shard
+// is locked.
+func collectRegistrations(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming.Registration {
 	out := make(map[naming.Key][]naming.Registration, n)
 	for key, e := range entries {
-		all := append([]naming.Registration(nil), e.ended...)
+		all := append([]naming.Registration(nil), e.tombstones...)
 		if e.view != nil {
 			all = slices.Grow(all, len(e.view.Instances))
 			for _, in := range e.view.Instances {
@@ -117,7 +120,7 @@ func known(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming
 	return out
 }
 
-// Held returns what is known of an ephemeral instance; false: nothing.
+// Lookup returns the registration or tombstone of an ephemeral instance, and whether there is one.
 func (s *Views) Held(key naming.Key, addr naming.Addr) (naming.Registration, bool) {
 	sh := s.shard(key)
 	sh.RLock()
@@ -132,8 +135,8 @@ func (s *Views) Held(key naming.Key, addr naming.Addr) (naming.Registration, boo
 			return in.Registration(), true
 		}
 	}
-	if i := e.find(sh.serves(), r); i >= 0 {
-		return e.ended[i], true
+	if i := e.findTombstone(sh.serves(), r); i >= 0 {
+		return e.tombstones[i], true
 	}
 	return naming.Registration{}, false
 }

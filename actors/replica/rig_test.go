@@ -112,7 +112,7 @@ func (r *rig) consistent(t rapid.TB) {
 			counts.Services++
 			counts.Instances += len(v.Instances)
 			for _, in := range v.Instances {
-				want += sum(in)
+				want += checksum(in)
 			}
 			if !slices.IsSortedFunc(v.Instances, (*naming.Instance).Compare) {
 				t.Fatalf("not sorted: %s", r.listed())
@@ -127,7 +127,7 @@ func (r *rig) consistent(t rapid.TB) {
 			}
 		}
 		for key, e := range r.shards[p].entries {
-			if expires := len(e.ended)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
+			if expires := len(e.tombstones)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
 				t.Fatalf("%v has something that expires: %v, but the opposite is noted", key, expires)
 			}
 		}

@@ -11,8 +11,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Views is this node's copy of the registry. What other nodes know is merged into it, what the
-// node's own database holds is applied to it; readers get views that never change. Safe for
+// Views is this node's copy of the registry. Changes from other nodes are merged into it, and
+// records from the local store are applied to it. Readers get immutable views. It is safe for
 // concurrent use.
 type Views struct {
 	shards [naming.Partitions]shard
@@ -22,7 +22,7 @@ type Views struct {
 
 	services, instances, subscribers atomic.Int64
 	revision                         atomic.Uint64
-	structure                        atomic.Uint32
+	model                            atomic.Uint32
 
 	now      func() naming.Instant
 	onChange func(Notice)
@@ -32,48 +32,47 @@ type Views struct {
 // shard holds the services of one partition.
 type shard struct {
 	sync.RWMutex
-	entries   map[naming.Key]*entry
-	expiring  map[naming.Key]*entry // of them, those with something that goes in time; mostly few
-	changed   []naming.Key          // since [Views.TakeChanged]; some may have gone, or come again
-	round     uint64                // counts the calls of that; an entry is noted once in each
-	noting    bool                  // false: changed is not kept up
-	sum       uint64                // over the versions and verdicts of all listed instances
-	structure atomic.Uint32         // by whose rules its services are shown; changed while it is locked
+	entries  map[naming.Key]*entry
+	expiring map[naming.Key]*entry // the entries with something that will expire; usually few
+	changed  []naming.Key          // since [Views.TakeChanged]; may have removed services and duplicates
+	round    uint64                // counts calls of TakeChanged; an entry is recorded once per round
+	tracking bool                  // whether changed is maintained
+	sum      uint64                // checksum of the versions and health states of the listed instances
+	model    atomic.Uint32         // the serving data model; written under the lock
 }
 
-// entry is one service: what is known of it, and its subscribers, who may come first.
+// entry holds one service and its subscribers, who may subscribe before it exists.
 type entry struct {
-	view      *naming.View          // what readers are shown; nil: there is no such service
-	ended     []naming.Registration // instances that are not listed any more, for a while; sorted by ip and port
-	emptied   naming.Instant        // when an instance went last; an empty service is shown for a while. 0: it was removed
-	noted     uint64                // the round in which it has changed last
-	subs      subscribers
-	followers map[string]naming.Subscriber // by connection
+	view         *naming.View          // the published view; nil if the service does not exist
+	tombstones   []naming.Registration // recently removed instances, sorted by ip and port
+	emptied      naming.Instant        // last removal of an instance; an empty service stays visible until this is reset to 0
+	changedRound uint64                // the round of its last change
+	subs         subscribers
+	connSubs     map[string]naming.Subscriber // by connection
 }
 
-// Notice says that subscribers are to be told the present state of a service: all of
-// them, or the one that has just come.
+// Notice requests a push of a service's current state, to all subscribers or to a new one.
 type Notice struct {
 	Key naming.Key
-	New *naming.Subscriber // nil: all subscribers
+	New *naming.Subscriber // nil for all subscribers
 }
 
-// New returns an empty store. onChange is called for each change that somebody subscribes
-// to, on the goroutine that made it: it must return at once. nil: nobody wants to know.
+// New returns an empty replica. onChange is called for each change to a service with subscribers,
+// on the goroutine that made the change. It must not block, and may be nil.
 func New(now func() naming.Instant, onChange func(Notice)) *Views {
 	if onChange == nil {
 		onChange = func(Notice) {}
 	}
 	s := &Views{now: now, onChange: onChange}
-	s.structure.Store(uint32(naming.V2))
+	s.model.Store(uint32(naming.V2))
 	for i := range s.shards {
-		s.shards[i].structure.Store(uint32(naming.V2))
+		s.shards[i].model.Store(uint32(naming.V2))
 	}
 	return s
 }
 
-// Watch calls f from now on with each service that readers see another view of, whether or not somebody subscribes to it; nil ends
-// that. f must return at once, and must not read the store.
+// Watch sets a callback for every visible change to a service, whether or not it has subscribers;
+// nil removes it. f must not block or read the replica.
 func (s *Views) Watch(f func(naming.Key)) {
 	if f == nil {
 		s.watcher.Store(nil)
@@ -82,13 +81,13 @@ func (s *Views) Watch(f func(naming.Key)) {
 	s.watcher.Store(&f)
 }
 
-// Structure returns by whose rules services are shown.
-func (s *Views) Structure() naming.Structure { return naming.Structure(s.structure.Load()) }
+// DataModel returns the serving data model.
+func (s *Views) Structure() naming.Structure { return naming.Structure(s.model.Load()) }
 
-// Serves returns by whose rules the services of a partition are shown.
+// Serves returns the serving data model of one partition.
 func (s *Views) Serves(partition int) naming.Structure { return s.shards[partition].serves() }
 
-func (sh *shard) serves() naming.Structure { return naming.Structure(sh.structure.Load()) }
+func (sh *shard) serves() naming.Structure { return naming.Structure(sh.model.Load()) }
 
 func (s *Views) shard(key naming.Key) *shard {
 	return &s.shards[key.Partition()]
@@ -105,9 +104,9 @@ func (s *Views) View(key naming.Key) *naming.View {
 	return nil
 }
 
-// show puts a view in the place of the one that is shown. The shard is locked. news: readers can
-// tell them apart. It reports whether subscribers are to be told.
-func (s *Views) show(key naming.Key, sh *shard, e *entry, next *naming.View, news bool) bool {
+// publish replaces the view of a service, and reports whether to notify subscribers. visibleChange
+// says that readers can see a difference. The shard is locked.
+func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, visibleChange bool) bool {
 	old := e.view
 	if len(next.Instances) == 0 && next.Meta == nil && len(next.Overlays) == 0 && e.emptied == 0 {
 		next = nil
@@ -118,7 +117,7 @@ func (s *Views) show(key naming.Key, sh *shard, e *entry, next *naming.View, new
 	}
 	if next != nil {
 		after = len(next.Instances)
-		if old != nil && !news {
+		if old != nil && !visibleChange {
 			next.Revision = old.Revision
 			next.KeepRenderings(old)
 		} else {
@@ -137,20 +136,20 @@ func (s *Views) show(key naming.Key, sh *shard, e *entry, next *naming.View, new
 		s.names.add(key, after == 0)
 	}
 	e.view = next
-	sh.note(key, e)
+	sh.markChanged(key, e)
 	sh.tidy(key, e)
-	if w := s.watcher.Load(); w != nil && (news || (old == nil) != (next == nil)) {
+	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {
 		(*w)(key)
 	}
-	return next != nil && (news || old == nil) && (e.subs.Len() > 0 || len(e.followers) > 0)
+	return next != nil && (visibleChange || old == nil) && (e.subs.Len() > 0 || len(e.connSubs) > 0)
 }
 
 // Services implements [naming.Reader].
 func (s *Views) Services(namespace string) iter.Seq[naming.Key] { return s.names.of(namespace) }
 
 // ServicePage implements [naming.Reader].
-func (s *Views) ServicePage(namespace, group string, occupied bool, no, size int) ([]naming.Key, int) {
-	return s.names.page(namespace, group, occupied, no, size)
+func (s *Views) ServicePage(namespace, group string, nonEmpty bool, no, size int) ([]naming.Key, int) {
+	return s.names.page(namespace, group, nonEmpty, no, size)
 }
 
 // Namespaces implements [naming.Reader].
@@ -191,21 +190,21 @@ func (s *Views) Subscribers(key naming.Key) []naming.Subscriber {
 	if e == nil {
 		return nil
 	}
-	return slices.AppendSeq(e.subs.All(), maps.Values(e.followers))
+	return slices.AppendSeq(e.subs.All(), maps.Values(e.connSubs))
 }
 
-// SubscribersLike returns the subscriptions of this node to services like a key; see
-// [naming.Audience].
+// SubscribersLike returns the local subscriptions to services that match a key; see
+// [naming.SubscriberFinder].
 func (s *Views) SubscribersLike(like naming.Key) []naming.Subscription {
 	var out []naming.Subscription
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.RLock()
 		for key, e := range sh.entries {
-			if e.subs.Len()+len(e.followers) == 0 || !key.Like(like) {
+			if e.subs.Len()+len(e.connSubs) == 0 || !key.Like(like) {
 				continue
 			}
-			for _, sub := range slices.AppendSeq(e.subs.All(), maps.Values(e.followers)) {
+			for _, sub := range slices.AppendSeq(e.subs.All(), maps.Values(e.connSubs)) {
 				out = append(out, naming.Subscription{Key: key, Subscriber: sub})
 			}
 		}
@@ -214,47 +213,47 @@ func (s *Views) SubscribersLike(like naming.Key) []naming.Subscription {
 	return out
 }
 
-// Follow records that a connection is subscribed to a service, until Unfollow. A service need
-// not exist.
+// SubscribeConn subscribes a connection to a service until UnsubscribeConn. The service need not
+// exist.
 func (s *Views) Follow(key naming.Key, sub naming.Subscriber) {
 	sh := s.shard(key)
 	sh.Lock()
 	defer sh.Unlock()
 	e := sh.entry(key)
-	if e.followers == nil {
-		e.followers = map[string]naming.Subscriber{}
+	if e.connSubs == nil {
+		e.connSubs = map[string]naming.Subscriber{}
 	}
-	before := len(e.followers)
-	e.followers[sub.Connection] = sub
-	s.subscribers.Add(int64(len(e.followers) - before))
+	before := len(e.connSubs)
+	e.connSubs[sub.Connection] = sub
+	s.subscribers.Add(int64(len(e.connSubs) - before))
 }
 
-// Unfollow ends the subscription of a connection.
+// UnsubscribeConn ends the subscription of a connection.
 func (s *Views) Unfollow(key naming.Key, connection string) {
 	sh := s.shard(key)
 	sh.Lock()
 	defer sh.Unlock()
 	if e := sh.entries[key]; e != nil {
-		before := len(e.followers)
-		delete(e.followers, connection)
-		s.subscribers.Add(int64(len(e.followers) - before))
+		before := len(e.connSubs)
+		delete(e.connSubs, connection)
+		s.subscribers.Add(int64(len(e.connSubs) - before))
 		sh.tidy(key, e)
 	}
 }
 
-// Followers returns the connections that are subscribed to a service, in no particular order.
+// SubscribedConns returns the connections that are subscribed to a service, in no particular order.
 func (s *Views) Followers(key naming.Key) []string {
 	sh := s.shard(key)
 	sh.RLock()
 	defer sh.RUnlock()
-	if e := sh.entries[key]; e != nil && len(e.followers) > 0 {
-		return slices.Collect(maps.Keys(e.followers))
+	if e := sh.entries[key]; e != nil && len(e.connSubs) > 0 {
+		return slices.Collect(maps.Keys(e.connSubs))
 	}
 	return nil
 }
 
-// ExpireSubscribers drops the subscriptions that were not repeated for longer than ttl. To
-// be called every few seconds.
+// ExpireSubscribers drops the subscriptions that were not refreshed within ttl. Call it every few
+// seconds.
 func (s *Views) ExpireSubscribers(ttl time.Duration) {
 	now := s.now()
 	for i := range s.shards {
@@ -282,15 +281,15 @@ func (sh *shard) entry(key naming.Key) *entry {
 	return e
 }
 
-// tidy follows a change of an entry: it notes whether something in it will expire, and removes it when nothing needs it
-// any more.
+// tidy is called after an entry changes. It tracks whether something in the entry will expire, and
+// removes an entry that is no longer needed.
 func (sh *shard) tidy(key naming.Key, e *entry) {
-	if len(e.ended) > 0 || e.subs.Len() > 0 || e.emptied != 0 {
+	if len(e.tombstones) > 0 || e.subs.Len() > 0 || e.emptied != 0 {
 		sh.expiring[key] = e
 		return
 	}
 	delete(sh.expiring, key)
-	if e.view == nil && len(e.followers) == 0 {
+	if e.view == nil && len(e.connSubs) == 0 {
 		delete(sh.entries, key)
 	}
 }

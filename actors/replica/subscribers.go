@@ -7,10 +7,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// subscribers is who wants to be told of one service. A client may subscribe several times, for
+// subscribers holds the UDP subscriptions to one service. A client may subscribe several times, for
 // different clusters. The zero value is ready to use.
 type subscribers struct {
-	by map[subscriptionID]*subscription
+	byID map[subscriptionID]*subscription
 }
 
 type subscriptionID struct {
@@ -23,28 +23,26 @@ type subscription struct {
 	seen naming.Instant
 }
 
-// Subscribe records or refreshes sub and reports whether it is new, so that it has to be told the
-// present state.
+// Subscribe records or refreshes sub, and reports whether it is new and so needs an initial push.
 func (s *subscribers) Subscribe(now naming.Instant, sub naming.Subscriber) bool {
 	id := subscriptionID{sub.Addr, sub.Clusters}
-	if old := s.by[id]; old != nil {
+	if old := s.byID[id]; old != nil {
 		old.Subscriber, old.seen = sub, now
 		return false
 	}
-	if s.by == nil {
-		s.by = map[subscriptionID]*subscription{}
+	if s.byID == nil {
+		s.byID = map[subscriptionID]*subscription{}
 	}
-	s.by[id] = &subscription{Subscriber: sub, seen: now}
+	s.byID[id] = &subscription{Subscriber: sub, seen: now}
 	return true
 }
 
-// Expire drops the subscriptions that were not repeated for longer than ttl and returns how
-// many.
+// Expire drops the subscriptions that were not refreshed within ttl, and returns their number.
 func (s *subscribers) Expire(now naming.Instant, ttl time.Duration) int {
 	n := 0
-	for id, sub := range s.by {
+	for id, sub := range s.byID {
 		if now.Since(sub.seen) > ttl {
-			delete(s.by, id)
+			delete(s.byID, id)
 			n++
 		}
 	}
@@ -52,12 +50,12 @@ func (s *subscribers) Expire(now naming.Instant, ttl time.Duration) int {
 }
 
 // Len returns the number of subscriptions.
-func (s *subscribers) Len() int { return len(s.by) }
+func (s *subscribers) Len() int { return len(s.byID) }
 
 // All returns the subscriptions in no particular order.
 func (s *subscribers) All() []naming.Subscriber {
-	out := make([]naming.Subscriber, 0, len(s.by))
-	for _, sub := range s.by {
+	out := make([]naming.Subscriber, 0, len(s.byID))
+	for _, sub := range s.byID {
 		out = append(out, sub.Subscriber)
 	}
 	return out

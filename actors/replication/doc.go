@@ -1,8 +1,8 @@
-// Package replication keeps the copies of the registry alike that the nodes have. It knows
-// registrations, not what they mean.
+// Package replication keeps the nodes' replicas of the registry in sync. It treats registrations as
+// opaque.
 //
-//   - What changes in a service goes from its owner to all other nodes, numbered and repeated until
-//     they have merged it (feed.go, link.go).
-//   - What a node has missed it learns by comparing digests: when it starts, when it takes over
-//     services, when a node comes back, and now and then with one of the others (exchange.go).
+//   - The owner of a service sends its changes to all other nodes, with sequence numbers, and
+//     resends them until they are acknowledged (feed.go, link.go).
+//   - Anti-entropy repairs what a node has missed, by comparing digests: at startup, when it takes
+//     over services, when a node comes back, and periodically with a random peer (exchange.go).
 package replication

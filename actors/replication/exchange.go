@@ -9,28 +9,29 @@ import (
 	"nactor/internal/naming"
 )
 
-// pull is what this node asks a peer for: all that it knows of the partitions whose sums differ.
+// pull is the state of an anti-entropy exchange, in which this node requests a peer's registrations
+// for the partitions whose checksums differ.
 type pull struct {
-	id    uint64
-	left  []uint32       // partitions that were not compared yet; none: nothing is asked for
-	part  uint32         // of the answer that is expected next
-	sent  naming.Instant // when the digest was sent, or the last part came
-	until naming.Instant // this node does not judge silence before the answer, or then
-	done  bool           // the peer has told all that it knew when it was asked
-	back  bool           // the peer has asked first
+	id        uint64
+	remaining []uint32       // partitions not yet compared; empty if no exchange is running
+	part      uint32         // the next expected part of the response
+	sent      naming.Instant // when the digest was sent, or the last part arrived
+	until     naming.Instant // health checks are suspended until the response or this deadline
+	done      bool           // the peer has sent everything that it had when asked
+	reverse   bool           // this exchange was triggered by the peer's
 }
 
-// exchange asks the peer for what this node lacks. until is for how long it does not judge the
-// silence of instances before the answer has come; 0: it does.
-func (l *link) exchange(until naming.Instant, back bool) {
+// exchange starts an anti-entropy exchange with the peer. Unless until is 0, no instance is timed
+// out before the exchange ends or until passes.
+func (l *link) exchange(until naming.Instant, reverse bool) {
 	l.mu.Lock()
 	p := &l.pull
-	p.left, p.back = make([]uint32, naming.Partitions), back
-	// The peers are asked in different orders, so that a node that lacks everything gets a part
-	// from each.
+	p.remaining, p.reverse = make([]uint32, naming.Partitions), reverse
+	// Ask each peer in a different order, so that a node that lacks everything gets a part from
+	// each.
 	offset := salt(l.peer.ID)
-	for i := range p.left {
-		p.left[i] = (uint32(i) + offset) % naming.Partitions
+	for i := range p.remaining {
+		p.remaining[i] = (uint32(i) + offset) % naming.Partitions
 	}
 	if until > 0 {
 		p.until, p.done = until, false
@@ -39,19 +40,19 @@ func (l *link) exchange(until naming.Instant, back bool) {
 	l.sendDigest()
 }
 
-// salt tells the links to different nodes apart.
+// salt hashes a node id, to make the links to different nodes differ.
 func salt(id string) uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(id)) // never fails
 	return h.Sum32()
 }
 
-// sendDigest sends the digest of the partitions that are left.
+// sendDigest sends the checksums of the remaining partitions.
 func (l *link) sendDigest() {
 	l.mu.Lock()
 	l.pull.id = l.r.ids.Add(1)
 	l.pull.part, l.pull.sent = 0, l.r.cfg.Clock.Now()
-	m := &actorpb.Digest{Id: l.pull.id, Partitions: l.pull.left, Back: l.pull.back, Time: l.r.cfg.Time.Now()}
+	m := &actorpb.Digest{Id: l.pull.id, Partitions: l.pull.remaining, Back: l.pull.reverse, Time: l.r.cfg.Time.Now()}
 	l.mu.Unlock()
 	for _, p := range m.Partitions {
 		m.Sums = append(m.Sums, l.r.cfg.Views.Sum(int(p)))
@@ -59,19 +60,20 @@ func (l *link) sendDigest() {
 	l.r.cfg.Send(l.peer.ID, InboxReplica, m)
 }
 
-// repeatDigest repeats a digest that was not answered.
-func (l *link) repeatDigest(now naming.Instant) {
+// resendDigest resends a digest whose response is overdue.
+func (l *link) resendDigest(now naming.Instant) {
 	l.mu.Lock()
-	late := len(l.pull.left) > 0 && now.Since(l.pull.sent) >= clock.Repeat
+	late := len(l.pull.remaining) > 0 && now.Since(l.pull.sent) >= clock.Repeat
 	l.mu.Unlock()
 	if late {
 		l.sendDigest()
 	}
 }
 
-// takeDigest takes the peer's digest. It is answered by the link's own goroutine: only the latest counts.
-// A duplicate is ignored: its answer would be split differently, and the peer could mix the parts of both.
-func (l *link) takeDigest(m *actorpb.Digest) {
+// receiveDigest queues the peer's digest for the link's goroutine, which serves only the latest. A
+// duplicate is ignored: its response would be split differently, and the peer could mix the parts
+// of both.
+func (l *link) receiveDigest(m *actorpb.Digest) {
 	l.mu.Lock()
 	if m.Id != l.digestID {
 		l.digest, l.digestID = m, m.Id
@@ -80,8 +82,8 @@ func (l *link) takeDigest(m *actorpb.Digest) {
 	l.wake.Send()
 }
 
-// answerDigest answers a digest. It reports false when there is none.
-func (l *link) answerDigest() bool {
+// serveDigest responds to the queued digest. It returns false if there is none.
+func (l *link) serveDigest() bool {
 	l.mu.Lock()
 	m := l.digest
 	l.digest = nil
@@ -90,7 +92,7 @@ func (l *link) answerDigest() bool {
 		return false
 	}
 	out := &actorpb.Known{Id: m.Id, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
-	size, total, lacks := 0, 0, false
+	size, total, mayLack := 0, 0, false
 	var compared []uint32
 	for i, p := range m.Partitions {
 		if p >= naming.Partitions || i >= len(m.Sums) {
@@ -98,15 +100,16 @@ func (l *link) answerDigest() bool {
 		}
 		if l.r.cfg.Views.Sum(int(p)) != m.Sums[i] {
 			if total > messageSize {
-				// The answer is full, and the peer will ask again for this partition. Equal ones behind it still count as
-				// compared: under load a second look could find a change on its way, and have them sent.
+				// The response is full, so the peer will ask again for this partition. Later
+				// partitions that match still count as compared: under load, a second comparison
+				// could see a change in flight and transfer them needlessly.
 				continue
 			}
-			lacks = lacks || m.Sums[i] != 0
+			mayLack = mayLack || m.Sums[i] != 0
 			now := l.r.cfg.Clock.Now()
 			for key, all := range l.r.cfg.Views.Known(int(p)) {
-				for some := range slices.Chunk(all, registrationsAtOnce) {
-					service := actorpb.EncodeService(key, some, now)
+				for chunk := range slices.Chunk(all, maxRegistrations) {
+					service := actorpb.EncodeService(key, chunk, now)
 					out.Services = append(out.Services, service)
 					if size, total = size+len(service), total+len(service); size > messageSize {
 						l.r.cfg.Send(l.peer.ID, InboxReplica, out)
@@ -120,28 +123,28 @@ func (l *link) answerDigest() bool {
 	}
 	out.Last, out.Partitions = true, compared
 	l.r.cfg.Send(l.peer.ID, InboxReplica, out)
-	if lacks && !m.Back {
+	if mayLack && !m.Back {
 		l.compare(true)
 	}
 	return true
 }
 
-// compare asks the peer for what this node lacks, unless it is being asked.
-func (l *link) compare(back bool) {
+// compare starts an exchange unless one is running.
+func (l *link) compare(reverse bool) {
 	l.mu.Lock()
-	asked := len(l.pull.left) > 0
+	pulling := len(l.pull.remaining) > 0
 	l.mu.Unlock()
-	if !asked {
-		l.exchange(0, back)
+	if !pulling {
+		l.exchange(0, reverse)
 	}
 }
 
-// takeKnown takes note of an answer, whose registrations have been merged.
-func (l *link) takeKnown(m *actorpb.Known) {
+// receiveKnown records one part of a response, whose registrations have been merged already.
+func (l *link) receiveKnown(m *actorpb.Known) {
 	l.mu.Lock()
-	if m.Id != l.pull.id || m.Part != l.pull.part || len(l.pull.left) == 0 {
+	if m.Id != l.pull.id || m.Part != l.pull.part || len(l.pull.remaining) == 0 {
 		l.mu.Unlock()
-		return // to an earlier digest, or a part is missing: the digest is repeated
+		return // stale, or a part is missing; the digest will be resent
 	}
 	l.pull.part++
 	l.pull.sent = l.r.cfg.Clock.Now()
@@ -153,14 +156,14 @@ func (l *link) takeKnown(m *actorpb.Known) {
 	for _, p := range m.Partitions {
 		compared[p] = true
 	}
-	var left []uint32
-	for _, p := range l.pull.left {
+	var remaining []uint32
+	for _, p := range l.pull.remaining {
 		if !compared[p] {
-			left = append(left, p)
+			remaining = append(remaining, p)
 		}
 	}
-	l.pull.left = left
-	if len(left) > 0 {
+	l.pull.remaining = remaining
+	if len(remaining) > 0 {
 		l.mu.Unlock()
 		l.sendDigest()
 		return
@@ -171,15 +174,16 @@ func (l *link) takeKnown(m *actorpb.Known) {
 	l.r.exchanged(awaited)
 }
 
-// learning reports whether this node still waits for what the peer knows, and so must not judge silence.
-func (l *link) learning(now naming.Instant) bool {
+// syncing reports whether this node still waits for the peer's state, and so must not time out
+// instances.
+func (l *link) syncing(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.pull.until > now
 }
 
-// told reports whether the peer has told all that it knew at some time since this link began.
-func (l *link) told() bool {
+// synced reports whether an exchange has completed since the link was created.
+func (l *link) synced() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.pull.done

@@ -10,57 +10,58 @@ import (
 	"nactor/internal/naming"
 )
 
-// feed is the log of what changed in the services of this node. Each link reads it at its own pace.
-// Since merging is idempotent, what was not acknowledged is simply read again.
+// feed is the log of changes to this node's services. Each link reads it at its own pace. Merging
+// is idempotent, so unacknowledged changes are simply read again.
 type feed struct {
-	mu      sync.Mutex
-	changes []change // the last of them is number head
-	size    int      // registrations in changes
-	head    uint64
-	urgent  atomic.Uint64 // all nodes are to say at once that they have the changes up to this one
-	readers map[*link]*progress
-	minAcks int
-	waiting []waiter // in the order of their places
-	alone   uint64   // answers given with fewer copies than asked for
+	mu              sync.Mutex
+	changes         []change // the last one has sequence number head
+	size            int      // registrations in changes
+	head            uint64
+	urgent          atomic.Uint64 // all nodes must acknowledge changes up to this one without delay
+	readers         map[*link]*progress
+	minAcks         int
+	waiting         []waiter // in sequence order
+	underReplicated uint64   // responses sent with fewer copies than configured
 }
 
 // change is what one step of a service's grain has changed.
 type change struct {
 	key naming.Key
 	all []naming.Registration
-	// encoded is the same for all nodes. nil: it is encoded for each, since it tells how long ago something
-	// ended.
-	encoded []byte
-	awaited bool   // until another node has it
-	told    string // the node that learns of it from the answer to its own command
+	// encoded is shared by all links. It is nil if the change has a tombstone, whose age must be
+	// encoded at send time.
+	encoded  []byte
+	awaited  bool   // a caller waits until another node has it
+	skipNode string // the node that gets it in the response to its own command
 }
 
-// timeless reports whether a change says the same whenever it is told.
-func (c *change) timeless() bool {
+// cacheable reports whether the encoding of a change is independent of the time.
+func (c *change) cacheable() bool {
 	return !slices.ContainsFunc(c.all, func(r naming.Registration) bool { return r.Health == naming.Expired })
 }
 
-// progress is how far a node has merged the changes.
+// progress tracks how far a node has merged the feed.
 type progress struct {
-	from    uint64 // what came before, it learns by an exchange
+	from    uint64 // it gets earlier changes through anti-entropy
 	acked   uint64
-	doubted bool // nobody waits for it
+	suspect bool // callers do not wait for it
 }
 
 type waiter struct {
-	place uint64
-	have  int  // copies that the caller makes itself
-	all   bool // it waits for every node that answers, not for a number of copies
-	since time.Time
-	done  func()
+	seq    uint64
+	copies int  // provided by the caller itself
+	all    bool // wait for every responsive node, not for a number of copies
+	since  time.Time
+	done   func()
 }
 
-// maxBehind is how many registrations a node may be behind. One that is slower has to exchange digests.
-const maxBehind = 1 << 16
+// maxLag is how many registrations a node may fall behind. A slower node must catch up through
+// anti-entropy.
+const maxLag = 1 << 16
 
 func newFeed(minAcks int) *feed { return &feed{readers: map[*link]*progress{}, minAcks: minAcks} }
 
-// append adds a change and returns its number.
+// append adds a change and returns its sequence number.
 func (f *feed) append(c change) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,19 +73,19 @@ func (f *feed) append(c change) uint64 {
 	return f.head
 }
 
-// read returns up to limit changes from number on. missed: some of them are no longer kept.
-func (f *feed) read(number uint64, limit int) (out []change, missed bool) {
+// read returns up to limit changes starting at seq. missed means that some were already trimmed.
+func (f *feed) read(seq uint64, limit int) (out []change, missed bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	first := f.head + 1 - uint64(len(f.changes))
-	if number < first {
+	if seq < first {
 		return nil, true
 	}
-	all := f.changes[min(number-first, uint64(len(f.changes))):]
+	all := f.changes[min(seq-first, uint64(len(f.changes))):]
 	return append(out, all[:min(limit, len(all))]...), false
 }
 
-// trim lets go of what all have merged, and of what nobody should be behind. The lock is held.
+// trim drops the changes that all readers have merged, and those beyond maxLag. f.mu is held.
 func (f *feed) trim() {
 	least := f.head
 	for _, p := range f.readers {
@@ -92,7 +93,7 @@ func (f *feed) trim() {
 	}
 	first := f.head + 1 - uint64(len(f.changes))
 	n := 0
-	for ; n < len(f.changes) && (first+uint64(n) <= least || f.size > maxBehind); n++ {
+	for ; n < len(f.changes) && (first+uint64(n) <= least || f.size > maxLag); n++ {
 		f.size -= len(f.changes[n].all)
 	}
 	clear(f.changes[:n])
@@ -102,7 +103,7 @@ func (f *feed) trim() {
 	}
 }
 
-// join adds a reader. It begins with the next change, and returns its number.
+// join adds a reader that starts at the next change, and returns that change's sequence number.
 func (f *feed) join(l *link) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -110,11 +111,12 @@ func (f *feed) join(l *link) uint64 {
 	return f.head + 1
 }
 
-// skip has a reader that is too far behind go on with the next change, and returns its number.
+// skip moves a reader that is too far behind to the next change, and returns that change's sequence
+// number.
 func (f *feed) skip(l *link) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if p := f.readers[l]; p != nil { // else the link has ended
+	if p := f.readers[l]; p != nil { // otherwise the link is closed
 		p.from, p.acked = f.head+1, f.head
 	}
 	return f.head + 1
@@ -124,52 +126,53 @@ func (f *feed) skip(l *link) uint64 {
 func (f *feed) leave(l *link) {
 	f.mu.Lock()
 	delete(f.readers, l)
-	f.release()
+	f.releaseAndUnlock()
 }
 
-// doubt sets whether a reader is waited for.
-func (f *feed) doubt(l *link, doubted bool) {
+// setSuspect sets whether a reader is suspect. Callers do not wait for a suspect reader.
+func (f *feed) setSuspect(l *link, suspect bool) {
 	f.mu.Lock()
 	if p := f.readers[l]; p != nil {
-		p.doubted = doubted
+		p.suspect = suspect
 	}
-	f.release()
+	f.releaseAndUnlock()
 }
 
-// ack notes that a reader has merged all up to a number.
-func (f *feed) ack(l *link, number uint64) {
+// ack records that a reader has merged all changes up to seq.
+func (f *feed) ack(l *link, seq uint64) {
 	f.mu.Lock()
 	if p := f.readers[l]; p != nil {
-		p.acked = max(p.acked, min(number, f.head))
+		p.acked = max(p.acked, min(seq, f.head))
 	}
-	f.release()
+	f.releaseAndUnlock()
 }
 
-// await calls done once enough nodes have merged all up to a place. have counts who merges it on being answered.
-func (f *feed) await(place uint64, have int, done func()) {
+// await calls done once enough nodes have merged all changes up to seq. copies counts the node that
+// merges them from the response.
+func (f *feed) await(seq uint64, copies int, done func()) {
 	if f.minAcks > 1 {
-		have = 0 // it is among the readers, and counts once
+		copies = 0 // that node is also a reader, and must not count twice
 	}
 	f.mu.Lock()
-	w := waiter{place: place, have: have, since: time.Now(), done: done}
-	if place > 0 && f.lacks(w) {
+	w := waiter{seq: seq, copies: copies, since: time.Now(), done: done}
+	if seq > 0 && f.mustWait(w) {
 		f.waiting = append(f.waiting, w)
 		f.mu.Unlock()
 		return
 	}
-	if place > 0 && f.count(place)+have < f.minAcks {
-		f.alone++
+	if seq > 0 && f.count(seq)+copies < f.minAcks {
+		f.underReplicated++
 	}
 	f.mu.Unlock()
 	done()
 }
 
-// awaitAll calls done once every node that is waited for has merged all changes so far.
+// awaitAll calls done once every reader that is not suspect has merged all changes so far.
 func (f *feed) awaitAll(done func()) {
 	f.mu.Lock()
 	f.urgent.Store(f.head)
-	w := waiter{place: f.head, all: true, since: time.Now(), done: done}
-	if f.lacks(w) {
+	w := waiter{seq: f.head, all: true, since: time.Now(), done: done}
+	if f.mustWait(w) {
 		f.waiting = append(f.waiting, w)
 		f.mu.Unlock()
 		return
@@ -178,59 +181,59 @@ func (f *feed) awaitAll(done func()) {
 	done()
 }
 
-// lacks reports whether a caller has to wait: there are not enough copies, and there is somebody who
-// may still make one. The lock is held.
-func (f *feed) lacks(w waiter) bool {
+// mustWait reports whether there are too few copies, and a live node could still make one. f.mu is
+// held.
+func (f *feed) mustWait(w waiter) bool {
 	live := 0
 	for _, p := range f.readers {
-		if p.doubted {
+		if p.suspect {
 			continue
 		}
-		if live++; w.all && p.acked < w.place {
+		if live++; w.all && p.acked < w.seq {
 			return true
 		}
 	}
-	return !w.all && f.count(w.place)+w.have < min(f.minAcks, live+w.have)
+	return !w.all && f.count(w.seq)+w.copies < min(f.minAcks, live+w.copies)
 }
 
-// count returns how many nodes have merged a change. The lock is held.
-func (f *feed) count(place uint64) int {
+// count returns how many nodes have merged a change. f.mu is held.
+func (f *feed) count(seq uint64) int {
 	n := 0
 	for _, p := range f.readers {
-		if p.from <= place && place <= p.acked {
+		if p.from <= seq && seq <= p.acked {
 			n++
 		}
 	}
 	return n
 }
 
-// sweep lets go of those who have waited too long.
+// sweep releases the waiters that have timed out.
 func (f *feed) sweep() {
 	f.mu.Lock()
-	f.release()
+	f.releaseAndUnlock()
 }
 
-// copied reports whether as many nodes have a change as callers wait for.
-func (f *feed) copied(place uint64) bool {
+// replicated reports whether at least minAcks nodes have a change.
+func (f *feed) replicated(seq uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.count(place) >= f.minAcks
+	return f.count(seq) >= f.minAcks
 }
 
-// release answers whom it can. It unlocks.
-func (f *feed) release() {
+// releaseAndUnlock unlocks f.mu, and calls the waiters that are satisfied or have timed out.
+func (f *feed) releaseAndUnlock() {
 	f.trim()
 	now := time.Now()
 	var ready []waiter
 	rest := f.waiting[:0]
 	for _, w := range f.waiting {
 		late := now.Sub(w.since) > clock.AckTime
-		if !late && f.lacks(w) {
+		if !late && f.mustWait(w) {
 			rest = append(rest, w)
 			continue
 		}
-		if !w.all && f.count(w.place)+w.have < f.minAcks {
-			f.alone++
+		if !w.all && f.count(w.seq)+w.copies < f.minAcks {
+			f.underReplicated++
 		}
 		ready = append(ready, w)
 	}
@@ -244,7 +247,7 @@ func (f *feed) release() {
 	}
 }
 
-// last returns the number of the newest change.
+// last returns the sequence number of the latest change.
 func (f *feed) last() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

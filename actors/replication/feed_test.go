@@ -22,9 +22,9 @@ func TestFeedWaitsForCopies(t *testing.T) {
 		"who asked has it":               {minAcks: 1, have: 1},
 		"who asked counts once":          {minAcks: 2, have: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
 		"who asked, and one more":        {minAcks: 2, have: 1, then: func(f *feed, a, b *link) { f.ack(a, 1); f.ack(b, 1) }},
-		"one is doubted, the other not":  {minAcks: 1, then: func(f *feed, a, _ *link) { f.doubt(a, true) }, waits: true},
-		"both are doubted":               {minAcks: 1, then: func(f *feed, a, b *link) { f.doubt(a, true); f.doubt(b, true) }, alone: true},
-		"one is doubted, the other gone": {minAcks: 1, then: func(f *feed, a, b *link) { f.doubt(a, true); f.leave(b) }, alone: true},
+		"one is doubted, the other not":  {minAcks: 1, then: func(f *feed, a, _ *link) { f.setSuspect(a, true) }, waits: true},
+		"both are doubted":               {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.setSuspect(b, true) }, alone: true},
+		"one is doubted, the other gone": {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.leave(b) }, alone: true},
 		"one that came later does not count": {minAcks: 1, then: func(f *feed, _, _ *link) {
 			c := &link{}
 			f.join(c)
@@ -46,8 +46,8 @@ func TestFeedWaitsForCopies(t *testing.T) {
 				if tt.then != nil {
 					tt.then(f, a, b)
 				}
-				if answered == tt.waits || tt.alone != (f.alone == 1) {
-					t.Errorf("answered: %v, %d without a copy", answered, f.alone)
+				if answered == tt.waits || tt.alone != (f.underReplicated == 1) {
+					t.Errorf("answered: %v, %d without a copy", answered, f.underReplicated)
 				}
 			})
 		})
@@ -62,7 +62,7 @@ func TestFeedWaitsForAll(t *testing.T) {
 	}{
 		"one lacks it":   {func(*feed, *link) {}, true},
 		"both have it":   {func(f *feed, b *link) { f.ack(b, 1) }, false},
-		"one is doubted": {func(f *feed, b *link) { f.doubt(b, true) }, false},
+		"one is doubted": {func(f *feed, b *link) { f.setSuspect(b, true) }, false},
 		"one is new":     {func(f *feed, b *link) { f.join(&link{}); f.leave(b) }, false},
 		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTime + time.Millisecond); f.sweep() }, false},
 	} {
@@ -92,12 +92,12 @@ func TestFeedIsBounded(t *testing.T) {
 	}
 	f.join(fast)
 	next := f.join(slow)
-	for i := range maxBehind/2 + 10 {
+	for i := range maxLag/2 + 10 {
 		f.append(change{key: naming.Key{Name: "s"}, all: make([]naming.Registration, 2)})
 		f.ack(fast, uint64(i)+2)
 	}
-	if len(f.changes) != maxBehind/2 {
-		t.Errorf("%d changes of two instances are kept, not %d", len(f.changes), maxBehind/2)
+	if len(f.changes) != maxLag/2 {
+		t.Errorf("%d changes of two instances are kept, not %d", len(f.changes), maxLag/2)
 	}
 	if _, missed := f.read(next, 1); !missed {
 		t.Error("a node that is too far behind can read on")

@@ -11,55 +11,55 @@ import (
 	"nactor/internal/wake"
 )
 
-// Peer is another node that can be spoken to.
+// Peer is another node of the cluster.
 type Peer struct {
 	ID      string // of the node
-	Process string // this start of it
-	Doubted bool   // it may be dead or cut off: nobody waits for it, and it owns nothing
+	Process string // identifies its current run
+	Doubted bool   // possibly dead or partitioned: it is not waited for, and owns nothing
 }
 
-// link is what this node has to tell one process of another node, and to ask it.
+// link is the replication state between this node and one process of another node.
 type link struct {
-	r    *Replicator
-	peer Peer
-	wake wake.Signal
-	now  wake.Signal // somebody waits for changes that are to be sent
-	soon wake.Signal // nobody does
-	ping wake.Signal // the peer is to be asked for a sign of life
-	quit chan struct{}
+	r        *Replicator
+	peer     Peer
+	wake     wake.Signal
+	sendNow  wake.Signal // a caller waits for the new changes
+	sendSoon wake.Signal // the new changes can be batched
+	ping     wake.Signal // ping the peer
+	quit     chan struct{}
 
 	awaited bool // a command waits for the peer; guarded by the replicator's mu
 
-	mu       sync.Mutex
-	next     uint64         // number of the next change to send
-	acked    uint64         // all up to this one are merged there
-	pressing bool           // the last message is to be answered at once; the next one waits for that, and grows
-	asked    naming.Instant // when the oldest message was sent that was not answered; 0: none is out
-	sent     naming.Instant // when the last message was sent, or answered
-	again    naming.Instant // when what was not merged was last sent again, or more was merged
-	reported bool           // as silent
+	mu           sync.Mutex
+	next         uint64         // sequence number of the next change to send
+	acked        uint64         // the peer has merged all changes up to this one
+	urgent       bool           // the last message needs an immediate ack; the next batch grows until then
+	unackedSince naming.Instant // send time of the oldest unacknowledged message, or 0
+	sent         naming.Instant // time of the last message or acknowledgement
+	lastProgress naming.Instant // time of the last resend, or of the last advance of acked
+	reported     bool           // the peer was reported as unresponsive
 
-	merged   receipt         // what the peer was not told yet that is merged here
-	pull     pull            // what this node asks the peer for
-	digest   *actorpb.Digest // what the peer asks for; nil: nothing
-	digestID uint64          // of its latest digest
+	merged   receipt         // delayed acknowledgement for the peer
+	pull     pull            // this node's exchange with the peer
+	digest   *actorpb.Digest // the peer's digest that is still to be served, or nil
+	digestID uint64          // id of the peer's latest digest
 }
 
-// Bounds of what is on its way to one node.
+// Limits on what is in flight to one node.
 const (
-	window        = 8192 // changes
-	changesAtOnce = 512
-	messageSize   = 512 << 10 // from which on no more is put into a message
-	// registrationsAtOnce bounds what is said of one service in one piece, so that what comes on top of
-	// messageSize stays far below what a node accepts. It is not less than a grain publishes at once.
-	registrationsAtOnce = 256
+	window      = 8192 // changes
+	maxChanges  = 512
+	messageSize = 512 << 10 // a message is full once it exceeds this
+	// maxRegistrations limits one chunk of a service, so that a message exceeds messageSize by far
+	// less than a node accepts. It is at least as large as a grain's batch.
+	maxRegistrations = 256
 )
 
-// gatherTime is for how long changes gather that nobody waits for.
-const gatherTime = 5 * time.Millisecond
+// batchDelay is how long changes that no caller waits for are batched.
+const batchDelay = 5 * time.Millisecond
 
 func newLink(r *Replicator, p Peer) *link {
-	l := &link{r: r, peer: p, wake: wake.New(), now: wake.New(), soon: wake.New(), ping: wake.New(), quit: make(chan struct{}), sent: r.cfg.Clock.Now()}
+	l := &link{r: r, peer: p, wake: wake.New(), sendNow: wake.New(), sendSoon: wake.New(), ping: wake.New(), quit: make(chan struct{}), sent: r.cfg.Clock.Now()}
 	l.next = r.feed.join(l)
 	l.acked = l.next - 1
 	return l
@@ -67,22 +67,22 @@ func newLink(r *Replicator, p Peer) *link {
 
 // run sends until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.Repeat/2), time.NewTimer(gatherTime)
+	t, pause := time.NewTicker(clock.Repeat/2), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer pause.Stop()
 	for {
-		for l.answerDigest() || l.send() {
+		for l.serveDigest() || l.send() {
 		}
-		now, soon := l.now, l.soon
-		if !l.free() {
-			now, soon = nil, nil // what changes gathers until the peer has answered
+		now, soon := l.sendNow, l.sendSoon
+		if !l.canSend() {
+			now, soon = nil, nil // changes accumulate until the peer acknowledges
 		}
 		select {
 		case <-l.wake:
 		case <-now:
-			runtime.Gosched() // what others are about to change goes with it
+			runtime.Gosched() // let other goroutines add to the batch
 		case <-soon:
-			pause.Reset(gatherTime)
+			pause.Reset(batchDelay)
 			select {
 			case <-pause.C:
 			case <-l.wake:
@@ -93,7 +93,7 @@ func (l *link) run() {
 		case <-l.ping:
 			l.pingIfIdle(0)
 		case <-t.C:
-			l.repeat()
+			l.retry()
 		case <-l.quit:
 			return
 		}
@@ -103,18 +103,18 @@ func (l *link) run() {
 // send sends the next changes. It reports whether there may be more.
 func (l *link) send() bool {
 	l.mu.Lock()
-	from, pressing, room := l.next, l.pressing, l.room()
+	from, urgent, ok := l.next, l.urgent, l.canSendLocked()
 	l.mu.Unlock()
-	if !room {
+	if !ok {
 		return false
 	}
-	changes, missed := l.r.feed.read(from, changesAtOnce)
+	changes, missed := l.r.feed.read(from, maxChanges)
 	if missed {
 		next := l.r.feed.skip(l)
 		l.mu.Lock()
-		l.next, l.acked, l.pressing = next, next-1, false
+		l.next, l.acked, l.urgent = next, next-1, false
 		l.mu.Unlock()
-		l.exchange(0, false) // the peer finds that it lacks something
+		l.exchange(0, false) // the digest shows the peer that it is behind
 		return true
 	}
 	if len(changes) == 0 {
@@ -123,14 +123,15 @@ func (l *link) send() bool {
 	m := l.message(from, from)
 	m.Services = make([][]byte, 0, len(changes))
 	size := 0
-	awaited := uint64(0) // the last one that somebody waits for
+	awaited := uint64(0) // the last change that a caller waits for
 	for i, c := range changes {
 		m.To = from + uint64(i)
 		if c.awaited {
 			awaited = m.To
 		}
-		// Should the answer be lost, the command is repeated. If its caller has given up, the next comparison brings the change.
-		if c.told == l.peer.ID && !pressing {
+		// If that response is lost, the command is resent. If its caller has timed out,
+		// anti-entropy delivers the change.
+		if c.skipNode == l.peer.ID && !urgent {
 			continue
 		}
 		encoded := c.encoded
@@ -142,86 +143,87 @@ func (l *link) send() bool {
 			break
 		}
 	}
-	m.Patient = !pressing && from > l.r.feed.urgent.Load() && (awaited == 0 || l.r.feed.copied(awaited))
+	m.Patient = !urgent && from > l.r.feed.urgent.Load() && (awaited == 0 || l.r.feed.replicated(awaited))
 	l.mu.Lock()
-	l.next, l.pressing = max(l.next, m.To+1), !m.Patient
+	l.next, l.urgent = max(l.next, m.To+1), !m.Patient
 	l.mu.Unlock()
-	l.out(m)
+	l.transmit(m)
 	return true
 }
 
-func (l *link) free() bool {
+func (l *link) canSend() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.room()
+	return l.canSendLocked()
 }
 
-// room reports whether more may be sent before the peer has answered. The lock is held.
-func (l *link) room() bool {
-	return l.next-l.acked <= window && (!l.pressing || l.next == l.acked+1)
+// canSendLocked reports whether more may be sent before the peer acknowledges. l.mu is held.
+func (l *link) canSendLocked() bool {
+	return l.next-l.acked <= window && (!l.urgent || l.next == l.acked+1)
 }
 
-// message returns a message for changes from one number to another.
+// message returns an empty message for a range of sequence numbers.
 func (l *link) message(from, to uint64) *actorpb.Changes {
 	return &actorpb.Changes{Process: l.r.process, From: from, To: to, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
 }
 
-// out sends changes, and begins to wait for the answer.
-func (l *link) out(m *actorpb.Changes) {
+// transmit sends a message and starts the timeout for its acknowledgement.
+func (l *link) transmit(m *actorpb.Changes) {
 	l.mu.Lock()
 	l.sent = max(1, l.r.cfg.Clock.Now())
-	if l.asked == 0 {
-		l.asked = l.sent
+	if l.unackedSince == 0 {
+		l.unackedSince = l.sent
 	}
 	l.mu.Unlock()
 	l.r.cfg.Send(l.peer.ID, InboxReplica, m)
 }
 
-// repeat sends again what was not merged for a while, and asks an idle peer for a sign of life.
-func (l *link) repeat() {
+// retry resends what is overdue, and pings an idle peer.
+func (l *link) retry() {
 	l.mu.Lock()
 	now := l.r.cfg.Clock.Now()
 	l.rewind(now, clock.Repeat)
 	l.mu.Unlock()
 	l.pingIfIdle(clock.Repeat)
-	l.repeatDigest(now)
+	l.resendDigest(now)
 	l.wake.Send()
 }
 
-// pingIfIdle asks the peer for a sign of life if nothing was sent or acknowledged for a time.
+// pingIfIdle pings the peer if nothing was sent or acknowledged for d.
 func (l *link) pingIfIdle(d time.Duration) {
 	l.mu.Lock()
 	idle := l.acked+1 == l.next && l.r.cfg.Clock.Now().Since(l.sent) >= d
 	from := l.next
 	l.mu.Unlock()
 	if idle {
-		l.out(l.message(from, from-1))
+		l.transmit(l.message(from, from-1))
 	}
 }
 
-// rewind has all sent again that was not merged, if nothing was for a time. The lock is held.
+// rewind goes back to the first unacknowledged change if there was no progress for the given time.
+// l.mu is held.
 func (l *link) rewind(now naming.Instant, after time.Duration) {
-	if l.acked+1 < l.next && now.Since(max(l.again, l.asked)) >= after {
-		l.next, l.again, l.pressing = l.acked+1, now, true
+	if l.acked+1 < l.next && now.Since(max(l.lastProgress, l.unackedSince)) >= after {
+		l.next, l.lastProgress, l.urgent = l.acked+1, now, true
 	}
 }
 
-// acknowledged takes note of an acknowledgement.
-func (l *link) acknowledged(m *actorpb.Merged) {
+// receiveAck handles an acknowledgement.
+func (l *link) receiveAck(m *actorpb.Merged) {
 	l.mu.Lock()
-	now, waits := l.r.cfg.Clock.Now(), !l.room()
-	l.asked, l.sent = 0, now
+	now, waits := l.r.cfg.Clock.Now(), !l.canSendLocked()
+	l.unackedSince, l.sent = 0, now
 	switch {
-	case m.From > l.acked+1: // something before it was lost
+	case m.From > l.acked+1: // an earlier message was lost
 		l.rewind(now, clock.Repeat/10)
 	case m.To > l.acked:
-		l.acked, l.again, l.pressing = m.To, now, false
-		l.next = max(l.next, l.acked+1) // it may have gone back meanwhile
+		l.acked, l.lastProgress, l.urgent = m.To, now, false
+		l.next = max(l.next, l.acked+1) // next may have been rewound meanwhile
 	}
 	if l.acked+1 < l.next {
-		l.asked = now
+		l.unackedSince = now
 	}
-	acked, waits := l.acked, waits || l.pressing
+	acked, waits := l.acked, waits || l.urgent
 	l.mu.Unlock()
 	l.r.feed.ack(l, acked)
 	if waits {
@@ -229,11 +231,11 @@ func (l *link) acknowledged(m *actorpb.Merged) {
 	}
 }
 
-// silent reports whether the peer has not answered for longer than it could be stalled.
-func (l *link) silent(now naming.Instant) bool {
+// unresponsive reports whether an acknowledgement is overdue by more than a stall could explain.
+func (l *link) unresponsive(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.asked != 0 && now.Since(l.asked) > clock.Standstill
+	return l.unackedSince != 0 && now.Since(l.unackedSince) > clock.Standstill
 }
 
 // idle reports whether the peer has merged everything.

@@ -30,7 +30,7 @@ func TestAnswerDuringARepetition(t *testing.T) {
 		l.mu.Lock()
 		l.rewind(a.cfg.Clock.Now(), 0)
 		l.mu.Unlock()
-		l.acknowledged(&actorpb.Merged{Process: a.process, From: last - 2, To: last})
+		l.receiveAck(&actorpb.Merged{Process: a.process, From: last - 2, To: last})
 		n.deafen("")
 		a.says(key, 3, naming.Healthy, nil)
 		time.Sleep(100 * time.Millisecond)

@@ -2,10 +2,10 @@ package replication
 
 import "nactor/actors/actorpb"
 
-// receipt says which changes of a peer are merged here. The zero receipt: none.
+// receipt is a range of a peer's changes that this node has merged. The zero value is empty.
 type receipt struct{ process, from, to uint64 }
 
-// join adds changes that were merged before. False: there are others between them.
+// join extends r by o. It returns false if the two are not contiguous.
 func (r *receipt) join(o receipt) bool {
 	if r.process != o.process || o.from > r.to+1 || r.from > o.to+1 {
 		return false
@@ -14,26 +14,26 @@ func (r *receipt) join(o receipt) bool {
 	return true
 }
 
-// acknowledge answers changes that are merged here. When nobody waits for that, it is put off, so that
-// one answer will do for many.
+// acknowledge acknowledges merged changes. If no caller waits for that, it is delayed, so that one
+// acknowledgement covers many messages.
 func (l *link) acknowledge(m *actorpb.Changes, newer [][]byte) {
-	now := receipt{m.Process, m.From, m.To}
-	putOff := m.Patient && len(newer) == 0
+	current := receipt{m.Process, m.From, m.To}
+	delay := m.Patient && len(newer) == 0
 	l.mu.Lock()
 	before := l.merged
-	if before != (receipt{}) && now.join(before) {
+	if before != (receipt{}) && current.join(before) {
 		before = receipt{}
 	}
 	l.merged = receipt{}
-	if putOff {
-		l.merged = now
+	if delay {
+		l.merged = current
 	}
 	l.mu.Unlock()
 	if before != (receipt{}) {
 		l.r.acknowledge(l.peer.ID, before, nil)
 	}
-	if !putOff {
-		l.r.acknowledge(l.peer.ID, now, newer)
+	if !delay {
+		l.r.acknowledge(l.peer.ID, current, newer)
 	}
 }
 
@@ -41,7 +41,7 @@ func (r *Replicator) acknowledge(to string, merged receipt, newer [][]byte) {
 	r.cfg.Send(to, InboxMerged, &actorpb.Merged{Process: merged.process, From: merged.from, To: merged.to, Services: newer, Time: r.cfg.Time.Now()})
 }
 
-// acknowledgeAll sends the answers that were put off.
+// acknowledgeAll sends the delayed acknowledgements.
 func (r *Replicator) acknowledgeAll() {
 	owed := map[string]receipt{}
 	r.mu.Lock()

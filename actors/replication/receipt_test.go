@@ -41,7 +41,7 @@ func TestAnswersThatNobodyWaitsFor(t *testing.T) {
 			}
 			for i := range 10 {
 				a.says(a.owned(), i, naming.Healthy, done)
-				time.Sleep(gatherTime - time.Millisecond) // not as long: which came first would be chance
+				time.Sleep(batchDelay - time.Millisecond) // not as long: which came first would be chance
 			}
 			for !a.Idle() {
 				time.Sleep(time.Millisecond)
@@ -69,12 +69,12 @@ func TestOneNodeIsToldFirst(t *testing.T) {
 			a.says(a.owned(), i, naming.Healthy, func() { done <- time.Since(begun) })
 			want := 2 * time.Millisecond // there and back
 			if deaf != "" {
-				want += gatherTime
+				want += batchDelay
 			}
 			if d := <-done; d != want {
 				t.Errorf("with %q deaf it takes %v until another node has a change, not %v", deaf, d, want)
 			}
-			time.Sleep(gatherTime + time.Millisecond)
+			time.Sleep(batchDelay + time.Millisecond)
 			if _, ok := n.nodes["c"].views.Held(a.owned(), instance(i).Addr()); !ok {
 				t.Errorf("with %q deaf c is not told", deaf)
 			}

@@ -20,14 +20,14 @@ import (
 	"nactor/internal/naming"
 )
 
-// The inboxes for what other nodes send. Acknowledgements have their own: they must not wait for
+// The inboxes for replication. Acknowledgements have their own, so that they do not queue behind
 // merges.
 const (
 	InboxReplica = "replica"
 	InboxMerged  = "merged"
 )
 
-// Config is what replication needs of its node.
+// Config holds the dependencies of a [Replicator].
 type Config struct {
 	Logger  *slog.Logger
 	Clock   clock.Clock
@@ -35,80 +35,81 @@ type Config struct {
 	Views   *replica.Views
 	MinAcks int // other nodes that must have a change before it is acknowledged
 
-	// Send sends a message to an inbox of another node. It returns at once; the message may be lost.
+	// Send sends a message to an inbox of another node. It does not block, and the message may be
+	// lost.
 	Send func(to, inbox string, message proto.Message)
-	// Owner returns the id of the node that owns a partition, as this node sees it; Self is this one's.
+	// Owner returns the id of a partition's owner, as this node sees it. Self is this node's id.
 	Owner func(partition int) string
 	Self  string
-	// Changed is told that another node has changed a service that belongs to this one.
+	// Changed is called when another node has changed a service that this node owns.
 	Changed func(naming.Key)
-	// Silent is told when a node stops answering, and when it answers again. It must return at once.
-	// nil: nobody wants to know.
-	Silent func(id string, silent bool)
+	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
+	// not block, and may be nil.
+	Silent func(id string, unresponsive bool)
 }
 
-// Replicator is this node's part in the replication.
+// Replicator replicates registrations between this node and its peers.
 type Replicator struct {
-	cfg     Config
-	feed    *feed
-	process uint64
-	ids     atomic.Uint64
-	quiet   atomic.Int64 // until then this node does not judge silence: naming.Instant
-	again   atomic.Int64 // then it compares what it holds with all others; 0: never
+	cfg         Config
+	feed        *feed
+	process     uint64
+	ids         atomic.Uint64
+	graceUntil  atomic.Int64 // naming.Instant before which no instance is timed out
+	recompareAt atomic.Int64 // when to run anti-entropy with all peers, or 0
 
 	mu          sync.Mutex
 	links       map[string]*link // by node
-	order       []*link          // the same, in the order in which they are told of what somebody waits for
+	order       []*link          // the links, in order of preference for awaited changes
 	stopped     bool
 	wg          sync.WaitGroup
 	onExchanged func() // called when an exchange has ended
 }
 
-// New returns a replicator that knows nobody yet. exchanged is called whenever the exchange with a
-// node has ended; it must return at once.
+// New returns a replicator without peers. exchanged is called whenever an anti-entropy exchange
+// ends, and must not block.
 func New(cfg Config, exchanged func()) *Replicator {
 	r := &Replicator{cfg: cfg, feed: newFeed(cfg.MinAcks), process: cfg.Time.Date(), links: map[string]*link{}, onExchanged: exchanged}
 	r.ids.Store(r.process)
 	return r
 }
 
-// Publish implements service.Replicas. Changes that are awaited go at once to as many nodes as have to have them, and to the
-// others with what else changes within a moment.
-func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awaited bool, told string) uint64 {
+// Publish implements service.Replicas. Awaited changes are sent immediately to MinAcks nodes, and
+// to the others with the next batch.
+func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awaited bool, skipNode string) uint64 {
 	awaited = awaited || r.cfg.MinAcks > 1
 	r.mu.Lock()
-	alone := len(r.links) == 0
+	noPeers := len(r.links) == 0
 	r.mu.Unlock()
-	place := uint64(0)
-	for part := range slices.Chunk(changes, registrationsAtOnce) {
-		c := change{key: key, all: part, awaited: awaited, told: told}
-		if !alone && c.timeless() {
+	seq := uint64(0)
+	for part := range slices.Chunk(changes, maxRegistrations) {
+		c := change{key: key, all: part, awaited: awaited, skipNode: skipNode}
+		if !noPeers && c.cacheable() {
 			c.encoded = r.encode(c)
 		}
-		place = r.feed.append(c)
+		seq = r.feed.append(c)
 	}
-	if place == 0 {
+	if seq == 0 {
 		return 0
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, l := range r.order {
 		if awaited && i < r.cfg.MinAcks {
-			l.now.Send()
+			l.sendNow.Send()
 		} else {
-			l.soon.Send()
+			l.sendSoon.Send()
 		}
 	}
-	return place
+	return seq
 }
 
-// encode returns what nodes are told of a change.
+// encode returns the wire form of a change.
 func (r *Replicator) encode(c change) []byte {
 	return actorpb.EncodeService(c.key, c.all, r.cfg.Clock.Now())
 }
 
 // Await implements service.Replicas.
-func (r *Replicator) Await(place uint64, have int, done func()) { r.feed.await(place, have, done) }
+func (r *Replicator) Await(seq uint64, copies int, done func()) { r.feed.await(seq, copies, done) }
 
 // AwaitAll implements service.Replicas.
 func (r *Replicator) AwaitAll(done func()) {
@@ -116,70 +117,72 @@ func (r *Replicator) AwaitAll(done func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.order {
-		l.now.Send()
+		l.sendNow.Send()
 	}
 }
 
-// Alone returns how many changes were answered with fewer copies than asked for.
+// UnderReplicated returns how many changes were acknowledged with fewer copies than configured.
 func (r *Replicator) Alone() uint64 {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
-	return r.feed.alone
+	return r.feed.underReplicated
 }
 
-// Follow makes the links fit the nodes that are here. takes reports whether this node takes over
-// services; then, and when a node has come, silence is not judged before the others have told what
-// they know.
-func (r *Replicator) Follow(peers []Peer, takes bool) {
-	here := map[string]Peer{}
-	var ended, ask []*link
+// SetPeers opens and closes links to match peers. gained says that this node is taking over
+// services. In that case, and when a node has joined, no instance is timed out until this node has
+// synced with the others.
+func (r *Replicator) Follow(peers []Peer, gained bool) {
+	present := map[string]Peer{}
+	var ended, toSync []*link
 	r.mu.Lock()
 	if !r.stopped {
 		for _, p := range peers {
-			here[p.ID] = p
+			present[p.ID] = p
 		}
 	}
 	for id, l := range r.links {
-		if p, ok := here[id]; !ok || p.Process != l.peer.Process {
+		if p, ok := present[id]; !ok || p.Process != l.peer.Process {
 			delete(r.links, id)
 			close(l.quit)
 			ended = append(ended, l)
 		}
 	}
-	for id, p := range here {
+	for id, p := range present {
 		l := r.links[id]
-		came := l == nil || l.peer.Doubted && !p.Doubted
+		joined := l == nil || l.peer.Doubted && !p.Doubted
 		if l == nil {
 			l = newLink(r, p)
 			r.links[id] = l
 			r.wg.Go(l.run)
 		}
 		l.peer.Doubted = p.Doubted
-		if came || takes && !p.Doubted {
-			ask = append(ask, l)
+		if joined || gained && !p.Doubted {
+			toSync = append(toSync, l)
 		}
 	}
-	r.order = slices.SortedFunc(maps.Values(r.links), r.nearer)
+	r.order = slices.SortedFunc(maps.Values(r.links), r.compareLinks)
 	r.mu.Unlock()
 	for _, l := range ended {
 		r.feed.leave(l)
 	}
-	for _, p := range here {
-		r.feed.doubt(r.link(p.ID), p.Doubted)
+	for _, p := range present {
+		r.feed.setSuspect(r.link(p.ID), p.Doubted)
 	}
-	if len(ask) > 0 || takes {
+	if len(toSync) > 0 || gained {
 		r.Postpone(clock.Quiet)
-		// For a moment nodes may not agree about who owns what, and hold on to each other's verdicts.
-		r.again.Store(int64(r.cfg.Clock.Now().Add(clock.Quiet)))
+		// Nodes may briefly disagree about ownership and ignore each other's health states, so
+		// compare again afterwards.
+		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(clock.Quiet)))
 	}
 	until := r.cfg.Clock.Now().Add(clock.Standstill + clock.Quiet)
-	for _, l := range ask {
+	for _, l := range toSync {
 		l.exchange(until, false)
 	}
 }
 
-// nearer orders links: those to nodes that answer come first, and each node begins with another one.
-func (r *Replicator) nearer(a, b *link) int {
+// compareLinks orders links with responsive peers first, rotated so that each node prefers a
+// different one.
+func (r *Replicator) compareLinks(a, b *link) int {
 	rank := func(l *link) int {
 		switch {
 		case l.peer.Doubted:
@@ -192,7 +195,7 @@ func (r *Replicator) nearer(a, b *link) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.peer.ID, b.peer.ID))
 }
 
-// Exchange has all other nodes tell what they know, as if this one had just started.
+// Exchange syncs with all other nodes, as if this node had just started.
 func (r *Replicator) Exchange() {
 	r.mu.Lock()
 	all := slices.Collect(maps.Values(r.links))
@@ -203,48 +206,48 @@ func (r *Replicator) Exchange() {
 	}
 }
 
-// Postpone has this node judge no silence for a while.
+// SuspendHealthChecks keeps this node from timing out instances for d.
 func (r *Replicator) Postpone(d time.Duration) {
 	until := int64(r.cfg.Clock.Now().Add(d))
 	for {
-		old := r.quiet.Load()
-		if old >= until || r.quiet.CompareAndSwap(old, until) {
+		old := r.graceUntil.Load()
+		if old >= until || r.graceUntil.CompareAndSwap(old, until) {
 			return
 		}
 	}
 }
 
-// exchanged takes note that a node has told what it knows. awaited: this node has judged no silence
-// before.
+// exchanged is called when an exchange has ended. awaited says that health checks were suspended
+// for it.
 func (r *Replicator) exchanged(awaited bool) {
 	if awaited {
-		r.Postpone(clock.Quiet) // heartbeats that were handed over may still be on their way
+		r.Postpone(clock.Quiet) // heartbeats that were handed over may still be in flight
 	}
 	r.onExchanged()
 }
 
-// Settled reports whether this node knows what the others do. Only then it may judge silence.
+// Synced reports whether this node is in sync with the others. Only then may it time out instances.
 func (r *Replicator) Settled() bool {
 	now := r.cfg.Clock.Now()
-	return int64(now) >= r.quiet.Load() && !r.exchanging(now)
+	return int64(now) >= r.graceUntil.Load() && !r.exchanging(now)
 }
 
-// exchanging reports whether this node is learning what others know.
+// exchanging reports whether this node is still syncing with a peer.
 func (r *Replicator) exchanging(now naming.Instant) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.links {
-		if l.learning(now) {
+		if l.syncing(now) {
 			return true
 		}
 	}
 	return false
 }
 
-// Told reports whether a node has told all that it knew when this one asked it.
+// SyncedWith reports whether this node has completed an exchange with a node.
 func (r *Replicator) Told(id string) bool {
 	l := r.link(id)
-	return l != nil && l.told()
+	return l != nil && l.synced()
 }
 
 // Idle reports whether all other nodes have merged everything.
@@ -265,8 +268,7 @@ func (r *Replicator) link(id string) *link {
 	return r.links[id]
 }
 
-// Receive takes what comes to [InboxReplica] and [InboxMerged]. It is called for one message at a time
-// of each.
+// Receive handles the messages to [InboxReplica] and [InboxMerged], one at a time for each inbox.
 func (r *Replicator) Receive(from string, message proto.Message) {
 	l := r.link(from)
 	switch m := message.(type) {
@@ -282,48 +284,49 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 		r.cfg.Time.Observe(m.Time)
 		r.merge(from, m.Services, false, true)
 		if l != nil && m.Process == r.process {
-			l.acknowledged(m)
+			l.receiveAck(m)
 		}
 	case *actorpb.Digest:
 		r.cfg.Time.Observe(m.Time)
-		if l != nil { // else it asks again: what changes after the answer must reach it
-			l.takeDigest(m)
+		if l != nil { // otherwise the peer retries: without a link it would miss later changes
+			l.receiveDigest(m)
 		}
 	case *actorpb.Known:
 		r.cfg.Time.Observe(m.Time)
 		if newer := r.merge(from, m.Services, m.Sure, true); len(newer) > 0 {
-			// Not to the inbox of acknowledgements: this may be much.
+			// This may be large, so keep it out of the inbox for acknowledgements.
 			r.cfg.Send(from, InboxReplica, &actorpb.Merged{Services: newer, Time: r.cfg.Time.Now()})
 		}
 		if l != nil {
-			l.takeKnown(m)
+			l.receiveKnown(m)
 		}
 	}
 }
 
-// merge merges what a node knows, and returns what this one knows better. sure: the node has learned
-// what the others know. asked: they answer something that this node has said. Only then
-// the owner repeats its own verdict, for the node must not go on with another; two nodes that both
-// believe to be the owner, as a membership changes, would repeat theirs for ever.
-func (r *Replicator) merge(from string, services [][]byte, sure, asked bool) (newer [][]byte) {
+// merge merges a peer's registrations, and returns the local ones that are newer. senderSynced says
+// that the peer is in sync with the cluster, and isResponse that the message responds to one of
+// this node's. Only for a response does the owner reassert its own health state, so that the peer
+// does not keep a different one. Otherwise two nodes that both believe they are the owner during a
+// membership change would reassert theirs forever.
+func (r *Replicator) merge(from string, services [][]byte, senderSynced, isResponse bool) (newer [][]byte) {
 	now := r.cfg.Clock.Now()
 	exchanging := r.exchanging(now)
-	var unread error // the last one
+	var decodeErr error // the last one
 	for _, s := range services {
 		key, all, err := actorpb.DecodeService(s, now)
 		if err != nil {
-			unread = fmt.Errorf("service %s: %w", key, err)
+			decodeErr = fmt.Errorf("service %s: %w", key, err)
 			continue
 		}
 		owner := r.cfg.Owner(key.Partition())
 		source := replica.FromReplica
 		switch {
-		case owner == r.cfg.Self && !asked:
+		case owner == r.cfg.Self && !isResponse:
 		case owner == r.cfg.Self && exchanging:
 			source = replica.AtNewOwner
 		case owner == r.cfg.Self:
 			source = replica.AtOwner
-		case owner == from && sure:
+		case owner == from && senderSynced:
 			source = replica.FromOwner
 		case owner == from:
 			source = replica.FromNewOwner
@@ -334,19 +337,19 @@ func (r *Replicator) merge(from string, services [][]byte, sure, asked bool) (ne
 			r.cfg.Changed(key)
 		}
 		if merged.Open && owner == from {
-			r.again.CompareAndSwap(0, int64(now.Add(clock.Quiet)))
+			r.recompareAt.CompareAndSwap(0, int64(now.Add(clock.Quiet)))
 		}
 		if len(merged.Newer) > 0 {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
 		}
 	}
-	if unread != nil {
-		r.cfg.Logger.Error("not all that a node says of its services can be read: this node may list other instances than that one", "node", from, "err", unread)
+	if decodeErr != nil {
+		r.cfg.Logger.Error("cannot decode some services replicated from a peer: the two nodes may list different instances", "node", from, "err", decodeErr)
 	}
 	return newer
 }
 
-// Run looks after the links until ctx ends, and ends them.
+// Run maintains the links until ctx is done, and then closes them.
 func (r *Replicator) Run(ctx context.Context) {
 	t := time.NewTicker(clock.MergedPause)
 	defer t.Stop()
@@ -356,9 +359,9 @@ func (r *Replicator) Run(ctx context.Context) {
 		case now := <-t.C:
 			r.feed.sweep()
 			r.acknowledgeAll()
-			r.listen()
-			again := r.again.Load()
-			soon := again != 0 && int64(r.cfg.Clock.Now()) >= again && r.again.CompareAndSwap(again, 0)
+			r.checkPeers()
+			again := r.recompareAt.Load()
+			soon := again != 0 && int64(r.cfg.Clock.Now()) >= again && r.recompareAt.CompareAndSwap(again, 0)
 			if soon || now.Sub(compared) > compareEvery {
 				compared = now
 				r.compare(soon)
@@ -374,10 +377,10 @@ func (r *Replicator) Run(ctx context.Context) {
 	}
 }
 
-// compareEvery is how often this node compares what it holds with one of the others.
+// compareEvery is how often this node runs anti-entropy with a random peer.
 const compareEvery = 5 * time.Second
 
-// compare begins an exchange with all other nodes, or one of them.
+// compare starts an exchange with all peers, or with a random one.
 func (r *Replicator) compare(all bool) {
 	r.mu.Lock()
 	var links []*link
@@ -396,8 +399,8 @@ func (r *Replicator) compare(all bool) {
 	}
 }
 
-// Awaiting notes that a command waits for a node. Its silence then counts from now, and not from the
-// next regular ping.
+// Awaiting records that a command waits for a node. The node is then pinged right away, so that its
+// timeout does not start only with the next regular ping.
 func (r *Replicator) Awaiting(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -406,26 +409,26 @@ func (r *Replicator) Awaiting(id string) {
 	}
 }
 
-// listen finds the nodes that do not answer any more, and those that do again.
-func (r *Replicator) listen() {
+// checkPeers reports the nodes that have stopped responding, and those that respond again.
+func (r *Replicator) checkPeers() {
 	if r.cfg.Silent == nil {
 		return
 	}
 	now := r.cfg.Clock.Now()
-	news := map[string]bool{}
+	changed := map[string]bool{}
 	r.mu.Lock()
 	for id, l := range r.links {
 		if l.awaited {
 			l.awaited = false
 			l.ping.Send()
 		}
-		if silent := l.silent(now); silent != l.reported {
-			l.reported = silent
-			news[id] = silent
+		if unresponsive := l.unresponsive(now); unresponsive != l.reported {
+			l.reported = unresponsive
+			changed[id] = unresponsive
 		}
 	}
 	r.mu.Unlock()
-	for id, silent := range news {
-		r.cfg.Silent(id, silent)
+	for id, unresponsive := range changed {
+		r.cfg.Silent(id, unresponsive)
 	}
 }

@@ -129,7 +129,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 		time.Sleep(compareEvery + clock.Quiet + time.Second) // it has compared; the next time is later than this test
 		n.deafen("b")
 		key := a.owned()
-		for i := range maxBehind + window + 10 {
+		for i := range maxLag + window + 10 {
 			a.says(key, i%10, naming.Healthy, nil)
 		}
 		time.Sleep(time.Second)

@@ -88,8 +88,8 @@ func (h *Host) hold(key naming.Key) (*entry, error) {
 	}
 }
 
-// send sends an announced message to a grain, and activates the grain if it is passivated. False:
-// the service cannot run on this node, and the announcement is withdrawn.
+// send sends an announced message to a grain, activating it if it is passivated. It returns false,
+// and withdraws the announcement, if the service cannot run on this node.
 func (h *Host) send(e *entry, message any) bool {
 	_, command := message.(*call)
 	pid := h.activate(e, command)
@@ -99,13 +99,14 @@ func (h *Host) send(e *entry, message any) bool {
 	return pid != nil
 }
 
-// post announces and sends a task, also to an overloaded grain. False: the entry is closed.
+// post announces and sends a task, even to an overloaded grain. It returns false if the entry is
+// closed.
 func (h *Host) post(e *entry, t task) bool {
 	_, ok := e.announce()
 	return ok && h.send(e, t)
 }
 
-// activate returns the PID for an announced message, or nil. stay: more commands are likely.
+// activate returns the PID for an announced message, or nil. Set stay if more commands are likely.
 func (h *Host) activate(e *entry, stay bool) *actor.PID {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -143,7 +144,7 @@ func (h *Host) admit(e *entry) bool {
 		return true
 	}
 	e.pending.Add(-1)
-	if !e.owned && e.close() { // under the lock: else the service may have come here meanwhile
+	if !e.owned && e.close() { // under the lock, or the service could move to this node meanwhile
 		h.directory.drop(e)
 	}
 	return false
@@ -183,11 +184,11 @@ func (h *Host) needsGrain(e *entry) bool {
 	return ok
 }
 
-// review syncs the checkpoint of a passivated service with the replica, and sets its next reminder.
-// False: the service has work to do now, and needs its grain. e.mu is held.
+// review syncs the checkpoint of a passivated service with the replica and sets its next reminder.
+// It returns false if the service has work to do now and needs its grain. e.mu is held.
 func (h *Host) review(e *entry) (ok bool) {
 	defer func() {
-		if r := recover(); r != nil { // the grain meets it again, under its supervisor
+		if r := recover(); r != nil { // the grain will hit it again, under its supervisor
 			h.cfg.Logger.Error("passivated service could not be checked", "service", e.key.String(), "panic", r)
 		}
 	}()

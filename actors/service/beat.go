@@ -2,7 +2,7 @@ package service
 
 import "nactor/internal/naming"
 
-// Heard is a heartbeat that came a while ago, perhaps to another node.
+// Heartbeat is a heartbeat that was received earlier, possibly by another node.
 type Heard struct {
 	naming.Addr
 	At naming.Instant
@@ -13,10 +13,10 @@ type Heard struct {
 func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
-		return h.hear(key, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
+		return h.recordBeat(key, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
 	case naming.Register:
 		if h.cfg.Alone && c.Instance != nil { // in a cluster its version must be replicated
-			_, ok := h.hear(key, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
+			_, ok := h.recordBeat(key, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
 			return naming.Result{}, ok
 		}
 	case naming.Show:
@@ -27,11 +27,11 @@ func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, 
 	return naming.Result{}, false
 }
 
-// hear records a heartbeat of a healthy instance on its clock in the replica, which the grain reads
-// when it checks timeouts. If same is not nil, the instance must equal it. False: the heartbeat
-// needs the grain.
-func (h *Host) hear(key naming.Key, beat Heard, same *naming.Instance) (naming.Result, bool) {
-	in := h.beating(key, beat.Addr, same)
+// recordBeat records the heartbeat of a healthy instance on its clock in the replica, which the
+// grain reads when it checks timeouts. If same is not nil, the instance must equal it. It returns
+// false if the heartbeat needs the grain.
+func (h *Host) recordBeat(key naming.Key, beat Heard, same *naming.Instance) (naming.Result, bool) {
+	in := h.beatTarget(key, beat.Addr, same)
 	if in == nil {
 		return naming.Result{}, false
 	}
@@ -44,7 +44,7 @@ func (h *Host) hear(key naming.Key, beat Heard, same *naming.Instance) (naming.R
 		}
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if in = h.beating(key, beat.Addr, same); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
+		if in = h.beatTarget(key, beat.Addr, same); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
 			return naming.Result{}, false
 		}
 	}
@@ -52,8 +52,8 @@ func (h *Host) hear(key naming.Key, beat Heard, same *naming.Instance) (naming.R
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 
-// beating returns the healthy instance that a heartbeat is for, or nil.
-func (h *Host) beating(key naming.Key, addr naming.Addr, same *naming.Instance) *naming.Instance {
+// beatTarget returns the healthy instance that a heartbeat is for, or nil.
+func (h *Host) beatTarget(key naming.Key, addr naming.Addr, same *naming.Instance) *naming.Instance {
 	in := h.cfg.Views.View(key).Beating(addr)
 	if in == nil || in.Clock == nil || same != nil && !in.Same(same) {
 		return nil
@@ -61,7 +61,7 @@ func (h *Host) beating(key naming.Key, addr naming.Addr, same *naming.Instance) 
 	return in
 }
 
-// mergeBeats takes over the heartbeats that were recorded without the grain.
+// mergeBeats merges the heartbeats that were recorded without the grain into its state.
 func (g *ServiceGrain) mergeBeats() { g.state.Listen(g.host.cfg.Views.View(g.key)) }
 
 // beats are heartbeats that other nodes have responded to.
@@ -87,7 +87,7 @@ func (h *Host) Beats(key naming.Key, late []Heard) {
 	}
 	var rest []Heard
 	for _, beat := range late {
-		if _, ok := h.hear(key, beat, nil); !ok {
+		if _, ok := h.recordBeat(key, beat, nil); !ok {
 			rest = append(rest, beat)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// call is one command on its way to a grain and back. It is pooled: the caller owns it
-// before it is sent and after done, the grain in between. A caller that gives up leaves
-// the call to the grain and takes another next time.
+// call is a command in flight to a grain, with room for the response. Calls are pooled: the caller
+// owns one before sending it and after it completes, the grain in between. A caller that times out
+// abandons the call to the grain, and it does not return to the pool.
 type call struct {
 	cmd     naming.Command
 	version naming.Version
@@ -19,12 +19,12 @@ type call struct {
 	err     error
 	state   atomic.Int32
 	pool    *sync.Pool
-	done    chan struct{} // for a caller that waits; capacity 1: the grain never does
+	done    chan struct{} // capacity 1, so that the grain never blocks
 	timer   *time.Timer
 
 	expires time.Time // deadline of a call that may write
 
-	// Of a command that another node has taken: which, who gets the answer, and what goes with it.
+	// For a forwarded command: the sending node, its callback, and the changes to send back.
 	from    string
 	reply   func(naming.Result, []naming.Registration, error)
 	changes []naming.Registration
@@ -49,8 +49,8 @@ func (h *Host) newCall(cmd naming.Command, version naming.Version) *call {
 	return c
 }
 
-// expiry returns when the caller of a command gives up. The version tells when another node
-// received it.
+// expiry returns the caller's deadline. The version of a forwarded command holds the time at which
+// the other node received it.
 func (h *Host) expiry(version naming.Version) time.Time {
 	left := naming.MaxRequestTime
 	if version != (naming.Version{}) {
@@ -59,22 +59,22 @@ func (h *Host) expiry(version naming.Version) time.Time {
 	return time.Now().Add(left)
 }
 
-// answer ends the call; the grain must not touch it afterwards.
-func (c *call) answer() {
+// complete delivers the response. The grain must not touch the call afterwards.
+func (c *call) complete() {
 	if reply, changes := c.reply, c.changes; reply != nil {
 		result, err := c.release()
 		reply(result, changes, err)
 		return
 	}
-	if !c.state.CompareAndSwap(callOpen, callAnswered) {
-		c.done <- struct{}{} // the caller waits
+	if !c.state.CompareAndSwap(callOpen, callCompleted) {
+		c.done <- struct{}{} // the caller is already waiting
 	}
 }
 
 // wait returns the outcome of a call that was sent to the grain of key.
 func (c *call) wait(ctx context.Context, key naming.Key) (naming.Result, error) {
 	if !c.state.CompareAndSwap(callOpen, callAwaited) {
-		return c.release() // it was answered at once
+		return c.release() // completed synchronously
 	}
 	c.timer.Reset(naming.MaxRequestTime)
 	select {
@@ -82,13 +82,13 @@ func (c *call) wait(ctx context.Context, key naming.Key) (naming.Result, error) 
 		c.timer.Stop()
 		return c.release()
 	case <-c.timer.C:
-		return naming.Result{}, naming.Unavailable("service %s did not answer within %v; the request may still be carried out", key.Grouped(), naming.MaxRequestTime)
+		return naming.Result{}, naming.Unavailable("service %s did not respond within %v; the request may still be executed", key.Grouped(), naming.MaxRequestTime)
 	case <-ctx.Done():
-		return naming.Result{}, naming.Unavailable("request to service %s given up: %w", key.Grouped(), ctx.Err())
+		return naming.Result{}, naming.Unavailable("request to service %s canceled: %w", key.Grouped(), ctx.Err())
 	}
 }
 
-// release returns the outcome of a call that was answered, and the call to the pool.
+// release returns the outcome of a completed call and puts the call back in the pool.
 func (c *call) release() (naming.Result, error) {
 	result, err := c.result, c.err
 	c.cmd, c.version, c.result, c.err, c.expires, c.from, c.reply, c.changes = nil, naming.Version{}, naming.Result{}, nil, time.Time{}, "", nil, nil
@@ -100,6 +100,6 @@ func (c *call) release() (naming.Result, error) {
 // States of a call.
 const (
 	callOpen int32 = iota
-	callAnswered
-	callAwaited // nobody answered before the caller began to wait
+	callCompleted
+	callAwaited // the caller began to wait before the call completed
 )

@@ -6,10 +6,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// Count is what one structure holds.
+// Count is the number of services and instances in one data model.
 type Count struct{ Services, Ephemeral, Persistent int }
 
-// countOf returns what a view holds; nil is nothing.
+// countOf counts the instances of a view, which may be nil.
 func countOf(v *naming.View) (c Count) {
 	if v == nil {
 		return c
@@ -31,47 +31,47 @@ func (c *Count) add(o Count) {
 	c.Services, c.Ephemeral, c.Persistent = c.Services+o.Services, c.Ephemeral+o.Ephemeral, c.Persistent+o.Persistent
 }
 
-// Census is what the two structures hold, as this node sees it.
+// Census counts the contents of both data models, as this node sees them.
 type Census struct {
 	One, Two     Count
-	Own1, Own2   Count    // of them, the services that live here
-	Only1, Only2 []string // services that one structure alone has: namespace##group@@service; at most maxOnly of each
-	Ephemeral2   int      // services
+	Own1, Own2   Count    // the part that this node owns
+	Only1, Only2 []string // services in only one model, as namespace##group@@service; at most maxOnly each
+	Ephemeral2   int      // number of services
 	Persistent2  int
 }
 
-// maxOnly bounds how many services are named that only one structure has.
+// maxOnly limits the lists of services that only one data model has.
 const maxOnly = 100
 
-// Census counts. own reports whether a service belongs to this node.
+// Census counts services and instances. own reports whether this node owns a service.
 func (h *Host) Census(own func(naming.Key) bool) Census {
 	var c Census
 	layout, repairs := h.Layout(), h.repairs.all()
 	add := func(key naming.Key, v *naming.View) {
-		var held [3]Count // by structure
+		var counts [3]Count // by data model
 		for _, s := range []naming.Structure{naming.V1, naming.V2} {
 			if r, repaired := repairs[key]; repaired && s != layout.Serves {
-				held[s] = r.Held
+				counts[s] = r.Held
 			} else if layout.Keeps(s) {
-				held[s] = countOf(v.As(s))
+				counts[s] = countOf(v.As(s))
 			}
 		}
-		one, two := held[naming.V1], held[naming.V2]
-		c.One.add(one)
-		c.Two.add(two)
+		v1, v2 := counts[naming.V1], counts[naming.V2]
+		c.One.add(v1)
+		c.Two.add(v2)
 		if own(key) {
-			c.Own1.add(one)
-			c.Own2.add(two)
+			c.Own1.add(v1)
+			c.Own2.add(v2)
 		}
 		if v != nil && v.Ephemeral() {
-			c.Ephemeral2 += two.Services
+			c.Ephemeral2 += v2.Services
 		} else {
-			c.Persistent2 += two.Services
+			c.Persistent2 += v2.Services
 		}
-		if layout.DoubleWrite && one.Services > two.Services {
+		if layout.DoubleWrite && v1.Services > v2.Services {
 			c.Only1 = append(c.Only1, upgradeName(key))
 		}
-		if layout.DoubleWrite && two.Services > one.Services {
+		if layout.DoubleWrite && v2.Services > v1.Services {
 			c.Only2 = append(c.Only2, upgradeName(key))
 		}
 	}
@@ -92,8 +92,8 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 	return c
 }
 
-// Exceptions returns the services of this node that are not in both structures: those that x lacks, and those
-// that only x has.
+// Mismatches returns this node's services that exist in only one data model: those that x lacks,
+// and those that only x has.
 func (h *Host) Exceptions(x naming.Structure) (missing, extra []naming.Key) {
 	for key, r := range h.repairs.all() {
 		has, other := r.Held.Services > 0, h.cfg.Views.View(key) != nil

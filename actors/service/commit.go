@@ -17,22 +17,22 @@ import (
 type batch struct {
 	records  []naming.Record
 	writers  []*call                 // get their responses once the store has accepted it
-	commands map[naming.Version]bool // versions of the forwarded ones among them
+	commands map[naming.Version]bool // versions of the writers that were forwarded
 	base     *naming.Revision        // the revision it was computed from
 	deferred []naming.Registration   // changes that are published only if the store accepts it
 
-	uncovering bool // a record removes an overlay, and a published change takes its place
+	removesOverride bool // a record removes an override that a published change replaces
 }
 
 func (b *batch) empty() bool { return len(b.records)+len(b.writers) == 0 }
 
-// commit is a batch on its way to the store. It outlives a restart of the grain.
+// commit is a batch in flight to the store. It outlives a restart of the grain.
 type commit struct {
 	calls    []*call
 	deferred []naming.Registration
 }
 
-// committed tells the grain of the outcome.
+// committed delivers the outcome of a commit to the grain.
 type committed struct {
 	*commit
 	err error
@@ -40,23 +40,23 @@ type committed struct {
 
 func (m *committed) run(g *ServiceGrain) { g.committed(m) }
 
-// fail answers who still waits, when the grain has failed before it could.
+// fail responds to the calls that are still waiting after the grain has panicked.
 func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.waiters(c)) }
 
-// waiters returns who waits for a commit, once.
-func (g *ServiceGrain) waiters(of *commit) []*call {
-	calls := of.calls
-	of.calls = nil
+// waiters removes and returns the calls that wait for a commit.
+func (g *ServiceGrain) waiters(c *commit) []*call {
+	calls := c.calls
+	c.calls = nil
 	g.writing -= len(calls)
 	return calls
 }
 
-// Durable reports whether a command is about what the store keeps.
+// Durable reports whether a command concerns data that the store persists.
 func Durable(cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.Register:
 		return c.Instance != nil && !c.Instance.Ephemeral
-	case naming.Beat: // it registers its instance, if that is unknown
+	case naming.Beat: // a full heartbeat registers an unknown instance
 		return c.Instance != nil && !c.Instance.Ephemeral
 	case naming.Deregister:
 		return !c.Ephemeral
@@ -70,9 +70,9 @@ func Durable(cmd naming.Command) bool {
 	return false
 }
 
-// stores reports whether the store decides a command. It has no part in a write to the data model
-// that does not serve.
-func (g *ServiceGrain) stores(cmd naming.Command) bool {
+// storeDecides reports whether a command goes through the store. A write to the data model that is
+// not serving does not.
+func (g *ServiceGrain) storeDecides(cmd naming.Command) bool {
 	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.host.serves(g.entry) {
 		return false
 	}
@@ -84,7 +84,7 @@ func (g *ServiceGrain) admit(c *call) bool {
 	if g.host.cfg.Alone || c.expires.IsZero() {
 		return true
 	}
-	if g.stores(c.cmd) {
+	if g.storeDecides(c.cmd) {
 		if !g.writes() {
 			g.reload()
 		}
@@ -93,7 +93,7 @@ func (g *ServiceGrain) admit(c *call) bool {
 		}
 	}
 	if time.Now().After(c.expires) {
-		// The caller has given up, and may have written something else since.
+		// The caller has timed out, and may have written something else since.
 		c.err = naming.Unavailable("service %s could not be written within %v; nothing was written, try again", g.key.Grouped(), naming.MaxRequestTime)
 		return false
 	}
@@ -118,33 +118,34 @@ func (g *ServiceGrain) checkReceipt(c *call) bool {
 	return false
 }
 
-// uncertain reports whether a command without records has to wait for the store all the same.
-func (g *ServiceGrain) uncertain(cmd naming.Command, e naming.Effects) bool {
+// needsStore reports whether a command that produced no records must still be confirmed by the
+// store.
+func (g *ServiceGrain) needsStore(cmd naming.Command, e naming.Effects) bool {
 	if g.host.cfg.Alone && g.batch.empty() {
-		return false // the state is what is stored
+		return false // the state equals what is stored
 	}
-	return g.stores(cmd) && !editsEphemeral(cmd, e)
+	return g.storeDecides(cmd) && !editsEphemeral(cmd, e)
 }
 
-// editsEphemeral reports whether a step without records has done all that was asked by changing
-// ephemeral instances. In 1.x operators edit the registration itself, which needs no quorum.
+// editsEphemeral reports whether a step without records fulfilled the whole request by changing
+// ephemeral instances. In 1.x, operators edit the registration itself, which needs no quorum.
 func editsEphemeral(cmd naming.Command, e naming.Effects) bool {
 	if edit, ok := cmd.(naming.EditMetadata); ok && (len(edit.Targets) == 0 || len(e.Result.Updated) < len(edit.Targets)) {
-		return false // it may mean persistent instances that this node lacks
+		return false // it may target persistent instances that this node has not seen yet
 	}
 	return e.Changed && !e.Empty
 }
 
-// attempt returns the command of a call for one execution. A step changes the instance that it is
-// given, so a call that may be executed again hands out a copy.
+// attempt returns the call's command for one execution. A step modifies the instance that it is
+// given, so a call that may be retried hands out a copy.
 func (c *call) attempt() naming.Command {
 	if c.expires.IsZero() {
 		return c.cmd
 	}
-	return withOwnInstance(c.cmd)
+	return cloneInstance(c.cmd)
 }
 
-func withOwnInstance(cmd naming.Command) naming.Command {
+func cloneInstance(cmd naming.Command) naming.Command {
 	switch c := cmd.(type) {
 	case naming.Register:
 		return naming.Register{Instance: new(*c.Instance)}
@@ -154,13 +155,13 @@ func withOwnInstance(cmd naming.Command) naming.Command {
 		}
 		return c
 	case naming.InStructure:
-		c.Command = withOwnInstance(c.Command)
+		c.Command = cloneInstance(c.Command)
 		return c
 	}
 	return cmd
 }
 
-// collect adds the records of a step to the batch. c is nil when nobody waits for them.
+// collect adds the records of a step to the batch. c is nil if no caller waits for them.
 func (g *ServiceGrain) collect(records []naming.Record, c *call) {
 	switch {
 	case len(records) == 0 && c == nil:
@@ -168,7 +169,7 @@ func (g *ServiceGrain) collect(records []naming.Record, c *call) {
 	case g.batch.empty():
 		g.base = g.revision
 	case g.base.Version() != g.revision.Version():
-		g.base = &naming.Revision{ID: g.host.draw()} // the batch spans two revisions: force a conflict
+		g.base = &naming.Revision{ID: g.host.newVersion()} // the batch spans two revisions: force a conflict
 	}
 	g.records = append(g.records, records...)
 	if c == nil {
@@ -186,8 +187,8 @@ func (g *ServiceGrain) collect(records []naming.Record, c *call) {
 	}
 }
 
-// deferChanges moves the changes from first on into the batch, unless they are about ephemeral
-// instances: the health of a persistent one, and the removal of the service.
+// deferChanges moves those of g.changes[first:] that depend on the commit into the batch: the
+// health of a persistent instance, and the removal of the service. Ephemeral changes stay.
 func (g *ServiceGrain) deferChanges(first int) {
 	kept := g.changes[:first]
 	for _, r := range g.changes[first:] {
@@ -200,24 +201,24 @@ func (g *ServiceGrain) deferChanges(first int) {
 	g.changes = kept
 }
 
-// write submits the batch. The state has its records already; when the store has them, the
-// replica of every node shows them.
+// write submits the batch. The grain's state already includes the records; the replicas of all
+// nodes apply them once the store has committed them.
 func (g *ServiceGrain) write() {
 	b := g.batch
 	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
 	g.writing += len(b.writers)
 	if !g.host.cfg.Alone {
-		r := b.condition(g.key, g.host.draw())
+		r := b.condition(g.key, g.host.newVersion())
 		b.records = append(b.records, r)
 		if !g.reloaded {
 			g.revision = r.Revision
 		}
 	}
-	if !b.uncovering {
+	if !b.removesOverride {
 		g.store(b.records)
 		return
 	}
-	host, self, m := g.host, g.entry, &copied{g.commit, b.records}
+	host, self, m := g.host, g.entry, &replicated{g.commit, b.records}
 	g.host.cfg.Replicas.AwaitAll(func() { go host.post(self, m) })
 }
 
@@ -236,7 +237,7 @@ func (b *batch) condition(key naming.Key, id naming.Version) naming.Record {
 	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Basis: basis}
 }
 
-// target returns the address that a command is about, if it is about one.
+// target returns the address of the single instance that a command targets, if any.
 func target(cmd naming.Command) (naming.Addr, bool) {
 	switch c := cmd.(type) {
 	case naming.Register:
@@ -255,31 +256,31 @@ func target(cmd naming.Command) (naming.Addr, bool) {
 	return naming.Addr{}, false
 }
 
-// store hands the records of the commit under way to the store.
+// store submits the records of the current commit.
 func (g *ServiceGrain) store(records []naming.Record) {
 	host, self, c := g.host, g.entry, g.commit
-	// On a goroutine of its own: the store must not do the grain's work.
+	// Post from a new goroutine, or the mailbox would run the grain on the store's.
 	g.host.cfg.Store.Commit(records, func(err error) { go host.post(self, &committed{c, err}) })
 }
 
-// Records and registrations reach other nodes by different ways. Where a registration takes the place of an
-// overlay, a node that lost the overlay first would show what lay below it: perhaps an instance that an operator
-// has taken out of service. So such records wait until the other nodes have the registration.
+// Records and registrations reach other nodes by different paths. When a registration replaces an
+// override, a node that removed the override first would expose the old instance beneath it, which
+// an operator may have disabled. So such records wait until the other nodes have the registration.
 
-// uncovers reports whether a record takes an overlay away.
-func uncovers(r naming.Record) bool { return r.Kind == naming.RecordOverlay && r.Delete }
+// isOverrideRemoval reports whether a record deletes an override.
+func isOverrideRemoval(r naming.Record) bool { return r.Kind == naming.RecordOverlay && r.Delete }
 
-// copied tells the grain that records need not wait for the other nodes any longer.
-type copied struct {
+// replicated tells the grain that delayed records no longer have to wait for the other nodes.
+type replicated struct {
 	*commit
 	records []naming.Record
 }
 
-func (m *copied) run(g *ServiceGrain) { g.copied(m) }
+func (m *replicated) run(g *ServiceGrain) { g.replicated(m) }
 
-// copied writes what has waited, unless the grain was restarted or is leaving: then the records might undo later
-// ones, and their commands are for the next grain to carry out.
-func (g *ServiceGrain) copied(m *copied) {
+// replicated submits the delayed records, unless the grain has restarted or is leaving. Then they
+// could undo later writes, so their commands are left to the next grain.
+func (g *ServiceGrain) replicated(m *replicated) {
 	if g.commit != m.commit || g.leaving != nil {
 		g.committed(&committed{m.commit, ErrMoved})
 		return
@@ -310,7 +311,7 @@ func (g *ServiceGrain) committed(m *committed) {
 	if retry {
 		g.queue = append(calls, g.queue...)
 	}
-	if g.commit != m.commit { // of the grain before a restart
+	if g.commit != m.commit { // submitted before a restart
 		if !g.moved {
 			g.reload()
 		}

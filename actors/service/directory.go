@@ -20,11 +20,11 @@ type entry struct {
 	// pending counts messages from before they are sent until they are processed, so that a grain
 	// never stops with one on its way. It is negative once the entry is closed.
 	pending  atomic.Int64
-	reminder atomic.Int64 // when it is due; 0: none. Written by [reminders].
+	reminder atomic.Int64 // when it is due, or 0; written by [reminders]
 
 	mu     sync.Mutex
 	owned  bool        // this node was found to own the service
-	active *activation // nil: passivated
+	active *activation // nil while passivated
 	// checkpoint belongs to the grain while it is active, and is guarded by mu otherwise.
 	checkpoint service.Checkpoint
 
@@ -36,7 +36,7 @@ type entry struct {
 
 const closed = -1 << 40
 
-// announce counts a message that is about to be sent. False: the entry is closed.
+// announce counts a message that is about to be sent. ok is false if the entry is closed.
 func (e *entry) announce() (pending int64, ok bool) {
 	if pending = e.pending.Add(1); pending <= 0 {
 		e.pending.Add(-1)
@@ -44,7 +44,8 @@ func (e *entry) announce() (pending int64, ok bool) {
 	return pending, pending > 0
 }
 
-// close reports whether no message is pending. None can be announced afterwards.
+// close closes the entry if no message is pending, and reports whether it did. No message can be
+// announced afterwards.
 func (e *entry) close() bool { return e.pending.CompareAndSwap(0, closed) }
 
 // count records a handled message.

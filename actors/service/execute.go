@@ -6,8 +6,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// take executes a call. A durable one waits for the commit in flight, whose outcome may decide its
-// own; the others never wait for a disk.
+// take executes a call. A durable one waits for the commit in flight, whose outcome may affect it;
+// other calls never wait for the disk.
 func (g *ServiceGrain) take(c *call) {
 	g.call = c
 	switch {
@@ -28,16 +28,16 @@ func (g *ServiceGrain) take(c *call) {
 func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	now := g.host.cfg.Clock.Now()
 	if g.state.Structure() != g.host.serves(g.entry) {
-		g.reload() // the cluster has switched
+		g.reload() // the cluster has switched data models
 	}
 	env := g.host.env(now)
 	env.Events = g.events
 	if c != nil {
 		env.Version = c.version
-		if held, ok := g.outdated(c); ok {
-			c.changes = []naming.Registration{held}
+		if known, ok := g.outdated(c); ok {
+			c.changes = []naming.Registration{known}
 			// Publish it again: the previous owner may have died before it reached all nodes.
-			g.changes, g.held = append(g.changes, held), append(g.held, c)
+			g.changes, g.held = append(g.changes, known), append(g.held, c)
 			return
 		}
 	}
@@ -74,7 +74,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		c.changes = append(c.changes, g.changes[first:]...)
 	}
 	switch {
-	case len(e.Records) > 0 || g.uncertain(cmd, e):
+	case len(e.Records) > 0 || g.needsStore(cmd, e):
 		g.collect(e.Records, c)
 		g.deferChanges(first)
 	case len(g.changes) > first:
@@ -88,12 +88,12 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 // outdated reports whether a forwarded call is late or a duplicate: its instance has been
 // deregistered or has expired since. It returns the tombstone.
 func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
-	addr, ok := client(c.cmd)
+	addr, ok := ephemeralTarget(c.cmd)
 	if !ok || c.version == (naming.Version{}) {
 		return naming.Registration{}, false
 	}
-	held, ok := g.host.cfg.Views.Held(g.key, addr)
-	return held, ok && held.Health == naming.Expired && held.Version.Compare(c.version) >= 0
+	known, ok := g.host.cfg.Views.Held(g.key, addr)
+	return known, ok && known.Health == naming.Expired && known.Version.Compare(c.version) >= 0
 }
 
 // maxBeatDelay is how long a heartbeat may be in flight. It is short because during a network
@@ -110,18 +110,18 @@ func (g *ServiceGrain) staleBeat(b naming.Beat, env naming.Env) bool {
 	if env.Now.Since(g.lastRemoval) >= maxBeatDelay {
 		return false
 	}
-	held, ok := g.host.cfg.Views.Held(g.key, b.Addr)
-	if mirrored(held) {
-		return time.Duration(g.host.cfg.Time.Now()-held.Version.Time) < maxBeatDelay
+	known, ok := g.host.cfg.Views.Held(g.key, b.Addr)
+	if mirrored(known) {
+		return time.Duration(g.host.cfg.Time.Now()-known.Version.Time) < maxBeatDelay
 	}
-	return ok && held.Deregistered() && env.Now.Since(held.Ended) < maxBeatDelay
+	return ok && known.Deregistered() && env.Now.Since(known.Ended) < maxBeatDelay
 }
 
 // mirrored reports whether a registration is a bridge's copy of an instance in another registry.
 func mirrored(r naming.Registration) bool { return r.Instance != nil && r.Instance.Client.StandsIn() }
 
-// client returns which ephemeral instance a command registers or deregisters.
-func client(cmd naming.Command) (naming.Addr, bool) {
+// ephemeralTarget returns the ephemeral instance that a command registers or deregisters, if any.
+func ephemeralTarget(cmd naming.Command) (naming.Addr, bool) {
 	switch c := cmd.(type) {
 	case naming.Register:
 		return c.Instance.Addr(), c.Instance.Ephemeral

@@ -32,10 +32,10 @@ type ServiceGrain struct {
 	*activation // what outlasts a restart
 }
 
-// V1 returns the service in the data model of Nacos 1.x; nil: that model does not have it.
+// V1 returns the service in the data model of Nacos 1.x, or nil if that model does not have it.
 func (g *ServiceGrain) V1() *naming.View { return g.state.ViewIn(naming.V1, g.host.doubleWrite.Load()) }
 
-// V2 returns the service in the data model of Nacos 2.0; nil: that model does not have it.
+// V2 returns the service in the data model of Nacos 2.0, or nil if that model does not have it.
 func (g *ServiceGrain) V2() *naming.View { return g.state.ViewIn(naming.V2, g.host.doubleWrite.Load()) }
 
 // work is what a grain has begun. It does not passivate before that is done.
@@ -49,7 +49,7 @@ type work struct {
 	since   int                   // messages since the oldest change
 
 	batch            // not submitted to the store yet
-	commit   *commit // in flight; nil: none
+	commit   *commit // in flight, or nil
 	queue    []*call // durable commands that wait for it
 	reloaded bool    // the state was reloaded and lacks the batch or the commit
 
@@ -137,7 +137,7 @@ func (g *ServiceGrain) reload() {
 	g.watch(view)
 }
 
-// watch has the persistent instances of a view health-checked.
+// watch starts or updates the health checks of a view's persistent instances.
 func (g *ServiceGrain) watch(v *naming.View) {
 	if !g.moved {
 		g.host.watch(g.key, v)

@@ -16,36 +16,36 @@ import (
 
 // Committer makes records durable. Package persistence implements it.
 type Committer interface {
-	// Commit writes a batch as a whole and calls done once, from any goroutine, possibly
-	// before it returns. It never blocks. Before done is told of a success, the replica of this
-	// node has what was written. done gets [naming.ErrStale] if the batch has a [naming.Basis]
-	// that is no longer the stored state.
+	// Commit writes a batch atomically and calls done once, from any goroutine, possibly before it
+	// returns. It never blocks. This node's replica has the records before done reports success.
+	// done gets [naming.ErrStale] if the batch's [naming.Precondition] no longer holds.
 	Commit(batch []naming.Record, done func(error))
 }
 
-// Health checks the instances of services whose clients send no heartbeats. Package healthcheck
-// implements it. Both methods return at once.
+// Health actively checks instances whose clients send no heartbeats. Package healthcheck implements
+// it. Neither method blocks.
 type Health interface {
-	// Watch shows it the newest view of a service that lives here.
+	// Watch passes the latest view of a service that this node owns.
 	Watch(*naming.View)
-	// Forget tells that the service no longer lives here.
+	// Forget stops checking a service that this node no longer hosts.
 	Forget(naming.Key)
 }
 
 // Replicas are the copies of the registry on other nodes. Package replication implements it.
 type Replicas interface {
-	// Publish tells the other nodes of changes to a service that lives here. It returns the place
-	// of the last one in the order of all changes. awaited: somebody will wait for them who has no other copy. told is
-	// the node that learns all of them from answers; empty: there is none.
-	Publish(key naming.Key, changes []naming.Registration, awaited bool, told string) (place uint64)
-	// Await calls done once enough nodes have merged all changes up to a place. have is how many
-	// copies the caller sees to itself.
-	Await(place uint64, have int, done func())
-	// AwaitAll calls done once every node that answers has merged all changes so far, or after [clock.AckTime].
+	// Publish replicates changes to a service that this node owns, and returns the sequence number
+	// of the last one. Set awaited if a caller will wait for them and has no other copy. skipNode,
+	// if not empty, is a node that gets all of them in the responses to its commands.
+	Publish(key naming.Key, changes []naming.Registration, awaited bool, skipNode string) (seq uint64)
+	// Await calls done once enough nodes have merged all changes up to seq. copies is the number of
+	// copies that the caller provides itself.
+	Await(seq uint64, copies int, done func())
+	// AwaitAll calls done once every responsive node has merged all changes so far, or after
+	// [clock.AckTimeout].
 	AwaitAll(done func())
 }
 
-// Config is what services need of their node.
+// Config holds the dependencies of a [Host].
 type Config struct {
 	Logger   *slog.Logger // naming-server.log
 	Clock    clock.Clock
@@ -54,53 +54,55 @@ type Config struct {
 	Views    *replica.Views
 	Rules    *naming.Rules
 	Replicas Replicas
-	// Judges reports whether this node may judge the silence of a service's instances: it owns the
-	// service, and knows what the others do.
+	// CanCheckHealth reports whether this node may time out a service's instances for missed
+	// heartbeats: it owns the service and is in sync with the other nodes.
 	Judges func(naming.Key) bool
-	Health Health // nil: nothing is checked
+	Health Health // nil disables active health checks
 
-	// Owns reports whether the services of a partition belong to this node.
+	// Owns reports whether this node owns a partition.
 	Owns func(partition int) bool
-	// Present reports whether a process that holds connections is here; nil: all are.
+	// ProcessAlive reports whether a process that holds client connections is still in the cluster.
+	// If it is nil, all are.
 	Present func(process string) bool
-	// Forward takes the heartbeats of a service that leaves this node to its next owner.
+	// Forward sends the heartbeats of a service that leaves this node to its next owner.
 	Forward func(naming.Key, []Heard)
-	// Alone: no other node can know of a service. Else a command that finds nothing still counts.
+	// Standalone means that no other node can know a service. In a cluster, a command that finds
+	// nothing must still be recorded.
 	Alone bool
 }
 
-// Host has the services that this node owns. It routes commands to their grains.
+// Host holds the services that this node owns, and routes commands to their grains.
 type Host struct {
-	cfg         Config
-	directory   directory
-	props       *actor.Props // of the kind
-	system      *actor.ActorSystem
-	supervised  *actor.RootContext // spawns under the guardian
-	calls       *sync.Pool         // of *call
-	rules       atomic.Pointer[naming.Rules]
-	doubleWrite atomic.Bool  // the data model that does not serve is kept too
-	away        atomic.Int64 // see [naming.Env]
-	draw        func() naming.Version
-	repairs     repairs
-	activations atomic.Int64
-	restarts    atomic.Uint64
+	cfg             Config
+	directory       directory
+	props           *actor.Props // of the kind
+	system          *actor.ActorSystem
+	supervised      *actor.RootContext // spawns under the guardian
+	calls           *sync.Pool         // of *call
+	rules           atomic.Pointer[naming.Rules]
+	doubleWrite     atomic.Bool  // the non-serving data model is maintained too
+	lastUnreachable atomic.Int64 // see [naming.Env]
+	newVersion      func() naming.Version
+	repairs         repairs
+	activations     atomic.Int64
+	restarts        atomic.Uint64
 }
 
-// NewHost returns a host. Call [Host.Configure] and [Host.Place] once before it is used.
+// NewHost returns a host. Call [Host.Configure] and [Host.SetSystem] once before using it.
 func NewHost() *Host {
 	return &Host{calls: newCalls(), props: actor.PropsFromProducer(nil, actor.WithMailbox(newMailbox))}
 }
 
-// Configure gives the host what services need of their node.
+// Configure sets the host's dependencies.
 func (h *Host) Configure(cfg Config) {
-	h.cfg, h.draw = cfg, cfg.Time.Next
+	h.cfg, h.newVersion = cfg, cfg.Time.Next
 	h.rules.Store(cfg.Rules)
 	for i := range h.directory.shards {
 		h.directory.shards[i].reminders = newReminders(cfg.Clock.Now, h.remind)
 	}
 }
 
-// Place sets the actor system in which the grains run. They end with it.
+// SetSystem sets the actor system in which the grains run. They stop with it.
 func (h *Host) Place(system *actor.ActorSystem) {
 	h.system, h.supervised = system, system.Root.Copy().WithGuardian(supervisor{h})
 }
@@ -108,11 +110,11 @@ func (h *Host) Place(system *actor.ActorSystem) {
 // SetRules changes the rules for all services from their next step on.
 func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
 
-// MemberAway notes that a member of the cluster is unreachable now. Overlays of instances that
-// seem gone are kept until all members have been back for [naming.Rules].Remember.
-func (h *Host) MemberAway() { h.away.Store(int64(h.cfg.Clock.Now())) }
+// MarkMemberUnreachable records that a cluster member is unreachable now. Overrides of instances
+// that seem to be gone are kept until all members have been back for [naming.Rules].OverrideTTL.
+func (h *Host) MemberAway() { h.lastUnreachable.Store(int64(h.cfg.Clock.Now())) }
 
-// Rules returns the rules in force.
+// Rules returns the current rules.
 func (h *Host) Rules() *naming.Rules { return h.rules.Load() }
 
 // ErrMoved rejects a command without executing it, because the service is leaving this node, or
@@ -122,12 +124,13 @@ var ErrMoved = errors.New("the service is moving to another node")
 // env returns the environment for a step of the state machine.
 func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
-		Now: now, Rules: h.rules.Load(), Draw: h.draw, Present: h.cfg.Present,
-		Away: naming.Instant(h.away.Load()), DoubleWrite: h.doubleWrite.Load(),
+		Now: now, Rules: h.rules.Load(), Draw: h.newVersion, Present: h.cfg.Present,
+		Away: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
 	}
 }
 
-// watch has the persistent instances of a view health-checked; nil ends the checks of the service.
+// watch starts or updates the health checks of a view's persistent instances. A nil view stops
+// them.
 func (h *Host) watch(key naming.Key, v *naming.View) {
 	switch {
 	case h.cfg.Health == nil:
@@ -157,12 +160,12 @@ func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, versi
 
 // Request is a command that another node has forwarded.
 type Request struct {
-	From    string // the node
+	From    string // id of the sending node
 	Key     naming.Key
 	Command naming.Command
 	Version naming.Version
-	// Reply gets the result and the registrations that the command changed. The other node merges
-	// them, and so is their second replica. It must not block.
+	// Reply receives the result and the registrations that the command changed. The sending node
+	// merges them, and so holds their second copy. It must not block.
 	Reply func(naming.Result, []naming.Registration, error)
 }
 
@@ -212,7 +215,7 @@ func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
 	return harmless && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil
 }
 
-// countdown returns a function that calls then when it has been called n times; at once for 0.
+// countdown returns a function whose nth call runs then. If n is 0, then runs immediately.
 func countdown(n int, then func()) (one func()) {
 	var left atomic.Int64
 	left.Store(int64(n) + 1)
@@ -225,14 +228,14 @@ func countdown(n int, then func()) (one func()) {
 	return one
 }
 
-// Stats are the figures for metrics.
+// Stats holds the host's metrics.
 type Stats struct {
 	Grains      int64  // active or passivated
 	Activations int64  // active grains
-	Restarts    uint64 // since the start
+	Restarts    uint64 // since startup
 }
 
-// Stats returns the current figures.
+// Stats returns the current metrics.
 func (h *Host) Stats() Stats {
 	return Stats{Grains: h.directory.count.Load(), Activations: h.activations.Load(), Restarts: h.restarts.Load()}
 }

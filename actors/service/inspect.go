@@ -15,25 +15,25 @@ import (
 type Activation struct {
 	Identity string
 	Node     string        // id of the node that hosts it
-	Active   bool          // false: passivated
+	Active   bool          // false if passivated
 	PID      string        // empty while passivated
 	Mailbox  int64         // messages that wait or are being processed
-	Handled  uint64        // messages since the service came to this node, without inspections
-	Restarts uint64        // by its supervisor, in the same time
-	Idle     time.Duration // since it last handled a message; negative: it has handled none
+	Handled  uint64        // messages since this node took the service over, excluding inspections
+	Restarts uint64        // by the supervisor, over the same period
+	Idle     time.Duration // since the last message; negative if there was none
 }
 
 // Info is the detail view of a service.
 type Info struct {
 	Activation
-	Revision   uint64 // of the view that readers on its node see
+	Revision   uint64 // of the view that is published on its node
 	Serves     naming.Structure
 	V1, V2     int           // instances in each data model
-	V1State    *naming.View  // nil: the data model does not have the service, or is not kept
+	V1State    *naming.View  // nil if the data model lacks the service or is not maintained
 	V2State    *naming.View  // likewise
-	Pending    bool          // an operator has repaired the data model that does not serve
-	Committing bool          // waits for the store
-	LastBeat   time.Duration // since the last heartbeat or registration; negative: none on this node
+	Pending    bool          // an operator has repaired the non-serving data model
+	Committing bool          // a commit is in flight
+	LastBeat   time.Duration // since the last heartbeat or registration; negative if this node saw none
 }
 
 // row describes a service for the list. e.mu is held.
@@ -76,7 +76,7 @@ func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 }
 
 // inspect asks an active grain to describe itself. It does not count as activity.
-type inspect struct{ reply chan *Info } // capacity 1; nil: the grain failed
+type inspect struct{ reply chan *Info } // capacity 1; receives nil if the grain failed
 
 func (m *inspect) run(g *ServiceGrain) {
 	g.mergeBeats()
@@ -111,11 +111,11 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	select {
 	case info := <-m.reply:
 		if info == nil {
-			return nil, naming.Unavailable("service %s failed and is restarted; try again", key)
+			return nil, naming.Unavailable("service %s failed and is restarting; try again", key)
 		}
 		return info, nil
 	case <-ctx.Done():
-		return nil, naming.Unavailable("service %s did not answer in time: %w", key, ctx.Err())
+		return nil, naming.Unavailable("service %s did not respond in time: %w", key, ctx.Err())
 	}
 }
 
@@ -133,8 +133,8 @@ func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
 	return nil, e.active.pid
 }
 
-// List returns how many services of this node contain part in their identity, active or
-// passivated, and the first limit of them in order.
+// List returns the number of this node's services, active or passivated, whose identity contains
+// part, and the first limit of them by identity.
 func (h *Host) List(part string, limit int) (int, []Activation) {
 	var out []Activation
 	now := h.cfg.Clock.Now()

@@ -12,27 +12,27 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// Layout returns what the services of this node go by.
+// Layout returns the serving data model and whether double write is on.
 func (h *Host) Layout() naming.Layout {
 	return naming.Layout{Serves: h.cfg.Views.Structure(), DoubleWrite: h.doubleWrite.Load()}
 }
 
-// Relayout has all services go by a layout. Readers are shown it when it returns; a grain follows with its
-// next step.
+// SetLayout switches all services to a layout. Readers see it when SetLayout returns; each grain
+// adopts it at its next step.
 func (h *Host) Relayout(to naming.Layout) {
 	h.doubleWrite.Store(to.DoubleWrite)
-	behind := h.cfg.Views.Reshape(to.Serving())
-	for _, key := range slices.AppendSeq(behind, maps.Keys(h.repairs.all())) {
+	truncated := h.cfg.Views.Reshape(to.Serving())
+	for _, key := range slices.AppendSeq(truncated, maps.Keys(h.repairs.all())) {
 		if e := h.directory.find(key); e != nil {
 			h.post(e, changed{})
 		}
 	}
 }
 
-// serves returns the structure by which readers are shown a service.
+// serves returns the data model in which readers see a service.
 func (h *Host) serves(e *entry) naming.Structure { return h.cfg.Views.Serves(int(e.partition)) }
 
-// derive returns a view in a data model; nil: that model is not kept.
+// derive converts a view to a data model. It returns nil if that model is not maintained.
 func (h *Host) derive(v *naming.View, x naming.Structure) *naming.View {
 	if !h.Layout().Keeps(x) {
 		return nil
@@ -40,46 +40,46 @@ func (h *Host) derive(v *naming.View, x naming.Structure) *naming.View {
 	return v.As(x)
 }
 
-// Repair is what an operator has done to the state of a service that does not serve.
+// Repair describes an operator's direct writes to a service in the non-serving data model.
 type Repair struct {
-	Writes      int // 0: it was not written to
+	Writes      int // 0 if there were none
 	Held        Count
 	Differences []string
 }
 
-// repairs has those that last, by service.
+// repairs holds the repairs that are still in effect.
 type repairs struct {
-	mu sync.Mutex
-	by map[naming.Key]Repair
+	mu    sync.Mutex
+	byKey map[naming.Key]Repair
 }
 
 func (r *repairs) set(key naming.Key, to Repair) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if to.Writes == 0 {
-		delete(r.by, key)
+		delete(r.byKey, key)
 		return
 	}
-	if r.by == nil {
-		r.by = map[naming.Key]Repair{}
+	if r.byKey == nil {
+		r.byKey = map[naming.Key]Repair{}
 	}
-	r.by[key] = to
+	r.byKey[key] = to
 }
 
 func (r *repairs) has(key naming.Key) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.by[key].Writes > 0
+	return r.byKey[key].Writes > 0
 }
 
-// all returns a copy: grains wait for the lock.
+// all returns a copy, so that callers do not hold a lock that grains need.
 func (r *repairs) all() map[naming.Key]Repair {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return maps.Clone(r.by)
+	return maps.Clone(r.byKey)
 }
 
-// reportRepairs tells the node when an operator has repaired the service, and when that has ended.
+// reportRepairs tells the host when a repair of the service begins, changes or ends.
 func (g *ServiceGrain) reportRepairs() {
 	n := g.state.Repairs()
 	if n == g.repairs {
@@ -94,23 +94,23 @@ func (g *ServiceGrain) reportRepairs() {
 }
 
 const (
-	maxDifferences = 5  // of a service that are told
-	maxDiffering   = 10 // services that are named
+	maxDifferences = 5  // reported for each service
+	maxDiffering   = 10 // services reported by name
 )
 
-// Differing returns how many services of this node differ between the structures, because an operator
-// wrote to one of the two alone, and the first of them by name.
+// Differing returns how many of this node's services differ between the data models because an
+// operator wrote to only one of them, and the first few by name.
 func (h *Host) Differing() (int, []switchover.Differing) {
 	var out []switchover.Differing
 	for key, r := range h.repairs.all() {
-		text := fmt.Sprintf("an operator wrote to one structure alone; the double write puts it right within %v", service.RepairTime)
+		text := fmt.Sprintf("an operator wrote to only one data model; double write will reconcile them within %v", service.RepairTime)
 		out = append(out, switchover.Differing{Service: upgradeName(key), Differences: append([]string{text}, r.Differences...)})
 	}
 	slices.SortFunc(out, func(a, b switchover.Differing) int { return cmp.Compare(a.Service, b.Service) })
 	return len(out), out[:min(maxDiffering, len(out))]
 }
 
-// upgradeName is how Nacos's upgrade metrics name a service.
+// upgradeName formats a service name as Nacos's upgrade metrics do.
 func upgradeName(key naming.Key) string {
 	return key.Namespace + "##" + key.Grouped()
 }

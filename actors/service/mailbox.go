@@ -24,7 +24,7 @@ const maxRun = 64
 
 func newMailbox() actor.Mailbox { return &mailbox{} }
 
-// RegisterHandlers implements actor.Mailbox. The dispatcher is of no use here.
+// RegisterHandlers implements actor.Mailbox. The dispatcher is not used.
 func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatcher) {
 	m.invoker = invoker
 }
@@ -77,7 +77,8 @@ func (m *mailbox) PostSystemMessage(message any) {
 	m.run(0)
 }
 
-// run processes the queues, system messages first. done counts those that it has processed.
+// run processes the queues, system messages first. done is the number of messages that this
+// goroutine has already processed.
 func (m *mailbox) run(done int) {
 	for ; ; done++ {
 		message, system, ok := m.next()
@@ -92,12 +93,12 @@ func (m *mailbox) run(done int) {
 	}
 }
 
-// next takes a message; when there is none the actor is idle from then on.
+// next dequeues a message. If there is none, it marks the actor idle.
 func (m *mailbox) next() (message any, system, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for len(m.system) > 0 {
-		message, m.system = take(m.system)
+		message, m.system = pop(m.system)
 		switch message.(type) {
 		case *actor.SuspendMailbox:
 			m.suspended = true
@@ -108,15 +109,15 @@ func (m *mailbox) next() (message any, system, ok bool) {
 		}
 	}
 	if !m.suspended && len(m.user) > 0 {
-		message, m.user = take(m.user)
+		message, m.user = pop(m.user)
 		return message, false, true
 	}
 	m.running = false
 	return nil, false, false
 }
 
-// take removes the first of a queue and lets go of the memory of an empty one.
-func take(queue []any) (any, []any) {
+// pop removes the head of a queue, and frees the queue's memory once it is empty.
+func pop(queue []any) (any, []any) {
 	first := queue[0]
 	queue[0] = nil
 	if len(queue) == 1 {

@@ -65,14 +65,14 @@ func (h *Host) releasePassivated(e *entry) bool {
 
 // forwardBeats tells the next owner when each instance last sent a heartbeat.
 func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
-	var heard []Heard
+	var list []Heard
 	for _, in := range instances {
 		if in.Ephemeral && in.Clock.Heard() != 0 {
-			heard = append(heard, Heard{in.Addr(), in.Clock.Heard()})
+			list = append(list, Heard{in.Addr(), in.Clock.Heard()})
 		}
 	}
-	if len(heard) > 0 {
-		h.cfg.Forward(key, heard)
+	if len(list) > 0 {
+		h.cfg.Forward(key, list)
 	}
 }
 

@@ -51,26 +51,27 @@ func (g *ServiceGrain) publish() {
 		g.held = g.held[:0]
 		return
 	}
-	g.uncovering = slices.ContainsFunc(g.records, uncovers)
+	g.removesOverride = slices.ContainsFunc(g.records, isOverrideRemoval)
 	// A node that forwarded a command merges the response, so it counts as a replica.
-	var own, others []*call
+	var local, forwarded []*call
 	for _, c := range g.held {
 		if c.reply == nil {
-			own = append(own, c)
+			local = append(local, c)
 		} else {
-			others = append(others, c)
+			forwarded = append(forwarded, c)
 		}
 	}
-	// Also what this node knew already: the previous owner may have died before it reached all nodes.
-	place := cfg.Replicas.Publish(g.key, changes, len(own) > 0, informed(g.held, len(changes)))
+	// Replicate even what this node already had: the previous owner may have died before it reached
+	// all nodes.
+	seq := cfg.Replicas.Publish(g.key, changes, len(local) > 0, informedNode(g.held, len(changes)))
 	// From here on the calls wait for the replicas, not for the grain. Until here a panic fails them.
 	g.pending.Add(-int64(len(g.held)))
 	g.held = nil
-	for have, calls := range [][]*call{own, others} {
+	for copies, calls := range [][]*call{local, forwarded} {
 		if len(calls) > 0 {
-			cfg.Replicas.Await(place, have, func() {
+			cfg.Replicas.Await(seq, copies, func() {
 				for _, c := range calls {
-					c.answer()
+					c.complete()
 				}
 			})
 		}
@@ -80,10 +81,10 @@ func (g *ServiceGrain) publish() {
 	}
 }
 
-// informed returns the node that learns all n changes from the responses to its calls, or "".
-func informed(calls []*call, n int) string {
+// informedNode returns the node that gets all n changes in the responses to its calls, or "".
+func informedNode(calls []*call, n int) string {
 	for _, c := range calls {
-		if _, ok := client(c.cmd); !ok || c.from != calls[0].from {
+		if _, ok := ephemeralTarget(c.cmd); !ok || c.from != calls[0].from {
 			return "" // only responses to registrations carry all changes
 		}
 		n -= len(c.changes)
@@ -95,6 +96,6 @@ func informed(calls []*call, n int) string {
 }
 
 func (g *ServiceGrain) reply(c *call) {
-	c.answer()
+	c.complete()
 	g.pending.Add(-1)
 }

@@ -25,12 +25,12 @@ type reminders struct {
 }
 
 type due struct {
-	at naming.Instant
-	of *entry
+	at    naming.Instant
+	entry *entry
 }
 
 func newReminders(now func() naming.Instant, fire func(*entry)) *reminders {
-	earlier := func(a, b due) bool { return a.at < b.at || a.at == b.at && a.of.key.Compare(b.of.key) < 0 }
+	earlier := func(a, b due) bool { return a.at < b.at || a.at == b.at && a.entry.key.Compare(b.entry.key) < 0 }
 	return &reminders{now: now, fire: fire, queue: btree.NewBTreeGOptions(earlier, btree.Options{NoLocks: true})}
 }
 
@@ -45,7 +45,7 @@ func (r *reminders) set(e *entry, at naming.Instant) {
 	r.delete(e)
 	e.reminder.Store(int64(at))
 	r.queue.Set(due{at, e})
-	if first, _ := r.queue.Min(); first.of == e {
+	if first, _ := r.queue.Min(); first.entry == e {
 		r.reset(at)
 	}
 }
@@ -79,8 +79,8 @@ func (r *reminders) fireDue() {
 	first, more := r.queue.Min()
 	for ; more && first.at <= now; first, more = r.queue.Min() {
 		r.queue.PopMin()
-		first.of.reminder.Store(0)
-		all = append(all, first.of)
+		first.entry.reminder.Store(0)
+		all = append(all, first.entry)
 	}
 	if more {
 		r.reset(first.at)

@@ -36,7 +36,7 @@ func (g *ServiceGrain) restarting() {
 	lost, state, loaded := g.work, g.state, g.loaded
 	g.work, g.loaded = work{}, false
 
-	err := fmt.Errorf("service %s failed at this request and was restarted; the log of its node has the cause", g.key)
+	err := fmt.Errorf("service %s failed on this request and was restarted; see the log of its node for the cause", g.key)
 	if c := lost.call; c != nil {
 		c.err = err
 		g.reply(c)
@@ -63,7 +63,7 @@ func (g *ServiceGrain) restarting() {
 // failCalls responds to calls whose outcome was lost in a restart.
 func (g *ServiceGrain) failCalls(calls []*call) {
 	for _, c := range calls {
-		c.err = naming.Unavailable("service %s was restarted before it could answer; try again", g.key)
+		c.err = naming.Unavailable("service %s was restarted before it could respond; try again", g.key)
 		g.reply(c)
 	}
 }

@@ -32,7 +32,7 @@ const (
 // The name repeats the package's because it is the name that the design uses.
 type UpgradeCoordinator struct {
 	node  *Upgrade
-	tally *switchover.Coordinator // the votes, and what follows from them
+	tally *switchover.Coordinator // counts the votes and picks the next action
 
 	members  []Member
 	version  uint64    // of the decision in the store, for compare-and-swap
@@ -47,7 +47,7 @@ type UpgradeCoordinator struct {
 // Kinds returns the grain kind to start the cluster with.
 func (u *Upgrade) Kinds() []*pacluster.Kind {
 	return []*pacluster.Kind{{Kind: Kind, Props: u.meter.Props(func() actor.Actor {
-		return &UpgradeCoordinator{node: u, tally: switchover.New(u.Rules, firstQuestion())}
+		return &UpgradeCoordinator{node: u, tally: switchover.New(u.Rules, firstRound())}
 	})}}
 }
 
@@ -103,7 +103,7 @@ func (c *UpgradeCoordinator) Receive(ctx actor.Context) {
 	}
 }
 
-// step counts the votes and does what follows from them.
+// step counts the votes and acts on the result.
 func (c *UpgradeCoordinator) step(ctx actor.Context) {
 	if !c.ticked {
 		return
@@ -121,15 +121,15 @@ func (c *UpgradeCoordinator) step(ctx actor.Context) {
 		if c.decided {
 			c.node.Reached("upgrade.before-done")
 		}
-		c.node.Logger.Info("all members follow the decision", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "took", max(0, next.Took))
+		c.node.Logger.Info("all members have applied the decision", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "took", max(0, next.Took))
 	}
 	if next.Commit != nil { // all have confirmed, or a 1.X node has joined
 		c.broadcast(ctx, *next.Commit)
 	}
 }
 
-// commitTime bounds the write of a decision. One that timed out may still have been committed.
-const commitTime = 5 * time.Second
+// commitTimeout limits the write of a decision. One that timed out may still have been committed.
+const commitTimeout = 5 * time.Second
 
 // broadcast publishes a decision to all nodes by committing it to the raft store. Each node gets it
 // from its replica, in [Upgrade.decided], so one that is down now cannot miss it. The write is a
@@ -140,8 +140,8 @@ func (c *UpgradeCoordinator) broadcast(ctx actor.Context, s switchover.State) {
 	c.decided = true // all may have applied it before the store responds
 	node.Reached("upgrade.before-commit")
 	root, self, version := ctx.ActorSystem().Root, ctx.Self(), c.version
-	go func() { // ends with the timeout at the latest
-		wait, cancel := context.WithTimeout(context.Background(), commitTime)
+	go func() { // bounded by the timeout
+		wait, cancel := context.WithTimeout(context.Background(), commitTimeout)
 		defer cancel()
 		_, err := node.Store.PutDocument(wait, Document, version, s.Encode())
 		if err == nil {
@@ -157,7 +157,7 @@ func (c *UpgradeCoordinator) committed(m *committed) {
 		c.node.wake.Send()
 		return
 	}
-	c.node.Logger.Warn("a decision was not written, or may not have been; it is made again if it still has to be", "epoch", m.epoch, "err", m.err)
+	c.node.Logger.Warn("the decision may not have been committed; it will be retried if it is still needed", "epoch", m.epoch, "err", m.err)
 	c.tally.Failed(c.node.Clock.Now())
 	if m.epoch == c.closeEpoch {
 		c.replyToClosers(m.err)
@@ -176,7 +176,7 @@ func (c *UpgradeCoordinator) sendAll(m *actorpb.UpgradeAsk) {
 	}
 }
 
-// observe takes the membership, which is who may vote, and the decision in the store.
+// observe updates the membership, which determines the voters, and the stored decision.
 func (c *UpgradeCoordinator) observe(t *tick) {
 	now := c.node.Clock.Now()
 	c.members, c.version, c.ticked = t.topology.Members, t.version, true

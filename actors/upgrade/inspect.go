@@ -11,11 +11,11 @@ import (
 	"nactor/actors/service"
 )
 
-// Actor describes the coordinator, on whichever node it is, without activating it. Kind
-// [naming.KindUnavailable] when no node has it, or that node does not respond.
+// Actor describes the coordinator, on whichever node it is, without activating it. The error is of
+// kind [naming.KindUnavailable] if no node owns it, or that node does not respond.
 func (u *Upgrade) Actor(ctx context.Context) (query.Actor, error) {
 	owner := u.owner()
-	a, err := u.ask(ctx, owner, func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id, Actor: true} })
+	a, err := u.call(ctx, owner, func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id, Actor: true} })
 	if err != nil {
 		return query.Actor{}, err
 	}
@@ -24,7 +24,7 @@ func (u *Upgrade) Actor(ctx context.Context) (query.Actor, error) {
 	return row, nil
 }
 
-// Actors lists the coordinator if it matches and its node responds; see [query.Asker.Actors].
+// Actors lists the coordinator if it matches and its node responds; see [query.Querier.Actors].
 func (u *Upgrade) Actors(ctx context.Context, f query.Filter) (int, []query.Actor) {
 	if !strings.Contains(Identity, f.Name) || f.Node != "" && f.Node != u.owner() {
 		return 0, nil

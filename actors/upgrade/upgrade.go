@@ -22,7 +22,7 @@ import (
 	"nactor/internal/wake"
 )
 
-// Inbox is the name under which other nodes send the messages of the upgrade.
+// Inbox is the inbox for upgrade messages from other nodes.
 const Inbox = "upgrade"
 
 // Document is the name of the decision in the store.
@@ -30,94 +30,93 @@ const Document = "upgrade"
 
 // Services is what is upgraded. [*actors.Services] implements it.
 type Services interface {
-	// Relayout has all services of this node go by a layout.
+	// SetLayout switches all services of this node to a layout.
 	Relayout(to naming.Layout)
-	// Differing returns how many services differ between the structures, and the first of them.
+	// Differing returns how many services differ between the data models, and the first few.
 	Differing() (int, []switchover.Differing)
 	Stats() service.Stats
 }
 
-// Placement is where the coordinator lives. Package cluster implements it.
+// Placement activates and retires the coordinator. Package cluster implements it.
 type Placement interface {
 	System() *actor.ActorSystem
 	Activate(kind, identity string) *actor.PID
 	Retire(kind, identity string, pid *actor.PID)
 }
 
-// Config is what the upgrade needs of its node.
+// Config holds the dependencies of an [Upgrade].
 type Config struct {
 	Logger  *slog.Logger // naming-server.log
 	Clock   clock.Clock
 	Self    string // id of this node
-	Process string // of this life of it
-	Version string // of Nacos, as it presents itself: below 2.0 it has no vote
+	Process string // identifies the current run of this node
+	Version string // the Nacos version that it reports; below 2.0 it has no vote
 	Rules   switchover.Rules
-	// Without1X: this node is told that a new cluster has nothing to do with 1.X.
+	// Without1X says that a new cluster need not support 1.X nodes.
 	Without1X bool
 	Store     document.Store
 	Services  Services
 	Peers     actors.Peers
 	Place     Placement
-	// Topology tells who is here. It is asked several times a second.
+	// Topology returns the current membership. It is called several times a second.
 	Topology func() *Topology
-	// Lacks tells what this node waits for besides its services, a sentence each.
+	// Blockers returns what this node waits for besides its services, one sentence for each.
 	Lacks func() []string
-	// Announce tells the other nodes whether this one is ready (nil: it does not say), and
-	// that double write is closed.
+	// Announce tells the other nodes whether this one is ready (nil if it does not say), and
+	// whether double write is closed.
 	Announce func(ready *bool, closed bool)
-	// Reached is called at points of the way at which tests make a node fail. nil: nothing.
+	// FaultPoint is called at the points where tests inject failures. It may be nil.
 	Reached func(point string)
 }
 
-// Topology is what the upgrade needs to know of the cluster. Immutable.
+// Topology is the membership as the upgrade needs it. It is immutable.
 type Topology struct {
 	Members []Member
-	Owner   string // id of the node that has the coordinator; "": none
+	Owner   string // id of the coordinator's node, or ""
 }
 
-// Member is a node, and what it says of itself.
+// Member is a node with the state that it announces.
 type Member struct {
 	switchover.Member
-	Ready *bool // readyToUpgrade; nil: does not say
+	Ready *bool // readyToUpgrade; nil if not announced
 }
 
 // Upgrade is one node's part in the upgrade.
 type Upgrade struct {
 	Config
-	questions *query.Questions
-	topology  atomic.Pointer[Topology]
-	stored    document.Watched[switchover.State] // newest decision in the store
-	applied   atomic.Pointer[switchover.State]   // that this node goes by
-	followed  wake.Change                        // of applied
-	begun     chan struct{}                      // closed once it goes by any
-	wake      wake.Signal                        // something has changed
-	round     atomic.Uint64                      // newest question that was asked
-	nudged    atomic.Bool                        // a coordinator has not heard yet what this node goes by
-	refused   map[string]bool                    // processes of 1.X that were refused; Run's
-	news      chan announcement                  // capacity 1: what to tell the others
+	requests       *query.Questions
+	topology       atomic.Pointer[Topology]
+	stored         document.Watched[switchover.State] // latest decision in the store
+	applied        atomic.Pointer[switchover.State]   // the decision in effect on this node
+	appliedChanged wake.Change                        // signals changes of applied
+	started        chan struct{}                      // closed once a decision is applied
+	wake           wake.Signal                        // wakes Run
+	round          atomic.Uint64                      // the coordinator's latest poll
+	reminded       atomic.Bool                        // the coordinator wants to know which decision is applied
+	rejected       map[string]bool                    // 1.X processes already logged as rejected; used only by Run
+	announcements  chan announcement                  // capacity 1; the latest one not yet sent
 
-	coordinator atomic.Pointer[actor.PID] // nil: it is not active on this node
+	coordinator atomic.Pointer[actor.PID] // nil unless it is active on this node
 	meter       query.Meter               // of the coordinator
 }
 
-// announcement is what a node says of itself to all others.
+// announcement is the state that a node announces to all others.
 type announcement struct {
 	ready  *bool
 	closed bool
 }
 
-// tickEvery is how often the coordinator looks at the time.
+// tickEvery is how often the coordinator gets a tick.
 const tickEvery = 200 * time.Millisecond
 
-// New returns a node's part in the upgrade, which goes by nothing before Begin.
+// New returns a node's part in the upgrade. It applies no decision before Start.
 func New() *Upgrade {
-	u := &Upgrade{questions: query.NewQuestions(), wake: wake.New(), news: make(chan announcement, 1), refused: map[string]bool{}, begun: make(chan struct{})}
+	u := &Upgrade{requests: query.NewQuestions(), wake: wake.New(), announcements: make(chan announcement, 1), rejected: map[string]bool{}, started: make(chan struct{})}
 	u.topology.Store(&Topology{})
 	return u
 }
 
-// Configure tells what the upgrade needs of its node. To be called once, before any method
-// below.
+// Configure sets the dependencies. Call it once, before any other method.
 func (u *Upgrade) Configure(cfg Config) {
 	u.Config = cfg
 	if u.Reached == nil {
@@ -126,40 +125,39 @@ func (u *Upgrade) Configure(cfg Config) {
 	u.topology.Store(u.Topology())
 }
 
-// Begin takes up what the store says, which must have caught up with the other nodes'. It
-// returns when the services of this node go by it. To be called each time that the node joins the others.
+// Start applies the stored decision, and returns once this node's services use it. The store must
+// have caught up with the other nodes. Call it each time the node joins the cluster.
 func (u *Upgrade) Begin(ctx context.Context) error {
 	if u.applied.Load() != nil {
 		return u.CatchUp(ctx)
 	}
 	if err := document.Follow(u.Store, Document, u.decided, func(err error) {
-		u.Logger.Error("what the store says of the upgrade is not understood: this node stays as it is", "err", err)
+		u.Logger.Error("cannot decode the stored upgrade decision: this node keeps its current mode", "err", err)
 	}); err != nil {
 		return err
 	}
 	state := u.Stored()
 	u.Services.Relayout(u.layout(state))
 	u.applied.Store(&state)
-	u.Logger.Info("starts with the decision of the cluster", "mode", state.Mode, "epoch", state.Epoch, "doubleWrite", state.DoubleWrite, "cause", state.Cause)
+	u.Logger.Info("starting with the cluster's upgrade decision", "mode", state.Mode, "epoch", state.Epoch, "doubleWrite", state.DoubleWrite, "cause", state.Cause)
 	u.announce(announcement{nil, state.Closed()})
-	close(u.begun)
+	close(u.started)
 	return nil
 }
 
-// CatchUp waits until Run has this node go by what the store says now.
+// CatchUp waits until Run has applied the decision that is now in the store.
 func (u *Upgrade) CatchUp(ctx context.Context) error {
 	value, version, err := u.Store.Document(Document)
 	if err != nil {
 		return err
 	}
-	if _, err := u.note(value, version); err != nil {
+	if _, err := u.record(value, version); err != nil {
 		return err
 	}
-	return u.followed.Await(ctx, func() bool { return u.State().Epoch >= u.Stored().Epoch })
+	return u.appliedChanged.Await(ctx, func() bool { return u.State().Epoch >= u.Stored().Epoch })
 }
 
-// layout returns how a service is kept under a decision. A 1.X node has the 1.x structure,
-// whatever was decided.
+// layout returns the layout for a decision. A 1.X node uses the 1.x data model regardless.
 func (u *Upgrade) layout(s switchover.State) naming.Layout {
 	if switchover.Old(u.Version) {
 		return naming.Layout{Serves: naming.V1}
@@ -167,7 +165,7 @@ func (u *Upgrade) layout(s switchover.State) naming.Layout {
 	return naming.Layout{Serves: naming.Structure(s.Mode), DoubleWrite: s.DoubleWrite}
 }
 
-// State returns what this node goes by.
+// State returns the decision in effect on this node.
 func (u *Upgrade) State() switchover.State {
 	if s := u.applied.Load(); s != nil {
 		return *s
@@ -175,7 +173,7 @@ func (u *Upgrade) State() switchover.State {
 	return switchover.Initial()
 }
 
-// Stored returns the last decision that this node has heard of.
+// Stored returns the latest decision that this node knows of.
 func (u *Upgrade) Stored() switchover.State {
 	if s, version := u.stored.Newest(); version > 0 {
 		return s
@@ -183,13 +181,14 @@ func (u *Upgrade) Stored() switchover.State {
 	return switchover.Initial()
 }
 
-// decided takes up what the store says.
+// decided is called with each decision that the store delivers.
 func (u *Upgrade) decided(value []byte, version uint64) error {
-	news, err := u.note(value, version)
-	if !news || u.applied.Load() == nil {
+	isNew, err := u.record(value, version)
+	if !isNew || u.applied.Load() == nil {
 		return err
 	}
-	// When the store's leader dies now, the others would learn of it only from the next one.
+	// Relay it: if the store's leader dies now, the others would learn of it only from the next
+	// leader.
 	for _, m := range u.topology.Load().Members {
 		if m.Up && m.ID != u.Self {
 			u.Peers.Send(m.ID, Inbox, &actorpb.UpgradeDecided{Version: version, Decision: value})
@@ -198,8 +197,8 @@ func (u *Upgrade) decided(value []byte, version uint64) error {
 	return nil
 }
 
-// note takes up a decision, and reports whether it is news.
-func (u *Upgrade) note(value []byte, version uint64) (news bool, err error) {
+// record records a decision, and reports whether it is new.
+func (u *Upgrade) record(value []byte, version uint64) (isNew bool, err error) {
 	state, err := switchover.Decode(value)
 	if err != nil || !u.stored.Note(state, version) {
 		return false, err
@@ -208,35 +207,36 @@ func (u *Upgrade) note(value []byte, version uint64) (news bool, err error) {
 	return true, nil
 }
 
-// Changed tells that who is here has changed.
+// Changed reports a membership change.
 func (u *Upgrade) Changed() { u.wake.Send() }
 
-// announce has the others told; only the newest counts.
+// announce queues an announcement, replacing any that has not been sent.
 func (u *Upgrade) announce(a announcement) {
 	select {
-	case <-u.news:
+	case <-u.announcements:
 	default:
 	}
-	u.news <- a
+	u.announcements <- a
 }
 
-// Run checks, votes and follows until ctx ends, once [Upgrade.Begin] has returned. To be called once.
+// Run waits for [Upgrade.Start], and then checks, votes and applies decisions until ctx is done.
+// Call it once.
 func (u *Upgrade) Run(ctx context.Context) {
 	select {
-	case <-u.begun:
+	case <-u.started:
 	case <-ctx.Done():
 		return
 	}
 	t := time.NewTicker(tickEvery)
 	defer t.Stop()
-	var telling sync.WaitGroup
-	defer telling.Wait()
-	telling.Go(func() { u.tellMembers(ctx) })
+	var announcer sync.WaitGroup
+	defer announcer.Wait()
+	announcer.Go(func() { u.runAnnouncer(ctx) })
 	v := newVoter(u)
 	for {
 		u.topology.Store(u.Topology())
-		u.follow()
-		v.look(time.Now())
+		u.applyDecision()
+		v.check(time.Now())
 		u.coordinate()
 		select {
 		case <-t.C:
@@ -247,11 +247,12 @@ func (u *Upgrade) Run(ctx context.Context) {
 	}
 }
 
-// tellMembers carries announcements, which wait for somebody to hear them.
-func (u *Upgrade) tellMembers(ctx context.Context) {
+// runAnnouncer sends the announcements. It has its own goroutine because Announce blocks until a
+// peer has received one.
+func (u *Upgrade) runAnnouncer(ctx context.Context) {
 	for {
 		select {
-		case a := <-u.news:
+		case a := <-u.announcements:
 			u.Announce(a.ready, a.closed)
 		case <-ctx.Done():
 			return
@@ -259,10 +260,10 @@ func (u *Upgrade) tellMembers(ctx context.Context) {
 	}
 }
 
-// follow makes the services go by the newest decision.
-func (u *Upgrade) follow() {
+// applyDecision switches the services to the latest decision.
+func (u *Upgrade) applyDecision() {
 	next, now := u.Stored(), *u.applied.Load()
-	u.refuse(next)
+	u.logRejected(next)
 	if next.Epoch <= now.Epoch {
 		return
 	}
@@ -270,37 +271,38 @@ func (u *Upgrade) follow() {
 	u.Services.Relayout(u.layout(next))
 	u.Reached("upgrade.mid-flip")
 	u.applied.Store(&next)
-	u.followed.Tell()
+	u.appliedChanged.Tell()
 	took := time.Since(began)
-	u.Logger.Info("follows a decision of the cluster", "mode", next.Mode, "epoch", next.Epoch, "doubleWrite", next.DoubleWrite, "cause", next.Cause, "took", took)
+	u.Logger.Info("applied an upgrade decision", "mode", next.Mode, "epoch", next.Epoch, "doubleWrite", next.DoubleWrite, "cause", next.Cause, "took", took)
 	u.wake.Send()
 }
 
-// refuse tells of 1.X nodes that come too late.
-func (u *Upgrade) refuse(s switchover.State) {
+// logRejected logs the 1.X nodes that join after double write was closed.
+func (u *Upgrade) logRejected(s switchover.State) {
 	if !s.Closed() {
 		return
 	}
 	for _, m := range u.topology.Load().Members {
-		if m.Up && switchover.Old(m.Version) && !u.refused[m.Process] {
-			u.refused[m.Process] = true
-			u.Logger.Warn("a 1.X node is refused: double write is closed, a downgrade is no longer possible",
+		if m.Up && switchover.Old(m.Version) && !u.rejected[m.Process] {
+			u.rejected[m.Process] = true
+			u.Logger.Warn("a 1.X node is rejected: double write is closed, a downgrade is no longer possible",
 				"node", m.Address, "version", m.Version, "closed", s.DecidedAt, "cause", s.Cause)
 		}
 	}
 }
 
-// coordinate wakes the coordinator if it belongs here, or lets it know that it no longer
-// does.
+// coordinate sends a tick to the coordinator, which activates it if this node owns it, and retires
+// it if this node no longer does.
 func (u *Upgrade) coordinate() {
 	state, version := u.stored.Newest()
-	u.tell(&tick{u.topology.Load(), state, version})
+	u.sendToCoordinator(&tick{u.topology.Load(), state, version})
 }
 
 func (u *Upgrade) owner() string { return u.topology.Load().Owner }
 
-// tell sends a message to the coordinator if it is on this node.
-func (u *Upgrade) tell(message any) bool {
+// sendToCoordinator sends a message to the coordinator, and returns false if it is not on this
+// node.
+func (u *Upgrade) sendToCoordinator(message any) bool {
 	pid := u.Place.Activate(Kind, Identity)
 	if pid == nil {
 		return false
@@ -309,42 +311,42 @@ func (u *Upgrade) tell(message any) bool {
 	return true
 }
 
-// Inboxes returns what takes the messages of other nodes.
+// Inboxes returns the handler for messages from other nodes, by inbox name.
 func (u *Upgrade) Inboxes() map[string]func(from string, message proto.Message) {
 	return map[string]func(string, proto.Message){Inbox: u.receive}
 }
 
-// receive takes messages of other nodes, and this node's to itself. Those for a coordinator
-// that is not here are dropped: whoever sent them finds out who has it.
+// receive handles messages from other nodes and from this one. Messages for a coordinator that is
+// not on this node are dropped; the sender will find its new owner.
 func (u *Upgrade) receive(from string, message proto.Message) {
 	if u.applied.Load() == nil {
-		return // not begun; what matters is sent again
+		return // not started; anything important is resent
 	}
 	switch m := message.(type) {
 	case *actorpb.UpgradeReport:
 		if report, err := fromReport(from, m); err == nil {
-			u.tell(&report)
+			u.sendToCoordinator(&report)
 		}
 	case *actorpb.UpgradeAsk:
-		u.asked(m)
+		u.receivePoll(m)
 	case *actorpb.UpgradeDecided:
-		if _, err := u.note(m.Decision, m.Version); err != nil {
-			u.Logger.Warn("a decision that another node tells of is not understood", "from", from, "err", err)
+		if _, err := u.record(m.Decision, m.Version); err != nil {
+			u.Logger.Warn("cannot decode an upgrade decision from another node", "from", from, "err", err)
 		}
 	case *actorpb.UpgradeExplain:
 		if m.Actor {
 			u.send(from, &actorpb.UpgradeAnswer{Id: m.Id, Actor: u.activation()})
 			return
 		}
-		u.tell(&explain{reply: func(e switchover.Explanation) { u.send(from, toExplanation(m.Id, e)) }})
+		u.sendToCoordinator(&explain{reply: func(e switchover.Explanation) { u.send(from, toExplanation(m.Id, e)) }})
 	case *actorpb.UpgradeClose:
-		u.tell(&closing{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
+		u.sendToCoordinator(&closing{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
 	case *actorpb.UpgradeAnswer:
-		u.questions.Answer(m.Id, m)
+		u.requests.Answer(m.Id, m)
 	}
 }
 
-// send sends a message to a node, also to this one.
+// send sends a message to a node, which may be this one.
 func (u *Upgrade) send(to string, message proto.Message) {
 	if to == u.Self {
 		u.receive(to, message)
@@ -353,45 +355,45 @@ func (u *Upgrade) send(to string, message proto.Message) {
 	u.Peers.Send(to, Inbox, message)
 }
 
-// asked takes note of a question of the coordinator.
-func (u *Upgrade) asked(m *actorpb.UpgradeAsk) {
+// receivePoll records the coordinator's request for a vote or a report.
+func (u *Upgrade) receivePoll(m *actorpb.UpgradeAsk) {
 	if m.Round != 0 {
 		u.round.Store(m.Round)
 	} else {
-		u.nudged.Store(true)
+		u.reminded.Store(true)
 	}
 	u.wake.Send()
 }
 
-// Explain returns where the upgrade stands, as the coordinator sees it. Kind
-// [naming.KindUnavailable] when that does not answer.
+// Explain returns the status of the upgrade as the coordinator sees it. The error is of kind
+// [naming.KindUnavailable] if the coordinator does not respond.
 func (u *Upgrade) Explain(ctx context.Context) (switchover.Explanation, error) {
-	a, err := u.ask(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id} })
+	a, err := u.call(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id} })
 	if err != nil {
 		return switchover.Explanation{}, err
 	}
 	return fromExplanation(a)
 }
 
-// Close closes double write for good, and returns when that is decided and this node goes by
-// it. Kinds: [naming.KindInvalid] when it cannot be closed now, with the reason;
-// [naming.KindUnavailable] when nobody could decide in time.
+// Close closes double write permanently, and returns once this node has applied that decision. The
+// error is of kind [naming.KindInvalid], with the reason, if it cannot be closed now, and
+// [naming.KindUnavailable] if no decision was made in time.
 func (u *Upgrade) Close(ctx context.Context) error {
-	if _, err := u.ask(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeClose{Id: id} }); err != nil {
+	if _, err := u.call(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeClose{Id: id} }); err != nil {
 		return err
 	}
-	if err := u.followed.Await(ctx, func() bool { return u.State().Closed() }); err != nil {
-		return naming.Unavailable("double write has been closed, but this node has not followed yet: %w", err)
+	if err := u.appliedChanged.Await(ctx, func() bool { return u.State().Closed() }); err != nil {
+		return naming.Unavailable("double write has been closed, but this node has not applied the decision yet: %w", err)
 	}
 	return nil
 }
 
-// ask puts a question to the coordinator, which is on node to.
-func (u *Upgrade) ask(ctx context.Context, to string, question func(id uint64) proto.Message) (*actorpb.UpgradeAnswer, error) {
+// call sends a request to the coordinator on node to.
+func (u *Upgrade) call(ctx context.Context, to string, request func(id uint64) proto.Message) (*actorpb.UpgradeAnswer, error) {
 	if to == "" {
 		return nil, naming.Unavailable("no node is ready to coordinate the upgrade; try again later")
 	}
-	a, err := query.Ask[*actorpb.UpgradeAnswer](ctx, u.questions, to, func(id uint64) { u.send(to, question(id)) })
+	a, err := query.Ask[*actorpb.UpgradeAnswer](ctx, u.requests, to, func(id uint64) { u.send(to, request(id)) })
 	if err != nil {
 		return nil, err
 	}
@@ -401,6 +403,6 @@ func (u *Upgrade) ask(ctx context.Context, to string, question func(id uint64) p
 	return a, nil
 }
 
-// firstQuestion returns the number that a coordinator's questions are counted from: not one
-// that another coordinator is likely to have used.
-func firstQuestion() uint64 { return rand.Uint64() >> 1 }
+// firstRound returns a random start for a coordinator's poll numbers, so that they are unlikely to
+// collide with another coordinator's.
+func firstRound() uint64 { return rand.Uint64() >> 1 }

@@ -8,71 +8,71 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// voter checks whether this node is ready to run as 2.0, and says so.
+// voter checks whether this node is ready to run as 2.0, and votes.
 type voter struct {
 	*Upgrade
-	checked time.Time // last regular check
-	told    switchover.State
-	round   uint64 // last question answered
-	logged  string // last result in the log: "true", "false"; "": none
-	free    bool   // there were no obstacles when it last looked
-	asked   bool   // the line of the double-write watcher is in the log
-	said    announcement
+	checked       time.Time // last regular check
+	seen          switchover.State
+	round         uint64 // the last poll that it responded to
+	logged        string // the last logged result: "true", "false" or ""
+	unblocked     bool   // there were no blockers at the last check
+	watcherLogged bool   // the line of Nacos's double-write watcher has been logged
+	announced     announcement
 }
 
 func newVoter(u *Upgrade) *voter {
-	return &voter{Upgrade: u, told: switchover.State{Epoch: ^uint64(0)}}
+	return &voter{Upgrade: u, seen: switchover.State{Epoch: ^uint64(0)}}
 }
 
-// look checks if it is time to, or somebody asks, or this node follows another decision.
-func (v *voter) look(now time.Time) {
+// check reports to the coordinator if a regular check is due, the coordinator has asked, or this
+// node has applied a new decision.
+func (v *voter) check(now time.Time) {
 	state := *v.applied.Load()
-	moved := !state.Same(v.told)
-	if moved {
-		v.changed(v.told, state)
-		v.told = state
-		v.checked = time.Time{} // at once: the coordinator waits for it
+	newDecision := !state.Same(v.seen)
+	if newDecision {
+		v.logDecision(v.seen, state)
+		v.seen = state
+		v.checked = time.Time{} // check now: the coordinator is waiting
 	}
-	if round := v.Upgrade.round.Load(); round != v.round && !moved {
+	if round := v.Upgrade.round.Load(); round != v.round && !newDecision {
 		v.round = round
 		v.report(state, round)
 		return
 	}
-	if v.nudged.Swap(false) && !moved {
-		// Told under a number that no question has: it is no regular check.
+	if v.reminded.Swap(false) && !newDecision {
+		// Use a round that no poll has, so that it does not count as a regular check.
 		v.report(state, 1)
 		return
 	}
-	// Nobody has to wait for the next check once nothing holds this node up any more.
-	free := len(v.obstacles(state)) == 0
-	freed := free && !v.free
-	v.free = free
-	if !freed && now.Sub(v.checked) < v.Rules.Check {
+	// Report as soon as the last blocker is gone, without waiting for the next regular check.
+	unblocked := len(v.blockers(state)) == 0
+	justUnblocked := unblocked && !v.unblocked
+	v.unblocked = unblocked
+	if !justUnblocked && now.Sub(v.checked) < v.Rules.Check {
 		return
 	}
 	v.checked = now
 	v.report(state, 0)
 }
 
-// changed logs that this node follows another decision, in the words of Nacos that
-// operators look for.
-func (v *voter) changed(before, state switchover.State) {
+// logDecision logs a newly applied decision with Nacos's log lines, which operators search for.
+func (v *voter) logDecision(before, state switchover.State) {
 	first := before.Epoch == ^uint64(0)
 	if switchover.Old(v.Version) {
 		return
 	}
-	if !v.asked && !state.Closed() {
-		v.asked = true
+	if !v.watcherLogged && !state.Closed() {
+		v.watcherLogged = true
 		v.Logger.Info("Check whether close double write")
 	}
 	switch {
 	case state.Closed() && (first || !before.Closed()):
 		if !first && before.Mode != switchover.V2 {
-			v.upgraded()
+			v.logUpgraded()
 		}
 		v.Logger.Info("Disable Double write, stop and clean v1.x cache and features")
 	case state.Mode == switchover.V2 && (first || before.Mode != switchover.V2):
-		v.upgraded()
+		v.logUpgraded()
 	case state.Mode == switchover.V1 && before.Mode == switchover.V2 && !first:
 		v.Logger.Info("Downgrade to 1.X")
 	}
@@ -81,9 +81,9 @@ func (v *voter) changed(before, state switchover.State) {
 	}
 }
 
-// upgraded logs the switch. Whoever follows before it has seen all others ready itself has
-// not logged yet that they are.
-func (v *voter) upgraded() {
+// logUpgraded logs the switch. A node that applies it before it has seen all others ready has not
+// logged the successful check yet, so it does that first.
+func (v *voter) logUpgraded() {
 	if v.logged != "true" {
 		v.logged = "true"
 		v.Logger.Info("upgrade check result true")
@@ -91,7 +91,7 @@ func (v *voter) upgraded() {
 	v.Logger.Info("Upgrade to 2.0.X")
 }
 
-// report checks this node and tells the coordinator.
+// report checks this node and sends the result to the coordinator.
 func (v *voter) report(state switchover.State, round uint64) {
 	r := switchover.Report{
 		Node: v.Self, Process: v.Process, Applied: state, Round: round, Services: int(v.Services.Stats().Grains), Without1X: v.Without1X,
@@ -102,7 +102,7 @@ func (v *voter) report(state switchover.State, round uint64) {
 	}
 	r.Reasons = v.reasons(state)
 	r.Ready = len(r.Reasons) == 0
-	v.tellAll(r.Ready, state)
+	v.announceReady(r.Ready, state)
 	if round == 0 && state.Mode == switchover.V1 {
 		v.log(r)
 	}
@@ -112,17 +112,17 @@ func (v *voter) report(state switchover.State, round uint64) {
 	}
 }
 
-// tellAll has operators see in the list of nodes what this one says.
-func (v *voter) tellAll(ready bool, state switchover.State) {
+// announceReady publishes this node's readiness, which operators see in the node list.
+func (v *voter) announceReady(ready bool, state switchover.State) {
 	now := announcement{&ready, state.Closed()}
-	if v.said.ready == nil || *v.said.ready != ready || v.said.closed != now.closed {
-		v.said = now
+	if v.announced.ready == nil || *v.announced.ready != ready || v.announced.closed != now.closed {
+		v.announced = now
 		v.announce(now)
 	}
 }
 
-// log writes the line of Nacos's check: whether all nodes are ready, as far as this one
-// knows. What it waits for is beside it.
+// log writes Nacos's line for the upgrade check: whether all nodes are ready, as far as this one
+// knows. It adds the reasons if not.
 func (v *voter) log(r switchover.Report) {
 	all, reasons := r.Ready, r.Reasons
 	for _, m := range v.topology.Load().Members {

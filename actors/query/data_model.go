@@ -13,29 +13,29 @@ import (
 
 var _ naming.Structures = (*Asker)(nil)
 
-// exceptions are the services of a node that are not in both structures.
-type exceptions struct {
+// mismatches lists the services of a node that exist in only one data model.
+type mismatches struct {
 	kept           bool
 	missing, extra []naming.Key
 }
 
-// here tells where this node finds a structure: in its replica, which has what serves, or
-// nowhere, when double write is closed. Neither: with the owner of each service.
-func (a *Asker) here(x naming.Structure) (replica, nowhere bool) {
+// locate reports where to read a data model: from the local replica if it is the serving one, or
+// nowhere if double write is closed. If both are false, the owner of each service has it.
+func (a *Asker) locate(x naming.Structure) (replica, nowhere bool) {
 	return x == a.cfg.Views.Structure(), x == naming.V1 && !a.cfg.Services.Layout().Keeps(x)
 }
 
-func (a *Asker) exceptions(x naming.Structure) exceptions {
-	out := exceptions{kept: a.cfg.Services.Layout().Keeps(x)}
+func (a *Asker) mismatches(x naming.Structure) mismatches {
+	out := mismatches{kept: a.cfg.Services.Layout().Keeps(x)}
 	if out.kept {
 		out.missing, out.extra = a.cfg.Services.Exceptions(x)
 	}
 	return out
 }
 
-// ViewIn implements [naming.Structures].
+// ViewIn implements [naming.DataModelReader].
 func (a *Asker) ViewIn(ctx context.Context, key naming.Key, x naming.Structure) (*naming.View, error) {
-	replica, nowhere := a.here(x)
+	replica, nowhere := a.locate(x)
 	switch {
 	case replica:
 		return a.cfg.Views.View(key), nil
@@ -46,9 +46,9 @@ func (a *Asker) ViewIn(ctx context.Context, key naming.Key, x naming.Structure) 
 	return r.Shown, err
 }
 
-// ServicesIn implements [naming.Structures].
+// ServicesIn implements [naming.DataModelReader].
 func (a *Asker) ServicesIn(ctx context.Context, namespace string, x naming.Structure) ([]naming.Key, error) {
-	replica, nowhere := a.here(x)
+	replica, nowhere := a.locate(x)
 	if nowhere {
 		return nil, nil
 	}
@@ -56,11 +56,11 @@ func (a *Asker) ServicesIn(ctx context.Context, namespace string, x naming.Struc
 	if replica {
 		return all, nil
 	}
-	found := map[string]exceptions{a.cfg.Self: a.exceptions(x)}
-	silent := All(ctx, a, "", func(id uint64) proto.Message {
+	found := map[string]mismatches{a.cfg.Self: a.mismatches(x)}
+	failed := All(ctx, a, "", func(id uint64) proto.Message {
 		return &actorpb.StructureQuery{Id: id, Structure: uint32(x)}
 	}, func(node string, m *actorpb.StructureAnswer) {
-		e := exceptions{kept: m.Kept}
+		e := mismatches{kept: m.Kept}
 		for _, k := range m.Missing {
 			e.missing = append(e.missing, k.Naming())
 		}
@@ -69,8 +69,8 @@ func (a *Asker) ServicesIn(ctx context.Context, namespace string, x naming.Struc
 		}
 		found[node] = e
 	})
-	if len(silent) > 0 {
-		return nil, naming.Unavailable("node %s does not say which services it has in %v; try again", strings.Join(silent, ", "), x)
+	if len(failed) > 0 {
+		return nil, naming.Unavailable("node %s did not report its services in %v; try again", strings.Join(failed, ", "), x)
 	}
 	missing := map[naming.Key]bool{}
 	for _, e := range found {

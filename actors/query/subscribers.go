@@ -11,9 +11,9 @@ import (
 
 var _ naming.Audience = (*Asker)(nil)
 
-// SubscribersLike implements [naming.Audience]. A node that does not answer in time is left
-// out, as its subscribers are about to turn to another one; at most maxShown of another node
-// are told.
+// SubscribersLike implements [naming.SubscriberFinder]. A node that does not respond in time is
+// skipped, since its subscribers are about to move to another. Each remote node returns at most
+// maxResults.
 func (a *Asker) SubscribersLike(ctx context.Context, like naming.Key, everywhere bool) []naming.Subscription {
 	all := a.cfg.Views.SubscribersLike(like)
 	if everywhere {

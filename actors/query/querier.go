@@ -12,28 +12,28 @@ import (
 	"nactor/internal/naming"
 )
 
-// Inbox is for what other nodes send.
+// Inbox is the inbox for queries and their responses.
 const Inbox = "ask"
 
-// maxShown is how many things there are in one answer.
-const maxShown = 10_000
+// maxResults limits the items in one response.
+const maxResults = 10_000
 
-// Config is what queries need of their node.
+// Config holds the dependencies of a [Querier].
 type Config struct {
 	Self     string
 	Services *service.Host
 	Views    *replica.Views
 	Registry naming.Registry
-	Nodes    func() []string // the ids of the others
+	Nodes    func() []string // ids of the other nodes
 	Owner    func(naming.Key) string
 	Send     func(to, inbox string, message proto.Message)
 }
 
-// Asker asks the other nodes and answers them.
+// Querier sends queries to the other nodes and responds to theirs.
 type Asker struct {
-	cfg       Config
-	questions *Questions
-	wg        sync.WaitGroup
+	cfg      Config
+	requests *Questions
+	wg       sync.WaitGroup
 
 	mu      sync.Mutex
 	closed  bool
@@ -41,24 +41,24 @@ type Asker struct {
 	configs func(*actorpb.ConfigListener) []*actorpb.ConfigListener
 }
 
-// New returns an asker.
-func New(cfg Config) *Asker { return &Asker{cfg: cfg, questions: NewQuestions()} }
+// New returns a Querier.
+func New(cfg Config) *Asker { return &Asker{cfg: cfg, requests: NewQuestions()} }
 
-// AnswerClients tells who answers questions for the clients of this node.
-func (a *Asker) AnswerClients(answer func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) {
+// HandleClients sets the handler for queries about this node's clients.
+func (a *Asker) AnswerClients(handler func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.clients = answer
+	a.clients = handler
 }
 
-// AnswerConfigs tells who answers questions for the listeners to configurations of this node.
-func (a *Asker) AnswerConfigs(answer func(like *actorpb.ConfigListener) []*actorpb.ConfigListener) {
+// HandleConfigs sets the handler for queries about this node's config listeners.
+func (a *Asker) AnswerConfigs(handler func(like *actorpb.ConfigListener) []*actorpb.ConfigListener) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.configs = answer
+	a.configs = handler
 }
 
-// Stop waits for the answers that are being made.
+// Stop rejects new queries and waits for the running handlers.
 func (a *Asker) Stop() {
 	a.mu.Lock()
 	a.closed = true
@@ -66,14 +66,14 @@ func (a *Asker) Stop() {
 	a.wg.Wait()
 }
 
-// One asks a node. The question is built for its number.
-func One[Answer proto.Message](ctx context.Context, a *Asker, to string, question func(id uint64) proto.Message) (Answer, error) {
-	return Ask[Answer](ctx, a.questions, to, func(id uint64) { a.cfg.Send(to, Inbox, question(id)) })
+// One queries one node. request builds the message for a request id.
+func One[Answer proto.Message](ctx context.Context, a *Asker, to string, request func(id uint64) proto.Message) (Answer, error) {
+	return Ask[Answer](ctx, a.requests, to, func(id uint64) { a.cfg.Send(to, Inbox, request(id)) })
 }
 
-// All asks all other nodes, or the one that node names, and hands over what is answered, one answer at
-// a time. It returns the nodes that did not answer in time.
-func All[Answer proto.Message](ctx context.Context, a *Asker, node string, question func(id uint64) proto.Message, add func(node string, answer Answer)) (silent []string) {
+// All queries all other nodes, or only node if it is not empty, and calls add for each response,
+// one at a time. It returns the nodes that did not respond in time.
+func All[Answer proto.Message](ctx context.Context, a *Asker, node string, request func(id uint64) proto.Message, add func(node string, response Answer)) (failed []string) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, id := range a.cfg.Nodes() {
@@ -81,27 +81,27 @@ func All[Answer proto.Message](ctx context.Context, a *Asker, node string, quest
 			continue
 		}
 		wg.Go(func() {
-			answer, err := One[Answer](ctx, a, id, question)
+			response, err := One[Answer](ctx, a, id, request)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				silent = append(silent, id)
+				failed = append(failed, id)
 				return
 			}
-			add(id, answer)
+			add(id, response)
 		})
 	}
 	wg.Wait()
-	return silent
+	return failed
 }
 
-// Receive takes questions and answers.
+// Receive handles a query or a response from another node.
 func (a *Asker) Receive(from string, message proto.Message) {
 	if m, ok := message.(interface{ GetId() uint64 }); ok {
 		switch message.(type) {
 		case *actorpb.ActorsAnswer, *actorpb.ActorAnswer, *actorpb.ClientsAnswer, *actorpb.StructureAnswer, *actorpb.SubscribersAnswer,
 			*actorpb.ConfigListenersAnswer:
-			a.questions.Answer(m.GetId(), message)
+			a.requests.Answer(m.GetId(), message)
 			return
 		}
 	}
@@ -114,10 +114,10 @@ func (a *Asker) Receive(from string, message proto.Message) {
 	a.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), AskTime)
 		defer cancel()
-		m := a.answer(ctx, message, clients)
+		m := a.handle(ctx, message, clients)
 		if q, ok := message.(*actorpb.ConfigListenersQuery); ok && listeners != nil {
 			list := listeners(q.Like)
-			m = &actorpb.ConfigListenersAnswer{Id: q.Id, Listeners: list[:min(maxShown, len(list))]}
+			m = &actorpb.ConfigListenersAnswer{Id: q.Id, Listeners: list[:min(maxResults, len(list))]}
 		}
 		if m != nil {
 			a.cfg.Send(from, Inbox, m)
@@ -125,9 +125,9 @@ func (a *Asker) Receive(from string, message proto.Message) {
 	})
 }
 
-// answer answers a question of another node; nil: it is none.
-func (a *Asker) answer(ctx context.Context, question proto.Message, clients func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) proto.Message {
-	switch m := question.(type) {
+// handle returns the response to another node's query, or nil if the message is not a query.
+func (a *Asker) handle(ctx context.Context, request proto.Message, clients func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) proto.Message {
+	switch m := request.(type) {
 	case *actorpb.ActorsQuery:
 		return a.actors(m)
 	case *actorpb.ActorQuery:
@@ -145,7 +145,7 @@ func (a *Asker) answer(ctx context.Context, question proto.Message, clients func
 		out.Id = m.Id
 		return out
 	case *actorpb.StructureQuery:
-		x := a.exceptions(naming.Structure(m.Structure))
+		x := a.mismatches(naming.Structure(m.Structure))
 		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.kept}
 		for _, k := range x.missing {
 			out.Missing = append(out.Missing, actorpb.FromKey(k))
@@ -156,7 +156,7 @@ func (a *Asker) answer(ctx context.Context, question proto.Message, clients func
 		return out
 	case *actorpb.SubscribersQuery:
 		list := a.cfg.Views.SubscribersLike(m.Like.Naming())
-		return actorpb.FromSubscriptions(m.Id, list[:min(maxShown, len(list))])
+		return actorpb.FromSubscriptions(m.Id, list[:min(maxResults, len(list))])
 	}
 	return nil
 }
