@@ -97,7 +97,7 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 }
 
 // An idle node notices a silent owner in the same time, wherever between two pings a command comes.
-func TestSilenceCountsFromAWaitingCommand(t *testing.T) {
+func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 	for phase := time.Duration(0); phase < 2*clock.Repeat; phase += clock.Repeat / 5 {
 		synctest.Test(t, func(t *testing.T) {
 			silent := make(chan time.Time, 1)
@@ -123,7 +123,7 @@ func TestSilenceCountsFromAWaitingCommand(t *testing.T) {
 }
 
 // The node that has taken a registration learns of it from the answer alone, the others from the feed.
-func TestEachNodeIsToldOnce(t *testing.T) {
+func TestEachNodeGetsAChangeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		told := map[string]int{}
@@ -154,7 +154,7 @@ func TestEachNodeIsToldOnce(t *testing.T) {
 
 // An owner may die when it has told what it did to the node that asked for it, and nobody else, and before it has answered.
 // That node takes over, and answers only when it is not the only one that knows of it.
-func TestOwnerDiesBeforeItAnswers(t *testing.T) {
+func TestOwnerDiesBeforeResponding(t *testing.T) {
 	in := instance(1, true)
 	for name, tt := range map[string]struct {
 		before, cmd naming.Command
@@ -203,7 +203,7 @@ func TestOwnerDiesBeforeItAnswers(t *testing.T) {
 
 // Back in 1.x, a change of an instance takes the place of what an operator has laid over it in 2.0. Meanwhile no
 // node shows what lay below: the operator has taken this instance out of service.
-func TestWhatAnOverlayCoversStaysHidden(t *testing.T) {
+func TestOverriddenInstanceStaysHidden(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startNodes(t, func(string, string, proto.Message) bool { return false }, "a", "b", "c")
 		all.follow("c", "a", "b", "c")

@@ -95,7 +95,7 @@ func (stuck) Commit([]naming.Record, func(error)) {}
 
 // A service may be held up when it belongs to another node already. Heartbeats go to that node now, so this
 // one must not take the instances for silent.
-func TestOnlyTheOwnerJudges(t *testing.T) {
+func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := actorstest.Start(t, actors.Config{Store: stuck{}}, func(string, string, proto.Message) {})
 		n.Follow(actorstest.OwnedBy("a"))

@@ -151,7 +151,7 @@ func (n node) Actor(ctx context.Context, identity string) (ActorDetail, error) {
 		}
 		if a.ServiceDetail != nil && a.Mode == "hung" {
 			<-ctx.Done()
-			return ActorDetail{}, naming.Unavailable("service %s did not answer in time", identity)
+			return ActorDetail{}, naming.Unavailable("service %s did not respond in time", identity)
 		}
 		return a, nil
 	}

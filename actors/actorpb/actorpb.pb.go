@@ -4,9 +4,9 @@
 // 	protoc        v3.21.12
 // source: actors/actorpb/actorpb.proto
 
-// The messages between the actors of different nodes. Field numbers are for ever: nodes of
-// different builds speak to each other during a rolling restart. A field that is added must
-// mean, when absent, what was meant before.
+// The messages between the actors of different nodes. Never change a field number: different
+// releases talk to each other during a rolling upgrade. The absence of a new field must mean the
+// old behavior.
 
 package actorpb
 
@@ -156,9 +156,9 @@ type Instance struct {
 	Healthy       bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Ephemeral     bool                   `protobuf:"varint,7,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
 	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                        // key, value, key, value; sorted by key
-	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, when an overlay covers it
+	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, if an override applies
 	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
-	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // process that holds that
+	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -588,7 +588,7 @@ type View struct {
 	Meta          *Meta                  `protobuf:"bytes,2,opt,name=meta,proto3" json:"meta,omitempty"`
 	Instances     []*Instance            `protobuf:"bytes,3,rep,name=instances,proto3" json:"instances,omitempty"`
 	Overlays      []*Overlay             `protobuf:"bytes,4,rep,name=overlays,proto3" json:"overlays,omitempty"`
-	Structure     uint32                 `protobuf:"varint,5,opt,name=structure,proto3" json:"structure,omitempty"` // 1 or 2: by whose rules it is shown
+	Structure     uint32                 `protobuf:"varint,5,opt,name=structure,proto3" json:"structure,omitempty"` // the data model: 1 or 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -710,14 +710,14 @@ func (x *Version) GetNode() uint32 {
 	return 0
 }
 
-// Registration is what is known of one instance. All fields unset: the service is no more.
+// Registration is the replicated state of one instance. With all fields unset, the service was removed.
 type Registration struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       *Version               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`   // unset: a persistent instance, of which only the verdict travels
-	Instance      *Instance              `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"` // as registered; of one that is not listed only what identifies it
-	Health        uint32                 `protobuf:"varint,3,opt,name=health,proto3" json:"health,omitempty"`    // the owner's verdict: 0 healthy, 1 unhealthy, 2 not listed any more
-	Judged        uint64                 `protobuf:"fixed64,4,opt,name=judged,proto3" json:"judged,omitempty"`   // when, in the cluster's time
-	Ended         uint32                 `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`      // ms since the sender learned that it is not listed any more
+	Version       *Version               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`   // unset for a persistent instance, of which only the health state is sent
+	Instance      *Instance              `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"` // as registered; only the identifying fields for a tombstone
+	Health        uint32                 `protobuf:"varint,3,opt,name=health,proto3" json:"health,omitempty"`    // the owner's health state: 0 healthy, 1 unhealthy, 2 removed
+	Judged        uint64                 `protobuf:"fixed64,4,opt,name=judged,proto3" json:"judged,omitempty"`   // health timestamp, in cluster time
+	Ended         uint32                 `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`      // ms since the sender learned of the removal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -787,9 +787,9 @@ func (x *Registration) GetEnded() uint32 {
 	return 0
 }
 
-// Service is what is known of some instances of one service. Other messages carry Service and Registration as
-// bytes, which is the same on the wire. encode.go and decode.go handle both by hand, with Key, Instance and Version:
-// add new fields there too.
+// Service holds some registrations of one service. Other messages carry Service and Registration as
+// bytes, which is the same on the wire. encode.go and decode.go handle both by hand, with Key,
+// Instance and Version: add new fields there too.
 type Service struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -842,16 +842,16 @@ func (x *Service) GetRegistrations() []*Registration {
 	return nil
 }
 
-// Changes tells a node what has changed in the services of the sender. It answers Merged.
+// Changes replicates changes to the sender's services. The response is Merged.
 type Changes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Process       uint64                 `protobuf:"fixed64,1,opt,name=process,proto3" json:"process,omitempty"` // when the sender started: its changes are numbered since
-	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`        // number of the first change
-	To            uint64                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`            // of the last; less than from: there is none, the sender wants a sign of life
+	Process       uint64                 `protobuf:"fixed64,1,opt,name=process,proto3" json:"process,omitempty"` // the sender's start time, which scopes the sequence numbers
+	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`        // sequence number of the first change
+	To            uint64                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`            // of the last; less than from in a ping
 	Services      [][]byte               `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // each a Service
-	Sure          bool                   `protobuf:"varint,5,opt,name=sure,proto3" json:"sure,omitempty"`        // the sender knows what all others do: its verdicts count
-	Time          uint64                 `protobuf:"fixed64,6,opt,name=time,proto3" json:"time,omitempty"`       // the cluster's, as the sender knows it
-	Patient       bool                   `protobuf:"varint,7,opt,name=patient,proto3" json:"patient,omitempty"`  // nobody waits for the answer: it may be put off for a moment
+	Sure          bool                   `protobuf:"varint,5,opt,name=sure,proto3" json:"sure,omitempty"`        // the sender is in sync with the cluster, so its health states count
+	Time          uint64                 `protobuf:"fixed64,6,opt,name=time,proto3" json:"time,omitempty"`       // the sender's cluster time
+	Patient       bool                   `protobuf:"varint,7,opt,name=patient,proto3" json:"patient,omitempty"`  // no caller waits, so the acknowledgement may be delayed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -935,14 +935,14 @@ func (x *Changes) GetPatient() bool {
 	return false
 }
 
-// Merged acknowledges Changes. After Known, with nothing but services, it tells what the sender of that is
-// behind with.
+// Merged acknowledges Changes. In response to Known it has only services: those for which the sender
+// of Known is out of date.
 type Merged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Process       uint64                 `protobuf:"fixed64,1,opt,name=process,proto3" json:"process,omitempty"`
 	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
 	To            uint64                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"`
-	Services      [][]byte               `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // each a Service that the receiver of the changes knew better
+	Services      [][]byte               `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"` // each a Service of which the receiver of the changes had a newer state
 	Time          uint64                 `protobuf:"fixed64,5,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1013,15 +1013,14 @@ func (x *Merged) GetTime() uint64 {
 	return 0
 }
 
-// Digest tells what the sender holds of some partitions, and asks for the rest. It is answered by
-// Known.
+// Digest starts an anti-entropy exchange with the checksums of some partitions. The response is Known.
 type Digest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
 	Partitions    []uint32               `protobuf:"varint,2,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	Sums          []uint64               `protobuf:"fixed64,3,rep,packed,name=sums,proto3" json:"sums,omitempty"`
 	Time          uint64                 `protobuf:"fixed64,4,opt,name=time,proto3" json:"time,omitempty"`
-	Back          bool                   `protobuf:"varint,5,opt,name=back,proto3" json:"back,omitempty"` // the sender was asked itself, and found that it lacks something
+	Back          bool                   `protobuf:"varint,5,opt,name=back,proto3" json:"back,omitempty"` // triggered by the receiver's own Digest, which showed that the sender may be behind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1091,15 +1090,15 @@ func (x *Digest) GetBack() bool {
 	return false
 }
 
-// Known answers a Digest, in parts. It has all that the sender knows of those partitions whose sums
-// differ. The last part may leave out partitions: the receiver asks again for them.
+// Known is the response to a Digest, in parts. It has all the sender's registrations in the partitions
+// whose checksums differ. If the last part leaves partitions out, the receiver requests them again.
 type Known struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
-	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`        // from 0 on
+	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`        // zero-based
 	Services      [][]byte               `protobuf:"bytes,3,rep,name=services,proto3" json:"services,omitempty"` // each a Service
 	Last          bool                   `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
-	Partitions    []uint32               `protobuf:"varint,5,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // in the last part: those that were dealt with
+	Partitions    []uint32               `protobuf:"varint,5,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // in the last part: those that were compared
 	Sure          bool                   `protobuf:"varint,6,opt,name=sure,proto3" json:"sure,omitempty"`
 	Time          uint64                 `protobuf:"fixed64,7,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1258,7 +1257,7 @@ type Command struct {
 	//	*Command_In
 	//	*Command_Show
 	Command       isCommand_Command `protobuf_oneof:"command"`
-	Version       *Version          `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"` // drawn by the node that took it
+	Version       *Version          `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"` // assigned by the node that received the request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1556,7 +1555,7 @@ func (*Empty) Descriptor() ([]byte, []int) {
 	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{17}
 }
 
-// In is a command for one structure, 1 or 2, whichever serves.
+// In is a command for one data model, 1 or 2, whether or not it is the serving one.
 type In struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Structure     uint32                 `protobuf:"varint,1,opt,name=structure,proto3" json:"structure,omitempty"`
@@ -1609,7 +1608,7 @@ func (x *In) GetCommand() *Command {
 	return nil
 }
 
-// Show asks what a structure, 1 or 2, holds.
+// Show requests the service as a data model, 1 or 2, has it.
 type Show struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Structure     uint32                 `protobuf:"varint,1,opt,name=structure,proto3" json:"structure,omitempty"`
@@ -2129,7 +2128,7 @@ func (x *Replies) GetTime() uint64 {
 type Reply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Moved         bool                   `protobuf:"varint,2,opt,name=moved,proto3" json:"moved,omitempty"`   // not carried out: the service is another node's
+	Moved         bool                   `protobuf:"varint,2,opt,name=moved,proto3" json:"moved,omitempty"`   // not executed: another node owns the service
 	Failed        bool                   `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"` // kind and error say why
 	Kind          uint32                 `protobuf:"varint,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	Error         string                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
@@ -2137,8 +2136,8 @@ type Reply struct {
 	Interval      int64                  `protobuf:"varint,7,opt,name=interval,proto3" json:"interval,omitempty"` // ns
 	Updated       []*Instance            `protobuf:"bytes,8,rep,name=updated,proto3" json:"updated,omitempty"`
 	Shown         *View                  `protobuf:"bytes,9,opt,name=shown,proto3" json:"shown,omitempty"`
-	Changes       [][]byte               `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"` // each a Registration: what is known now of the instances that the command was about
-	Stored        uint64                 `protobuf:"varint,11,opt,name=stored,proto3" json:"stored,omitempty"`  // how far the sender has read the store's log
+	Changes       [][]byte               `protobuf:"bytes,10,rep,name=changes,proto3" json:"changes,omitempty"` // each a Registration: the current state of the affected instances
+	Stored        uint64                 `protobuf:"varint,11,opt,name=stored,proto3" json:"stored,omitempty"`  // the sender's applied index in the store's log
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2250,7 +2249,7 @@ func (x *Reply) GetStored() uint64 {
 	return 0
 }
 
-// Beats carries heartbeats that the sender has answered.
+// Beats carries heartbeats that the sender has already responded to.
 type Beats struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2307,7 +2306,7 @@ type ServiceBeats struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           *Key                   `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Addrs         []*Addr                `protobuf:"bytes,2,rep,name=addrs,proto3" json:"addrs,omitempty"`
-	MillisAgo     []uint32               `protobuf:"varint,3,rep,packed,name=millis_ago,json=millisAgo,proto3" json:"millis_ago,omitempty"` // of each, when the message was made
+	MillisAgo     []uint32               `protobuf:"varint,3,rep,packed,name=millis_ago,json=millisAgo,proto3" json:"millis_ago,omitempty"` // age of each when the message was built
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2407,12 +2406,12 @@ func (x *BeatsTaken) GetId() uint64 {
 	return 0
 }
 
-// ActorsQuery asks a node for its actors. It answers ActorsAnswer.
+// ActorsQuery lists a node's actors. The response is ActorsAnswer.
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`            // part of the identity
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`         // of the list, from the first on
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`            // substring of the identity
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`         // maximum length of the list
 	Active        *bool                  `protobuf:"varint,4,opt,name=active,proto3,oneof" json:"active,omitempty"` // only the active or the passivated ones; unset: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2680,12 +2679,12 @@ func (x *ActorStats) GetIdle() int64 {
 	return 0
 }
 
-// ConfigListenersQuery asks a node who listens there to a configuration, or, with ip, what the clients at
-// that address listen to. It answers ConfigListenersAnswer.
+// ConfigListenersQuery requests a node's listeners of a config or, with ip, the configs that the
+// clients at that address listen to. The response is ConfigListenersAnswer.
 type ConfigListenersQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Like          *ConfigListener        `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"` // its ip, or its configuration
+	Like          *ConfigListener        `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"` // either its ip or its config is set
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2792,7 +2791,7 @@ type ConfigListener struct {
 	Namespace     string                 `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Group         string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	DataId        string                 `protobuf:"bytes,4,opt,name=data_id,json=dataId,proto3" json:"data_id,omitempty"`
-	Md5           string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"` // of what it has
+	Md5           string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"` // of the client's content
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2862,8 +2861,8 @@ func (x *ConfigListener) GetMd5() string {
 	return ""
 }
 
-// DatabaseChanged tells a node which configurations have changed in the database that both use; none: it
-// is something else.
+// DatabaseChanged tells a node which configs have changed in the shared database. An empty list means
+// that something else has changed.
 type DatabaseChanged struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Configurations []*Key                 `protobuf:"bytes,1,rep,name=configurations,proto3" json:"configurations,omitempty"` // name is the data id
@@ -2908,16 +2907,16 @@ func (x *DatabaseChanged) GetConfigurations() []*Key {
 	return nil
 }
 
-// ClientsQuery asks a node for the clients of 2.x that are connected to it. With shrink it
-// first sends so many of them elsewhere that keep are left. It answers ClientsAnswer.
+// ClientsQuery requests a node's 2.x clients. With shrink, the node first redirects clients until
+// keep are left. The response is ClientsAnswer.
 type ClientsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Shrink        bool                   `protobuf:"varint,2,opt,name=shrink,proto3" json:"shrink,omitempty"`
 	Keep          int64                  `protobuf:"varint,3,opt,name=keep,proto3" json:"keep,omitempty"`
 	Redirect      string                 `protobuf:"bytes,4,opt,name=redirect,proto3" json:"redirect,omitempty"` // ip:port of the server to go to; empty: any
-	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`         // part of the identity of the actors to list
-	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`      // of the list, from the first on
+	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`         // substring of the identity of the actors to list
+	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`      // maximum length of the list
 	Inspect       bool                   `protobuf:"varint,7,opt,name=inspect,proto3" json:"inspect,omitempty"`  // name is a whole identity: describe that client. Older nodes only list it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3005,16 +3004,16 @@ func (x *ClientsQuery) GetInspect() bool {
 type ClientsAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Serves        bool                   `protobuf:"varint,2,opt,name=serves,proto3" json:"serves,omitempty"` // takes such clients
+	Serves        bool                   `protobuf:"varint,2,opt,name=serves,proto3" json:"serves,omitempty"` // the node accepts 2.x clients
 	All           int64                  `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
-	Sdk           int64                  `protobuf:"varint,4,opt,name=sdk,proto3" json:"sdk,omitempty"`      // of them, those that say that they are an SDK
+	Sdk           int64                  `protobuf:"varint,4,opt,name=sdk,proto3" json:"sdk,omitempty"`      // connections that identify as an SDK
 	Limits        string                 `protobuf:"bytes,5,opt,name=limits,proto3" json:"limits,omitempty"` // JSON
-	Load          float64                `protobuf:"fixed64,6,opt,name=load,proto3" json:"load,omitempty"`   // of the host, a minute's average; negative: not known
+	Load          float64                `protobuf:"fixed64,6,opt,name=load,proto3" json:"load,omitempty"`   // the host's one-minute load average; negative if unknown
 	Total         uint64                 `protobuf:"varint,7,opt,name=total,proto3" json:"total,omitempty"`  // actors that match
 	Actors        []*Activation          `protobuf:"bytes,8,rep,name=actors,proto3" json:"actors,omitempty"`
-	Release       string                 `protobuf:"bytes,9,opt,name=release,proto3" json:"release,omitempty"`                     // of the program; empty: it does not say
-	DiskFree      int64                  `protobuf:"varint,10,opt,name=disk_free,json=diskFree,proto3" json:"disk_free,omitempty"` // bytes that its data may still take; 0: it does not say
-	Client        *ClientState           `protobuf:"bytes,11,opt,name=client,proto3" json:"client,omitempty"`                      // for inspect; unset: not here, or its actor did not respond
+	Release       string                 `protobuf:"bytes,9,opt,name=release,proto3" json:"release,omitempty"`                     // Nactor version; empty if unknown
+	DiskFree      int64                  `protobuf:"varint,10,opt,name=disk_free,json=diskFree,proto3" json:"disk_free,omitempty"` // bytes available for data; 0 if unknown
+	Client        *ClientState           `protobuf:"bytes,11,opt,name=client,proto3" json:"client,omitempty"`                      // for inspect; unset if it is not on this node, or its actor did not respond
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3254,8 +3253,8 @@ func (x *Publication) GetAddr() *Addr {
 	return nil
 }
 
-// StructureQuery asks a node in which services one of the structures is not there as the one
-// that serves is. It answers StructureAnswer.
+// StructureQuery requests the services of a node that exist in only one of the given data model and
+// the serving one. The response is StructureAnswer.
 type StructureQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3311,8 +3310,8 @@ func (x *StructureQuery) GetStructure() uint32 {
 type StructureAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Kept          bool                   `protobuf:"varint,2,opt,name=kept,proto3" json:"kept,omitempty"`      // false: none of its services has the structure
-	Missing       []*Key                 `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"` // readers are shown these services, the structure lacks them
+	Kept          bool                   `protobuf:"varint,2,opt,name=kept,proto3" json:"kept,omitempty"`      // false if the node does not maintain the data model
+	Missing       []*Key                 `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"` // visible to readers, but missing from the data model
 	Extra         []*Key                 `protobuf:"bytes,4,rep,name=extra,proto3" json:"extra,omitempty"`     // the reverse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3376,7 +3375,7 @@ func (x *StructureAnswer) GetExtra() []*Key {
 	return nil
 }
 
-// SubscribersQuery asks a node who is subscribed there to the services like a key. It answers
+// SubscribersQuery requests a node's subscribers to the services that match a key. The response is
 // SubscribersAnswer.
 type SubscribersQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3566,7 +3565,7 @@ func (x *Subscription) GetConnection() string {
 	return ""
 }
 
-// ActorQuery asks a service about itself, without activating it. Its node answers ActorAnswer.
+// ActorQuery inspects a service without activating it. The response is ActorAnswer.
 type ActorQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3626,14 +3625,14 @@ type ActorAnswer struct {
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	Pid           string                 `protobuf:"bytes,4,opt,name=pid,proto3" json:"pid,omitempty"`
 	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
-	Instances     uint64                 `protobuf:"varint,6,opt,name=instances,proto3" json:"instances,omitempty"` // in the 2.0 structure
+	Instances     uint64                 `protobuf:"varint,6,opt,name=instances,proto3" json:"instances,omitempty"` // in the 2.0 data model
 	Mailbox       int64                  `protobuf:"varint,7,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
 	Committing    bool                   `protobuf:"varint,8,opt,name=committing,proto3" json:"committing,omitempty"`
 	LastBeat      int64                  `protobuf:"varint,9,opt,name=last_beat,json=lastBeat,proto3" json:"last_beat,omitempty"` // ns ago; negative: none
 	Handled       uint64                 `protobuf:"varint,10,opt,name=handled,proto3" json:"handled,omitempty"`
 	InstancesV1   uint64                 `protobuf:"varint,11,opt,name=instances_v1,json=instancesV1,proto3" json:"instances_v1,omitempty"`
-	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`                 // 1 or 2: the structure that readers are shown
-	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"`               // an operator has repaired the structure that does not serve
+	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`                 // the serving data model: 1 or 2
+	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"`               // an operator has repaired the non-serving data model
 	Stats         *ActorStats            `protobuf:"bytes,14,opt,name=stats,proto3" json:"stats,omitempty"`                    // unset: an older node, which sends no states either
 	V1State       *View                  `protobuf:"bytes,15,opt,name=v1_state,json=v1State,proto3" json:"v1_state,omitempty"` // unset: that data model does not have the service
 	V2State       *View                  `protobuf:"bytes,16,opt,name=v2_state,json=v2State,proto3" json:"v2_state,omitempty"`
@@ -3783,12 +3782,12 @@ func (x *ActorAnswer) GetV2State() *View {
 	return nil
 }
 
-// UpgradeReport is what a node says of itself to the coordinator of the upgrade: its vote.
+// UpgradeReport is a node's vote, sent to the upgrade coordinator.
 type UpgradeReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Process       string                 `protobuf:"bytes,1,opt,name=process,proto3" json:"process,omitempty"`
-	Applied       []byte                 `protobuf:"bytes,2,opt,name=applied,proto3" json:"applied,omitempty"` // the decision that it follows, as the store holds it
-	Round         uint64                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`    // the question that it answers; 0: its own check
+	Applied       []byte                 `protobuf:"bytes,2,opt,name=applied,proto3" json:"applied,omitempty"` // the decision that it has applied, encoded as in the store
+	Round         uint64                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`    // the poll that it responds to; 0 for a regular check
 	Ready         bool                   `protobuf:"varint,4,opt,name=ready,proto3" json:"ready,omitempty"`
 	Reasons       []string               `protobuf:"bytes,5,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	Services      uint64                 `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
@@ -3952,8 +3951,8 @@ func (x *UpgradeDiffering) GetDifferences() []string {
 	return nil
 }
 
-// UpgradeAsk asks a node to check at once whether it is ready, and to follow the decision of
-// an epoch if it has not.
+// UpgradeAsk asks a node to check its readiness now, and to apply the decision of an epoch if it
+// has not yet.
 type UpgradeAsk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Round         uint64                 `protobuf:"varint,1,opt,name=round,proto3" json:"round,omitempty"`
@@ -4006,8 +4005,8 @@ func (x *UpgradeAsk) GetEpoch() uint64 {
 	return 0
 }
 
-// UpgradeDecided is a decision that the sender has read from the store, whose leader may die before
-// all others have heard of it.
+// UpgradeDecided relays a decision that the sender has read from the store, whose leader may die
+// before all other nodes have received it.
 type UpgradeDecided struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // of the document
@@ -4060,8 +4059,8 @@ func (x *UpgradeDecided) GetDecision() []byte {
 	return nil
 }
 
-// UpgradeExplain asks the coordinator where the upgrade stands; UpgradeClose to close double
-// write. It answers UpgradeAnswer.
+// UpgradeExplain asks the coordinator for the status of the upgrade, and UpgradeClose asks it to
+// close double write. The response to both is UpgradeAnswer.
 type UpgradeExplain struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`

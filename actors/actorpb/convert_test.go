@@ -27,7 +27,7 @@ func through[M proto.Message](t rapid.TB, m, into M) M {
 	return into
 }
 
-func TestCommandsTravel(t *testing.T) {
+func TestCommandsRoundTrip(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
 	randtest.Check(t, func(t *rapid.T) {
 		cmd := namingtest.Commands(namingtest.Addrs()).Draw(t, "command")
@@ -50,7 +50,7 @@ func TestCommandsTravel(t *testing.T) {
 }
 
 // The generator's commands mean the same in both structures; this field does not.
-func TestPatchedHealthTravels(t *testing.T) {
+func TestPatchedHealthRoundTrip(t *testing.T) {
 	sick := false
 	pb, _ := FromCommand(7, naming.Key{Name: "s"}, naming.Patch{Healthy: &sick}, naming.Version{})
 	if c, ok := through(t, pb, &Command{}).Naming().(naming.Patch); !ok || c.Healthy == nil || *c.Healthy || c.Enabled != nil {
@@ -58,7 +58,7 @@ func TestPatchedHealthTravels(t *testing.T) {
 	}
 }
 
-func TestCommandsForOneStructureTravel(t *testing.T) {
+func TestDataModelCommandsRoundTrip(t *testing.T) {
 	for _, cmd := range []naming.Command{
 		naming.Show{Structure: naming.V1},
 		naming.InStructure{Structure: naming.V2, Command: naming.RemoveService{}},
@@ -95,7 +95,7 @@ func normal(cmd naming.Command) naming.Command {
 }
 
 // What a structure holds of a service travels.
-func TestViewsTravel(t *testing.T) {
+func TestViewsRoundTrip(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		for s := range life(t) {
 			if !s.Exists() {
@@ -127,7 +127,7 @@ func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 	}
 }
 
-func TestErrorsTravel(t *testing.T) {
+func TestErrorsRoundTrip(t *testing.T) {
 	for _, err := range []error{nil, naming.NotFound("no %d", 1), naming.Unavailable("later"), naming.Invalid("bad"), naming.Rejected("no")} {
 		want := naming.Result{Known: true, Interval: 5 * time.Second}
 		got, gotErr := through(t, FromResult(3, want, err), &Reply{}).Naming()

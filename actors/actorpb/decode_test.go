@@ -31,7 +31,7 @@ func generated(key naming.Key, list []naming.Registration, now naming.Instant) *
 }
 
 // Registrations arrive as they were sent, and are on the wire what actorpb.proto says.
-func TestRegistrationsTravel(t *testing.T) {
+func TestRegistrationsRoundTrip(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
 	const ended, sent, travels = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // clocks differ by so much
 	connected := &naming.Instance{IP: "::1", Port: 1, Cluster: "c", Ephemeral: true, Client: &naming.Client{ID: "7", Node: "a"}}
@@ -85,7 +85,7 @@ func TestRegistrationsTravel(t *testing.T) {
 	})
 }
 
-func TestDamagedServicesAreRefused(t *testing.T) {
+func TestCorruptServicesAreRejected(t *testing.T) {
 	of := func(value string) []byte {
 		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
 		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)

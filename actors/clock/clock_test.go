@@ -24,7 +24,7 @@ func TestTimeoutsAreInOrder(t *testing.T) {
 }
 
 // Whatever the wall clocks show, a version is greater than all that its node has seen.
-func TestVersionsFollowWhatWasSeen(t *testing.T) {
+func TestVersionsExceedObservedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now()
 		ahead, behind := clock.NewCluster("a", now.Add(time.Minute)), clock.NewCluster("b", now.Add(-time.Minute))

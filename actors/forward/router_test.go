@@ -15,7 +15,7 @@ import (
 )
 
 // A command that is not answered is sent again, always with the same version.
-func TestCommandIsRepeatedUntilAnswered(t *testing.T) {
+func TestCommandIsResentUntilResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
 		commands, replies := 0, 0
@@ -92,7 +92,7 @@ func TestOwnerChanges(t *testing.T) {
 }
 
 // The services come to a node at the moment at which it is answered: they are told of what they lack, or do it themselves.
-func TestAnswerToTheNextOwner(t *testing.T) {
+func TestResponseToTheNextOwner(t *testing.T) {
 	for range 20 { // the answer and the news of the move are there at once
 		synctest.Test(t, func(t *testing.T) {
 			w := begin(t, "b", "a", "b")
@@ -126,7 +126,7 @@ func TestServicesAreMoving(t *testing.T) {
 }
 
 // Requests that cannot be answered say why.
-func TestUnanswered(t *testing.T) {
+func TestNoResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cmd    naming.Command
 		change func(w *world)
@@ -247,7 +247,7 @@ func TestVersionOfADurableRetry(t *testing.T) {
 
 // A node that is taken for lost while its command is carried out, and is there again, gets the answer: what
 // is durable is not asked for twice.
-func TestAnswerToANodeThatIsBack(t *testing.T) {
+func TestResponseToARejoinedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
 		b := w.nodes["b"]
@@ -315,7 +315,7 @@ func TestFullQueue(t *testing.T) {
 }
 
 // Many commands at once take many goroutines. Few of them stay.
-func TestGoroutinesEndAfterACrowd(t *testing.T) {
+func TestWorkersExitAfterABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := begin(t, "b", "a", "b").nodes["b"]
 		synctest.Wait()
@@ -333,7 +333,7 @@ func TestGoroutinesEndAfterACrowd(t *testing.T) {
 }
 
 // While a node has not answered, commands for it gather, but not for long: the answer may be lost.
-func TestCommandsGather(t *testing.T) {
+func TestCommandsAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
 		var sent []int

@@ -74,7 +74,7 @@ func TestPartitionsComeAndGo(t *testing.T) {
 }
 
 // A partition that is back before its turn to leave has come stays.
-func TestThereAndBack(t *testing.T) {
+func TestPartitionMovesAwayAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}, wait: make(chan struct{})}
 		table := partitions.NewTable("a", s)

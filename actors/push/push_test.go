@@ -175,7 +175,7 @@ func TestPushAndAck(t *testing.T) {
 	}
 }
 
-func TestPushIsRepeatedOnce(t *testing.T) {
+func TestPushIsRetriedOnce(t *testing.T) {
 	r, c := startPushWith(t, 100*time.Millisecond), newClient(t)
 	r.change()
 	r.views.Subscribe(key, c.subscriber(""))

@@ -13,7 +13,7 @@ import (
 )
 
 // Only the newest packet of a subscription is repeated, and only until it is acknowledged.
-func TestWhatIsRepeated(t *testing.T) {
+func TestWhichPacketsAreRetried(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
 	sub := naming.Subscriber{Addr: netip.MustParseAddrPort("127.0.0.1:1")}
 	for name, tt := range map[string]struct {

@@ -77,7 +77,7 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 }
 
 // What one of the two structures has, also where readers do not see it.
-func TestStructures(t *testing.T) {
+func TestDataModels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := actorstest.Start(t, actors.Config{Begin: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, nil)
 		do := func(i int, cmd naming.Command) {
@@ -127,7 +127,7 @@ func TestStructures(t *testing.T) {
 	})
 }
 
-func TestStructureThatIsNotKept(t *testing.T) {
+func TestUnmaintainedDataModel(t *testing.T) {
 	for _, tt := range []struct {
 		layout naming.Layout
 		x      naming.Structure
@@ -156,7 +156,7 @@ func TestStructureThatIsNotKept(t *testing.T) {
 }
 
 // Which services another node has in a structure that this one does not serve.
-func TestStructuresOfOtherNodes(t *testing.T) {
+func TestDataModelsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var answer *actorpb.StructureAnswer
 		n := among(t, actors.Config{Begin: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {

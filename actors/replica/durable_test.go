@@ -55,7 +55,7 @@ func sameView(a, b *naming.View) bool {
 
 // What the store has written and what other nodes say meet in any order, and every node shows the
 // same in the end: what one shows that has read the store at its start.
-func TestStoreAndNodesMeetInAnyOrder(t *testing.T) {
+func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
 		records, all := writes(t), registrations(t)
@@ -92,7 +92,7 @@ func TestStoreAndNodesMeetInAnyOrder(t *testing.T) {
 }
 
 // An operator's overlay and the registration below it come in any order.
-func TestOverlays(t *testing.T) {
+func TestOverrides(t *testing.T) {
 	in := ephemeral("1.1.1.1", "a", 5)
 	lay := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: in.Addr(), Overlay: &naming.Overlay{Weight: 7, Enabled: true}}
 	lift := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: in.Addr(), Delete: true}
@@ -166,7 +166,7 @@ func TestApplyManyServices(t *testing.T) {
 }
 
 // From 1.x to 2.0 and back. What 2.0 cannot hold goes; readers are told where they can tell.
-func TestReshape(t *testing.T) {
+func TestSetDataModel(t *testing.T) {
 	sick := ephemeral("1.1.1.1", "a", 5)
 	sick.Healthy = false
 	for _, tt := range []struct {
@@ -220,7 +220,7 @@ func TestReshape(t *testing.T) {
 
 // In 1.x each cluster may have an instance at an ip and port; in 2.0 a deregistration in one
 // cluster is about the instance in whichever.
-func TestTombstonesOfAnotherStructure(t *testing.T) {
+func TestTombstonesOfAnotherDataModel(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "b", 6), r.tombstone("1.1.1.2", "a", 6))
 	r.Apply([]naming.Record{persistent("1.1.1.2", "a")})
@@ -235,7 +235,7 @@ func TestTombstonesOfAnotherStructure(t *testing.T) {
 
 // While the services are brought from 1.x to 2.0, one after the other, a deregistration ends the instance that
 // it names, and not the one at the same address in another cluster.
-func TestDeregisteredBeforeItsServiceIsReshaped(t *testing.T) {
+func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration())
 	r.model.Store(uint32(naming.V2)) // Reshape begins with it
@@ -246,7 +246,7 @@ func TestDeregisteredBeforeItsServiceIsReshaped(t *testing.T) {
 }
 
 // Whatever comes, counts, names and digests are those of the views.
-func TestBooks(t *testing.T) {
+func TestBookkeeping(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		r := newRig(naming.V2)
 		all := registrations(t)

@@ -170,7 +170,7 @@ func TestExchange(t *testing.T) {
 
 // What is said of a registration that is known, by whom, and what is held then. Registrations are
 // written "version.judged health"; cluster time stands at 100.
-func TestVerdicts(t *testing.T) {
+func TestHealthStates(t *testing.T) {
 	const (
 		nothing = ""
 		taken   = "taken"
@@ -282,7 +282,7 @@ func TestHealthOfPersistentInstances(t *testing.T) {
 }
 
 // As long as somebody may still list it, a node knows that an instance has ended.
-func TestTombstonesAreForgotten(t *testing.T) {
+func TestTombstonesArePruned(t *testing.T) {
 	r := newRig(naming.V2)
 	old, tomb := ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "a", 6)
 	r.merge(FromReplica, tomb)
@@ -392,7 +392,7 @@ func TestClear(t *testing.T) {
 }
 
 // Subscribers are told, and lists are written anew, only when readers can tell the difference.
-func TestOnlyNewsIsTold(t *testing.T) {
+func TestOnlyVisibleChangesNotify(t *testing.T) {
 	heavy := ephemeral("1.1.1.1", "a", 9)
 	heavy.Weight = 2
 	moved := ephemeral("1.1.1.1", "b", 9)

@@ -114,7 +114,7 @@ func BenchmarkNames(b *testing.B) {
 	}
 }
 
-func TestSubscribersAreNoticedAndLapse(t *testing.T) {
+func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	r := newRig(naming.V2)
 	r.Apply([]naming.Record{service(key)})
 	if len(r.notices) != 0 {

@@ -15,7 +15,7 @@ import (
 )
 
 // A node may answer just when all is about to be sent to it again. What comes next still reaches it.
-func TestAnswerDuringARepetition(t *testing.T) {
+func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
@@ -41,7 +41,7 @@ func TestAnswerDuringARepetition(t *testing.T) {
 }
 
 // What is sent to a node that does not answer must not pile up: its connection keeps it all.
-func TestSilentNodeIsNotFlooded(t *testing.T) {
+func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
@@ -73,7 +73,7 @@ func TestSilentNodeIsNotFlooded(t *testing.T) {
 }
 
 // However many instances a service has, no message is larger than a node accepts.
-func TestLargeServiceTravelsInParts(t *testing.T) {
+func TestLargeServiceIsSentInChunks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]

@@ -14,7 +14,7 @@ import (
 
 // Changes that somebody waits for are sent and answered at once, one by one; others gather, and are answered
 // together, before they are sent again.
-func TestAnswersThatNobodyWaitsFor(t *testing.T) {
+func TestDelayedAcks(t *testing.T) {
 	for awaited, want := range map[bool]int{true: 10, false: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b")
@@ -57,7 +57,7 @@ func TestAnswersThatNobodyWaitsFor(t *testing.T) {
 
 // A caller waits for one of two nodes. The other hears of the change in a moment, and answers at once if the first one
 // does not.
-func TestOneNodeIsToldFirst(t *testing.T) {
+func TestOneNodeGetsAChangeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b", "c")
 		a := n.nodes["a"]

@@ -17,7 +17,7 @@ import (
 )
 
 // Whatever happens to their messages, nodes end up with the same.
-func TestNodesBecomeAlike(t *testing.T) {
+func TestNodesConverge(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 
 // A check fails while the owner of the service is still learning what a third node knows. The others do not
 // believe it then, and ask again soon.
-func TestVerdictOfANewOwner(t *testing.T) {
+func TestHealthStateOfANewOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
@@ -178,7 +178,7 @@ func TestVerdictOfANewOwner(t *testing.T) {
 }
 
 // A node that does not answer is reported, and nobody waits for what it may know for ever.
-func TestSilentNode(t *testing.T) {
+func TestUnresponsiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a")
 		a := n.nodes["a"]

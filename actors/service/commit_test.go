@@ -166,7 +166,7 @@ func TestRetryByTheRulesOf1X(t *testing.T) {
 }
 
 // Services share revisions, so the tick of an idle one has to keep up with a busy one.
-func TestOverlayExpiresBesideABusyService(t *testing.T) {
+func TestOverrideExpiresBesideABusyService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.CreateService{})
@@ -182,7 +182,7 @@ func TestOverlayExpiresBesideABusyService(t *testing.T) {
 }
 
 // An instance that seems gone may send its heartbeats to a member that is cut off.
-func TestOverlayIsKeptWhileAMemberIsAway(t *testing.T) {
+func TestOverrideIsKeptWhileAMemberIsUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)

@@ -12,7 +12,7 @@ import (
 )
 
 // Readers here come first, then the other nodes, then who asked.
-func TestShownBeforeAnswered(t *testing.T) {
+func TestPublishedBeforeResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.alone = true
@@ -160,7 +160,7 @@ func TestHeartbeatOvertakenByABridge(t *testing.T) {
 }
 
 // The owner judges silence: heartbeats that other nodes have answered count from when they came.
-func TestSilence(t *testing.T) {
+func TestMissedHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)
@@ -185,7 +185,7 @@ func TestSilence(t *testing.T) {
 }
 
 // An instance that falls silent is taken off also when the clock goes back as its time-out ends.
-func TestSilenceWhileTheClockGoesBack(t *testing.T) {
+func TestMissedHeartbeatsWhileTheClockGoesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -200,7 +200,7 @@ func TestSilenceWhileTheClockGoesBack(t *testing.T) {
 }
 
 // Heartbeats that the grain never sees keep an instance healthy, also one whose heartbeats come late now and then.
-func TestHeartbeatsPastTheGrain(t *testing.T) {
+func TestHeartbeatsBypassTheGrain(t *testing.T) {
 	for _, alone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, alone)
@@ -236,7 +236,7 @@ func TestHeartbeatsPastTheGrain(t *testing.T) {
 }
 
 // An owner that is still learning what others know does not judge.
-func TestSilenceIsNotJudgedTooSoon(t *testing.T) {
+func TestNoTimeoutsBeforeSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -253,7 +253,7 @@ func TestSilenceIsNotJudgedTooSoon(t *testing.T) {
 	})
 }
 
-func TestPersistentIsShownWhenItIsDurable(t *testing.T) {
+func TestPersistentIsVisibleOnceDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.slow = true
@@ -317,7 +317,7 @@ func TestEmptyServiceRetires(t *testing.T) {
 	})
 }
 
-func TestCallsDuringRetirementAreAnswered(t *testing.T) {
+func TestCallsDuringRetirementComplete(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		rules := naming.DefaultRules()
@@ -400,7 +400,7 @@ func TestBackBeforeItHasLeft(t *testing.T) {
 
 // The removal of an overlay waits for the other nodes. A grain that leaves or fails meanwhile does not write it: it
 // might undo what the next one has written.
-func TestRemovalOfAnOverlayIsLeftToTheNextGrain(t *testing.T) {
+func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 	for name, meanwhile := range map[string]func(*rig){
 		"it leaves": func(r *rig) { r.Release(key.Partition(), func() {}) },
 		"it fails":  func(r *rig) { r.fail("health", 1); r.Changed(key) },

@@ -41,7 +41,7 @@ func (r *rig) startAll() {
 	r.follow(switchTime, 1, switchover.V2)
 }
 
-func TestTheWayUpDownAndOut(t *testing.T) {
+func TestUpgradeDowngradeAndClose(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		old := r.start("c", v1x)
 		r.start("a", v2x)
@@ -174,7 +174,7 @@ func TestNewClusterDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestBeginWithWhatWasDecided(t *testing.T) {
+func TestStartWithStoredDecision(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.startAll()
 		r.kill("c")
@@ -294,7 +294,7 @@ func TestUnconfirmedDecision(t *testing.T) {
 }
 
 // A write that failed is made again when all have said once more that they are ready.
-func TestRefusedDecision(t *testing.T) {
+func TestRejectedDecision(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.fail = 1
 		for _, name := range r.names {
@@ -349,7 +349,7 @@ func TestCoordinatorMoves(t *testing.T) {
 }
 
 // A node whose structures differ holds the switch up and tells why.
-func TestWhatHoldsUpTheSwitch(t *testing.T) {
+func TestSwitchBlockers(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		b := r.start("b", v2x, func(b *testNode) { b.differs = []switchover.Differing{{Service: "public##g@@s"}} })
 		for _, name := range []string{"a", "c"} {
@@ -373,7 +373,7 @@ func TestWhatHoldsUpTheSwitch(t *testing.T) {
 }
 
 // A node that has stood still joins anew. It goes on as it was: others see that it is ready.
-func TestJoinsAnew(t *testing.T) {
+func TestRejoin(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.startAll()
 		b := r.node("b")
@@ -392,7 +392,7 @@ func TestJoinsAnew(t *testing.T) {
 }
 
 // Nobody is asked for what nobody can decide.
-func TestNobodyToAsk(t *testing.T) {
+func TestNoCoordinator(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		n := r.start("a", v2x)
 		n.dead.Store(true)

@@ -39,8 +39,8 @@ const chinese = {
   'no matched ip found!': '没有找到对应的 IP！',
   'instance not found': '实例不存在',
   'service %s has no owner at the moment': '服务 $1 目前没有归属节点',
-  'service %s did not answer in time': '服务 $1 没有及时响应',
-  'the request may still be carried out': '请求仍可能被执行',
+  'service %s did not respond in time': '服务 $1 没有及时响应',
+  'the request may still be executed': '请求仍可能被执行',
 
   // Configurations
   'invalid dataId : %s': 'Data ID 无效：$1',
@@ -109,10 +109,10 @@ const chinese = {
   '%s joined with version %s': '$1 以版本 $2 加入',
   'double write was closed by an operator': '双写已由管理员关闭',
   'runs %s: run nactor upgrade replace there, or, if it is Nactor, remove nactor.as-version from its settings and restart it': '运行的是 $1：请在该节点执行 nactor upgrade replace；如果它是 Nactor，请从其配置中删除 nactor.as-version 后重启',
-  '%s has not told its version: it is %s': '$1 尚未告知版本：状态为 $2',
+  '%s has not reported its version: it is %s': '$1 尚未告知版本：状态为 $2',
   '%s runs %s': '$1 运行的是 $2',
   '%d services differ between 1.x and 2.0, such as %s': '$1 个服务在 1.x 与 2.0 之间不一致，例如 $2',
-  'it has not followed the decision of epoch %d yet': '尚未执行第 $1 次决定',
+  'it has not applied the decision of epoch %d yet': '尚未执行第 $1 次决定',
   'has not reported for %v': '已 $1 没有报告',
   'waiting to be added to the raft cluster': '等待加入存储',
   'the store has no leader: waiting for a majority of its members': '存储没有领导者：等待多数成员',

@@ -18,7 +18,7 @@ import (
 
 // A node that stood still carries out nothing that waited and credits no heartbeat of that time, until it
 // has given up what it owned and joined anew.
-func TestStandstill(t *testing.T) {
+func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine := &movable{Clock: clock.New()}
 		steady := clock.NewSteady(machine)
@@ -90,7 +90,7 @@ func TestStandstill(t *testing.T) {
 }
 
 // A moment in which a node does not run is nobody's business.
-func TestShortStandstill(t *testing.T) {
+func TestShortStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine := &movable{Clock: clock.New()}
 		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(machine), Stood: func(time.Duration) bool {

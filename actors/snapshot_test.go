@@ -15,7 +15,7 @@ import (
 )
 
 // Instances are listed again after a restart, and go if their clients do not come back.
-func TestInstancesOfBeforeARestart(t *testing.T) {
+func TestSnapshotRestoresInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := actorstest.Start(t, actors.Config{}, nil)
 		beats, silent, connected := instance(1, true), instance(2, true), instance(3, true)
