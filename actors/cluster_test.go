@@ -96,7 +96,8 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 	})
 }
 
-// An idle node notices a silent owner in the same time, wherever between two pings a command comes.
+// An idle node detects an unresponsive owner equally fast, wherever between two pings a command
+// arrives.
 func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 	for phase := time.Duration(0); phase < 2*clock.Repeat; phase += clock.Repeat / 5 {
 		synctest.Test(t, func(t *testing.T) {
@@ -152,8 +153,8 @@ func TestEachNodeGetsAChangeOnce(t *testing.T) {
 	})
 }
 
-// An owner may die when it has told what it did to the node that asked for it, and nobody else, and before it has answered.
-// That node takes over, and answers only when it is not the only one that knows of it.
+// An owner may die after replicating a change only to the node that forwarded the command, and
+// before responding. That node takes over, and responds only once another node has the change too.
 func TestOwnerDiesBeforeResponding(t *testing.T) {
 	in := instance(1, true)
 	for name, tt := range map[string]struct {

@@ -64,7 +64,7 @@ func (s *timedOut) Commit(batch []naming.Record, done func(error)) {
 	done(naming.Unavailable("the store did not answer in time"))
 }
 
-// A write that was given up and is carried out later is shown, and known to the service.
+// A write that timed out but is applied later becomes visible, and the grain sees it.
 func TestLateWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &timedOut{}
@@ -93,8 +93,8 @@ type stuck struct{}
 
 func (stuck) Commit([]naming.Record, func(error)) {}
 
-// A service may be held up when it belongs to another node already. Heartbeats go to that node now, so this
-// one must not take the instances for silent.
+// A service may still be hosted here after another node has become its owner. Heartbeats go to that
+// node now, so this one must not time out the instances.
 func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := actorstest.Start(t, actors.Config{Store: stuck{}}, func(string, string, proto.Message) {})

@@ -112,7 +112,8 @@ func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 	})
 }
 
-// Whatever came, changed, fell silent and went: the changes that were written down add up to what is listed.
+// After any registrations, updates, timeouts and removals, the persisted deltas add up to what is
+// listed.
 func TestChangesAddUp(t *testing.T) {
 	const services = 4
 	for seed := range uint64(10) {

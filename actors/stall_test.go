@@ -16,8 +16,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// A node that stood still carries out nothing that waited and credits no heartbeat of that time, until it
-// has given up what it owned and joined anew.
+// A node that has stalled executes no queued command and accepts no heartbeat from that time, until
+// it has released its partitions and rejoined.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine := &movable{Clock: clock.New()}

@@ -279,7 +279,7 @@ func TestInspectionTimesOut(t *testing.T) {
 	t.Parallel()
 	r := start(t)
 	r.actors = []ActorDetail{{Actor: Actor{Identity: "x"}, ServiceDetail: &ServiceDetail{Mode: "hung"}}}
-	if a := r.send("GET", "/v1/core/ops/actors/detail?identity=x", ""); a.code != 503 || !strings.Contains(a.body, "did not answer") {
+	if a := r.send("GET", "/v1/core/ops/actors/detail?identity=x", ""); a.code != 503 || !strings.Contains(a.body, "did not respond") {
 		t.Errorf("hung actor: %v", a)
 	}
 }

@@ -49,7 +49,7 @@ func TestCommandsRoundTrip(t *testing.T) {
 	})
 }
 
-// The generator's commands mean the same in both structures; this field does not.
+// The generated commands mean the same in both data models; this field does not.
 func TestPatchedHealthRoundTrip(t *testing.T) {
 	sick := false
 	pb, _ := FromCommand(7, naming.Key{Name: "s"}, naming.Patch{Healthy: &sick}, naming.Version{})
@@ -94,7 +94,7 @@ func normal(cmd naming.Command) naming.Command {
 	return cmd
 }
 
-// What a structure holds of a service travels.
+// A view survives a round trip.
 func TestViewsRoundTrip(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		for s := range life(t) {

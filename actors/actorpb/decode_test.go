@@ -97,7 +97,7 @@ func TestCorruptServicesAreRejected(t *testing.T) {
 	}
 }
 
-// FuzzRegistrations: whatever another node sends is refused, or can be merged.
+// FuzzRegistrations checks that any input from another node is either rejected or can be merged.
 func FuzzRegistrations(f *testing.F) {
 	in := &naming.Instance{IP: "1", Port: 1, Cluster: "c", Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 5}
 	for _, r := range []naming.Registration{in.Registration(), {Addr: in.Addr(), Ephemeral: true, Health: naming.Expired}, {}} {

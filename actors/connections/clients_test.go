@@ -71,7 +71,7 @@ func (n node) registers(t *testing.T, i int, process, connection string) {
 	}
 }
 
-// listed returns an instance of the first service as readers are shown it, or nil.
+// listed returns an instance of the first service as readers see it, or nil.
 func (n node) listed(i int) *naming.Instance { return n.Listed(key(1), instance(i).Addr()) }
 
 func TestConnection(t *testing.T) {
@@ -248,7 +248,7 @@ func TestConnection(t *testing.T) {
 	}
 }
 
-// Whoever is subscribed over a connection hears of each change until it ends.
+// A subscribed connection is notified of each change until it closes.
 func TestConnectionSubscribes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)

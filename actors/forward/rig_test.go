@@ -47,7 +47,7 @@ type node struct {
 	heard   []service.Heard
 	changed bool   // another node has changed a service that is here
 	moved   bool   // the services are leaving
-	after   func() // called when commands have been carried out, and not answered yet; nil: nobody
+	after   func() // if set, called between executing commands and responding
 }
 
 // log is how far a node has applied the store's log.

@@ -91,7 +91,8 @@ func TestOwnerChanges(t *testing.T) {
 	}
 }
 
-// The services come to a node at the moment at which it is answered: they are told of what they lack, or do it themselves.
+// A node becomes the owner just as the response arrives: its services are notified of the change,
+// or execute the command themselves.
 func TestResponseToTheNextOwner(t *testing.T) {
 	for range 20 { // the answer and the news of the move are there at once
 		synctest.Test(t, func(t *testing.T) {
@@ -245,8 +246,8 @@ func TestVersionOfADurableRetry(t *testing.T) {
 	})
 }
 
-// A node that is taken for lost while its command is carried out, and is there again, gets the answer: what
-// is durable is not asked for twice.
+// A node that is considered lost while its command executes, and then comes back, gets the
+// response, because durable commands are not resent.
 func TestResponseToARejoinedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
@@ -283,8 +284,8 @@ func TestCommandThatComesTooLate(t *testing.T) {
 	})
 }
 
-// An owner that does not answer costs a bounded number of waiting requests; more are refused at once. When
-// it answers again, so are they.
+// An unresponsive owner costs a bounded number of waiting requests; more are rejected immediately.
+// Requests succeed again once it responds.
 func TestFullQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")

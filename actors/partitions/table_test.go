@@ -10,7 +10,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// services notes what they are told to do.
+// services records the calls that it receives.
 type services struct {
 	active map[int]bool
 	done   []func()      // of those that are leaving

@@ -39,7 +39,7 @@ func among(t *testing.T, cfg actors.Config, answer func(question proto.Message) 
 	return n
 }
 
-// Who is subscribed on the other nodes is told too, by those that answer.
+// The result includes the subscribers of the other nodes that respond.
 func TestSubscribersOfAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		subscribed := func(key naming.Key, ip string) naming.Subscription {
@@ -76,7 +76,7 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 	})
 }
 
-// What one of the two structures has, also where readers do not see it.
+// Each data model can be queried, including the one that is not serving.
 func TestDataModels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := actorstest.Start(t, actors.Config{Begin: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, nil)
@@ -155,7 +155,7 @@ func TestUnmaintainedDataModel(t *testing.T) {
 	}
 }
 
-// Which services another node has in a structure that this one does not serve.
+// Listing the non-serving data model includes the services of other nodes.
 func TestDataModelsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var answer *actorpb.StructureAnswer
@@ -186,7 +186,7 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 	})
 }
 
-// An actor is found wherever it lives.
+// An actor is found on whichever node hosts it.
 func TestActorsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := among(t, actors.Config{}, func(m proto.Message) proto.Message {

@@ -38,8 +38,8 @@ func writes(t *rapid.T) []naming.Record {
 	}), 0, 15).Draw(t, "written")
 }
 
-// sameView reports whether readers and digests cannot tell two views apart. An empty service is
-// shown for a while where it was listed, and nowhere else.
+// sameView reports whether readers and digests cannot tell two views apart. An empty service stays
+// visible for a while only on nodes where it had instances.
 func sameView(a, b *naming.View) bool {
 	if a == nil {
 		a = &naming.View{}
@@ -73,8 +73,8 @@ func TestApplyAndMergeCommute(t *testing.T) {
 				r.merge(FromOwner, said[:m]...)
 				written, said = written[n:], said[m:]
 			}
-			// A verdict on a persistent instance that came before its record comes again, when
-			// the digests differ.
+			// The health state of a persistent instance that arrived before its record is sent
+			// again when the digests differ.
 			r.merge(FromOwner, all...)
 			r.consistent(t)
 			same := func(what string) {
@@ -91,7 +91,7 @@ func TestApplyAndMergeCommute(t *testing.T) {
 	})
 }
 
-// An operator's overlay and the registration below it come in any order.
+// An override and the registration beneath it may arrive in either order.
 func TestOverrides(t *testing.T) {
 	in := ephemeral("1.1.1.1", "a", 5)
 	lay := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: in.Addr(), Overlay: &naming.Overlay{Weight: 7, Enabled: true}}
@@ -165,7 +165,8 @@ func TestApplyManyServices(t *testing.T) {
 	}
 }
 
-// From 1.x to 2.0 and back. What 2.0 cannot hold goes; readers are told where they can tell.
+// Switch from 1.x to 2.0 and back. Instances that 2.0 cannot hold are dropped, and subscribers are
+// notified of visible changes.
 func TestSetDataModel(t *testing.T) {
 	sick := ephemeral("1.1.1.1", "a", 5)
 	sick.Healthy = false

@@ -17,8 +17,8 @@ import (
 // stored are persistent instances that all stores have: of them, only the health is merged.
 var stored = []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.2", "b")}
 
-// registrations generates what nodes may say of the instances of a service: few addresses and
-// versions, so that they meet. As in a cluster, no two verdicts on a version have the same date.
+// registrations generates registrations of one service, with few addresses and versions so that
+// they collide. As in a cluster, no two health states of a version have the same timestamp.
 func registrations(t *rapid.T) []naming.Registration {
 	versions := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) naming.Version {
 		return naming.Version{Time: 10 * rapid.Uint64Range(1, 5).Draw(t, "time"), Node: rapid.Uint32Range(1, 3).Draw(t, "node")}
@@ -69,7 +69,7 @@ func greatest(s naming.Structure, all []naming.Registration) (out []naming.Regis
 	return out
 }
 
-// shows checks that readers are shown these registrations, and persistent instances.
+// shows checks that readers see these registrations, and the persistent instances.
 func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 	t.Helper()
 	var want []*naming.Instance
@@ -95,8 +95,8 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 	}
 }
 
-// Whatever nodes say, merged in any order, in any batches and however often, leaves each store
-// with the same: of each instance the greatest version, and the last verdict on it.
+// Merging in any order, in any batches and with any duplicates converges: each instance ends with
+// its greatest version and that version's latest health state.
 func TestStoresConverge(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
@@ -122,7 +122,7 @@ func TestStoresConverge(t *testing.T) {
 				t.Fatalf("the digests differ, or what is known:\n%s\nand\n%s", brief(r.Known(p)[key]), brief(first.Known(p)[key]))
 			}
 
-			// Again: nothing is taken, and who is behind is told so.
+			// A second merge applies nothing, and returns what is newer than the sender's.
 			shown := r.View(key)
 			for _, said := range all {
 				var newer []naming.Registration
@@ -168,8 +168,8 @@ func TestExchange(t *testing.T) {
 	})
 }
 
-// What is said of a registration that is known, by whom, and what is held then. Registrations are
-// written "version.judged health"; cluster time stands at 100.
+// Which health state wins for a known registration, by source. Registrations are written
+// "version.healthTime health"; cluster time is fixed at 100.
 func TestHealthStates(t *testing.T) {
 	const (
 		nothing = ""
@@ -264,7 +264,7 @@ func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 	}
 }
 
-// The owner's verdict on a persistent instance counts; the store alone tells that there is one.
+// The owner decides the health of a persistent instance, but only the store decides that it exists.
 func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)
 	sick := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, Judged: 5}
@@ -329,7 +329,7 @@ func TestTombstonesAreBounded(t *testing.T) {
 	}
 }
 
-// A large service that is shut down does not come back from a node that has not heard of it.
+// A large service that was shut down is not resurrected by a node that missed the deregistrations.
 func TestLargeServiceIsShutDown(t *testing.T) {
 	r := newRig(naming.V2)
 	var before, after []naming.Registration
@@ -344,7 +344,8 @@ func TestLargeServiceIsShutDown(t *testing.T) {
 	}
 }
 
-// A service that has lost its last instance is shown as an empty one, until its owner ends it.
+// A service that has lost its last instance stays visible as an empty one until its owner removes
+// it.
 func TestEmptyServices(t *testing.T) {
 	const empty = time.Minute
 	gone := naming.Registration{Version: naming.Version{Time: 9}, Health: naming.Expired}
@@ -391,7 +392,7 @@ func TestClear(t *testing.T) {
 	}
 }
 
-// Subscribers are told, and lists are written anew, only when readers can tell the difference.
+// Subscribers are notified, and lists rendered again, only for visible changes.
 func TestOnlyVisibleChangesNotify(t *testing.T) {
 	heavy := ephemeral("1.1.1.1", "a", 9)
 	heavy.Weight = 2

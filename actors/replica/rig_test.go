@@ -17,7 +17,7 @@ var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
 // begin is when a test begins.
 const begin = naming.Instant(time.Hour)
 
-// rig is a store with a clock that the test moves, and what subscribers were to be told.
+// rig is a replica with a manual clock. It records the notices for subscribers.
 type rig struct {
 	*Views
 	clock   naming.Instant
@@ -39,7 +39,7 @@ func (r *rig) merge(from Source, all ...naming.Registration) Merged {
 	return r.Merge(key, all, from, r.date)
 }
 
-// told returns how many notices there were since it was called last.
+// told returns the number of notices since the last call.
 func (r *rig) told() int {
 	defer func() { r.notices = nil }()
 	return len(r.notices)
@@ -81,7 +81,7 @@ func brief(all []naming.Registration) string {
 	return strings.Join(out, "\n")
 }
 
-// listed prints the instances of the service: where, and how readers are shown them.
+// listed formats the addresses and visible state of the service's instances.
 func (r *rig) listed() string {
 	var out []string
 	if v := r.View(key); v != nil {

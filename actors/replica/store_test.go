@@ -154,7 +154,7 @@ func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	}
 }
 
-// What has changed is told once, and is not lost when services come and go while nobody asks.
+// A change is returned once, and is not lost when services come and go between calls.
 func TestTakeChanged(t *testing.T) {
 	r := newRig(naming.V2)
 	var same []naming.Key // of one partition

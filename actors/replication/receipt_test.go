@@ -55,8 +55,8 @@ func TestDelayedAcks(t *testing.T) {
 	}
 }
 
-// A caller waits for one of two nodes. The other hears of the change in a moment, and answers at once if the first one
-// does not.
+// A caller waits for one of two nodes. The other gets the change with the next batch, and
+// acknowledges immediately if the first has not.
 func TestOneNodeGetsAChangeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b", "c")

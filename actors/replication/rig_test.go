@@ -52,7 +52,7 @@ func connect(t *testing.T, seed uint64, ids ...string) *network {
 	return n
 }
 
-// at returns a node that hears the others, or nil.
+// at returns a node that receives messages, or nil.
 func (n *network) at(id string) *node {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -62,7 +62,7 @@ func (n *network) at(id string) *node {
 	return n.nodes[id]
 }
 
-// deafen has a node hear nothing; "": all hear.
+// deafen drops all messages to a node; "" restores delivery.
 func (n *network) deafen(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

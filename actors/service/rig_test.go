@@ -19,7 +19,7 @@ import (
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
 
-// rig is a node's services with neighbours that do as they are told.
+// rig is a node's services with fake dependencies.
 type rig struct {
 	*service.Host
 	time   *clock.Cluster
@@ -202,7 +202,7 @@ type health struct{ r *rig }
 func (h health) Watch(v *naming.View) { h.r.blow("health"); h.r.watched.Store(v) }
 func (h health) Forget(naming.Key)    {}
 
-// do has a command carried out, which must succeed.
+// do executes a command, which must succeed.
 func (r *rig) do(cmd naming.Command) naming.Result {
 	r.t.Helper()
 	res, err := r.Do(r.t.Context(), key, cmd, naming.Version{})
@@ -222,7 +222,7 @@ func (r *rig) ask(cmd naming.Command) chan error {
 	return answer
 }
 
-// listed returns how many instances readers are shown; -1: they do not know the service.
+// listed returns how many instances readers see, or -1 if the service does not exist.
 func (r *rig) listed() int {
 	if v := r.views.View(key); v != nil {
 		return len(v.Instances)

@@ -159,7 +159,7 @@ func TestHeartbeatOvertakenByABridge(t *testing.T) {
 	})
 }
 
-// The owner judges silence: heartbeats that other nodes have answered count from when they came.
+// The owner times out instances. A forwarded heartbeat counts from when the other node received it.
 func TestMissedHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -184,7 +184,7 @@ func TestMissedHeartbeats(t *testing.T) {
 	})
 }
 
-// An instance that falls silent is taken off also when the clock goes back as its time-out ends.
+// An instance without heartbeats is removed even if the clock goes back just as it times out.
 func TestMissedHeartbeatsWhileTheClockGoesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
@@ -235,7 +235,7 @@ func TestHeartbeatsBypassTheGrain(t *testing.T) {
 	}
 }
 
-// An owner that is still learning what others know does not judge.
+// An owner that is still syncing does not time out instances.
 func TestNoTimeoutsBeforeSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -340,8 +340,8 @@ func TestCallsDuringRetirementComplete(t *testing.T) {
 	})
 }
 
-// A service that leaves has published all, gives its callers back, and tells when its instances were
-// last heard of.
+// A service that leaves publishes everything, returns its pending calls for a retry, and forwards
+// the last heartbeat of each instance.
 func TestRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -398,8 +398,8 @@ func TestBackBeforeItHasLeft(t *testing.T) {
 	})
 }
 
-// The removal of an overlay waits for the other nodes. A grain that leaves or fails meanwhile does not write it: it
-// might undo what the next one has written.
+// The removal of an override waits for the other nodes. A grain that leaves or fails meanwhile does
+// not write it, because that could undo a write of the next grain.
 func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 	for name, meanwhile := range map[string]func(*rig){
 		"it leaves": func(r *rig) { r.Release(key.Partition(), func() {}) },

@@ -40,8 +40,8 @@ func TestSupervisorRestartsAGrain(t *testing.T) {
 	})
 }
 
-// A panic costs its own request, and those that were to be published with it. Nobody waits for a
-// time-out, and the service goes on from what readers are shown.
+// A panic fails its own request and those in the same batch. No caller waits for a timeout, and the
+// service resumes from the published view.
 func TestPanicStaysInItsGrain(t *testing.T) {
 	bomb := naming.Register{} // without an instance
 	other := naming.Key{Namespace: "n", Group: "g", Name: "other"}
@@ -120,7 +120,8 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 	}
 }
 
-// However often a service fails, it keeps its instances, and judges their silence also when nobody asks it again.
+// However often a service fails, it keeps its instances, and times them out even if it gets no more
+// commands.
 func TestServiceFailsAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
@@ -161,7 +162,8 @@ func TestCommitOutlivesARestart(t *testing.T) {
 	})
 }
 
-// Who waits for the store is answered also when the grain fails again as it is told of the outcome.
+// A caller that waits for the store gets a response even if the grain fails again while handling
+// the outcome.
 func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)

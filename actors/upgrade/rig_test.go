@@ -39,8 +39,8 @@ type rig struct {
 	version uint64 // of the document
 	value   []byte
 	history []switchover.State
-	lie     int                          // how many writes from now on are carried out and not confirmed
-	fail    int                          // how many writes from now on are refused
+	lie     int                          // the next n writes are applied but not confirmed
+	fail    int                          // the next n writes are rejected
 	fresh   bool                         // a new cluster, without services
 	lacks   atomic.Pointer[[]string]     // what all nodes wait for
 	trap    func(n *testNode, at string) // called at each point; nil: nothing
@@ -288,7 +288,7 @@ func (n *testNode) Retire(_, _ string, pid *actor.PID) {
 	}
 }
 
-// coordinates reports whether the coordinator lives here.
+// coordinates reports whether the coordinator runs on this node.
 func (n *testNode) coordinates() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -367,7 +367,7 @@ func (n *testNode) Stats() service.Stats {
 	return service.Stats{Grains: 1}
 }
 
-// layout returns the last layout that the services were told.
+// layout returns the last layout that was set on the services.
 func (n *testNode) told() naming.Layout {
 	n.mu.Lock()
 	defer n.mu.Unlock()

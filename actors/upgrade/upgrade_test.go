@@ -160,7 +160,7 @@ func TestFailedMemberOf1X(t *testing.T) {
 	}
 }
 
-// Clients of 2.x are refused until a new cluster runs as 2.0.
+// 2.x clients are rejected until a new cluster runs as 2.0.
 func TestNewClusterDoesNotWait(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.fresh = true
@@ -268,7 +268,7 @@ func TestDecisionFromOthers(t *testing.T) {
 	})
 }
 
-// A write that was carried out and not confirmed is not repeated.
+// A write that was applied but not confirmed is not repeated.
 func TestUnconfirmedDecision(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.lie = 1
@@ -348,7 +348,7 @@ func TestCoordinatorMoves(t *testing.T) {
 	})
 }
 
-// A node whose structures differ holds the switch up and tells why.
+// A node whose data models differ blocks the switch, and reports why.
 func TestSwitchBlockers(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		b := r.start("b", v2x, func(b *testNode) { b.differs = []switchover.Differing{{Service: "public##g@@s"}} })
@@ -372,7 +372,7 @@ func TestSwitchBlockers(t *testing.T) {
 	})
 }
 
-// A node that has stood still joins anew. It goes on as it was: others see that it is ready.
+// A node that has stalled rejoins with its previous state, and others see that it is ready.
 func TestRejoin(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.startAll()
