@@ -2,13 +2,13 @@ openapi: 3.1.0
 info:
   title: Nactor
   version: '1'
-  summary: The HTTP API of a Nacos-2.0-compatible server for services and configurations.
+  summary: HTTP API of a Nacos 2.0-compatible server for service discovery and configuration management.
   description: |
-    The API of Nacos 2.0.3 for services and configurations, the operations of the upgrade, and additions of Nactor.
+    The Nacos 2.0.3 naming and config APIs, the upgrade operations, and Nactor's extensions.
 
     Parameters may also come in a body of type `application/x-www-form-urlencoded` or `multipart/form-data`,
-    unless the method is GET; a name that is in both has the query's value. A slash at the end of a path is
-    taken. `docs/compatibility.md` tells what differs from Nacos.
+    unless the method is GET; the query string takes precedence. A trailing slash is accepted.
+    `docs/compatibility.md` lists the differences from Nacos.
 
     While in 1.X mode some responses use the v1 data model, and a 1.X node
     (`--as-version 1.4.2`) responds like Nacos 1.4.2: those forms are among the schemas.
@@ -23,13 +23,13 @@ tags:
 - name: services
   description: Service management.
 - name: catalog
-  description: What a console shows.
+  description: Service listings for consoles.
 - name: health
-  description: How instances are checked.
+  description: Health checks.
 - name: operator
   description: Switches, and the state of the nodes.
 - name: upgrade
-  description: The two data models, and the way from 1.X to 2.0.
+  description: The two data models and the upgrade from 1.X to 2.0.
 - name: configurations
   description: Config management and change notifications.
 - name: accounts
@@ -39,13 +39,13 @@ tags:
 - name: core
   description: The nodes and their actors.
 - name: connections
-  description: The clients of 2.x that are connected.
+  description: Connected 2.x clients.
 - name: v2
   description: |
-    The API v2 of Nacos 2.2 to 2.5: the same in other words. Answers are `{"code":0,"message":"success","data":…}`; of an error,
-    `code` tells the kind and `data` what is wrong. A token may also come in the header `accessToken`.
+    The v2 API of Nacos 2.2 to 2.5. Responses are `{"code":0,"message":"success","data":…}`. On error,
+    `code` gives the kind and `data` the details. A token may also come in the header `accessToken`.
 - name: targets
-  description: What Prometheus is to scrape.
+  description: Prometheus service discovery.
 - name: refused
   description: Nacos endpoints that are not supported, and why.
 paths:
@@ -53,7 +53,7 @@ paths:
     post:
       operationId: registerInstance
       tags: [instances]
-      summary: Registers an instance, or registers it again.
+      summary: Registers or re-registers an instance.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -155,7 +155,7 @@ paths:
     get:
       operationId: showInstance
       tags: [instances]
-      summary: One instance.
+      summary: Returns an instance.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -176,7 +176,7 @@ paths:
     get:
       operationId: listInstances
       tags: [instances]
-      summary: The instances of a service. A service that is not known has none.
+      summary: Lists the instances of a service. The list is empty for an unknown service.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -185,11 +185,11 @@ paths:
       - {$ref: '#/components/parameters/healthyOnly'}
       - name: clientIP
         in: query
-        description: Where to push changes over UDP; only to the client itself.
+        description: Address for UDP pushes. Must be the client's own.
         schema: {type: string}
       - name: udpPort
         in: query
-        description: 'Port to push to; 0: none.'
+        description: Port for UDP pushes; 0 disables them.
         schema: {type: integer}
       - name: app
         in: query
@@ -197,7 +197,7 @@ paths:
         schema: {type: string}
       - name: isCheck
         in: query
-        description: On a 1.X node an empty object is the answer if there are instances.
+        description: A 1.X node returns an empty object if the service has instances.
         schema: {type: boolean, default: false}
       - name: env
         in: query
@@ -221,7 +221,7 @@ paths:
     put:
       operationId: beat
       tags: [instances]
-      summary: A heartbeat.
+      summary: Sends a heartbeat.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -239,7 +239,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       - name: beat
         in: query
-        description: JSON of the instance; with it one that is not known is registered.
+        description: The instance as JSON. If set, an unknown instance is registered.
         schema: {type: string}
       responses:
         '200':
@@ -254,7 +254,7 @@ paths:
     put:
       operationId: putMetadata
       tags: [instances]
-      summary: Puts metadata on many instances.
+      summary: Sets metadata on several instances.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -263,7 +263,7 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: in 1.X mode all instances of this kind, and without it and `instances` none; else without effect.'
+        description: '`ephemeral` or `persist`. In 1.X mode, selects all instances of this kind; without it and `instances`, none is selected. Ignored otherwise.'
         schema: {type: string}
       responses:
         '200':
@@ -286,7 +286,7 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: in 1.X mode all instances of this kind, and without it and `instances` none; else without effect.'
+        description: '`ephemeral` or `persist`. In 1.X mode, selects all instances of this kind; without it and `instances`, none is selected. Ignored otherwise.'
         schema: {type: string}
       responses:
         '200':
@@ -301,7 +301,7 @@ paths:
     get:
       operationId: instanceStatuses
       tags: [instances]
-      summary: The health of each instance.
+      summary: Returns the health of each instance.
       parameters:
       - name: key
         in: query
@@ -333,7 +333,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: new
@@ -359,7 +359,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: empty
@@ -399,7 +399,7 @@ paths:
     get:
       operationId: showService
       tags: [services]
-      summary: A service; defaults for one that is not known.
+      summary: Returns a service, or defaults if it is unknown.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -417,7 +417,7 @@ paths:
     get:
       operationId: listServices
       tags: [services]
-      summary: The services of a group.
+      summary: Lists the services of a group.
       parameters:
       - {$ref: '#/components/parameters/pageNo'}
       - {$ref: '#/components/parameters/pageSize'}
@@ -443,11 +443,11 @@ paths:
     get:
       operationId: searchServices
       tags: [services]
-      summary: The services whose name contains something.
+      summary: Searches services by name.
       parameters:
       - name: namespaceId
         in: query
-        description: The namespace; all without.
+        description: The namespace. Defaults to all.
         schema: {type: string}
       - {$ref: '#/components/parameters/expr'}
       - {$ref: '#/components/parameters/responsibleOnly'}
@@ -464,7 +464,7 @@ paths:
     get:
       operationId: listSubscribers
       tags: [services]
-      summary: Who this node pushes changes of a service to.
+      summary: Lists the subscribers of a service.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -479,7 +479,7 @@ paths:
         schema: {type: integer, default: 1000}
       - name: aggregation
         in: query
-        description: Of all nodes; else of the one that is asked.
+        description: Includes all nodes. If false, only this node.
         schema: {type: boolean, default: true}
       responses:
         '200':
@@ -494,7 +494,7 @@ paths:
     get:
       operationId: catalogService
       tags: [catalog]
-      summary: A service and its clusters.
+      summary: Returns a service and its clusters.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -512,12 +512,12 @@ paths:
     get:
       operationId: catalogServices
       tags: [catalog]
-      summary: The services of a namespace, in brief or with their instances.
+      summary: Lists the services of a namespace, optionally with their instances.
       parameters:
       - {$ref: '#/components/parameters/namespaceId'}
       - name: withInstances
         in: query
-        description: 'With the instances: then the answer is an array.'
+        description: Includes the instances. The response is then an array.
         schema: {type: boolean, default: false}
       - name: hasIpCount
         in: query
@@ -561,7 +561,7 @@ paths:
     get:
       operationId: catalogInstances
       tags: [catalog]
-      summary: The instances of a cluster of a service, or with an empty clusterName of all.
+      summary: Lists the instances of a service in one cluster, or in all if clusterName is empty.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -597,7 +597,7 @@ paths:
     get:
       operationId: checkTimes
       tags: [catalog]
-      summary: 'How long checks take: -1, not known.'
+      summary: Returns health check round-trip times; -1 means unknown.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -630,7 +630,7 @@ paths:
     put:
       operationId: updateCluster
       tags: [health]
-      summary: Says how a cluster of a service is checked.
+      summary: Configures the health check of a cluster.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -673,7 +673,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: unchecked
@@ -684,7 +684,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       - name: healthy
         in: query
-        description: The health. `valid` means the same.
+        description: Health state. `valid` is an alias.
         required: true
         schema: {type: boolean}
         example: false
@@ -706,7 +706,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: unchecked
@@ -717,7 +717,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       - name: healthy
         in: query
-        description: The health. `valid` means the same.
+        description: Health state. `valid` is an alias.
         required: true
         schema: {type: boolean}
         example: false
@@ -735,7 +735,7 @@ paths:
     get:
       operationId: healthServer
       tags: [health]
-      summary: Whether this node answers.
+      summary: Checks that this node responds.
       responses:
         '200':
           description: Success.
@@ -754,7 +754,7 @@ paths:
     get:
       operationId: healthCheckers
       tags: [health]
-      summary: The checkers that there are.
+      summary: Lists the available health checkers.
       responses:
         '200':
           description: Success.
@@ -770,7 +770,7 @@ paths:
     get:
       operationId: showSwitches
       tags: [operator]
-      summary: All switches.
+      summary: Returns all switches.
       description: Also served at `/v1/ns/ops`.
       responses:
         '200':
@@ -817,7 +817,7 @@ paths:
     get:
       operationId: operatorMetrics
       tags: [operator]
-      summary: The state of this node and some numbers.
+      summary: Returns the status and counters of this node.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - name: onlyStatus
@@ -838,7 +838,7 @@ paths:
     get:
       operationId: operatorServers
       tags: [operator]
-      summary: The nodes.
+      summary: Lists the nodes.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - name: healthy
@@ -865,7 +865,7 @@ paths:
     get:
       operationId: clusterState
       tags: [operator]
-      summary: The part of this node in the store.
+      summary: Returns this node's role in the store.
       description: Also served at `/v1/ns/ops`.
       responses:
         '200':
@@ -890,17 +890,17 @@ paths:
     get:
       operationId: pushState
       tags: [operator]
-      summary: Pushes over UDP, counted.
+      summary: Returns UDP push statistics.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - name: detail
         in: query
-        description: With what they cost.
+        description: Includes push latency.
         schema: {type: boolean, default: false}
         example: true
       - name: reset
         in: query
-        description: Counts anew afterwards.
+        description: Resets the counters afterwards.
         schema: {type: boolean, default: false}
       responses:
         '200':
@@ -930,7 +930,7 @@ paths:
     get:
       operationId: responsibleForService
       tags: [operator]
-      summary: The node that owns a service.
+      summary: Returns the node that owns a service.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
@@ -954,12 +954,12 @@ paths:
     get:
       operationId: distroStatus
       tags: [operator]
-      summary: The nodes; only on a 1.X node.
+      summary: Lists the nodes. Available only on a 1.X node.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - name: action
         in: query
-        description: All but `view` is answered with nothing.
+        description: Any value other than `view` returns an empty response.
         schema: {type: string, default: view}
       responses:
         '200':
@@ -980,7 +980,7 @@ paths:
     get:
       operationId: responsibleForClient
       tags: [operator]
-      summary: 'This node: clients belong to none. Not on a 1.X node.'
+      summary: Returns this node, because clients have no owner. Not available on a 1.X node.
       description: Also served at `/v1/ns/ops`.
       parameters:
       - name: ip
@@ -1043,7 +1043,7 @@ paths:
     get:
       operationId: showSwitchesAlias
       tags: [operator]
-      summary: All switches.
+      summary: Returns all switches.
       description: Also served at `/v1/ns/operator`.
       responses:
         '200':
@@ -1090,7 +1090,7 @@ paths:
     get:
       operationId: operatorMetricsAlias
       tags: [operator]
-      summary: The state of this node and some numbers.
+      summary: Returns the status and counters of this node.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - name: onlyStatus
@@ -1111,7 +1111,7 @@ paths:
     get:
       operationId: operatorServersAlias
       tags: [operator]
-      summary: The nodes.
+      summary: Lists the nodes.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - name: healthy
@@ -1138,7 +1138,7 @@ paths:
     get:
       operationId: clusterStateAlias
       tags: [operator]
-      summary: The part of this node in the store.
+      summary: Returns this node's role in the store.
       description: Also served at `/v1/ns/operator`.
       responses:
         '200':
@@ -1163,17 +1163,17 @@ paths:
     get:
       operationId: pushStateAlias
       tags: [operator]
-      summary: Pushes over UDP, counted.
+      summary: Returns UDP push statistics.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - name: detail
         in: query
-        description: With what they cost.
+        description: Includes push latency.
         schema: {type: boolean, default: false}
         example: true
       - name: reset
         in: query
-        description: Counts anew afterwards.
+        description: Resets the counters afterwards.
         schema: {type: boolean, default: false}
       responses:
         '200':
@@ -1203,7 +1203,7 @@ paths:
     get:
       operationId: responsibleForServiceAlias
       tags: [operator]
-      summary: The node that owns a service.
+      summary: Returns the node that owns a service.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
@@ -1227,12 +1227,12 @@ paths:
     get:
       operationId: distroStatusAlias
       tags: [operator]
-      summary: The nodes; only on a 1.X node.
+      summary: Lists the nodes. Available only on a 1.X node.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - name: action
         in: query
-        description: All but `view` is answered with nothing.
+        description: Any value other than `view` returns an empty response.
         schema: {type: string, default: view}
       responses:
         '200':
@@ -1253,7 +1253,7 @@ paths:
     get:
       operationId: responsibleForClientAlias
       tags: [operator]
-      summary: 'This node: clients belong to none. Not on a 1.X node.'
+      summary: Returns this node, because clients have no owner. Not available on a 1.X node.
       description: Also served at `/v1/ns/operator`.
       parameters:
       - name: ip
@@ -1316,7 +1316,7 @@ paths:
     get:
       operationId: upgradeMetrics
       tags: [upgrade]
-      summary: What the two data models hold on this node, as lines or as JSON.
+      summary: Returns this node's counts for both data models, as text or JSON.
       parameters:
       - name: json
         in: query
@@ -1340,7 +1340,7 @@ paths:
     get:
       operationId: explainUpgrade
       tags: [upgrade]
-      summary: Where the upgrade stands, and why.
+      summary: Explains the state of the upgrade.
       responses:
         '200':
           description: Success.
@@ -1354,7 +1354,7 @@ paths:
     put:
       operationId: setLead
       tags: [upgrade]
-      summary: Has the Java nodes of this cluster decide about naming data, or this cluster itself.
+      summary: Makes either the Java nodes or Nactor the authority for naming data.
       parameters:
       - name: by
         in: query
@@ -1377,12 +1377,12 @@ paths:
       operationId: createServiceIn
       tags: [upgrade]
       summary: Creates a service.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: new
@@ -1405,12 +1405,12 @@ paths:
       operationId: removeServiceIn
       tags: [upgrade]
       summary: Deletes a service without instances.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
         in: query
-        description: The service, as `name` with `groupName` beside it or as `group@@name`.
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: empty
@@ -1430,7 +1430,7 @@ paths:
       operationId: updateServiceIn
       tags: [upgrade]
       summary: Replaces threshold, metadata and selector of a service.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1452,8 +1452,8 @@ paths:
     get:
       operationId: showServiceIn
       tags: [upgrade]
-      summary: A service.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      summary: Returns a service.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1472,8 +1472,8 @@ paths:
     get:
       operationId: listServicesIn
       tags: [upgrade]
-      summary: The services of a group.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      summary: Lists the services of a group.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/pageNo'}
@@ -1493,13 +1493,13 @@ paths:
     get:
       operationId: searchServicesIn
       tags: [upgrade]
-      summary: The services whose name contains something; of the v1 data model without their groups.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      summary: Searches services by name. The v1 data model returns names without groups.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: namespaceId
         in: query
-        description: The namespace; all without.
+        description: The namespace. Defaults to all.
         schema: {type: string}
       - {$ref: '#/components/parameters/expr'}
       - {$ref: '#/components/parameters/responsibleOnly'}
@@ -1517,7 +1517,7 @@ paths:
       operationId: registerInstanceIn
       tags: [upgrade]
       summary: Registers an instance.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1545,7 +1545,7 @@ paths:
       operationId: deregisterInstanceIn
       tags: [upgrade]
       summary: Removes an instance.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1569,7 +1569,7 @@ paths:
       operationId: updateInstanceIn
       tags: [upgrade]
       summary: Changes weight, enabled and metadata of an instance.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1596,8 +1596,8 @@ paths:
     get:
       operationId: showInstanceIn
       tags: [upgrade]
-      summary: One instance.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      summary: Returns an instance.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1619,8 +1619,8 @@ paths:
     get:
       operationId: listInstancesIn
       tags: [upgrade]
-      summary: The instances of a service.
-      description: On one structure, see `ver`; what that means is in docs/compatibility.md.
+      summary: Lists the instances of a service.
+      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1641,143 +1641,143 @@ paths:
     post:
       operationId: raftVote
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/beat:
     post:
       operationId: raftBeat
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/peer:
     get:
       operationId: raftPeer
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/datum:
     get:
       operationId: raftDatum
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
     post:
       operationId: raftPublish
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
     delete:
       operationId: raftDelete
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/datum/reload:
     put:
       operationId: raftReload
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/datum/commit:
     post:
       operationId: raftCommit
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
     delete:
       operationId: raftUncommit
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/state:
     get:
       operationId: raftState
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/leader:
     get:
       operationId: raftLeader
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/raft/listeners:
     get:
       operationId: raftListeners
       tags: [refused]
-      summary: 'The old raft of Nacos: refused as by a cluster of 1.4 or later.'
+      summary: Nacos's legacy raft API. Rejected, as in Nacos 1.4 and later.
       responses:
         '500': {$ref: '#/components/responses/Refused'}
   /v1/ns/distro/datum:
     get:
       operationId: distroDatum
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
     put:
       operationId: distroSync
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/distro/datums:
     get:
       operationId: distroDatums
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/distro/checksum:
     put:
       operationId: distroChecksum
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/service/status:
     post:
       operationId: serviceStatus
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/service/checksum:
     put:
       operationId: serviceChecksum
       tags: [refused]
-      summary: Traffic between Nacos's servers.
+      summary: Nacos's server-to-server API.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/operator/server/status:
     get:
       operationId: serverStatus
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/ns/ops/server/status:
     get:
       operationId: serverStatusAlias
       tags: [refused]
-      summary: Traffic between Nacos's servers, for the Java nodes of this cluster only.
+      summary: Nacos's server-to-server API, only for the Java nodes of this cluster.
       responses:
         '501': {$ref: '#/components/responses/NotImplemented'}
   /v1/core/cluster/report:
     post:
       operationId: reportMember
       tags: [refused]
-      summary: 'A server of another make reports, in a JSON body: it is no member; what is no report has code 400.'
+      summary: Member report (JSON body) from another server implementation. The sender is not a member; an invalid report returns code 400.
       responses:
         '200':
           description: Success.
@@ -1791,10 +1791,10 @@ paths:
     post:
       operationId: switchLookup
       tags: [refused]
-      summary: There is no lookup to switch.
+      summary: Switching the member lookup is not supported.
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -1802,10 +1802,10 @@ paths:
     post:
       operationId: commandRaft
       tags: [refused]
-      summary: There is nothing to command.
+      summary: Raft commands are not supported.
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -1813,11 +1813,11 @@ paths:
     post:
       operationId: signIn
       tags: [accounts]
-      summary: Issues a token for a name and a password.
+      summary: Logs in and returns an access token.
       parameters:
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: nacos
@@ -1834,7 +1834,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
         '403':
-          description: The name or the password is wrong, or there were too many guesses.
+          description: Wrong user name or password, or too many failed attempts.
           content:
             text/plain:
               schema: {type: string}
@@ -1846,11 +1846,11 @@ paths:
     post:
       operationId: makeFirstAdministrator
       tags: [accounts]
-      summary: Makes the first administrator.
+      summary: Creates the first administrator.
       parameters:
       - name: username
         in: query
-        description: 'Who; nacos if it is left out.'
+        description: User name. Defaults to nacos.
         schema: {type: string}
       - name: password
         in: query
@@ -1860,7 +1860,7 @@ paths:
         example: correct horse
       - name: code
         in: query
-        description: 'From this node''s log, where it stands while there is no administrator.'
+        description: Printed in this node's log while there is no administrator.
         required: true
         schema: {type: string}
         example: 2K7T…
@@ -1877,7 +1877,7 @@ paths:
     get:
       operationId: listUsers
       tags: [accounts]
-      summary: The users.
+      summary: Lists users.
       parameters:
       - name: pageNo
         in: query
@@ -1887,7 +1887,7 @@ paths:
         example: 1
       - name: pageSize
         in: query
-        description: 'Entries a page.'
+        description: Page size.
         required: true
         schema: {type: integer}
         example: 10
@@ -1903,11 +1903,11 @@ paths:
     post:
       operationId: createUser
       tags: [accounts]
-      summary: Makes a user.
+      summary: Creates a user.
       parameters:
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: writer
@@ -1933,11 +1933,11 @@ paths:
     put:
       operationId: setPassword
       tags: [accounts]
-      summary: Changes a password. Everybody may change their own, administrators anybody's.
+      summary: Changes a password. Users can change their own, administrators anyone's.
       parameters:
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: reader
@@ -1963,7 +1963,7 @@ paths:
       parameters:
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: reader
@@ -1980,11 +1980,11 @@ paths:
     get:
       operationId: searchUsers
       tags: [accounts]
-      summary: The names of users that contain a text.
+      summary: Searches user names by substring.
       parameters:
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: reader
@@ -2001,7 +2001,7 @@ paths:
     get:
       operationId: listRoles
       tags: [accounts]
-      summary: Who has which role.
+      summary: Lists role assignments.
       parameters:
       - name: pageNo
         in: query
@@ -2011,7 +2011,7 @@ paths:
         example: 1
       - name: pageSize
         in: query
-        description: 'Entries a page.'
+        description: Page size.
         required: true
         schema: {type: integer}
         example: 10
@@ -2031,7 +2031,7 @@ paths:
     post:
       operationId: addRole
       tags: [accounts]
-      summary: Gives a user a role.
+      summary: Assigns a role to a user.
       parameters:
       - name: role
         in: query
@@ -2041,7 +2041,7 @@ paths:
         example: R_READ
       - name: username
         in: query
-        description: 'Who.'
+        description: User name.
         required: true
         schema: {type: string}
         example: reader
@@ -2057,7 +2057,7 @@ paths:
     delete:
       operationId: removeRole
       tags: [accounts]
-      summary: Takes a role from a user.
+      summary: Revokes a role from a user.
       parameters:
       - name: role
         in: query
@@ -2067,7 +2067,7 @@ paths:
         example: R_READ
       - name: username
         in: query
-        description: 'From whom; from everybody if it is left out.'
+        description: User name. If omitted, the role is revoked from all users.
         schema: {type: string}
       responses:
         '200':
@@ -2082,7 +2082,7 @@ paths:
     get:
       operationId: searchRoles
       tags: [accounts]
-      summary: The roles that contain a text.
+      summary: Searches roles by substring.
       parameters:
       - name: role
         in: query
@@ -2103,7 +2103,7 @@ paths:
     get:
       operationId: listRefusals
       tags: [accounts]
-      summary: Who was refused something by this node in the last ten minutes, the newest first.
+      summary: Lists the callers that this node denied in the last ten minutes, newest first.
       responses:
         '200':
           description: Success.
@@ -2119,11 +2119,11 @@ paths:
                     items:
                       type: object
                       properties:
-                        username: {type: string, description: 'Empty: nobody who signed in.'}
+                        username: {type: string, description: Empty for an unauthenticated caller.}
                         address: {type: string}
-                        request: {type: string, description: The last one.}
+                        request: {type: string, description: The most recent one.}
                         reason: {type: string}
-                        count: {type: integer, description: 'How often, since the first of them.'}
+                        count: {type: integer, description: Number of denials since the first.}
                         last: {type: integer, description: Unix ms.}
                       required: [username, address, request, reason, count, last]
                       additionalProperties: false
@@ -2134,7 +2134,7 @@ paths:
     get:
       operationId: listPermissions
       tags: [accounts]
-      summary: What roles may do.
+      summary: Lists permissions.
       parameters:
       - name: pageNo
         in: query
@@ -2144,7 +2144,7 @@ paths:
         example: 1
       - name: pageSize
         in: query
-        description: 'Entries a page.'
+        description: Page size.
         required: true
         schema: {type: integer}
         example: 10
@@ -2164,7 +2164,7 @@ paths:
     post:
       operationId: addPermission
       tags: [accounts]
-      summary: Lets the holders of a role do something.
+      summary: Grants a permission to a role.
       parameters:
       - name: role
         in: query
@@ -2174,7 +2174,7 @@ paths:
         example: R_READ
       - name: resource
         in: query
-        description: '`namespace:group:naming/service`, with `*` for any text; the namespace public may be empty.'
+        description: '`namespace:group:naming/service`, where `*` is a wildcard. The public namespace may be left empty.'
         required: true
         schema: {type: string}
         example: ':*:*'
@@ -2196,7 +2196,7 @@ paths:
     delete:
       operationId: removePermission
       tags: [accounts]
-      summary: The reverse; succeeds if it does not exist.
+      summary: Revokes a permission; succeeds if it does not exist.
       parameters:
       - name: role
         in: query
@@ -2206,7 +2206,7 @@ paths:
         example: R_READ
       - name: resource
         in: query
-        description: '`namespace:group:naming/service`, with `*` for any text; the namespace public may be empty.'
+        description: '`namespace:group:naming/service`, where `*` is a wildcard. The public namespace may be left empty.'
         required: true
         schema: {type: string}
         example: ':*:*'
@@ -2229,29 +2229,29 @@ paths:
     get:
       operationId: getConfig
       tags: [configurations]
-      summary: The text of a configuration that the caller is given.
+      summary: Returns the content of a config, as served to the caller.
       description: |
-        A beta release for its address, else the release of a tag, else what everybody gets.
+        Returns the beta release for the caller's address, else the gray release for its tag, else the config itself.
 
-        With one of these parameters the answer is another: `search=accurate` or `search=blur` (where `*` stands for
-        any text) lists the configurations of a namespace, where dataId and group may be empty; `show=all` tells all
-        of one; `beta=true` its beta release; `export=true` or `exportV2=true` answers with an archive of those
-        that are meant, or that `ids` names.
+        Some parameters select another operation: `search=accurate` or `search=blur` (where `*` is a wildcard) lists
+        the configs of a namespace, and dataId and group may be empty; `show=all` returns a config with its metadata;
+        `beta=true` returns its beta release; `export=true` or `exportV2=true` returns an archive of the matching
+        configs, or of those listed in `ids`.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
       - {$ref: '#/components/parameters/tenant'}
       - name: search
         in: query
-        description: '`accurate` or `blur`: a list.'
+        description: '`accurate` or `blur` lists configs instead.'
         schema: {type: string}
       - name: pageNo
         in: query
-        description: The page of a list, from 1.
+        description: Page number, starting at 1.
         schema: {type: integer, minimum: 1}
       - name: pageSize
         in: query
-        description: Its size.
+        description: Page size.
         schema: {type: integer, minimum: 1, maximum: 1000}
       - name: appName
         in: query
@@ -2259,39 +2259,39 @@ paths:
         schema: {type: string}
       - name: config_tags
         in: query
-        description: Only those with one of these labels, with commas between them.
+        description: Only configs with one of these comma-separated tags.
         schema: {type: string}
       - name: config_detail
         in: query
-        description: What the text is like in a list; `*` stands for any text.
+        description: Content pattern for a search; `*` is a wildcard.
         schema: {type: string}
       - name: show
         in: query
-        description: '`all`: with all that is known of it.'
+        description: '`all` returns the config with all its metadata.'
         schema: {type: string}
       - name: beta
         in: query
-        description: '`true`: the beta release.'
+        description: '`true` returns the beta release.'
         schema: {type: string}
       - name: export
         in: query
-        description: '`true`: an archive.'
+        description: '`true` exports an archive.'
         schema: {type: string}
       - name: exportV2
         in: query
-        description: '`true`: an archive with more about each.'
+        description: '`true` exports an archive with more metadata.'
         schema: {type: string}
       - name: ids
         in: query
-        description: Ids of configurations for an archive, with commas between them; may be empty.
+        description: Comma-separated ids of the configs to export; may be empty.
         schema: {type: string}
       - name: tag
         in: query
-        description: The release for clients that carry this tag, or none. In the header `Vipserver-Tag` that release if there is one.
+        description: Returns the gray release for this tag, with no fallback. The `Vipserver-Tag` header selects it only if it exists.
         schema: {type: string, maxLength: 16}
       responses:
         '200':
-          description: The text, with its checksum in `Content-MD5` and its type in `Config-Type`; what an encrypted one is decrypted with in `Encrypted-Data-Key`.
+          description: The content, with its checksum in `Content-MD5`, its type in `Config-Type` and, if encrypted, its data key in `Encrypted-Data-Key`.
           content:
             text/plain:
               schema: {type: string}
@@ -2304,7 +2304,7 @@ paths:
             application/octet-stream: {}
         '400': {$ref: '#/components/responses/Invalid'}
         '404':
-          description: There is none.
+          description: Not found.
           content:
             text/plain:
               schema: {type: string}
@@ -2316,50 +2316,50 @@ paths:
       tags: [configurations]
       summary: Publishes a configuration.
       description: |
-        With the header `betaIps` for these addresses alone, with `tag` for clients that carry the tag. What is
-        left out stays as it is. A text has at most 2 MiB. With the header `casMd5`, the MD5 of the text that you
-        changed, nothing is published if there is another one by now.
+        The `betaIps` header publishes a gray release for those addresses, and `tag` one for clients with that tag.
+        Omitted fields are unchanged. Content is limited to 2 MiB. With the `casMd5` header, the config is published
+        only if its current content has that MD5.
 
-        With `import=true` the configurations of an archive, in the field `file` of a form, are published in the
-        namespace `namespace`. `unrecognizedData` names files that cannot be, with the reason. With `clone=true` those that the body names, `[{"cfgId":"1"}]`, are
-        copied to `tenant`, with `dataId` and `group` under other names.
+        `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
+        `unrecognizedData` lists the files that cannot be imported, with reasons. `clone=true` copies the configs
+        listed in the body, `[{"cfgId":"1"}]`, to `tenant`; `dataId` and `group` rename them.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
       - {$ref: '#/components/parameters/tenant'}
       - name: import
         in: query
-        description: '`true`: those of an archive.'
+        description: '`true` imports configs from an archive.'
         schema: {type: string}
       - name: clone
         in: query
-        description: '`true`: copies.'
+        description: '`true` clones configs.'
         schema: {type: string}
       - name: policy
         in: query
-        description: 'What becomes of those that are there: `ABORT` changes nothing, `SKIP`, `OVERWRITE`.'
+        description: 'Policy for existing configs: `ABORT` (changes nothing), `SKIP` or `OVERWRITE`.'
         schema: {type: string, default: ABORT}
       - name: preview
         in: query
-        description: 'With `import` or `clone`: changes nothing, and tells of each in `data.items` whether it is there already, and whether with the same text.'
+        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists and has the same content.'
         schema: {type: boolean, default: false}
       - name: namespace
         in: query
-        description: Where those of an archive go.
+        description: Target namespace of an import.
         schema: {type: string}
       - name: content
         in: query
-        description: The text.
+        description: The content.
         required: true
         schema: {type: string}
         example: 'a: 1'
       - name: tag
         in: query
-        description: Publishes the release for clients that carry this tag.
+        description: Publishes a gray release for clients with this tag.
         schema: {type: string, maxLength: 16}
       - name: type
         in: query
-        description: '`properties`, `xml`, `json`, `text`, `html`, `yaml`, `toml` or `unset`; all else is text.'
+        description: '`properties`, `xml`, `json`, `text`, `html`, `yaml`, `toml` or `unset`. Any other value means text.'
         schema: {type: string, default: text}
       - name: appName
         in: query
@@ -2367,7 +2367,7 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: config_tags
         in: query
-        description: Labels to search by, at most five, with commas between them.
+        description: Up to five comma-separated search tags.
         schema: {type: string}
       - name: desc
         in: query
@@ -2375,23 +2375,23 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: use
         in: query
-        description: Kept and shown.
+        description: Stored and returned unchanged.
         schema: {type: string, maxLength: 32}
       - name: effect
         in: query
-        description: Kept and shown.
+        description: Stored and returned unchanged.
         schema: {type: string, maxLength: 32}
       - name: schema
         in: query
-        description: Kept and shown.
+        description: Stored and returned unchanged.
         schema: {type: string, maxLength: 32768}
       - name: encryptedDataKey
         in: query
-        description: What clients need to decrypt the text, if it is encrypted. The same text keeps its own.
+        description: Data key that clients need to decrypt encrypted content. Unchanged content keeps its key.
         schema: {type: string, maxLength: 1024}
       responses:
         '200':
-          description: It is published, and shown by this node.
+          description: The config is published and visible on this node.
           content:
             application/json:
               schema:
@@ -2404,14 +2404,14 @@ paths:
     delete:
       operationId: removeConfig
       tags: [configurations]
-      summary: Removes a configuration with its releases; succeeds if it does not exist.
+      summary: Deletes a config and its gray releases; succeeds if it does not exist.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
       - {$ref: '#/components/parameters/tenant'}
       - name: tag
         in: query
-        description: Removes only the release for clients that carry this tag.
+        description: Deletes only the gray release for this tag.
         schema: {type: string, maxLength: 16}
       - name: beta
         in: query
@@ -2419,15 +2419,15 @@ paths:
         schema: {type: string}
       - name: delType
         in: query
-        description: '`ids`: removes those that `ids` names, and needs no other parameter.'
+        description: '`ids` deletes the configs listed in `ids`, and needs no other parameter.'
         schema: {type: string}
       - name: ids
         in: query
-        description: Ids of configurations, with commas between them.
+        description: Comma-separated config ids.
         schema: {type: string}
       responses:
         '200':
-          description: It is gone.
+          description: Deleted.
           content:
             application/json:
               schema:
@@ -2441,7 +2441,7 @@ paths:
     get:
       operationId: describeConfig
       tags: [configurations]
-      summary: What is said of a configuration, without its text.
+      summary: Returns the metadata of a config, without its content.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2459,23 +2459,23 @@ paths:
     post:
       operationId: checkConfig
       tags: [configurations]
-      summary: Whether a text can be read as YAML, JSON, XML, properties or TOML, and where not. Nothing is kept.
+      summary: Validates YAML, JSON, XML, properties or TOML content and locates errors. Stores nothing.
       parameters:
       - name: type
         in: query
-        description: As of a configuration; other types than these have no syntax.
+        description: Config type. Other types have no syntax to check.
         required: true
         schema: {type: string}
         example: yaml
       - name: content
         in: query
-        description: The text.
+        description: The content.
         required: true
         schema: {type: string}
         example: 'a: 1: 2'
       - name: format
         in: query
-        description: 'Also answers the text with the usual line breaks and indents, if it is JSON.'
+        description: Also returns the content pretty-printed, if it is JSON.
         schema: {type: boolean, default: false}
       responses:
         '200':
@@ -2491,7 +2491,7 @@ paths:
                     type: object
                     properties:
                       right: {type: boolean}
-                      line: {type: integer, description: 'Of the fault, from 1; left out if it is not known.'}
+                      line: {type: integer, description: 'Position of the error, starting at 1. Omitted if unknown.'}
                       reason: {type: string}
                       formatted: {type: string}
                     required: [right]
@@ -2504,7 +2504,7 @@ paths:
     get:
       operationId: listReleases
       tags: [configurations]
-      summary: The texts that some clients are given instead of a configuration, for their address or their tag.
+      summary: Lists the gray releases (beta and tag) of a config.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2524,7 +2524,7 @@ paths:
                     items:
                       type: object
                       properties:
-                        tag: {type: string, description: 'Empty: the beta release.'}
+                        tag: {type: string, description: Empty for the beta release.}
                         betaIps: {type: string}
                         type: {type: string}
                         md5: {type: string}
@@ -2541,7 +2541,7 @@ paths:
     get:
       operationId: configListeners
       tags: [configurations]
-      summary: Who listens to a configuration on this node, by address, and the checksum of what each has.
+      summary: Lists the listeners of a config on this node, by address, with the checksum that each has.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2558,23 +2558,23 @@ paths:
     post:
       operationId: listenToConfigs
       tags: [configurations]
-      summary: Which of the configurations that a client has are others now.
+      summary: Reports which of a client's configs have changed (long poll).
       description: |
-        With the header `Long-Pulling-Timeout` (ms) it is answered when the first changes, or when that time is
-        over; with `Long-Pulling-Timeout-No-Hangup` at once. Without either the answer is in the header
+        With the `Long-Pulling-Timeout` header (ms), responds on the first change or at the timeout. With
+        `Long-Pulling-Timeout-No-Hangup`, responds immediately. Without either, the result is in the header
         `Probe-Modify-Response-New`.
       parameters:
       - name: Listening-Configs
         in: query
         description: |
-          A record for each: data id, group, checksum of what the client has and, if there is one, namespace,
-          with 0x02 between them and 0x01 behind the last.
+          One record per config: data id, group, the client's checksum and an optional namespace,
+          separated by 0x02 and terminated by 0x01.
         required: true
         schema: {type: string}
         example: "app.yaml\x02DEFAULT_GROUP\x02\x01"
       responses:
         '200':
-          description: The names of those that changed, in the same form without checksums; empty when none has.
+          description: The changed configs, in the same format without checksums. Empty if none changed.
           content:
             text/plain:
               schema: {type: string}
@@ -2585,7 +2585,7 @@ paths:
     get:
       operationId: listenedConfigs
       tags: [configurations]
-      summary: What the clients at an address listen to on this node.
+      summary: Lists the configs that clients at an address listen to on this node.
       parameters:
       - name: ip
         in: query
@@ -2595,7 +2595,7 @@ paths:
         example: 10.0.0.5
       - name: all
         in: query
-        description: 'Not only those of the namespace `tenant`.'
+        description: Includes all namespaces, not only `tenant`.
         schema: {type: boolean, default: false}
       - {$ref: '#/components/parameters/tenant'}
       responses:
@@ -2611,14 +2611,14 @@ paths:
     get:
       operationId: configHistory
       tags: [configurations]
-      summary: The history of a configuration, or an entry of it with its text.
+      summary: Returns the history of a config, or one entry with its content.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
       - {$ref: '#/components/parameters/tenant'}
       - name: search
         in: query
-        description: '`accurate`: all of it, the newest first.'
+        description: '`accurate` lists all entries, newest first.'
         schema: {type: string}
         example: accurate
       - name: nid
@@ -2627,11 +2627,11 @@ paths:
         schema: {type: integer}
       - name: pageNo
         in: query
-        description: The page, from 1.
+        description: Page number, starting at 1.
         schema: {type: integer, minimum: 1, default: 1}
       - name: pageSize
         in: query
-        description: Its size.
+        description: Page size.
         schema: {type: integer, minimum: 1, maximum: 500, default: 100}
       responses:
         '200':
@@ -2646,7 +2646,7 @@ paths:
     get:
       operationId: previousConfig
       tags: [configurations]
-      summary: What a configuration was before its last change; nothing if it was not.
+      summary: Returns the previous version of a config, or nothing if there is none.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2670,11 +2670,11 @@ paths:
     get:
       operationId: configCapacity
       tags: [configurations]
-      summary: How many configurations a group of the public namespace, or another namespace, may have and has.
+      summary: Returns the config quota and usage of a group in the public namespace, or of another namespace.
       parameters:
       - name: group
         in: query
-        description: The group; empty for all there is.
+        description: The group. Empty for the whole server.
         schema: {type: string}
         example: DEFAULT_GROUP
       - {$ref: '#/components/parameters/tenant'}
@@ -2685,7 +2685,7 @@ paths:
             application/json:
               schema: {type: object, required: [code, data]}
         '400':
-          description: Neither is named.
+          description: Neither a group nor a namespace was specified.
           content:
             application/json:
               schema: {type: object}
@@ -2696,30 +2696,30 @@ paths:
     post:
       operationId: setConfigCapacity
       tags: [configurations]
-      summary: Says how many that may be. What is there stays.
+      summary: Sets the config quota. Existing configs are kept.
       parameters:
       - name: group
         in: query
-        description: The group; empty for all there is.
+        description: The group. Empty for the whole server.
         schema: {type: string}
         example: DEFAULT_GROUP
       - {$ref: '#/components/parameters/tenant'}
       - name: quota
         in: query
-        description: Configurations.
+        description: Maximum number of configs.
         schema: {type: integer, minimum: 0}
         example: 500
       - name: maxSize
         in: query
-        description: Bytes of a text.
+        description: Maximum content size in bytes.
         schema: {type: integer, minimum: 0}
       - name: maxAggrCount
         in: query
-        description: Kept and shown.
+        description: Stored and returned unchanged.
         schema: {type: integer, minimum: 0}
       - name: maxAggrSize
         in: query
-        description: Kept and shown.
+        description: Stored and returned unchanged.
         schema: {type: integer, minimum: 0}
       responses:
         '200':
@@ -2728,7 +2728,7 @@ paths:
             application/json:
               schema: {type: object, required: [code, data]}
         '400':
-          description: Nobody is named, or nothing said.
+          description: No group or namespace, or no limit, was specified.
           content:
             application/json:
               schema: {type: object}
@@ -2740,10 +2740,10 @@ paths:
     get:
       operationId: configHealth
       tags: [configurations]
-      summary: Whether configurations can be changed. They are served also while the database is down.
+      summary: Reports whether configs are writable. They stay readable while the database is down.
       responses:
         '200':
-          description: '`UP`, or `DOWN:` and what is.'
+          description: '`UP`, or `DOWN:` followed by what is down.'
           content:
             text/plain:
               schema: {type: string}
@@ -2752,14 +2752,14 @@ paths:
     get:
       operationId: configChanged
       tags: [configurations]
-      summary: Another server says that it has changed a configuration in the database that both use.
+      summary: Notifies this node that another server changed a config in the shared database.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
       - {$ref: '#/components/parameters/tenant'}
       responses:
         '200':
-          description: It is read again.
+          description: The config is reloaded.
           content:
             application/json:
               schema: {type: boolean}
@@ -2769,19 +2769,19 @@ paths:
     get:
       operationId: listNamespaces
       tags: [console]
-      summary: The namespaces; or one, or whether an id is in use.
+      summary: Lists namespaces, returns one, or checks whether an id is in use.
       parameters:
       - name: show
         in: query
-        description: '`all`: the one of namespaceId.'
+        description: '`all` returns the namespace given by namespaceId.'
         schema: {type: string}
       - name: namespaceId
         in: query
-        description: Which one, for `show=all`.
+        description: Namespace id, for `show=all`.
         schema: {type: string}
       - name: checkNamespaceIdExist
         in: query
-        description: Only whether customNamespaceId is in use.
+        description: Only checks whether customNamespaceId is in use.
         schema: {type: boolean, default: false}
       - name: customNamespaceId
         in: query
@@ -2807,7 +2807,7 @@ paths:
       parameters:
       - name: customNamespaceId
         in: query
-        description: 'Its id; empty: one is made up.'
+        description: Namespace id. Generated if empty.
         required: true
         schema: {type: string}
         example: dev
@@ -2863,7 +2863,7 @@ paths:
     delete:
       operationId: removeNamespace
       tags: [console]
-      summary: Forgets a namespace; its services stay.
+      summary: Deletes a namespace. Its services are kept.
       parameters:
       - name: namespaceId
         in: query
@@ -2884,10 +2884,10 @@ paths:
     get:
       operationId: liveness
       tags: [console]
-      summary: Whether the process answers.
+      summary: Liveness probe.
       responses:
         '200':
-          description: It does.
+          description: Alive.
           content:
             text/plain:
               schema: {type: string}
@@ -2896,10 +2896,10 @@ paths:
     get:
       operationId: readiness
       tags: [console]
-      summary: Whether clients may be sent here.
+      summary: Readiness probe.
       responses:
         '200':
-          description: They may.
+          description: Ready.
           content:
             text/plain:
               schema: {type: string}
@@ -2909,7 +2909,7 @@ paths:
     get:
       operationId: serverState
       tags: [console]
-      summary: Version and mode.
+      summary: Returns the version and mode.
       responses:
         '200':
           description: Success.
@@ -2920,17 +2920,17 @@ paths:
                 properties:
                   version: {type: string}
                   standalone_mode: {type: string, enum: [standalone, cluster]}
-                  function_mode: {type: [string, 'null'], description: 'What is served: `naming`, `config`; null: both.'}
-                  auth_enabled: {type: string, enum: ['true', 'false'], description: Whether clients have to sign in.}
-                  auth_admin_request: {type: string, enum: ['true', 'false'], description: Whether the first administrator is still to be made.}
-                  bridge: {type: string, description: Id of the bridge that leads from here to another server. Left out if there is none.}
+                  function_mode: {type: [string, 'null'], description: 'Enabled function: `naming`, `config`, or null for both.'}
+                  auth_enabled: {type: string, enum: ['true', 'false'], description: Whether authentication is enabled.}
+                  auth_admin_request: {type: string, enum: ['true', 'false'], description: Whether the first administrator has yet to be created.}
+                  bridge: {type: string, description: Id of this server's bridge to a remote server. Omitted if there is none.}
                 required: [version, standalone_mode, function_mode, auth_enabled, auth_admin_request]
                 additionalProperties: false
   /v1/console/troubles:
     get:
       operationId: showTroubles
       tags: [console]
-      summary: What an operator should look at, of the services that the caller may read.
+      summary: Reports problems that need attention, for the services that the caller may read.
       responses:
         '200':
           description: Success.
@@ -2945,7 +2945,7 @@ paths:
                     type: object
                     properties:
                       serviceCount: {type: integer, description: Services with an unhealthy instance.}
-                      withoutHealthyCount: {type: integer, description: 'Of them, those without a healthy one.'}
+                      withoutHealthyCount: {type: integer, description: Services with instances but no healthy one.}
                       unhealthyInstanceCount: {type: integer}
                       services:
                         type: array
@@ -2960,7 +2960,7 @@ paths:
                             healthyInstanceCount: {type: integer}
                           required: [namespaceId, groupName, name, ipCount, healthyInstanceCount]
                           additionalProperties: false
-                      savesChanges: {type: boolean, description: 'False: this node cannot save changes, because its database is away or its disk is full. Its log has the reason.'}
+                      savesChanges: {type: boolean, description: False if this node cannot persist changes because its database is unreachable or its disk is full. See its log for the reason.}
                     required: [serviceCount, withoutHealthyCount, unhealthyInstanceCount, services, savesChanges]
                     additionalProperties: false
                 required: [code, data]
@@ -2970,7 +2970,7 @@ paths:
     get:
       operationId: showFigures
       tags: [console]
-      summary: What this node did in the last hour, every 20 seconds, and until this moment.
+      summary: Returns this node's activity over the last hour, sampled every 20 seconds and now.
       responses:
         '200':
           description: Success.
@@ -2992,7 +2992,7 @@ paths:
                         configurations: {type: number}
                         subscribers: {type: number}
                         connections: {type: number, description: Clients of 2.x that are connected.}
-                        requests: {type: number, description: 'Since the start, as those that follow.'}
+                        requests: {type: number, description: 'Cumulative since startup, like the following fields.'}
                         beats: {type: number}
                         pushes: {type: number}
                         pushSeconds: {type: number}
@@ -3006,7 +3006,7 @@ paths:
     get:
       operationId: showClients
       tags: [console]
-      summary: Who registers instances or is subscribed at any node, by address, as far as the caller may read the services.
+      summary: Lists publishers and subscribers on all nodes by address, limited to services that the caller may read.
       parameters:
       - name: ip
         in: query
@@ -3056,7 +3056,7 @@ paths:
     get:
       operationId: showClient
       tags: [console]
-      summary: What the client at an address registers, subscribes to and listens to, as far as the caller may read it.
+      summary: Returns the registrations, subscriptions and config listeners of the client at an address, limited to what the caller may read.
       parameters:
       - name: ip
         in: query
@@ -3107,7 +3107,7 @@ paths:
                             tenant: {type: string}
                             group: {type: string}
                             dataId: {type: string}
-                            latest: {type: boolean, description: It has the text that it would be given now.}
+                            latest: {type: boolean, description: Whether the client has the current content.}
                           required: [tenant, group, dataId, latest]
                           additionalProperties: false
                     required: [registered, subscribed, listens]
@@ -3120,11 +3120,11 @@ paths:
     get:
       operationId: clusterNodes
       tags: [core]
-      summary: The nodes.
+      summary: Lists the nodes.
       parameters:
       - name: keyword
         in: query
-        description: How their address begins.
+        description: Address prefix.
         schema: {type: string}
       - name: state
         in: query
@@ -3152,7 +3152,7 @@ paths:
     get:
       operationId: clusterSimpleNodes
       tags: [core]
-      summary: The addresses of the nodes that are up.
+      summary: Lists the addresses of the nodes that are up.
       responses:
         '200':
           description: Success.
@@ -3175,7 +3175,7 @@ paths:
     get:
       operationId: clusterSelf
       tags: [core]
-      summary: This node.
+      summary: Returns this node.
       responses:
         '200':
           description: Success.
@@ -3196,7 +3196,7 @@ paths:
     get:
       operationId: clusterHealth
       tags: [core]
-      summary: The state of this node.
+      summary: Returns the state of this node.
       responses:
         '200':
           description: Success.
@@ -3210,7 +3210,7 @@ paths:
     get:
       operationId: clusterStore
       tags: [core]
-      summary: 'How far this node is with the store of the cluster: none, claimed or made. Nodes that start beside Java nodes ask it.'
+      summary: 'Returns this node''s progress in creating the cluster store: none, claimed or made. Queried by nodes that start alongside Java nodes.'
       responses:
         '200':
           description: Success.
@@ -3231,8 +3231,8 @@ paths:
     post:
       operationId: removeMembers
       tags: [core]
-      summary: Removes dead nodes for good, so that nothing waits for them any more.
-      description: All or none of them. A node that is alive is refused. One that was removed cannot come back with its data.
+      summary: Permanently removes dead nodes, so that the cluster stops waiting for them.
+      description: Removes all of the nodes or none. A live node is rejected. A removed node cannot rejoin with its data.
       requestBody:
         required: true
         content:
@@ -3244,7 +3244,7 @@ paths:
             example: ['10.0.0.2:8848']
       responses:
         '200':
-          description: The cluster goes on without them.
+          description: The nodes were removed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/StringResult'}
@@ -3270,7 +3270,7 @@ paths:
         schema: {type: string}
       - name: name
         in: query
-        description: With this in their identity.
+        description: Substring of the identity.
         schema: {type: string}
       - name: pageNo
         in: query
@@ -3336,8 +3336,8 @@ paths:
     get:
       operationId: showBridge
       tags: [core]
-      summary: How the bridge to another Nacos is.
-      description: A bridge has this server and another one show the same; see docs/moving-in.md. One node leads it and knows whether it is connected.
+      summary: Returns the status of the bridge to another Nacos server.
+      description: A bridge keeps this server and a remote one in sync; see docs/moving-in.md. One node leads it and knows whether it is connected.
       responses:
         '200':
           description: Success.
@@ -3356,8 +3356,8 @@ paths:
     put:
       operationId: setBridge
       tags: [core]
-      summary: Begins a bridge to another Nacos, or changes it.
-      description: The other side has to answer. With `preview` nothing is changed, and the answer tells what would be done.
+      summary: Starts or updates a bridge to another Nacos server.
+      description: The remote server must be reachable. With `preview`, nothing changes and the response describes what would be done.
       parameters:
       - name: preview
         in: query
@@ -3390,8 +3390,8 @@ paths:
     delete:
       operationId: stopBridge
       tags: [core]
-      summary: Ends the bridge.
-      description: What it has brought leaves both sides.
+      summary: Stops the bridge.
+      description: Mirrored instances are removed from both sides.
       responses:
         '200':
           description: Success.
@@ -3412,7 +3412,7 @@ paths:
     get:
       operationId: contentsAge
       tags: [core]
-      summary: How old the data of this node may be.
+      summary: Reports how stale this node's data may be.
       description: The data is an empty object while the node is ready and has a leader, or is standalone.
       responses:
         '200':
@@ -3437,18 +3437,18 @@ paths:
     get:
       operationId: listContents
       tags: [core]
-      summary: What the server keeps, as a backup has it.
-      description: The next objects of a kind, sorted by their ids. To get all, ask again with the id of the last one until none is left. Users come with the hashes of their passwords.
+      summary: Exports the server's data in backup format.
+      description: Returns the next page of objects of a kind, sorted by id. Repeat with the last id until the page is empty. Users include their password hashes.
       parameters:
       - name: kind
         in: query
-        description: Of this kind.
+        description: Object kind.
         required: true
         schema: {type: string, enum: [namespaces, users, permissions, switches, configurations, limits, services, history]}
         example: namespaces
       - name: after
         in: query
-        description: That come after this id.
+        description: Returns objects after this id.
         schema: {type: string}
       - name: stale
         in: query
@@ -3475,16 +3475,16 @@ paths:
     post:
       operationId: putContent
       tags: [core]
-      summary: Sees to it that the server has an object of a backup.
-      description: What is there already with other content stays, unless it is to be overwritten. Nothing is ever removed. Repeating the request does no harm.
+      summary: Restores one object from a backup.
+      description: An existing object with different content is kept unless overwriting is requested. Nothing is deleted. The request is idempotent.
       parameters:
       - name: overwrite
         in: query
-        description: Replaces what has other content.
+        description: Replaces an object whose content differs.
         schema: {type: boolean, default: false}
       - name: dryRun
         in: query
-        description: Writes nothing and answers what would be done.
+        description: 'Dry run: writes nothing and reports what would be done.'
         schema: {type: boolean, default: false}
       - name: withHistory
         in: query
@@ -3509,10 +3509,10 @@ paths:
                   data:
                     type: object
                     properties:
-                      outcome: {type: string, enum: [created, updated], description: 'What was done; absent: nothing.'}
+                      outcome: {type: string, enum: [created, updated], description: What was done. Omitted if nothing was.}
                       differs:
                         type: array
-                        description: What has other content here and was left alone.
+                        description: What differs on this server and was left unchanged.
                         items: {type: string}
                     additionalProperties: false
                 required: [code, message, data]
@@ -3524,7 +3524,7 @@ paths:
     get:
       operationId: idInfo
       tags: [core]
-      summary: 'Generators of ids: there are none.'
+      summary: Lists id generators. Always empty.
       responses:
         '200':
           description: Success.
@@ -3628,21 +3628,21 @@ paths:
     get:
       operationId: reloadClients
       tags: [connections]
-      summary: Sends 2.x clients of this node to another, until as many are left.
+      summary: Redirects 2.x clients to another node until the given number remain.
       parameters:
       - name: count
         in: query
-        description: Clients that stay.
+        description: Number of clients to keep.
         required: true
         schema: {type: integer}
         example: 100
       - name: address
         in: query
-        description: 'Of another node, whose clients are meant.'
+        description: Address of another node, to redirect its clients instead.
         schema: {type: string}
       - name: redirectAddress
         in: query
-        description: '`ip:port` (HTTP) of the node of this cluster that they are to go to; any that they know when it is missing.'
+        description: HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.
         schema: {type: string}
         example: 10.0.0.2:8848
       responses:
@@ -3659,17 +3659,17 @@ paths:
     get:
       operationId: reloadClient
       tags: [connections]
-      summary: Sends one 2.x client of this node to another.
+      summary: Redirects one 2.x client to another node.
       parameters:
       - name: connectionId
         in: query
-        description: As `current` shows it. One that is not connected is ignored.
+        description: Connection id, as listed by `current`. An unknown id is ignored.
         required: true
         schema: {type: string}
         example: 1700000000000_10.0.0.9_40000
       - name: redirectAddress
         in: query
-        description: '`ip:port` (HTTP) of the node of this cluster that they are to go to; any that they know when it is missing.'
+        description: HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.
         schema: {type: string}
         example: 10.0.0.2:8848
       responses:
@@ -3686,11 +3686,11 @@ paths:
     get:
       operationId: spreadClients
       tags: [connections]
-      summary: Evens out how many 2.x clients the nodes have, a step at a time.
+      summary: Rebalances 2.x clients across the nodes, one step per call.
       parameters:
       - name: loaderFactor
         in: query
-        description: Share of the average by which a node must be above or below it to take part.
+        description: Fraction by which a node must deviate from the average to be rebalanced.
         schema: {type: number, default: 0.1}
       responses:
         '200':
@@ -3706,10 +3706,10 @@ paths:
     get:
       operationId: health
       tags: [core]
-      summary: Whether clients may be sent here, in the form of Spring Boot.
+      summary: Readiness probe in Spring Boot format.
       responses:
         '200':
-          description: They may.
+          description: Ready.
           content:
             application/json:
               schema:
@@ -3718,11 +3718,11 @@ paths:
                   status: {type: string}
                   components:
                     type: object
-                    description: There only while the database cannot be used.
+                    description: Present only while the database is unavailable.
                 required: [status]
                 additionalProperties: false
         '503':
-          description: Not yet, or not any more.
+          description: Not ready.
           content:
             application/json:
               schema:
@@ -3757,7 +3757,7 @@ paths:
     post:
       operationId: registerInstanceV2
       tags: [v2]
-      summary: 'Registers an instance, or registers it again.'
+      summary: Registers or re-registers an instance.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3844,7 +3844,7 @@ paths:
     get:
       operationId: showInstanceV2
       tags: [v2]
-      summary: One instance.
+      summary: Returns an instance.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3872,23 +3872,23 @@ paths:
     get:
       operationId: listInstancesV2
       tags: [v2]
-      summary: The instances of a service. A service that is not known has none.
+      summary: Lists the instances of a service. The list is empty for an unknown service.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
       - {$ref: '#/components/parameters/namespaceId'}
       - name: clusterName
         in: query
-        description: 'Clusters, separated by commas; all without.'
+        description: Comma-separated clusters. Defaults to all.
         schema: {type: string}
       - {$ref: '#/components/parameters/healthyOnly'}
       - name: ip
         in: query
-        description: Where to push changes over UDP; only to the client itself.
+        description: Address for UDP pushes. Must be the client's own.
         schema: {type: string}
       - name: port
         in: query
-        description: 'Port to push to; 0: none.'
+        description: Port for UDP pushes; 0 disables them.
         schema: {type: integer}
       - name: app
         in: query
@@ -3914,7 +3914,7 @@ paths:
     put:
       operationId: beatV2
       tags: [v2]
-      summary: A heartbeat.
+      summary: Sends a heartbeat.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3932,7 +3932,7 @@ paths:
       - {$ref: '#/components/parameters/clusterName'}
       - name: beat
         in: query
-        description: JSON of the instance; with it one that is not known is registered.
+        description: The instance as JSON. If set, an unknown instance is registered.
         schema: {type: string}
       responses:
         '200':
@@ -3948,7 +3948,7 @@ paths:
     put:
       operationId: putMetadataV2
       tags: [v2]
-      summary: Puts metadata on many instances.
+      summary: Sets metadata on several instances.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -3957,7 +3957,7 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: without `instances` those of this kind; else all.'
+        description: '`ephemeral` or `persist`. Without `instances`, selects the instances of this kind; otherwise all.'
         schema: {type: string}
       responses:
         '200':
@@ -3987,7 +3987,7 @@ paths:
       - {$ref: '#/components/parameters/instances'}
       - name: consistencyType
         in: query
-        description: '`ephemeral` or `persist`: without `instances` those of this kind; else all.'
+        description: '`ephemeral` or `persist`. Without `instances`, selects the instances of this kind; otherwise all.'
         schema: {type: string}
       responses:
         '200':
@@ -4009,7 +4009,7 @@ paths:
     get:
       operationId: instanceStatusesV2
       tags: [v2]
-      summary: The health of each instance.
+      summary: Returns the health of each instance.
       parameters:
       - name: key
         in: path
@@ -4035,7 +4035,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: 'The service, as `name` with `groupName` beside it or as `group@@name`.'
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: new
@@ -4053,7 +4053,7 @@ paths:
     put:
       operationId: updateServiceV2
       tags: [v2]
-      summary: Replaces what is said of a service; what is not given gets its default.
+      summary: Replaces the settings of a service. Omitted fields are reset to their defaults.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -4074,7 +4074,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: 'The service, as `name` with `groupName` beside it or as `group@@name`.'
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: empty
@@ -4089,7 +4089,7 @@ paths:
     get:
       operationId: showServiceV2
       tags: [v2]
-      summary: What is said of a service and its clusters.
+      summary: Returns the settings of a service and its clusters.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -4120,11 +4120,11 @@ paths:
       - {$ref: '#/components/parameters/namespaceId'}
       - name: pageNo
         in: query
-        description: 'The page, from 1.'
+        description: Page number, starting at 1.
         schema: {type: integer, minimum: 1, default: 1}
       - name: pageSize
         in: query
-        description: Its size.
+        description: Page size.
         schema: {type: integer, minimum: 1, maximum: 1000, default: 20}
       responses:
         '200':
@@ -4182,7 +4182,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: 'The service, as `name` with `groupName` beside it or as `group@@name`.'
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: unchecked
@@ -4211,7 +4211,7 @@ paths:
       parameters:
       - name: serviceName
         in: query
-        description: 'The service, as `name` with `groupName` beside it or as `group@@name`.'
+        description: The service, as `group@@name`, or as `name` together with `groupName`.
         required: true
         schema: {type: string}
         example: unchecked
@@ -4236,7 +4236,7 @@ paths:
     get:
       operationId: listClientsV2
       tags: [v2]
-      summary: 'The ids of clients that publish something, or are subscribed at this node: of a connection, or `ip:port#ephemeral`.'
+      summary: Lists the ids of clients that publish instances or subscribe on this node. An id is a connection id or `ip:port#ephemeral`.
       responses:
         '200':
           description: Success.
@@ -4257,11 +4257,11 @@ paths:
     get:
       operationId: showClientV2
       tags: [v2]
-      summary: One client.
+      summary: Returns a client.
       parameters:
       - name: clientId
         in: query
-        description: 'Its id, as `client/list` has it.'
+        description: Client id, as listed by `client/list`.
         required: true
         schema: {type: string}
         example: '10.0.0.5:8080#true'
@@ -4289,7 +4289,7 @@ paths:
       parameters:
       - name: clientId
         in: query
-        description: 'Its id, as `client/list` has it.'
+        description: Client id, as listed by `client/list`.
         required: true
         schema: {type: string}
         example: '10.0.0.5:8080#true'
@@ -4313,11 +4313,11 @@ paths:
     get:
       operationId: listSubscribedV2
       tags: [v2]
-      summary: What a client is subscribed to at this node.
+      summary: Lists a client's subscriptions on this node.
       parameters:
       - name: clientId
         in: query
-        description: 'Its id, as `client/list` has it.'
+        description: Client id, as listed by `client/list`.
         required: true
         schema: {type: string}
         example: '10.0.0.5:8080#true'
@@ -4341,18 +4341,18 @@ paths:
     get:
       operationId: listPublishersV2
       tags: [v2]
-      summary: Who publishes instances of a service.
+      summary: Lists the publishers of a service.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
       - {$ref: '#/components/parameters/namespaceId'}
       - name: ip
         in: query
-        description: Only who is at this address.
+        description: Only clients at this address.
         schema: {type: string}
       - name: port
         in: query
-        description: Only who is at this port.
+        description: Only clients at this port.
         schema: {type: integer}
       responses:
         '200':
@@ -4374,18 +4374,18 @@ paths:
     get:
       operationId: listSubscribersV2
       tags: [v2]
-      summary: 'Who is subscribed to a service, at any node.'
+      summary: Lists the subscribers of a service on all nodes.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
       - {$ref: '#/components/parameters/namespaceId'}
       - name: ip
         in: query
-        description: Only who is at this address.
+        description: Only clients at this address.
         schema: {type: string}
       - name: port
         in: query
-        description: Only who is at this port.
+        description: Only clients at this port.
         schema: {type: integer}
       responses:
         '200':
@@ -4407,7 +4407,7 @@ paths:
     get:
       operationId: showSwitchesV2
       tags: [v2]
-      summary: All switches.
+      summary: Returns all switches.
       responses:
         '200':
           description: Success.
@@ -4455,7 +4455,7 @@ paths:
     get:
       operationId: operatorMetricsV2
       tags: [v2]
-      summary: 'The state of the node, and counts.'
+      summary: Returns the status and counters of this node.
       parameters:
       - name: onlyStatus
         in: query
@@ -4481,7 +4481,7 @@ paths:
     get:
       operationId: showSwitchesV2Alias
       tags: [v2]
-      summary: All switches.
+      summary: Returns all switches.
       responses:
         '200':
           description: Success.
@@ -4529,7 +4529,7 @@ paths:
     get:
       operationId: operatorMetricsV2Alias
       tags: [v2]
-      summary: 'The state of the node, and counts.'
+      summary: Returns the status and counters of this node.
       parameters:
       - name: onlyStatus
         in: query
@@ -4555,7 +4555,7 @@ paths:
     get:
       operationId: getConfigV2
       tags: [v2]
-      summary: The text of a configuration that the caller is given.
+      summary: Returns the content of a config, as served to the caller.
       description: 'The headers are those of `/v1/cs/configs`.'
       parameters:
       - {$ref: '#/components/parameters/dataId'}
@@ -4566,7 +4566,7 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: tag
         in: query
-        description: 'The release for clients that carry this tag, or none.'
+        description: Returns the gray release for this tag, with no fallback.
         schema: {type: string, maxLength: 16}
       responses:
         '200':
@@ -4598,13 +4598,13 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: content
         in: query
-        description: The text.
+        description: The content.
         required: true
         schema: {type: string}
         example: 'a: 1'
       - name: tag
         in: query
-        description: Publishes the release for clients that carry this tag.
+        description: Publishes a gray release for clients with this tag.
         schema: {type: string, maxLength: 16}
       - name: type
         in: query
@@ -4612,7 +4612,7 @@ paths:
         schema: {type: string}
       - name: configTags
         in: query
-        description: 'Labels to search by, with commas between them.'
+        description: Comma-separated search tags.
         schema: {type: string}
       - name: appName
         in: query
@@ -4620,7 +4620,7 @@ paths:
         schema: {type: string}
       - name: desc
         in: query
-        description: What it is.
+        description: Description of the config.
         schema: {type: string}
       - name: use
         in: query
@@ -4628,19 +4628,19 @@ paths:
         schema: {type: string}
       - name: effect
         in: query
-        description: What it does.
+        description: Effect of the config.
         schema: {type: string}
       - name: schema
         in: query
-        description: How it is built.
+        description: Schema of the config.
         schema: {type: string}
       - name: srcUser
         in: query
-        description: 'Who changes it, for the history while sign-in is off.'
+        description: Author recorded in the history while authentication is off.
         schema: {type: string}
       - name: encryptedDataKey
         in: query
-        description: What an encrypted text is decrypted with.
+        description: Data key of encrypted content.
         schema: {type: string}
       responses:
         '200': {$ref: '#/components/responses/TrueV2'}
@@ -4651,7 +4651,7 @@ paths:
     delete:
       operationId: removeConfigV2
       tags: [v2]
-      summary: 'Removes a configuration with its releases, or one release.'
+      summary: Deletes a config and its gray releases, or one gray release.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -4661,7 +4661,7 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: tag
         in: query
-        description: Only the release for clients that carry this tag.
+        description: Only the gray release for this tag.
         schema: {type: string, maxLength: 16}
       responses:
         '200': {$ref: '#/components/responses/TrueV2'}
@@ -4673,7 +4673,7 @@ paths:
     get:
       operationId: searchConfigsV2
       tags: [v2]
-      summary: Lists configurations with their texts.
+      summary: Lists configs with their content.
       parameters:
       - name: dataId
         in: query
@@ -4695,11 +4695,11 @@ paths:
       - {$ref: '#/components/parameters/pageSize'}
       - name: config_detail
         in: query
-        description: 'What the text is like; `*` stands for any text.'
+        description: Content pattern for a search; `*` is a wildcard.
         schema: {type: string}
       - name: search
         in: query
-        description: '`blur`, where `*` stands for any text in names, or `accurate`.'
+        description: '`blur`, where `*` is a wildcard in names, or `accurate`.'
         schema: {type: string, default: blur}
       - name: appName
         in: query
@@ -4707,7 +4707,7 @@ paths:
         schema: {type: string}
       - name: config_tags
         in: query
-        description: 'Only those with one of these labels, with commas between them.'
+        description: Only configs with one of these comma-separated tags.
         schema: {type: string}
       responses:
         '200':
@@ -4733,11 +4733,11 @@ paths:
         schema: {type: string, maxLength: 128}
       - name: pageNo
         in: query
-        description: 'The page, from 1.'
+        description: Page number, starting at 1.
         schema: {type: integer, minimum: 1, default: 1}
       - name: pageSize
         in: query
-        description: Its size.
+        description: Page size.
         schema: {type: integer, minimum: 1, maximum: 500, default: 100}
       responses:
         '200':
@@ -4759,7 +4759,7 @@ paths:
     get:
       operationId: pastConfigV2
       tags: [v2]
-      summary: 'An entry of the history with its text; `null`: there is none.'
+      summary: Returns a history entry with its content, or `null` if there is none.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -4793,7 +4793,7 @@ paths:
     get:
       operationId: configChangeV2
       tags: [v2]
-      summary: 'An entry of the history, with the texts before and after that change.'
+      summary: Returns a history entry with the content before and after the change.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -4827,7 +4827,7 @@ paths:
     get:
       operationId: previousConfigV2
       tags: [v2]
-      summary: 'What a configuration was before its last change; `null` if it was not.'
+      summary: Returns the previous version of a config, or `null` if there is none.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -4861,7 +4861,7 @@ paths:
     get:
       operationId: listConfigsV2
       tags: [v2]
-      summary: 'The configurations of a namespace, without their texts.'
+      summary: Lists the configs of a namespace, without their content.
       parameters:
       - name: namespaceId
         in: query
@@ -4889,7 +4889,7 @@ paths:
     get:
       operationId: livenessV2
       tags: [v2]
-      summary: Whether the process answers.
+      summary: Liveness probe.
       responses:
         '200':
           description: Success.
@@ -4910,7 +4910,7 @@ paths:
     get:
       operationId: readinessV2
       tags: [v2]
-      summary: Whether the node serves.
+      summary: Readiness probe.
       responses:
         '200':
           description: Success.
@@ -4931,7 +4931,7 @@ paths:
     get:
       operationId: listNamespacesV2
       tags: [v2]
-      summary: The namespaces in which the caller may do something.
+      summary: Lists the namespaces in which the caller has any permission.
       responses:
         '200':
           description: Success.
@@ -4952,7 +4952,7 @@ paths:
     get:
       operationId: showNamespaceV2
       tags: [v2]
-      summary: One namespace.
+      summary: Returns a namespace.
       parameters:
       - name: namespaceId
         in: query
@@ -4983,7 +4983,7 @@ paths:
       parameters:
       - name: namespaceId
         in: query
-        description: 'Its id; empty: one is made up.'
+        description: Namespace id. Generated if empty.
         required: true
         schema: {type: string}
         example: dev
@@ -5033,7 +5033,7 @@ paths:
     delete:
       operationId: removeNamespaceV2
       tags: [v2]
-      summary: Removes a namespace. What is in it stays.
+      summary: Deletes a namespace. Its contents are kept.
       parameters:
       - name: namespaceId
         in: query
@@ -5051,7 +5051,7 @@ paths:
     get:
       operationId: clusterSelfV2
       tags: [v2]
-      summary: This node.
+      summary: Returns this node.
       responses:
         '200':
           description: Success.
@@ -5072,7 +5072,7 @@ paths:
     get:
       operationId: clusterHealthV2
       tags: [v2]
-      summary: The state of this node.
+      summary: Returns the state of this node.
       responses:
         '200':
           description: Success.
@@ -5093,11 +5093,11 @@ paths:
     get:
       operationId: clusterNodesV2
       tags: [v2]
-      summary: The nodes.
+      summary: Lists the nodes.
       parameters:
       - name: address
         in: query
-        description: How their address begins.
+        description: Address prefix.
         schema: {type: string}
       - name: state
         in: query
@@ -5122,10 +5122,10 @@ paths:
     put:
       operationId: updateNodesV2
       tags: [refused]
-      summary: There is nothing to report.
+      summary: Updating nodes is not supported.
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -5133,7 +5133,7 @@ paths:
     get:
       operationId: listIDsV2
       tags: [v2]
-      summary: 'Generators of ids, of which there are none.'
+      summary: Lists id generators. Always empty.
       responses:
         '200':
           description: Success.
@@ -5148,7 +5148,7 @@ paths:
     put:
       operationId: setCoreLogLevelV2
       tags: [v2]
-      summary: 'Changes what a log tells, until the node ends.'
+      summary: Sets a log level until the node restarts.
       requestBody:
         content:
           application/json:
@@ -5168,10 +5168,10 @@ paths:
     post:
       operationId: raftCommandV2
       tags: [refused]
-      summary: There is nothing to command.
+      summary: Raft commands are not supported.
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -5179,10 +5179,10 @@ paths:
     put:
       operationId: switchLookupV2
       tags: [refused]
-      summary: There is no lookup to switch.
+      summary: Switching the member lookup is not supported.
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -5193,7 +5193,7 @@ paths:
       summary: '`/v1/core/cluster/server/leave` removes dead nodes.'
       responses:
         '200':
-          description: Status 200 with code 500 and what to do instead.
+          description: HTTP 200 with code 500 and a message that names the alternative.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Failure'}
@@ -5202,7 +5202,7 @@ paths:
       operationId: listTargets
       tags: [targets]
       summary: 'All instances, as Prometheus discovers targets over HTTP (`http_sd_configs`).'
-      description: 'With authentication enabled, those that the caller may read; `basic_auth` or a token names the caller.'
+      description: With authentication enabled, lists only instances that the caller may read. Authenticate with `basic_auth` or a token.
       responses:
         '200':
           description: Success.
@@ -5215,7 +5215,7 @@ paths:
     get:
       operationId: listTargetsOfNamespace
       tags: [targets]
-      summary: The same of one namespace.
+      summary: Lists the Prometheus targets of one namespace.
       parameters:
       - name: namespaceId
         in: path
@@ -5235,7 +5235,7 @@ paths:
     get:
       operationId: listTargetsOfService
       tags: [targets]
-      summary: 'The same of the services with one name, in any group.'
+      summary: Lists the Prometheus targets of the services with one name, in any group.
       parameters:
       - name: namespaceId
         in: path
@@ -5281,14 +5281,14 @@ components:
     serviceName:
       name: serviceName
       in: query
-      description: The service, as `name` with `groupName` beside it or as `group@@name`.
+      description: The service, as `group@@name`, or as `name` together with `groupName`.
       required: true
       schema: {type: string}
       example: orders
     groupName:
       name: groupName
       in: query
-      description: The group, unless serviceName brings its own.
+      description: The group, unless serviceName includes one.
       schema: {type: string, default: DEFAULT_GROUP}
     namespaceId:
       name: namespaceId
@@ -5312,27 +5312,27 @@ components:
     clusterName:
       name: clusterName
       in: query
-      description: The cluster of the service. `cluster` means the same.
+      description: The cluster of the service. `cluster` is an alias.
       schema: {type: string, default: DEFAULT, maxLength: 64}
     weight:
       name: weight
       in: query
-      description: Share of the requests.
+      description: Load balancing weight.
       schema: {type: number, minimum: 0, maximum: 10000, default: 1}
     enabled:
       name: enabled
       in: query
-      description: Whether the instance takes requests. `enable` means the same.
+      description: Whether the instance accepts requests. `enable` is an alias.
       schema: {type: boolean, default: true}
     healthy:
       name: healthy
       in: query
-      description: Health at the beginning.
+      description: Initial health state.
       schema: {type: boolean, default: true}
     ephemeral:
       name: ephemeral
       in: query
-      description: An ephemeral instance lives by heartbeats; the default is a switch.
+      description: An ephemeral instance is kept alive by heartbeats. A switch sets the default.
       schema: {type: boolean, default: true}
     metadata:
       name: metadata
@@ -5343,13 +5343,13 @@ components:
     protectThreshold:
       name: protectThreshold
       in: query
-      description: Share of healthy instances at which all are listed.
+      description: 'Protection threshold: the ratio of healthy instances at or below which all instances are listed.'
       schema: {type: number, minimum: 0, maximum: 1, default: 0}
       example: 0.5
     requiredThreshold:
       name: protectThreshold
       in: query
-      description: Share of healthy instances at which all are listed.
+      description: 'Protection threshold: the ratio of healthy instances at or below which all instances are listed.'
       required: true
       schema: {type: number, minimum: 0, maximum: 1}
       example: 0.5
@@ -5375,7 +5375,7 @@ components:
     clusters:
       name: clusters
       in: query
-      description: Clusters, separated by commas; all without.
+      description: Comma-separated clusters. Defaults to all.
       schema: {type: string}
     healthyOnly:
       name: healthyOnly
@@ -5385,12 +5385,12 @@ components:
     expr:
       name: expr
       in: query
-      description: Text in the grouped name; `*` and `.*` stand for anything.
+      description: Substring of the grouped name; `*` and `.*` are wildcards.
       schema: {type: string, default: ''}
     responsibleOnly:
       name: responsibleOnly
       in: query
-      description: In 1.X mode only services that live on the node that is asked; else without effect.
+      description: In 1.X mode, only services that this node owns. Ignored otherwise.
       schema: {type: boolean, default: false}
     ver:
       name: ver
@@ -5401,12 +5401,12 @@ components:
     instances:
       name: instances
       in: query
-      description: 'JSON: an array of `ip`, `port` and `clusterName`; all without.'
+      description: JSON array of objects with `ip`, `port` and `clusterName`. Defaults to all instances.
       schema: {type: string}
     batchMetadata:
       name: metadata
       in: query
-      description: What to put, or whose keys to remove.
+      description: The metadata to set, or whose keys to remove.
       required: true
       schema: {type: string}
       example: zone=b
@@ -5463,18 +5463,18 @@ components:
     BridgeSettings:
       type: object
       properties:
-        to: {type: string, description: Address of the other server.}
+        to: {type: string, description: Address of the remote server.}
         user: {type: string, description: User name for the remote server.}
         password: {type: string}
-        grpcTls: {type: boolean, description: The gRPC port of the other server wants TLS.}
-        namespaces: {type: array, items: {type: string}, description: 'Only these; a * stands for any characters.'}
+        grpcTls: {type: boolean, description: Whether the remote gRPC port requires TLS.}
+        namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
-        missing: {type: string, enum: [removed, lost], description: 'Alone: what has become of configurations that vanished from the other side at once.'}
+        missing: {type: string, enum: [removed, lost], description: Sent without other fields. States what happened to configs that disappeared from the remote server all at once.}
     BridgePreview:
       type: object
       properties:
-        version: {type: string, description: That the other side says it is.}
+        version: {type: string, description: Version that the remote server reports.}
         servicesHere: {$ref: '#/components/schemas/Previewed'}
         servicesThere: {$ref: '#/components/schemas/Previewed'}
         configurationsHere: {$ref: '#/components/schemas/Previewed'}
@@ -5484,7 +5484,7 @@ components:
       additionalProperties: false
     Previewed:
       type: object
-      description: What would be listed or copied there. A service has the number of its instances behind it.
+      description: What would be mirrored or copied to that side. Each service name is followed by its instance count.
       properties:
         count: {type: integer}
         names: {type: array, items: {type: string}, description: At most 1000.}
@@ -5494,26 +5494,26 @@ components:
       type: object
       properties:
         on: {type: boolean}
-        id: {type: string, description: Of this bridge.}
+        id: {type: string, description: Id of this bridge.}
         to: {type: string}
         user: {type: string}
         namespaces: {type: array, items: {type: string}}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
-        leader: {type: string, description: 'Address of the node that leads the bridge and knows the rest; absent: this one.'}
-        version: {type: string, description: That the other side says it is.}
-        problem: {type: string, description: 'Why not all is the same at the moment; absent: it is.'}
-        here: {type: integer, description: Instances that are registered here.}
-        there: {type: integer, description: Instances that are registered only on the other side.}
-        remain: {type: array, items: {type: string}, description: 'The services that these are of, at most 100.'}
-        configurations: {type: integer, description: That are the same on both sides.}
-        conflicts: {type: array, items: {type: string}, description: 'Configurations that were changed on both sides, and which change counted.'}
-        missing: {type: integer, description: Configurations that vanished from the other side at once. They stay here until an operator has said what that means.}
+        leader: {type: string, description: 'Address of the bridge leader, which has the full status. Omitted if it is this node.'}
+        version: {type: string, description: Version that the remote server reports.}
+        problem: {type: string, description: Why the two sides are out of sync. Omitted if they are in sync.}
+        here: {type: integer, description: Number of locally registered instances.}
+        there: {type: integer, description: Number of instances registered only on the remote server.}
+        remain: {type: array, items: {type: string}, description: Up to 100 services that those remote instances belong to.}
+        configurations: {type: integer, description: Number of configs that are in sync.}
+        conflicts: {type: array, items: {type: string}, description: 'Configs that changed on both sides, and which change won.'}
+        missing: {type: integer, description: Number of configs that disappeared from the remote server all at once. They are kept locally until an operator decides.}
       required: [on, here, there, configurations]
       additionalProperties: false
     Content:
       type: object
-      description: One thing that a server keeps, as a line of a backup has it. One of the members is there.
+      description: One stored object, in the format of a backup line. Exactly one property is set.
       additionalProperties: false
       properties:
         history:
@@ -5539,7 +5539,7 @@ components:
                   ip: {type: string}
                   type: {type: string}
                   appName: {type: string}
-                  current: {type: boolean, description: 'It is about the config that exists now, not a deleted one of the same name.'}
+                  current: {type: boolean, description: Whether the entry belongs to the current config rather than a deleted one of the same name.}
                   content: {type: string}
                   encryptedDataKey: {type: string}
         namespace:
@@ -5556,7 +5556,7 @@ components:
           additionalProperties: false
           properties:
             username: {type: string}
-            password: {type: string, description: 'A hash of bcrypt.'}
+            password: {type: string, description: A bcrypt hash.}
             roles: {type: array, items: {type: string}}
         permission:
           type: object
@@ -5578,10 +5578,10 @@ components:
           required: [group, dataId, content]
           additionalProperties: false
           properties:
-            namespace: {type: string, description: 'Absent: the public one.'}
+            namespace: {type: string, description: Omitted for the public namespace.}
             group: {type: string}
             dataId: {type: string}
-            release: {type: string, description: '`beta`, or `tag/` and the tag; absent: the configuration itself.'}
+            release: {type: string, description: '`beta`, or `tag/` followed by the tag. Omitted for the config itself.'}
             betaIps: {type: array, items: {type: string}}
             type: {type: string}
             appName: {type: string}
@@ -5591,10 +5591,10 @@ components:
             effect: {type: string}
             schema: {type: string}
             content: {type: string}
-            encryptedDataKey: {type: string, description: What clients need to decrypt the text.}
+            encryptedDataKey: {type: string, description: Data key that clients need to decrypt the content.}
         limits:
           type: object
-          description: What a group of the public namespace or another namespace may hold of configurations; with neither, the server.
+          description: Config limits of a group in the public namespace, of another namespace or, if neither is set, of the server.
           additionalProperties: false
           properties:
             group: {type: string}
@@ -5615,9 +5615,9 @@ components:
             metadata: {type: object}
             selector: {type: string, description: The expression of a selector by labels.}
             clusters: {type: array, items: {type: object}}
-            instances: {type: array, items: {type: object}, description: The persistent ones.}
-            ephemeralInstances: {type: integer, description: How many there are besides.}
-            ephemeralOverrides: {type: array, items: {type: object}, description: What operators have said about those.}
+            instances: {type: array, items: {type: object}, description: Persistent instances.}
+            ephemeralInstances: {type: integer, description: Number of ephemeral instances.}
+            ephemeralOverrides: {type: array, items: {type: object}, description: Operator overrides of ephemeral instances.}
     ConfigListeners:
       type: object
       required: [collectStatus, lisentersGroupkeyStatus]
@@ -5758,7 +5758,7 @@ components:
         valid]
       additionalProperties: false
     InstanceBy1X:
-      description: An instance as the v1 data model has it.
+      description: An instance in the v1 data model.
       type: object
       properties:
         instanceId: {type: string}
@@ -5801,7 +5801,7 @@ components:
       required: [name, clusters, cacheMillis, hosts, lastRefTime, checksum, allIPs, reachProtectionThreshold, valid]
       additionalProperties: false
     InstanceList142:
-      description: The list of a 1.X node; of a service that is not known the first four members.
+      description: The instance list of a 1.X node. For an unknown service, only the first four properties are set.
       type: object
       properties:
         name: {type: string, description: '`group@@name`'}
@@ -5836,7 +5836,7 @@ components:
       required: [name, clusters, cacheMillis, hosts]
       additionalProperties: false
     Nothing:
-      description: The answer of a 1.X node to isCheck.
+      description: The response of a 1.X node to isCheck.
       type: object
       additionalProperties: false
     InstanceListOfOps:
@@ -5898,8 +5898,8 @@ components:
       type: object
       properties:
         clientBeatInterval: {type: integer, description: milliseconds}
-        code: {type: integer, description: '10200; 20404: not known, register'}
-        lightBeatEnabled: {type: boolean, description: not there when a 1.X node does not know the instance}
+        code: {type: integer, description: 10200 on success; 20404 if the instance is unknown and must register.}
+        lightBeatEnabled: {type: boolean, description: Omitted when a 1.X node does not know the instance.}
       required: [clientBeatInterval, code]
       additionalProperties: false
     Updated:
@@ -5937,7 +5937,7 @@ components:
         doms:
           type: array
           items: {type: string}
-        count: {type: integer, description: 'of all, not of the page'}
+        count: {type: integer, description: Total across all pages.}
       required: [doms, count]
       additionalProperties: false
     ServiceNames:
@@ -5997,7 +5997,7 @@ components:
               defaultCheckPort: {type: integer}
               useIPPort4Check: {type: boolean}
               metadata: {$ref: '#/components/schemas/Metadata'}
-              sitegroup: {type: string, description: 'this and what follows: in 1.X mode'}
+              sitegroup: {type: string, description: This and the following properties are set only in 1.X mode.}
               defCkport: {type: integer}
               defIPPort: {type: integer}
               empty: {type: boolean}
@@ -6167,7 +6167,7 @@ components:
             readyToUpgrade: {type: boolean}
             version: {type: string, description: The Nacos version that the node reports.}
             nactorVersion: {type: string, description: 'The version of Nactor. Absent for a Java node, and for a node that has not been seen yet.'}
-            problem: {type: string, description: 'Why the node cannot take part in the cluster. Absent: it can.'}
+            problem: {type: string, description: Why the node cannot take part in the cluster. Omitted if it can.}
           required: [raftPort]
           additionalProperties: false
         address: {type: string}
@@ -6228,11 +6228,11 @@ components:
         epoch: {type: integer}
         mode: {type: string, enum: [v1, v2]}
         doubleWrite: {type: boolean}
-        decidedAt: {type: string, description: Not there before the first decision.}
+        decidedAt: {type: string, description: Omitted before the first decision.}
         cause: {type: string}
         lead:
           type: object
-          description: Who decides about naming data, the Java nodes or this cluster. Not there in a cluster that has never had Java nodes.
+          description: Whether the Java nodes or Nactor are the authority for naming data. Omitted if the cluster never had Java nodes.
           properties:
             by: {type: string, enum: [java, nactor]}
             since: {type: string}
@@ -6354,7 +6354,7 @@ components:
         state: {type: string, enum: [active, passivated]}
         mailbox: {type: integer, description: Messages that wait or are being processed.}
         handled: {type: integer, description: 'Messages since the actor came to its node, without inspections.'}
-        restarts: {type: integer, description: By its supervisor.}
+        restarts: {type: integer, description: Restarts by its supervisor.}
         idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
       required: [identity, kind, node]
       additionalProperties: false
@@ -6369,7 +6369,7 @@ components:
         state: {type: string, enum: [active, passivated]}
         mailbox: {type: integer, description: Messages that wait or are being processed.}
         handled: {type: integer, description: 'Messages since the actor came to its node, without inspections.'}
-        restarts: {type: integer, description: By its supervisor.}
+        restarts: {type: integer, description: Restarts by its supervisor.}
         idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
         mode: {type: string, description: 'Service: the data model that serves, `v1` or `v2`.'}
         revision: {type: string}
@@ -6418,7 +6418,7 @@ components:
               version: {type: string}
               status: {type: string}
               ready: {type: [boolean, 'null'], description: Null if it has not voted. A 1.X node never does.}
-              epoch: {type: [integer, 'null'], description: Of the last decision that it has applied.}
+              epoch: {type: [integer, 'null'], description: Epoch of the last decision that the node applied.}
               age: {type: [string, 'null']}
               reasons:
                 type: array
