@@ -147,7 +147,7 @@ func TestCopyErrorMessages(t *testing.T) {
 		code      int
 	}{
 		{"import --from " + src + " --server " + dst, "log in as an administrator with nactor login --server " + src, exitFailure},
-		{"import --from 127.0.0.1:1 --server " + dst, "no answer from the server at 127.0.0.1:1", exitFailure},
+		{"import --from 127.0.0.1:1 --server " + dst, "no response from the server at 127.0.0.1:1", exitFailure},
 		{"import --from " + src + " --only everything", "is not one of", exitUsage},
 		{"import", "--from is required", exitUsage},
 		{"restore " + file + "x", "no such file", exitFailure},

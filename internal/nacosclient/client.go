@@ -248,7 +248,7 @@ func (p progressReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-var errIdleTimeout = errors.New("it said nothing for too long")
+var errIdleTimeout = errors.New("timed out waiting for data")
 
 // timeoutCause returns errIdleTimeout if the idle timer canceled the request, and err otherwise.
 func timeoutCause(ctx context.Context, err error) error {
@@ -272,7 +272,7 @@ func (c *Client) getJSON(ctx context.Context, path string, query url.Values, v a
 // decode decodes a JSON response into v.
 func (c *Client) decode(path string, body []byte, v any) error {
 	if err := json.Unmarshal(body, v); err != nil {
-		return fmt.Errorf("the server at %s answers %s with something else than expected: %w; is it Nactor, or Nacos 1.4 or later?", c.name, path, err)
+		return fmt.Errorf("the server at %s returned an unexpected response to %s: %w; is it Nactor, or Nacos 1.4 or later?", c.name, path, err)
 	}
 	return nil
 }
@@ -288,13 +288,13 @@ func (c *Client) transportError(err error) error {
 		err = urlErr.Err // drop the request URL
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		err = fmt.Errorf("%w; name the file with the certificate of its authority in SSL_CERT_FILE", err)
+		err = fmt.Errorf("%w; set SSL_CERT_FILE to the file with its CA certificate", err)
 	}
 	return &NoAnswer{c.name, err}
 }
 
 func (e *NoAnswer) Error() string {
-	return "no answer from the server at " + e.Server + ": " + e.err.Error()
+	return "no response from the server at " + e.Server + ": " + e.err.Error()
 }
 func (e *NoAnswer) Unwrap() error { return e.err }
 
@@ -307,7 +307,7 @@ type Refusal struct {
 }
 
 func (e *Refusal) Error() string {
-	return fmt.Sprintf("the server at %s says %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
+	return fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
 }
 
 // saysNotFound reports whether a server rejected a request because its subject does not exist.

@@ -42,7 +42,7 @@ type responseError struct {
 }
 
 func (e *responseError) Error() string {
-	return fmt.Sprintf("it answers %d: %.300s", e.code, e.message)
+	return fmt.Sprintf("the server returned error %d: %.300s", e.code, e.message)
 }
 
 // HasCode reports whether err is a gRPC response with the given error code.
@@ -174,7 +174,7 @@ func (c *Conn) receive() {
 	for {
 		m := &grpcpb.Payload{}
 		if err := c.stream.RecvMsg(m); err != nil {
-			c.cancel(fmt.Errorf("the connection has ended: %w", err))
+			c.cancel(fmt.Errorf("connection closed: %w", err))
 			return
 		}
 		kind, body := m.GetMetadata().GetType(), m.GetBody().GetValue()

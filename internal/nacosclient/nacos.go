@@ -141,7 +141,7 @@ func readAllPages[T comparable](ctx context.Context, api exportAPI, path string,
 			return out, nil
 		}
 		if len(out) == before {
-			return nil, fmt.Errorf("the server lists only %d of the %d items that %s has, as it says itself", len(out), total, path)
+			return nil, fmt.Errorf("the server lists only %d of the %d items that it reports for %s", len(out), total, path)
 		}
 		before = len(out)
 	}

@@ -255,7 +255,7 @@ func (n nacos3) configWithGrays(ctx context.Context, name configName, tags []str
 	if err == nil {
 		var rule struct{ Expr string }
 		if err := json.Unmarshal([]byte(beta.GrayRule), &rule); err != nil {
-			return export, fmt.Errorf("read whom the beta release of configuration %s is for: %w", key, err)
+			return export, fmt.Errorf("read the beta IPs of config %s: %w", key, err)
 		}
 		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
 			BetaIPs: configs.SplitList(rule.Expr), Type: main.Type, AppName: beta.AppName, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey})

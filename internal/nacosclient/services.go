@@ -126,7 +126,7 @@ func (c *Client) serviceNames(ctx context.Context) (map[string][]string, error) 
 			return names, c.decode(path, list, &names)
 		}
 	}
-	return nil, fmt.Errorf("the server at %s answers %s without a list of services: this nactor does not know its version", c.name, path)
+	return nil, fmt.Errorf("the server at %s returned no service list for %s: its version is not supported", c.name, path)
 }
 
 // Keys returns the keys of all services. Since Nacos 2 that takes a single request.

@@ -42,7 +42,7 @@ func TestSlowResponses(t *testing.T) {
 			t.Errorf("a slow response: %q, %v", body, err)
 		}
 		c.options.HTTP.Transport = slowTransport{stalls: true}
-		if _, err := c.Get(t.Context(), "/", nil); err == nil || !strings.Contains(err.Error(), "it said nothing for too long") {
+		if _, err := c.Get(t.Context(), "/", nil); err == nil || !strings.Contains(err.Error(), "timed out waiting for data") {
 			t.Errorf("a stalled response: %v", err)
 		}
 	})

@@ -60,7 +60,7 @@ func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[confi
 	for tenant := range tenants {
 		all, err := readAllPages[item](ctx, c, configsPath, configName{Tenant: tenant}.query("search", "accurate"), 100)
 		if err != nil {
-			return nil, nil, fmt.Errorf("list the configurations of namespace %q: %w", tenant, err)
+			return nil, nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err)
 		}
 		for _, t := range all {
 			sums[configs.NewKey(t.Tenant, t.Group, t.DataID)] = string(t.Content)
@@ -180,7 +180,7 @@ func (c historyPage) removed() bool {
 func (c *Client) CreateNamespace(ctx context.Context, ns naming.Namespace) error {
 	body, err := c.Form(ctx, http.MethodPost, "/v1/console/namespaces", url.Values{"customNamespaceId": {ns.ID}, "namespaceName": {ns.Name}, "namespaceDesc": {ns.Description}})
 	if err == nil && strings.TrimSpace(string(body)) == "false" {
-		err = fmt.Errorf("the server at %s does not take it, and does not say why", c.name)
+		err = fmt.Errorf("the server at %s rejected the write without a reason", c.name)
 	}
 	return err
 }

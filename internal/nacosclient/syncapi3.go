@@ -44,7 +44,7 @@ func (n nacos3) Sums(ctx context.Context, used map[string]bool) (sums map[config
 	for tenant := range tenants {
 		all, err := n.listSummaries(ctx, tenant)
 		if err != nil {
-			return nil, nil, fmt.Errorf("list the configurations of namespace %q: %w", tenant, err)
+			return nil, nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err)
 		}
 		for _, t := range all {
 			sums[configs.NewKey(tenant, t.GroupName, t.DataID)] = t.MD5
@@ -121,7 +121,7 @@ func (n nacos3) write(ctx context.Context, method, path string, values url.Value
 		return err
 	}
 	if !ok {
-		return fmt.Errorf("the server at %s does not take it, and does not say why", n.name)
+		return fmt.Errorf("the server at %s rejected the write without a reason", n.name)
 	}
 	return nil
 }

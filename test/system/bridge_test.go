@@ -367,7 +367,7 @@ func TestBridgeToItself(t *testing.T) {
 	}
 	proctest.Eventually(t, proctest.Timeout, "the status to say so", func() bool {
 		out, err := nactor(t, "bridge", "status", "--server", addr)
-		return err == nil && strings.Contains(out, "leads to itself")
+		return err == nil && strings.Contains(out, "points to itself")
 	})
 }
 
@@ -541,7 +541,7 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	s.there.Restart()
 	s.both("a", "ours")
 	s.both("b", "theirs")
-	for _, want := range []string{"g/a: the change here counts", "g/b: the change on the other side counts", "g/c, release tag/blue: the change on the other side counts"} {
+	for _, want := range []string{"g/a: the local change wins", "g/b: the remote change wins", "g/c, release tag/blue: the remote change wins"} {
 		proctest.Eventually(t, proctest.Timeout, "the status to say "+want, func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
 			return err == nil && strings.Contains(out, want) && strings.Count(out, "changed on both sides") == 3

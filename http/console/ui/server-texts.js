@@ -92,14 +92,14 @@ const chinese = {
   'nothing was removed': '未移除任何节点',
 
   // The bridge
-  'the connection is being made again': '正在重新建立连接',
-  'the connection is being made': '正在建立连接',
-  'the services of the other side cannot be listed: ': '无法列出另一台服务器的服务：',
-  'the services of namespace %s are not followed: ': '命名空间 $1 的服务暂时没有同步：',
-  'a persistent instance of service %s cannot be registered on the other side: ': '服务 $1 的持久化实例无法注册到另一台服务器：',
-  'something cannot be registered on the other side: ': '有内容无法注册到另一台服务器：',
-  'this bridge leads to itself: end it, and name the other server': '桥接指向了自己：请结束桥接，并指定另一台服务器',
-  'the other side has a bridge itself: one of the two is enough, end one with nactor bridge stop': '另一台服务器也有桥接：只需保留一个，请用 nactor bridge stop 结束其中一个',
+  'reconnecting to the remote server': '正在重新建立连接',
+  'connecting to the remote server': '正在建立连接',
+  'cannot list the services of the remote server: ': '无法列出另一台服务器的服务：',
+  'the services of namespace %s are not being synced: ': '命名空间 $1 的服务暂时没有同步：',
+  'cannot register a persistent instance of service %s on the remote server: ': '服务 $1 的持久化实例无法注册到另一台服务器：',
+  'cannot register instances on the remote server: ': '有内容无法注册到另一台服务器：',
+  'this bridge points to itself: stop it and specify the remote server': '桥接指向了自己：请结束桥接，并指定另一台服务器',
+  'the remote server also runs a bridge: stop one of them with nactor bridge stop': '另一台服务器也有桥接：只需保留一个，请用 nactor bridge stop 结束其中一个',
 
   // The upgrade
   'no node is ready to coordinate the upgrade; try again later': '还没有节点可以协调升级，请稍后重试',

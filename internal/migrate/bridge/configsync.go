@@ -333,7 +333,7 @@ func firstError(errs []error) error {
 // if neither has the config.
 func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, remoteSum string) (string, error) {
 	if c.localSum(s.Key) != localSum { // earlier steps may have taken a while
-		return "", errors.New("it was changed here while both sides were compared")
+		return "", errors.New("changed locally during the comparison")
 	}
 	switch s.Action {
 	case texts.Remember:
@@ -363,7 +363,7 @@ func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, re
 			return c.pull(ctx, s.Key, remoteSum)
 		}
 		if config, _, err := c.server.Live.Config(ctx, s.Key); err != nil || config != nil && configs.MD5(config.Content) != remoteSum {
-			return "", cmp.Or(err, errors.New("it was changed on the other side while both were compared"))
+			return "", cmp.Or(err, errors.New("changed remotely during the comparison"))
 		}
 		if err := c.removeRemoteGrays(ctx, s.Key); err != nil {
 			return "", err
@@ -382,7 +382,7 @@ func (c *configSyncer) pull(ctx context.Context, k configs.Key, remoteSum string
 		return "", err
 	}
 	if config == nil {
-		return "", errors.New("it was removed on the other side while it was read")
+		return "", errors.New("deleted remotely while being read")
 	}
 	local, err := c.cfg.Contents.Configs.Read(configs.Name{Key: k})
 	if err != nil {
@@ -411,7 +411,7 @@ func (c *configSyncer) push(ctx context.Context, k configs.Key, remoteSum string
 		return "", err
 	}
 	if config == nil {
-		return "", errors.New("it was removed here while it was read")
+		return "", errors.New("deleted locally while being read")
 	}
 	c.mu.Lock()
 	if sums := c.encrypted[k]; sums.content == remoteSum {
@@ -444,7 +444,7 @@ func (c *configSyncer) resolveConflict(ctx context.Context, k configs.Key, remot
 		return "", err
 	}
 	if config == nil || local == nil {
-		return "", errors.New("it was removed while it was read")
+		return "", errors.New("deleted while being read")
 	}
 	winner, resolve := localWins, func() (string, error) { return c.push(ctx, k, remoteSum) }
 	if c.remoteIsNewer(modified, local) {
@@ -459,8 +459,8 @@ func (c *configSyncer) resolveConflict(ctx context.Context, k configs.Key, remot
 
 // The side that wins a conflict, as the status and the log name it.
 const (
-	localWins  = "here"
-	remoteWins = "on the other side"
+	localWins  = "local"
+	remoteWins = "remote"
 )
 
 // reportConflict logs a conflict and its winner, and adds it to the status.
@@ -468,7 +468,7 @@ func (c *configSyncer) reportConflict(what, winner string) {
 	c.cfg.Logger.Warn("config conflict: changed on both sides, one change was overwritten", "configuration", what, "counts", winner)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.conflicts = append(c.conflicts, fmt.Sprintf("%s: the change %s counts", what, winner))
+	c.conflicts = append(c.conflicts, fmt.Sprintf("%s: the %s change wins", what, winner))
 	c.conflicts = c.conflicts[max(0, len(c.conflicts)-maxConflicts):]
 }
 
@@ -482,14 +482,14 @@ func (c *configSyncer) syncNamespaces(ctx context.Context, remote []naming.Names
 	for _, ns := range remote {
 		if lacks(local, ns) {
 			if _, err := c.cfg.Contents.Settings.CreateNamespace(ctx, ns); err != nil {
-				errs = append(errs, fmt.Errorf("create namespace %s here: %w", ns.ID, err))
+				errs = append(errs, fmt.Errorf("create local namespace %s: %w", ns.ID, err))
 			}
 		}
 	}
 	for _, ns := range local {
 		if lacks(remote, ns) {
 			if err := c.server.Live.CreateNamespace(ctx, ns); err != nil {
-				errs = append(errs, fmt.Errorf("create namespace %s on the other side: %w", ns.ID, err))
+				errs = append(errs, fmt.Errorf("create remote namespace %s: %w", ns.ID, err))
 			}
 		}
 	}

@@ -55,7 +55,7 @@ func (c *configSyncer) syncGrays(ctx context.Context, local, remote texts.Sums, 
 			continue
 		}
 		if err := c.syncGraysOf(ctx, k, localSums); err != nil {
-			errs = append(errs, fmt.Errorf("releases of configuration %s: %w", k, err))
+			errs = append(errs, fmt.Errorf("gray releases of config %s: %w", k, err))
 		}
 	}
 	return firstError(errs)
@@ -81,7 +81,7 @@ func (c *configSyncer) syncGraysOf(ctx context.Context, k configs.Key, localSums
 		return err
 	}
 	if !complete {
-		return errors.New("they are left as they are: the other server gives this machine its beta release in place of those for tags, or does not tell the key of an encrypted one")
+		return errors.New("not synced: the remote server returns the beta release to this machine instead of the tag releases, or does not return the key of an encrypted one")
 	}
 	remote := map[configs.Name]*backup.Config{}
 	for _, x := range list {

@@ -49,7 +49,7 @@ func (c *configSyncer) syncMetadata(ctx context.Context, k configs.Key) error {
 		_, err = c.push(ctx, k, localConfig.MD5)
 	}
 	if err == nil && action == texts.Decide && last != "" {
-		c.reportConflict(k.String()+", type, description or labels", winner)
+		c.reportConflict(k.String()+", type, description or tags", winner)
 	}
 	return err
 }

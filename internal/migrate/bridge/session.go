@@ -83,7 +83,7 @@ type service struct {
 	records recordSync
 }
 
-var errConnecting = errors.New("the connection is being made")
+var errConnecting = errors.New("connecting to the remote server")
 
 // newSession returns a session with the remote server at serverIndex.
 func newSession(cfg Config, settings Settings, serverIndex int) (*session, error) {
@@ -304,9 +304,9 @@ func (s *session) checkNoRemoteBridge(ctx context.Context) error {
 	case err != nil || state.Bridge == "":
 		return err
 	case state.Bridge == s.settings.ID:
-		return errors.New("this bridge leads to itself: end it, and name the other server")
+		return errors.New("this bridge points to itself: stop it and specify the remote server")
 	}
-	return errors.New("the other side has a bridge itself: one of the two is enough, end one with nactor bridge stop")
+	return errors.New("the remote server also runs a bridge: stop one of them with nactor bridge stop")
 }
 
 // startPublisher starts registering local instances on the remote.

@@ -97,19 +97,19 @@ func (s *session) problem() string {
 		return s.connErr.Error()
 	}
 	if s.leader && s.discoverErr != nil {
-		return "the services of the other side cannot be listed: " + s.discoverErr.Error()
+		return "cannot list the services of the remote server: " + s.discoverErr.Error()
 	}
 	for namespace, ns := range s.namespaces {
 		if !ns.up {
-			return fmt.Sprintf("the services of namespace %s are not followed: the connection is being made again", namespace)
+			return fmt.Sprintf("the services of namespace %s are not being synced: reconnecting to the remote server", namespace)
 		}
 	}
 	for key, err := range s.rejected {
-		return fmt.Sprintf("a persistent instance of service %s cannot be registered on the other side: %v", key, err)
+		return fmt.Sprintf("cannot register a persistent instance of service %s on the remote server: %v", key, err)
 	}
 	if s.publisher != nil {
 		if err := s.publisher.Problem(); err != nil {
-			return "something cannot be registered on the other side: " + err.Error()
+			return "cannot register instances on the remote server: " + err.Error()
 		}
 	}
 	return ""

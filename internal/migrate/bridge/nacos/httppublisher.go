@@ -264,7 +264,7 @@ func (s *Server) syncCopy(ctx context.Context, w copyTask) (owned bool, err erro
 		}
 		var resp struct{ Code int }
 		if err := json.Unmarshal(body, &resp); err != nil {
-			return w.owned, fmt.Errorf("read the answer to a heartbeat: %w", err)
+			return w.owned, fmt.Errorf("read the heartbeat response: %w", err)
 		}
 		if resp.Code != codeNotFound {
 			return w.owned, nil

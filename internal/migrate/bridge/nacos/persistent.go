@@ -19,7 +19,7 @@ import (
 const ShowsLate = time.Second
 
 // ErrConcurrentChange means that someone else has just changed the record.
-var ErrChanging = errors.New("somebody registers it there at this moment")
+var ErrChanging = errors.New("another client is registering it on the remote server")
 
 // WriteRecord registers a persistent instance, or deregisters it if remove is set. It leaves an
 // existing record alone unless ours accepts its metadata.

@@ -83,7 +83,7 @@ func (s *Server) currentToken() string {
 func (s *Server) dial(ctx context.Context, onPush func(kind string, body []byte)) (*api.Conn, error) {
 	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", Pushed: onPush})
 	if err != nil {
-		return nil, fmt.Errorf("connect to the gRPC port of the other server, %s: %w", s.grpcAddress, err)
+		return nil, fmt.Errorf("connect to the gRPC port of the remote server, %s: %w", s.grpcAddress, err)
 	}
 	return c, nil
 }
@@ -98,7 +98,7 @@ func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
 	defer anonymous.Close()
 	session, err := anonymous.Login(ctx, s.options.User, s.options.Password)
 	if err != nil {
-		return 0, fmt.Errorf("sign in as %s: %w", s.options.User, err)
+		return 0, fmt.Errorf("log in as %s: %w", s.options.User, err)
 	}
 	s.token.Store(&session.AccessToken)
 	return max(time.Duration(session.TokenTTL)*time.Second/2, 10*time.Second), nil
