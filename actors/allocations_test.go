@@ -10,8 +10,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// What the owner of a service allocates for a heartbeat and a registration, so that nobody makes it more
-// unseen.
+// Guards against regressions in the owner's allocations for a heartbeat and a registration.
 func TestAllocations(t *testing.T) {
 	const runs = 1000
 	n := actorstest.Start(t, actors.Config{}, nil)

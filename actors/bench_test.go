@@ -12,7 +12,7 @@ import (
 
 func named(i int) naming.Key { return naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint("s", i)} }
 
-// As many callers as a front has connections, spread over services: how it is in use.
+// A realistic load: as many callers as a server has connections, spread over services.
 func BenchmarkBeat(b *testing.B) {
 	n := actorstest.Start(b, actors.Config{}, nil)
 	keys := make([]naming.Key, 1000)

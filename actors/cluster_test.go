@@ -49,7 +49,7 @@ func (all nodes) Commit(batch []naming.Record, done func(error)) {
 	done(nil)
 }
 
-// follow tells all nodes that these are here, and that one of them owns everything.
+// follow gives all nodes a topology in which these are alive and one of them owns everything.
 func (all nodes) follow(owner string, ids ...string) {
 	for _, self := range ids {
 		t := partitions.Topology{Process: self + "1", Owner: func(int) string { return owner }}
@@ -62,8 +62,8 @@ func (all nodes) follow(owner string, ids ...string) {
 	}
 }
 
-// After the death of an owner a registration that repeats what is there is answered as fast as any
-// other, by whichever node.
+// After the owner dies, a repeated registration gets its response as fast as any other, on any
+// node.
 func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dead atomic.Bool
@@ -123,7 +123,7 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 	}
 }
 
-// The node that has taken a registration learns of it from the answer alone, the others from the feed.
+// The node that forwarded a registration gets it only in the response, the others from the feed.
 func TestEachNodeGetsAChangeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
@@ -202,8 +202,8 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 	}
 }
 
-// Back in 1.x, a change of an instance takes the place of what an operator has laid over it in 2.0. Meanwhile no
-// node shows what lay below: the operator has taken this instance out of service.
+// After a downgrade to 1.x, an update of an instance replaces the override that an operator set in
+// 2.0. Meanwhile no node may expose the instance beneath it, which the operator has disabled.
 func TestOverriddenInstanceStaysHidden(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startNodes(t, func(string, string, proto.Message) bool { return false }, "a", "b", "c")

@@ -54,7 +54,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// timedOut is a store that has not answered in time, and may still write.
+// timedOut is a store whose writes time out but may still be applied.
 type timedOut struct {
 	late []naming.Record
 }
@@ -88,7 +88,7 @@ func TestLateWrite(t *testing.T) {
 	})
 }
 
-// stuck is a store that does not answer.
+// stuck is a store that never responds.
 type stuck struct{}
 
 func (stuck) Commit([]naming.Record, func(error)) {}

@@ -89,7 +89,7 @@ func TestStall(t *testing.T) {
 	})
 }
 
-// A moment in which a node does not run is nobody's business.
+// A short pause has no effect.
 func TestShortStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine := &movable{Clock: clock.New()}

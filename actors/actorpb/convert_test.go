@@ -15,7 +15,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// through sends a message over the wire.
+// through marshals and unmarshals a message.
 func through[M proto.Message](t rapid.TB, m, into M) M {
 	b, err := proto.Marshal(m)
 	if err != nil {
@@ -110,7 +110,7 @@ func TestViewsRoundTrip(t *testing.T) {
 	})
 }
 
-// life yields a service after each of some commands, with what those have changed.
+// life yields a service and its changes after each of a series of commands.
 func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 	return func(yield func(*service.State, []naming.Event) bool) {
 		rules := naming.DefaultRules()

@@ -14,7 +14,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// generated is what earlier releases make of registrations, by the generated types.
+// generated encodes registrations with the generated types, as earlier releases do.
 func generated(key naming.Key, list []naming.Registration, now naming.Instant) *Service {
 	out := &Service{Key: FromKey(key)}
 	for _, r := range list {
@@ -30,7 +30,7 @@ func generated(key naming.Key, list []naming.Registration, now naming.Instant) *
 	return out
 }
 
-// Registrations arrive as they were sent, and are on the wire what actorpb.proto says.
+// Registrations survive a round trip, and their encoding matches actorpb.proto.
 func TestRegistrationsRoundTrip(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
 	const ended, sent, travels = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // clocks differ by so much

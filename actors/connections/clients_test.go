@@ -40,7 +40,7 @@ func start(t *testing.T) node {
 	return all
 }
 
-// sees has the node see processes of other nodes.
+// sees adds processes of other nodes to the topology.
 func (n node) sees(processes ...string) {
 	t := partitions.Topology{Process: "a1", Owner: func(int) string { return "a" }}
 	for _, p := range processes {
@@ -59,7 +59,7 @@ func instance(i int) *naming.Instance {
 	return &naming.Instance{IP: fmt.Sprint("10.0.0.", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 }
 
-// registers registers an instance as published over a connection of a process; "": over none.
+// registers registers an instance as published over a connection of a process, or over none for "".
 func (n node) registers(t *testing.T, i int, process, connection string) {
 	t.Helper()
 	in := instance(i)

@@ -19,19 +19,19 @@ import (
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
 
-// world has some nodes that forward to each other. All agree on who owns the services.
+// world is a set of nodes that forward to each other and agree on the owner.
 type world struct {
 	nodes map[string]*node
 
 	mu      sync.Mutex
 	owner   string
 	changed chan struct{}
-	lose    func(from, to string, message proto.Message) bool // nil: nothing is lost
-	asked   int                                               // how often nodes have asked for the owner
-	after   func(asked int)                                   // called when one has got its answer, and not acted on it yet
+	lose    func(from, to string, message proto.Message) bool // may be nil
+	asked   int                                               // number of owner lookups
+	after   func(asked int)                                   // called after a lookup, before the node acts on it
 }
 
-// node is a node whose services note what they are asked to do.
+// node is a node whose fake services record their calls.
 type node struct {
 	router *forward.Router
 	id     string
@@ -45,7 +45,7 @@ type node struct {
 	mu      sync.Mutex
 	done    []service.Request
 	heard   []service.Heard
-	changed bool   // another node has changed a service that is here
+	changed bool   // another node has changed a local service
 	moved   bool   // the services are leaving
 	after   func() // if set, called between executing commands and responding
 }
@@ -129,7 +129,7 @@ func (n *node) Do(_ context.Context, key naming.Key, cmd naming.Command, version
 	return result, err
 }
 
-// DoAll implements forward.Services. What is registered is known to who asked, when that has its answer.
+// DoAll implements forward.Services. The sender gets a registration with the reply.
 func (n *node) DoAll(all []service.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,7 +164,7 @@ func (n *node) Changed(naming.Key) {
 	n.changed = true
 }
 
-// lists has a node list an instance.
+// lists adds an instance to a node's replica.
 func (n *node) lists(in *naming.Instance, health naming.Health) {
 	v := n.time.Next()
 	r := naming.Registration{Addr: in.Addr(), Ephemeral: true, Version: v, Judged: v.Time, Health: health, Ended: n.clock.Now()}

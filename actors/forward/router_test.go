@@ -14,7 +14,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// A command that is not answered is sent again, always with the same version.
+// A command without a response is resent, always with the same version.
 func TestCommandIsResentUntilResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
@@ -47,7 +47,7 @@ func TestCommandIsResentUntilResponse(t *testing.T) {
 	})
 }
 
-// What becomes of a command whose owner is lost, or gives its services away, in the middle of it.
+// The owner is lost, or hands its services over, while a command is in flight.
 func TestOwnerChanges(t *testing.T) {
 	for name, change := range map[string]func(w *world){
 		"just before it is sent": func(w *world) {
@@ -126,7 +126,7 @@ func TestServicesAreMoving(t *testing.T) {
 	})
 }
 
-// Requests that cannot be answered say why.
+// Requests that fail report why.
 func TestNoResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cmd    naming.Command
@@ -154,8 +154,8 @@ func TestNoResponse(t *testing.T) {
 	}
 }
 
-// A heartbeat of a healthy instance is answered at once, whoever owns the service. Of any other one
-// the owner decides.
+// The heartbeat of a healthy instance gets an immediate response on any node. The owner decides on
+// all others.
 func TestHeartbeats(t *testing.T) {
 	for health, credited := range map[naming.Health]bool{naming.Healthy: true, naming.Unhealthy: false, naming.Expired: false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestHeartbeats(t *testing.T) {
 	}
 }
 
-// Heartbeats reach whoever owns the service in the end, once, and tell how old they are.
+// Heartbeats reach the final owner of the service exactly once, with their age.
 func TestHeartbeatsFollowTheService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b", "c")
@@ -207,7 +207,7 @@ func TestHeartbeatsFollowTheService(t *testing.T) {
 	})
 }
 
-// A node acknowledges a durable write only when it shows it.
+// A node acknowledges a durable write only once it is visible there.
 func TestAcknowledgedWriteIsVisible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
@@ -260,7 +260,7 @@ func TestResponseToARejoinedNode(t *testing.T) {
 	})
 }
 
-// What a network partition has held up is delivered when it ends.
+// Messages that a network partition delayed are delivered when it heals.
 func TestCommandThatComesTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
@@ -315,7 +315,7 @@ func TestFullQueue(t *testing.T) {
 	})
 }
 
-// Many commands at once take many goroutines. Few of them stay.
+// A burst of commands starts many workers. Few of them stay.
 func TestWorkersExitAfterABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := begin(t, "b", "a", "b").nodes["b"]
@@ -333,7 +333,7 @@ func TestWorkersExitAfterABurst(t *testing.T) {
 	})
 }
 
-// While a node has not answered, commands for it gather, but not for long: the answer may be lost.
+// Commands are batched while a response is outstanding, but only briefly, since it may be lost.
 func TestCommandsAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
@@ -364,7 +364,7 @@ func TestCommandsAreBatched(t *testing.T) {
 	})
 }
 
-// Commands that fill a message do not gather.
+// A full batch is sent immediately.
 func TestManyCommandsAreSentAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")

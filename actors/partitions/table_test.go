@@ -73,7 +73,7 @@ func TestPartitionsComeAndGo(t *testing.T) {
 	})
 }
 
-// A partition that is back before its turn to leave has come stays.
+// A partition that moves back before it was released stays.
 func TestPartitionMovesAwayAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}, wait: make(chan struct{})}

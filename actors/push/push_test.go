@@ -35,7 +35,7 @@ type pushRig struct {
 
 const pushDelay = 20 * time.Millisecond
 
-// startPush starts one that never repeats a packet.
+// startPush starts a push actor that never retries.
 func startPush(t *testing.T) *pushRig {
 	t.Helper()
 	return startPushWith(t, time.Hour)
@@ -68,8 +68,8 @@ func startPushWith(t *testing.T, ackTimeout time.Duration) *pushRig {
 	return r
 }
 
-// change has an operator say something about the service, which has no instance, and returns the
-// number of the new state.
+// change updates the metadata of the service, which has no instances, and returns the number of the
+// new state.
 func (r *pushRig) change() uint64 {
 	r.views.Apply([]naming.Record{{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{}}})
 	return r.views.View(key).Revision
@@ -108,7 +108,8 @@ func (c *client) subscriber(clusters string) naming.Subscriber {
 	return naming.Subscriber{Addr: c.LocalAddr().(*net.UDPAddr).AddrPort(), Clusters: clusters}
 }
 
-// ackUntil acknowledges what comes until something holds: a packet that a newer one has replaced does not count as acknowledged.
+// ackUntil acknowledges packets until a condition holds. A packet that a newer one has replaced
+// does not count as acknowledged.
 func (c *client) ackUntil(holds func() bool) {
 	c.t.Helper()
 	eventually(c.t, func() bool {

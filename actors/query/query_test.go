@@ -26,7 +26,7 @@ func instance(i int) *naming.Instance {
 	return &naming.Instance{IP: fmt.Sprint("10.0.0.", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 }
 
-// among starts a node "a" whose questions to node b are answered by a function.
+// among starts a node "a" whose queries to node b are handled by a function.
 func among(t *testing.T, cfg actors.Config, answer func(question proto.Message) proto.Message) *actorstest.Node {
 	var n *actorstest.Node
 	n = actorstest.Start(t, cfg, func(to, inbox string, m proto.Message) {

@@ -12,8 +12,8 @@ import (
 	"nactor/test/randtest"
 )
 
-// writes generates what is written about a service. No two persistent instances of it have one ip
-// and port, which 2.0 could not hold.
+// writes generates records of a service. No two persistent instances share an ip and port, which
+// 2.0 could not hold.
 func writes(t *rapid.T) []naming.Record {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) naming.Record {
 		r := naming.Record{Kind: naming.RecordKind(rapid.Uint8Range(1, 3).Draw(t, "kind")), Key: key, Delete: rapid.IntRange(0, 2).Draw(t, "delete") == 0}
@@ -53,8 +53,8 @@ func sameView(a, b *naming.View) bool {
 		})
 }
 
-// What the store has written and what other nodes say meet in any order, and every node shows the
-// same in the end: what one shows that has read the store at its start.
+// Records and registrations may be interleaved in any order. Every node ends with the view of a
+// node that loaded the store at startup.
 func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
@@ -134,7 +134,7 @@ func TestOverrides(t *testing.T) {
 	}
 }
 
-// Who reads a view is not disturbed by what is written later.
+// A view is not modified by later writes.
 func TestViewsDoNotChange(t *testing.T) {
 	r := newRig(naming.V2)
 	lay := func(weight float64) {
@@ -193,7 +193,7 @@ func TestSetDataModel(t *testing.T) {
 			r.merge(FromOwner, in.Registration())
 		}
 		r.Subscribe(key, subscriber(1))
-		r.told()
+		r.takeNotices()
 		r.View(key).KeepRendering(0, []byte("list"))
 		r.Reshape(naming.V2)
 		r.consistent(t)
@@ -209,11 +209,11 @@ func TestSetDataModel(t *testing.T) {
 		if surplus != tt.surplus || len(r.View(key).Surplus) > 0 {
 			t.Errorf("%s: surplus are %q, and %v when they are deleted; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
 		}
-		told = r.told() - len(tt.surplus)
+		told = r.takeNotices() - len(tt.surplus)
 		r.Reshape(naming.V1)
 		r.Reshape(naming.V1) // nothing to do
 		r.consistent(t)
-		if told += r.told(); r.listed() != tt.one || told != tt.told {
+		if told += r.takeNotices(); r.listed() != tt.one || told != tt.told {
 			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.one, told, tt.told)
 		}
 	}
@@ -234,8 +234,8 @@ func TestTombstonesOfAnotherDataModel(t *testing.T) {
 	}
 }
 
-// While the services are brought from 1.x to 2.0, one after the other, a deregistration ends the instance that
-// it names, and not the one at the same address in another cluster.
+// While services are converted from 1.x to 2.0 one by one, a deregistration removes the instance
+// that it names, not the one at the same address in another cluster.
 func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration())
@@ -246,7 +246,7 @@ func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
 	}
 }
 
-// Whatever comes, counts, names and digests are those of the views.
+// Counts, names and checksums always match the views.
 func TestBookkeeping(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		r := newRig(naming.V2)

@@ -56,7 +56,7 @@ func same(s naming.Structure, a, b naming.Registration) bool {
 	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s.SameInstance(a.Addr, b.Addr))
 }
 
-// greatest returns of each instance the registration that counts.
+// greatest returns the winning registration of each instance.
 func greatest(s naming.Structure, all []naming.Registration) (out []naming.Registration) {
 	for _, r := range all {
 		i := slices.IndexFunc(out, func(o naming.Registration) bool { return same(s, r, o) })
@@ -140,8 +140,8 @@ func TestStoresConverge(t *testing.T) {
 	})
 }
 
-// An owner and another node that have learned different things know the same after one exchange,
-// and the owner has answered with exactly what the other did not know.
+// An owner and a node that have diverged converge after one exchange, and the owner's response has
+// exactly what the other lacked.
 func TestExchange(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
@@ -281,7 +281,7 @@ func TestHealthOfPersistentInstances(t *testing.T) {
 	r.consistent(t)
 }
 
-// As long as somebody may still list it, a node knows that an instance has ended.
+// A tombstone is kept as long as another node may still list the instance.
 func TestTombstonesArePruned(t *testing.T) {
 	r := newRig(naming.V2)
 	old, tomb := ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "a", 6)
@@ -307,7 +307,7 @@ func TestTombstonesArePruned(t *testing.T) {
 	}
 }
 
-// A service cannot fill the memory with instances that come and go: the oldest are forgotten.
+// Instance churn cannot exhaust memory: the oldest tombstones are dropped.
 func TestTombstonesAreBounded(t *testing.T) {
 	r := newRig(naming.V2)
 	var all []naming.Registration
@@ -415,18 +415,19 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 		r := newRig(naming.V2)
 		r.Subscribe(key, subscriber(1))
 		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration())
-		if r.told() != 2 { // the subscriber, the instance
+		if r.takeNotices() != 2 { // the subscriber, the instance
 			t.Fatal("not told of a new service")
 		}
 		r.View(key).KeepRendering(3, []byte("list"))
 		r.merge(FromOwner, tt.said)
-		if told, kept := r.told(), r.View(key).Rendering(3) != nil; (told == 1) != tt.news || kept == tt.news {
+		if told, kept := r.takeNotices(), r.View(key).Rendering(3) != nil; (told == 1) != tt.news || kept == tt.news {
 			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, told, kept)
 		}
 	}
 }
 
-// The grain of a service reads the clock that heartbeats set, also when another node tells of the instance meanwhile.
+// The grain keeps reading the clock that heartbeats set, even if another node replicates the
+// instance meanwhile.
 func TestInstanceKeepsItsClock(t *testing.T) {
 	s := New(func() naming.Instant { return 1 }, nil)
 	key := naming.Key{Namespace: "n", Group: "g", Name: "s"}

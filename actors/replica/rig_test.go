@@ -14,14 +14,14 @@ import (
 
 var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
 
-// begin is when a test begins.
+// begin is the instant at which a test starts.
 const begin = naming.Instant(time.Hour)
 
 // rig is a replica with a manual clock. It records the notices for subscribers.
 type rig struct {
 	*Views
 	clock   naming.Instant
-	time    uint64 // last cluster time that was drawn
+	time    uint64 // last cluster timestamp issued
 	notices []Notice
 }
 
@@ -34,13 +34,13 @@ func newRig(structure naming.Structure) *rig {
 
 func (r *rig) date() uint64 { r.time++; return r.time }
 
-// merge merges what is said of the one service.
+// merge merges registrations of the test service.
 func (r *rig) merge(from Source, all ...naming.Registration) Merged {
 	return r.Merge(key, all, from, r.date)
 }
 
-// told returns the number of notices since the last call.
-func (r *rig) told() int {
+// takeNotices returns the number of notices since the last call.
+func (r *rig) takeNotices() int {
 	defer func() { r.notices = nil }()
 	return len(r.notices)
 }
@@ -54,7 +54,7 @@ func ephemeral(ip, cluster string, at uint64) *naming.Instance {
 	return &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at}
 }
 
-// tombstone returns what is said of an instance that was deregistered at a time.
+// tombstone returns the tombstone of an instance that was deregistered at a time.
 func (r *rig) tombstone(ip, cluster string, at uint64) naming.Registration {
 	return naming.Registration{Addr: naming.Addr{IP: ip, Port: 80, Cluster: cluster}, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at, Health: naming.Expired, Ended: r.clock}
 }
@@ -102,7 +102,7 @@ func (r *rig) listed() string {
 	return strings.Join(out, " ")
 }
 
-// consistent checks what the store keeps beside its views.
+// consistent checks the replica's counts, indexes and checksums against its views.
 func (r *rig) consistent(t rapid.TB) {
 	t.Helper()
 	var counts naming.Counts

@@ -220,7 +220,7 @@ func TestConcurrentUse(t *testing.T) {
 	}
 }
 
-// Names and groups are parts of those that are subscribed; the services need not exist.
+// The query matches substrings of names and groups; the services need not exist.
 func TestSubscribersLike(t *testing.T) {
 	s := New(func() naming.Instant { return 1 }, nil)
 	key := func(ns, group, name string) naming.Key { return naming.Key{Namespace: ns, Group: group, Name: name} }

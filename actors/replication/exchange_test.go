@@ -15,8 +15,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// A partition that was found equal, or was sent, is not compared again, however many others differ. Under load each further look
-// could find a change on its way, and have the whole partition sent.
+// A partition that matched or was sent is not compared again, however many others differ. Under
+// load, each further comparison could see a change in flight and transfer the whole partition.
 func TestPartitionsAreComparedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
@@ -47,7 +47,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 			}
 		}
 		n.mu.Unlock()
-		n.deafen(b.id) // so that there is one answer
+		n.dropTo(b.id) // so that there is one answer
 		b.compare(true)
 		time.Sleep(clock.Repeat / 2)
 		n.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// A change is answered when enough nodes have merged it, and when nobody is left who could.
+// A change is acknowledged once enough nodes have merged it, or no node is left that could.
 func TestFeedWaitsForCopies(t *testing.T) {
 	for name, tt := range map[string]struct {
 		minAcks, have int
@@ -54,7 +54,7 @@ func TestFeedWaitsForCopies(t *testing.T) {
 	}
 }
 
-// Who waits for all nodes does not wait for one that cannot answer, nor for one that learns by an exchange.
+// awaitAll waits neither for a suspect node nor for one that catches up through anti-entropy.
 func TestFeedWaitsForAll(t *testing.T) {
 	for name, tt := range map[string]struct {
 		then  func(f *feed, b *link) // the node that lacks the change
@@ -83,7 +83,8 @@ func TestFeedWaitsForAll(t *testing.T) {
 	}
 }
 
-// What all have merged is let go of, and what a slow node lacks too once it is too much.
+// The feed drops what all nodes have merged, and what a slow node lacks once that exceeds the
+// limit.
 func TestFeedIsBounded(t *testing.T) {
 	f, fast, slow := newFeed(0), &link{}, &link{}
 	f.append(change{})

@@ -14,16 +14,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// A node may answer just when all is about to be sent to it again. What comes next still reaches it.
+// An acknowledgement may arrive just before a resend. Later changes still reach the node.
 func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
 		time.Sleep(compareEvery + clock.Quiet + time.Second) // it has compared; the next time is later than this test
 		key := a.owned()
-		n.deafen("b")
+		n.dropTo("b")
 		for i := range 3 {
-			a.says(key, i, naming.Healthy, nil)
+			a.publish(key, i, naming.Healthy, nil)
 		}
 		synctest.Wait()
 		l, last := a.link("b"), a.feed.last()
@@ -31,8 +31,8 @@ func TestAckDuringAResend(t *testing.T) {
 		l.rewind(a.cfg.Clock.Now(), 0)
 		l.mu.Unlock()
 		l.receiveAck(&actorpb.Merged{Process: a.process, From: last - 2, To: last})
-		n.deafen("")
-		a.says(key, 3, naming.Healthy, nil)
+		n.dropTo("")
+		a.publish(key, 3, naming.Healthy, nil)
 		time.Sleep(100 * time.Millisecond)
 		if _, ok := b.views.Held(key, instance(3).Addr()); !ok {
 			t.Error("b is not told any more what changes")
@@ -40,13 +40,13 @@ func TestAckDuringAResend(t *testing.T) {
 	})
 }
 
-// What is sent to a node that does not answer must not pile up: its connection keeps it all.
+// Messages to an unresponsive node must not pile up, because its connection buffers them all.
 func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
 		time.Sleep(compareEvery + clock.Quiet + time.Second)
-		n.deafen("b")
+		n.dropTo("b")
 		key := a.owned()
 		var sent atomic.Int64
 		n.mu.Lock()
@@ -58,15 +58,15 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 		n.mu.Unlock()
 		const changes = 5000
 		for i := range changes {
-			a.says(key, i%10, naming.Healthy, nil)
+			a.publish(key, i%10, naming.Healthy, nil)
 		}
 		time.Sleep(4 * time.Second)
-		n.deafen("")
+		n.dropTo("")
 		if n := sent.Load(); n > 2*changes {
 			t.Errorf("%d changes were sent as %d", changes, n)
 		}
 		time.Sleep(clock.Repeat)
-		if err := n.alike(); err != nil {
+		if err := n.converged(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -101,27 +101,27 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 			t.Errorf("acknowledged with %d of %d instances", got, len(all))
 		}
 		c := n.start("c", 0, []string{"a", "b"})
-		a.sees("b", "c")
-		c.sees("a", "b")
+		a.setPeers("b", "c")
+		c.setPeers("a", "b")
 		time.Sleep(clock.Quiet)
-		if err := n.alike(); err != nil {
+		if err := n.converged(); err != nil {
 			t.Error("c does not learn all")
 		}
 	})
 }
 
-// A node that was cut off without noticing it learns of a deregistration as soon as it is there again, also
-// when nothing else is left of what the two have in common.
+// A node that was partitioned without noticing learns of a deregistration as soon as it is back,
+// even if the two nodes have nothing else in common.
 func TestDeregisteredWhileAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
 		key := a.owned()
-		a.says(key, 1, naming.Healthy, nil)
+		a.publish(key, 1, naming.Healthy, nil)
 		time.Sleep(compareEvery + clock.Quiet + time.Second)
-		a.sees()
-		a.says(key, 1, naming.Expired, nil)
-		a.sees("b")
+		a.setPeers()
+		a.publish(key, 1, naming.Expired, nil)
+		a.setPeers("b")
 		time.Sleep(100 * time.Millisecond)
 		if v := b.views.View(key); v != nil && len(v.Instances) > 0 {
 			t.Error("b still lists it")

@@ -12,8 +12,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Changes that somebody waits for are sent and answered at once, one by one; others gather, and are answered
-// together, before they are sent again.
+// Awaited changes are sent and acknowledged immediately, one by one. Others are batched, and
+// acknowledged together before they would be resent.
 func TestDelayedAcks(t *testing.T) {
 	for awaited, want := range map[bool]int{true: 10, false: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -40,7 +40,7 @@ func TestDelayedAcks(t *testing.T) {
 				done = func() {}
 			}
 			for i := range 10 {
-				a.says(a.owned(), i, naming.Healthy, done)
+				a.publish(a.owned(), i, naming.Healthy, done)
 				time.Sleep(batchDelay - time.Millisecond) // not as long: which came first would be chance
 			}
 			for !a.Idle() {
@@ -63,10 +63,10 @@ func TestOneNodeGetsAChangeFirst(t *testing.T) {
 		a := n.nodes["a"]
 		time.Sleep(compareEvery + clock.Quiet + time.Second)
 		for i, deaf := range []string{"", "b"} {
-			n.deafen(deaf)
+			n.dropTo(deaf)
 			begun := time.Now()
 			done := make(chan time.Duration, 1)
-			a.says(a.owned(), i, naming.Healthy, func() { done <- time.Since(begun) })
+			a.publish(a.owned(), i, naming.Healthy, func() { done <- time.Since(begun) })
 			want := 2 * time.Millisecond // there and back
 			if deaf != "" {
 				want += batchDelay

@@ -16,23 +16,23 @@ import (
 	"nactor/internal/naming"
 )
 
-// Whatever happens to their messages, nodes end up with the same.
+// Nodes converge despite lost, duplicated and reordered messages.
 func TestNodesConverge(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := connect(t, seed, "a", "b", "c")
-				n.loses(true)
+				n.setLossy(true)
 				random := rand.New(rand.NewPCG(seed, 1))
 				for range 300 {
 					key := service(random.IntN(10))
 					owner := n.nodes[n.nodes["a"].cfg.Owner(key.Partition())]
-					owner.says(key, random.IntN(5), naming.Health(random.IntN(3)), nil)
+					owner.publish(key, random.IntN(5), naming.Health(random.IntN(3)), nil)
 					time.Sleep(time.Duration(random.IntN(30)) * time.Millisecond)
 				}
-				n.loses(false)
+				n.setLossy(false)
 				time.Sleep(3 * time.Second)
-				if err := n.alike(); err != nil {
+				if err := n.converged(); err != nil {
 					t.Error(err)
 				}
 				if !n.nodes["a"].Idle() || !n.nodes["a"].Settled() {
@@ -43,8 +43,8 @@ func TestNodesConverge(t *testing.T) {
 	}
 }
 
-// A change is acknowledged once another node has merged it, not when it has arrived; and while this
-// node is busy with what others tell.
+// A change is acknowledged once another node has merged it, not on arrival, and even while this
+// node is busy merging.
 func TestAcknowledgedMeansMerged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
@@ -52,10 +52,10 @@ func TestAcknowledgedMeansMerged(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		key, busy := a.owned(), make(chan struct{})
 		a.changed = func(naming.Key) { <-busy }
-		b.says(key, 9, naming.Healthy, nil) // a learns of an instance of its own
+		b.publish(key, 9, naming.Healthy, nil) // a learns of an instance of its own
 		time.Sleep(100 * time.Millisecond)
 		begun, merged := time.Now(), make(chan bool, 1)
-		a.says(key, 1, naming.Healthy, func() {
+		a.publish(key, 1, naming.Healthy, func() {
 			_, ok := b.views.Held(key, instance(1).Addr())
 			merged <- ok
 		})
@@ -69,7 +69,7 @@ func TestAcknowledgedMeansMerged(t *testing.T) {
 	})
 }
 
-// A node that starts learns all that another one knows, however much that is.
+// A new node gets the whole state of a peer, however large.
 func TestDigestsInParts(t *testing.T) {
 	for _, lossy := range []bool{false, true} {
 		t.Run(fmt.Sprint("lossy ", lossy), func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestDigestsInParts(t *testing.T) {
 				a := n.nodes["a"]
 				long := naming.Metadata{{Key: "k", Value: string(make([]byte, 2000))}}
 				for i := range 2000 {
-					r := a.says(service(i/2), i, naming.Healthy, nil)
+					r := a.publish(service(i/2), i, naming.Healthy, nil)
 					r.Instance.Metadata = long
 				}
 				b := n.start("b", time.Minute, []string{"a"})
@@ -91,9 +91,9 @@ func TestDigestsInParts(t *testing.T) {
 						}
 					}
 				}
-				n.loses(lossy)
-				a.sees("a", "b")
-				b.sees("a", "b")
+				n.setLossy(lossy)
+				a.setPeers("a", "b")
+				b.setPeers("a", "b")
 				time.Sleep(time.Millisecond)
 				if b.Settled() || b.Told("a") {
 					t.Error("b believes to know everything at once")
@@ -106,7 +106,7 @@ func TestDigestsInParts(t *testing.T) {
 				if b.Settled() {
 					t.Error("b does not wait for heartbeats that are on their way")
 				}
-				if err := n.alike(); err != nil {
+				if err := n.converged(); err != nil {
 					t.Error(err)
 				}
 				if parts.Load() < 4 {
@@ -127,25 +127,25 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
 		time.Sleep(compareEvery + clock.Quiet + time.Second) // it has compared; the next time is later than this test
-		n.deafen("b")
+		n.dropTo("b")
 		key := a.owned()
 		for i := range maxLag + window + 10 {
-			a.says(key, i%10, naming.Healthy, nil)
+			a.publish(key, i%10, naming.Healthy, nil)
 		}
 		time.Sleep(time.Second)
-		n.deafen("")
+		n.dropTo("")
 		for i := range 10 { // so that it cannot go by what comes after
-			a.says(service(i), 11, naming.Healthy, nil)
+			a.publish(service(i), 11, naming.Healthy, nil)
 		}
 		time.Sleep(2 * time.Second)
-		if err := n.alike(); err != nil {
+		if err := n.converged(); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// A check fails while the owner of the service is still learning what a third node knows. The others do not
-// believe it then, and ask again soon.
+// A health check fails while the owner is still syncing with a third node. The others ignore the
+// result, and compare again soon.
 func TestHealthStateOfANewOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
@@ -154,14 +154,14 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		for i := range 100 { // so that b does not ask a by chance
 			peers = append(peers, fmt.Sprint("silent", i))
 		}
-		b.sees(peers...)
+		b.setPeers(peers...)
 		time.Sleep(compareEvery + clock.Quiet + time.Second)
 		key, in := a.owned(), instance(0)
 		in.Ephemeral = false
 		for _, d := range n.nodes {
 			d.views.Apply([]naming.Record{{Kind: naming.RecordInstance, Key: key, Addr: in.Addr(), Instance: in}})
 		}
-		a.sees("a", "b", "c") // c does not answer
+		a.setPeers("a", "b", "c") // c does not answer
 		verdict := in.Registration()
 		verdict.Health, verdict.Judged = naming.Unhealthy, a.time.Date()
 		a.Publish(key, a.views.Merge(key, []naming.Registration{verdict}, replica.FromOwner, a.time.Date).Taken, false, "")
@@ -177,12 +177,12 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 	})
 }
 
-// A node that does not answer is reported, and nobody waits for what it may know for ever.
+// An unresponsive node is reported, and a sync with it times out.
 func TestUnresponsiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a")
 		a := n.nodes["a"]
-		a.sees("a", "b")
+		a.setPeers("a", "b")
 		time.Sleep(clock.Standstill)
 		synctest.Wait()
 		if a.silent["b"] || a.Settled() {
@@ -194,7 +194,7 @@ func TestUnresponsiveNode(t *testing.T) {
 			t.Errorf("silent: %v, settled: %v", a.silent["b"], a.Settled())
 		}
 		b := n.start("b", 0, []string{"a"})
-		b.sees("a", "b")
+		b.setPeers("a", "b")
 		time.Sleep(2 * clock.Repeat)
 		synctest.Wait()
 		if a.silent["b"] || !a.Told("b") {

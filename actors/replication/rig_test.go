@@ -28,7 +28,7 @@ type network struct {
 	seen   func(from, to string, message proto.Message)
 }
 
-// node is a node that can do nothing but replicate.
+// node is a node that only replicates.
 type node struct {
 	*Replicator
 	id      string
@@ -47,7 +47,7 @@ func connect(t *testing.T, seed uint64, ids ...string) *network {
 		n.start(id, time.Duration(i)*time.Minute, ids)
 	}
 	for _, id := range ids {
-		n.nodes[id].sees(ids...)
+		n.nodes[id].setPeers(ids...)
 	}
 	return n
 }
@@ -62,15 +62,15 @@ func (n *network) at(id string) *node {
 	return n.nodes[id]
 }
 
-// deafen drops all messages to a node; "" restores delivery.
-func (n *network) deafen(id string) {
+// dropTo drops all messages to a node; "" restores delivery.
+func (n *network) dropTo(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.deaf = id
 }
 
-// loses sets whether messages are lost, repeated and overtake each other.
-func (n *network) loses(lossy bool) {
+// setLossy sets whether messages are lost, duplicated and reordered.
+func (n *network) setLossy(lossy bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lossy = lossy
@@ -99,8 +99,8 @@ func (n *network) start(id string, ahead time.Duration, owners []string) *node {
 	return d
 }
 
-// sees tells a node who is here.
-func (d *node) sees(ids ...string) {
+// setPeers sets a node's peers.
+func (d *node) setPeers(ids ...string) {
 	var peers []Peer
 	for _, id := range ids {
 		if id != d.id {
@@ -147,9 +147,9 @@ func (d *node) send(to, inbox string, message proto.Message) {
 	}
 }
 
-// says changes an instance as the grain of its service does, and tells the others. done is called when
-// one of them has it.
-func (d *node) says(key naming.Key, i int, health naming.Health, done func()) naming.Registration {
+// publish changes an instance as its grain would, and replicates the change. done is called once
+// another node has it.
+func (d *node) publish(key naming.Key, i int, health naming.Health, done func()) naming.Registration {
 	v := d.time.Next()
 	r := naming.Registration{Addr: instance(i).Addr(), Ephemeral: true, Version: v, Judged: v.Time, Health: health, Ended: d.cfg.Clock.Now()}
 	if health != naming.Expired {
@@ -164,8 +164,8 @@ func (d *node) says(key naming.Key, i int, health naming.Health, done func()) na
 	return r
 }
 
-// alike reports whether all nodes know the same.
-func (n *network) alike() error {
+// converged reports whether all replicas are equal.
+func (n *network) converged() error {
 	var first *node
 	for _, d := range n.nodes {
 		if first == nil {

@@ -138,8 +138,8 @@ func TestReactivationGrantsNoTimeout(t *testing.T) {
 	}
 }
 
-// A partition that comes, changes while its owner learns, and leaves costs no activation. Its
-// instances time out all the same.
+// A partition that is adopted, changes during the sync, and is released costs no activation. Its
+// instances still time out.
 func TestMovesActivateNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -156,7 +156,7 @@ func TestMovesActivateNothing(t *testing.T) {
 			t.Errorf("left %d times, %+v, forwarded %v", left, r.Stats(), r.forwarded)
 		}
 
-		r.learns(true)
+		r.setSyncing(true)
 		r.Adopt(key.Partition())
 		time.Sleep(time.Minute)
 		r.replicate(2)
@@ -164,7 +164,7 @@ func TestMovesActivateNothing(t *testing.T) {
 		if spawned() != 0 || r.listed() != 2 {
 			t.Errorf("%d activations, %d instances", spawned(), r.listed())
 		}
-		r.learns(false)
+		r.setSyncing(false)
 		time.Sleep(naming.DefaultBeatTimeout - time.Second)
 		if v := r.views.View(key); len(v.Instances) != 1 || !v.Instances[0].Healthy {
 			t.Errorf("only the later instance has time left: %v", v.Instances)

@@ -63,7 +63,7 @@ func TestStaleOwner(t *testing.T) {
 				r := start(t, false)
 				r.views.Apply(tt.known)
 				r.elsewhere(nil, tt.unseen...)
-				if err := <-r.ask(tt.cmd); (err != nil) != tt.rejected || naming.KindOf(err) == naming.KindUnavailable {
+				if err := <-r.doAsync(tt.cmd); (err != nil) != tt.rejected || naming.KindOf(err) == naming.KindUnavailable {
 					t.Errorf("response %v", err)
 				}
 				if r.unseen != nil {
@@ -117,7 +117,7 @@ func TestExpiredCommandIsNotRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.slow = true
-		response := r.ask(register())
+		response := r.doAsync(register())
 		time.Sleep(naming.MaxRequestTime + time.Second)
 		r.elsewhere(nil)
 		r.release(&r.writes)
@@ -132,7 +132,7 @@ func TestExpiredCommandIsNotRetried(t *testing.T) {
 func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
-		r.refusal = errors.New("disk is full")
+		r.storeErr = errors.New("disk is full")
 		responses := make(chan error, 2)
 		reply := func(_ naming.Result, _ []naming.Registration, err error) { responses <- err }
 		r.DoAll([]service.Request{{Key: key, Command: register(), Reply: reply}, {Key: key, Command: register(), Reply: reply}})

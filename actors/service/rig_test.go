@@ -25,15 +25,15 @@ type rig struct {
 	time   *clock.Cluster
 	t      *testing.T
 	clock  bomb
-	jolt   *jolt // the clock under it
+	jolt   *jolt // the underlying clock
 	views  *replica.Views
 	system *actor.ActorSystem
 
 	watched atomic.Pointer[naming.View] // by the health checks
 
 	mu        sync.Mutex
-	refusal   error           // of the store
-	slow      bool            // the store does not answer yet
+	storeErr  error           // returned by the store
+	slow      bool            // the store delays its responses
 	batches   int             // that were committed
 	records   int             // in them
 	writes    []func()        // that wait for the store
@@ -41,10 +41,10 @@ type rig struct {
 	published [][]naming.Registration
 	alone     bool // the other nodes do not merge anything
 	learning  bool
-	foreign   bool     // all services are other nodes'
+	foreign   bool     // other nodes own all services
 	waiting   []func() // for the other nodes
 	forwarded map[naming.Addr]naming.Instant
-	failures  map[string]int // by where: how often a neighbour panics from now on
+	failures  map[string]int // remaining panics, by dependency
 }
 
 // bomb is a clock that can panic.
@@ -58,7 +58,8 @@ func (b bomb) Now() naming.Instant {
 	return b.Clock.Now()
 }
 
-// jolt is a clock that goes back by a second once it has been read at an instant, or later. That of a node that hardly runs does.
+// jolt is a clock that goes back by a second once it is read at or after an instant, as that of a
+// CPU-starved node can.
 type jolt struct {
 	clock.Clock
 	mu   sync.Mutex
@@ -76,7 +77,7 @@ func (j *jolt) Now() naming.Instant {
 	return now
 }
 
-// start returns services that end with the test. alone: no other node can know of one.
+// start returns services that stop when the test ends. alone makes the node standalone.
 func start(t *testing.T, alone bool) *rig {
 	r := &rig{t: t, failures: map[string]int{}, forwarded: map[naming.Addr]naming.Instant{}}
 	r.jolt = &jolt{Clock: clock.New()}
@@ -99,7 +100,7 @@ func start(t *testing.T, alone bool) *rig {
 	return r
 }
 
-// fail has a neighbour panic the next n times.
+// fail makes a dependency panic the next n times.
 func (r *rig) fail(where string, n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -119,7 +120,7 @@ func (r *rig) blow(where string) {
 func (r *rig) Commit(batch []naming.Record, done func(error)) {
 	r.mu.Lock()
 	write := func() {
-		err := r.refusal
+		err := r.storeErr
 		if last := batch[len(batch)-1]; err == nil && last.Basis != nil {
 			r.views.Apply(r.unseen) // they are earlier in the log
 			if r.unseen = nil; last.Basis.Revision != r.views.Stored(last.Key).Version() {
@@ -172,8 +173,8 @@ func (r *rig) Await(_ uint64, _ int, done func()) {
 // AwaitAll implements service.Replicas.
 func (r *rig) AwaitAll(done func()) { r.Await(0, 0, done) }
 
-// learns sets whether this node is still learning what the others know.
-func (r *rig) learns(learning bool) {
+// setSyncing sets whether this node is still syncing with the others.
+func (r *rig) setSyncing(learning bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.learning = learning
@@ -185,7 +186,7 @@ func (r *rig) judges(naming.Key) bool {
 	return !r.learning
 }
 
-// release answers those who wait.
+// release completes the pending waits.
 func (r *rig) release(waiting *[]func()) {
 	r.mu.Lock()
 	all := *waiting
@@ -196,7 +197,7 @@ func (r *rig) release(waiting *[]func()) {
 	}
 }
 
-// health is who checks instances.
+// health is a fake health checker.
 type health struct{ r *rig }
 
 func (h health) Watch(v *naming.View) { h.r.blow("health"); h.r.watched.Store(v) }
@@ -212,8 +213,8 @@ func (r *rig) do(cmd naming.Command) naming.Result {
 	return res
 }
 
-// ask is do on a goroutine of its own.
-func (r *rig) ask(cmd naming.Command) chan error {
+// doAsync runs do on a new goroutine.
+func (r *rig) doAsync(cmd naming.Command) chan error {
 	answer := make(chan error, 1)
 	go func() {
 		_, err := r.Do(r.t.Context(), key, cmd, naming.Version{})

@@ -11,12 +11,12 @@ import (
 	"nactor/internal/naming"
 )
 
-// Readers here come first, then the other nodes, then who asked.
+// A change reaches local readers first, then the other nodes, then the caller.
 func TestPublishedBeforeResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.alone = true
-		answer := r.ask(naming.Register{Instance: instance(1, true)})
+		answer := r.doAsync(naming.Register{Instance: instance(1, true)})
 		synctest.Wait()
 		if r.listed() != 1 || len(r.published) != 1 {
 			t.Errorf("%d instances are listed, and %d changes published", r.listed(), len(r.published))
@@ -49,7 +49,7 @@ func TestConcurrentRegistrations(t *testing.T) {
 	})
 }
 
-// Commands that come together are published together, and answered one by one.
+// Concurrent commands are published as one batch, and each gets its own response.
 func TestCommandsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -74,7 +74,7 @@ func TestCommandsOfOtherNodes(t *testing.T) {
 	})
 }
 
-// What comes late, or twice, does not undo what was said after it.
+// A late or duplicate command does not undo a later one.
 func TestLateCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -112,7 +112,7 @@ func TestLateCommands(t *testing.T) {
 	})
 }
 
-// A client's heartbeat that comes just after its deregistration brings the instance along.
+// A full heartbeat that arrives just after the deregistration must not register the instance again.
 func TestHeartbeatOvertakenByDeregistration(t *testing.T) {
 	for _, alone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -240,12 +240,12 @@ func TestNoTimeoutsBeforeSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
-		r.learns(true)
+		r.setSyncing(true)
 		time.Sleep(time.Minute)
 		if r.listed() != 1 || !r.views.View(key).Instances[0].Healthy {
 			t.Error("it judges")
 		}
-		r.learns(false)
+		r.setSyncing(false)
 		time.Sleep(time.Second)
 		if r.listed() != 0 {
 			t.Error("it does not judge when it may")
@@ -257,7 +257,7 @@ func TestPersistentIsVisibleOnceDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		r.do(naming.Register{Instance: instance(2, true)}) // does not wait for the disk
 		if r.listed() != 1 || len(persistent) > 0 {
@@ -273,16 +273,16 @@ func TestPersistentIsVisibleOnceDurable(t *testing.T) {
 func TestFailedCommitIsUndone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
-		r.slow, r.refusal = true, errors.New("disk is full")
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		r.slow, r.storeErr = true, errors.New("disk is full")
+		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		r.do(naming.Register{Instance: instance(2, true)})
-		refusal := r.refusal
+		refusal := r.storeErr
 		r.release(&r.writes)
 		if err := <-persistent; !errors.Is(err, refusal) {
 			t.Errorf("the caller is told %v", err)
 		}
-		r.refusal = nil
+		r.storeErr = nil
 		r.do(naming.Register{Instance: instance(1, false)})
 		if r.records != 2 || r.listed() != 2 {
 			t.Errorf("it is taken for registered: %d records, %d instances are listed", r.records, r.listed())
@@ -294,7 +294,7 @@ func TestServiceOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.foreign = true
-		if err := <-r.ask(naming.Register{Instance: instance(1, true)}); !errors.Is(err, service.ErrMoved) || r.listed() != -1 || r.Stats().Grains != 0 {
+		if err := <-r.doAsync(naming.Register{Instance: instance(1, true)}); !errors.Is(err, service.ErrMoved) || r.listed() != -1 || r.Stats().Grains != 0 {
 			t.Errorf("%v, %d instances are listed, %d grains are active", err, r.listed(), r.Stats().Grains)
 		}
 	})
@@ -349,11 +349,11 @@ func TestRelease(t *testing.T) {
 		heard := r.clock.Clock.Now()
 		time.Sleep(3 * time.Second)
 		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(2, false)})
+		persistent := r.doAsync(naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
 		left := make(chan struct{})
 		r.Release(key.Partition(), func() { close(left) })
-		second := r.ask(naming.Register{Instance: instance(3, false)})
+		second := r.doAsync(naming.Register{Instance: instance(3, false)})
 		synctest.Wait()
 		select {
 		case <-left:
@@ -377,13 +377,13 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// A service that is back before it has left is looked after: its instances expire.
+// Instances still expire in a service that moves back before it has left.
 func TestBackBeforeItHasLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
 		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(2, false)})
+		persistent := r.doAsync(naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
 		r.Release(key.Partition(), func() {})
 		r.Adopt(key.Partition())
@@ -414,7 +414,7 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 				r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 				synctest.Wait()
 				r.alone = true
-				answer := r.ask(update)
+				answer := r.doAsync(update)
 				synctest.Wait()
 				meanwhile(r)
 				synctest.Wait()
@@ -427,8 +427,8 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 	}
 }
 
-// In 1.x a client may be registered in two clusters. What it says while the node is about to run as 2.0,
-// which knows it only once, does not make its service believe in an instance that nobody lists.
+// In 1.x a client may be registered in two clusters, in 2.0 only in one. Its requests during the
+// switch must not leave the grain with an instance that no replica lists.
 func TestDeregisteredDuringASwitch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)

@@ -23,7 +23,7 @@ func TestSupervisorRestartsAGrain(t *testing.T) {
 		}
 		before := r.inspect()
 		time.Sleep(5 * time.Second)
-		if err := <-r.ask(naming.Register{}); err == nil {
+		if err := <-r.doAsync(naming.Register{}); err == nil {
 			t.Fatal("a registration without an instance did not panic")
 		}
 		if after := r.inspect(); after.PID != before.PID || before.Restarts != 0 || after.Restarts != 1 || after.V2 != 2 {
@@ -46,7 +46,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 	bomb := naming.Register{} // without an instance
 	other := naming.Key{Namespace: "n", Group: "g", Name: "other"}
 	for name, failure := range map[string]func(*rig) error{
-		"at a command": func(r *rig) error { return <-r.ask(bomb) },
+		"at a command": func(r *rig) error { return <-r.doAsync(bomb) },
 		"in the middle of a batch": func(r *rig) error {
 			var failed, answers = error(nil), 0
 			reply := func(_ naming.Result, _ []naming.Registration, err error) {
@@ -65,18 +65,18 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 		},
 		"while it publishes": func(r *rig) error {
 			r.fail("replicas", 1)
-			return <-r.ask(naming.Register{Instance: instance(9, true)})
+			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
 		},
 		"while it has the instances checked": func(r *rig) error {
 			r.do(naming.Register{Instance: instance(9, false)})
 			synctest.Wait() // the grain answers first, and then has the new instance checked
 			r.fail("health", 1)
-			return <-r.ask(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
+			return <-r.doAsync(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
 		"in a switch": func(r *rig) error {
 			r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 			r.fail("clock", 1)
-			return <-r.ask(naming.Register{Instance: instance(9, true)})
+			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
 		},
 		"when it begins": func(r *rig) error {
 			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
@@ -127,7 +127,7 @@ func TestServiceFailsAgainAndAgain(t *testing.T) {
 		r := start(t, true)
 		r.do(naming.Register{Instance: instance(1, true)})
 		for range 15 {
-			if err := <-r.ask(naming.Register{}); err == nil {
+			if err := <-r.doAsync(naming.Register{}); err == nil {
 				t.Fatal("the bomb is accepted")
 			}
 		}
@@ -141,14 +141,14 @@ func TestServiceFailsAgainAndAgain(t *testing.T) {
 	})
 }
 
-// What was on its way to the disk as a service failed is known to the next grain.
+// A commit that was in flight when the grain failed is visible to its successor.
 func TestCommitOutlivesARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
-		if err := <-r.ask(naming.Register{}); err == nil {
+		if err := <-r.doAsync(naming.Register{}); err == nil {
 			t.Fatal("the bomb is accepted")
 		}
 		r.release(&r.writes)
@@ -168,9 +168,9 @@ func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.slow = true
-		persistent := r.ask(naming.Register{Instance: instance(1, false)})
+		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
-		if err := <-r.ask(naming.Register{}); err == nil {
+		if err := <-r.doAsync(naming.Register{}); err == nil {
 			t.Fatal("the bomb is accepted")
 		}
 		r.fail("health", 1)
@@ -189,7 +189,7 @@ func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.slow = true
-		r.ask(naming.Register{Instance: instance(1, false)})
+		r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		left := 0
 		r.Release(key.Partition(), func() { left++ })
@@ -213,7 +213,7 @@ func TestRepairEndsWithItsGrain(t *testing.T) {
 		if n, _ := r.Differing(); n != 1 {
 			t.Fatalf("%d services differ after a repair", n)
 		}
-		if err := <-r.ask(naming.Register{}); err == nil { // without an instance
+		if err := <-r.doAsync(naming.Register{}); err == nil { // without an instance
 			t.Fatal("nothing has failed")
 		}
 		r.do(naming.Register{Instance: instance(1, true)})

@@ -28,12 +28,12 @@ const (
 	v2x = "2.0.4"
 )
 
-// rig is a cluster whose nodes are nothing but their part in the upgrade.
+// rig is a cluster whose nodes run only the upgrade.
 type rig struct {
 	t  *testing.T
 	mu sync.Mutex
 
-	names   []string // the first that lives has the coordinator
+	names   []string // the first live one hosts the coordinator
 	nodes   map[string]*testNode
 	lives   int
 	version uint64 // of the document
@@ -42,8 +42,8 @@ type rig struct {
 	lie     int                          // the next n writes are applied but not confirmed
 	fail    int                          // the next n writes are rejected
 	fresh   bool                         // a new cluster, without services
-	lacks   atomic.Pointer[[]string]     // what all nodes wait for
-	trap    func(n *testNode, at string) // called at each point; nil: nothing
+	lacks   atomic.Pointer[[]string]     // the blockers of all nodes
+	trap    func(n *testNode, at string) // if set, called at each fault point
 }
 
 // inRig runs a script with a cluster in virtual time.
@@ -57,13 +57,13 @@ func inRig(t *testing.T, script func(*testing.T, *rig)) {
 					r.kill(name)
 				}
 			}
-			time.Sleep(time.Minute) // what waits for a time-out
+			time.Sleep(time.Minute) // let pending timeouts expire
 		}()
 		script(t, r)
 	})
 }
 
-// testNode is one life of a node.
+// testNode is one run of a node.
 type testNode struct {
 	*Upgrade
 	r       *rig
@@ -72,7 +72,7 @@ type testNode struct {
 	process string
 	system  *actor.ActorSystem
 	dead    atomic.Bool
-	behind  atomic.Bool // the store does not tell it of decisions
+	behind  atomic.Bool // the store does not deliver decisions to it
 	end     context.CancelFunc
 	running sync.WaitGroup
 
@@ -85,7 +85,7 @@ type testNode struct {
 	differs []switchover.Differing
 }
 
-// start begins a life of a node.
+// start starts a node.
 func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode {
 	r.t.Helper()
 	r.mu.Lock()
@@ -117,7 +117,7 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 	return n
 }
 
-// kill ends a node's life.
+// kill stops a node.
 func (r *rig) kill(name string) {
 	n := r.node(name)
 	n.dead.Store(true)
@@ -142,7 +142,7 @@ func (r *rig) node(name string) *testNode {
 	return r.nodes[name]
 }
 
-// all returns the nodes that live.
+// all returns the live nodes.
 func (r *rig) all() []*testNode {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -155,7 +155,7 @@ func (r *rig) all() []*testNode {
 	return out
 }
 
-// topology returns all nodes; those that do not live are expected back.
+// topology returns all nodes, including those that are down.
 func (r *rig) topology() *Topology {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -198,7 +198,7 @@ func (r *rig) until(limit time.Duration, what string, cond func() bool) {
 	}
 }
 
-// follow waits until all that live go by a decision.
+// follow waits until all live nodes have applied a decision.
 func (r *rig) follow(limit time.Duration, epoch uint64, mode switchover.Mode) {
 	r.t.Helper()
 	r.until(limit, fmt.Sprintf("all go by %v of epoch %d", mode, epoch), func() bool {
@@ -345,7 +345,7 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 	return version + 1, nil
 }
 
-// Relayout implements Services.
+// SetLayout implements Services.
 func (n *testNode) Relayout(to naming.Layout) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -127,8 +127,8 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 	})
 }
 
-// A node that was away learns what was decided before its services serve.
-// A 1.X member that fails is a member still: nobody is ready for 2.0 because of that.
+// A node that was down applies the decision before it serves. A failed 1.X member is still a
+// member, so its failure makes no node ready for 2.0.
 func TestFailedMemberOf1X(t *testing.T) {
 	for _, version := range []string{v1x, ""} { // "": nobody has seen it yet
 		inRig(t, func(t *testing.T, r *rig) {
@@ -201,7 +201,7 @@ func TestStartWithStoredDecision(t *testing.T) {
 	})
 }
 
-// Whichever node dies at whichever point, the decision is made once and followed by all.
+// Whichever node dies at whichever point, the decision is made once and applied by all.
 func TestDeathBetweenTheSteps(t *testing.T) {
 	for _, point := range []string{
 		"upgrade.vote", "upgrade.before-commit", "upgrade.after-commit", "upgrade.mid-broadcast", "upgrade.mid-flip", "upgrade.before-done",
@@ -293,7 +293,7 @@ func TestUnconfirmedDecision(t *testing.T) {
 	})
 }
 
-// A write that failed is made again when all have said once more that they are ready.
+// A failed write is retried once all nodes have voted ready again.
 func TestRejectedDecision(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.fail = 1
@@ -318,7 +318,7 @@ func TestRejectedDecision(t *testing.T) {
 	})
 }
 
-// The coordinator is one, and goes where it belongs.
+// There is one coordinator, and it moves to its owner.
 func TestCoordinatorMoves(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.startAll()
@@ -391,7 +391,7 @@ func TestRejoin(t *testing.T) {
 	})
 }
 
-// Nobody is asked for what nobody can decide.
+// Requests fail when no coordinator is available.
 func TestNoCoordinator(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		n := r.start("a", v2x)

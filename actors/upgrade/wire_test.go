@@ -8,8 +8,8 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// All that a node says of itself arrives. A word of an older node, which does not know the
-// field, is that it expects 1.X: what closes nothing.
+// A report survives a round trip. An older node does not send Without1X, so it counts as expecting
+// 1.X nodes, which closes nothing.
 func TestReportOnTheWire(t *testing.T) {
 	want := switchover.Report{
 		Node: "n", Process: "p", Applied: switchover.Initial(), Round: 7, Ready: true, Reasons: []string{"one", "two"}, Without1X: true,
