@@ -18,64 +18,64 @@ import (
 	"nactor/internal/naming"
 )
 
-// admit decides whether a request may pass to its handler: after its route is found and its
-// parameters are read, so that nobody is asked about one thing and does another. A refusal is
-// answered.
+// admit reports whether a request may proceed to its handler, and writes the error response if not.
+// It runs after routing and parameter parsing, so that the resource that is authorized is the one
+// that the handler acts on.
 func (r *request) admit(rt *route) bool {
-	if !r.usual && changes(r, rt) && r.crossSite() {
+	if !r.plainHeaders && mayMutate(r, rt) && r.crossSite() {
 		return r.deny(errCrossSite)
 	}
-	return r.permit(rt)
+	return r.checkAccess(rt)
 }
 
-// permit decides by who the caller is, and answers a refusal.
-func (r *request) permit(rt *route) bool {
+// checkAccess authorizes the caller. If that fails it writes the error response and returns false.
+func (r *request) checkAccess(rt *route) bool {
 	err := r.authorize(rt)
 	if err == nil {
 		return true
 	}
 	if naming.KindOf(err) != naming.KindInternal {
-		r.fail(err) // the request itself is wrong, or the server cannot say yet
+		r.fail(err) // the request is invalid, or the server cannot decide yet
 		return false
 	}
 	return r.deny(err)
 }
 
 var (
-	errCrossSite = errors.New("this request was made by a page of another site")
-	errGuarded   = errors.New("this needs an administrator: sign in as one, or ask from the machine of the server")
+	errCrossSite = errors.New("cross-site request rejected")
+	errAdminOnly = errors.New("administrator required: log in as one, or send the request from the server's host")
 )
 
 func (r *request) authorize(rt *route) error {
 	if rt.path == statusesPath && r.fromNode() {
-		return nil // Java nodes ask each other without signing in
+		return nil // Java nodes call each other without logging in
 	}
-	if rt.access == clientWrite && r.admittedByJava() {
+	if rt.access == clientWrite && r.authorizedByJava() {
 		return nil
 	}
 	control := r.s.cfg.Access
 	open := !control.Required()
 	switch rt.access {
-	case public, refused:
+	case public, unsupported:
 		return nil
 	case clusterOnly:
 		if r.fromServer() {
 			return nil
 		}
-	case signedIn, clientRead, clientList, clientWrite, configRead, configWrite:
+	case authenticated, clientRead, clientList, clientWrite, configRead, configWrite:
 		if open {
 			return nil
 		}
 	}
-	if caller, ok := control.Trusted(r.from()); ok && r.direct() {
+	if caller, ok := control.Trusted(r.remoteIP()); ok && r.direct() {
 		r.caller = caller
 		return nil
 	}
 	cred := r.credentials()
 	if open && len(cred.Token) == 0 && cred.Password == "" {
-		return errGuarded
+		return errAdminOnly
 	}
-	caller, err := control.Who(context.Background(), cred) // waits a moment at most
+	caller, err := control.Who(context.Background(), cred) // blocks only briefly
 	if err != nil || caller.Name != "" {                   // the cluster key needs no account
 		if stale := r.staleAccounts(); stale != nil && !servedWhenIsolated(rt) {
 			return stale
@@ -85,10 +85,10 @@ func (r *request) authorize(rt *route) error {
 		return err
 	}
 	r.caller = caller
-	if caller.Admin() || rt.access == signedIn || rt.access == account {
+	if caller.Admin() || rt.access == authenticated || rt.access == account {
 		return nil
 	}
-	return r.permitted(rt)
+	return r.checkPermission(rt)
 }
 
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
@@ -100,23 +100,23 @@ func (r *request) staleAccounts() error {
 	return nil
 }
 
-// servedWhenIsolated reports whether the last known accounts are good enough for a route. Heartbeats
-// keep the instances of valid clients alive, and the list of nodes says what is wrong.
+// servedWhenIsolated reports whether the last known accounts are good enough for a route.
+// Heartbeats keep the instances of valid clients alive, and the node list is needed for diagnosis.
 func servedWhenIsolated(rt *route) bool {
 	return strings.HasSuffix(rt.path, "/instance/beat") || rt.path == "/v1/core/cluster/nodes"
 }
 
-// permitted decides by the object of the request: the very service that the handler will read
-// or change, found by the same functions.
-func (r *request) permitted(rt *route) error {
-	do, key := auth.Read, naming.Key{}
+// checkPermission checks the caller's permission on the resource that the handler will read or
+// change. It identifies the resource with the same functions as the handler.
+func (r *request) checkPermission(rt *route) error {
+	action, key := auth.Read, naming.Key{}
 	switch {
 	case rt.access == admin, rt.access == clusterOnly:
 		return auth.ErrNotAllowed
 	case rt.access == configRead:
-		return r.permittedConfig(auth.Read, rt)
+		return r.checkConfigPermission(auth.Read, rt)
 	case rt.access == configWrite:
-		return r.permittedConfig(auth.Write, rt)
+		return r.checkConfigPermission(auth.Write, rt)
 	case rt.access == clientList:
 		key = naming.Key{Namespace: r.name("namespaceId", naming.DefaultNamespace), Group: r.name("groupName", "*"), Name: "*"}
 	case strings.Contains(rt.path, "/instance/statuses"):
@@ -128,20 +128,20 @@ func (r *request) permitted(rt *route) error {
 		return r.err
 	}
 	if rt.access == clientWrite {
-		do = auth.Write
+		action = auth.Write
 	}
-	if !r.caller.Allows(do, resource(key)) {
+	if !r.caller.Allows(action, resource(key)) {
 		return auth.ErrNotAllowed
 	}
 	return nil
 }
 
-// fromServer reports whether another server of the cluster sends the request: it is at a listed address, or
-// shows the identity that the servers share.
-func (r *request) fromServer() bool { return r.identified() || r.fromNode() }
+// fromServer reports whether the request comes from another server of the cluster: from a listed
+// address, or with the shared server identity.
+func (r *request) fromServer() bool { return r.hasServerIdentity() || r.fromNode() }
 
-// identified reports whether a request shows the identity that the servers share.
-func (r *request) identified() bool {
+// hasServerIdentity reports whether the request carries the shared server identity header.
+func (r *request) hasServerIdentity() bool {
 	id := r.s.cfg.Identity
 	return id.Value != "" && subtle.ConstantTimeCompare(r.Request.Header.Peek(id.Header), []byte(id.Value)) == 1
 }
@@ -150,36 +150,37 @@ func resource(k naming.Key) auth.Resource {
 	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
 }
 
-// reads reports whether the caller may read a service: lists show no others.
-func (r *request) reads(k naming.Key) bool {
+// canRead reports whether the caller may read a service. Lists omit all others.
+func (r *request) canRead(k naming.Key) bool {
 	return !r.s.cfg.Access.Required() || r.caller.Allows(auth.Read, resource(k))
 }
 
-// readsAll reports whether the caller may read every service.
-func (r *request) readsAll() bool { return !r.s.cfg.Access.Required() || r.caller.Admin() }
+// canReadAll reports whether the caller may read every service.
+func (r *request) canReadAll() bool { return !r.s.cfg.Access.Required() || r.caller.Admin() }
 
-// readsGroup reports whether the caller may read every service of a group, or of all groups for "*". In what
-// somebody may do a * stands for any text, so that only who may read all of them may read "*".
-func (r *request) readsGroup(namespace, group string) bool {
-	return r.reads(naming.Key{Namespace: namespace, Group: group, Name: "*"})
+// canReadGroup reports whether the caller may read every service of a group, or of all groups for
+// "*". In a permission * is a wildcard, so only a caller who may read all of them matches the
+// literal name "*".
+func (r *request) canReadGroup(namespace, group string) bool {
+	return r.canRead(naming.Key{Namespace: namespace, Group: group, Name: "*"})
 }
 
-// readable yields those of list that the caller may read.
+// readable filters list to the services that the caller may read.
 func (r *request) readable(list iter.Seq[naming.Key]) iter.Seq[naming.Key] {
-	if r.readsAll() {
+	if r.canReadAll() {
 		return list
 	}
-	return only(list, r.reads)
+	return filterSeq(list, r.canRead)
 }
 
-// credentials are found in Nacos's order: a bearer token, whatever it is worth; a token among
-// the parameters, in the API v2 also in a header of that name; name and password, which clients for
-// Node send each time.
+// credentials returns the caller's credentials, looked up in Nacos's order: a bearer token, valid
+// or not; the accessToken parameter, or in the v2 API a header of that name; username and password,
+// which Node.js clients send with every request.
 func (r *request) credentials() access.Credentials {
-	if c, ok := r.basic(); ok {
+	if c, ok := r.basicAuth(); ok {
 		return c
 	}
-	c := access.Credentials{From: r.from()}
+	c := access.Credentials{From: r.remoteIP()}
 	if token, ok := bytes.CutPrefix(r.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte("Bearer ")); ok {
 		c.Token = bytes.TrimSpace(token)
 		return c
@@ -193,33 +194,33 @@ func (r *request) credentials() access.Credentials {
 	return c
 }
 
-// from returns the address at the other end of the connection.
-func (r *request) from() netip.Addr {
+// remoteIP returns the peer address of the connection.
+func (r *request) remoteIP() netip.Addr {
 	if tcp, ok := r.RemoteAddr().(*net.TCPAddr); ok {
 		return tcp.AddrPort().Addr().Unmap()
 	}
 	return netip.Addr{}
 }
 
-// HealthCheckHeader marks the server's own checks of instances. Anybody can register an instance
-// at this server's own address and choose the path that is asked there.
+// HealthCheckHeader marks the server's own health check requests, so that they are not trusted as
+// local: anyone can register an instance at this server's address and choose the path to probe.
 const HealthCheckHeader = "Nactor-Health-Check"
 
-// What a proxy adds to a request of somebody else.
-var forwarded = []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Forwarded", "Via", HealthCheckHeader}
+// proxyHeaders mark a request that is sent on someone else's behalf.
+var proxyHeaders = []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Forwarded", "Via", HealthCheckHeader}
 
-// proxied reports whether the request is that of somebody else than who has sent it.
+// proxied reports whether the request is sent on someone else's behalf.
 func (r *request) proxied() bool {
-	return slices.ContainsFunc(forwarded, func(h string) bool { return len(r.Request.Header.Peek(h)) > 0 })
+	return slices.ContainsFunc(proxyHeaders, func(h string) bool { return len(r.Request.Header.Peek(h)) > 0 })
 }
 
-// direct reports whether who sent the request is at the address that it comes from. The Host must
-// be an address or localhost: a page of another site can give its own name the address of this
-// server, and so have the browser of somebody who is trusted ask here.
+// direct reports whether the request really originates at the peer address. The Host must be an IP
+// address or localhost, to prevent DNS rebinding: another site could point its name at this server
+// and send requests through a trusted user's browser.
 func (r *request) direct() bool {
-	// Browsers tell of pages of other sites only where the server is on their machine, or speaks
-	// TLS. What they do not vouch for may be a picture in such a page, whose address is a command.
-	if bytes.HasPrefix(r.UserAgent(), []byte("Mozilla/")) && !r.vouched() {
+	// Browsers send Sec-Fetch-Site only to localhost or over TLS. Without it, the request may come
+	// from an image on another site whose URL is a command.
+	if bytes.HasPrefix(r.UserAgent(), []byte("Mozilla/")) && !r.sameOrigin() {
 		return false
 	}
 	if r.proxied() {
@@ -233,20 +234,20 @@ func (r *request) direct() bool {
 	return err == nil || host == "localhost"
 }
 
-// changes reports whether a request may change something.
-func changes(r *request, rt *route) bool {
-	if rt.access == refused {
+// mayMutate reports whether a request may change state.
+func mayMutate(r *request, rt *route) bool {
+	if rt.access == unsupported {
 		return false
 	}
 	read := rt.method == fasthttp.MethodGet || rt.method == ""
 	return !read || rt.access == admin || len(r.raw("reset")) > 0
 }
 
-// crossSite reports whether a browser sends the request for a page of another site. Browsers say
-// so in Sec-Fetch-Site, older ones in Origin; clients that are none send neither.
+// crossSite reports whether a browser sent the request for a page of another site. Browsers
+// indicate that in Sec-Fetch-Site, older ones in Origin. Other clients send neither.
 func (r *request) crossSite() bool {
 	if len(r.Request.Header.Peek(fetchSite)) > 0 {
-		return !r.vouched()
+		return !r.sameOrigin()
 	}
 	origin := r.Request.Header.Peek(fasthttp.HeaderOrigin)
 	_, host, _ := strings.Cut(string(origin), "://")
@@ -255,50 +256,52 @@ func (r *request) crossSite() bool {
 
 const fetchSite = "Sec-Fetch-Site"
 
-// pageHeader is what the pages of this server send. Behind a proxy the Host may be any. A browser asks a server before
-// it sends such a header for a page of another site, and this one does not allow it.
+// pageHeader is sent by this server's own pages, because behind a proxy the Host may differ from
+// the Origin. Another site cannot send it: that needs a CORS preflight, which this server does not
+// allow.
 const pageHeader = "Nactor-Page"
 
-// vouched reports whether a browser says that its user, or a page of this server, sends the request.
-func (r *request) vouched() bool {
+// sameOrigin reports whether the browser says that the request comes from a page of this server or
+// directly from the user.
+func (r *request) sameOrigin() bool {
 	site := string(r.Request.Header.Peek(fetchSite))
 	return site == "same-origin" || site == "none"
 }
 
-// deny refuses a request as Nacos's filter does, and writes it down.
+// deny responds with 403 as Nacos's auth filter does, records the denial, and returns false.
 func (r *request) deny(err error) bool {
-	r.s.cfg.Access.Refused(r.caller.Name, r.from(), string(r.Method())+" "+cut(string(r.Path())), err)
-	r.refuse(fasthttp.StatusForbidden, err.Error())
+	r.s.cfg.Access.Refused(r.caller.Name, r.remoteIP(), string(r.Method())+" "+truncate(string(r.Path())), err)
+	r.springError(fasthttp.StatusForbidden, err.Error())
 	return false
 }
 
-// Parameters that the audit log must not repeat.
-var secrets = []string{"password", "newPassword", "accessToken", "code"}
+// secretParams are kept out of the audit log.
+var secretParams = []string{"password", "newPassword", "accessToken", "code"}
 
-// audit writes down what an administrator, or a user of its own account, changed.
+// audit logs changes made by an administrator, or by a user to their own account.
 func (r *request) audit(rt *route) {
 	if rt.access != admin && rt.access != account || rt.method == fasthttp.MethodGet && rt.path != contentsPath && !strings.HasPrefix(rt.path, "/v2/core/loader/reload") && !strings.HasPrefix(rt.path, "/v2/core/loader/smart") {
 		return
 	}
-	what := []byte(rt.method + " " + rt.path)
-	note := func(k, v []byte) {
-		if !slices.Contains(secrets, string(k)) {
-			what = append(append(append(append(what, ' '), k...), '='), v...)
+	entry := []byte(rt.method + " " + rt.path)
+	addParam := func(k, v []byte) {
+		if !slices.Contains(secretParams, string(k)) {
+			entry = append(append(append(append(entry, ' '), k...), '='), v...)
 		}
 	}
 	for k, v := range r.QueryArgs().All() {
-		note(k, v)
+		addParam(k, v)
 	}
-	if r.about != "" {
-		what = append(append(what, ' '), r.about...)
+	if r.auditSubject != "" {
+		entry = append(append(entry, ' '), r.auditSubject...)
 	} else if r.form != nil {
 		for k, v := range r.form.All() {
-			note(k, v)
+			addParam(k, v)
 		}
 	} else if body := r.Request.Body(); len(body) > 0 {
-		what = append(append(what, ' '), body...)
+		entry = append(append(entry, ' '), body...)
 	}
-	r.s.cfg.Access.Done(r.caller, r.from(), printable(string(what[:min(len(what), maxAudit)])), r.Response.StatusCode())
+	r.s.cfg.Access.Done(r.caller, r.remoteIP(), printable(string(entry[:min(len(entry), maxAudit)])), r.Response.StatusCode())
 }
 
-const maxAudit = 1000 // bytes of a request in the audit log
+const maxAudit = 1000 // bytes logged per request

@@ -43,13 +43,13 @@ type caller struct {
 	from    *net.TCPAddr
 	user    string // whose token is sent; "": none
 	headers []string
-	may     []level // beside refused and public
+	may     []accessLevel // beside refused and public
 }
 
 // Every route, and everybody who may ask for it: testdata/routes.txt has their levels.
 func TestAccess(t *testing.T) {
-	clients := []level{signedIn, clientRead, clientList, clientWrite, configRead, configWrite}
-	all := append([]level{account, admin, clusterOnly}, clients...)
+	clients := []accessLevel{authenticated, clientRead, clientList, clientWrite, configRead, configWrite}
+	all := append([]accessLevel{account, admin, clusterOnly}, clients...)
 	wrong, nacos := []string{"Authorization: Bearer abc"}, []string{"User-Agent: Nacos-Server:v2.0.3", "serverIdentity: security"}
 	for required, callers := range map[bool][]caller{
 		true: {
@@ -57,9 +57,9 @@ func TestAccess(t *testing.T) {
 			{"nobody on this machine", here, "", nil, nil},
 			{"a wrong token", far, "", wrong, nil},
 			{"a server of Nacos, as it says", far, "", nacos, nil},
-			{"a server that shows our identity", far, "", []string{"Who-Am-I: one of you"}, []level{clusterOnly}},
-			{"plain", far, accesstest.Plain, nil, []level{signedIn}},
-			{"reader", far, accesstest.Reader, nil, []level{signedIn, clientRead, clientList, configRead, account}}, // the examples are about its account
+			{"a server that shows our identity", far, "", []string{"Who-Am-I: one of you"}, []accessLevel{clusterOnly}},
+			{"plain", far, accesstest.Plain, nil, []accessLevel{authenticated}},
+			{"reader", far, accesstest.Reader, nil, []accessLevel{authenticated, clientRead, clientList, configRead, account}}, // the examples are about its account
 			{"writer", far, accesstest.Writer, nil, clients},
 			{"administrator", far, accesstest.Admin, nil, all},
 		},
@@ -97,7 +97,7 @@ func (who caller) tryAll(t *testing.T, required bool) {
 		r.forget()
 		r.from = who.from
 		a := r.example(d, rt, who.bearing(token)...)
-		may := rt.access == refused || rt.access == public || slices.Contains(who.may, rt.access)
+		may := rt.access == unsupported || rt.access == public || slices.Contains(who.may, rt.access)
 		if may != (a.code != 403) {
 			t.Errorf("%s %s (%s): %v", rt.method, rt.path, rt.access, a)
 		}
@@ -172,7 +172,7 @@ func TestPagesOfOtherSites(t *testing.T) {
 	} {
 		r, _ := guarded(t, func(c *access.Config) { c.Required = false })
 		for _, rt := range routes() {
-			if rt.access == refused || rt.method == "GET" && rt.access != admin {
+			if rt.access == unsupported || rt.method == "GET" && rt.access != admin {
 				continue
 			}
 			r.forget()
@@ -196,7 +196,7 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 	bearer := "Authorization: Bearer " + token(accesstest.Admin)
 	var served []string
 	for _, rt := range routes() {
-		if rt.access != public && rt.access != refused && r.example(d, rt, bearer).code != 503 {
+		if rt.access != public && rt.access != unsupported && r.example(d, rt, bearer).code != 503 {
 			served = append(served, rt.path)
 		}
 	}

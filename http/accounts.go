@@ -13,16 +13,16 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// accounts returns the routes of users, roles and permissions. Nacos has those of users under
-// /v1/auth too, see [aliasOf].
-func accounts() []route {
+// accountRoutes returns the routes for users, roles and permissions. Nacos also serves the user
+// routes directly under /v1/auth; see [aliasOf].
+func accountRoutes() []route {
 	const (
 		get, post, put, deleteAny = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut, fasthttp.MethodDelete
 		users, roles, permissions = usersPath, "/v1/auth/roles", "/v1/auth/permissions"
 	)
 	return []route{
-		{post, users + "/login", public, (*request).signIn},
-		{post, firstAdminPath, public, (*request).firstAdmin},
+		{post, users + "/login", public, (*request).login},
+		{post, firstAdminPath, public, (*request).createFirstAdmin},
 		{get, users, admin, (*request).listUsers},
 		{get, users + "/search", admin, (*request).searchUsers},
 		{post, users, admin, (*request).createUser},
@@ -35,7 +35,7 @@ func accounts() []route {
 		{get, permissions, admin, (*request).listPermissions},
 		{post, permissions, admin, (*request).addPermission},
 		{deleteAny, permissions, admin, (*request).removePermission},
-		{get, "/v1/auth/refusals", admin, (*request).listRefusals},
+		{get, "/v1/auth/refusals", admin, (*request).listDenials},
 	}
 }
 
@@ -44,7 +44,7 @@ const (
 	firstAdminPath = usersPath + "/admin"
 )
 
-// aliasOf returns the other path that Nacos serves a route under; "": there is none.
+// aliasOf returns the second path under which Nacos serves a route, or "" if there is none.
 func aliasOf(path string) string {
 	if rest, ok := strings.CutPrefix(path, usersPath); ok {
 		return "/v1/auth" + rest
@@ -52,10 +52,10 @@ func aliasOf(path string) string {
 	return ""
 }
 
-// signIn issues a token for a name and a password. A token that the request has besides counts
-// for nothing: who signs in as somebody else would get that one again, as from Nacos.
-func (r *request) signIn() error {
-	cred := access.Credentials{From: r.from(), User: r.spring("username"), Password: r.spring("password")}
+// login issues a token for a username and password. It ignores any token in the request. Nacos does
+// not, so a caller who logs in as another user gets the old token back there.
+func (r *request) login() error {
+	cred := access.Credentials{From: r.remoteIP(), User: r.springString("username"), Password: r.springString("password")}
 	if r.err != nil {
 		return r.err
 	}
@@ -86,10 +86,11 @@ func (r *request) signIn() error {
 	return nil
 }
 
-// firstAdmin makes the first administrator for who knows the code in this node's log.
-func (r *request) firstAdmin() error {
-	cred := access.Credentials{From: r.from(), User: r.springOr("username", "nacos"), Password: r.spring("password")}
-	code := r.spring("code")
+// createFirstAdmin creates the first administrator. The caller must know the code in this node's
+// log.
+func (r *request) createFirstAdmin() error {
+	cred := access.Credentials{From: r.remoteIP(), User: r.springOr("username", "nacos"), Password: r.springString("password")}
+	code := r.springString("code")
 	if r.err != nil {
 		return r.err
 	}
@@ -98,11 +99,12 @@ func (r *request) firstAdmin() error {
 	if err := r.s.cfg.Access.FirstAdmin(ctx, cred, code); err != nil {
 		return err
 	}
-	return r.said("create user ok!")
+	return r.resultMessage("create user ok!")
 }
 
-// said answers with a text in the envelope of the core API, which 1.4.2 fills the other way.
-func (r *request) said(text string) error {
+// resultMessage responds with text in the core API's envelope. Nacos 1.4.2 puts it in "message",
+// later versions in "data".
+func (r *request) resultMessage(text string) error {
 	if r.s.is142 {
 		r.json(append(wire.AppendString(append(r.begin(), `{"code":200,"message":`...), text), `,"data":null}`...))
 		return nil
@@ -110,8 +112,8 @@ func (r *request) said(text string) error {
 	return r.result(text)
 }
 
-// change changes the accounts and answers with a text.
-func (r *request) change(c auth.Change, done string) error {
+// changeAccounts applies c and responds with message.
+func (r *request) changeAccounts(c auth.Change, message string) error {
 	if r.err != nil {
 		return r.err
 	}
@@ -120,11 +122,11 @@ func (r *request) change(c auth.Change, done string) error {
 	if err := r.s.cfg.Access.Change(ctx, c); err != nil {
 		return err
 	}
-	return r.said(done)
+	return r.resultMessage(message)
 }
 
-// listed answers with a page of a list.
-func listed[T any](r *request, all func() []T) error {
+// respondPage responds with the requested page of a list.
+func respondPage[T any](r *request, all func() []T) error {
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
 	if r.err != nil {
 		return r.err
@@ -142,8 +144,8 @@ func listed[T any](r *request, all func() []T) error {
 	}{len(list), no, (len(list) + size - 1) / size, append([]T{}, pageOf(list, no, size)...)})
 }
 
-// matching returns what f makes of all, without those for which it is "".
-func matching[T any](all []T, f func(T) string) []string {
+// mapNonEmpty maps all through f and drops empty results.
+func mapNonEmpty[T any](all []T, f func(T) string) []string {
 	out := []string{}
 	for _, x := range all {
 		if s := f(x); s != "" {
@@ -154,24 +156,24 @@ func matching[T any](all []T, f func(T) string) []string {
 }
 
 func (r *request) listUsers() error {
-	type shown struct {
+	type userResponse struct {
 		Name     string `json:"username"`
-		Password string `json:"password"` // the console demands a text; Nacos shows the hash
+		Password string `json:"password"` // the console requires a string; Nacos returns the hash
 	}
-	return listed(r, func() (out []shown) {
+	return respondPage(r, func() (out []userResponse) {
 		for _, u := range r.s.cfg.Access.Accounts().Tables().Users {
-			out = append(out, shown{u.Name, "******"})
+			out = append(out, userResponse{u.Name, "******"})
 		}
 		return out
 	})
 }
 
 func (r *request) searchUsers() error {
-	part := r.spring("username")
+	part := r.springString("username")
 	if r.err != nil {
 		return r.err
 	}
-	return r.marshal(matching(r.s.cfg.Access.Accounts().Tables().Users, func(u auth.User) string {
+	return r.marshal(mapNonEmpty(r.s.cfg.Access.Accounts().Tables().Users, func(u auth.User) string {
 		if strings.Contains(u.Name, part) {
 			return u.Name
 		}
@@ -180,7 +182,7 @@ func (r *request) searchUsers() error {
 }
 
 func (r *request) createUser() error {
-	name, password, isAdmin := r.spring("username"), r.spring("password"), r.springBool("admin", false)
+	name, password, isAdmin := r.springString("username"), r.springString("password"), r.springBool("admin", false)
 	if r.err != nil {
 		return r.err
 	}
@@ -188,12 +190,12 @@ func (r *request) createUser() error {
 	if err != nil {
 		return err
 	}
-	return r.change(auth.CreateUser{User: user, Admin: isAdmin}, "create user ok!")
+	return r.changeAccounts(auth.CreateUser{User: user, Admin: isAdmin}, "create user ok!")
 }
 
-// updateUser changes a password: everybody's own, an administrator's anybody's.
+// updateUser changes a password. Users may change their own, administrators anyone's.
 func (r *request) updateUser() error {
-	name, password := r.spring("username"), r.spring("newPassword")
+	name, password := r.springString("username"), r.springString("newPassword")
 	if r.err != nil {
 		return r.err
 	}
@@ -205,16 +207,16 @@ func (r *request) updateUser() error {
 	if err != nil {
 		return err
 	}
-	return r.change(auth.SetPassword{User: user}, "update user ok!")
+	return r.changeAccounts(auth.SetPassword{User: user}, "update user ok!")
 }
 
 func (r *request) removeUser() error {
-	return r.change(auth.RemoveUser{Name: r.spring("username")}, "delete user ok!")
+	return r.changeAccounts(auth.RemoveUser{Name: r.springString("username")}, "delete user ok!")
 }
 
 func (r *request) listRoles() error {
 	user := r.springOr("username", "")
-	return listed(r, func() (out []auth.Role) {
+	return respondPage(r, func() (out []auth.Role) {
 		for _, role := range r.s.cfg.Access.Accounts().Tables().Roles {
 			if user == "" || role.User == user {
 				out = append(out, role)
@@ -225,11 +227,11 @@ func (r *request) listRoles() error {
 }
 
 func (r *request) searchRoles() error {
-	part := r.spring("role")
+	part := r.springString("role")
 	if r.err != nil {
 		return r.err
 	}
-	return r.marshal(matching(r.s.cfg.Access.Accounts().Tables().Roles, func(role auth.Role) string {
+	return r.marshal(mapNonEmpty(r.s.cfg.Access.Accounts().Tables().Roles, func(role auth.Role) string {
 		if strings.Contains(role.Name, part) {
 			return role.Name
 		}
@@ -238,17 +240,17 @@ func (r *request) searchRoles() error {
 }
 
 func (r *request) addRole() error {
-	return r.change(auth.AddRole{Role: auth.Role{Name: r.spring("role"), User: r.spring("username")}}, "add role ok!")
+	return r.changeAccounts(auth.AddRole{Role: auth.Role{Name: r.springString("role"), User: r.springString("username")}}, "add role ok!")
 }
 
 func (r *request) removeRole() error {
-	role := auth.Role{Name: r.spring("role"), User: r.springOr("username", "")}
-	return r.change(auth.RemoveRole{Role: role}, "delete role of user "+role.User+" ok!")
+	role := auth.Role{Name: r.springString("role"), User: r.springOr("username", "")}
+	return r.changeAccounts(auth.RemoveRole{Role: role}, "delete role of user "+role.User+" ok!")
 }
 
 func (r *request) listPermissions() error {
 	role := r.springOr("role", "")
-	return listed(r, func() (out []auth.Permission) {
+	return respondPage(r, func() (out []auth.Permission) {
 		for _, p := range r.s.cfg.Access.Accounts().Tables().Permissions {
 			if role == "" || p.Role == role {
 				out = append(out, p)
@@ -259,20 +261,20 @@ func (r *request) listPermissions() error {
 }
 
 func (r *request) permission() auth.Permission {
-	return auth.Permission{Role: r.spring("role"), Resource: r.spring("resource"), Action: r.spring("action")}
+	return auth.Permission{Role: r.springString("role"), Resource: r.springString("resource"), Action: r.springString("action")}
 }
 
 func (r *request) addPermission() error {
-	return r.change(auth.AddPermission{Permission: r.permission()}, "add permission ok!")
+	return r.changeAccounts(auth.AddPermission{Permission: r.permission()}, "add permission ok!")
 }
 
 func (r *request) removePermission() error {
-	return r.change(auth.RemovePermission{Permission: r.permission()}, "delete permission ok!")
+	return r.changeAccounts(auth.RemovePermission{Permission: r.permission()}, "delete permission ok!")
 }
 
-// listRefusals tells who was refused something in the last ten minutes, and why.
-func (r *request) listRefusals() error {
-	type refusal struct {
+// listDenials lists the requests denied in the last ten minutes, with the reasons.
+func (r *request) listDenials() error {
+	type denial struct {
 		User    string `json:"username"`
 		Address string `json:"address"`
 		What    string `json:"request"`
@@ -280,9 +282,9 @@ func (r *request) listRefusals() error {
 		Count   int    `json:"count"`
 		Last    int64  `json:"last"`
 	}
-	out := []refusal{}
+	out := []denial{}
 	for _, x := range r.s.cfg.Access.Refusals() {
-		out = append(out, refusal{x.User, x.From.String(), x.What, x.Reason, x.Count, x.Last.UnixMilli()})
+		out = append(out, denial{x.User, x.From.String(), x.What, x.Reason, x.Count, x.Last.UnixMilli()})
 	}
 	return r.result(out)
 }

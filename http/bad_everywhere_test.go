@@ -52,7 +52,7 @@ func TestBadInputEverywhere(t *testing.T) {
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			r := unserved(t, func(c *Config) { c.Version = kinds[kind].version })
-			asked, refused := 0, foreign()
+			asked, refused := 0, unsupportedRoutes()
 			for _, rt := range routes() {
 				// Those that read nothing, and those that are other names of others.
 				if slices.ContainsFunc(refused, func(f route) bool { return f.path == rt.path && f.method == rt.method }) ||

@@ -10,34 +10,35 @@ import (
 func (r *request) putMetadata() error    { return r.editMetadata(false) }
 func (r *request) removeMetadata() error { return r.editMetadata(true) }
 
-// editMetadata puts or removes metadata of many instances of a service.
+// editMetadata sets or removes metadata on several instances of a service.
 func (r *request) editMetadata(remove bool) error {
 	key := r.key()
 	if len(r.required("metadata")) == 0 {
-		r.fault(r.missing("metadata", naming.Invalid("Param 'metadata' is required.")))
+		r.setErr(r.missing("metadata", naming.Invalid("Param 'metadata' is required.")))
 	}
 	kind := string(r.optional("consistencyType"))
-	cmd := naming.EditMetadata{Remove: remove, Metadata: r.metadata(), Targets: r.targets()}
+	cmd := naming.EditMetadata{Remove: remove, Metadata: r.metadata(), Targets: r.batchTargets()}
 	if r.err != nil {
 		return r.err
 	}
 	if kind == "persist" && (r.v2 || r.by1X()) {
-		if err := upToDate(r.s.cfg.SyncStore); err != nil {
+		if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 			return err
 		}
 	}
-	ofKind := kind == "ephemeral" || kind == "persist"
-	if r.v2 && ofKind && len(cmd.Targets) == 0 {
-		if cmd.Targets = r.ofKind(key, kind == "ephemeral"); len(cmd.Targets) == 0 {
+	validKind := kind == "ephemeral" || kind == "persist"
+	if r.v2 && validKind && len(cmd.Targets) == 0 {
+		if cmd.Targets = r.instancesOfKind(key, kind == "ephemeral"); len(cmd.Targets) == 0 {
 			r.json(wire.AppendUpdated(r.begin(), nil))
 			return nil
 		}
 	}
 	if r.by1X() {
-		// There the kind stands for all instances of it, and nothing at all for none.
+		// In 1.x, consistencyType selects all instances of that kind, and no targets means no
+		// instances.
 		switch {
-		case ofKind:
-			cmd.Targets = r.ofKind(key, kind == "ephemeral")
+		case validKind:
+			cmd.Targets = r.instancesOfKind(key, kind == "ephemeral")
 		case kind != "":
 			cmd.Targets = nil
 		}
@@ -54,10 +55,10 @@ func (r *request) editMetadata(remove bool) error {
 	return nil
 }
 
-// targets reads the instances named in a batch; none means all. What cannot be read is an
-// error: Nacos takes it for none and so edits every instance of the service.
-func (r *request) targets() []naming.Addr {
-	s := r.textOf("instances")
+// batchTargets parses the instances of a batch request; an empty list means all. Invalid JSON is an
+// error. Nacos treats it as an empty list, and so edits every instance of the service.
+func (r *request) batchTargets() []naming.Addr {
+	s := r.optionalText("instances")
 	if s == "" || r.err != nil {
 		return nil
 	}
@@ -67,7 +68,7 @@ func (r *request) targets() []naming.Addr {
 		ClusterName string
 	}
 	if err := json.Unmarshal([]byte(s), &list); err != nil {
-		r.fault(naming.Rejected("errCode: 101, errMsg: Nacos deserialize for class [java.util.List] failed.  ;caused: not a JSON array of instances"))
+		r.setErr(naming.Rejected("errCode: 101, errMsg: Nacos deserialize for class [java.util.List] failed.  ;caused: not a JSON array of instances"))
 		return nil
 	}
 	out := make([]naming.Addr, 0, len(list))
@@ -79,14 +80,14 @@ func (r *request) targets() []naming.Addr {
 		if a.Cluster == "" {
 			a.Cluster = naming.DefaultCluster
 		}
-		r.faultIf(a.Check())
+		r.setErrIf(a.Check())
 		out = append(out, a)
 	}
 	return out
 }
 
-// ofKind returns the ephemeral or the persistent instances of a service.
-func (r *request) ofKind(key naming.Key, ephemeral bool) []naming.Addr {
+// instancesOfKind returns the ephemeral or the persistent instances of a service.
+func (r *request) instancesOfKind(key naming.Key, ephemeral bool) []naming.Addr {
 	v := r.s.cfg.Reader.View(key)
 	if v == nil {
 		return nil

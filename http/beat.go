@@ -11,13 +11,14 @@ import (
 
 var beatParsers fastjson.ParserPool
 
-// beat takes a heartbeat, light or with the instance in it: the hot path. Nearly all beats
-// are for instances that are there, so the instance is only built when it is not.
+// beat handles a heartbeat, either light or full (with the instance in it). This is the hot path.
+// Nearly all heartbeats are for registered instances, so the instance is built only when it is
+// unknown.
 func (r *request) beat() error {
 	var full beatInfo
 	if b := r.optional("beat"); len(b) > 0 {
 		var plain bool
-		if full, plain = plainBeat(b); !plain {
+		if full, plain = parsePlainBeat(b); !plain {
 			p := beatParsers.Get()
 			defer beatParsers.Put(p)
 			var err error
@@ -31,29 +32,29 @@ func (r *request) beat() error {
 	if len(port) > 0 {
 		cmd.Port = r.portOf(port)
 	}
-	r.faultIf(cmd.Addr.Check())
+	r.setErrIf(cmd.Addr.Check())
 	key := r.key()
-	if full.given {
+	if full.present {
 		cmd.Addr = r.beatAddr(&full, cmd.Cluster)
 	}
 	if r.err != nil {
 		return r.err
 	}
-	if full.given && r.caller.Name != "" && r.staleAccounts() != nil {
+	if full.present && r.caller.Name != "" && r.staleAccounts() != nil {
 		full = beatInfo{} // a user who may have been deleted must not register by a heartbeat
 	}
 	sw := r.s.cfg.Settings.Switches()
 	res := naming.Result{}
-	if cmd.IP != "" { // else nobody can be meant
+	if cmd.IP != "" { // otherwise no instance can match
 		var err error
-		// Metadata may be refused, which has to come before anything is done.
-		if (full.plain != nil || full.metadata != nil && full.metadata.Len() > 0) && r.s.cfg.Reader.View(key) == nil {
+		// Invalid metadata must be rejected before any command runs.
+		if (full.unparsed != nil || full.metadata != nil && full.metadata.Len() > 0) && r.s.cfg.Reader.View(key) == nil {
 			cmd.Instance, err = r.beatInstance(&full, cmd.Addr)
 		}
 		if err == nil {
 			res, err = r.do(key, cmd)
 		}
-		if err == nil && !res.Known && full.given && cmd.Instance == nil {
+		if err == nil && !res.Known && full.present && cmd.Instance == nil {
 			if cmd.Instance, err = r.beatInstance(&full, cmd.Addr); err == nil {
 				res, err = r.do(key, cmd)
 			}
@@ -74,28 +75,28 @@ func (r *request) beat() error {
 	return nil
 }
 
-// beatInfo is the JSON of a beat, as far as it counts. Its bytes belong to the parser.
+// beatInfo holds the relevant fields of a heartbeat's JSON. Its byte slices belong to the parser.
 type beatInfo struct {
-	given     bool
+	present   bool
 	ip        []byte
 	port      int
 	cluster   []byte
 	weight    float64
 	ephemeral bool
 	metadata  *fastjson.Object
-	plain     []byte // the JSON that metadata is still in; nil: it was read
+	unparsed  []byte // the whole JSON if metadata is not parsed yet, else nil
 }
 
-// parseBeat reads the JSON of a beat. Anything broken or of a wrong type refuses the whole
-// beat; members that Nacos does not know are passed over. JSON null is no beat.
+// parseBeat parses the JSON of a heartbeat. Malformed JSON or a field of the wrong type rejects the
+// whole heartbeat. Fields that Nacos does not know are ignored, and null counts as absent.
 func parseBeat(p *fastjson.Parser, b []byte) (beatInfo, error) {
 	if len(b) > maxBeat {
 		return beatInfo{}, naming.Invalid("parameter beat is larger than %d bytes", maxBeat)
 	}
-	if err := checkText("beat", b); err != nil {
+	if err := checkUTF8("beat", b); err != nil {
 		return beatInfo{}, err
 	}
-	// Parse first: it bounds the depth, which the strict check does not.
+	// Parse first: the parser limits the nesting depth, and the strict validator does not.
 	v, err := p.ParseBytes(b)
 	if err != nil || fastjson.ValidateBytes(b) != nil {
 		return beatInfo{}, badBeat("not JSON")
@@ -107,7 +108,7 @@ func parseBeat(p *fastjson.Parser, b []byte) (beatInfo, error) {
 	if err != nil {
 		return beatInfo{}, badBeat("not a JSON object")
 	}
-	out := beatInfo{given: true, weight: 1, ephemeral: true}
+	out := beatInfo{present: true, weight: 1, ephemeral: true}
 	var bad string
 	o.Visit(func(k []byte, v *fastjson.Value) {
 		if v.Type() == fastjson.TypeNull || bad != "" {
@@ -116,15 +117,15 @@ func parseBeat(p *fastjson.Parser, b []byte) (beatInfo, error) {
 		ok := true
 		switch string(k) {
 		case "ip":
-			out.ip, ok = scalar(v)
+			out.ip, ok = jsonScalar(v)
 		case "cluster":
-			out.cluster, ok = scalar(v)
+			out.cluster, ok = jsonScalar(v)
 		case "port":
-			out.port, ok = whole(v)
+			out.port, ok = jsonInt(v)
 		case "weight":
-			out.weight, ok = double(v)
+			out.weight, ok = jsonFloat(v)
 		case "ephemeral":
-			out.ephemeral, ok = boolean(v)
+			out.ephemeral, ok = jsonBool(v)
 		case "metadata":
 			if out.metadata, err = v.Object(); err != nil {
 				ok = false
@@ -150,31 +151,32 @@ func badBeat(cause string) error {
 	return naming.Rejected("errCode: 101, errMsg: Nacos deserialize for class [com.alibaba.nacos.naming.healthcheck.RsInfo] failed.  ;caused: %s", cause)
 }
 
-// beatAddr returns the address in a beat and checks all that may be registered from it.
+// beatAddr returns the address in a full heartbeat, and validates the fields that a registration
+// would use.
 func (r *request) beatAddr(full *beatInfo, cluster string) naming.Addr {
 	ip := bytes.TrimSpace(full.ip)
 	if len(ip) == 0 {
-		r.fault(naming.Invalid("Param 'ip' is required."))
+		r.setErr(naming.Invalid("Param 'ip' is required."))
 	}
-	r.faultIf(naming.CheckWeight(full.weight))
-	addr := naming.Addr{IP: r.own("ip", ip), Port: full.port, Cluster: cluster}
+	r.setErrIf(naming.CheckWeight(full.weight))
+	addr := naming.Addr{IP: r.copyName("ip", ip), Port: full.port, Cluster: cluster}
 	if c := bytes.TrimSpace(full.cluster); len(c) > 0 {
-		addr.Cluster = r.own("cluster", c)
+		addr.Cluster = r.copyName("cluster", c)
 	}
-	r.faultIf(addr.Check())
+	r.setErrIf(addr.Check())
 	return addr
 }
 
-// beatInstance returns the instance in a beat.
+// beatInstance builds the instance that a full heartbeat describes.
 func (r *request) beatInstance(full *beatInfo, addr naming.Addr) (*naming.Instance, error) {
-	if full.plain != nil {
+	if full.unparsed != nil {
 		p := beatParsers.Get()
 		defer beatParsers.Put(p)
-		whole, err := parseBeat(p, full.plain)
+		parsed, err := parseBeat(p, full.unparsed)
 		if err != nil {
 			return nil, err
 		}
-		full = &whole
+		full = &parsed
 	}
 	in := &naming.Instance{
 		IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster,
@@ -183,7 +185,7 @@ func (r *request) beatInstance(full *beatInfo, addr naming.Addr) (*naming.Instan
 	if full.metadata != nil && full.metadata.Len() > 0 {
 		pairs := make([]naming.Pair, 0, full.metadata.Len())
 		full.metadata.Visit(func(k []byte, v *fastjson.Value) {
-			if b, ok := scalar(v); ok {
+			if b, ok := jsonScalar(v); ok {
 				pairs = append(pairs, naming.Pair{Key: string(k), Value: string(b)})
 			}
 		})
@@ -192,9 +194,9 @@ func (r *request) beatInstance(full *beatInfo, addr naming.Addr) (*naming.Instan
 	return in, naming.CheckMetadata(in.Metadata)
 }
 
-// What follows reads JSON as loosely as Jackson: scalars become what is asked for.
+// The functions below coerce JSON scalars to the wanted type, as leniently as Jackson does.
 
-func scalar(v *fastjson.Value) ([]byte, bool) {
+func jsonScalar(v *fastjson.Value) ([]byte, bool) {
 	switch v.Type() {
 	case fastjson.TypeString:
 		return v.GetStringBytes(), true
@@ -204,7 +206,7 @@ func scalar(v *fastjson.Value) ([]byte, bool) {
 	return nil, false
 }
 
-func whole(v *fastjson.Value) (int, bool) {
+func jsonInt(v *fastjson.Value) (int, bool) {
 	switch v.Type() {
 	case fastjson.TypeNumber:
 		if n, err := v.Int(); err == nil {
@@ -219,7 +221,7 @@ func whole(v *fastjson.Value) (int, bool) {
 	return 0, false
 }
 
-func double(v *fastjson.Value) (float64, bool) {
+func jsonFloat(v *fastjson.Value) (float64, bool) {
 	switch v.Type() {
 	case fastjson.TypeNumber:
 		f, err := v.Float64()
@@ -231,7 +233,7 @@ func double(v *fastjson.Value) (float64, bool) {
 	return 0, false
 }
 
-func boolean(v *fastjson.Value) (bool, bool) {
+func jsonBool(v *fastjson.Value) (bool, bool) {
 	switch v.Type() {
 	case fastjson.TypeTrue:
 		return true, true

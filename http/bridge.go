@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-// Bridge makes this registry and another one show the same; see package bridge.
+// Bridge keeps this registry and a remote one in sync; see package bridge.
 type Bridge interface {
-	// BridgeID returns the id of the bridge, which everybody may know, "" for none.
+	// BridgeID returns the ID of the bridge, which is not secret, or "" if there is no bridge.
 	BridgeID() string
-	// BridgeStatus returns what operators are told, to be written as JSON.
+	// BridgeStatus returns the status for operators, to be encoded as JSON.
 	BridgeStatus() (any, error)
-	// SetBridge begins one, as a JSON text says, or changes it.
+	// SetBridge starts or reconfigures the bridge with the given JSON settings.
 	SetBridge(ctx context.Context, settings []byte) error
-	// PreviewBridge returns what that would do, to be written as JSON, and changes nothing.
+	// PreviewBridge is a dry run of SetBridge. The result is to be encoded as JSON.
 	PreviewBridge(ctx context.Context, settings []byte) (any, error)
 	StopBridge(context.Context) error
 }
 
 const (
-	bridgePath = "/v1/core/ops/bridge"
-	bridgeTime = 15 * time.Second // until the other side has answered, and the store has the settings
-	// previewTime is for reading all that a large server lists.
-	previewTime = 5 * time.Minute
+	bridgePath    = "/v1/core/ops/bridge"
+	bridgeTimeout = 15 * time.Second // to reach the remote side and persist the settings
+	// previewTimeout allows for listing everything on a large server.
+	previewTimeout = 5 * time.Minute
 )
 
 func (r *request) showBridge() error {
@@ -34,25 +34,25 @@ func (r *request) showBridge() error {
 }
 
 func (r *request) setBridge() error {
-	r.about = "a bridge" // the body has a password
+	r.auditSubject = "a bridge" // the body contains a password
 	preview := r.springBool("preview", false)
 	if r.err != nil {
 		return r.err
 	}
-	limit := bridgeTime
+	timeout := bridgeTimeout
 	if preview {
-		limit = previewTime
+		timeout = previewTimeout
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if preview {
-		would, err := r.s.cfg.Bridge.PreviewBridge(ctx, r.Request.Body())
+		plan, err := r.s.cfg.Bridge.PreviewBridge(ctx, r.Request.Body())
 		if err != nil {
 			return err
 		}
-		return r.result(would)
+		return r.result(plan)
 	}
-	if err := upToDate(r.s.cfg.SyncStore); err != nil {
+	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 		return err
 	}
 	if err := r.s.cfg.Bridge.SetBridge(ctx, r.Request.Body()); err != nil {
@@ -62,9 +62,9 @@ func (r *request) setBridge() error {
 }
 
 func (r *request) stopBridge() error {
-	ctx, cancel := context.WithTimeout(context.Background(), bridgeTime)
+	ctx, cancel := context.WithTimeout(context.Background(), bridgeTimeout)
 	defer cancel()
-	if err := upToDate(r.s.cfg.SyncStore); err != nil {
+	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 		return err
 	}
 	if err := r.s.cfg.Bridge.StopBridge(ctx); err != nil {

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// The catalog is what the console shows.
+// The catalog endpoints serve the console's service pages.
 
 func (r *request) catalogService() error {
 	key := r.springKey()
@@ -25,9 +25,9 @@ func (r *request) catalogService() error {
 
 func (r *request) catalogInstances() error {
 	key := r.springKey()
-	cluster := r.spring("clusterName")
+	cluster := r.springString("clusterName")
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
-	health := r.wantedHealth()
+	health := r.healthFilter()
 	if r.err != nil {
 		return r.err
 	}
@@ -48,8 +48,7 @@ func (r *request) catalogInstances() error {
 	return nil
 }
 
-// notInCatalog is the error for an unknown service; 2.0.3 by the logic of 1.X leaves out its
-// group.
+// notInCatalog returns the error for an unknown service. Nacos 2.0.3 in 1.X mode omits the group.
 func (r *request) notInCatalog(key naming.Key) error {
 	if r.by1X() && !r.is142() {
 		return naming.Rejected("service not found, namespace: %s, serviceName: %s", key.Namespace, key.Name)
@@ -60,14 +59,14 @@ func (r *request) notInCatalog(key naming.Key) error {
 func (r *request) catalogServices() error {
 	ns := r.springOr("namespaceId", naming.DefaultNamespace)
 	details := r.springBool("withInstances", false)
-	occupied := r.springBool("hasIpCount", false)
+	nonEmpty := r.springBool("hasIpCount", false)
 	no, size := r.springPrimitive("pageNo"), r.springPrimitive("pageSize")
 	inGroup, inName := r.springOr("groupNameParam", ""), r.springOr("serviceNameParam", "")
-	match := r.pattern("serviceNameParam", inGroup+"*@@*"+inName)
-	health, worst := r.wantedHealth(), r.springBool("worstFirst", false)
-	with := ""
-	if r.by1X() && !details { // 2.0 passes over it
-		with = strings.TrimSpace(r.springOr("instance", ""))
+	match := r.namePattern("serviceNameParam", inGroup+"*@@*"+inName)
+	health, worst := r.healthFilter(), r.springBool("worstFirst", false)
+	instanceAddr := ""
+	if r.by1X() && !details { // 2.0 ignores it
+		instanceAddr = strings.TrimSpace(r.springOr("instance", ""))
 	}
 	if r.err != nil {
 		return r.err
@@ -75,21 +74,21 @@ func (r *request) catalogServices() error {
 	size = min(size, maxPageSize)
 	var keys []naming.Key
 	var total int
-	if inGroup+inName+with+health == "" && !worst && r.readsGroup(ns, "*") {
-		keys, total = r.s.cfg.Reader.ServicePage(ns, "", occupied, no, size)
+	if inGroup+inName+instanceAddr+health == "" && !worst && r.canReadGroup(ns, "*") {
+		keys, total = r.s.cfg.Reader.ServicePage(ns, "", nonEmpty, no, size)
 	} else {
-		found := only(r.readable(r.s.cfg.Reader.Services(ns)), func(k naming.Key) bool {
+		found := filterSeq(r.readable(r.s.cfg.Reader.Services(ns)), func(k naming.Key) bool {
 			if !match(k) {
 				return false
 			}
-			if !occupied && with+health == "" {
+			if !nonEmpty && instanceAddr+health == "" {
 				return true
 			}
 			v := r.s.cfg.Reader.View(k)
-			return v != nil && !(occupied && len(v.Instances) == 0) && (with == "" || hasInstance(v, with)) && conditionOf(v).is(health)
+			return v != nil && !(nonEmpty && len(v.Instances) == 0) && (instanceAddr == "" || hasInstance(v, instanceAddr)) && healthOf(v).matches(health)
 		})
 		if worst {
-			found = r.s.byTrouble(found)
+			found = r.s.sortWorstFirst(found)
 		}
 		keys, total = naming.PageOf(found, no, size)
 	}
@@ -114,16 +113,16 @@ func hasInstance(v *naming.View, at string) bool {
 	})
 }
 
-// checkTimes tells how long checks take, by cluster: -1, Nacos's word for not known, as
-// nobody measures.
-func (r *request) checkTimes() error {
+// checkResponseTimes reports health check response times per cluster. They are not measured, so all
+// are -1, Nacos's value for unknown.
+func (r *request) checkResponseTimes() error {
 	key := r.key()
 	if r.err != nil {
 		return r.err
 	}
 	v := r.s.cfg.Reader.View(key)
 	if v == nil {
-		return r.unknown(key, naming.Invalid("request service doesn't exist"))
+		return r.serviceNotFound(key, naming.Invalid("request service doesn't exist"))
 	}
 	b := append(r.begin(), `{"clusters":[`...)
 	for i, name := range v.Clusters() {
@@ -137,11 +136,11 @@ func (r *request) checkTimes() error {
 	return nil
 }
 
-// springPrimitive returns a number that Nacos declares as optional and yet cannot do
-// without.
+// springPrimitive returns an int parameter that Nacos declares optional but fails without, because
+// its type is primitive.
 func (r *request) springPrimitive(param string) int {
 	if len(r.raw(param)) == 0 {
-		r.fault(naming.Rejected("Optional int parameter '%s' is present but cannot be translated into a null value due to being declared as a primitive type. Consider declaring it as object wrapper for the corresponding primitive type.", param))
+		r.setErr(naming.Rejected("Optional int parameter '%s' is present but cannot be translated into a null value due to being declared as a primitive type. Consider declaring it as object wrapper for the corresponding primitive type.", param))
 		return 0
 	}
 	return r.springInt(param)

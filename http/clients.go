@@ -11,32 +11,33 @@ import (
 	"nactor/internal/naming"
 )
 
-// A client here is an address: whoever registers instances, is subscribed to services or listens to
-// configurations from there, over any number of connections and at any node.
+// clientSummary describes a client for the console. Here a client is an IP address that registers
+// instances, subscribes to services or listens to configs, over any number of connections to any
+// node.
 
-type seenClient struct {
+type clientSummary struct {
 	IP         string `json:"ip"`
 	Registered int    `json:"registered"` // instances
 	Subscribed int    `json:"subscribed"` // services
-	Agent      string `json:"agent"`      // as it says when it subscribes
+	Agent      string `json:"agent"`      // as sent when subscribing
 	App        string `json:"app"`
 }
 
-// showClients lists the clients that have to do with services that the caller may read, by address.
+// showClients lists, by IP address, the clients of the services that the caller may read.
 func (r *request) showClients() error {
 	part := r.springOr("ip", "")
 	no, size := r.page(1, 50)
 	if r.err != nil {
 		return r.err
 	}
-	seen := map[string]*seenClient{}
-	at := func(ip string) *seenClient {
+	seen := map[string]*clientSummary{}
+	at := func(ip string) *clientSummary {
 		if seen[ip] == nil {
-			seen[ip] = &seenClient{IP: ip}
+			seen[ip] = &clientSummary{IP: ip}
 		}
 		return seen[ip]
 	}
-	for _, p := range r.s.published(r.reads) {
+	for _, p := range r.s.publishedInstances(r.canRead) {
 		if strings.Contains(p.IP, part) {
 			at(p.IP).Registered++
 		}
@@ -47,19 +48,19 @@ func (r *request) showClients() error {
 			c.Subscribed, c.Agent, c.App = c.Subscribed+1, cmp.Or(s.Agent, c.Agent), cmp.Or(s.App, c.App)
 		}
 	}
-	list := make([]*seenClient, 0, len(seen))
+	list := make([]*clientSummary, 0, len(seen))
 	for _, c := range seen {
 		list = append(list, c)
 	}
-	slices.SortFunc(list, func(a, b *seenClient) int { return cmp.Compare(a.IP, b.IP) })
+	slices.SortFunc(list, func(a, b *clientSummary) int { return cmp.Compare(a.IP, b.IP) })
 	return r.result(struct {
-		Count   int           `json:"count"`
-		Clients []*seenClient `json:"clients"`
-	}{len(list), append([]*seenClient{}, pageOf(list, no, size)...)})
+		Count   int              `json:"count"`
+		Clients []*clientSummary `json:"clients"`
+	}{len(list), append([]*clientSummary{}, pageOf(list, no, size)...)})
 }
 
-// subscriptions returns who is subscribed at any node to services that the caller may read, each service once for each
-// address.
+// subscriptions returns the cluster-wide subscriptions to services that the caller may read, one
+// per IP address and service.
 func (r *request) subscriptions() []naming.Subscription {
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
@@ -67,7 +68,7 @@ func (r *request) subscriptions() []naming.Subscription {
 	for _, ns := range r.s.namespaces() {
 		out = append(out, r.s.cfg.Audience.SubscribersLike(ctx, naming.Key{Namespace: ns}, true)...)
 	}
-	out = slices.DeleteFunc(out, func(s naming.Subscription) bool { return !r.reads(s.Key) })
+	out = slices.DeleteFunc(out, func(s naming.Subscription) bool { return !r.canRead(s.Key) })
 	order := func(a, b naming.Subscription) int {
 		return cmp.Or(a.Addr.Addr().Compare(b.Addr.Addr()), a.Key.Compare(b.Key))
 	}
@@ -75,7 +76,7 @@ func (r *request) subscriptions() []naming.Subscription {
 	return slices.CompactFunc(out, func(a, b naming.Subscription) bool { return order(a, b) == 0 })
 }
 
-// showClient tells what the client at an address registers, subscribes to and listens to.
+// showClient reports what the client at an IP address registers, subscribes to and listens to.
 func (r *request) showClient() error {
 	ip := r.requiredName("ip")
 	if r.err != nil {
@@ -83,7 +84,7 @@ func (r *request) showClient() error {
 	}
 	type (
 		instance struct {
-			shownService
+			serviceRef
 			Port    int  `json:"port"`
 			Healthy bool `json:"healthy"`
 		}
@@ -91,26 +92,26 @@ func (r *request) showClient() error {
 			Tenant string `json:"tenant"`
 			Group  string `json:"group"`
 			DataID string `json:"dataId"`
-			Latest bool   `json:"latest"` // it has the text that it would be given now
+			Latest bool   `json:"latest"` // the client has the current content
 		}
 	)
 	out := struct {
-		Registered []instance     `json:"registered"`
-		Subscribed []shownService `json:"subscribed"`
-		Listens    []config       `json:"listens"`
-	}{[]instance{}, []shownService{}, []config{}}
-	for _, p := range r.s.published(r.reads) {
+		Registered []instance   `json:"registered"`
+		Subscribed []serviceRef `json:"subscribed"`
+		Listens    []config     `json:"listens"`
+	}{[]instance{}, []serviceRef{}, []config{}}
+	for _, p := range r.s.publishedInstances(r.canRead) {
 		if p.IP == ip {
-			out.Registered = append(out.Registered, instance{shownServiceOf(p.Key), p.Port, p.Healthy})
+			out.Registered = append(out.Registered, instance{serviceRefOf(p.Key), p.Port, p.Healthy})
 		}
 	}
 	for _, s := range r.subscriptions() {
 		if s.Addr.Addr().String() == ip {
-			out.Subscribed = append(out.Subscribed, shownServiceOf(s.Key))
+			out.Subscribed = append(out.Subscribed, serviceRefOf(s.Key))
 		}
 	}
 	for k, md5 := range r.s.cfg.Listeners.At(context.Background(), ip) {
-		if r.mayConfig(auth.Read, k) {
+		if r.allowsConfig(auth.Read, k) {
 			out.Listens = append(out.Listens, config{k.Namespace, k.Group, k.DataID, r.s.cfg.Configs.Entry(k).MD5(configs.Caller{IP: ip}) == md5})
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Config is what the front needs of its node. The fields up to Access must be set.
+// Config holds the server's dependencies and settings. The fields up to Access are required.
 type Config struct {
 	Registry      naming.Registry
 	Reader        naming.Reader
@@ -25,54 +25,55 @@ type Config struct {
 	Audience      naming.Audience
 	Settings      naming.Settings
 	Configs       *service.Service
-	Listeners     ConfigListeners // to configurations; nil: those of this node
+	Listeners     ConfigListeners // defaults to this node's listeners
 	Members       Members
 	Upgrade       Upgrade
 	Bridge        Bridge
 	Access        *access.Control
 
-	// Reread is called with a configuration that another server has changed in the database which both use.
-	// It must return at once. nil: this server has a store of its own.
+	// Reread is called with configs that another server has changed in the shared database. It must
+	// not block. It is nil if this server has its own store.
 	Reread func(...configs.Key)
-	// SyncStore and SyncConfigs return when this node shows every write that was acknowledged before
-	// the call: to services and switches, and to configurations, namespaces and accounts, which
-	// may be in a database. nil: it always does.
+	// SyncStore and SyncConfigs are read barriers: they return once this node sees every write that
+	// was acknowledged before the call. SyncStore covers services and switches. SyncConfigs covers
+	// configs, namespaces and accounts, which may be in a database. Both are optional.
 	SyncStore, SyncConfigs func(context.Context) error
-	// Database returns why configurations cannot be changed now, nil if they can. nil: they always can.
+	// Database returns the reason why configs cannot be changed now, or nil if they can. Optional.
 	Database func() error
-	// Age returns how old the data of this node may be. nil: it is current.
+	// Age returns how stale this node's data may be. If Age is nil, the data is current.
 	Age      func() backup.Age
 	Identity Identity
 
-	By1X        func() bool                        // whether the logic of 1.X is in force; nil: never
-	Owner       func(naming.Key) string            // address of the node that a service lives on, "" when it is not known; nil: this one
-	SetLogLevel func(log string, level slog.Level) // of nacos, naming-server, naming-raft, naming-push; nil: nothing
-	Inspector   Inspector                          // nil: there is nothing to inspect
-	Loader      Loader                             // nil: there are no clients of 2.x
-	JavaNodes   JavaNodes                          // nil: there can be none
-	Pushes      func() PushStats                   // nil: nothing is pushed
-	Checks      func() CheckStats                  // nil: nothing is checked
+	By1X        func() bool                        // reports whether 1.X mode is in effect; optional
+	Owner       func(naming.Key) string            // owner's address, "" if unknown; defaults to this node
+	SetLogLevel func(log string, level slog.Level) // for nacos, naming-server, naming-raft, naming-push; optional
+	Inspector   Inspector                          // optional
+	Loader      Loader                             // nil if 2.x clients are not served
+	JavaNodes   JavaNodes                          // nil if the cluster cannot have Java nodes
+	Pushes      func() PushStats                   // optional
+	Checks      func() CheckStats                  // optional
 
-	OpenAPI    []byte // the description of the API, served at /v1/openapi.yaml; nil: there is none
-	Version    string // of Nacos, as clients are told; "": 2.0.3
-	Functions  string // "naming" or "config": serves nothing else; "": both
+	OpenAPI    []byte // served at /v1/openapi.yaml; optional
+	Version    string // Nacos version reported to clients; default 2.0.3
+	Functions  string // "naming" or "config" to serve only that; "" for both
 	Standalone bool
-	Logger     *slog.Logger         // nil: slog's default
-	Metrics    *prometheus.Registry // served at /actuator/prometheus; nil: one of its own
+	Logger     *slog.Logger         // defaults to slog.Default()
+	Metrics    *prometheus.Registry // served at /actuator/prometheus; defaults to a new registry
 
 	Limits       Limits
-	Memory       *budget.Budget // for large requests, held ones and imports; nil: no limit
-	ReadTimeout  time.Duration  // for a request, or each 64 KiB of it; 0: 5 s
-	WriteTimeout time.Duration  // for an answer, or each 64 KiB of it; 0: 10 s
-	IdleTimeout  time.Duration  // between requests; 0: 60 s
+	Memory       *budget.Budget // for large requests, long polls and imports; nil for no limit
+	ReadTimeout  time.Duration  // per request, or per 64 KiB of it; default 5 s
+	WriteTimeout time.Duration  // per response, or per 64 KiB of it; default 10 s
+	IdleTimeout  time.Duration  // between requests; default 60 s
 
 	// PushAllowed decides whether a client that connects from peer may have pushes sent to
-	// clientIP. nil: [DefaultPushAllowed] with TrustedCIDRs.
+	// clientIP. It defaults to [DefaultPushAllowed] with TrustedCIDRs.
 	PushAllowed  func(clientIP, peer netip.Addr) bool
 	TrustedCIDRs []netip.Prefix
 }
 
-// Identity is a header by which Nacos's servers know each other. The zero value: there is none.
+// Identity is the header with which Nacos servers authenticate to each other. The zero value
+// disables it.
 type Identity struct{ Header, Value string }
 
 func (c Config) withDefaults() Config {
@@ -89,7 +90,7 @@ func (c Config) withDefaults() Config {
 		c.By1X = func() bool { return false }
 	}
 	if c.Listeners == nil {
-		c.Listeners = local{c.Configs}
+		c.Listeners = localListeners{c.Configs}
 	}
 	if c.SyncStore == nil {
 		c.SyncStore = func(context.Context) error { return nil }
@@ -110,7 +111,7 @@ func (c Config) withDefaults() Config {
 		c.Checks = func() CheckStats { return CheckStats{} }
 	}
 	if c.Loader == nil {
-		c.Loader = nobody{}
+		c.Loader = noLoader{}
 	}
 	if c.Pushes == nil {
 		c.Pushes = func() PushStats { return PushStats{} }
@@ -134,12 +135,12 @@ func or[T comparable](v, def T) T {
 	return v
 }
 
-// PushStats are counters of pushes since the start.
+// PushStats counts pushes since the node started.
 type PushStats struct {
-	Sent, Failed     int64 // pushes; a repeated datagram is one push
+	Sent, Failed     int64 // a retransmission does not count again
 	Acked            int64
-	AvgCost, MaxCost time.Duration // from sending to acknowledgement
+	AvgCost, MaxCost time.Duration // from send to acknowledgment
 }
 
-// CheckStats count checks of persistent instances since the start.
+// CheckStats counts health checks of persistent instances since the node started.
 type CheckStats struct{ TCP, HTTP, MySQL int64 }

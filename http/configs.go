@@ -22,46 +22,46 @@ const (
 	capacityPath = "/v1/cs/capacity"
 )
 
-// configurations returns the routes of the configuration API.
-func configurations() []route {
+// configRoutes returns the routes of the config API.
+func configRoutes() []route {
 	const get, post, remove = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodDelete
 	return []route{
-		byForm(get, configsPath, (*request).getConfig),
-		byForm(post, configsPath, (*request).publishConfig),
-		byForm(remove, configsPath, (*request).removeConfig),
+		dispatchRoute(get, configsPath, (*request).getConfig),
+		dispatchRoute(post, configsPath, (*request).publishConfig),
+		dispatchRoute(remove, configsPath, (*request).removeConfig),
 		{get, configsPath + "/catalog", configRead, (*request).describeConfig},
-		{post, checkPath, signedIn, (*request).checkConfig},
-		{get, configsPath + "/releases", configRead, (*request).listReleases},
+		{post, checkPath, authenticated, (*request).checkSyntax},
+		{get, configsPath + "/releases", configRead, (*request).listGrayReleases},
 		{post, listenerPath, configRead, (*request).listenToConfigs},
 		{get, listenerPath, configRead, (*request).configListeners},
-		{get, "/v1/cs/listener", signedIn, (*request).listenedConfigs},
-		byForm(get, historyPath, (*request).showPast),
+		{get, "/v1/cs/listener", authenticated, (*request).listenedConfigs},
+		dispatchRoute(get, historyPath, (*request).showHistoryEntry),
 		{get, historyPath + "/previous", configRead, (*request).showPrevious},
-		{get, capacityPath, signedIn, (*request).showCapacity},
+		{get, capacityPath, authenticated, (*request).showCapacity},
 		{post, capacityPath, admin, (*request).setCapacity},
 		{get, "/v1/cs/health", public, (*request).configHealth},
 		{get, "/v1/cs/communication/dataChange", clusterOnly, (*request).configChanged},
 	}
 }
 
-// inConfigs reports whether a path is in the configuration API.
-func inConfigs(path string) bool {
+// isConfigPath reports whether a path belongs to the config API.
+func isConfigPath(path string) bool {
 	return strings.HasPrefix(path, contextPath+"/v1/cs/") || strings.HasPrefix(path, contextPath+"/v2/cs/")
 }
 
-// checkConfigs refuses requests for configurations while this node may not have all of them: a
-// client that is told that there is none forgets what it has.
-func (r *request) checkConfigs() error {
+// checkConfigsReady rejects config requests while this node may be missing configs. A client that
+// gets "not found" would discard its cached copy.
+func (r *request) checkConfigsReady() error {
 	switch st := r.s.cfg.Members.Status(); st.State {
 	case "STARTING":
-		return naming.Unavailable("this server is starting, ask another one or try again: %s", st.Reason)
-	case "WRITE_ONLY", "DOWN": // DOWN: it is about to exit, for instance as a removed member
-		return naming.Unavailable("this server may lack changes, ask another one: %s", st.Reason)
+		return naming.Unavailable("this server is starting, use another one or retry: %s", st.Reason)
+	case "WRITE_ONLY", "DOWN": // DOWN: about to exit, for example after its removal from the cluster
+		return naming.Unavailable("this server may have stale data, use another one: %s", st.Reason)
 	}
 	return nil
 }
 
-// Headers of the configuration API, as Nacos writes them.
+// Headers of the config API, spelled as in Nacos.
 const (
 	configTypeHeader  = "Config-Type"
 	configMD5Header   = "Content-MD5"
@@ -79,36 +79,36 @@ const (
 	missingConfigText = "config data not exist\n"
 )
 
-// configKey returns the configuration that a request names.
+// configKey reads the key of the requested config.
 func (r *request) configKey() configs.Key {
-	k := configs.NewKey(r.springOr("tenant", ""), "", r.spring("dataId"))
-	k.Group = r.spring("group")
+	k := configs.NewKey(r.springOr("tenant", ""), "", r.springString("dataId"))
+	k.Group = r.springString("group")
 	if r.err == nil {
-		r.faultIf(k.Check())
+		r.setErrIf(k.Check())
 	}
 	return k
 }
 
-// clientIP returns where a request comes from, as proxies say: who is given a beta release, and what
-// the history shows. Nothing that needs a right depends on it.
+// clientIP returns the client's address, trusting proxy headers. It selects beta releases and
+// appears in the history. It is never used for authorization.
 func (r *request) clientIP() string {
 	ip, _, _ := bytes.Cut(r.Request.Header.Peek(forwardedHeader), []byte(","))
 	if ip = bytes.TrimSpace(ip); len(ip) == 0 {
 		ip = bytes.TrimSpace(r.Request.Header.Peek(realIPHeader))
 	}
 	if len(ip) == 0 || naming.CheckName("ip", ip) != nil {
-		return r.from().String()
+		return r.remoteIP().String()
 	}
-	const most = 50 // as Nacos's tables
-	return strings.ToValidUTF8(string(ip[:min(len(ip), most)]), "")
+	const maxLen = 50 // the column width in Nacos's tables
+	return strings.ToValidUTF8(string(ip[:min(len(ip), maxLen)]), "")
 }
 
-// reader is the caller as it chooses among the releases of a configuration.
-func (r *request) reader() configs.Caller {
+// configCaller returns the attributes of the caller that select a gray release.
+func (r *request) configCaller() configs.Caller {
 	return configs.Caller{IP: r.clientIP(), Label: string(r.Request.Header.Peek(tagHeader))}
 }
 
-// author is the caller as the history names it.
+// author returns the caller as recorded in the history.
 func (r *request) author() configs.Author {
 	a := configs.Author{User: r.caller.Name, IP: r.clientIP()}
 	if a.User == "" {
@@ -117,9 +117,9 @@ func (r *request) author() configs.Author {
 	return a
 }
 
-// mayConfig reports whether the caller may do something with a configuration.
-func (r *request) mayConfig(do auth.Action, k configs.Key) bool {
-	return !r.s.cfg.Access.Required() || r.caller.Allows(do, configResource(k))
+// allowsConfig reports whether the caller may perform an action on a config.
+func (r *request) allowsConfig(action auth.Action, k configs.Key) bool {
+	return !r.s.cfg.Access.Required() || r.caller.Allows(action, configResource(k))
 }
 
 func configResource(k configs.Key) auth.Resource {
@@ -130,16 +130,16 @@ func configResource(k configs.Key) auth.Resource {
 	return auth.Resource{Namespace: ns, Group: k.Group, Name: k.DataID, Kind: auth.Config}
 }
 
-// permittedConfig decides about a request of the configuration API by what the handler will read or
-// change.
-func (r *request) permittedConfig(do auth.Action, rt *route) error {
+// checkConfigPermission checks the caller's permission on every config that the handler will read
+// or change.
+func (r *request) checkConfigPermission(action auth.Action, rt *route) error {
 	var keys []configs.Key
 	if rt.path == listenerPath && rt.method == fasthttp.MethodPost {
 		for _, p := range r.probes() {
 			keys = append(keys, p.Key())
 		}
-	} else if f := r.formOf(rt.method, rt.path); f != nil {
-		keys = f.objects(r)
+	} else if f := r.operationOf(rt.method, rt.path); f != nil {
+		keys = f.resources(r)
 	} else {
 		keys = []configs.Key{r.configKey()}
 	}
@@ -147,26 +147,26 @@ func (r *request) permittedConfig(do auth.Action, rt *route) error {
 		return r.err
 	}
 	for _, k := range keys {
-		if !r.mayConfig(do, k) {
+		if !r.allowsConfig(action, k) {
 			return auth.ErrNotAllowed
 		}
 	}
 	return nil
 }
 
-// getConfig answers with the text that the caller is given.
+// getConfig responds with the content that applies to the caller.
 func (r *request) getConfig() error {
-	key, who := r.configKey(), configs.Caller{}
-	if r.s.cfg.Configs.Entry(key).Released() { // else all are given the same
-		who = r.reader()
+	key, caller := r.configKey(), configs.Caller{}
+	if r.s.cfg.Configs.Entry(key).Released() { // without gray releases the caller does not matter
+		caller = r.configCaller()
 	}
-	if who.Tag = r.springOr("tag", ""); r.err == nil {
-		r.faultIf(configs.CheckTag(who.Tag))
+	if caller.Tag = r.springOr("tag", ""); r.err == nil {
+		r.setErrIf(configs.CheckTag(caller.Tag))
 	}
 	if r.err != nil {
 		return r.err
 	}
-	c, err := r.s.cfg.Configs.Get(key, who)
+	c, err := r.s.cfg.Configs.Get(key, caller)
 	if err != nil {
 		return err
 	}
@@ -179,32 +179,33 @@ func (r *request) getConfig() error {
 		r.SetBodyString(missingConfigText)
 		return nil
 	}
-	r.header(configTypeHeader, c.Type)
-	r.header(configMD5Header, c.MD5)
+	r.setHeader(configTypeHeader, c.Type)
+	r.setHeader(configMD5Header, c.MD5)
 	if c.EncryptedDataKey != "" {
-		r.header(dataKeyHeader, c.EncryptedDataKey)
+		r.setHeader(dataKeyHeader, c.EncryptedDataKey)
 	}
 	r.Response.Header.SetLastModified(time.UnixMilli(c.Modified))
-	r.uncached()
+	r.setNoCache()
 	switch tag := c.Variant.Tag(); {
 	case c.Variant == configs.Beta:
-		r.header(isBetaHeader, "true")
-	case tag != "" && who.Tag == "":
-		r.header(tagHeader, url.QueryEscape(tag))
+		r.setHeader(isBetaHeader, "true")
+	case tag != "" && caller.Tag == "":
+		r.setHeader(tagHeader, url.QueryEscape(tag))
 	}
 	if r.enveloped {
 		r.text(c.Content)
 		return nil
 	}
-	// In a browser the text must not act as a page of this server, which its user may be signed in to.
-	r.header("Content-Security-Policy", "sandbox")
-	r.SetContentType(mediaOf(c.Type))
+	// Keep a browser from running the content as a page of this server, where the user may be
+	// logged in.
+	r.setHeader("Content-Security-Policy", "sandbox")
+	r.SetContentType(mediaType(c.Type))
 	r.SetBodyString(c.Content)
 	return nil
 }
 
-// mediaOf returns the media type of a text.
-func mediaOf(configType string) string {
+// mediaType returns the media type for a config type.
+func mediaType(configType string) string {
 	switch configType {
 	case "json":
 		return jsonText
@@ -216,35 +217,36 @@ func mediaOf(configType string) string {
 	return plainText
 }
 
-// header sets a header with the name that Nacos gives it, letter by letter.
-func (r *request) header(name, value string) {
+// setHeader sets a response header without normalizing its name, to keep Nacos's spelling.
+func (r *request) setHeader(name, value string) {
 	r.Response.Header.SetCanonical([]byte(name), []byte(value))
 }
 
-func (r *request) uncached() {
-	r.header(fasthttp.HeaderPragma, "no-cache")
-	r.header(fasthttp.HeaderExpires, "Thu, 01 Jan 1970 00:00:00 GMT")
-	r.header(fasthttp.HeaderCacheControl, "no-cache,no-store")
+func (r *request) setNoCache() {
+	r.setHeader(fasthttp.HeaderPragma, "no-cache")
+	r.setHeader(fasthttp.HeaderExpires, "Thu, 01 Jan 1970 00:00:00 GMT")
+	r.setHeader(fasthttp.HeaderCacheControl, "no-cache,no-store")
 }
 
-// given returns a parameter that may be left out; nil: it is, and what it says stays as it is.
-func (r *request) given(param string) *string {
+// paramOrNil returns an optional parameter, or nil if it is absent, which leaves the stored value
+// unchanged.
+func (r *request) paramOrNil(param string) *string {
 	if !r.has(param) {
 		return nil
 	}
 	b := r.raw(param)
-	if err := checkText(param, b); err != nil {
-		r.fault(err)
+	if err := checkUTF8(param, b); err != nil {
+		r.setErr(err)
 	}
 	s := string(b)
 	return &s
 }
 
 func (r *request) publishConfig() error {
-	// Demanded first, so that what is missing is named before what is wrong.
-	r.spring("dataId")
-	r.spring("group")
-	p := configs.Publish{Content: r.spring("content"), EncryptedDataKey: r.springOr("encryptedDataKey", ""), CAS: string(r.Request.Header.Peek(casHeader))}
+	// Check presence first, so that a missing parameter is reported before an invalid one.
+	r.springString("dataId")
+	r.springString("group")
+	p := configs.Publish{Content: r.springString("content"), EncryptedDataKey: r.springOr("encryptedDataKey", ""), CAS: string(r.Request.Header.Peek(casHeader))}
 	if r.err != nil {
 		return r.err
 	}
@@ -253,12 +255,12 @@ func (r *request) publishConfig() error {
 		t = configs.TypeOf(t)
 		p.Type = &t
 	}
-	p.AppName, p.Desc, p.Use, p.Effect, p.Schema = r.given("appName"), r.given("desc"), r.given("use"), r.given("effect"), r.given("schema")
-	if tags := r.given("config_tags"); tags != nil {
+	p.AppName, p.Desc, p.Use, p.Effect, p.Schema = r.paramOrNil("appName"), r.paramOrNil("desc"), r.paramOrNil("use"), r.paramOrNil("effect"), r.paramOrNil("schema")
+	if tags := r.paramOrNil("config_tags"); tags != nil {
 		list := configs.SplitList(*tags)
 		p.Tags = &list
 	}
-	if ips := strings.TrimSpace(string(r.Request.Header.Peek(betaIPsHeader))); ips != "" { // a list without addresses is not for all
+	if ips := strings.TrimSpace(string(r.Request.Header.Peek(betaIPsHeader))); ips != "" { // a list without addresses must not publish to everyone
 		p.Variant, p.IPs = configs.Beta, configs.SplitAddresses(ips)
 	} else if tag := r.springOr("tag", ""); tag != "" {
 		p.Variant = configs.TagRelease(tag)
@@ -270,13 +272,13 @@ func (r *request) publishConfig() error {
 	if err := r.s.cfg.Configs.Publish(context.Background(), &p); err != nil {
 		return err
 	}
-	return r.answer(true)
+	return r.respondBool(true)
 }
 
 func (r *request) removeConfig() error {
 	n := configs.Name{Key: r.configKey()}
 	if tag := r.springOr("tag", ""); tag != "" {
-		r.faultIf(configs.CheckTag(tag))
+		r.setErrIf(configs.CheckTag(tag))
 		n.Variant = configs.TagRelease(tag)
 	}
 	by := r.author()
@@ -286,5 +288,5 @@ func (r *request) removeConfig() error {
 	if err := r.s.cfg.Configs.Remove(context.Background(), n, by); err != nil {
 		return err
 	}
-	return r.answer(true)
+	return r.respondBool(true)
 }

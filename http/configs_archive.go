@@ -16,18 +16,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// maxExport bounds the texts of one archive.
+// maxExport limits the total size of the contents in one archive.
 const maxExport = 256 << 20
 
 func (r *request) exportConfigs() error {
 	if !r.has("ids") {
-		r.fault(naming.Rejected("Required String parameter 'ids' is not present"))
+		r.setErr(naming.Rejected("Required String parameter 'ids' is not present"))
 	}
 	var keys []configs.Key
 	if len(bytes.TrimSpace(r.raw("ids"))) > 0 {
-		keys = r.ids()
+		keys = r.keysByID()
 	} else {
-		found, err := r.wanted(true)
+		found, err := r.matchingConfigs(true)
 		if err != nil {
 			return err
 		}
@@ -49,9 +49,9 @@ func (r *request) exportConfigs() error {
 			continue
 		}
 		if size += len(c.Content); size > maxExport {
-			return naming.Rejected("the texts have more than %d bytes: export fewer at once", maxExport)
+			return naming.Rejected("the configs exceed %d bytes in total: export fewer at once", maxExport)
 		}
-		if err := r.hold(2 * int64(len(c.Content))); err != nil { // the archive grows by doubling
+		if err := r.reserveMemory(2 * int64(len(c.Content))); err != nil { // the archive grows by doubling
 			return err
 		}
 		if err := p.Add(c); err != nil {
@@ -67,75 +67,78 @@ func (r *request) exportConfigs() error {
 	return nil
 }
 
-// Codes of what went wrong with an import, which the console has texts for.
+// Import error codes, for which the console has messages.
 const (
-	noNamespace  = 100001
-	badMetadata  = 100002
-	nothingFound = 100005
-	nothingAsked = 100006
+	codeNoNamespace  = 100001
+	codeBadMetadata  = 100002
+	codeEmptyImport  = 100005
+	codeNoneSelected = 100006
 )
 
-var importTexts = map[int]string{noNamespace: "目标 namespace 不存在", badMetadata: "导入的元数据非法", nothingFound: "导入的文件数据为空", nothingAsked: "没有选择任何配置"}
+var importMessages = map[int]string{codeNoNamespace: "目标 namespace 不存在", codeBadMetadata: "导入的元数据非法", codeEmptyImport: "导入的文件数据为空", codeNoneSelected: "没有选择任何配置"}
 
-// refuseImport answers why nothing was imported; left has what cannot be, with the reason.
-func (r *request) refuseImport(code int, left ...string) error {
-	text := importTexts[code]
-	if len(left) > 0 { // who has sent the archive may see nothing but this text
-		text += ": " + strings.Join(left[:min(len(left), 10)], "; ")
+// rejectImport responds that nothing was imported. ignored lists the unusable entries, each with
+// its reason.
+func (r *request) rejectImport(code int, ignored ...string) error {
+	text := importMessages[code]
+	if len(ignored) > 0 { // the message may be all that the user sees
+		text += ": " + strings.Join(ignored[:min(len(ignored), 10)], "; ")
 	}
-	return r.told(code, text, struct {
+	return r.restResult(code, text, struct {
 		Done int `json:"succCount"`
-		notTaken
-	}{notTaken: notTakenOf(left)})
+		unrecognized
+	}{unrecognized: unrecognizedOf(ignored)})
 }
 
-// notTaken is what an archive has that is not imported. Nacos shows the names; the reason stands behind each.
-type notTaken struct {
-	Unknown int       `json:"unrecognizedCount,omitempty"`
-	Strange []strange `json:"unrecognizedData,omitempty"`
+// unrecognized lists the archive entries that were not imported. Nacos's console shows only their
+// names, so each name is followed by the reason.
+type unrecognized struct {
+	Unknown int                `json:"unrecognizedCount,omitempty"`
+	Strange []unrecognizedItem `json:"unrecognizedData,omitempty"`
 }
 
-func notTakenOf(left []string) notTaken {
-	out := notTaken{Unknown: len(left)}
-	for _, text := range left {
-		out.Strange = append(out.Strange, strange{text})
+func unrecognizedOf(ignored []string) unrecognized {
+	out := unrecognized{Unknown: len(ignored)}
+	for _, text := range ignored {
+		out.Strange = append(out.Strange, unrecognizedItem{text})
 	}
 	return out
 }
 
-// named is a configuration without its namespace, and strange an entry that is none.
+// configName identifies a config within a namespace. unrecognizedItem is an archive entry that is
+// not a config.
 type (
-	named struct {
+	configName struct {
 		DataID string `json:"dataId"`
 		Group  string `json:"group"`
 	}
-	strange struct {
+	unrecognizedItem struct {
 		Name string `json:"itemName"`
 	}
 )
 
-func namedOf(keys []configs.Key) (out []named) {
+func configNames(keys []configs.Key) (out []configName) {
 	for _, k := range keys {
-		out = append(out, named{k.DataID, k.Group})
+		out = append(out, configName{k.DataID, k.Group})
 	}
 	return out
 }
 
-// merge imports configurations and answers what became of them, and of what is left over.
-func (r *request) merge(list []*configs.Publish, left []string, message string) error {
+// importAll imports configs and responds with the outcome, including the ignored entries.
+func (r *request) importAll(list []*configs.Publish, ignored []string, message string) error {
 	if r.springBool("preview", false) {
-		return r.previewMerge(list, left)
+		return r.previewImport(list, ignored)
 	}
 	policy, ok := configs.ParsePolicy(r.springOr("policy", ""))
 	if !ok {
-		r.fault(naming.Rejected("policy %s is none of ABORT, SKIP, OVERWRITE", printable(cut(r.springOr("policy", "")))))
+		r.setErr(naming.Rejected("policy %s is not one of ABORT, SKIP, OVERWRITE", printable(truncate(r.springOr("policy", "")))))
 	}
 	by := r.author()
 	if r.err != nil {
 		return r.err
 	}
 	if len(list) == 0 {
-		return r.refuseImport(nothingFound, left...)
+		return r.rejectImport(codeEmptyImport, ignored...)
 	}
 	for _, p := range list {
 		p.By = by
@@ -145,19 +148,19 @@ func (r *request) merge(list []*configs.Publish, left []string, message string) 
 		return err
 	}
 	out := struct {
-		Done    int     `json:"succCount"`
-		Skips   int     `json:"skipCount"`
-		Failed  []named `json:"failData,omitempty"`
-		Skipped []named `json:"skipData,omitempty"`
-		notTaken
-	}{Done: m.Done, Failed: namedOf(m.Failed), Skipped: namedOf(m.Skipped), notTaken: notTakenOf(left)}
+		Done    int          `json:"succCount"`
+		Skips   int          `json:"skipCount"`
+		Failed  []configName `json:"failData,omitempty"`
+		Skipped []configName `json:"skipData,omitempty"`
+		unrecognized
+	}{Done: m.Done, Failed: configNames(m.Failed), Skipped: configNames(m.Skipped), unrecognized: unrecognizedOf(ignored)}
 	if policy == configs.Skip {
 		out.Skips = len(m.Skipped)
 	}
-	return r.told(fasthttp.StatusOK, message, out)
+	return r.restResult(fasthttp.StatusOK, message, out)
 }
 
-// hasNamespace reports whether a namespace exists that others are brought to.
+// hasNamespace reports whether the target namespace of an import or clone exists.
 func (r *request) hasNamespace(id string) bool {
 	_, found := findNamespace(r.s.cfg.Settings.Namespaces(), id)
 	return found || id == ""
@@ -168,62 +171,62 @@ func (r *request) importConfigs() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := upToDate(r.s.cfg.SyncConfigs); err != nil {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err
 	}
 	if !r.hasNamespace(namespace) {
-		return r.refuseImport(noNamespace)
+		return r.rejectImport(codeNoNamespace)
 	}
-	if err := r.hold(archive.MaxMemory); err != nil {
+	if err := r.reserveMemory(archive.MaxMemory); err != nil {
 		return err
 	}
-	list, left, err := archive.Unpack(r.file, namespace)
+	list, ignored, err := archive.Unpack(r.file, namespace)
 	switch {
 	case errors.Is(err, archive.ErrNoArchive):
-		return r.refuseImport(nothingFound)
+		return r.rejectImport(codeEmptyImport)
 	case errors.Is(err, archive.ErrBadMetadata):
-		return r.refuseImport(badMetadata, left...)
+		return r.rejectImport(codeBadMetadata, ignored...)
 	case err != nil:
 		return err
 	}
-	return r.merge(list, left, "导入成功")
+	return r.importAll(list, ignored, "导入成功")
 }
 
-// maxCloned bounds how many configurations are copied at once.
+// maxCloned limits the number of configs in one clone request.
 const maxCloned = 1000
 
 func (r *request) cloneConfigs() error {
-	namespace := configs.Namespace(r.spring("tenant"))
+	namespace := configs.Namespace(r.springString("tenant"))
 	if r.err != nil {
 		return r.err
 	}
-	var asked []struct {
+	var requested []struct {
 		ID     json.Number `json:"cfgId"`
 		DataID string      `json:"dataId"`
 		Group  string      `json:"group"`
 	}
-	if err := json.Unmarshal(r.Request.Body(), &asked); err != nil {
-		return naming.Invalid(`the body must name the configurations that are to be copied, as in [{"cfgId":"1"}]`)
+	if err := json.Unmarshal(r.Request.Body(), &requested); err != nil {
+		return naming.Invalid(`the body must list the configs to clone, as in [{"cfgId":"1"}]`)
 	}
-	if err := upToDate(r.s.cfg.SyncConfigs); err != nil {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err
 	}
 	switch {
-	case len(asked) == 0:
-		return r.refuseImport(nothingAsked)
-	case len(asked) > maxCloned:
-		return naming.Invalid("%d configurations are too many, at most %d can be copied at once", len(asked), maxCloned)
+	case len(requested) == 0:
+		return r.rejectImport(codeNoneSelected)
+	case len(requested) > maxCloned:
+		return naming.Invalid("too many configs (%d): at most %d can be cloned at once", len(requested), maxCloned)
 	case !r.hasNamespace(namespace):
-		return r.refuseImport(noNamespace)
+		return r.rejectImport(codeNoNamespace)
 	}
 	var list []*configs.Publish
-	for _, a := range asked {
-		id, _ := a.ID.Int64() // what is none is unknown
+	for _, a := range requested {
+		id, _ := a.ID.Int64() // an invalid ID is treated as unknown
 		k, ok := r.s.cfg.Configs.ByID(id)
 		if !ok {
 			continue
 		}
-		if !r.mayConfig(auth.Read, k) {
+		if !r.allowsConfig(auth.Read, k) {
 			r.deny(auth.ErrNotAllowed)
 			return nil
 		}
@@ -235,5 +238,5 @@ func (r *request) cloneConfigs() error {
 			list = append(list, c.Copy(namespace, or(a.Group, c.Group), or(a.DataID, c.DataID)))
 		}
 	}
-	return r.merge(list, nil, "Clone Completed Successfully")
+	return r.importAll(list, nil, "Clone Completed Successfully")
 }

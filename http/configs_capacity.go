@@ -9,9 +9,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// shownCapacity is what Nacos shows of the limits of a group or a namespace: its defaults where nobody
-// has said anything, although neither it nor this server obeys them.
-type shownCapacity struct {
+// capacityResponse holds the limits of a group or namespace. Limits that are not set show Nacos's
+// defaults, although neither Nacos nor this server enforces those.
+type capacityResponse struct {
 	ID           *string `json:"id"`
 	Quota        int     `json:"quota"`
 	Usage        int     `json:"usage"`
@@ -24,10 +24,10 @@ type shownCapacity struct {
 	Tenant       *string `json:"tenant,omitempty"`
 }
 
-// scope returns whose limits a request is about: a group, which may be empty for everything, or a
-// namespace. fault says what is wrong, in the envelope of the API.
-func (r *request) scope() (s configs.Scope, fault string) {
-	group, tenant := r.given("group"), r.given("tenant")
+// capacityScope reads whose limits the request is about: a group ("" for the whole cluster) or a
+// namespace. If the parameters are invalid, problem is the message for the response envelope.
+func (r *request) capacityScope() (s configs.Scope, problem string) {
+	group, tenant := r.paramOrNil("group"), r.paramOrNil("tenant")
 	switch {
 	case group == nil && tenant == nil:
 		return s, "The parameter group and tenant cannot be empty at the same time"
@@ -40,20 +40,20 @@ func (r *request) scope() (s configs.Scope, fault string) {
 }
 
 func (r *request) showCapacity() error {
-	scope, fault := r.scope()
+	scope, problem := r.capacityScope()
 	if r.err != nil {
 		return r.err
 	}
-	if fault != "" {
+	if problem != "" {
 		r.SetStatusCode(fasthttp.StatusBadRequest)
-		return r.told(fasthttp.StatusBadRequest, fault, nil)
+		return r.restResult(fasthttp.StatusBadRequest, problem, nil)
 	}
 	c, used, err := r.s.cfg.Configs.Capacity(scope)
 	if err != nil {
 		return err
 	}
 	quota := 200
-	out := shownCapacity{Usage: used, MaxSize: or(c.MaxSize, 100<<10), MaxAggrCount: or(c.MaxAggrCount, 10_000), MaxAggrSize: or(c.MaxAggrSize, 1024)}
+	out := capacityResponse{Usage: used, MaxSize: or(c.MaxSize, 100<<10), MaxAggrCount: or(c.MaxAggrCount, 10_000), MaxAggrSize: or(c.MaxAggrSize, 1024)}
 	switch {
 	case scope.Namespace != "":
 		out.Tenant = &scope.Namespace
@@ -68,25 +68,25 @@ func (r *request) showCapacity() error {
 }
 
 func (r *request) setCapacity() error {
-	scope, fault := r.scope()
+	scope, problem := r.capacityScope()
 	params := [...]string{"quota", "maxSize", "maxAggrCount", "maxAggrSize"}
-	given := map[int]int{} // by position in params; the others stay
+	given := map[int]int{} // by index in params; the others are unchanged
 	for i, param := range params {
 		if len(r.optional(param)) > 0 {
 			if given[i] = r.springInt(param); given[i] < 0 {
-				r.fault(naming.Invalid("%s must not be negative", param))
+				r.setErr(naming.Invalid("%s must not be negative", param))
 			}
 		}
 	}
 	if r.err != nil {
 		return r.err
 	}
-	if fault == "" && len(given) == 0 {
-		fault = "The parameters quota, maxSize, maxAggrCount, maxAggrSize cannot be empty at the same time"
+	if problem == "" && len(given) == 0 {
+		problem = "The parameters quota, maxSize, maxAggrCount, maxAggrSize cannot be empty at the same time"
 	}
-	if fault != "" {
+	if problem != "" {
 		r.SetStatusCode(fasthttp.StatusBadRequest)
-		return r.told(fasthttp.StatusBadRequest, fault, false)
+		return r.restResult(fasthttp.StatusBadRequest, problem, false)
 	}
 	if err := r.s.cfg.Configs.UpdateCapacity(context.Background(), scope, func(c *configs.Capacity) {
 		fields := [len(params)]*int{&c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize}
@@ -100,5 +100,5 @@ func (r *request) setCapacity() error {
 	if scope.Namespace != "" {
 		what = "tenant to " + scope.Namespace
 	}
-	return r.told(fasthttp.StatusOK, "successfully updated the capacity information configuration of "+what, true)
+	return r.restResult(fasthttp.StatusOK, "successfully updated the capacity information configuration of "+what, true)
 }

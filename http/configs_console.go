@@ -11,22 +11,22 @@ import (
 	"nactor/internal/naming"
 )
 
-// What the console asks of configurations that Nacos's does not.
+// Config endpoints that only Nactor's console uses.
 
-// checkCost is how much memory it may take to read a text, for each of its bytes.
-const checkCost = 100
+// syntaxCheckCost is the most memory that parsing may use per byte of content.
+const syntaxCheckCost = 100
 
-// checkConfig tells in which line a text cannot be read as what it is said to be. With format it also
-// answers the text with the usual line breaks, if there are any.
-func (r *request) checkConfig() error {
-	kind, text, format := configs.TypeOf(r.spring("type")), r.spring("content"), r.springBool("format", false)
+// checkSyntax validates content against its declared type and reports the line of the first error.
+// With format=true it also returns the content pretty-printed, if the type supports that.
+func (r *request) checkSyntax() error {
+	kind, content, format := configs.TypeOf(r.springString("type")), r.springString("content"), r.springBool("format", false)
 	if r.err != nil {
 		return r.err
 	}
-	if len(text) > configs.MaxContent {
+	if len(content) > configs.MaxContent {
 		return naming.Rejected("invalid content, over %d bytes", configs.MaxContent)
 	}
-	if err := r.hold(int64(len(text)) * checkCost); err != nil {
+	if err := r.reserveMemory(int64(len(content)) * syntaxCheckCost); err != nil {
 		return err
 	}
 	out := struct {
@@ -35,25 +35,24 @@ func (r *request) checkConfig() error {
 		Reason    string  `json:"reason,omitempty"`
 		Formatted *string `json:"formatted,omitempty"`
 	}{Right: true}
-	if f := syntax.Check(kind, text); f != nil {
+	if f := syntax.Check(kind, content); f != nil {
 		out.Right, out.Line, out.Reason = false, f.Line, f.Reason
 	} else if format {
-		if text, ok := syntax.Format(kind, text); ok {
+		if text, ok := syntax.Format(kind, content); ok {
 			out.Formatted = &text
 		}
 	}
 	return r.result(out)
 }
 
-// listReleases answers the texts that some clients are given instead of a configuration: its beta release, and those for
-// clients that carry a tag.
-func (r *request) listReleases() error {
+// listGrayReleases lists the beta and tag releases of a config.
+func (r *request) listGrayReleases() error {
 	key := r.configKey()
 	if r.err != nil {
 		return r.err
 	}
-	type release struct {
-		Tag      string `json:"tag"` // "": the beta release
+	type grayRelease struct {
+		Tag      string `json:"tag"` // "" for the beta release
 		IPs      string `json:"betaIps"`
 		Type     string `json:"type"`
 		MD5      string `json:"md5"`
@@ -61,7 +60,7 @@ func (r *request) listReleases() error {
 		DataKey  string `json:"encryptedDataKey,omitempty"`
 		Modified int64  `json:"lastModified"`
 	}
-	out, size := []release{}, 0
+	out, size := []grayRelease{}, 0
 	published := maps.Collect(r.s.cfg.Configs.Entry(key).Published(key))
 	for _, name := range slices.SortedFunc(maps.Keys(published), func(a, b configs.Name) int { return strings.Compare(string(a.Variant), string(b.Variant)) }) {
 		if name.Variant == configs.Main {
@@ -71,34 +70,34 @@ func (r *request) listReleases() error {
 		if err != nil {
 			return err
 		}
-		if c == nil { // removed meanwhile
+		if c == nil { // removed concurrently
 			continue
 		}
 		if size += len(c.Content); size > maxPageBytes {
-			return naming.Rejected("the releases of this configuration have more than %d bytes", maxPageBytes)
+			return naming.Rejected("the gray releases of this config exceed %d bytes", maxPageBytes)
 		}
-		out = append(out, release{name.Variant.Tag(), strings.Join(c.IPs, ","), c.Type, c.MD5, c.Content, c.EncryptedDataKey, c.Modified})
+		out = append(out, grayRelease{name.Variant.Tag(), strings.Join(c.IPs, ","), c.Type, c.MD5, c.Content, c.EncryptedDataKey, c.Modified})
 	}
 	return r.result(out)
 }
 
-// previewMerge tells what an import would do with each configuration, and does nothing.
-func (r *request) previewMerge(list []*configs.Publish, left []string) error {
+// previewImport is a dry run of an import: it reports what would happen to each config.
+func (r *request) previewImport(list []*configs.Publish, ignored []string) error {
 	type item struct {
-		named
+		configName
 		Exists bool `json:"exists"`
-		Same   bool `json:"same"` // the text that is there is the same
+		Same   bool `json:"same"` // the existing content is identical
 	}
 	items := []item{}
 	for _, p := range list {
-		i := item{named: named{p.DataID, p.Group}}
+		i := item{configName: configName{p.DataID, p.Group}}
 		if e := r.s.cfg.Configs.Entry(p.Key); e != nil && e.Main != nil {
-			i.Exists, i.Same = true, e.Main.MD5 == configs.MD5(p.Content) && r.mayConfig(auth.Read, p.Key)
+			i.Exists, i.Same = true, e.Main.MD5 == configs.MD5(p.Content) && r.allowsConfig(auth.Read, p.Key)
 		}
 		items = append(items, i)
 	}
 	return r.result(struct {
 		Items []item `json:"items"`
-		notTaken
-	}{items, notTakenOf(left)})
+		unrecognized
+	}{items, unrecognizedOf(ignored)})
 }

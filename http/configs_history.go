@@ -9,8 +9,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// shownPast is an entry of the history.
-type shownPast struct {
+// historyResponse is a history entry.
+type historyResponse struct {
 	ID       string  `json:"id"`
 	LastID   int     `json:"lastId"`
 	DataID   string  `json:"dataId"`
@@ -27,34 +27,34 @@ type shownPast struct {
 	DataKey  string  `json:"encryptedDataKey,omitempty"`
 }
 
-func shownPastOf(p *configs.Past) shownPast {
+func historyResponseOf(p *configs.Past) historyResponse {
 	at := time.UnixMilli(p.Modified).Format("2006-01-02T15:04:05.000-07:00")
-	return shownPast{
+	return historyResponse{
 		ID: strconv.FormatInt(p.ID, 10), LastID: -1, DataID: p.DataID, Group: p.Group, Tenant: p.Namespace, AppName: p.AppName,
 		IP: p.By.IP, User: orNull(p.By.User), Op: string(p.Op), Created: at, Modified: at, DataKey: p.EncryptedDataKey,
 	}
 }
 
-// maxHistoryPage is Nacos's bound.
+// maxHistoryPage is Nacos's limit on the page size.
 const maxHistoryPage = 500
 
-func (r *request) listHistory() error { return historyPage(r, shownPastOf) }
+func (r *request) listHistory() error { return historyPage(r, historyResponseOf) }
 
-// historyPage answers with a page of the history, each entry as show has it.
-func historyPage[T any](r *request, show func(*configs.Past) T) error {
-	key := configs.NewKey(r.springOr("tenant", ""), "", r.spring("dataId"))
-	key.Group = r.spring("group")
+// historyPage responds with a page of the history, converting each entry with render.
+func historyPage[T any](r *request, render func(*configs.Past) T) error {
+	key := configs.NewKey(r.springOr("tenant", ""), "", r.springString("dataId"))
+	key.Group = r.springString("group")
 	no, size := max(r.intOr("pageNo", 1), 1), min(max(r.intOr("pageSize", 100), 1), maxHistoryPage)
 	if r.err != nil {
 		return r.err
 	}
-	skip := maxHistoryPage * maxPageSize // beyond any end
+	skip := maxHistoryPage * maxPageSize // past the end of any history
 	if no < maxPageSize {
 		skip = (no - 1) * size
 	}
 	var list []*configs.Past
 	total := 0
-	if key.Check() == nil { // the console asks before anybody has said for what
+	if key.Check() == nil { // the console sends the query before the user has entered a key
 		var err error
 		if list, total, err = r.s.cfg.Configs.History(key, skip, size); err != nil {
 			return err
@@ -62,7 +62,7 @@ func historyPage[T any](r *request, show func(*configs.Past) T) error {
 	}
 	items := []T{}
 	for _, p := range list {
-		items = append(items, show(p))
+		items = append(items, render(p))
 	}
 	return r.marshal(struct {
 		Total int `json:"totalCount"`
@@ -72,35 +72,35 @@ func historyPage[T any](r *request, show func(*configs.Past) T) error {
 	}{total, no, (total + size - 1) / size, items})
 }
 
-// past returns the entry of the history that a request names, which may be of any namespace; nil: there is none
-// that the caller may read.
-func (r *request) past(param string, find func(group, dataID string, id int64) (*configs.Past, error)) (*configs.Past, error) {
-	text := r.spring(param)
+// historyEntry returns the requested history entry, which may belong to any namespace. It returns
+// nil if there is none or the caller may not read it.
+func (r *request) historyEntry(param string, find func(group, dataID string, id int64) (*configs.Past, error)) (*configs.Past, error) {
+	text := r.springString(param)
 	key := r.configKey()
 	if r.err != nil {
 		return nil, r.err
 	}
 	id, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		r.fault(naming.Rejected("Failed to convert value of type 'java.lang.String' to required type 'java.lang.Long'; nested exception is java.lang.NumberFormatException: For input string: %q;caused: For input string: %q", printable(cut(text)), printable(cut(text))))
+		r.setErr(naming.Rejected("Failed to convert value of type 'java.lang.String' to required type 'java.lang.Long'; nested exception is java.lang.NumberFormatException: For input string: %q;caused: For input string: %q", printable(truncate(text)), printable(truncate(text))))
 		return nil, r.err
 	}
 	p, err := find(key.Group, key.DataID, id)
-	if err != nil || p == nil || !r.mayConfig(auth.Read, p.Key) {
+	if err != nil || p == nil || !r.allowsConfig(auth.Read, p.Key) {
 		return nil, err
 	}
 	return p, nil
 }
 
-// shownWholeOf is an entry with its text.
-func shownWholeOf(p *configs.Past) shownPast {
-	shown := shownPastOf(p)
-	shown.MD5, shown.Content = &p.MD5, &p.Content
-	return shown
+// fullHistoryResponseOf returns a history entry with its content.
+func fullHistoryResponseOf(p *configs.Past) historyResponse {
+	resp := historyResponseOf(p)
+	resp.MD5, resp.Content = &p.MD5, &p.Content
+	return resp
 }
 
-func (r *request) pastOf(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
-	p, err := r.past(param, find)
+func (r *request) respondHistoryEntry(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
+	p, err := r.historyEntry(param, find)
 	if err != nil {
 		return err
 	}
@@ -108,8 +108,8 @@ func (r *request) pastOf(param string, find func(group, dataID string, id int64)
 		r.SetContentType(plainText)
 		return nil
 	}
-	return r.marshal(shownWholeOf(p))
+	return r.marshal(fullHistoryResponseOf(p))
 }
 
-func (r *request) showPast() error     { return r.pastOf("nid", r.s.cfg.Configs.Past) }
-func (r *request) showPrevious() error { return r.pastOf("id", r.s.cfg.Configs.Previous) }
+func (r *request) showHistoryEntry() error { return r.respondHistoryEntry("nid", r.s.cfg.Configs.Past) }
+func (r *request) showPrevious() error     { return r.respondHistoryEntry("id", r.s.cfg.Configs.Previous) }

@@ -15,59 +15,59 @@ import (
 	"nactor/internal/naming"
 )
 
-// probes returns what a client of 1.x listens to.
+// probes parses the configs that a 1.x client listens to.
 func (r *request) probes() []configs.Probe {
 	list := string(r.raw("Listening-Configs"))
 	if strings.Contains(list, "%") { // some clients escape it twice
 		var err error
 		if list, err = url.QueryUnescape(list); err != nil {
-			r.fault(naming.Invalid("invalid probeModify"))
+			r.setErr(naming.Invalid("invalid probeModify"))
 			return nil
 		}
 	}
 	probes, err := configs.ParseProbes(list)
-	r.faultIf(err)
+	r.setErrIf(err)
 	return probes
 }
 
-// A held request is answered after the time that the client gives, less holdMargin for the answer to
-// arrive; not before minHold, as in Nacos, and not after maxHold.
+// A long poll ends after the client's timeout, less longPollMargin for the response to arrive. It
+// lasts at least minLongPoll, as in Nacos, and at most maxLongPoll.
 const (
-	holdMargin = 500 * time.Millisecond
-	minHold    = 10 * time.Second
-	maxHold    = 2 * time.Minute
+	longPollMargin = 500 * time.Millisecond
+	minLongPoll    = 10 * time.Second
+	maxLongPoll    = 2 * time.Minute
 )
 
-// holdTime returns for how long the client wants to wait for a change; 0: not at all.
-func (r *request) holdTime() time.Duration {
+// longPollTimeout returns how long to wait for a change, or 0 if the request is not a long poll.
+func (r *request) longPollTimeout() time.Duration {
 	text := string(r.Request.Header.Peek(longPollHeader))
 	if text == "" {
 		return 0
 	}
 	ms, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		r.fault(naming.Invalid("For input string: %q", printable(cut(text))))
+		r.setErr(naming.Invalid("For input string: %q", printable(truncate(text))))
 	}
-	return min(max(time.Duration(min(ms, maxHold.Milliseconds()))*time.Millisecond-holdMargin, minHold), maxHold)
+	return min(max(time.Duration(min(ms, maxLongPoll.Milliseconds()))*time.Millisecond-longPollMargin, minLongPoll), maxLongPoll)
 }
 
-// listenToConfigs tells a client of 1.x which of its configurations have changed: at once, or, if none
-// has, when the first does.
+// listenToConfigs responds to a 1.x client with those of its configs that have changed. If none
+// has, a long poll waits for the first change.
 func (r *request) listenToConfigs() error {
-	probes, hold := r.probes(), r.holdTime()
+	probes, timeout := r.probes(), r.longPollTimeout()
 	if r.err != nil {
 		return r.err
 	}
-	who := r.reader()
+	caller := r.configCaller()
 	var changed []configs.Probe
 	for _, p := range probes {
-		if r.s.cfg.Configs.Entry(p.Key()).MD5(who) != p.MD5 {
+		if r.s.cfg.Configs.Entry(p.Key()).MD5(caller) != p.MD5 {
 			changed = append(changed, p)
 		}
 	}
-	if hold > 0 && len(changed) == 0 && string(r.Request.Header.Peek(noHangupHeader)) != "true" {
+	if timeout > 0 && len(changed) == 0 && string(r.Request.Header.Peek(noHangupHeader)) != "true" {
 		var err error
-		if changed, err = r.awaitChange(who, probes, hold); err != nil {
+		if changed, err = r.awaitChange(caller, probes, timeout); err != nil {
 			return err
 		}
 	}
@@ -75,68 +75,67 @@ func (r *request) listenToConfigs() error {
 	if len(changed) == 0 {
 		return nil
 	}
-	r.uncached()
+	r.setNoCache()
 	list := make([]byte, 0, 64*len(changed))
 	for _, p := range changed {
 		list = configs.AppendProbe(list, p)
 	}
 	escaped := url.QueryEscape(string(list))
-	if hold > 0 {
+	if timeout > 0 {
 		r.SetBodyString(escaped + "\n")
 		return nil
 	}
-	// Who does not wait reads it in headers, the older ones in the first.
+	// A short poll gets the result in headers. Older clients read the first of the two.
 	var old strings.Builder
 	for _, p := range changed {
 		old.WriteString(p.DataID + ":" + p.Group + ";")
 	}
-	r.header(changedHeader, old.String())
-	r.header(changedNewHeader, escaped)
+	r.setHeader(changedHeader, old.String())
+	r.setHeader(changedNewHeader, escaped)
 	return nil
 }
 
-// Who listens to more than manyProbes configurations in one request takes memory from the budget, for each of them
-// about probeCost bytes.
+// A long poll for more than manyProbes configs reserves probeCost bytes per config from the memory
+// budget.
 const (
 	manyProbes = 500
 	probeCost  = 1 << 10
 )
 
-// awaitChange returns the first of the configurations that changes for the caller, or none when the
-// time is over or the server stops. The connection's own goroutine waits: it has nothing else to do
-// until this request is answered.
-func (r *request) awaitChange(who configs.Caller, probes []configs.Probe, hold time.Duration) ([]configs.Probe, error) {
-	r.Request.ReleaseBody(0) // it may be large, and all of it is read
+// awaitChange returns the first config that changes for the caller, or none on timeout or shutdown.
+// It blocks the connection's goroutine, which has nothing else to do until this request completes.
+func (r *request) awaitChange(caller configs.Caller, probes []configs.Probe, timeout time.Duration) ([]configs.Probe, error) {
+	r.Request.ReleaseBody(0) // it may be large, and is fully parsed
 	if len(probes) > manyProbes {
-		if err := r.hold(int64(len(probes)) * probeCost); err != nil {
+		if err := r.reserveMemory(int64(len(probes)) * probeCost); err != nil {
 			return nil, err
 		}
 	}
 	first := make(chan configs.Key, 1)
-	l := r.s.cfg.Configs.Listen(who, func(k configs.Key) {
+	l := r.s.cfg.Configs.Listen(caller, func(k configs.Key) {
 		select {
 		case first <- k:
 		default:
 		}
 	})
 	defer l.Close()
-	r.s.held.Add(1)
-	defer r.s.held.Add(-1)
+	r.s.longPolls.Add(1)
+	defer r.s.longPolls.Add(-1)
 	for _, p := range probes {
 		differs, err := l.Add(p.Key(), p.MD5)
 		if err != nil {
 			return nil, err
 		}
-		if differs { // a moment ago it did not
+		if differs { // changed since the first comparison
 			return []configs.Probe{p}, nil
 		}
 	}
-	away := *r.s.away.Load()
-	if err := r.checkConfigs(); err != nil {
+	released := *r.s.released.Load()
+	if err := r.checkConfigsReady(); err != nil {
 		return nil, err
 	}
-	end := time.NewTimer(hold)
-	defer end.Stop()
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
 	select {
 	case k := <-first:
 		for _, p := range probes {
@@ -144,55 +143,58 @@ func (r *request) awaitChange(who configs.Caller, probes []configs.Probe, hold t
 				return []configs.Probe{p}, nil
 			}
 		}
-	case <-away:
-		return nil, r.checkConfigs()
-	case <-end.C:
+	case <-released:
+		return nil, r.checkConfigsReady()
+	case <-timer.C:
 	case <-r.Done():
 	}
 	return nil, nil
 }
 
-// listenersAnswer is Nacos's, with its spelling.
-type listenersAnswer struct {
+// listenersResponse is Nacos's format, including its misspelling.
+type listenersResponse struct {
 	Code   int               `json:"collectStatus"`
 	Status map[string]string `json:"lisentersGroupkeyStatus"`
 }
 
-// ConfigListeners tells who listens to configurations, on all nodes that answer.
+// ConfigListeners reports the config listeners on all nodes that respond.
 type ConfigListeners interface {
-	// Of returns the checksum of what each listener to a configuration has, by address.
+	// Of returns the MD5 that each listener of a config has, by IP address.
 	Of(context.Context, configs.Key) map[string]string
-	// At returns what the clients at an address listen to, and the checksum of what they have.
+	// At returns the configs that the clients at an IP address listen to, with the MD5 that they
+	// have.
 	At(ctx context.Context, ip string) map[configs.Key]string
 }
 
-// local are the listeners of this node.
-type local struct{ *service.Service }
+// localListeners implements [ConfigListeners] for this node only.
+type localListeners struct{ *service.Service }
 
-func (l local) Of(_ context.Context, k configs.Key) map[string]string  { return l.Listeners(k) }
-func (l local) At(_ context.Context, ip string) map[configs.Key]string { return l.ListenedBy(ip) }
+func (l localListeners) Of(_ context.Context, k configs.Key) map[string]string { return l.Listeners(k) }
+func (l localListeners) At(_ context.Context, ip string) map[configs.Key]string {
+	return l.ListenedBy(ip)
+}
 
-// configListeners tells which addresses listen to a configuration, and what they have of it.
+// configListeners lists the addresses that listen to a config, with the MD5 that each has.
 func (r *request) configListeners() error {
 	key := r.configKey()
 	if r.err != nil {
 		return r.err
 	}
-	return r.marshal(listenersAnswer{fasthttp.StatusOK, r.s.cfg.Listeners.Of(context.Background(), key)})
+	return r.marshal(listenersResponse{fasthttp.StatusOK, r.s.cfg.Listeners.Of(context.Background(), key)})
 }
 
-// listenedConfigs tells what the clients at an address listen to: in the public namespace, with all=true
-// everywhere.
+// listenedConfigs lists the configs that the clients at an address listen to: in one namespace
+// (public by default), or in all with all=true.
 func (r *request) listenedConfigs() error {
-	ip := r.spring("ip")
+	ip := r.springString("ip")
 	all, tenant := r.springBool("all", false), configs.Namespace(r.springOr("tenant", ""))
 	if r.err != nil {
 		return r.err
 	}
-	out := listenersAnswer{fasthttp.StatusOK, map[string]string{}}
+	out := listenersResponse{fasthttp.StatusOK, map[string]string{}}
 	escape := strings.NewReplacer("+", "%2B", "%", "%25")
 	for k, md5 := range r.s.cfg.Listeners.At(context.Background(), ip) {
-		if !all && k.Namespace != tenant || !r.mayConfig(auth.Read, k) {
+		if !all && k.Namespace != tenant || !r.allowsConfig(auth.Read, k) {
 			continue
 		}
 		name := escape.Replace(k.DataID) + "+" + escape.Replace(k.Group)

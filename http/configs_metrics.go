@@ -2,13 +2,13 @@ package http
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// configMonitor collects the gauges of nacos_monitor that are about configurations.
+// configMonitor collects the nacos_monitor gauges of the config module.
 type configMonitor struct{ s *Server }
 
 // Describe implements [prometheus.Collector]. [monitor] describes them.
 func (configMonitor) Describe(chan<- *prometheus.Desc) {}
 
-var listenedDesc = prometheus.NewDesc("nacos_config_subscriber", "Configurations that clients of this node listen to, each counted for each client.", []string{"version"}, nil)
+var listenedDesc = prometheus.NewDesc("nacos_config_subscriber", "Config subscriptions on this node, one per client and config.", []string{"version"}, nil)
 
 // Collect implements [prometheus.Collector].
 func (m configMonitor) Collect(ch chan<- prometheus.Metric) {
@@ -16,7 +16,7 @@ func (m configMonitor) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(monitorDesc, prometheus.GaugeValue, float64(v), "config", name)
 	}
 	gauge("configCount", m.s.cfg.Configs.Total())
-	gauge("longPolling", int(m.s.held.Load()))
+	gauge("longPolling", int(m.s.longPolls.Load()))
 	reads, publications := m.s.cfg.Configs.Served()
 	gauge("getConfig", int(reads))
 	gauge("publish", int(publications))

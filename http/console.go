@@ -15,11 +15,11 @@ func (r *request) liveness() error {
 	return nil
 }
 
-// readiness says whether this node can serve. A state that an operator has set does not count, as
-// in Nacos: a cluster that was made read-only is there to be read.
+// readiness reports whether this node can serve. As in Nacos, an operator's status override is
+// ignored: a cluster that was made read-only must still get reads.
 func (r *request) readiness() error {
 	if st := r.s.cfg.Members.Status(); st.State != "UP" {
-		r.SetStatusCode(fasthttp.StatusServiceUnavailable) // Nacos answers 500, which reads as a fault
+		r.SetStatusCode(fasthttp.StatusServiceUnavailable) // Nacos returns 500, which looks like a server error
 		text := "Naming is not in readiness"
 		if st.Reason != "" {
 			text += ": " + st.Reason
@@ -31,14 +31,14 @@ func (r *request) readiness() error {
 	return nil
 }
 
-// health is readiness in the form of Spring Boot, which load balancers and compose files ask for.
+// health is readiness in Spring Boot's format, which load balancers and compose files probe.
 func (r *request) health() error {
 	if r.s.cfg.Members.Status().State != "UP" {
 		r.SetStatusCode(fasthttp.StatusServiceUnavailable)
 		r.json(append(r.begin(), `{"status":"DOWN"}`...))
 		return nil
 	}
-	if r.s.cfg.Database() != nil { // which services do not need, and readers of configurations neither
+	if r.s.cfg.Database() != nil { // still UP: naming and config reads do not need the database
 		r.json(append(r.begin(), `{"status":"UP","components":{"db":{"status":"DOWN"}}}`...))
 		return nil
 	}
@@ -46,12 +46,12 @@ func (r *request) health() error {
 	return nil
 }
 
-// consolePath is where the files of the web console are; the page itself is at the context path, and
-// where bookmarks of Nacos's have it.
+// consolePath is the prefix of the web console's files. The page itself is served at the context
+// path, and at index.html for bookmarks from Nacos.
 const consolePath = contextPath + "/console/"
 
-// console answers with a file of the web console, and reports whether there is one at path.
-func (r *request) console(path string) bool {
+// serveConsole responds with a file of the web console. It returns false if there is none at path.
+func (r *request) serveConsole(path string) bool {
 	name, ok := strings.CutPrefix(path, consolePath)
 	if path == contextPath+"/" || path == contextPath+"/index.html" {
 		name, ok = "index.html", true
@@ -63,7 +63,7 @@ func (r *request) console(path string) bool {
 	h := &r.Response.Header
 	h.Set(fasthttp.HeaderContentSecurityPolicy, console.Policy)
 	h.Set(fasthttp.HeaderReferrerPolicy, "same-origin")
-	h.Set(fasthttp.HeaderCacheControl, "no-cache") // ask each time: the answer is mostly 304
+	h.Set(fasthttp.HeaderCacheControl, "no-cache") // always revalidate; the response is usually 304
 	h.Set(fasthttp.HeaderETag, f.Tag)
 	h.Set(fasthttp.HeaderVary, fasthttp.HeaderAcceptEncoding)
 	if string(r.Request.Header.Peek(fasthttp.HeaderIfNoneMatch)) == f.Tag {
@@ -80,10 +80,10 @@ func (r *request) console(path string) bool {
 	return true
 }
 
-// openAPI answers the description of the API.
+// openAPI serves the OpenAPI document.
 func (r *request) openAPI() error {
 	if r.s.cfg.OpenAPI == nil {
-		r.refuse(fasthttp.StatusNotFound, "No message available")
+		r.springError(fasthttp.StatusNotFound, "No message available")
 		return nil
 	}
 	r.SetContentType("application/yaml")
@@ -103,10 +103,11 @@ func (r *request) serverState() error {
 	} else {
 		b = wire.AppendString(b, f)
 	}
-	// Later consoles ask whether there is a login, and whether its first user is still to be made.
+	// Later Nacos consoles check whether login is required and whether the first user has yet to be
+	// created.
 	control := r.s.cfg.Access
 	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
-	if id := r.s.cfg.Bridge.BridgeID(); id != "" { // ours: two bridges between the same servers would never let go of anything
+	if id := r.s.cfg.Bridge.BridgeID(); id != "" { // Nactor only: two bridges between the same servers would keep instances alive forever
 		b = wire.AppendString(append(b, `,"bridge":`...), id)
 	}
 	r.json(append(b, '}'))

@@ -10,7 +10,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// members are all nodes, in the order in which Nacos shows them.
+// members returns all nodes, in Nacos's order.
 func (s *Server) members() []Member {
 	list := slices.Clone(s.cfg.Members.Members())
 	slices.SortFunc(list, func(a, b Member) int { return strings.Compare(a.Address(), b.Address()) })
@@ -18,7 +18,7 @@ func (s *Server) members() []Member {
 }
 
 func (r *request) clusterSelf() error {
-	return r.result(r.s.cfg.Members.Self().shown())
+	return r.result(r.s.cfg.Members.Self().response())
 }
 
 func (r *request) clusterNodes() error {
@@ -32,7 +32,7 @@ func (r *request) clusterNodes() error {
 			list = append(list, m)
 		}
 	}
-	return r.result(shownMembers(list))
+	return r.result(memberResponses(list))
 }
 
 func (r *request) clusterSimpleNodes() error {
@@ -45,15 +45,15 @@ func (r *request) clusterSimpleNodes() error {
 	return r.result(list)
 }
 
-// removeTimeout bounds how long a removal is waited for; a CLI waits a little longer.
+// removeTimeout limits the wait for a removal. The CLI waits slightly longer.
 const removeTimeout = 4 * time.Second
 
-// removeMembers removes dead members for good: a JSON array of ip:port, as in Nacos, or ids.
-// Nacos takes whoever is named off its list, the living too.
+// removeMembers permanently removes dead members. The body is a JSON array of ip:port, as in Nacos,
+// or of IDs. Nacos removes live members too.
 func (r *request) removeMembers() error {
 	var names []string
 	if err := json.Unmarshal(r.Request.Body(), &names); err != nil || len(names) == 0 {
-		return naming.Invalid(`the body must name the dead members that are to be removed for good, as in ["10.0.0.3:8848"]`)
+		return naming.Invalid(`the body must list the dead members to remove permanently, as in ["10.0.0.3:8848"]`)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()
@@ -63,7 +63,7 @@ func (r *request) removeMembers() error {
 	return r.result("ok")
 }
 
-// idInfo tells of generators of ids, of which there are none.
+// idInfo lists the ID generators; there are none.
 func (r *request) idInfo() error { return r.result(struct{}{}) }
 
 func (r *request) clusterHealth() error { return r.result(r.s.cfg.Members.Self().State) }

@@ -1,10 +1,10 @@
-// Package http is the front door for clients of the HTTP API: Nacos 1.x SDKs, the console,
-// operators, scripts. It translates requests into commands of package naming and answers
-// in Nacos's words; it never decides what a command does.
+// Package http serves the HTTP API to Nacos 1.x SDKs, the console, operators and scripts. It
+// translates requests into commands of package naming and renders responses as Nacos does. It never
+// decides what a command does.
 //
-// Whatever outlives a request is copied out of it first: fasthttp uses its buffers again.
+// Anything that outlives a request is copied out of it first, because fasthttp reuses its buffers.
 // No *fasthttp.RequestCtx leaves this package, not even as a context.
 //
-// The paths /v1 and /v2 are versions of the API and have nothing to do with V1 and V2 of
-// package naming, the structures that a service may be kept in.
+// The path prefixes /v1 and /v2 are API versions. They are unrelated to V1 and V2 of package
+// naming, the data models in which a service may be stored.
 package http

@@ -14,10 +14,10 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// fail answers an error that a handler returned. This is the one place where kinds become
-// status codes: a packaged Nacos answers 400 to illegal arguments and 500 to all else that
-// its handlers throw, the message between "caused: " and ";". A message may hold a chain
-// of causes, joined as Nacos does.
+// fail writes the response for a handler's error. It is the only place that maps error kinds to
+// status codes. A packaged Nacos returns 400 for illegal arguments and 500 for any other exception,
+// with the message between "caused: " and ";". A message may contain a chain of causes, joined as
+// in Nacos.
 func (r *request) fail(err error) {
 	status := fasthttp.StatusInternalServerError
 	body := "caused: " + err.Error() + ";"
@@ -25,12 +25,12 @@ func (r *request) fail(err error) {
 	case naming.KindInvalid:
 		status = fasthttp.StatusBadRequest
 	case naming.KindUnavailable:
-		// Not Nacos's: it would keep the client waiting. Clients try another server.
+		// Nacos would keep the client waiting instead. On 503, clients try another server.
 		status, body = fasthttp.StatusServiceUnavailable, err.Error()
 	case naming.KindInternal:
 		var known *naming.Error
 		if !errors.As(err, &known) {
-			r.s.cfg.Logger.Error("request failed", "method", string(r.Method()), "path", cut(string(r.Path())), "error", err)
+			r.s.cfg.Logger.Error("request failed", "method", string(r.Method()), "path", truncate(string(r.Path())), "error", err)
 		}
 	}
 	r.Response.ResetBody()
@@ -39,12 +39,12 @@ func (r *request) fail(err error) {
 		r.failV2(err)
 		return
 	}
-	// Never HTML: the message may repeat what the client sent.
+	// Never HTML: the message may echo client input.
 	r.SetContentType(plainText)
 	r.SetBodyString(printable(body))
 }
 
-// printable replaces what is no text in what a client sent: broken UTF-8 and control characters.
+// printable replaces invalid UTF-8 and control characters in client input.
 func printable(s string) string {
 	return strings.Map(func(c rune) rune {
 		if unicode.IsControl(c) {
@@ -54,10 +54,10 @@ func printable(s string) string {
 	}, strings.ToValidUTF8(s, "?"))
 }
 
-// refuse answers as Spring Boot does when a request finds no handler: a page for those who
-// prefer HTML, among them the JDK's client, else JSON.
-func (r *request) refuse(status int, message string) {
-	path := cut(string(r.URI().PathOriginal()))
+// springError responds with Spring Boot's default error page: HTML for clients that prefer it, such
+// as the JDK's, and JSON otherwise.
+func (r *request) springError(status int, message string) {
+	path := truncate(string(r.URI().PathOriginal()))
 	reason := fasthttp.StatusMessage(status)
 	r.enveloped = false
 	r.Response.ResetBody()
@@ -79,12 +79,12 @@ func (r *request) refuse(status int, message string) {
 	r.json(append(b, '}'))
 }
 
-// prefersHTML reports whether the client asks for HTML first.
+// prefersHTML reports whether the Accept header lists HTML first.
 func (r *request) prefersHTML() bool {
 	return bytes.HasPrefix(r.Request.Header.Peek(fasthttp.HeaderAccept), []byte("text/html"))
 }
 
-// notFound answers what no route takes.
+// notFound handles requests that match no route.
 func (s *Server) notFound(r *request) {
 	path := string(r.URI().PathOriginal())
 	method := string(r.Method())
@@ -94,32 +94,32 @@ func (s *Server) notFound(r *request) {
 			r.SetStatusCode(fasthttp.StatusFound)
 			return
 		}
-		if r.console(path) {
+		if r.serveConsole(path) {
 			return
 		}
 	}
-	if betweenServers(path) {
-		r.refuse(fasthttp.StatusNotImplemented, trafficOfNacos)
+	if isPeerPath(path) {
+		r.springError(fasthttp.StatusNotImplemented, peerRejectedMessage)
 		return
 	}
-	if inNaming(path) {
-		r.refuse(fasthttp.StatusNotImplemented, "no such api:"+method+":"+cut(path))
+	if isNamingPath(path) {
+		r.springError(fasthttp.StatusNotImplemented, "no such api:"+method+":"+truncate(path))
 		return
 	}
 	if allow := s.methods[trimSlash(path)]; allow != "" {
-		if method == fasthttp.MethodOptions { // Spring's answer; the route check of the naming API has none
+		if method == fasthttp.MethodOptions { // as Spring does; the naming API's route check does not
 			r.Response.Header.Set(fasthttp.HeaderAllow, strings.ReplaceAll(allow, "GET", "GET, HEAD")+", OPTIONS")
 			return
 		}
 		r.Response.Header.Set(fasthttp.HeaderAllow, allow)
-		r.refuse(fasthttp.StatusMethodNotAllowed, "Request method '"+method+"' not supported")
+		r.springError(fasthttp.StatusMethodNotAllowed, "Request method '"+method+"' not supported")
 		return
 	}
-	r.refuse(fasthttp.StatusNotFound, "No message available")
+	r.springError(fasthttp.StatusNotFound, "No message available")
 }
 
-// cut shortens what a client sent before an answer or a log repeats it.
-func cut(s string) string {
+// truncate shortens client input before it is echoed in a response or a log.
+func truncate(s string) string {
 	if len(s) <= maxEcho {
 		return s
 	}

@@ -9,10 +9,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// gate is Nacos's traffic filter on the naming API: URLs that an operator closed, then the
-// state of the server. It reports whether the request may pass. What an operator closed must not
-// close the way to open it again: the switches are not limited, nor subject to a state that a
-// switch has set.
+// gate is Nacos's traffic filter for the naming API. It checks the URLs that an operator has
+// blocked, then the server status, and reports whether the request may proceed. The switches
+// endpoint is exempt from blocked URLs and from a status override, so that operators cannot lock
+// themselves out.
 func (r *request) gate(switches bool) bool {
 	sw := r.s.cfg.Settings.Switches()
 	if len(sw.LimitedURLMap) > 0 && !switches {
@@ -23,7 +23,7 @@ func (r *request) gate(switches bool) bool {
 		longest := ""
 		for prefix := range sw.LimitedURLMap {
 			if len(prefix) > len(longest) && strings.HasPrefix(target, prefix) {
-				longest = prefix // Nacos takes any
+				longest = prefix // Nacos picks an arbitrary match
 			}
 		}
 		if longest != "" {
@@ -41,7 +41,7 @@ func (r *request) gate(switches bool) bool {
 		return true // as in Nacos
 	case st.State == "WRITE_ONLY" && !get, st.State == "READ_ONLY" && get:
 		return true
-	case st.State == "STARTING" && r.substituted():
+	case st.State == "STARTING" && r.forwardWhileStarting():
 		return false
 	}
 	text := "server is " + st.State + "now, please try again later!"
@@ -54,13 +54,14 @@ func (r *request) gate(switches bool) bool {
 	return false
 }
 
-// listsServices reports whether a query is about all services. Another node that copies them would take it for
-// the end of all that a node does not list which has just started at the address of another one.
+// listsServices reports whether a path lists all services. A starting node must not serve such a
+// list to peers: if it has just taken over another node's address, a peer that syncs from it would
+// treat every missing service as deleted.
 func listsServices(path []byte) bool {
 	return bytes.HasPrefix(path, []byte(contextPath+"/v1/ns/catalog/")) || string(path) == contextPath+"/v1/ns/service/names"
 }
 
-// status is the state of the server: the operator's word if there is one.
+// status returns the server status, or the operator's override if there is one.
 func (s *Server) status() Status {
 	if sw := s.cfg.Settings.Switches(); overridden(sw) {
 		return Status{State: *sw.OverriddenServerStatus}
@@ -68,7 +69,7 @@ func (s *Server) status() Status {
 	return s.cfg.Members.Status()
 }
 
-// overridden reports whether an operator has set the state of the server.
+// overridden reports whether an operator has overridden the server status.
 func overridden(sw *naming.Switches) bool {
 	return sw.OverriddenServerStatus != nil && strings.TrimSpace(*sw.OverriddenServerStatus) != ""
 }

@@ -77,7 +77,7 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 	d := readDocument(t)
 	all := goldens(t)
 	refused := map[string]bool{} // never a success
-	for _, rt := range foreign() {
+	for _, rt := range unsupportedRoutes() {
 		refused[rt.method+" "+rt.path] = rt.path != "/v1/core/cluster/report"
 	}
 	for _, rt := range routes() {
@@ -162,7 +162,7 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path, "")
 		told := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") // why it is down
-		if gated := aboutServices(rt.path) && !told; gated != (a.body == "server is DOWNnow, please try again later!") {
+		if gated := needsNamingData(rt.path) && !told; gated != (a.body == "server is DOWNnow, please try again later!") {
 			t.Errorf("%s %s: %v", rt.method, rt.path, a)
 		}
 	}

@@ -5,20 +5,20 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// updateCluster creates or replaces what is said about one cluster of a service.
+// updateCluster creates or replaces the settings of one cluster of a service.
 func (r *request) updateCluster() error {
 	cluster := naming.ClusterMeta{Name: r.requiredName("clusterName")}
 	key := r.key()
-	port := r.requiredLenient("checkPort")
+	port := r.requiredLenientInt("checkPort")
 	use := r.required("useInstancePort4Check")
 	checker := r.required("healthChecker")
 	if r.err == nil {
-		r.faultIf(checkText("healthChecker", checker))
+		r.setErrIf(checkUTF8("healthChecker", checker))
 	}
 	if r.err == nil {
 		var err error
 		cluster.Checker, err = wire.ParseChecker(string(checker))
-		r.faultIf(err)
+		r.setErrIf(err)
 	}
 	cluster.Metadata = r.metadata()
 	if r.err != nil {
@@ -34,16 +34,16 @@ func (r *request) updateCluster() error {
 	return r.doOK(key, naming.UpdateCluster{Cluster: cluster})
 }
 
-// setHealth sets the health of a persistent instance that nobody else checks.
+// setHealth sets the health of a persistent instance that has no health check.
 func (r *request) setHealth() error {
 	flag := r.optional("healthy")
 	if len(flag) == 0 {
 		flag = r.optional("valid")
 	}
 	if len(flag) == 0 {
-		r.fault(r.missing("healthy", naming.Invalid("Param 'healthy' is required.")))
+		r.setErr(r.missing("healthy", naming.Invalid("Param 'healthy' is required.")))
 	}
-	healthy := r.loose("healthy", r.loose("valid", false))
+	healthy := r.looseBool("healthy", r.looseBool("valid", false))
 	key, addr := r.key(), r.addr()
 	if r.err != nil {
 		return r.err

@@ -8,10 +8,10 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// do carries out a command. The registry bounds the time it takes.
+// do executes a command. The registry enforces the timeout.
 func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if r.structure != 0 {
-		cmd = naming.InStructure{Structure: r.structure, Command: cmd}
+	if r.dataModel != 0 {
+		cmd = naming.InStructure{Structure: r.dataModel, Command: cmd}
 	}
 	registry := r.s.cfg.Registry
 	if r.registry != nil {
@@ -20,7 +20,7 @@ func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) 
 	return registry.Do(context.Background(), key, cmd)
 }
 
-// doOK carries out a command that is answered with "ok".
+// doOK executes a command and responds with "ok".
 func (r *request) doOK(key naming.Key, cmd naming.Command) error {
 	if _, err := r.do(key, cmd); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (r *request) updateInstance() error {
 	if r.err != nil {
 		return r.err
 	}
-	if r.is142() && !r.java() {
+	if r.is142() && !r.isJavaClient() {
 		return r.doOK(key, naming.Register{Instance: in})
 	}
 	return r.doOK(key, naming.Update{Addr: in.Addr(), Ephemeral: in.Ephemeral,
@@ -88,15 +88,15 @@ func (r *request) instance() (naming.Key, *naming.Instance) {
 	in := &naming.Instance{
 		IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster,
 		Weight:    r.weight(1),
-		Enabled:   r.loose("enabled", r.loose("enable", true)),
-		Healthy:   r.loose("healthy", true),
-		Ephemeral: r.loose("ephemeral", r.s.cfg.Settings.Switches().DefaultInstanceEphemeral),
+		Enabled:   r.looseBool("enabled", r.looseBool("enable", true)),
+		Healthy:   r.looseBool("healthy", true),
+		Ephemeral: r.looseBool("ephemeral", r.s.cfg.Settings.Switches().DefaultInstanceEphemeral),
 		Metadata:  r.metadata(),
 	}
 	return key, in
 }
 
-// addr reads ip, port and cluster of an instance.
+// addr reads the IP, port and cluster of an instance.
 func (r *request) addr() naming.Addr {
 	a := naming.Addr{IP: r.requiredName("ip")}
 	port := r.required("port")
@@ -104,13 +104,13 @@ func (r *request) addr() naming.Addr {
 		a.Port = r.portOf(port)
 	}
 	a.Cluster = r.cluster()
-	r.faultIf(a.Check())
+	r.setErrIf(a.Check())
 	return a
 }
 
 func (r *request) portOf(b []byte) int {
 	n, err := parseInt(string(b))
-	r.faultIf(err)
+	r.setErrIf(err)
 	return n
 }
 
@@ -126,9 +126,9 @@ func (r *request) weight(def float64) float64 {
 	}
 	w, err := parseDouble(string(b))
 	if err == nil {
-		err = withCode(weightError, naming.CheckWeight(w))
+		err = withCode(codeWeightError, naming.CheckWeight(w))
 	}
-	r.faultIf(err)
+	r.setErrIf(err)
 	return w
 }
 
@@ -141,13 +141,13 @@ func (r *request) showInstance() error {
 	return nil
 }
 
-// findInstance returns the instance that a request names.
+// findInstance returns the requested instance.
 func (r *request) findInstance() (naming.Key, *naming.Instance, error) {
 	key, addr := r.key(), r.addr()
 	if r.err != nil {
 		return key, nil, r.err
 	}
-	v, err := r.detail(key, naming.NotFound("no service %s found!", key.Grouped()))
+	v, err := r.viewOrNotFound(key, naming.NotFound("no service %s found!", key.Grouped()))
 	if err != nil {
 		return key, nil, err
 	}

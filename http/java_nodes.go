@@ -13,68 +13,76 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// JavaNodes are the listed members of this cluster that are Java's; see package distro/observer.
+// JavaNodes gives access to the listed members of this cluster that run Java Nacos; see package
+// distro/observer.
 type JavaNodes interface {
-	// Lead reports whether they decide about naming data. It is asked for each write.
+	// Lead reports whether the Java nodes are authoritative for naming data. It is called for every
+	// write.
 	Lead() bool
-	// KeepConfigurations reports whether they lead, and keep configurations in themselves and not in a
-	// database that this cluster shares.
+	// KeepConfigurations reports whether they lead and keep configs in embedded storage, rather
+	// than in a database shared with this cluster.
 	KeepConfigurations() bool
-	// KeepAccounts reports the same of users, where clients have to sign in.
+	// KeepAccounts reports the same for users, if authentication is enabled.
 	KeepAccounts() bool
-	// Substitute reports whether they can answer for this node while it starts.
+	// Substitute reports whether they can serve requests for this node while it starts.
 	Substitute() bool
-	// SetLead has them lead, or this cluster. Kind [naming.KindInvalid] when that cannot be.
+	// SetLead hands the lead to the Java nodes or to this cluster. It returns a
+	// [naming.KindInvalid] error if that is not possible.
 	SetLead(ctx context.Context, java bool) error
-	// For returns the addresses of those that live, the one first that is responsible for a service.
+	// For returns the addresses of the live Java nodes, starting with the one responsible for a
+	// service.
 	For(naming.Key) []string
-	// Written tells that one of them has carried out a write about a service, or has removed it.
+	// Written records that a Java node has applied a write to a service, or removed it.
 	Written(key naming.Key, removed bool)
-	// Listed reports whether a listed node is at an address that can be one of Java.
+	// Listed reports whether an address belongs to a listed node that may be a Java node.
 	Listed(netip.Addr) bool
-	// Registry carries out what they send here because they take this node for responsible.
+	// Registry executes the writes that Java nodes forward because they consider this node
+	// responsible.
 	naming.Registry
-	// Store tells how far this node is with making the cluster's store.
+	// Store returns this node's progress in creating the cluster's store.
 	Store() string
 
-	// What Java nodes send each other, see package distro. Bodies are as they come and go.
+	// The Distro messages between Java nodes; see package distro. Bodies are passed through
+	// unparsed.
 	TakeDatums(body []byte) error
 	TakeChecksums(source string, body []byte) error
 	TakeStatus(body []byte) error
-	Datum(body []byte) ([]byte, error) // the lists that the body names
-	Datums() ([]byte, error)           // all
-	// Refusal is the answer to their reports that keeps this node from being responsible.
+	Datum(body []byte) ([]byte, error) // the instance lists that the body names
+	Datums() ([]byte, error)           // all instance lists
+	// Refusal returns the response to a member report that keeps Java nodes from making this node
+	// responsible.
 	Refusal() (status int, header, value, body string)
 }
 
-// Where Java nodes lead, this node sends on what clients and operators write, in the words of the
-// client: a Java node that is not responsible sends it on itself.
+// While Java nodes lead, this node forwards writes unchanged, as if it were the client. A Java node
+// that is not responsible for the service then forwards the request itself.
 
 const (
-	sendOnTime  = naming.MaxRequestTime
-	askTime     = 2 * time.Second // as Java nodes ask each other
-	sendOnPause = 100 * time.Millisecond
-	redirected  = "receive invalid redirect request"
+	forwardDeadline   = naming.MaxRequestTime
+	forwardTimeout    = 2 * time.Second // as between Java nodes
+	forwardRetryDelay = 100 * time.Millisecond
+	invalidRedirect   = "receive invalid redirect request"
 )
 
-// sendOn has a write of naming data carried out by a Java node, where those lead, and answers what that
-// one says. False: it is to be carried out here.
-func (r *request) sendOn() bool {
+// forwardWrite forwards a naming write to a Java node, if those lead, and relays the response. It
+// returns false if the write is to be executed locally.
+func (r *request) forwardWrite() bool {
 	java := r.s.cfg.JavaNodes
 	switch {
 	case java == nil:
 		return false
-	case r.betweenNodes():
-		// A Java node still takes this node for responsible. To send it back would be an error there.
+	case r.forwardedByJava():
+		// A Java node still considers this node responsible. It would reject the request if we sent
+		// it back.
 		r.registry = java
 		return false
 	case !java.Lead():
 		return false
 	}
 	key := r.key()
-	r.err = nil // what is wrong with a request, Java says
-	if !r.askJava(key, askTime) {
-		return false // the last one has gone, and this cluster has taken over
+	r.err = nil // let the Java node report invalid parameters
+	if !r.proxyToJava(key, forwardTimeout) {
+		return false // the last Java node has left, and this cluster has taken over
 	}
 	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !strings.HasSuffix(string(r.Path()), "/beat") {
 		java.Written(key, r.IsDelete() && strings.HasSuffix(string(r.Path()), "/v1/ns/service"))
@@ -82,11 +90,11 @@ func (r *request) sendOn() bool {
 	return true
 }
 
-// keptByJava returns what tells whether Java nodes keep in themselves what a route is about; nil: they
-// never do.
-func keptByJava(path string) func(JavaNodes) bool {
+// storedByJava returns a function that reports whether Java nodes keep a route's data in embedded
+// storage, or nil if they never do.
+func storedByJava(path string) func(JavaNodes) bool {
 	switch {
-	case inConfigs(contextPath + path), strings.HasPrefix(path, "/v1/console/namespaces"), strings.HasPrefix(path, "/v2/console/namespace"):
+	case isConfigPath(contextPath + path), strings.HasPrefix(path, "/v1/console/namespaces"), strings.HasPrefix(path, "/v2/console/namespace"):
 		return JavaNodes.KeepConfigurations
 	case strings.HasPrefix(path, "/v1/auth/") && path != firstAdminPath:
 		return JavaNodes.KeepAccounts
@@ -94,30 +102,31 @@ func keptByJava(path string) func(JavaNodes) bool {
 	return nil
 }
 
-// passOn has a Java node answer a request about something that those keep in themselves. False: it is to
-// be answered here.
-func (r *request) passOn(kept func(JavaNodes) bool) bool {
+// forwardIfStoredByJava forwards a request for data that is in the Java nodes' embedded storage. It
+// returns false if the request is to be handled locally.
+func (r *request) forwardIfStoredByJava(stored func(JavaNodes) bool) bool {
 	java := r.s.cfg.JavaNodes
-	if java == nil || kept == nil || !kept(java) || r.betweenNodes() {
+	if java == nil || stored == nil || !stored(java) || r.forwardedByJava() {
 		return false
 	}
-	return r.askJava(naming.Key{}, heldTime)
+	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
 }
 
-// substituted has a Java node answer while this node starts and has not copied everything from them.
-func (r *request) substituted() bool {
+// forwardWhileStarting forwards a request to a Java node while this node starts and has not
+// finished syncing.
+func (r *request) forwardWhileStarting() bool {
 	java := r.s.cfg.JavaNodes
-	return java != nil && java.Substitute() && r.askJava(naming.Key{}, askTime)
+	return java != nil && java.Substitute() && r.proxyToJava(naming.Key{}, forwardTimeout)
 }
 
-// heldTime is longer than a Java node holds a request that waits for a change.
-const heldTime = 40 * time.Second
+// forwardLongPollTimeout is longer than a Java node holds a long poll.
+const forwardLongPollTimeout = 40 * time.Second
 
-// askJava has a Java node answer a request, the one first that is responsible for key. False: they do
-// not lead any more.
-func (r *request) askJava(key naming.Key, each time.Duration) bool {
+// proxyToJava proxies the request to a Java node, trying the one responsible for key first. timeout
+// applies to each attempt. It returns false if Java nodes no longer lead.
+func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 	if r.v2 {
-		r.fail(naming.Unavailable("Java nodes lead this cluster, and theirs is the API v1 alone: ask below /nacos/v1"))
+		r.fail(naming.Unavailable("Java nodes lead this cluster, and they support only the v1 API: use /nacos/v1"))
 		return true
 	}
 	java := r.s.cfg.JavaNodes
@@ -129,16 +138,16 @@ func (r *request) askJava(key naming.Key, each time.Duration) bool {
 	for _, h := range []string{fasthttp.HeaderConnection, fasthttp.HeaderAcceptEncoding, fasthttp.HeaderExpect} {
 		req.Header.Del(h)
 	}
-	pause := time.NewTicker(sendOnPause)
-	defer pause.Stop()
-	for end := r.Time().Add(sendOnTime); time.Now().Before(end); <-pause.C {
+	retry := time.NewTicker(forwardRetryDelay)
+	defer retry.Stop()
+	for end := r.Time().Add(forwardDeadline); time.Now().Before(end); <-retry.C {
 		for _, address := range java.For(key) {
 			req.SetRequestURI("http://" + address + target)
-			if err := r.s.upstream.DoTimeout(req, res, each); err != nil || !final(res) {
+			if err := r.s.upstream.DoTimeout(req, res, timeout); err != nil || !isFinalResponse(res) {
 				continue
 			}
 			r.SetStatusCode(res.StatusCode())
-			for _, h := range []string{"Content-MD5", "Last-Modified", "Config-Type"} { // of a configuration
+			for _, h := range []string{"Content-MD5", "Last-Modified", "Config-Type"} { // config headers
 				if v := res.Header.Peek(h); len(v) > 0 {
 					r.Response.Header.SetBytesV(h, v)
 				}
@@ -151,82 +160,82 @@ func (r *request) askJava(key naming.Key, each time.Duration) bool {
 			return false
 		}
 	}
-	r.fail(naming.Unavailable("no Java node has answered in time, and those lead this cluster; try again"))
+	r.fail(naming.Unavailable("Java nodes lead this cluster, and none responded in time; try again"))
 	return true
 }
 
-// final reports whether a Java node's answer is the client's. Another one may have a better answer
-// while this one starts, or while they differ on who is responsible.
-func final(res *fasthttp.Response) bool {
+// isFinalResponse reports whether a Java node's response should be relayed to the client. If that
+// node is starting, or the nodes disagree on which is responsible, another one is tried.
+func isFinalResponse(res *fasthttp.Response) bool {
 	switch status, body := res.StatusCode(), res.Body(); {
-	case bytes.Contains(body, []byte(redirected)):
+	case bytes.Contains(body, []byte(invalidRedirect)):
 		return false
 	case status == fasthttp.StatusInternalServerError:
-		return bytes.HasPrefix(body, []byte("caused:")) // else it is stopping
+		return bytes.HasPrefix(body, []byte("caused:")) // otherwise the node is shutting down
 	default:
 		return status < fasthttp.StatusInternalServerError
 	}
 }
 
-// fromNode reports whether a request comes from the machine of a listed node, and not through a proxy
-// there: that one may speak for anybody.
+// fromNode reports whether a request comes from the host of a listed node, and not through a proxy
+// on that host, which could relay anyone's request.
 func (r *request) fromNode() bool { return !r.proxied() && r.fromListed() }
 
 func (r *request) fromListed() bool {
-	return r.s.cfg.JavaNodes != nil && r.s.cfg.JavaNodes.Listed(r.from())
+	return r.s.cfg.JavaNodes != nil && r.s.cfg.JavaNodes.Listed(r.remoteIP())
 }
 
-// betweenNodes reports whether a Java node has sent on a client's request, with the client's headers: they
-// may name a proxy.
-func (r *request) betweenNodes() bool {
+// forwardedByJava reports whether a Java node has forwarded a client's request. Such a request
+// keeps the client's headers, which may include proxy headers.
+func (r *request) forwardedByJava() bool {
 	return r.s.cfg.JavaNodes != nil && bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) && r.fromListed()
 }
 
-// admittedByJava reports whether a Java node has sent on the request of a client, whom it has let in itself.
-// Where the servers have an identity, it shows that.
-func (r *request) admittedByJava() bool {
-	return r.betweenNodes() && len(r.s.cfg.JavaNodes.For(naming.Key{})) > 0 && r.s.cfg.JavaNodes.Substitute() && (r.s.cfg.Identity.Value == "" || r.identified())
+// authorizedByJava reports whether a Java node has forwarded a client's request that it has
+// authorized itself. If a server identity is configured, the request must carry it.
+func (r *request) authorizedByJava() bool {
+	return r.forwardedByJava() && len(r.s.cfg.JavaNodes.For(naming.Key{})) > 0 && r.s.cfg.JavaNodes.Substitute() && (r.s.cfg.Identity.Value == "" || r.hasServerIdentity())
 }
 
-// nodeRoutes are what Java nodes ask of each other. All others are told that there is nothing for them.
-func nodeRoutes() []route {
+// peerRoutes returns the routes that Java nodes call on each other. Other callers are rejected.
+func peerRoutes() []route {
 	const get, post, put = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
-	for1x := func(method, path string, handle, refuse func(*request) error) route {
-		return route{method, path, refused, func(r *request) error {
+	peerRoute := func(method, path string, handle, reject func(*request) error) route {
+		return route{method, path, unsupported, func(r *request) error {
 			if r.fromNode() {
 				return handle(r)
 			}
-			return refuse(r)
+			return reject(r)
 		}}
 	}
 	status := func(r *request) error { r.text("ok"); return nil }
 	return []route{
-		for1x(put, datumPath, (*request).takeDatums, (*request).otherMake),
-		for1x(get, datumPath, (*request).giveDatum, (*request).otherMake),
-		for1x(get, "/v1/ns/distro/datums", (*request).giveDatums, (*request).otherMake),
-		for1x(put, "/v1/ns/distro/checksum", (*request).takeChecksums, (*request).otherMake),
-		for1x(post, "/v1/ns/service/status", (*request).takeStatus, (*request).otherMake),
-		for1x(get, "/v1/ns/operator/server/status", status, (*request).otherMake),
-		for1x(get, "/v1/ns/ops/server/status", status, (*request).otherMake),
-		{post, "/v1/core/cluster/report", refused, (*request).report},
+		peerRoute(put, datumPath, (*request).receiveDatums, (*request).rejectPeer),
+		peerRoute(get, datumPath, (*request).serveDatum, (*request).rejectPeer),
+		peerRoute(get, "/v1/ns/distro/datums", (*request).serveDatums, (*request).rejectPeer),
+		peerRoute(put, "/v1/ns/distro/checksum", (*request).receiveChecksums, (*request).rejectPeer),
+		peerRoute(post, "/v1/ns/service/status", (*request).receiveStatus, (*request).rejectPeer),
+		peerRoute(get, "/v1/ns/operator/server/status", status, (*request).rejectPeer),
+		peerRoute(get, "/v1/ns/ops/server/status", status, (*request).rejectPeer),
+		{post, "/v1/core/cluster/report", unsupported, (*request).memberReport},
 	}
 }
 
 const datumPath = "/v1/ns/distro/datum"
 
-func (r *request) takeDatums() error {
-	return r.taken(r.s.cfg.JavaNodes.TakeDatums(r.Request.Body()))
+func (r *request) receiveDatums() error {
+	return r.acknowledge(r.s.cfg.JavaNodes.TakeDatums(r.Request.Body()))
 }
 
-func (r *request) takeChecksums() error {
-	return r.taken(r.s.cfg.JavaNodes.TakeChecksums(string(r.QueryArgs().Peek("source")), r.Request.Body()))
+func (r *request) receiveChecksums() error {
+	return r.acknowledge(r.s.cfg.JavaNodes.TakeChecksums(string(r.QueryArgs().Peek("source")), r.Request.Body()))
 }
 
-func (r *request) takeStatus() error {
-	return r.taken(r.s.cfg.JavaNodes.TakeStatus(r.Request.Body()))
+func (r *request) receiveStatus() error {
+	return r.acknowledge(r.s.cfg.JavaNodes.TakeStatus(r.Request.Body()))
 }
 
-func (r *request) taken(err error) error {
+func (r *request) acknowledge(err error) error {
 	if err != nil {
 		return naming.Invalid("%w", err)
 	}
@@ -234,17 +243,17 @@ func (r *request) taken(err error) error {
 	return nil
 }
 
-func (r *request) giveDatum() error {
-	return r.give(func() ([]byte, error) { return r.s.cfg.JavaNodes.Datum(r.Request.Body()) })
+func (r *request) serveDatum() error {
+	return r.serveLists(func() ([]byte, error) { return r.s.cfg.JavaNodes.Datum(r.Request.Body()) })
 }
 
-func (r *request) giveDatums() error { return r.give(r.s.cfg.JavaNodes.Datums) }
+func (r *request) serveDatums() error { return r.serveLists(r.s.cfg.JavaNodes.Datums) }
 
-// give answers with lists. A node that starts has none yet, and whoever asks would take that for the end of all
-// instances.
-func (r *request) give(lists func() ([]byte, error)) error {
+// serveLists responds with instance lists. A starting node has none yet and returns an error, since
+// the peer would treat an empty response as the removal of all instances.
+func (r *request) serveLists(lists func() ([]byte, error)) error {
 	if state := r.s.status().State; state == "STARTING" {
-		return naming.Unavailable("this node is %s; ask another one", state)
+		return naming.Unavailable("this node is %s; use another one", state)
 	}
 	b, err := lists()
 	if err != nil {
@@ -254,9 +263,9 @@ func (r *request) give(lists func() ([]byte, error)) error {
 	return nil
 }
 
-// report keeps this node out of the ring of Java nodes, from wherever they say that they are here: any
-// other answer makes it responsible for services.
-func (r *request) report() error {
+// memberReport rejects a Java node's member report, from any address, to keep this node out of the
+// Distro ring. Any other response would make it responsible for services.
+func (r *request) memberReport() error {
 	if r.s.cfg.JavaNodes == nil {
 		return r.unknownMember()
 	}
@@ -268,7 +277,7 @@ func (r *request) report() error {
 	return nil
 }
 
-// storeState tells another node of ours how far this one is with the store.
+// storeState reports this node's progress in creating the store to other Nactor nodes.
 func (r *request) storeState() error {
 	state := "made"
 	if java := r.s.cfg.JavaNodes; java != nil {
@@ -278,12 +287,12 @@ func (r *request) storeState() error {
 	return nil
 }
 
-// leadTime is how long it may take until those who are to lead have everything.
-const leadTime = 30 * time.Second
+// leadTimeout limits the wait for the new leading side to have all data.
+const leadTimeout = 30 * time.Second
 
-// setLead has the Java nodes lead, or this cluster.
+// setLead hands the lead to the Java nodes or to this cluster.
 func (r *request) setLead() error {
-	by := r.spring("by")
+	by := r.springString("by")
 	if r.err != nil {
 		return r.err
 	}
@@ -293,12 +302,12 @@ func (r *request) setLead() error {
 	java := r.s.cfg.JavaNodes
 	switch {
 	case java == nil && by == "java":
-		return naming.Invalid("a server on its own has no Java nodes beside it")
+		return naming.Invalid("a standalone server has no Java nodes")
 	case java == nil:
 		r.text("ok")
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), leadTime)
+	ctx, cancel := context.WithTimeout(context.Background(), leadTimeout)
 	defer cancel()
 	if err := java.SetLead(ctx, by == "java"); err != nil {
 		return err

@@ -220,7 +220,7 @@ func TestJavaNodesAdmit(t *testing.T) {
 func TestOnlyNodesAreAnswered(t *testing.T) {
 	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{} })
 	r.status = Status{State: "STARTING"}
-	for _, rt := range nodeRoutes() {
+	for _, rt := range peerRoutes() {
 		if rt.path == "/v1/core/cluster/report" {
 			continue
 		}

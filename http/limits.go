@@ -11,12 +11,12 @@ import (
 	"nactor/internal/naming"
 )
 
-// Limits bound what one client can make the server hold. A zero field takes the default.
+// Limits caps the resources that clients can use. A zero field takes the default.
 type Limits struct {
-	Header          int // bytes of request line and headers; 16 KiB
-	Body            int // bytes; 1 MiB
-	Connections     int // 20,000
-	ConnectionsByIP int // 5,000
+	Header          int // bytes of request line and headers; default 16 KiB
+	Body            int // bytes; default 1 MiB
+	Connections     int // default 20,000
+	ConnectionsByIP int // default 5,000
 }
 
 func (l Limits) withDefaults() Limits {
@@ -28,24 +28,25 @@ func (l Limits) withDefaults() Limits {
 	}
 }
 
-// maxConfigBody is the largest body of a request that publishes configurations: any text that can be
-// published fits, however it is escaped.
+// maxConfigBody is the body limit for publishing configs. Content of the maximum size fits even if
+// it is fully escaped.
 const maxConfigBody = 3*configs.MaxContent + 64<<10
 
-// maxBody returns how many bytes the body of a request may have: [Limits.Body], or more where large texts come.
+// maxBody returns the body limit of a request: [Limits.Body], or more for config content and Distro
+// messages.
 func (s *Server) maxBody(h *fasthttp.RequestHeader) int {
 	path, _, _ := bytes.Cut(h.RequestURI(), []byte("?"))
 	switch {
-	case takesTexts(h):
+	case carriesContent(h):
 		return max(maxConfigBody, s.cfg.Limits.Body)
-	case s.cfg.JavaNodes != nil && s.cfg.JavaNodes.Lead() && (h.IsPut() || h.IsPost()) && betweenServers(string(path)):
-		return max(maxNodeBody, s.cfg.Limits.Body)
+	case s.cfg.JavaNodes != nil && s.cfg.JavaNodes.Lead() && (h.IsPut() || h.IsPost()) && isPeerPath(string(path)):
+		return max(maxPeerBody, s.cfg.Limits.Body)
 	}
 	return s.cfg.Limits.Body
 }
 
-// takesTexts reports whether a request has texts of configurations.
-func takesTexts(h *fasthttp.RequestHeader) bool {
+// carriesContent reports whether a request's body carries config content.
+func carriesContent(h *fasthttp.RequestHeader) bool {
 	if !h.IsPost() {
 		return false
 	}
@@ -54,20 +55,19 @@ func takesTexts(h *fasthttp.RequestHeader) bool {
 	return name == configsPath || name == checkPath || name == configPathV2 || name == contentsPath
 }
 
-// maxNodeBody is the largest body of a request of a Java node, which may have all instances of 1,000 services, or a sum of
-// each service.
-const maxNodeBody = 64 << 20
+// maxPeerBody is the body limit for Java nodes, which may send all instances of 1,000 services, or
+// a checksum of every service.
+const maxPeerBody = 64 << 20
 
-// Bounds of parameters that package naming has none for. Those of keys, addresses,
-// weights and metadata are its own.
+// Limits on parameters. Those on keys, addresses, weights and metadata are in package naming.
 const (
-	maxBeat     = 64 << 10 // bytes of a beat's JSON: metadata at its limit, escaped
+	maxBeat     = 64 << 10 // bytes of heartbeat JSON; fits the largest metadata, escaped
 	maxPageSize = 1000
-	maxEcho     = 128 // bytes of a bad value that an error repeats
+	maxEcho     = 128 // bytes of an invalid value that an error echoes
 )
 
-// checkText refuses what is not text: every parameter is shown to others one day, as JSON.
-func checkText(param string, b []byte) error {
+// checkUTF8 rejects invalid UTF-8, since any parameter may later be served to others as JSON.
+func checkUTF8(param string, b []byte) error {
 	if !utf8.Valid(b) {
 		return naming.Invalid("parameter %s is not valid UTF-8", param)
 	}

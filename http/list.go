@@ -20,7 +20,7 @@ func (r *request) listInstances() error {
 	by1X := r.by1X()
 	cache := sw.DefaultPushCacheMillis
 	if pushed := udpPort > 0 && sw.PushEnabled && r.subscribe(key, udpPort, clusters, sw); !pushed && by1X {
-		cache = sw.DefaultCacheMillis // 2.0 has one for all
+		cache = sw.DefaultCacheMillis // 2.0 uses one value for all clients
 	}
 	v, q := r.s.cfg.Reader.View(key), wire.Query{Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now()}
 	switch {
@@ -41,7 +41,7 @@ func (r *request) instanceStatuses() error {
 	}
 	v := r.s.cfg.Reader.View(key)
 	if v == nil && r.by1X() {
-		return r.unknown(key, naming.NotFound("service: %s not found.", key.Grouped()))
+		return r.serviceNotFound(key, naming.NotFound("service: %s not found.", key.Grouped()))
 	}
 	r.json(wire.AppendStatuses(r.begin(), v))
 	return nil
@@ -49,9 +49,9 @@ func (r *request) instanceStatuses() error {
 
 const statusesPath = "/v1/ns/instance/statuses"
 
-// statusesKey reads which service is meant by "namespace##group@@service".
+// statusesKey parses a service key of the form "namespace##group@@service".
 func (r *request) statusesKey() (key naming.Key) {
-	s := r.spring("key")
+	s := r.springString("key")
 	if r.err != nil {
 		return key
 	}
@@ -66,6 +66,6 @@ func (r *request) statusesKey() (key naming.Key) {
 	if err == nil {
 		key, err = naming.NewKey(ns, "", name)
 	}
-	r.faultIf(err)
+	r.setErrIf(err)
 	return key
 }

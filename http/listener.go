@@ -14,52 +14,53 @@ import (
 	"nactor/internal/socket"
 )
 
-// patient is a listener that outlives a shortage: fasthttp takes an error of Accept for
-// the end unless it is a time-out, after which it waits a second and accepts again. Its connections are [paced].
-type patient struct {
+// retryListener is a listener that survives resource exhaustion. fasthttp stops on any Accept error
+// but a timeout, after which it waits a second and retries. Accepted connections are wrapped in
+// [pacedConn].
+type retryListener struct {
 	net.Listener
-	read, write time.Duration // the time-outs
+	read, write time.Duration // timeouts
 }
 
 // Accept implements [net.Listener].
-func (l patient) Accept() (net.Conn, error) {
+func (l retryListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	// Retry sooner than fasthttp would: a backlog of closed connections exhausts the descriptors
 	// again and again, each time for a moment.
-	for i := 0; i < 100 && shortage(err); i++ {
+	for i := 0; i < 100 && isTemporary(err); i++ {
 		time.Sleep(10 * time.Millisecond)
 		c, err = l.Listener.Accept()
 	}
-	if shortage(err) {
-		return nil, passing{err}
+	if isTemporary(err) {
+		return nil, temporaryError{err}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &paced{Conn: socket.Direct(c), reads: pace{timeout: l.read}, writes: pace{timeout: l.write}}, nil
+	return &pacedConn{Conn: socket.Direct(c), reads: slidingDeadline{timeout: l.read}, writes: slidingDeadline{timeout: l.write}}, nil
 }
 
-// shortage reports whether Accept may succeed later.
-func shortage(err error) bool {
+// isTemporary reports whether an Accept error is worth retrying.
+func isTemporary(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ECONNABORTED) ||
 		errors.Is(err, syscall.ENOBUFS) || errors.Is(err, syscall.ENOMEM)
 }
 
-// passing is an error that is worth waiting out.
-type passing struct{ error }
+// temporaryError presents an error as a timeout, so that fasthttp retries.
+type temporaryError struct{ error }
 
-func (passing) Timeout() bool   { return true }
-func (passing) Temporary() bool { return true }
-func (p passing) Unwrap() error { return p.error }
+func (temporaryError) Timeout() bool   { return true }
+func (temporaryError) Temporary() bool { return true }
+func (p temporaryError) Unwrap() error { return p.error }
 
-// conns are the open connections.
-type conns struct {
+// connSet tracks the open connections.
+type connSet struct {
 	mu   sync.Mutex
 	open map[net.Conn]struct{}
 }
 
-// state is fasthttp's hook.
-func (c *conns) state(nc net.Conn, state fasthttp.ConnState) {
+// onState is fasthttp's ConnState callback.
+func (c *connSet) onState(nc net.Conn, state fasthttp.ConnState) {
 	switch state {
 	case fasthttp.StateNew:
 		c.mu.Lock()
@@ -75,13 +76,13 @@ func (c *conns) state(nc net.Conn, state fasthttp.ConnState) {
 	}
 }
 
-func (c *conns) count() int {
+func (c *connSet) count() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open)
 }
 
-func (c *conns) closeAll() int {
+func (c *connSet) closeAll() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for nc := range c.open {
@@ -90,11 +91,11 @@ func (c *conns) closeAll() int {
 	return len(c.open)
 }
 
-// fastLog passes on what fasthttp reports.
+// fastLog adapts slog to fasthttp's logger.
 type fastLog struct{ *slog.Logger }
 
-// Printf implements [fasthttp.Logger]. What a client did to its own connection is of no
-// interest to an operator and could fill a disk.
+// Printf implements [fasthttp.Logger]. It drops errors of single connections, which clients cause:
+// they are of no interest to an operator and could fill a disk.
 func (l fastLog) Printf(format string, args ...any) {
 	if strings.HasPrefix(format, "error when serving connection") {
 		return

@@ -7,25 +7,25 @@ import (
 	"sync"
 )
 
-// load is what the host is doing; -1 where that is not known.
-type load struct {
-	cpu   float64 // share of the processors that is busy, 0 to 1
-	load  float64 // of the last minute
-	mem   float64 // share of the memory in use, 0 to 1
+// hostStats is the host's resource usage. Unknown values are -1.
+type hostStats struct {
+	cpu   float64 // CPU utilization, 0 to 1
+	load  float64 // one-minute load average
+	mem   float64 // memory utilization, 0 to 1
 	total float64 // memory in bytes
 }
 
-// cpuMeter remembers what the host's processors had done at the last reading.
+// cpuMeter computes CPU utilization from successive readings of /proc/stat.
 type cpuMeter struct {
 	mu        sync.Mutex
 	busy, all float64 // ticks
 	busyShare float64
 }
 
-var processors cpuMeter
+var hostCPU cpuMeter
 
-// read returns the share that was busy since the last reading, or since the host's start. Readings
-// that follow each other closely have one answer: a few ticks say nothing.
+// read returns the utilization since the last reading, or since boot. Readings in quick succession
+// return the same value, because a few ticks are too small a sample.
 func (m *cpuMeter) read(stat []byte) float64 {
 	line, _, _ := bytes.Cut(stat, []byte("\n"))
 	fields := bytes.Fields(line)
@@ -33,13 +33,13 @@ func (m *cpuMeter) read(stat []byte) float64 {
 		return -1
 	}
 	all, idle := 0.0, 0.0
-	for i, field := range fields[1:min(len(fields), 9)] { // the rest, guests, is counted in the first two
+	for i, field := range fields[1:min(len(fields), 9)] { // guest time is already included in the first two
 		ticks, err := strconv.ParseFloat(string(field), 64)
 		if err != nil {
 			return -1
 		}
 		all += ticks
-		if i == 3 || i == 4 { // idle, and waiting for a disk
+		if i == 3 || i == 4 { // idle and iowait
 			idle += ticks
 		}
 	}
@@ -52,11 +52,11 @@ func (m *cpuMeter) read(stat []byte) float64 {
 	return min(max(m.busyShare, 0), 1)
 }
 
-// ownMemory returns what a container may use, if that is less than the host has.
-func ownMemory(host float64) float64 {
+// memoryLimit returns the container's memory limit, or the host's memory if that is less.
+func memoryLimit(host float64) float64 {
 	for _, name := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
 		if b, err := os.ReadFile(name); err == nil {
-			if f, err := strconv.ParseFloat(string(bytes.TrimSpace(b)), 64); err == nil { // else it says that there is no limit
+			if f, err := strconv.ParseFloat(string(bytes.TrimSpace(b)), 64); err == nil { // "max" means no limit
 				return min(host, f)
 			}
 		}
@@ -64,11 +64,11 @@ func ownMemory(host float64) float64 {
 	return host
 }
 
-// readLoad reads what Linux tells.
-func readLoad() load {
-	l := load{-1, -1, -1, -1}
+// readLoad reads the host's resource usage from Linux's /proc.
+func readLoad() hostStats {
+	l := hostStats{-1, -1, -1, -1}
 	if b, err := os.ReadFile("/proc/stat"); err == nil {
-		l.cpu = processors.read(b)
+		l.cpu = hostCPU.read(b)
 	}
 	if b, err := os.ReadFile("/proc/loadavg"); err == nil {
 		first, _, _ := bytes.Cut(b, []byte(" "))

@@ -12,61 +12,61 @@ import (
 	"nactor/internal/naming"
 )
 
-// Loader tells of the clients of 2.x that are connected, and has them connect elsewhere. A
-// redirect is the "ip:port" of a server to go to; what is none means any.
+// Loader lists the connections of 2.x clients and rebalances them. A redirect is the "ip:port" of
+// the server to reconnect to; any other value lets the client choose.
 type Loader interface {
-	// Clients returns those of this node, sorted by id.
+	// Clients returns the clients of this node, sorted by ID.
 	Clients() []Client
-	// Loads returns how many each node has, of those that take such clients and answer before
-	// ctx ends.
+	// Loads returns the client counts of the nodes that serve 2.x clients and respond before ctx
+	// ends.
 	Loads(ctx context.Context) []ClientLoad
-	// Reset sends one client of this node away; one that is not here is passed over.
+	// Reset asks one client of this node to reconnect. An unknown ID is ignored.
 	Reset(id, redirect string)
-	// Shrink sends so many clients of the node at an address away that keep are left.
+	// Shrink asks clients of the node at address to reconnect elsewhere, until keep are left.
 	Shrink(ctx context.Context, address string, keep int, redirect string) error
 }
 
-// Client is a client of 2.x on its connection.
+// Client is the connection of a 2.x client.
 type Client struct {
-	ID                   string         // of the connection
-	Addr                 netip.AddrPort // the client's end
-	Port                 int            // this node's end
-	Version, App, Tenant string         // as it says itself
+	ID                   string         // connection ID
+	Addr                 netip.AddrPort // remote address
+	Port                 int            // local port
+	Version, App, Tenant string         // as reported by the client
 	Labels               map[string]string
 	Since, LastActive    time.Time
 }
 
-// ClientLoad is how many clients of 2.x a node has.
+// ClientLoad is a node's number of 2.x clients, with its resource usage.
 type ClientLoad struct {
 	Address  string
-	All, SDK int     // SDK: those that say that they are one
-	Limits   string  // the rule of limits, as JSON
-	Load     float64 // of the host, a minute's average; negative: not known
-	Release  string  // of the program; "": not known
-	DiskFree int64   // bytes that its data may still take; 0: not known
+	All, SDK int     // SDK counts those labeled as an SDK
+	Limits   string  // the connection limit rule, as JSON
+	Load     float64 // one-minute load average; negative if unknown
+	Release  string  // Nactor version; "" if unknown
+	DiskFree int64   // bytes available for data; 0 if unknown
 }
 
-// nobody is the [Loader] of a node without clients of 2.x.
-type nobody struct{}
+// noLoader is the [Loader] of a node that serves no 2.x clients.
+type noLoader struct{}
 
-func (nobody) Clients() []Client                                 { return nil }
-func (nobody) Loads(context.Context) []ClientLoad                { return nil }
-func (nobody) Reset(string, string)                              {}
-func (nobody) Shrink(context.Context, string, int, string) error { return nil }
+func (noLoader) Clients() []Client                                 { return nil }
+func (noLoader) Loads(context.Context) []ClientLoad                { return nil }
+func (noLoader) Reset(string, string)                              {}
+func (noLoader) Shrink(context.Context, string, int, string) error { return nil }
 
-// HostLoad returns the load of the last minute, negative where that is not known.
+// HostLoad returns the one-minute load average, or a negative number if it is unknown.
 func HostLoad() float64 { return readLoad().load }
 
-// Jackson's members of Nacos's Connection.
+// The JSON form of Nacos's Connection class.
 type (
-	shownClient struct {
+	connectionResponse struct {
 		Traced    bool              `json:"traced"`
 		Abilities *struct{}         `json:"abilities"`
-		Meta      shownMeta         `json:"metaInfo"`
+		Meta      connectionMeta    `json:"metaInfo"`
 		Connected bool              `json:"connected"`
 		Labels    map[string]string `json:"labels"`
 	}
-	shownMeta struct {
+	connectionMeta struct {
 		Type       string            `json:"connectType"`
 		ClientIP   string            `json:"clientIp"`
 		RemoteIP   string            `json:"remoteIp"`
@@ -85,11 +85,11 @@ type (
 	}
 )
 
-// listClients shows the clients of this node, by connection id.
+// listClients lists the clients of this node, by connection ID.
 func (r *request) listClients() error {
-	out := map[string]shownClient{}
+	out := map[string]connectionResponse{}
 	for _, c := range r.s.cfg.Loader.Clients() {
-		m := shownMeta{
+		m := connectionMeta{
 			Type: "GRPC", ClientIP: c.Addr.Addr().String(), RemoteIP: c.Addr.Addr().String(), RemotePort: int(c.Addr.Port()), LocalPort: c.Port,
 			Version: c.Version, ID: c.ID, Created: c.Since.UTC().Format("2006-01-02T15:04:05.000+00:00"), LastActive: c.LastActive.UnixMilli(),
 			App: c.App, Tenant: c.Tenant, Labels: c.Labels,
@@ -98,12 +98,12 @@ func (r *request) listClients() error {
 		if tag, ok := c.Labels["Vipserver-Tag"]; ok {
 			m.Tag = &tag
 		}
-		out[c.ID] = shownClient{Meta: m, Connected: true, Labels: c.Labels}
+		out[c.ID] = connectionResponse{Meta: m, Connected: true, Labels: c.Labels}
 	}
 	return r.marshal(out)
 }
 
-// loadTimeout bounds how long other nodes are waited for.
+// loadTimeout limits the wait for other nodes.
 const loadTimeout = time.Second
 
 // loads returns the loads of the nodes, sorted by address, and the average.
@@ -119,7 +119,7 @@ func (r *request) loads() (list []ClientLoad, avg int) {
 	return list, total / max(len(list), 1)
 }
 
-// clusterLoad shows how the clients are spread over the nodes.
+// clusterLoad reports how the clients are distributed over the nodes.
 func (r *request) clusterLoad() error {
 	type detail struct {
 		Address string            `json:"address"`
@@ -134,8 +134,8 @@ func (r *request) clusterLoad() error {
 		}
 		details = append(details, detail{l.Address, map[string]string{
 			"conCount": strconv.Itoa(l.All), "sdkConCount": strconv.Itoa(l.SDK), "limitRule": l.Limits,
-			"load": javaFloat(l.Load), "cpu": javaFloat(-1), // nodes do not tell each other
-			"release": l.Release, "diskFree": strconv.FormatInt(l.DiskFree, 10), // ours
+			"load": javaFloat(l.Load), "cpu": javaFloat(-1), // nodes do not exchange CPU usage
+			"release": l.Release, "diskFree": strconv.FormatInt(l.DiskFree, 10), // Nactor only
 		}})
 	}
 	members := len(r.s.cfg.Members.Members())
@@ -145,7 +145,7 @@ func (r *request) clusterLoad() error {
 	})
 }
 
-// javaFloat is Float.toString for numbers of a usual size.
+// javaFloat is Float.toString for numbers that need no exponent.
 func javaFloat(f float64) string {
 	s := strconv.FormatFloat(f, 'f', -1, 32)
 	if !strings.Contains(s, ".") {
@@ -154,23 +154,24 @@ func javaFloat(f float64) string {
 	return s
 }
 
-// redirect reads the server that clients are sent to, which must be one of this cluster: Nacos
-// sends them wherever the request says.
+// redirect reads the server to which clients are redirected. It must be a member of this cluster;
+// Nacos accepts any address.
 func (r *request) redirect() string {
 	to := r.springOr("redirectAddress", "")
 	if to != "" && !slices.ContainsFunc(r.s.cfg.Members.Members(), func(m Member) bool { return m.Address() == to }) {
-		r.fault(naming.Invalid("redirectAddress %s is no node of this cluster; /nacos/v1/core/cluster/nodes shows them", echo([]byte(to))))
+		r.setErr(naming.Invalid("redirectAddress %s is not a node of this cluster; see /nacos/v1/core/cluster/nodes", echo([]byte(to))))
 	}
 	return to
 }
 
-// reloadClients sends clients of this node, or of the one at an address, away until count are left.
+// reloadClients asks clients of this node, or of the node at the given address, to reconnect
+// elsewhere until count are left.
 func (r *request) reloadClients() error {
 	count, to, at := r.springInt("count"), r.redirect(), r.springOr("address", "")
 	if r.err != nil {
 		return r.err
 	}
-	if count >= 0 { // less is no count in Nacos
+	if count >= 0 { // Nacos ignores a negative count
 		ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 		defer cancel()
 		if err := r.s.cfg.Loader.Shrink(ctx, cmp.Or(at, r.s.cfg.Members.Self().Address()), count, to); err != nil {
@@ -181,9 +182,9 @@ func (r *request) reloadClients() error {
 	return nil
 }
 
-// reloadClient sends one client of this node away.
+// reloadClient asks one client of this node to reconnect.
 func (r *request) reloadClient() error {
-	id, to := r.spring("connectionId"), r.redirect()
+	id, to := r.springString("connectionId"), r.redirect()
 	if r.err != nil {
 		return r.err
 	}
@@ -192,18 +193,19 @@ func (r *request) reloadClient() error {
 	return nil
 }
 
-// A node that has more clients than the average by this share gives some to one that has less by
-// it, at most this share of its own at a time (RemoteUtils.LOADER_FACTOR).
+// loaderFactor is the deviation from the average client count at which a node is overloaded or
+// underloaded. It is also the largest fraction of its clients that a node sheds at a time
+// (RemoteUtils.LOADER_FACTOR).
 const loaderFactor = 0.1
 
-// spreadClients evens out how many clients the nodes have: the fullest node sends some to the
-// emptiest, the next to the next.
-func (r *request) spreadClients() error {
+// rebalanceClients evens out the client counts: the fullest node redirects clients to the emptiest,
+// the second fullest to the second emptiest, and so on.
+func (r *request) rebalanceClients() error {
 	factor := loaderFactor
 	if s := strings.TrimSpace(r.springOr("loaderFactor", "")); s != "" && r.err == nil {
 		f, err := strconv.ParseFloat(s, 32)
 		if err != nil || !(f >= 0 && f <= 1) {
-			return naming.Invalid("loaderFactor %q is no number from 0 to 1", s)
+			return naming.Invalid("loaderFactor %q is not a number from 0 to 1", s)
 		}
 		factor = f
 	}
@@ -225,14 +227,14 @@ func (r *request) spreadClients() error {
 	slices.SortStableFunc(empty, func(a, b ClientLoad) int { return a.SDK - b.SDK })
 	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 	defer cancel()
-	answer := "Ok"
+	outcome := "Ok"
 	for i := range min(len(full), len(empty)) {
 		keep := max(over, int(float64(full[i].SDK)*(1-loaderFactor)))
 		if err := r.s.cfg.Loader.Shrink(ctx, full[i].Address, keep, empty[i].Address); err != nil {
-			r.s.cfg.Logger.Warn("clients are not spread", "node", full[i].Address, "error", err)
-			answer = "Fail"
+			r.s.cfg.Logger.Warn("failed to rebalance clients", "node", full[i].Address, "error", err)
+			outcome = "Fail"
 		}
 	}
-	r.text(answer)
+	r.text(outcome)
 	return nil
 }

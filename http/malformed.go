@@ -6,8 +6,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// malformed answers what could not be read as a request. It never repeats what came: the
-// text of fasthttp's errors does.
+// malformed responds to input that fasthttp could not parse as a request. It does not use the text
+// of fasthttp's errors, which echoes the input.
 func (s *Server) malformed(ctx *fasthttp.RequestCtx, err error) {
 	status, text := fasthttp.StatusBadRequest, "malformed request"
 	var small *fasthttp.ErrSmallBuffer
@@ -17,7 +17,7 @@ func (s *Server) malformed(ctx *fasthttp.RequestCtx, err error) {
 		status, text = fasthttp.StatusRequestHeaderFieldsTooLarge, "request line and headers are larger than "+itoa(s.cfg.Limits.Header)+" bytes"
 	case errors.Is(err, fasthttp.ErrBodyTooLarge):
 		status, text = fasthttp.StatusRequestEntityTooLarge, "request body is larger than "+itoa(s.maxBody(&ctx.Request.Header))+" bytes"
-		takeRest(ctx)
+		drainAfterResponse(ctx)
 	case errors.As(err, &timed) && timed.Timeout():
 		status, text = fasthttp.StatusRequestTimeout, "the request did not arrive in time"
 	}

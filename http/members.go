@@ -10,53 +10,54 @@ import (
 	"time"
 )
 
-// Members tells who is in the cluster of nodes and whether this node may serve. All
-// methods return at once; Status is asked on every request of the naming API.
+// Members reports the cluster's membership and whether this node may serve. Only RemoveMembers
+// blocks; Status is called for every request of the naming API.
 type Members interface {
 	Self() Member
 	// Members returns all members, this node included, in any order.
 	Members() []Member
 	Status() Status
 	Store() StoreState
-	// RemoveMembers removes dead members for good, by their ip:port or id: all, or none when
-	// one of them cannot be removed. It returns when the cluster goes on without them. Kinds
-	// naming.KindInvalid: one is alive, or unknown; naming.KindUnavailable: too few of the
-	// others answer, or ctx ended.
+	// RemoveMembers permanently removes dead members, given by ip:port or ID: either all of them or
+	// none. It returns once the cluster continues without them. The error kind is
+	// naming.KindInvalid if one is alive or unknown, and naming.KindUnavailable if too few other
+	// nodes respond or ctx ends.
 	RemoveMembers(ctx context.Context, names []string) error
 }
 
-// StoreState is this node's part in the store that the cluster keeps together.
+// StoreState is this node's raft state in the replicated store.
 type StoreState struct {
 	Role   string // LEADER, FOLLOWER or CANDIDATE
-	Leader string // HTTP address of the leader; empty: not known
+	Leader string // HTTP address of the leader; "" if unknown
 	Term   uint64
 }
 
-// Status is the state of this node as the status gate sees it.
+// Status is this node's status, by which requests are admitted.
 type Status struct {
-	State  string // UP, DOWN, STARTING, …; only UP lets everything pass
-	Reason string // why not; may be empty
-	// Isolated: it is unready because it has no contact with the raft leader, which other nodes have.
+	State  string // UP, DOWN, STARTING, …; only UP admits all requests
+	Reason string // why it is not UP; may be empty
+	// Isolated is set if the node is unready because it cannot reach the raft leader while other
+	// nodes can.
 	Isolated bool
 }
 
-// Member is a node as the API shows it.
+// Member is a node as the API reports it.
 type Member struct {
 	IP             string
 	Port           int    // HTTP
 	State          string // STARTING, UP, SUSPICIOUS, DOWN, ISOLATION
-	Version        string // of Nacos
-	Release        string // of Nactor; "": a Java node, or one that was never seen
+	Version        string // Nacos version
+	Release        string // Nactor version; "" for a Java node or one never seen
 	RaftPort       int
-	LastRefresh    time.Time // zero: nothing was heard of it yet
-	ReadyToUpgrade *bool     // nil: does not say (standalone, 1.x)
+	LastRefresh    time.Time // zero if there has been no contact yet
+	ReadyToUpgrade *bool     // nil if not reported (standalone, 1.x)
 	FailedAccesses int
-	GRPC           bool        // takes connections of 2.x clients
+	GRPC           bool        // accepts connections of 2.x clients
 	RaftGroups     []RaftGroup // sorted by name; may be empty
-	Problem        string      // what is wrong with it; "": nothing
+	Problem        string      // "" if there is none
 }
 
-// RaftGroup is what a member says about one raft group.
+// RaftGroup is a member's view of one raft group.
 type RaftGroup struct {
 	Name    string   `json:"-"`
 	Leader  string   `json:"leader"`
@@ -67,8 +68,8 @@ type RaftGroup struct {
 // Address returns ip:port, the form in which Nacos names a member.
 func (m Member) Address() string { return net.JoinHostPort(m.IP, strconv.Itoa(m.Port)) }
 
-// shown returns the member with the members of Nacos's JSON, in its order.
-func (m Member) shown() any {
+// response returns the member in Nacos's JSON form, with the same field order.
+func (m Member) response() any {
 	type (
 		raft struct {
 			Groups map[string]RaftGroup `json:"metaDataMap"`
@@ -101,16 +102,16 @@ func (m Member) shown() any {
 			out.Extend.Raft.Groups[g.Name] = g
 		}
 	}
-	if !strings.HasPrefix(m.Version, "1.") { // those of 1.x know no abilities
+	if !strings.HasPrefix(m.Version, "1.") { // 1.x has no abilities
 		out.Abilities = fmt.Appendf(nil, `{"remoteAbility":{"supportRemoteConnection":%t},"configAbility":{"supportRemoteMetrics":false},"namingAbility":{"supportJraft":true}}`, m.GRPC)
 	}
 	return out
 }
 
-func shownMembers(list []Member) []any {
+func memberResponses(list []Member) []any {
 	out := []any{}
 	for _, m := range list {
-		out = append(out, m.shown())
+		out = append(out, m.response())
 	}
 	return out
 }

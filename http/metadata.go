@@ -8,10 +8,10 @@ import (
 )
 
 func (r *request) metadata() naming.Metadata {
-	if m, ok := r.s.metadata.find(r.optional("metadata")); ok {
+	if m, ok := r.s.metadata.get(r.optional("metadata")); ok {
 		return m
 	}
-	s := r.textOf("metadata")
+	s := r.optionalText("metadata")
 	if s == "" || r.err != nil {
 		return nil
 	}
@@ -19,39 +19,39 @@ func (r *request) metadata() naming.Metadata {
 	if err == nil {
 		err = naming.CheckMetadata(m)
 	}
-	r.faultIf(withCode(metadataError, err))
+	r.setErrIf(withCode(codeMetadataError, err))
 	if err == nil {
-		r.s.metadata.keep(s, m)
+		r.s.metadata.put(s, m)
 	}
 	return m
 }
 
-// sharedMetadata has metadata that was read lately. The instances of an application have the same, often those of all
-// applications: they share its memory, and it is read once.
-type sharedMetadata [256]atomic.Pointer[readMetadata]
+// metadataCache interns recently parsed metadata. The instances of an application, and often of all
+// applications, have identical metadata, so it is parsed once and its memory is shared.
+type metadataCache [256]atomic.Pointer[cachedMetadata]
 
-type readMetadata struct {
+type cachedMetadata struct {
 	text string
 	naming.Metadata
 }
 
-// maxShared bounds the length of a text that is kept.
-const maxShared = 1 << 10
+// maxCachedMetadata is the length of the longest input that is cached.
+const maxCachedMetadata = 1 << 10
 
 var metadataSeed = maphash.MakeSeed()
 
-func (s *sharedMetadata) find(text []byte) (naming.Metadata, bool) {
-	if len(text) == 0 || len(text) > maxShared {
+func (s *metadataCache) get(text []byte) (naming.Metadata, bool) {
+	if len(text) == 0 || len(text) > maxCachedMetadata {
 		return nil, false
 	}
-	if kept := s[maphash.Bytes(metadataSeed, text)%uint64(len(s))].Load(); kept != nil && kept.text == string(text) {
-		return kept.Metadata, true
+	if entry := s[maphash.Bytes(metadataSeed, text)%uint64(len(s))].Load(); entry != nil && entry.text == string(text) {
+		return entry.Metadata, true
 	}
 	return nil, false
 }
 
-func (s *sharedMetadata) keep(text string, m naming.Metadata) {
-	if len(text) <= maxShared {
-		s[maphash.String(metadataSeed, text)%uint64(len(s))].Store(&readMetadata{text, m})
+func (s *metadataCache) put(text string, m naming.Metadata) {
+	if len(text) <= maxCachedMetadata {
+		s[maphash.String(metadataSeed, text)%uint64(len(s))].Store(&cachedMetadata{text, m})
 	}
 }

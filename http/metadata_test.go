@@ -24,7 +24,7 @@ func TestMetadataIsShared(t *testing.T) {
 			t.Fatalf("%s: %v, %v", text, first, second)
 		}
 	}
-	long := "key=" + strings.Repeat("x", maxShared)
+	long := "key=" + strings.Repeat("x", maxCachedMetadata)
 	if first, second := register(1, long), register(2, long); !first.Equal(second) || &first[0] == &second[0] {
 		t.Error("a long text is kept")
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 )
 
-// metrics are what the front counts, and what the dashboards of Nacos read.
+// metrics holds the server's request metrics and serves the registry, including what Nacos's
+// dashboards read.
 type metrics struct {
 	requests *prometheus.SummaryVec
 	serve    fasthttp.RequestHandler
@@ -23,21 +24,21 @@ type metrics struct {
 func newMetrics(s *Server) *metrics {
 	m := &metrics{requests: prometheus.NewSummaryVec(prometheus.SummaryOpts{
 		Name: "http_server_requests_seconds",
-		Help: "Requests answered and the time that they took, by route and status code.",
+		Help: "Request count and latency, by route and status code.",
 	}, []string{"method", "uri", "status"})}
 	reg := s.cfg.Metrics
 	reg.MustRegister(m.requests, requestCounts{m.requests}, monitor{s}, configMonitor{s}, javaProcess{}, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "nactor_http_connections", Help: "Open connections of clients.",
+		Name: "nactor_http_connections", Help: "Open client connections.",
 	}, func() float64 { return float64(s.conns.count()) }))
 	m.serve = fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(reg, promhttp.HandlerOpts{DisableCompression: true}))
 	return m
 }
 
-// requestCounts tells how many requests were answered under the name and labels that dashboards of
-// an earlier release have.
+// requestCounts exports the request counts under the name and labels that the dashboards of an
+// earlier release use.
 type requestCounts struct{ requests *prometheus.SummaryVec }
 
-var requestCountDesc = prometheus.NewDesc("nactor_http_requests_total", "Requests answered, by route and status code.", []string{"method", "route", "code"}, nil)
+var requestCountDesc = prometheus.NewDesc("nactor_http_requests_total", "Requests served, by route and status code.", []string{"method", "route", "code"}, nil)
 
 // Describe implements [prometheus.Collector].
 func (requestCounts) Describe(ch chan<- *prometheus.Desc) { ch <- requestCountDesc }
@@ -68,12 +69,12 @@ func (r *request) prometheus() error {
 	return nil
 }
 
-// monitor collects Nacos's nacos_monitor gauges, as far as they mean something here.
+// monitor collects those of Nacos's nacos_monitor gauges that apply to Nactor.
 type monitor struct{ s *Server }
 
 var monitorDesc = prometheus.NewDesc("nacos_monitor", "Gauges of the naming module, named as in Nacos.", []string{"module", "name"}, nil)
 
-var pushDesc = prometheus.NewDesc("nactor_push_seconds", "Time from sending a push to its acknowledgement.", nil, nil)
+var pushDesc = prometheus.NewDesc("nactor_push_seconds", "Time from sending a push to its acknowledgment.", nil, nil)
 
 // Describe implements [prometheus.Collector].
 func (monitor) Describe(ch chan<- *prometheus.Desc) {
@@ -102,22 +103,22 @@ func (m monitor) Collect(ch chan<- prometheus.Metric) {
 	gauge("subscriberCount", float64(n.Subscribers))
 	gauge("totalPush", float64(p.Sent))
 	gauge("failedPush", float64(p.Failed))
-	gauge("avgPushCost", float64(cost(p.AvgCost, p.Sent)))
-	gauge("maxPushCost", float64(cost(p.MaxCost, p.Sent)))
+	gauge("avgPushCost", float64(costMillis(p.AvgCost, p.Sent)))
+	gauge("maxPushCost", float64(costMillis(p.MaxCost, p.Sent)))
 	ch <- prometheus.MustNewConstSummary(pushDesc, uint64(p.Acked), p.AvgCost.Seconds()*float64(p.Acked), nil)
 }
 
-// javaProcess collects what Nacos's dashboard for Grafana shows of a JVM and its host: the nearest
-// that there is of this process.
+// javaProcess exports the closest equivalents of the JVM and host metrics on Nacos's Grafana
+// dashboard.
 type javaProcess struct{}
 
 var (
-	cpuDesc     = prometheus.NewDesc("system_cpu_usage", "Share of the host's processors that is busy, 0 to 1.", nil, nil)
-	loadDesc    = prometheus.NewDesc("system_load_average_1m", "Load of the host, a minute's average.", nil, nil)
-	usedDesc    = prometheus.NewDesc("jvm_memory_used_bytes", "Heap in use; there is no JVM, this is Go's.", []string{"area"}, nil)
-	maxDesc     = prometheus.NewDesc("jvm_memory_max_bytes", "What the heap may grow to: GOMEMLIMIT, else the memory of the container or host.", []string{"area"}, nil)
-	threadsDesc = prometheus.NewDesc("jvm_threads_daemon_threads", "Threads of this process so far.", nil, nil)
-	pausesDesc  = prometheus.NewDesc("jvm_gc_pause_seconds", "Pauses for garbage collection.", nil, nil)
+	cpuDesc     = prometheus.NewDesc("system_cpu_usage", "CPU utilization of the host, 0 to 1.", nil, nil)
+	loadDesc    = prometheus.NewDesc("system_load_average_1m", "One-minute load average of the host.", nil, nil)
+	usedDesc    = prometheus.NewDesc("jvm_memory_used_bytes", "Go heap in use (there is no JVM).", []string{"area"}, nil)
+	maxDesc     = prometheus.NewDesc("jvm_memory_max_bytes", "Heap limit: GOMEMLIMIT, or else the memory of the container or host.", []string{"area"}, nil)
+	threadsDesc = prometheus.NewDesc("jvm_threads_daemon_threads", "OS threads created by this process.", nil, nil)
+	pausesDesc  = prometheus.NewDesc("jvm_gc_pause_seconds", "Garbage collection pauses.", nil, nil)
 )
 
 // Describe implements [prometheus.Collector].
@@ -138,19 +139,19 @@ func (javaProcess) Collect(ch chan<- prometheus.Metric) {
 	heap := []runtimemetrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	runtimemetrics.Read(heap)
 	gauge(usedDesc, float64(heap[0].Value.Uint64()), "heap")
-	most := float64(debug.SetMemoryLimit(-1))
-	if most == math.MaxInt64 {
-		most = ownMemory(l.total)
+	limit := float64(debug.SetMemoryLimit(-1))
+	if limit == math.MaxInt64 {
+		limit = memoryLimit(l.total)
 	}
-	gauge(maxDesc, most, "heap")
+	gauge(maxDesc, limit, "heap")
 	gauge(threadsDesc, float64(pprof.Lookup("threadcreate").Count()))
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
 	ch <- prometheus.MustNewConstSummary(pausesDesc, uint64(gc.NumGC), gc.PauseTotal.Seconds(), nil)
 }
 
-// cost is a time in ms, -1 while there was none.
-func cost(d time.Duration, n int64) int64 {
+// costMillis returns d in milliseconds, or -1 if the sample count n is 0.
+func costMillis(d time.Duration, n int64) int64 {
 	if n == 0 {
 		return -1
 	}

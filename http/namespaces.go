@@ -9,20 +9,20 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// listNamespaces has three answers: whether an id is taken, one namespace, or all. Which one
-// is asked for stands in the query letter by letter (params of Spring's mappings).
+// listNamespaces serves three operations: check whether an ID is taken, get one namespace, or list
+// all. An exact parameter value selects one, as with the params of a Spring mapping.
 func (r *request) listNamespaces() error {
-	list := r.visible(r.s.cfg.Settings.Namespaces())
+	list := r.visibleNamespaces(r.s.cfg.Settings.Namespaces())
 	switch {
 	case string(r.raw("checkNamespaceIdExist")) == "true":
-		id := r.spring("customNamespaceId")
+		id := r.springString("customNamespaceId")
 		if r.err != nil {
 			return r.err
 		}
 		_, found := findNamespace(list, id)
-		return r.answer(id != "" && found)
+		return r.respondBool(id != "" && found)
 	case string(r.raw("show")) == "all":
-		id := r.spring("namespaceId")
+		id := r.springString("namespaceId")
 		if r.err != nil {
 			return r.err
 		}
@@ -38,8 +38,8 @@ func (r *request) listNamespaces() error {
 	return nil
 }
 
-// visible returns the namespaces in which the caller may do anything.
-func (r *request) visible(all []naming.Namespace) []naming.Namespace {
+// visibleNamespaces returns the namespaces in which the caller has any permission.
+func (r *request) visibleNamespaces(all []naming.Namespace) []naming.Namespace {
 	if !r.s.cfg.Access.Required() || r.caller.Admin() {
 		return all
 	}
@@ -78,14 +78,14 @@ func findNamespace(list []naming.Namespace, id string) (naming.Namespace, bool) 
 	return naming.Namespace{}, false
 }
 
-// answer answers with a boolean, as JSON.
-func (r *request) answer(ok bool) error {
+// respondBool responds with a JSON boolean.
+func (r *request) respondBool(ok bool) error {
 	r.json(fmt.Append(r.begin(), ok))
 	return nil
 }
 
 func (r *request) createNamespace() error {
-	ns := naming.Namespace{ID: strings.TrimSpace(r.spring("customNamespaceId")), Name: r.spring("namespaceName"), Description: r.springOr("namespaceDesc", "")}
+	ns := naming.Namespace{ID: strings.TrimSpace(r.springString("customNamespaceId")), Name: r.springString("namespaceName"), Description: r.springOr("namespaceDesc", "")}
 	if r.err != nil {
 		return r.err
 	}
@@ -95,11 +95,11 @@ func (r *request) createNamespace() error {
 	if err != nil {
 		return err
 	}
-	return r.answer(ok)
+	return r.respondBool(ok)
 }
 
 func (r *request) updateNamespace() error {
-	ns := naming.Namespace{ID: r.spring("namespace"), Name: r.spring("namespaceShowName"), Description: r.springOr("namespaceDesc", "")}
+	ns := naming.Namespace{ID: r.springString("namespace"), Name: r.springString("namespaceShowName"), Description: r.springOr("namespaceDesc", "")}
 	if r.err != nil {
 		return r.err
 	}
@@ -108,11 +108,11 @@ func (r *request) updateNamespace() error {
 	if err := r.s.cfg.Settings.UpdateNamespace(ctx, ns); err != nil {
 		return err
 	}
-	return r.answer(true)
+	return r.respondBool(true)
 }
 
 func (r *request) removeNamespace() error {
-	id := r.spring("namespaceId")
+	id := r.springString("namespaceId")
 	if r.err != nil {
 		return r.err
 	}
@@ -121,5 +121,5 @@ func (r *request) removeNamespace() error {
 	if err := r.s.cfg.Settings.RemoveNamespace(ctx, id); err != nil {
 		return err
 	}
-	return r.answer(true)
+	return r.respondBool(true)
 }

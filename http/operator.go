@@ -19,15 +19,15 @@ func (r *request) showSwitches() error {
 
 func (r *request) setSwitch() error {
 	debug := r.springBool("debug", false)
-	entry, value := r.spring("entry"), r.spring("value")
+	entry, value := r.springString("entry"), r.springString("value")
 	if r.err != nil {
 		return r.err
 	}
 	if err := naming.CheckName("entry", entry); err != nil {
 		return err
 	}
-	if _, shared := backup.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.sendOn() {
-		return nil // this cluster copies it from there
+	if _, shared := backup.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.forwardWrite() {
+		return nil // this cluster syncs the switch from the Java nodes
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
@@ -39,25 +39,25 @@ func (r *request) setSwitch() error {
 }
 
 func (r *request) operatorMetrics() error {
-	only := !r.is142() // which tells all, but for subscribers
-	if b := r.optional("onlyStatus"); len(b) > 0 && only {
-		only = parseStrict(b)
+	onlyStatus := !r.is142() // 1.4.2 always reports everything but subscribers
+	if b := r.optional("onlyStatus"); len(b) > 0 && onlyStatus {
+		onlyStatus = parseStrict(b)
 	}
 	b := wire.AppendString(append(r.begin(), `{"status":`...), r.s.status().State)
-	if !only {
+	if !onlyStatus {
 		n := r.s.cfg.Reader.Counts()
 		b = strconv.AppendInt(append(b, `,"serviceCount":`...), int64(n.Services), 10)
 		b = strconv.AppendInt(append(b, `,"instanceCount":`...), int64(n.Instances), 10)
 		if !r.is142() {
 			b = strconv.AppendInt(append(b, `,"subscribeCount":`...), int64(n.Subscribers), 10)
 		}
-		own := r.s.own.get(countsKept, func() ownCount {
+		owned := r.s.ownedCounts.get(countsTTL, func() ownedCounts {
 			m := r.s.cfg.Upgrade.UpgradeMetrics()
-			return ownCount{m.OwnServices1, m.OwnInstances1}
+			return ownedCounts{m.OwnServices1, m.OwnInstances1}
 		})
 		l := readLoad()
-		b = strconv.AppendInt(append(b, `,"raftNotifyTaskCount":0,"responsibleServiceCount":`...), int64(own.services), 10)
-		b = strconv.AppendInt(append(b, `,"responsibleInstanceCount":`...), int64(own.instances), 10)
+		b = strconv.AppendInt(append(b, `,"raftNotifyTaskCount":0,"responsibleServiceCount":`...), int64(owned.services), 10)
+		b = strconv.AppendInt(append(b, `,"responsibleInstanceCount":`...), int64(owned.instances), 10)
 		b = wire.AppendDouble(append(b, `,"cpu":`...), l.cpu)
 		b = wire.AppendDouble(append(b, `,"load":`...), l.load)
 		b = wire.AppendDouble(append(b, `,"mem":`...), l.mem)
@@ -66,45 +66,47 @@ func (r *request) operatorMetrics() error {
 	return nil
 }
 
-// ownCount is how much this node is responsible for of the 1.x structure, as in Nacos; 0 where it is
-// not kept.
-type ownCount struct{ services, instances int }
+// ownedCounts counts what this node is responsible for in the v1 data model, as in Nacos. Both are
+// 0 if that model is not maintained.
+type ownedCounts struct{ services, instances int }
 
-// countsKept is how old a count may be, as in Nacos.
-const countsKept = 15 * time.Second
+// countsTTL is how long counts are cached, as in Nacos.
+const countsTTL = 15 * time.Second
 
-// recent keeps what takes a look at each service. Clients ask for the state of the server all the time: one at a
-// time looks again, the others take what was found last.
-type recent[T any] struct {
-	counting sync.Mutex
-	last     atomic.Pointer[kept[T]]
+// cached holds a value that takes a scan of all services to compute. Clients poll the server status
+// constantly, so one caller at a time refreshes the value while the others get the previous one.
+type cached[T any] struct {
+	refreshing sync.Mutex
+	last       atomic.Pointer[cacheEntry[T]]
 }
 
-type kept[T any] struct {
+type cacheEntry[T any] struct {
 	at    time.Time
 	took  time.Duration
 	value T
 }
 
-// rarely is how many times as long as a look takes its outcome is kept: with a million services one takes a second.
-const rarely = 20
+// ttlFactor extends the TTL of a slow value to this multiple of its compute time. A scan of a
+// million services takes a second.
+const ttlFactor = 20
 
-// get returns what was found, at most so long ago; if it takes long to look, up to countsKept ago.
-func (c *recent[T]) get(most time.Duration, look func() T) T {
+// get returns the cached value, and recomputes it if it is older than ttl. A value that is slow to
+// compute is kept longer, up to countsTTL.
+func (c *cached[T]) get(ttl time.Duration, compute func() T) T {
 	last := c.last.Load()
 	switch {
 	case last == nil:
-		c.counting.Lock()
-	case time.Since(last.at) < max(most, min(rarely*last.took, countsKept)) || !c.counting.TryLock():
+		c.refreshing.Lock()
+	case time.Since(last.at) < max(ttl, min(ttlFactor*last.took, countsTTL)) || !c.refreshing.TryLock():
 		return last.value
 	}
-	defer c.counting.Unlock()
+	defer c.refreshing.Unlock()
 	if again := c.last.Load(); again != last {
 		return again.value
 	}
 	begin := time.Now()
-	value := look()
-	c.last.Store(&kept[T]{time.Now(), time.Since(begin), value})
+	value := compute()
+	c.last.Store(&cacheEntry[T]{time.Now(), time.Since(begin), value})
 	return value
 }
 
@@ -123,10 +125,11 @@ func (r *request) operatorServers() error {
 		}
 		list = up
 	}
-	return r.marshal(map[string]any{"servers": shownMembers(list)})
+	return r.marshal(map[string]any{"servers": memberResponses(list)})
 }
 
-// clusterState answers as Nacos's old raft: the timers, which nothing here has, are 0.
+// clusterState responds in the format of Nacos's legacy raft. Its timers do not exist here and are
+// 0.
 func (r *request) clusterState() error {
 	st := r.s.cfg.Members.Store()
 	b := wire.AppendString(append(r.begin(), `{"ip":`...), r.s.cfg.Members.Self().Address())
@@ -139,8 +142,8 @@ func (r *request) clusterState() error {
 	return nil
 }
 
-// pushBase is what push/state counts from; reset moves it.
-type pushBase struct {
+// pushBaseline holds the counts that push/state subtracts. reset=true moves it.
+type pushBaseline struct {
 	sync.Mutex
 	sent, failed int64
 }
@@ -150,7 +153,7 @@ func (r *request) pushState() error {
 	if r.err != nil {
 		return r.err
 	}
-	if reset && r.s.cfg.Access.Required() && !r.caller.Admin() { // others count from there, too
+	if reset && r.s.cfg.Access.Required() && !r.caller.Admin() { // a reset affects all users
 		r.deny(auth.ErrNotAllowed)
 		return nil
 	}
@@ -171,8 +174,8 @@ func (r *request) pushState() error {
 		b = append(b, '0')
 	}
 	if detail {
-		b = strconv.AppendInt(append(b, `,"detail":{"avgPushCost":`...), cost(st.AvgCost, st.Sent), 10)
-		b = strconv.AppendInt(append(b, `,"maxPushCost":`...), cost(st.MaxCost, st.Sent), 10)
+		b = strconv.AppendInt(append(b, `,"detail":{"avgPushCost":`...), costMillis(st.AvgCost, st.Sent), 10)
+		b = strconv.AppendInt(append(b, `,"maxPushCost":`...), costMillis(st.MaxCost, st.Sent), 10)
 		b = append(b, '}')
 	}
 	b = strconv.AppendBool(append(b, `,"reset":`...), reset)

@@ -5,35 +5,38 @@ import (
 	"time"
 )
 
-// paced is a connection whose time-outs watch progress and not the whole: each piece that has come or gone prolongs
-// them. A large text on a slow line arrives, and who sends less than a piece in that time is cut off.
-type paced struct {
+// pacedConn is a connection whose timeouts apply to progress rather than to the whole transfer:
+// each chunk read or written extends the deadline. A large config gets through a slow link, while a
+// client that transfers less than a chunk per timeout is disconnected.
+type pacedConn struct {
 	net.Conn
-	reads, writes pace
-	read          int  // bytes since the last piece
-	narrow        bool // the system keeps little of what is written
+	reads, writes slidingDeadline
+	read          int  // bytes since the last full chunk
+	smallBuffer   bool // the kernel's send buffer has been reduced
 }
 
 const (
-	// piece is how many bytes have to pass in one time-out: 13 KB a second with that of requests, half with that of answers.
-	piece = 64 << 10
-	// ahead is how many time-outs a client may stand still that was quick before: some send a lot at once, and then wait
-	// until they are as slow as they should be.
-	ahead = 6
-	// slack is how much later than asked a time-out may come.
+	// chunkSize is how many bytes must be transferred per timeout. With the default timeouts that
+	// is 13 KB/s for requests and half as much for responses.
+	chunkSize = 64 << 10
+	// maxCredit is for how many timeouts a client may stall after it has been fast. Rate-limited
+	// clients send a burst and then pause.
+	maxCredit = 6
+	// slack is how late a deadline may fire.
 	slack = time.Second
 )
 
-// pace is a time-out that is prolonged. fasthttp moves three of them with each request: the runtime is told of one only
-// before something is read or written, and only if the one that it knows will not do.
-type pace struct {
+// slidingDeadline is a deadline that can be extended. fasthttp sets three deadlines per request, so
+// they are applied lazily: only before a read or write, and only if the one in effect is not close
+// enough.
+type slidingDeadline struct {
 	timeout time.Duration
-	end     time.Time // zero: there is none
-	armed   time.Time // the end that the runtime knows
+	end     time.Time // zero for no deadline
+	armed   time.Time // the deadline set on the underlying connection
 }
 
-// arm sees to it that what comes next ends in time.
-func (p *pace) arm(set func(time.Time) error) error {
+// arm applies the deadline before a read or write, if needed.
+func (p *slidingDeadline) arm(set func(time.Time) error) error {
 	late := p.armed.Sub(p.end)
 	if p.end.IsZero() && p.armed.IsZero() || !p.end.IsZero() && late >= 0 && late <= slack {
 		return nil
@@ -44,82 +47,84 @@ func (p *pace) arm(set func(time.Time) error) error {
 	return set(p.armed)
 }
 
-// prolong sets a later end after a piece.
-func (p *pace) prolong() {
+// extend moves the deadline after a chunk was transferred.
+func (p *slidingDeadline) extend() {
 	if p.end.IsZero() {
 		return
 	}
 	p.end = p.end.Add(p.timeout)
-	if latest := time.Now().Add(ahead * p.timeout); latest.Before(p.end) {
+	if latest := time.Now().Add(maxCredit * p.timeout); latest.Before(p.end) {
 		p.end = latest
 	}
 }
 
-// SetReadDeadline implements [net.Conn]. It counts from the next Read on, as the other two do from the next call.
-func (c *paced) SetReadDeadline(t time.Time) error {
+// SetReadDeadline implements [net.Conn]. Like the other two setters, it takes effect with the next
+// call and does not interrupt a blocked one.
+func (c *pacedConn) SetReadDeadline(t time.Time) error {
 	c.reads.end = t
 	return nil
 }
 
 // SetWriteDeadline implements [net.Conn].
-func (c *paced) SetWriteDeadline(t time.Time) error {
+func (c *pacedConn) SetWriteDeadline(t time.Time) error {
 	c.writes.end = t
 	return nil
 }
 
 // SetDeadline implements [net.Conn].
-func (c *paced) SetDeadline(t time.Time) error {
+func (c *pacedConn) SetDeadline(t time.Time) error {
 	c.reads.end, c.writes.end = t, t
 	return nil
 }
 
 // Read implements [net.Conn].
-func (c *paced) Read(b []byte) (int, error) {
+func (c *pacedConn) Read(b []byte) (int, error) {
 	if err := c.reads.arm(c.Conn.SetReadDeadline); err != nil {
 		return 0, err
 	}
 	n, err := c.Conn.Read(b)
-	if c.read += n; c.read >= piece {
+	if c.read += n; c.read >= chunkSize {
 		c.read = 0
-		c.reads.prolong()
+		c.reads.extend()
 	}
 	return n, err
 }
 
 // Write implements [net.Conn].
-func (c *paced) Write(b []byte) (written int, err error) {
-	if string(b) == goOn {
+func (c *pacedConn) Write(b []byte) (written int, err error) {
+	if string(b) == continueResponse {
 		return len(b), nil
 	}
-	if len(b) > piece && !c.narrow {
-		c.narrow = true
-		narrow(c.Conn)
+	if len(b) > chunkSize && !c.smallBuffer {
+		c.smallBuffer = true
+		shrinkSendBuffer(c.Conn)
 	}
 	for {
 		if err := c.writes.arm(c.Conn.SetWriteDeadline); err != nil {
 			return written, err
 		}
-		n, err := c.Conn.Write(b[:min(len(b), piece)])
+		n, err := c.Conn.Write(b[:min(len(b), chunkSize)])
 		written += n
 		if b = b[n:]; err != nil || len(b) == 0 {
 			return written, err
 		}
-		c.writes.prolong()
+		c.writes.extend()
 	}
 }
 
-// narrow has the system take little ahead of what the other side has received: it takes more only when a third of that
-// has gone, which would be no progress for a long time.
-func narrow(c net.Conn) {
+// shrinkSendBuffer reduces the kernel's send buffer. The kernel accepts more data only after a
+// third of the buffer has drained, so a large buffer would hide a slow client's progress for a long
+// time.
+func shrinkSendBuffer(c net.Conn) {
 	for {
 		if tcp, ok := c.(interface{ SetWriteBuffer(int) error }); ok {
-			_ = tcp.SetWriteBuffer(4 * piece) // else it is only less exact
+			_ = tcp.SetWriteBuffer(4 * chunkSize) // on failure, progress is just tracked less precisely
 			return
 		}
-		below, ok := c.(interface{ NetConn() net.Conn })
+		wrapper, ok := c.(interface{ NetConn() net.Conn })
 		if !ok {
 			return
 		}
-		c = below.NetConn()
+		c = wrapper.NetConn()
 	}
 }

@@ -17,7 +17,7 @@ func testPaced(t *testing.T) {
 	for _, write := range []bool{false, true} {
 		here, there := net.Pipe()
 		defer here.Close()
-		c := &paced{Conn: here, reads: pace{timeout: timeout}, writes: pace{timeout: timeout}}
+		c := &pacedConn{Conn: here, reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
 		move, set := c.Read, c.SetReadDeadline
 		other := there.Write
 		if write {
@@ -29,7 +29,7 @@ func testPaced(t *testing.T) {
 		go func() { // longer than the time-out in all, and then never again
 			for range pieces {
 				time.Sleep(timeout * 3 / 4)
-				for left := piece; left > 0; {
+				for left := chunkSize; left > 0; {
 					n, err := other(make([]byte, left))
 					if err != nil {
 						return
@@ -38,7 +38,7 @@ func testPaced(t *testing.T) {
 				}
 			}
 		}()
-		total, buffer := 0, make([]byte, 2*pieces*piece)
+		total, buffer := 0, make([]byte, 2*pieces*chunkSize)
 		for {
 			n, err := move(buffer)
 			total += n
@@ -49,8 +49,8 @@ func testPaced(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if total != pieces*piece {
-			t.Errorf("write %t: %d bytes passed, want %d", write, total, pieces*piece)
+		if total != pieces*chunkSize {
+			t.Errorf("write %t: %d bytes passed, want %d", write, total, pieces*chunkSize)
 		}
 	}
 }

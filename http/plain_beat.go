@@ -2,25 +2,26 @@ package http
 
 import "nactor/internal/naming"
 
-// plainBeat reads the JSON of a beat as nearly all clients write it: without escapes, every member of its
-// own type, metadata of strings. Metadata is read when it is needed. False: it is something else, or broken.
-func plainBeat(b []byte) (beatInfo, bool) {
-	var no beatInfo
-	if len(b) > maxBeat || checkText("beat", b) != nil {
-		return no, false
+// parsePlainBeat is the fast path for heartbeat JSON as nearly all clients write it: no escapes, no
+// type coercion, and only strings in the metadata, which is parsed later if needed. It returns
+// false for anything else, including invalid JSON.
+func parsePlainBeat(b []byte) (beatInfo, bool) {
+	var zero beatInfo
+	if len(b) > maxBeat || checkUTF8("beat", b) != nil {
+		return zero, false
 	}
-	out := beatInfo{given: true, weight: 1, ephemeral: true}
+	out := beatInfo{present: true, weight: 1, ephemeral: true}
 	rest, ok := naming.After(b, '{')
 	for ok {
 		var name, text []byte
 		if name, rest, ok = naming.PlainString(rest); !ok {
-			return no, false
+			return zero, false
 		}
 		if rest, ok = naming.After(rest, ':'); !ok {
-			return no, false
+			return zero, false
 		}
 		rest = naming.SkipBlanks(rest)
-		kind, number, none := byte(0), 0, false
+		kind, number, empty := byte(0), 0, false
 		if len(rest) > 0 {
 			kind = rest[0]
 		}
@@ -28,7 +29,7 @@ func plainBeat(b []byte) (beatInfo, bool) {
 		case kind == '"':
 			text, rest, ok = naming.PlainString(rest)
 		case kind == '{':
-			rest, none, ok = skipStrings(rest)
+			rest, empty, ok = skipStrings(rest)
 		case kind >= '1' && kind <= '9':
 			number, rest = plainNumber(rest)
 			kind = '1'
@@ -37,7 +38,7 @@ func plainBeat(b []byte) (beatInfo, bool) {
 		case kind == 'f' && len(rest) > 5 && string(rest[:5]) == "false":
 			rest = rest[5:]
 		default:
-			return no, false
+			return zero, false
 		}
 		switch string(name) {
 		case "ip":
@@ -51,12 +52,12 @@ func plainBeat(b []byte) (beatInfo, bool) {
 		case "ephemeral":
 			out.ephemeral, ok = kind == 't', ok && (kind == 't' || kind == 'f')
 		case "metadata":
-			if out.plain, ok = nil, ok && kind == '{'; !none {
-				out.plain = b
+			if out.unparsed, ok = nil, ok && kind == '{'; !empty {
+				out.unparsed = b
 			}
 		}
 		if !ok {
-			return no, false
+			return zero, false
 		}
 		if next, more := naming.After(rest, ','); more {
 			rest = next
@@ -65,10 +66,11 @@ func plainBeat(b []byte) (beatInfo, bool) {
 		rest, ok = naming.After(rest, '}')
 		return out, ok && len(naming.SkipBlanks(rest)) == 0
 	}
-	return no, false
+	return zero, false
 }
 
-// plainNumber reads a whole number, also written as 1.0. What follows one of another form is no JSON.
+// plainNumber parses an integer, which may be written as 1.0. For a number in any other form, rest
+// is not valid JSON, so the caller falls back to the full parser.
 func plainNumber(b []byte) (n int, rest []byte) {
 	i := 0
 	for ; i < len(b) && i < 9 && b[i] >= '0' && b[i] <= '9'; i++ {
@@ -80,10 +82,10 @@ func plainNumber(b []byte) (n int, rest []byte) {
 	return n, b
 }
 
-// skipStrings passes over an object of plain strings. none: it is empty.
-func skipStrings(b []byte) (rest []byte, none, ok bool) {
+// skipStrings skips an object whose values are all unescaped strings.
+func skipStrings(b []byte) (rest []byte, empty, ok bool) {
 	rest, _ = naming.After(b, '{')
-	if after, empty := naming.After(rest, '}'); empty {
+	if after, isEmpty := naming.After(rest, '}'); isEmpty {
 		return after, true, true
 	}
 	for more := true; more; {

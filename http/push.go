@@ -11,9 +11,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// subscribe takes a list query that names a UDP port for a subscription, if its client
-// can read pushes and may have them sent where it says, and tells whether it did. A client
-// that is not pushed polls.
+// subscribe treats a list query with a UDP port as a subscription, if the client supports pushes
+// and may receive them at the address that it gives. It reports whether it subscribed the client.
+// Other clients poll.
 func (r *request) subscribe(key naming.Key, udpPort int, clusters string, sw *naming.Switches) bool {
 	if udpPort < 1024 || udpPort > 65535 || !pushable(r.agent(), sw) {
 		return false
@@ -39,32 +39,32 @@ func (r *request) subscribe(key naming.Key, udpPort int, clusters string, sw *na
 	return true
 }
 
-// DefaultPushAllowed returns the rule for who may be pushed. Nacos pushes to any address
-// that a query names, so that anybody can aim its packets at a victim. Here a client may name
+// DefaultPushAllowed returns the default policy for push addresses. Nacos pushes to any address in
+// a query, so anyone can direct its packets at a victim. With this policy a client may give
 //
 //   - the address that it connects from;
-//   - any address of this host, if it connects from this host: it names the address of its first
-//     interface, whichever way the connection took;
-//   - any address in the trusted networks, if it connects from one.
+//   - any address of this host, if it connects from this host, since clients report the address of
+//     their first interface whichever one the connection uses;
+//   - any address in the trusted networks, if it connects from one of them.
 func DefaultPushAllowed(trusted []netip.Prefix) func(clientIP, peer netip.Addr) bool {
 	trusted = slices.Clone(trusted)
 	in := func(a netip.Addr) bool {
 		return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(a) })
 	}
-	var own hostAddrs
+	var local hostAddrs
 	return func(clientIP, peer netip.Addr) bool {
-		return clientIP == peer || in(clientIP) && in(peer) || own.contain(clientIP) && own.contain(peer)
+		return clientIP == peer || in(clientIP) && in(peer) || local.contains(clientIP) && local.contains(peer)
 	}
 }
 
-// hostAddrs are the addresses of this host, looked up at most once in a while.
+// hostAddrs caches the addresses of this host.
 type hostAddrs struct {
 	mu    sync.Mutex
 	at    time.Time
 	addrs []netip.Addr
 }
 
-func (h *hostAddrs) contain(a netip.Addr) bool {
+func (h *hostAddrs) contains(a netip.Addr) bool {
 	if a.IsLoopback() {
 		return true
 	}
@@ -72,7 +72,7 @@ func (h *hostAddrs) contain(a netip.Addr) bool {
 	defer h.mu.Unlock()
 	if now := time.Now(); h.at.IsZero() || now.Sub(h.at) > 30*time.Second {
 		h.at, h.addrs = now, nil
-		list, _ := net.InterfaceAddrs() // none known: none allowed
+		list, _ := net.InterfaceAddrs() // on error, none are allowed
 		for _, addr := range list {
 			if p, err := netip.ParsePrefix(addr.String()); err == nil {
 				h.addrs = append(h.addrs, p.Addr().Unmap())
@@ -82,24 +82,24 @@ func (h *hostAddrs) contain(a netip.Addr) bool {
 	return slices.Contains(h.addrs, a)
 }
 
-// pushable reports whether a client of this agent can read pushes: its kind and version
-// ("Nacos-Go-Client:v1.1.6"), in the order in which Nacos asks.
+// pushable reports whether a client supports pushes, by the type and version in its user agent
+// ("Nacos-Go-Client:v1.1.6"). The checks are in Nacos's order.
 func pushable(agent []byte, sw *naming.Switches) bool {
-	least := ""
+	minVersion := ""
 	switch {
 	case bytes.HasPrefix(agent, []byte("Nacos-Go-Client")):
-		least = sw.PushGoVersion
+		minVersion = sw.PushGoVersion
 	case bytes.HasPrefix(agent, []byte("Nacos-Java-Client")):
-		least = sw.PushJavaVersion
+		minVersion = sw.PushJavaVersion
 	case bytes.HasPrefix(agent, []byte("Nacos-C-Client")), bytes.HasPrefix(agent, []byte("vip-client4cpp")):
-		least = sw.PushCVersion
+		minVersion = sw.PushCVersion
 	case bytes.HasPrefix(agent, []byte("Nacos-CSharp-Client")):
-		least = sw.PushCSharpVersion
+		minVersion = sw.PushCSharpVersion
 	case bytes.HasPrefix(agent, []byte("Nacos-DNS")):
-		least = sw.PushPythonVersion
+		minVersion = sw.PushPythonVersion
 	default:
 		return false
 	}
 	_, version, _ := bytes.Cut(agent, []byte(":v"))
-	return !naming.ParseNacosVersion(string(version)).Less(naming.ParseNacosVersion(least))
+	return !naming.ParseNacosVersion(string(version)).Less(naming.ParseNacosVersion(minVersion))
 }

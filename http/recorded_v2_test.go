@@ -244,7 +244,7 @@ func (q recordedV2) unlike(got answer) string {
 		if w["code"] != h["code"] {
 			return "another code"
 		}
-		if w["code"] == float64(missingParameter) {
+		if w["code"] == float64(codeMissingParameter) {
 			if a, b := quoted.FindString(fmt.Sprint(w["data"])), quoted.FindString(fmt.Sprint(h["data"])); a != b {
 				return "another parameter is missing"
 			}

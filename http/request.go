@@ -18,65 +18,65 @@ const (
 	jsonText  = "application/json;charset=UTF-8"
 )
 
-// request is one request: its parameters in Nacos's reading, and the forms of answer. It
-// is used again for another request once the handler has returned.
+// request wraps one HTTP request with helpers that read parameters and write responses as Nacos
+// does. It is pooled, and reused once the handler has returned.
 type request struct {
 	*fasthttp.RequestCtx
 	s    *Server
-	form *fasthttp.Args // parameters in the body; nil: none
+	form *fasthttp.Args // parameters in the body, or nil
 
-	params borrowed // all parameters, of a request that goes the short way
-	short  bool     // it does
-	usual  bool     // nothing in its headers needs a closer look
-	file   []byte   // the one that configurations are imported from; nil: none
+	params       paramList // all parameters, on the fast path
+	fastPath     bool      // see [Server.withFastPath]
+	plainHeaders bool      // no header needs further checks
+	file         []byte    // the uploaded config archive, or nil
 
-	caller access.Caller // who sends it, where that is asked
-	about  string        // what the audit log has instead of the body; "": the body, without passwords
+	caller       access.Caller // set if the request was authenticated
+	auditSubject string        // if set, replaces the body in the audit log
 
-	registry naming.Registry // carries out its commands; nil: that of the node
+	registry naming.Registry // if set, replaces Config.Registry
 
-	// v2 says that the request is one of the API v2, which has other names for parameters and other errors, and
-	// enveloped that its answer goes into the envelope of that API; see v2.go.
+	// v2 marks a request of the v2 API, which has its own parameter names and errors. enveloped
+	// wraps the response in that API's envelope. See v2.go.
 	v2, enveloped bool
 
-	// structure is the one that the request names; 0: it means whichever serves.
-	structure naming.Structure
+	// dataModel is the data model that the request selects, or 0 for the one that serves.
+	dataModel naming.Structure
 
-	// err is the first thing wrong with a parameter. Reading goes on after it and returns
-	// zero values, so that handlers check once, before they act.
+	// err is the first parameter error. Later reads continue and return zero values, so a handler
+	// checks it once, before it acts.
 	err error
 }
 
-var requests = sync.Pool{New: func() any { return &request{} }}
+var requestPool = sync.Pool{New: func() any { return &request{} }}
 
 func (s *Server) newRequest(ctx *fasthttp.RequestCtx) *request {
-	r := requests.Get().(*request)
+	r := requestPool.Get().(*request)
 	r.RequestCtx, r.s = ctx, s
 	return r
 }
 
 func (r *request) release() {
-	if r.form != nil && len(r.Request.Body()) <= keepBody {
+	if r.form != nil && len(r.Request.Body()) <= maxPooledBody {
 		fasthttp.ReleaseArgs(r.form)
 	}
-	*r = request{params: r.params.emptied()}
-	requests.Put(r)
+	*r = request{params: r.params.reset()}
+	requestPool.Put(r)
 }
 
-// keepBody is the size of a body up to which a connection keeps the buffer for the next.
-const keepBody = 64 << 10
+// maxPooledBody is the size of the largest body buffer that is kept for reuse.
+const maxPooledBody = 64 << 10
 
-func init() { fasthttp.SetBodySizePoolLimit(keepBody, keepBody) }
+func init() { fasthttp.SetBodySizePoolLimit(maxPooledBody, maxPooledBody) }
 
-// upToDate runs [Config].SyncStore or SyncConfigs. A handler calls it before it decides a write by what it
-// reads from this node: the store checks only the records that are written.
-func upToDate(sync func(context.Context) error) error {
+// awaitSync runs [Config].SyncStore or SyncConfigs. A handler calls it before it bases a write on a
+// local read, because the store checks only the records that are written.
+func awaitSync(sync func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
 	return sync(ctx)
 }
 
-// begin returns an empty buffer to render an answer into; json sends it.
+// begin returns a buffer to render a response into; json sends it.
 func (r *request) begin() []byte {
 	b := r.Response.SwapBody(nil)[:0]
 	if r.enveloped {
@@ -85,20 +85,20 @@ func (r *request) begin() []byte {
 	return b
 }
 
-// json answers 200 (unless another status is set) with the JSON in b.
+// json responds with the JSON in b. The status is 200 unless another was set.
 func (r *request) json(b []byte) {
 	r.Response.Header.SetContentType(jsonText)
 	if r.enveloped {
 		b = append(b, '}')
 	}
-	if cap(b) > keepBody {
+	if cap(b) > maxPooledBody {
 		r.Response.SetBodyRaw(b)
 		return
 	}
 	r.Response.SwapBody(b)
 }
 
-// text answers one of our own texts, such as "ok", typed as the client prefers.
+// text responds with a fixed message such as "ok", in the content type that the client prefers.
 func (r *request) text(s string) {
 	if r.enveloped {
 		r.json(wire.AppendString(r.begin(), s))
@@ -112,7 +112,7 @@ func (r *request) text(s string) {
 	r.SetBodyString(s)
 }
 
-// agent returns what kind of client this is. Valid while the request is.
+// agent returns the client's user agent. The slice is valid only during the request.
 func (r *request) agent() []byte {
 	if a := r.UserAgent(); len(a) > 0 {
 		return a

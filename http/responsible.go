@@ -8,14 +8,14 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// responsibleForService tells which node carries out what is asked of a service.
+// responsibleForService responds with the node that owns a service.
 func (r *request) responsibleForService() error {
 	key := r.springKey()
 	if r.err != nil {
 		return r.err
 	}
 	if r.s.cfg.Reader.View(key) == nil {
-		return r.unknown(key, naming.Invalid("service not found"))
+		return r.serviceNotFound(key, naming.Invalid("service not found"))
 	}
 	owner := r.s.cfg.Owner(key)
 	if owner == "" {
@@ -24,10 +24,10 @@ func (r *request) responsibleForService() error {
 	return r.responsible(owner)
 }
 
-// responsibleForClient answers this node: clients belong to none, any node takes their requests.
+// responsibleForClient responds with this node: clients have no owner, and any node serves them.
 func (r *request) responsibleForClient() error {
-	r.spring("ip")
-	r.spring("port")
+	r.springString("ip")
+	r.springString("port")
 	if r.err != nil {
 		return r.err
 	}
@@ -39,26 +39,26 @@ func (r *request) responsible(server string) error {
 	return nil
 }
 
-// setLogLevel changes what one of the logs tells, until the node ends. Names that Nacos has
-// and we do not are passed over, as it passes over unknown ones.
+// setLogLevel sets the level of one log until the node restarts. Logs that exist only in Nacos are
+// ignored, just as Nacos ignores unknown names.
 func (r *request) setLogLevel() error {
-	if err := r.logLevel(r.spring("logName"), r.spring("logLevel")); err != nil {
+	if err := r.logLevel(r.springString("logName"), r.springString("logLevel")); err != nil {
 		return err
 	}
 	r.text("ok")
 	return nil
 }
 
-// setCoreLogLevel does so for the log of everything that has none of its own.
+// setCoreLogLevel sets the level of the main log.
 func (r *request) setCoreLogLevel() error {
-	if err := r.logLevel(coreLog(r.spring("logName")), r.spring("logLevel")); err != nil {
+	if err := r.logLevel(coreLog(r.springString("logName")), r.springString("logLevel")); err != nil {
 		return err
 	}
 	r.text("200")
 	return nil
 }
 
-// coreLog returns what the log is called here that Nacos's core writes.
+// coreLog maps the name of Nacos's core log to Nactor's.
 func coreLog(name string) string {
 	if name == "core" {
 		return "nacos"
@@ -74,7 +74,7 @@ func (r *request) logLevel(name, level string) error {
 		"ALL": slog.LevelDebug - 4, "TRACE": slog.LevelDebug - 4, "DEBUG": slog.LevelDebug, "INFO": slog.LevelInfo,
 		"WARN": slog.LevelWarn, "ERROR": slog.LevelError, "OFF": slog.LevelError + 4,
 	}
-	l, ok := levels[strings.ToUpper(cut(level))]
+	l, ok := levels[strings.ToUpper(truncate(level))]
 	if !ok {
 		return naming.Invalid("logLevel is %q, want one of ALL, TRACE, DEBUG, INFO, WARN, ERROR, OFF", echo([]byte(level)))
 	}

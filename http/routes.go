@@ -6,37 +6,37 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// level says who may use a route. Where sign-in is not required, everybody may use those from
+// accessLevel says who may use a route. With authentication off, everyone may use the levels from
 // clientWrite on.
-type level uint8
+type accessLevel uint8
 
 const (
-	admin       level = iota // administrators; also what a route has that says nothing
-	clusterOnly              // other servers of the cluster, and administrators
-	account                  // a user for itself, administrators for all
-	clientWrite              // who may change the service that the request names; Java nodes carry it out where those lead
-	clientList               // who may read services; the list has no others
-	clientRead               // who may read the service that the request names
-	configWrite              // who may change the configuration that the request names
-	configRead               // who may read it
-	signedIn                 // every user
-	public                   // everyone, always
-	refused                  // everyone: it does nothing but say why, unless a Java node of this cluster sends it
+	admin         accessLevel = iota // administrators; the zero value, and so the default
+	clusterOnly                      // other servers of the cluster, and administrators
+	account                          // users for their own account, administrators for any
+	clientWrite                      // write permission on the service; forwarded while Java nodes lead
+	clientList                       // read permission on services; the list is filtered
+	clientRead                       // read permission on the service
+	configWrite                      // write permission on the config
+	configRead                       // read permission on the config
+	authenticated                    // any user
+	public                           // everyone, always
+	unsupported                      // everyone, but only Java nodes of this cluster get more than an error
 )
 
-func (l level) String() string {
+func (l accessLevel) String() string {
 	return [...]string{"admin", "cluster", "account", "client-write", "client-list", "client-read", "config-write", "config-read", "signed-in", "public", "refused"}[l]
 }
 
-// route is one method of one path below the context path. Each path is also served with a
-// slash at its end.
+// route is a method and a path below the context path. Each path is also served with a trailing
+// slash.
 type route struct {
 	method, path string
-	access       level
+	access       accessLevel
 	handle       func(*request) error
 }
 
-// routes returns everything that is served.
+// routes returns all routes.
 func routes() []route {
 	const (
 		get, post, put   = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
@@ -65,7 +65,7 @@ func routes() []route {
 		{get, "/v1/ns/catalog/service", clientRead, (*request).catalogService},
 		{get, "/v1/ns/catalog/services", clientList, (*request).catalogServices},
 		{get, "/v1/ns/catalog/instances", clientRead, (*request).catalogInstances},
-		{get, "/v1/ns/catalog/rt/service", clientRead, (*request).checkTimes},
+		{get, "/v1/ns/catalog/rt/service", clientRead, (*request).checkResponseTimes},
 
 		{put, "/v1/ns/cluster", clientWrite, (*request).updateCluster},
 		{put, "/v1/ns/health", clientWrite, (*request).setHealth},
@@ -75,15 +75,15 @@ func routes() []route {
 	}
 	for _, operator := range []string{"/v1/ns/operator", "/v1/ns/ops"} {
 		list = append(list,
-			route{get, operator + "/switches", signedIn, (*request).showSwitches},
+			route{get, operator + "/switches", authenticated, (*request).showSwitches},
 			route{put, operator + "/switches", admin, (*request).setSwitch},
 			route{get, operator + "/metrics", public, (*request).operatorMetrics},
 			route{get, operator + "/servers", public, (*request).operatorServers},
-			route{get, operator + "/cluster/state", signedIn, (*request).clusterState},
-			route{get, operator + "/push/state", signedIn, (*request).pushState},
+			route{get, operator + "/cluster/state", authenticated, (*request).clusterState},
+			route{get, operator + "/push/state", authenticated, (*request).pushState},
 			route{get, operator + "/distro/server", clientRead, (*request).responsibleForService},
-			route{get, operator + "/distro/client", signedIn, from2((*request).responsibleForClient)},
-			route{get, operator + "/distro/status", signedIn, only142((*request).distroStatus)},
+			route{get, operator + "/distro/client", authenticated, since2((*request).responsibleForClient)},
+			route{get, operator + "/distro/status", authenticated, only142((*request).distroStatus)},
 			route{put, operator + "/log", admin, (*request).setLogLevel},
 		)
 	}
@@ -92,27 +92,27 @@ func routes() []route {
 		route{get, "/v1/ns/upgrade/ops/explain", public, (*request).explainUpgrade},
 		route{put, "/v1/ns/upgrade/ops/lead", admin, (*request).setLead},
 	)
-	list = slices.Concat(list, upgradeOps(), foreign(), accounts(), configurations(), apiV2(), targets())
+	list = slices.Concat(list, upgradeOpsRoutes(), unsupportedRoutes(), accountRoutes(), configRoutes(), v2Routes(), targetRoutes())
 	return append(list,
-		route{get, "/v1/console/namespaces", signedIn, (*request).listNamespaces},
+		route{get, "/v1/console/namespaces", authenticated, (*request).listNamespaces},
 		route{post, "/v1/console/namespaces", admin, (*request).createNamespace},
 		route{put, "/v1/console/namespaces", admin, (*request).updateNamespace},
 		route{deleteAny, "/v1/console/namespaces", admin, (*request).removeNamespace},
 		route{get, "/v1/console/health/liveness", public, (*request).liveness},
 		route{get, "/v1/console/health/readiness", public, (*request).readiness},
 		route{get, "/v1/console/server/state", public, (*request).serverState},
-		route{get, "/v1/console/troubles", signedIn, (*request).showTroubles},
-		route{get, "/v1/console/figures", signedIn, (*request).showFigures},
-		route{get, "/v1/console/clients", signedIn, (*request).showClients},
-		route{get, "/v1/console/client", signedIn, (*request).showClient},
+		route{get, "/v1/console/troubles", authenticated, (*request).showProblems},
+		route{get, "/v1/console/figures", authenticated, (*request).listSamples},
+		route{get, "/v1/console/clients", authenticated, (*request).showClients},
+		route{get, "/v1/console/client", authenticated, (*request).showClient},
 
-		route{get, "/v1/core/cluster/nodes", signedIn, (*request).clusterNodes},
-		route{get, "/v1/core/cluster/simple/nodes", signedIn, (*request).clusterSimpleNodes},
-		route{get, "/v1/core/cluster/self", signedIn, (*request).clusterSelf},
+		route{get, "/v1/core/cluster/nodes", authenticated, (*request).clusterNodes},
+		route{get, "/v1/core/cluster/simple/nodes", authenticated, (*request).clusterSimpleNodes},
+		route{get, "/v1/core/cluster/self", authenticated, (*request).clusterSelf},
 		route{get, "/v1/core/cluster/health", public, (*request).clusterHealth},
 		route{get, "/v1/core/cluster/store", public, (*request).storeState},
 		route{post, "/v1/core/cluster/server/leave", admin, (*request).removeMembers},
-		route{get, "/v1/core/ops/idInfo", signedIn, (*request).idInfo},
+		route{get, "/v1/core/ops/idInfo", authenticated, (*request).idInfo},
 		route{put, "/v1/core/ops/log", admin, (*request).setCoreLogLevel},
 		route{get, "/v1/core/ops/actors", admin, (*request).listActors},
 		route{get, "/v1/core/ops/actors/detail", admin, (*request).actorDetail},
@@ -127,7 +127,7 @@ func routes() []route {
 		route{get, "/v2/core/loader/cluster", admin, (*request).clusterLoad},
 		route{get, "/v2/core/loader/reloadCurrent", admin, (*request).reloadClients},
 		route{get, "/v2/core/loader/reloadClient", admin, (*request).reloadClient},
-		route{get, "/v2/core/loader/smartReloadCluster", admin, (*request).spreadClients},
+		route{get, "/v2/core/loader/smartReloadCluster", admin, (*request).rebalanceClients},
 
 		route{get, "/v1/openapi.yaml", public, (*request).openAPI},
 		route{get, "/actuator/health", public, (*request).health},

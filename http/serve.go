@@ -20,60 +20,60 @@ import (
 // maxParams is Tomcat's limit divided by ten; the busiest endpoint takes fourteen.
 const maxParams = 1000
 
-// served is a route, with what is known of its requests before any has come.
-type served struct {
+// endpoint is a route with its precomputed properties.
+type endpoint struct {
 	route
-	ok           prometheus.Observer // of those that are answered with 200
-	gated        bool                // by the state of this node
-	switches     bool
-	aboutConfigs bool
-	byJava       func(JavaNodes) bool
-	v2, inPath   bool
+	ok                prometheus.Observer // latency of responses with status 200
+	gated             bool                // subject to the server status; see gate
+	switches          bool
+	isConfig          bool
+	storedByJava      func(JavaNodes) bool
+	v2, hasPathParams bool
 }
 
-func (s *Server) served(rt route) *served {
-	return &served{
+func (s *Server) newEndpoint(rt route) *endpoint {
+	return &endpoint{
 		route: rt,
 		ok:    s.metrics.requests.WithLabelValues(rt.method, rt.path, "200"),
-		// What an upgrade waits for is asked while a node does not serve yet, above all.
-		gated:        aboutServices(rt.path) && (rt.access != public || !strings.HasPrefix(rt.path, "/v1/ns/upgrade/")),
-		switches:     strings.HasSuffix(rt.path, "/switches"),
-		aboutConfigs: inConfigs(contextPath + rt.path),
-		byJava:       keptByJava(rt.path),
-		v2:           isV2(rt.path),
-		inPath:       strings.Contains(rt.path, "{"),
+		// The upgrade status is needed most while a node does not serve yet.
+		gated:         needsNamingData(rt.path) && (rt.access != public || !strings.HasPrefix(rt.path, "/v1/ns/upgrade/")),
+		switches:      strings.HasSuffix(rt.path, "/switches"),
+		isConfig:      isConfigPath(contextPath + rt.path),
+		storedByJava:  storedByJava(rt.path),
+		v2:            isV2(rt.path),
+		hasPathParams: strings.Contains(rt.path, "{"),
 	}
 }
 
-// handler returns what serves a route.
+// handler returns the fasthttp handler of a route.
 func (s *Server) handler(rt route) fasthttp.RequestHandler {
-	of := s.served(rt)
-	return func(ctx *fasthttp.RequestCtx) { s.newRequest(ctx).serve(of) }
+	ep := s.newEndpoint(rt)
+	return func(ctx *fasthttp.RequestCtx) { s.newRequest(ctx).serve(ep) }
 }
 
-// serve does all that is the same for all routes.
-func (r *request) serve(rt *served) {
+// serve runs the steps that all routes share, and the route's handler.
+func (r *request) serve(rt *endpoint) {
 	defer r.finish(rt)
 	r.v2 = rt.v2
 	r.Response.Header.SetCanonical(nosniffName, nosniff)
 	if !r.wellFormed() {
 		return
 	}
-	if (rt.gated || rt.method == "" && inNaming(string(r.URI().PathOriginal()))) && !(rt.access == refused && r.fromNode()) && !r.gate(rt.switches) {
+	if (rt.gated || rt.method == "" && isNamingPath(string(r.URI().PathOriginal()))) && !(rt.access == unsupported && r.fromNode()) && !r.gate(rt.switches) {
 		return
 	}
 	err := r.parse()
-	if err == nil && rt.inPath {
+	if err == nil && rt.hasPathParams {
 		err = r.parsePath()
 	}
-	if err == nil && r.passOn(rt.byJava) {
+	if err == nil && r.forwardIfStoredByJava(rt.storedByJava) {
 		return
 	}
-	if err == nil && rt.aboutConfigs {
-		err = r.checkConfigs()
+	if err == nil && rt.isConfig {
+		err = r.checkConfigsReady()
 	}
 	if err == nil {
-		if !r.admit(&rt.route) || rt.access == clientWrite && r.sendOn() {
+		if !r.admit(&rt.route) || rt.access == clientWrite && r.forwardWrite() {
 			return
 		}
 		err = rt.handle(r)
@@ -86,8 +86,8 @@ func (r *request) serve(rt *served) {
 
 var nosniffName, nosniff = []byte("X-Content-Type-Options"), []byte("nosniff")
 
-// finish ends a request, also one whose handler panicked.
-func (r *request) finish(rt *served) {
+// finish recovers from a panic in the handler, records the metrics and releases the request.
+func (r *request) finish(rt *endpoint) {
 	if p := recover(); p != nil {
 		r.s.cfg.Logger.Error("handler panicked", "method", rt.method, "path", rt.path, "panic", p, "stack", string(debug.Stack()))
 		r.Response.Reset()
@@ -104,13 +104,14 @@ func (r *request) finish(rt *served) {
 	r.release()
 }
 
-// wellFormed refuses what fasthttp lets through and another server might read otherwise.
+// wellFormed rejects requests that fasthttp accepts but another server might interpret differently
+// (request smuggling).
 func (r *request) wellFormed() bool {
 	h := &r.Request.Header
-	if r.usual = usualHeaders(h); r.usual && r.method() != "" {
+	if r.plainHeaders = hasPlainHeaders(h); r.plainHeaders && r.method() != "" {
 		return true
 	}
-	folded, contradictory := framing(h.RawHeaders())
+	folded, contradictory := checkFraming(h.RawHeaders())
 	switch {
 	case !h.IsHTTP11() && string(h.Protocol()) != "HTTP/1.0":
 		r.reject(fasthttp.StatusHTTPVersionNotSupported, "HTTP version not supported")
@@ -120,7 +121,7 @@ func (r *request) wellFormed() bool {
 		r.reject(fasthttp.StatusBadRequest, "folded header")
 	case len(h.RequestURI()) > 0 && h.RequestURI()[0] != '/' && !bytes.EqualFold(r.URI().Host(), h.Host()):
 		r.reject(fasthttp.StatusBadRequest, "the request target names another host")
-	case len(h.ContentEncoding()) > 0 && !r.fromNode(): // Java nodes say so of what is not compressed
+	case len(h.ContentEncoding()) > 0 && !r.fromNode(): // Java nodes set the header on uncompressed bodies
 		r.reject(fasthttp.StatusUnsupportedMediaType, "request bodies must not be compressed")
 	case r.method() == "":
 		r.reject(fasthttp.StatusMethodNotAllowed, "unknown method")
@@ -131,9 +132,8 @@ func (r *request) wellFormed() bool {
 	return false
 }
 
-// usualHeaders reports whether nothing in the headers needs a closer look, by wellFormed or for pages
-// of other sites.
-func usualHeaders(h *fasthttp.RequestHeader) bool {
+// hasPlainHeaders reports whether the checks of wellFormed and the cross-site check can be skipped.
+func hasPlainHeaders(h *fasthttp.RequestHeader) bool {
 	if uri := h.RequestURI(); !h.IsHTTP11() || len(uri) > 0 && uri[0] != '/' {
 		return false
 	}
@@ -155,7 +155,7 @@ func usualHeaders(h *fasthttp.RequestHeader) bool {
 	return true
 }
 
-// method returns the method if HTTP knows it.
+// method returns the request's method, or "" if it is not a standard one.
 func (r *request) method() string {
 	switch m := string(r.Method()); m {
 	case fasthttp.MethodGet, fasthttp.MethodPut, fasthttp.MethodPost, fasthttp.MethodDelete, fasthttp.MethodPatch, fasthttp.MethodHead,
@@ -165,9 +165,9 @@ func (r *request) method() string {
 	return ""
 }
 
-// framing looks for what two servers may read in two ways: a header that goes on in the
-// next line, and two statements of the body's length.
-func framing(headers []byte) (folded, contradictory bool) {
+// checkFraming detects ambiguous framing: a folded header, and both Content-Length and
+// Transfer-Encoding.
+func checkFraming(headers []byte) (folded, contradictory bool) {
 	var length, encoding bool
 	for len(headers) > 0 {
 		switch headers[0] {
@@ -187,7 +187,7 @@ func framing(headers []byte) (folded, contradictory bool) {
 	return folded, length && encoding
 }
 
-// reject answers a request whose form is wrong and ends the connection.
+// reject responds with an error and closes the connection.
 func (r *request) reject(status int, text string) {
 	r.SetStatusCode(status)
 	r.SetContentType(plainText)
@@ -195,10 +195,10 @@ func (r *request) reject(status int, text string) {
 	r.SetConnectionClose()
 }
 
-// parse reads the parameters in the body, once.
+// parse parses the parameters in the body.
 func (r *request) parse() error {
-	if r.short {
-		return nil // they were read
+	if r.fastPath {
+		return nil // already parsed
 	}
 	if bytes.Count(r.URI().QueryString(), []byte("&")) >= maxParams {
 		return naming.Invalid("more than %d parameters", maxParams)
@@ -234,19 +234,19 @@ func (r *request) parse() error {
 	return nil
 }
 
-// parsePath has what a path names count as parameters, before those of the same name.
+// parsePath adds the path variables to the parameters, overriding those of the same name.
 func (r *request) parsePath() (err error) {
 	r.VisitUserValues(func(param []byte, value any) {
 		s, bad := url.PathUnescape(value.(string))
 		if bad != nil {
-			err = naming.Invalid("the path is not escaped rightly at %s", param)
+			err = naming.Invalid("invalid escape in path parameter %s", param)
 		}
 		r.QueryArgs().SetBytesK(param, s)
 	})
 	return err
 }
 
-// readFile returns a file of a form, whose size the form is bounded by.
+// readFile reads an uploaded file. The form's size limit bounds it.
 func readFile(h *multipart.FileHeader) ([]byte, error) {
 	f, err := h.Open()
 	if err != nil {
@@ -264,15 +264,16 @@ func hasPrefixFold(b []byte, prefix string) bool {
 	return string(b) == prefix || strings.EqualFold(string(b), prefix)
 }
 
-// inNaming reports whether a path is in the naming API, which has rules of its own.
-func inNaming(path string) bool {
+// isNamingPath reports whether a path belongs to the v1 naming API, which has its own routing
+// rules.
+func isNamingPath(path string) bool {
 	rest, ok := strings.CutPrefix(path, contextPath+"/v1/ns")
 	return ok && (rest == "" || rest[0] == '/')
 }
 
-// aboutServices reports whether a route is closed while this node may not have all services.
-func aboutServices(path string) bool {
-	return inNaming(contextPath+path) || strings.HasPrefix(path, "/v2/ns/") || strings.HasPrefix(path, targetsPath)
+// needsNamingData reports whether a route is unavailable while this node may be missing services.
+func needsNamingData(path string) bool {
+	return isNamingPath(contextPath+path) || strings.HasPrefix(path, "/v2/ns/") || strings.HasPrefix(path, targetsPath)
 }
 
 func trimSlash(path string) string { return strings.TrimSuffix(path, "/") }

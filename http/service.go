@@ -22,13 +22,13 @@ func (r *request) createService() error {
 	return r.doOK(key, naming.CreateService{Meta: meta})
 }
 
-// serviceMeta reads what is said of a service; what is not has its default.
+// serviceMeta reads the settings of a service, with defaults for absent parameters.
 func (r *request) serviceMeta() naming.ServiceMeta {
 	var threshold float64
 	if s := r.springOr("protectThreshold", "0"); r.err == nil {
 		f, err := parseDouble(strings.TrimSpace(s))
 		if err != nil {
-			r.fault(naming.Rejected("Failed to convert value of type 'java.lang.String' to required type 'float'; nested exception is java.lang.NumberFormatException: %s;caused: %s", err, err))
+			r.setErr(naming.Rejected("Failed to convert value of type 'java.lang.String' to required type 'float'; nested exception is java.lang.NumberFormatException: %s;caused: %s", err, err))
 		}
 		threshold = f
 	}
@@ -47,7 +47,7 @@ func (r *request) removeService() error {
 
 func (r *request) updateService() error {
 	key := r.key()
-	threshold, _ := parseDouble(string(r.required("protectThreshold"))) // what is no number is 0
+	threshold, _ := parseDouble(string(r.required("protectThreshold"))) // an invalid number is 0
 	meta := naming.ServiceMeta{ProtectThreshold: clampThreshold(threshold), Metadata: r.metadata(), Selector: r.selector()}
 	if r.err != nil {
 		return r.err
@@ -55,8 +55,7 @@ func (r *request) updateService() error {
 	return r.doOK(key, naming.UpdateService{Meta: meta})
 }
 
-// clampThreshold makes a number of what may be none; outside 0 to 1 it means what the
-// nearer end means.
+// clampThreshold clamps f to the range 0 to 1. NaN becomes 0.
 func clampThreshold(f float64) float64 {
 	if !(f > 0) {
 		return 0
@@ -66,7 +65,7 @@ func clampThreshold(f float64) float64 {
 
 // selector reads the selector, which clients escape twice.
 func (r *request) selector() naming.Selector {
-	s := r.textOf("selector")
+	s := r.optionalText("selector")
 	if s == "" || r.err != nil {
 		return naming.Selector{Type: "none"}
 	}
@@ -74,9 +73,9 @@ func (r *request) selector() naming.Selector {
 		s = un
 	}
 	sel, err := wire.ParseSelector(s)
-	r.faultIf(withCode(selectorError, err))
+	r.setErrIf(withCode(codeSelectorError, err))
 	if r.err == nil {
-		r.faultIf(naming.CheckName("selector", sel.Expression))
+		r.setErrIf(naming.CheckName("selector", sel.Expression))
 	}
 	return sel
 }
@@ -86,7 +85,7 @@ func (r *request) showService() error {
 	if r.err != nil {
 		return r.err
 	}
-	v, err := r.detail(key, naming.NotFound("service %s is not found!", key.Grouped()))
+	v, err := r.viewOrNotFound(key, naming.NotFound("service %s is not found!", key.Grouped()))
 	if err != nil {
 		return err
 	}
@@ -95,33 +94,33 @@ func (r *request) showService() error {
 }
 
 func (r *request) listServices() error {
-	no, size := r.requiredLenient("pageNo"), r.requiredLenient("pageSize")
+	no, size := r.requiredLenientInt("pageNo"), r.requiredLenientInt("pageSize")
 	ns := r.name("namespaceId", naming.DefaultNamespace)
 	group := r.name("groupName", naming.DefaultGroup)
-	pass := r.filter()
+	keep := r.serviceFilter()
 	if r.err != nil {
 		return r.err
 	}
-	shown := func(k naming.Key) string { return k.Name }
+	nameOf := func(k naming.Key) string { return k.Name }
 	if group == "*" && r.is142() {
-		group, shown = "", naming.Key.Grouped
+		group, nameOf = "", naming.Key.Grouped
 	}
-	keys, total, err := r.servicePage(ns, group, pass, no, size)
+	keys, total, err := r.servicePage(ns, group, keep, no, size)
 	if err != nil {
 		return err
 	}
 	names := make([]string, len(keys))
 	for i, k := range keys {
-		names[i] = shown(k)
+		names[i] = nameOf(k)
 	}
 	r.json(wire.AppendServiceList(r.begin(), names, total))
 	return nil
 }
 
-// servicePage returns page no of the services of a group that pass, or of all groups if group is "", and how many they
-// are. nil: all pass.
-func (r *request) servicePage(ns, group string, pass func(*naming.View) bool, no, size int) ([]naming.Key, int, error) {
-	if pass == nil && r.structure == 0 && r.readsGroup(ns, cmp.Or(group, "*")) {
+// servicePage returns one page of the services of a group, or of all groups if group is "", and
+// their total count. If keep is not nil, it filters the services.
+func (r *request) servicePage(ns, group string, keep func(*naming.View) bool, no, size int) ([]naming.Key, int, error) {
+	if keep == nil && r.dataModel == 0 && r.canReadGroup(ns, cmp.Or(group, "*")) {
 		keys, total := r.s.cfg.Reader.ServicePage(ns, group, false, no, size)
 		return keys, total, nil
 	}
@@ -129,43 +128,44 @@ func (r *request) servicePage(ns, group string, pass func(*naming.View) bool, no
 	if err != nil {
 		return nil, 0, err
 	}
-	keys, total := naming.PageOf(only(list, func(k naming.Key) bool {
+	keys, total := naming.PageOf(filterSeq(list, func(k naming.Key) bool {
 		if group != "" && k.Group != group {
 			return false
 		}
-		if pass == nil {
+		if keep == nil {
 			return true
 		}
 		v := r.s.cfg.Reader.View(k)
-		return v != nil && pass(v)
+		return v != nil && keep(v)
 	}), no, size)
 	return keys, total, nil
 }
 
-// only yields what passes.
-func only[T any](list iter.Seq[T], pass func(T) bool) iter.Seq[T] {
+// filterSeq yields the elements for which keep returns true.
+func filterSeq[T any](list iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for x := range list {
-			if pass(x) && !yield(x) {
+			if keep(x) && !yield(x) {
 				return
 			}
 		}
 	}
 }
 
-// filter reads which services a list is to show; nil: all. 2.0 passes over it, and so do the
-// operations of the upgrade: each service would be a question to another node.
-func (r *request) filter() func(*naming.View) bool {
-	if !r.by1X() || r.structure != 0 {
+// serviceFilter parses the selector of a service list, or returns nil for no filter. Nacos 2.0
+// ignores the selector. So do the upgrade operations, where it would cost a remote call per
+// service.
+func (r *request) serviceFilter() func(*naming.View) bool {
+	if !r.by1X() || r.dataModel != 0 {
 		return nil
 	}
-	s := r.textOf("selector")
+	s := r.optionalText("selector")
 	if s == "" || r.err != nil {
 		return nil
 	}
-	pass, err := wire.ParseFilter(s)
-	r.faultIf(err)
-	return pass
+	keep, err := wire.ParseFilter(s)
+	r.setErrIf(err)
+	return keep
 }
 
 // pageOf returns page no (from 1) of list.
@@ -176,8 +176,8 @@ func pageOf[T any](list []T, no, size int) []T {
 
 func (r *request) serviceNames() error {
 	ns, expr := strings.TrimSpace(r.springOr("namespaceId", "")), r.springOr("expr", "")
-	own := r.springBool("responsibleOnly", false) && r.by1X() // 2.0 passes over it
-	match := r.pattern("expr", expr)
+	ownedOnly := r.springBool("responsibleOnly", false) && r.by1X() // 2.0 ignores it
+	match := r.namePattern("expr", expr)
 	if r.err != nil {
 		return r.err
 	}
@@ -191,8 +191,8 @@ func (r *request) serviceNames() error {
 	}
 	for k := range keys {
 		list := names[k.Namespace]
-		if match(k) && (!own || r.s.cfg.Owner(k) == r.s.cfg.Members.Self().Address()) {
-			list = append(list, r.searched(k))
+		if match(k) && (!ownedOnly || r.s.cfg.Owner(k) == r.s.cfg.Members.Self().Address()) {
+			list = append(list, r.searchResultName(k))
 		}
 		names[k.Namespace] = list
 	}
@@ -215,14 +215,14 @@ func (r *request) serviceNames() error {
 	return nil
 }
 
-// pattern returns a filter by grouped names: they must contain the pieces of expr in this
-// order. Nacos takes expr for a regular expression; of those only ".*", or "*", is left.
-func (r *request) pattern(param, expr string) func(naming.Key) bool {
+// namePattern returns a filter for grouped names that contain the parts of expr in order. Nacos
+// treats expr as a regular expression; only the wildcards ".*" and "*" are supported here.
+func (r *request) namePattern(param, expr string) func(naming.Key) bool {
 	if len(expr) > naming.MaxName {
-		r.fault(naming.Invalid("parameter %s is longer than %d bytes", param, naming.MaxName))
+		r.setErr(naming.Invalid("parameter %s is longer than %d bytes", param, naming.MaxName))
 	}
 	pieces := bytes.Split([]byte(strings.ReplaceAll(expr, ".*", "*")), []byte("*"))
-	var name []byte // the same memory for all: there may be a million
+	var name []byte // reused, since there may be a million services
 	return func(k naming.Key) bool {
 		name = k.AppendGrouped(name[:0])
 		rest := name

@@ -7,19 +7,19 @@ import (
 	"nactor/internal/naming"
 )
 
-// key reads which service a request of the instance endpoints is about.
+// key reads the service key as the instance endpoints do.
 func (r *request) key() naming.Key {
 	if r.s.is142 && r.raw("serviceName") == nil {
-		if old := r.raw("dom"); old != nil { // as clients before 1.0 call it
+		if old := r.raw("dom"); old != nil { // its name in clients before 1.0
 			return r.keyOf(bytes.TrimSpace(old))
 		}
 	}
 	return r.keyOf(r.required("serviceName"))
 }
 
-// springKey is key for the endpoints that read serviceName as Spring's parameter.
+// springKey is key for the endpoints that read serviceName as a Spring parameter.
 func (r *request) springKey() naming.Key {
-	name := r.spring("serviceName")
+	name := r.springString("serviceName")
 	if r.err != nil {
 		return naming.Key{}
 	}
@@ -28,18 +28,18 @@ func (r *request) springKey() naming.Key {
 
 var separator = []byte("@@")
 
-// keyOf returns the key of a serviceName parameter, grouped or not, which is trimmed.
+// keyOf returns the key for a trimmed serviceName parameter, with or without a group prefix.
 func (r *request) keyOf(name []byte) naming.Key {
 	if r.err != nil {
 		return naming.Key{}
 	}
-	// A grouped name may be as long as its parts.
+	// The length limit of a single name also applies to the grouped name.
 	if err := naming.CheckName("serviceName", name); err != nil {
-		r.fault(err)
+		r.setErr(err)
 		return naming.Key{}
 	}
 	if len(name) == 0 {
-		r.fault(naming.Invalid("Param 'serviceName' is illegal, it should be format as 'groupName@@serviceName'"))
+		r.setErr(naming.Invalid("Param 'serviceName' is illegal, it should be format as 'groupName@@serviceName'"))
 		return naming.Key{}
 	}
 	k := naming.Key{
@@ -54,11 +54,11 @@ func (r *request) keyOf(name []byte) naming.Key {
 	switch {
 	case grouped && len(group) > 0 && len(service) > 0 && !bytes.Contains(service, separator) && strings.IndexByte(k.Namespace, '@') < 0:
 		// What official clients send.
-		k.Group, k.Name = r.own("groupName", group), string(service)
+		k.Group, k.Name = r.copyName("groupName", group), string(service)
 		err = k.Check()
 	default:
 		k, err = naming.NewKey(k.Namespace, k.Group, string(name))
 	}
-	r.faultIf(err)
+	r.setErrIf(err)
 	return k
 }

@@ -34,7 +34,7 @@ func TestShortWay(t *testing.T) {
 			bearers := []string{"", token(accesstest.Reader), token(accesstest.Writer), token(accesstest.Writer), token(accesstest.Writer), "abc"}
 			left := 0 // to the ordinary way
 			router := short.server.fast.Handler
-			handler := short.server.shortWay(func(ctx *fasthttp.RequestCtx) { left++; router(ctx) })
+			handler := short.server.withFastPath(func(ctx *fasthttp.RequestCtx) { left++; router(ctx) })
 			good := 0
 			const n = 2000
 			for i := range n {
@@ -71,7 +71,7 @@ var rare = []string{
 func ordinary(raw string) string {
 	target, rest, _ := strings.Cut(raw, " HTTP/")
 	path, query, _ := strings.Cut(target, "?")
-	return path + "?" + strings.Repeat("&", maxBorrowed) + "&" + query + " HTTP/" + rest
+	return path + "?" + strings.Repeat("&", maxFastParams) + "&" + query + " HTTP/" + rest
 }
 
 var times = regexp.MustCompile(`"lastRefTime":\d+|"timestamp":"[^"]*"|created'>[^<]*|(Date|Last-Modified): .*`)
@@ -162,7 +162,7 @@ func TestPlainBeat(t *testing.T) {
 	var p fastjson.Parser
 	for range 20_000 {
 		b := []byte(randomBeat(random, "10.0.0.1"))
-		got, ok := plainBeat(b)
+		got, ok := parsePlainBeat(b)
 		if !ok {
 			continue
 		}

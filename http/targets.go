@@ -13,39 +13,39 @@ import (
 	"nactor/internal/naming"
 )
 
-// Prometheus finds out here what to scrape (http_sd): each instance is a target.
+// targetsPath serves Prometheus's HTTP service discovery (http_sd). Each instance is a target.
 
 const targetsPath = "/prometheus"
 
-func targets() []route {
+func targetRoutes() []route {
 	const get, ofNamespace = fasthttp.MethodGet, targetsPath + "/namespaceId/{namespaceId}"
 	return []route{
-		{get, targetsPath, signedIn, (*request).listTargets},
-		{get, ofNamespace, signedIn, (*request).listTargets},
-		{get, ofNamespace + "/service/{service}", signedIn, (*request).listTargets},
+		{get, targetsPath, authenticated, (*request).listTargets},
+		{get, ofNamespace, authenticated, (*request).listTargets},
+		{get, ofNamespace + "/service/{service}", authenticated, (*request).listTargets},
 	}
 }
 
-// target is a target of Prometheus.
+// target is a Prometheus target group.
 type target struct {
 	Addresses []string          `json:"targets"`
 	Labels    map[string]string `json:"labels"`
 }
 
-// listTargets lists the instances of all services that the caller may read, of those of a namespace, or of those
-// that have a name, in any group.
+// listTargets lists the instances of the services that the caller may read, optionally filtered by
+// namespace and by service name (in any group).
 func (r *request) listTargets() error {
 	ns, name := r.springOr("namespaceId", ""), r.springOr("service", "")
 	if r.err != nil {
 		return r.err
 	}
-	meant, readable := 0, 0
+	matched, readable := 0, 0
 	out := []target{}
 	for key := range r.s.cfg.Reader.Services(ns) {
 		if name != "" && name != key.Name {
 			continue
 		}
-		if meant++; !r.reads(key) {
+		if matched++; !r.canRead(key) {
 			continue
 		}
 		readable++
@@ -55,7 +55,7 @@ func (r *request) listTargets() error {
 			}
 		}
 	}
-	if meant > 0 && readable == 0 { // after an error Prometheus keeps the targets that it has
+	if matched > 0 && readable == 0 { // on an error, Prometheus keeps its current targets
 		r.deny(auth.ErrNotAllowed)
 		return nil
 	}
@@ -71,7 +71,8 @@ func targetOf(in *naming.Instance) target {
 	return t
 }
 
-// labelOf makes a label of a key of metadata: Prometheus refuses all targets for one with another character.
+// labelOf converts a metadata key to a label name. One invalid name would make Prometheus reject
+// all targets.
 func labelOf(key string) string {
 	label := strings.Map(func(c rune) rune {
 		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' {
@@ -85,9 +86,9 @@ func labelOf(key string) string {
 	return label
 }
 
-// basic returns the name and password that Prometheus has for its targets. Elsewhere this header may be one for a
-// proxy before this server.
-func (r *request) basic() (c access.Credentials, ok bool) {
+// basicAuth returns Basic credentials, for the Prometheus routes only. On other routes the header
+// may be meant for a proxy in front of this server.
+func (r *request) basicAuth() (c access.Credentials, ok bool) {
 	if !bytes.HasPrefix(r.Path(), []byte(contextPath+targetsPath)) {
 		return c, false
 	}
@@ -97,5 +98,5 @@ func (r *request) basic() (c access.Credentials, ok bool) {
 	}
 	plain, err := base64.StdEncoding.DecodeString(string(text))
 	user, password, ok := strings.Cut(string(plain), ":")
-	return access.Credentials{From: r.from(), User: user, Password: password}, ok && err == nil
+	return access.Credentials{From: r.remoteIP(), User: user, Password: password}, ok && err == nil
 }

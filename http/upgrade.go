@@ -10,37 +10,37 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Upgrade tells where the cluster is on its way from 1.X to 2.0.
+// Upgrade reports the progress of the cluster's upgrade from 1.X to 2.0.
 type Upgrade interface {
-	// UpgradeMetrics returns this node's counts; it costs a walk over all services.
+	// UpgradeMetrics returns this node's counts. It scans all services.
 	UpgradeMetrics() UpgradeMetrics
-	// ExplainUpgrade returns what the coordinator of the upgrade knows. Error kind
-	// naming.KindUnavailable when it did not answer before ctx ended.
+	// ExplainUpgrade returns the state of the upgrade coordinator. The error kind is
+	// naming.KindUnavailable if the coordinator does not respond before ctx ends.
 	ExplainUpgrade(ctx context.Context) (switchover.Explanation, error)
 }
 
-// UpgradeMetrics is the answer of upgrade/ops/metrics, in Nacos's order.
+// UpgradeMetrics is the response of upgrade/ops/metrics, in Nacos's order.
 type UpgradeMetrics struct {
 	Upgraded        bool // runs as 2.0
-	All20X          bool // no member of 1.X
+	All20X          bool // no member runs 1.X
 	DoubleWrite     bool
-	DelayTasks      int // services that differ between the structures
+	DelayTasks      int // services that differ between the data models
 	Services1       int
 	Instances1      int
 	Services2       int
 	Instances2      int
 	Subscribers2    int
-	OwnServices1    int // that this node is responsible for
+	OwnServices1    int // services that this node is responsible for
 	OwnInstances1   int
-	Ephemeral2      int // services, as the next
+	Ephemeral2      int // this and the next count services
 	Persistent2     int
 	EphemeralInst2  int
 	PersistentInst2 int
-	Only1, Only2    []string // namespace##group@@service, of those that this node is responsible for
+	Only1, Only2    []string // namespace##group@@service; only this node's services
 }
 
-// upgradeMetrics answers in the format of Nacos 2.0.2: lines of "key = value", or the same
-// as JSON.
+// upgradeMetrics responds in the format of Nacos 2.0.2: lines of "key = value", or the same as
+// JSON.
 func (r *request) upgradeMetrics() error {
 	asJSON := r.springBool("json", false)
 	if r.err != nil {
@@ -72,7 +72,7 @@ func (r *request) upgradeMetrics() error {
 			}
 			b = append(b, '\n')
 		}
-		r.SetContentType(plainText) // never HTML: names of services are in it
+		r.SetContentType(plainText) // never HTML: it contains service names
 		r.SetBody(b)
 		return nil
 	}
@@ -95,7 +95,7 @@ func (r *request) upgradeMetrics() error {
 	return nil
 }
 
-// explainUpgrade answers what Nacos does not tell: why a cluster does not switch.
+// explainUpgrade reports why a cluster has not switched over. Nacos has no equivalent.
 func (r *request) explainUpgrade() error {
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()

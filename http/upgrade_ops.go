@@ -12,11 +12,11 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// The operations of upgrade/ops are those of the service and instance endpoints on the
-// structure that the request names, so that an operator can compare the two and repair one.
+// The upgrade/ops endpoints mirror the service and instance endpoints, but act on the data model
+// that the request selects, so that an operator can compare the two models and repair one.
 
-// upgradeOps returns the routes that take ver=v1 or v2.
-func upgradeOps() []route {
+// upgradeOpsRoutes returns the routes that take ver=v1 or ver=v2.
+func upgradeOpsRoutes() []route {
 	const ops = "/v1/ns/upgrade/ops"
 	list := []route{
 		{fasthttp.MethodPost, ops + "/service", clientWrite, (*request).createService},
@@ -29,70 +29,71 @@ func upgradeOps() []route {
 		{fasthttp.MethodDelete, ops + "/instance", clientWrite, (*request).deregisterInstance},
 		{fasthttp.MethodPut, ops + "/instance", clientWrite, (*request).updateInstance},
 		{fasthttp.MethodGet, ops + "/instance", clientRead, (*request).showInstance},
-		{fasthttp.MethodGet, ops + "/instance/list", clientRead, (*request).listInstancesIn},
+		{fasthttp.MethodGet, ops + "/instance/list", clientRead, (*request).listInstancesInModel},
 	}
 	for i := range list {
-		list[i].handle = inStructure(list[i].handle)
+		list[i].handle = withDataModel(list[i].handle)
 	}
 	return list
 }
 
-// inStructure has a handler work on the structure that the request names by ver: v2, which
-// is what it means without, or v1, which is what Nacos takes all else for.
-func inStructure(handle func(*request) error) func(*request) error {
+// withDataModel makes a handler act on the data model that the ver parameter selects. The default
+// is v2. As in Nacos, any other value means v1.
+func withDataModel(handle func(*request) error) func(*request) error {
 	return func(r *request) error {
-		r.structure = naming.V1
+		r.dataModel = naming.V1
 		if r.springOr("ver", "v2") == "v2" {
-			r.structure = naming.V2
+			r.dataModel = naming.V2
 		}
 		return handle(r)
 	}
 }
 
-// view returns what readers are shown of a service, or the structure that the request names
-// holds of it; nil for nothing.
+// view returns the published view of a service, or its view in the selected data model. It returns
+// nil if the service does not exist there.
 func (r *request) view(key naming.Key) (*naming.View, error) {
-	if r.structure == 0 {
+	if r.dataModel == 0 {
 		return r.s.cfg.Reader.View(key), nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	return r.s.cfg.Structures.ViewIn(ctx, key, r.structure)
+	return r.s.cfg.Structures.ViewIn(ctx, key, r.dataModel)
 }
 
-// detail is view for what Nacos refuses to describe when its 1.x structure does not have it.
-// in142 is what 1.4.2 says then.
-func (r *request) detail(key naming.Key, in142 error) (*naming.View, error) {
+// viewOrNotFound is like view, but a service that is missing from the v1 data model is an error, as
+// in Nacos. err142 is the error of Nacos 1.4.2.
+func (r *request) viewOrNotFound(key naming.Key, err142 error) (*naming.View, error) {
 	v, err := r.view(key)
 	if err == nil && v == nil && r.by1X() {
-		err = r.unknown(key, in142)
+		err = r.serviceNotFound(key, err142)
 	}
 	return v, err
 }
 
-// services yields the services of a namespace, of all for "", that readers are shown or the
-// structure has that the request names, and that the caller may read. Sorted.
+// services yields, in order, the services of a namespace ("" for all) that the caller may read: the
+// published ones, or those in the selected data model.
 func (r *request) services(ns string) (iter.Seq[naming.Key], error) {
-	if r.structure != 0 {
+	if r.dataModel != 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 		defer cancel()
-		list, err := r.s.cfg.Structures.ServicesIn(ctx, ns, r.structure)
+		list, err := r.s.cfg.Structures.ServicesIn(ctx, ns, r.dataModel)
 		return r.readable(slices.Values(list)), err
 	}
 	return r.readable(r.s.cfg.Reader.Services(ns)), nil
 }
 
-// searched returns a service's name as a search for names shows it: the 1.x structure has
-// no groups to Nacos there.
-func (r *request) searched(k naming.Key) string {
+// searchResultName returns a service's name for the results of a name search. For the v1 data model
+// Nacos omits the group.
+func (r *request) searchResultName(k naming.Key) string {
 	if r.by1X() {
 		return k.Name
 	}
 	return k.Grouped()
 }
 
-// listInstancesIn lists the instances of a structure. Nobody subscribes by it.
-func (r *request) listInstancesIn() error {
+// listInstancesInModel lists the instances in the selected data model. It never subscribes the
+// client.
+func (r *request) listInstancesInModel() error {
 	key := r.key()
 	clusters := r.name("clusters", "")
 	r.intOr("udpPort", 0)
@@ -106,7 +107,7 @@ func (r *request) listInstancesIn() error {
 	}
 	sw := r.s.cfg.Settings.Switches()
 	cache := sw.DefaultPushCacheMillis
-	if r.structure == naming.V1 {
+	if r.dataModel == naming.V1 {
 		cache = sw.DefaultCacheMillis
 	}
 	r.json(wire.AppendListOfOps(r.begin(), key, v, wire.Query{

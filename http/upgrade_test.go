@@ -40,7 +40,7 @@ func TestUpgradeIsToldWhileStarting(t *testing.T) {
 
 // However many clients ask for the state of the server: the services are counted once.
 func TestServicesAreCountedOnce(t *testing.T) {
-	var own recent[int]
+	var own cached[int]
 	var asked atomic.Int32
 	block := make(chan struct{})
 	count := func() int {
@@ -51,7 +51,7 @@ func TestServicesAreCountedOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
-			if n := own.get(countsKept, count); n != 4 {
+			if n := own.get(countsTTL, count); n != 4 {
 				t.Errorf("%d services", n)
 			}
 		})
@@ -66,7 +66,7 @@ func TestServicesAreCountedOnce(t *testing.T) {
 // What takes long to find out is found out rarely.
 func TestSlowLooksAreRare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var found recent[int]
+		var found cached[int]
 		looks := 0
 		for range 60 {
 			found.get(2*time.Second, func() int {

@@ -13,41 +13,42 @@ import (
 	"nactor/internal/naming"
 )
 
-// A party is who publishes instances or is subscribed, as the structure of 2.0 tells clients apart: by
-// their connections, or by the address of an instance or of a subscriber.
+// In this file a client is a publisher or subscriber as the v2 data model identifies it: by its
+// connection, or by the address of the instance or subscriber.
 
-// partyOf returns the id of who publishes an instance.
-func partyOf(in *naming.Instance) string {
+// publisherID returns the ID of the client that publishes an instance.
+func publisherID(in *naming.Instance) string {
 	if in.Client != nil {
 		return in.Client.ID
 	}
 	return in.IP + ":" + itoa(in.Port) + "#" + strconv.FormatBool(in.Ephemeral)
 }
 
-// subscriberOf returns the id of who is subscribed.
-func subscriberOf(s naming.Subscriber) string {
+// subscriberID returns the client ID of a subscriber.
+func subscriberID(s naming.Subscriber) string {
 	return cmp.Or(s.Connection, s.Addr.String()+"#true")
 }
 
-// isConnection reports whether a party is one by its connection: "<unix ms>_<ip>_<port>".
+// isConnection reports whether a client ID is a connection ID: "<unix ms>_<ip>_<port>".
 func isConnection(id string) bool { return !strings.Contains(id, "#") }
 
-// published is an instance with its service.
-type published struct {
+// publishedInstance is an instance with its service key.
+type publishedInstance struct {
 	naming.Key
 	*naming.Instance
 }
 
-// published returns all instances of the services that reads admits, with who publishes them.
-func (s *Server) published(reads func(naming.Key) bool) iter.Seq2[string, published] {
-	return func(yield func(string, published) bool) {
+// publishedInstances yields the instances of the services that canRead accepts, with their client
+// IDs.
+func (s *Server) publishedInstances(canRead func(naming.Key) bool) iter.Seq2[string, publishedInstance] {
+	return func(yield func(string, publishedInstance) bool) {
 		for key := range s.cfg.Reader.Services("") {
 			v := s.cfg.Reader.View(key)
-			if v == nil || !reads(key) {
+			if v == nil || !canRead(key) {
 				continue
 			}
 			for _, in := range v.Instances {
-				if !yield(partyOf(in), published{key, in}) {
+				if !yield(publisherID(in), publishedInstance{key, in}) {
 					return
 				}
 			}
@@ -55,12 +56,13 @@ func (s *Server) published(reads func(naming.Key) bool) iter.Seq2[string, publis
 	}
 }
 
-// subscribed returns who is subscribed at this node to the services that reads admits.
-func (s *Server) subscribed(reads func(naming.Key) bool) iter.Seq2[string, naming.Subscription] {
+// localSubscriptions yields this node's subscriptions to the services that canRead accepts, with
+// their client IDs.
+func (s *Server) localSubscriptions(canRead func(naming.Key) bool) iter.Seq2[string, naming.Subscription] {
 	return func(yield func(string, naming.Subscription) bool) {
 		for _, ns := range s.namespaces() {
 			for _, sub := range s.cfg.Audience.SubscribersLike(context.Background(), naming.Key{Namespace: ns}, false) {
-				if reads(sub.Key) && !yield(subscriberOf(sub.Subscriber), sub) {
+				if canRead(sub.Key) && !yield(subscriberID(sub.Subscriber), sub) {
 					return
 				}
 			}
@@ -68,7 +70,7 @@ func (s *Server) subscribed(reads func(naming.Key) bool) iter.Seq2[string, namin
 	}
 }
 
-// namespaces returns those that somebody may be subscribed in.
+// namespaces returns the namespaces that may have subscribers.
 func (s *Server) namespaces() []string {
 	list := append([]string{naming.DefaultNamespace}, s.cfg.Reader.Namespaces()...)
 	for _, ns := range s.cfg.Settings.Namespaces() {
@@ -78,23 +80,24 @@ func (s *Server) namespaces() []string {
 	return slices.Compact(list)
 }
 
-// allParties returns the ids of all parties that have to do with the services that reads admits.
-func (s *Server) allParties(reads func(naming.Key) bool) map[string]bool {
+// clientIDs returns the IDs of the clients that publish or subscribe to the services that canRead
+// accepts.
+func (s *Server) clientIDs(canRead func(naming.Key) bool) map[string]bool {
 	ids := map[string]bool{}
-	for id := range s.published(reads) {
+	for id := range s.publishedInstances(canRead) {
 		ids[id] = true
 	}
-	for id := range s.subscribed(reads) {
+	for id := range s.localSubscriptions(canRead) {
 		ids[id] = true
 	}
 	return ids
 }
 
-// partyCounts are how many parties there are, by their kind.
-type partyCounts struct{ connections, ephemeral, persistent int }
+// clientCounts counts clients by kind.
+type clientCounts struct{ connections, ephemeral, persistent int }
 
-func (s *Server) countParties() (n partyCounts) {
-	for id := range s.allParties(func(naming.Key) bool { return true }) {
+func (s *Server) countClients() (n clientCounts) {
+	for id := range s.clientIDs(func(naming.Key) bool { return true }) {
 		switch {
 		case isConnection(id):
 			n.connections++
@@ -107,20 +110,20 @@ func (s *Server) countParties() (n partyCounts) {
 	return n
 }
 
-// operatorMetricsV2 counts clients where 1.x has other counts. Any node takes the requests of any client, so
-// each is responsible for all.
+// operatorMetricsV2 reports client counts in place of the 1.x counts. Any node serves any client,
+// so each is responsible for all of them.
 func (r *request) operatorMetricsV2() error {
-	only := r.springBool("onlyStatus", true)
+	onlyStatus := r.springBool("onlyStatus", true)
 	if r.err != nil {
 		return r.err
 	}
 	status := r.s.status().State
-	if only {
+	if onlyStatus {
 		return r.marshal(struct {
 			Status string `json:"status"`
 		}{status})
 	}
-	n, c, l := r.s.cfg.Reader.Counts(), r.s.parties.get(countsKept, r.s.countParties), readLoad()
+	n, c, l := r.s.cfg.Reader.Counts(), r.s.clientCounts.get(countsTTL, r.s.countClients), readLoad()
 	all := c.connections + c.ephemeral + c.persistent
 	return r.marshal(struct {
 		Status      string  `json:"status"`
@@ -138,25 +141,26 @@ func (r *request) operatorMetricsV2() error {
 	}{status, n.Services, n.Instances, n.Subscribers, all, c.connections, c.ephemeral, c.persistent, all, l.cpu, l.load, l.mem})
 }
 
-// listParties lists who publishes something that the caller may read, or is subscribed to it at this node.
-func (r *request) listParties() error {
-	return r.marshal(append([]string{}, slices.Sorted(maps.Keys(r.s.allParties(r.reads)))...))
+// listClientIDs lists the clients that publish a service that the caller may read, or subscribe to
+// one on this node.
+func (r *request) listClientIDs() error {
+	return r.marshal(append([]string{}, slices.Sorted(maps.Keys(r.s.clientIDs(r.canRead)))...))
 }
 
-// party returns what the party that a request names publishes, and what it is subscribed to at this node. One that
-// does neither is an error.
-func (r *request) party() (id string, list []published, subs []naming.Subscription, err error) {
-	id = r.spring("clientId")
+// findClient returns the instances of the requested client and its subscriptions on this node. It
+// returns an error if there are neither.
+func (r *request) findClient() (id string, list []publishedInstance, subs []naming.Subscription, err error) {
+	id = r.springString("clientId")
 	if r.err != nil {
 		return id, nil, nil, r.err
 	}
-	for of, p := range r.s.published(r.reads) {
-		if of == id {
+	for clientID, p := range r.s.publishedInstances(r.canRead) {
+		if clientID == id {
 			list = append(list, p)
 		}
 	}
-	for of, sub := range r.s.subscribed(r.reads) {
-		if of == id {
+	for clientID, sub := range r.s.localSubscriptions(r.canRead) {
+		if clientID == id {
 			subs = append(subs, sub)
 		}
 	}
@@ -166,12 +170,12 @@ func (r *request) party() (id string, list []published, subs []naming.Subscripti
 	return id, list, subs, err
 }
 
-func (r *request) showParty() error {
-	id, list, subs, err := r.party()
+func (r *request) showClientV2() error {
+	id, list, subs, err := r.findClient()
 	if err != nil {
 		return err
 	}
-	type shown struct {
+	type clientResponse struct {
 		ID        string `json:"clientId"`
 		Ephemeral bool   `json:"ephemeral"`
 		Updated   uint64 `json:"lastUpdatedTime"`
@@ -179,7 +183,7 @@ func (r *request) showParty() error {
 		IP        string `json:"clientIp"`
 		Port      string `json:"clientPort"`
 	}
-	out := shown{ID: id, Ephemeral: !strings.HasSuffix(id, "#false"), Type: "ipPort"}
+	out := clientResponse{ID: id, Ephemeral: !strings.HasSuffix(id, "#false"), Type: "ipPort"}
 	for _, p := range list {
 		out.Updated = max(out.Updated, p.Version.Time/1e6) // ns
 	}
@@ -193,7 +197,7 @@ func (r *request) showParty() error {
 		out.IP, out.Port = parts[1], parts[2]
 	}
 	connection := struct {
-		shown
+		clientResponse
 		Connect string `json:"connectType"`
 		App     string `json:"appName"`
 		Version string `json:"version"`
@@ -209,40 +213,40 @@ func (r *request) showParty() error {
 	return r.marshal(connection)
 }
 
-// shownService names a service in what a party publishes or is subscribed to.
-type shownService struct {
+// serviceRef names a service that a client publishes or subscribes to.
+type serviceRef struct {
 	Namespace string `json:"namespace"`
 	Group     string `json:"group"`
 	Name      string `json:"serviceName"`
 }
 
-func shownServiceOf(k naming.Key) shownService { return shownService{k.Namespace, k.Group, k.Name} }
+func serviceRefOf(k naming.Key) serviceRef { return serviceRef{k.Namespace, k.Group, k.Name} }
 
-// shownPlace is where an instance is.
-type shownPlace struct {
+// instanceRef is the address of an instance.
+type instanceRef struct {
 	IP      string `json:"ip"`
 	Port    int    `json:"port"`
 	Cluster string `json:"cluster"`
 }
 
 func (r *request) listPublished() error {
-	_, list, _, err := r.party()
+	_, list, _, err := r.findClient()
 	if err != nil {
 		return err
 	}
 	type item struct {
-		shownService
-		Instance shownPlace `json:"registeredInstance"`
+		serviceRef
+		Instance instanceRef `json:"registeredInstance"`
 	}
 	out := []item{}
 	for _, p := range list {
-		out = append(out, item{shownServiceOf(p.Key), shownPlace{p.IP, p.Port, p.Cluster}})
+		out = append(out, item{serviceRefOf(p.Key), instanceRef{p.IP, p.Port, p.Cluster}})
 	}
 	return r.marshal(out)
 }
 
 func (r *request) listSubscribed() error {
-	_, _, subs, err := r.party()
+	_, _, subs, err := r.findClient()
 	if err != nil {
 		return err
 	}
@@ -252,18 +256,18 @@ func (r *request) listSubscribed() error {
 		Addr  string `json:"addr"`
 	}
 	type item struct {
-		shownService
+		serviceRef
 		Subscriber info `json:"subscriberInfo"`
 	}
 	out := []item{}
 	for _, s := range subs {
-		out = append(out, item{shownServiceOf(s.Key), info{s.App, s.Agent, s.Addr.String()}})
+		out = append(out, item{serviceRefOf(s.Key), info{s.App, s.Agent, s.Addr.String()}})
 	}
 	return r.marshal(out)
 }
 
-// where reads which address is meant; what is not said is any.
-func (r *request) where() func(ip string, port int) bool {
+// addrFilter returns a filter for the ip and port parameters. An absent one matches anything.
+func (r *request) addrFilter() func(ip string, port int) bool {
 	wantIP, wantPort := r.name("ip", ""), r.intOr("port", 0)
 	return func(ip string, port int) bool {
 		return (wantIP == "" || wantIP == ip) && (wantPort == 0 || wantPort == port)
@@ -271,28 +275,28 @@ func (r *request) where() func(ip string, port int) bool {
 }
 
 func (r *request) listPublishers() error {
-	key, meant := r.key(), r.where()
+	key, matches := r.key(), r.addrFilter()
 	if r.err != nil {
 		return r.err
 	}
 	type item struct {
-		shownPlace
+		instanceRef
 		ID string `json:"clientId"`
 	}
 	out := []item{}
 	if v := r.s.cfg.Reader.View(key); v != nil {
 		for _, in := range v.Instances {
-			if meant(in.IP, in.Port) {
-				out = append(out, item{shownPlace{in.IP, in.Port, in.Cluster}, partyOf(in)})
+			if matches(in.IP, in.Port) {
+				out = append(out, item{instanceRef{in.IP, in.Port, in.Cluster}, publisherID(in)})
 			}
 		}
 	}
 	return r.marshal(out)
 }
 
-// listSubscribersV2 lists who is subscribed to a service, at any node.
+// listSubscribersV2 lists the subscribers of a service on all nodes.
 func (r *request) listSubscribersV2() error {
-	key, meant := r.key(), r.where()
+	key, matches := r.key(), r.addrFilter()
 	if r.err != nil {
 		return r.err
 	}
@@ -305,10 +309,10 @@ func (r *request) listSubscribersV2() error {
 	}
 	out := []item{}
 	for _, s := range r.s.cfg.Audience.SubscribersLike(ctx, key, true) {
-		if ip, port := s.Addr.Addr().String(), int(s.Addr.Port()); s.Key == key && meant(ip, port) {
-			out = append(out, item{subscriberOf(s.Subscriber), ip, port})
+		if ip, port := s.Addr.Addr().String(), int(s.Addr.Port()); s.Key == key && matches(ip, port) {
+			out = append(out, item{subscriberID(s.Subscriber), ip, port})
 		}
 	}
 	slices.SortFunc(out, func(a, b item) int { return cmp.Compare(a.ID, b.ID) })
-	return r.marshal(slices.Compact(out)) // a client may ask several nodes
+	return r.marshal(slices.Compact(out)) // a client may subscribe on several nodes
 }

@@ -6,71 +6,75 @@ import (
 	"nactor/internal/configs"
 )
 
-// shownPastV2 is an entry of the history, which has no releases for some clients.
-type shownPastV2 struct {
-	shownPast
+// historyResponseV2 is a history entry in the v2 API. The history does not include gray releases.
+type historyResponseV2 struct {
+	historyResponse
 	PublishType string `json:"publishType"`
 	GrayName    string `json:"grayName"`
 	ExtInfo     string `json:"extInfo"`
 }
 
-func shownPastV2Of(p *configs.Past) shownPastV2 {
-	return shownPastV2{shownPastOf(p), "formal", "", extInfo(p.Type)}
+func historyResponseV2Of(p *configs.Past) historyResponseV2 {
+	return historyResponseV2{historyResponseOf(p), "formal", "", extInfo(p.Type)}
 }
 
-// extInfo is what the history has beside a text: its type.
+// extInfo returns the extInfo field of a history entry, which holds the config type.
 func extInfo(configType string) string {
-	b, _ := json.Marshal(map[string]string{"type": configType}) // strings always can be
+	b, _ := json.Marshal(map[string]string{"type": configType}) // cannot fail for strings
 	return string(b)
 }
 
-func (r *request) listHistoryV2() error { return historyPage(r, shownPastV2Of) }
+func (r *request) listHistoryV2() error { return historyPage(r, historyResponseV2Of) }
 
-func (r *request) showPastV2() error { return r.pastOfV2("nid", r.s.cfg.Configs.Past) }
+func (r *request) showHistoryEntryV2() error {
+	return r.respondHistoryEntryV2("nid", r.s.cfg.Configs.Past)
+}
 
-func (r *request) showPreviousV2() error { return r.pastOfV2("id", r.s.cfg.Configs.Previous) }
+func (r *request) showPreviousV2() error {
+	return r.respondHistoryEntryV2("id", r.s.cfg.Configs.Previous)
+}
 
-func (r *request) pastOfV2(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
-	p, err := r.past(param, find)
+func (r *request) respondHistoryEntryV2(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
+	p, err := r.historyEntry(param, find)
 	if err != nil {
 		return err
 	}
 	if p == nil {
 		return r.marshal(nil)
 	}
-	shown := shownPastV2Of(p)
-	shown.shownPast = shownWholeOf(p)
-	return r.marshal(shown)
+	resp := historyResponseV2Of(p)
+	resp.historyResponse = fullHistoryResponseOf(p)
+	return r.marshal(resp)
 }
 
-// shownText is what the history tells of one version of a configuration.
-type shownText struct{ md5, content, dataKey, ext *string }
+// configVersion is one version of a config in the history.
+type configVersion struct{ md5, content, dataKey, ext *string }
 
-func shownTextOf(md5, content, dataKey, configType string) shownText {
+func configVersionOf(md5, content, dataKey, configType string) configVersion {
 	ext := extInfo(configType)
-	return shownText{&md5, &content, &dataKey, &ext}
+	return configVersion{&md5, &content, &dataKey, &ext}
 }
 
-// showChange answers with an entry of the history, and the texts before and after that change.
+// showChange responds with a history entry and the content before and after that change.
 func (r *request) showChange() error {
-	p, err := r.past("nid", r.s.cfg.Configs.Past)
+	p, err := r.historyEntry("nid", r.s.cfg.Configs.Past)
 	if err != nil {
 		return err
 	}
 	if p == nil {
 		return r.marshal(nil)
 	}
-	before, after := shownTextOf(p.MD5, p.Content, p.EncryptedDataKey, p.Type), shownText{}
+	before, after := configVersionOf(p.MD5, p.Content, p.EncryptedDataKey, p.Type), configVersion{}
 	switch p.Op {
 	case configs.Inserted:
-		nothing := ""
-		before, after = shownText{&nothing, &nothing, &nothing, &nothing}, before
+		empty := ""
+		before, after = configVersion{&empty, &empty, &empty, &empty}, before
 	case configs.Updated:
-		if after, err = r.textAfter(p); err != nil {
+		if after, err = r.versionAfter(p); err != nil {
 			return err
 		}
 	}
-	at := shownPastOf(p)
+	entry := historyResponseOf(p)
 	return r.marshal(struct {
 		ID            int64   `json:"id"`
 		LastID        int     `json:"lastId"`
@@ -94,35 +98,35 @@ func (r *request) showChange() error {
 		Created       string  `json:"createdTime"`
 		Modified      string  `json:"lastModifiedTime"`
 	}{
-		p.ID, at.LastID, at.DataID, at.Group, at.Tenant, at.Op, "formal", "", at.AppName, at.IP, at.User,
-		before.md5, before.content, before.dataKey, before.ext, after.md5, after.content, after.dataKey, after.ext, at.Created, at.Modified,
+		p.ID, entry.LastID, entry.DataID, entry.Group, entry.Tenant, entry.Op, "formal", "", entry.AppName, entry.IP, entry.User,
+		before.md5, before.content, before.dataKey, before.ext, after.md5, after.content, after.dataKey, after.ext, entry.Created, entry.Modified,
 	})
 }
 
-// textAfter returns what an update has made of a text: what the next entry of the history has, or what is
-// published now.
-func (r *request) textAfter(p *configs.Past) (shownText, error) {
-	next, err := r.after(p)
+// versionAfter returns the result of an update: the content of the next history entry, or else the
+// current content.
+func (r *request) versionAfter(p *configs.Past) (configVersion, error) {
+	next, err := r.nextHistoryEntry(p)
 	if err != nil {
-		return shownText{}, err
+		return configVersion{}, err
 	}
 	if next != nil {
 		if next, err = r.s.cfg.Configs.Past(p.Group, p.DataID, next.ID); err != nil || next == nil {
-			return shownText{}, err
+			return configVersion{}, err
 		}
-		return shownTextOf(next.MD5, next.Content, next.EncryptedDataKey, next.Type), nil
+		return configVersionOf(next.MD5, next.Content, next.EncryptedDataKey, next.Type), nil
 	}
 	c, err := r.s.cfg.Configs.Read(configs.Name{Key: p.Key})
 	if err != nil || c == nil {
-		return shownText{}, err
+		return configVersion{}, err
 	}
-	return shownTextOf(c.MD5, c.Content, c.EncryptedDataKey, c.Type), nil
+	return configVersionOf(c.MD5, c.Content, c.EncryptedDataKey, c.Type), nil
 }
 
-// after returns the entry of the history that came after one; nil: that is the last.
-func (r *request) after(p *configs.Past) (next *configs.Past, err error) {
+// nextHistoryEntry returns the entry after p, or nil if p is the latest.
+func (r *request) nextHistoryEntry(p *configs.Past) (next *configs.Past, err error) {
 	for skip := 0; ; skip += maxHistoryPage {
-		list, _, err := r.s.cfg.Configs.History(p.Key, skip, maxHistoryPage) // the last one first
+		list, _, err := r.s.cfg.Configs.History(p.Key, skip, maxHistoryPage) // newest first
 		if err != nil || len(list) == 0 {
 			return nil, err
 		}
@@ -135,25 +139,25 @@ func (r *request) after(p *configs.Past) (next *configs.Past, err error) {
 	}
 }
 
-// listConfigs lists the configurations of a namespace without their texts.
+// listConfigs lists the configs of a namespace without their contents.
 func (r *request) listConfigs() error {
-	ns := r.spring("tenant")
+	ns := r.springString("tenant")
 	if r.err == nil {
-		r.faultIf(configs.CheckNamespace(configs.Namespace(ns)))
+		r.setErrIf(configs.CheckNamespace(configs.Namespace(ns)))
 	}
 	if r.err != nil {
 		return r.err
 	}
 	type item struct {
-		shownConfig
+		configResponse
 		Content  *string `json:"content"`
 		Type     string  `json:"type"`
 		Modified int64   `json:"lastModified"`
 	}
 	out := []item{}
-	for _, f := range r.find(configs.Search{Namespace: configs.Namespace(ns)}) {
-		shown := shownConfig{ID: "0", DataID: f.DataID, Group: f.Group, Tenant: f.Namespace, AppName: f.AppName}
-		out = append(out, item{shown, nil, f.Type, f.Modified})
+	for _, f := range r.findReadable(configs.Search{Namespace: configs.Namespace(ns)}) {
+		resp := configResponse{ID: "0", DataID: f.DataID, Group: f.Group, Tenant: f.Namespace, AppName: f.AppName}
+		out = append(out, item{resp, nil, f.Type, f.Modified})
 	}
 	return r.marshal(out)
 }

@@ -21,8 +21,8 @@ func (r *request) readinessV2() error {
 	return nil
 }
 
-// shownNamespace is a namespace; configurations and namespaces call the public one "".
-type shownNamespace struct {
+// namespaceResponse is a namespace. The config and namespace APIs use the ID "" for the public one.
+type namespaceResponse struct {
 	ID      string `json:"namespace"`
 	Name    string `json:"namespaceShowName"`
 	Desc    string `json:"namespaceDesc"`
@@ -32,10 +32,10 @@ type shownNamespace struct {
 }
 
 // namespaces returns the namespaces that the caller may see, the public one first.
-func (r *request) namespaces() []shownNamespace {
-	list := []shownNamespace{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.s.cfg.Configs.Count("")}}
-	for _, ns := range r.visible(r.s.cfg.Settings.Namespaces()) {
-		list = append(list, shownNamespace{ns.ID, ns.Name, ns.Description, 200, r.s.cfg.Configs.Count(ns.ID), 2})
+func (r *request) namespaces() []namespaceResponse {
+	list := []namespaceResponse{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.s.cfg.Configs.Count("")}}
+	for _, ns := range r.visibleNamespaces(r.s.cfg.Settings.Namespaces()) {
+		list = append(list, namespaceResponse{ns.ID, ns.Name, ns.Description, 200, r.s.cfg.Configs.Count(ns.ID), 2})
 	}
 	return list
 }
@@ -43,7 +43,7 @@ func (r *request) namespaces() []shownNamespace {
 func (r *request) listNamespacesV2() error { return r.marshal(r.namespaces()) }
 
 func (r *request) showNamespaceV2() error {
-	id := strings.TrimSpace(r.spring("namespaceId"))
+	id := strings.TrimSpace(r.springString("namespaceId"))
 	if r.err != nil {
 		return r.err
 	}
@@ -59,11 +59,11 @@ func (r *request) showNamespaceV2() error {
 }
 
 func (r *request) createNamespaceV2() error {
-	ns := naming.Namespace{ID: strings.TrimSpace(r.spring("namespaceId")), Name: r.spring("namespaceName"), Description: r.springOr("namespaceDesc", "")}
+	ns := naming.Namespace{ID: strings.TrimSpace(r.springString("namespaceId")), Name: r.springString("namespaceName"), Description: r.springOr("namespaceDesc", "")}
 	if r.err != nil {
 		return r.err
 	}
-	if ns.ID != "" { // else it gets one
+	if ns.ID != "" { // otherwise an ID is generated
 		if err := ns.Check(); err != nil {
 			return err
 		}
@@ -77,17 +77,17 @@ func (r *request) createNamespaceV2() error {
 	if !created {
 		return naming.Rejected("the namespaceId is existed, namespaceId: %s", ns.ID)
 	}
-	return r.answer(true)
+	return r.respondBool(true)
 }
 
-// listIDs tells of generators of ids, of which there are none.
+// listIDs lists the ID generators; there are none.
 func (r *request) listIDs() error { return r.result([]string{}) }
 
-// setLogLevelV2 reads from a body of JSON what the API v1 has as parameters.
+// setLogLevelV2 takes the parameters of the v1 endpoint as a JSON body.
 func (r *request) setLogLevelV2() error {
 	var in struct{ LogName, LogLevel string }
 	if err := json.Unmarshal(r.Request.Body(), &in); err != nil {
-		return naming.Invalid(`the body must say which log, and what it is to tell, as in {"logName":"core","logLevel":"DEBUG"}`)
+		return naming.Invalid(`the body must give a log name and a level, as in {"logName":"core","logLevel":"DEBUG"}`)
 	}
 	if err := r.logLevel(coreLog(in.LogName), in.LogLevel); err != nil {
 		return err

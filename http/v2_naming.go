@@ -14,7 +14,7 @@ func (r *request) showInstanceV2() error {
 	return nil
 }
 
-// removeServiceV2 tells a service that is not there from one that is removed.
+// removeServiceV2 removes a service. Unlike in the v1 API, an unknown service is always an error.
 func (r *request) removeServiceV2() error {
 	if _, err := r.knownService(); err != nil {
 		return err
@@ -22,7 +22,7 @@ func (r *request) removeServiceV2() error {
 	return r.removeService()
 }
 
-// knownService returns the service that a request names, or an error if there is none.
+// knownService returns the requested service, or an error if it does not exist.
 func (r *request) knownService() (*naming.View, error) {
 	key := r.springKey()
 	if r.err != nil {
@@ -30,12 +30,13 @@ func (r *request) knownService() (*naming.View, error) {
 	}
 	v := r.s.cfg.Reader.View(key)
 	if v == nil {
-		return nil, coded{noService, naming.Rejected("service not found, namespace: %s, serviceName: %s", key.Namespace, key.Grouped())}
+		return nil, codedError{codeServiceNotFound, naming.Rejected("service not found, namespace: %s, serviceName: %s", key.Namespace, key.Grouped())}
 	}
 	return v, nil
 }
 
-// updateServiceV2 also replaces what the request does not say, by the defaults.
+// updateServiceV2 replaces the settings of a service. Absent parameters are reset to their
+// defaults.
 func (r *request) updateServiceV2() error {
 	key, meta := r.springKey(), r.serviceMeta()
 	if r.err != nil {
@@ -66,7 +67,7 @@ func (r *request) listServicesV2() error {
 	return r.marshal(struct {
 		Count    int      `json:"count"`
 		Services []string `json:"services"`
-	}{total, matching(keys, func(k naming.Key) string { return k.Name })})
+	}{total, mapNonEmpty(keys, func(k naming.Key) string { return k.Name })})
 }
 
 func (r *request) catalogInstancesV2() error {

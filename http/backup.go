@@ -9,24 +9,25 @@ import (
 	"nactor/internal/naming"
 )
 
-// contentsPath serves what backup, restore and import need and Nacos's API does not have: hashes of
-// passwords, all releases of configurations, and a way to compare before something is written.
+// contentsPath serves what backup, restore and import need beyond Nacos's API: password hashes, all
+// gray releases, and a dry run that compares before writing.
 const contentsPath = "/v1/core/ops/contents"
 
-func (r *request) contents() *server.Server {
+func (r *request) backupServer() *server.Server {
 	c := &r.s.cfg
 	return &server.Server{Registry: c.Registry, Reader: c.Reader, Settings: c.Settings, Configs: c.Configs, Access: c.Access}
 }
 
-// listContents answers with objects of one kind, those that come after an id; none: that was all.
+// listContents responds with the next objects of one kind after a given ID. An empty list marks the
+// end.
 func (r *request) listContents() error {
-	kind, after := backup.Kind(r.spring("kind")), r.springOr("after", "")
+	kind, after := backup.Kind(r.springString("kind")), r.springOr("after", "")
 	stale := r.springBool("stale", false)
 	if r.err != nil {
 		return r.err
 	}
-	from := r.contents()
-	if err := r.checkConfigs(); err != nil {
+	from := r.backupServer()
+	if err := r.checkConfigsReady(); err != nil {
 		if age := r.age(); !stale || !age.LastResort || age.LastChange.IsZero() { // an empty backup could replace a good one
 			return err
 		}
@@ -46,34 +47,34 @@ func (r *request) age() backup.Age {
 	return r.s.cfg.Age()
 }
 
-// contentsAge answers how old the data of this node may be.
+// contentsAge reports how stale this node's data may be.
 func (r *request) contentsAge() error { return r.result(r.age()) }
 
-// putContent sees to it that an object is here.
+// putContent restores one backup object.
 func (r *request) putContent() error {
-	r.about = "something" // the body may have the hash of a password, or a whole text
+	r.auditSubject = "something" // the body may contain a password hash or a whole config
 	rules := server.Rules{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
 	if r.err == nil {
-		r.err = r.checkConfigs()
+		r.err = r.checkConfigsReady()
 	}
 	if r.err != nil {
 		return r.err
 	}
 	var o backup.Object
 	if err := json.Unmarshal(r.Request.Body(), &o); err != nil {
-		return naming.Invalid("the body is not an object of a backup: %v", err)
+		return naming.Invalid("the body is not a backup object: %v", err)
 	}
-	r.about = string(o.Kind()) + " " + o.ID()
+	r.auditSubject = string(o.Kind()) + " " + o.ID()
 	sync := r.s.cfg.SyncConfigs
 	if k := o.Kind(); k == backup.Services || k == backup.Switches {
 		sync = r.s.cfg.SyncStore
 	}
-	if err := upToDate(sync); err != nil {
+	if err := awaitSync(sync); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
-	done, err := r.contents().Put(ctx, &o, rules)
+	done, err := r.backupServer().Put(ctx, &o, rules)
 	if err != nil {
 		return err
 	}

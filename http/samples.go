@@ -8,53 +8,54 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// A node remembers a few figures of its last hour, for the charts of the console.
+// A node keeps samples of a few metrics for the last hour, for the console's charts.
 const (
-	// FiguresEvery is how often [Server.NoteFigures] is to be called.
+	// SampleInterval is how often [Server.RecordSample] should be called.
 	FiguresEvery = 20 * time.Second
-	maxFigures   = int(time.Hour / FiguresEvery)
+	maxSamples   = int(time.Hour / FiguresEvery)
 )
 
-// figure is what a node did until a moment. What counts only grows; a chart shows the difference of two.
-type figure struct {
+// sample is a snapshot of a node's metrics. Counters are cumulative; a chart plots the difference
+// between samples.
+type sample struct {
 	At          int64   `json:"at"` // Unix ms
 	Services    float64 `json:"services"`
 	Instances   float64 `json:"instances"`
 	Configs     float64 `json:"configurations"`
 	Subscribers float64 `json:"subscribers"`
-	Connections float64 `json:"connections"` // of clients of 2.x
-	Requests    float64 `json:"requests"`    // so far, as all that follow
+	Connections float64 `json:"connections"` // of 2.x clients
+	Requests    float64 `json:"requests"`    // this and the following fields are counters
 	Beats       float64 `json:"beats"`
 	Pushes      float64 `json:"pushes"`
 	PushSeconds float64 `json:"pushSeconds"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 }
 
-type figures struct {
+type sampleHistory struct {
 	mu   sync.Mutex
-	list []figure
+	list []sample
 }
 
-// NoteFigures remembers what this node has done until now.
+// RecordSample adds the current metrics to the history.
 func (s *Server) NoteFigures() {
-	f := s.figure()
-	s.figures.mu.Lock()
-	defer s.figures.mu.Unlock()
-	if len(s.figures.list) >= maxFigures {
-		s.figures.list = slices.Delete(s.figures.list, 0, 1)
+	f := s.takeSample()
+	s.samples.mu.Lock()
+	defer s.samples.mu.Unlock()
+	if len(s.samples.list) >= maxSamples {
+		s.samples.list = slices.Delete(s.samples.list, 0, 1)
 	}
-	s.figures.list = append(s.figures.list, f)
+	s.samples.list = append(s.samples.list, f)
 }
 
-// figure reads the metrics, which have all of it.
-func (s *Server) figure() figure {
-	f := figure{At: time.Now().UnixMilli()}
-	families, _ := s.cfg.Metrics.Gather() // what cannot be had now is missing in one point of a chart
+// takeSample reads a sample from the metrics registry.
+func (s *Server) takeSample() sample {
+	f := sample{At: time.Now().UnixMilli()}
+	families, _ := s.cfg.Metrics.Gather() // an error only leaves a gap in one point of a chart
 	for _, family := range families {
 		for _, m := range family.Metric {
 			switch family.GetName() {
 			case "nacos_monitor":
-				switch labelled(m, "name") {
+				switch labelValue(m, "name") {
 				case "serviceCount":
 					f.Services = m.Gauge.GetValue()
 				case "ipCount":
@@ -69,7 +70,7 @@ func (s *Server) figure() figure {
 			case "http_server_requests_seconds", "grpc_server_requests_seconds":
 				n := float64(m.Summary.GetSampleCount())
 				f.Requests += n
-				if labelled(m, "uri") == "/v1/ns/instance/beat" {
+				if labelValue(m, "uri") == "/v1/ns/instance/beat" {
 					f.Beats += n
 				}
 			case "nactor_push_seconds":
@@ -82,7 +83,7 @@ func (s *Server) figure() figure {
 	return f
 }
 
-func labelled(m *dto.Metric, name string) string {
+func labelValue(m *dto.Metric, name string) string {
 	for _, l := range m.Label {
 		if l.GetName() == name {
 			return l.GetValue()
@@ -91,10 +92,10 @@ func labelled(m *dto.Metric, name string) string {
 	return ""
 }
 
-// showFigures answers the figures of the last hour, and those of this moment as the last ones.
-func (r *request) showFigures() error {
-	r.s.figures.mu.Lock()
-	list := slices.Clone(r.s.figures.list)
-	r.s.figures.mu.Unlock()
-	return r.result(append(list, r.s.figure()))
+// listSamples responds with the samples of the last hour, followed by a current one.
+func (r *request) listSamples() error {
+	r.s.samples.mu.Lock()
+	list := slices.Clone(r.s.samples.list)
+	r.s.samples.mu.Unlock()
+	return r.result(append(list, r.s.takeSample()))
 }

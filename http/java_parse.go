@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Numbers and booleans as Java reads them, with its messages.
+// Parsers for numbers and booleans that match Java's, including the error messages.
 
 // parseInt is Integer.parseInt.
 func parseInt(s string) (int, error) {
@@ -20,8 +20,8 @@ func parseInt(s string) (int, error) {
 	return int(n), nil
 }
 
-// parseDouble is Double.parseDouble. Hexadecimal and underscores are Go's and not Java's
-// without their exponent; nobody sends them, so they are refused.
+// parseDouble is Double.parseDouble. It rejects hexadecimal and underscores, where Go's syntax
+// differs from Java's; no client sends them.
 func parseDouble(s string) (float64, error) {
 	switch s {
 	case "NaN", "+NaN", "-NaN":
@@ -52,8 +52,8 @@ func numberFormat(s string) error {
 	return naming.Invalid(`For input string: "%s"`, echo([]byte(s)))
 }
 
-// echo returns a bad value as an error repeats it: short and printable.
-func echo(b []byte) string { return printable(cut(string(b))) }
+// echo makes an invalid value short and printable, for use in an error message.
+func echo(b []byte) string { return printable(truncate(string(b))) }
 
 // parseLoose is Nacos's BooleanUtils.toBoolean.
 func parseLoose(b []byte) bool {

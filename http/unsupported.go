@@ -11,21 +11,21 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// What Nacos's servers say to each other, and operations on parts that are not here, are
-// refused with a reason, so that nobody takes them for a typing error.
+// Nacos's server-to-server requests, and operations on components that Nactor lacks, are rejected
+// with a reason, so that the error is not mistaken for a typo in the URL.
 
 const (
-	noLookup   = "the nodes find each other by gossip, from conf/cluster.conf or --join; there is no lookup to switch"
-	noCommands = "the members of the store follow the list of nodes, and its leader is chosen by them; there is nothing to command"
+	noLookup   = "not supported: nodes discover each other by gossip, seeded from conf/cluster.conf or --join, so there is no lookup mode to switch"
+	noCommands = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
-// foreign returns the routes that are refused.
-func foreign() []route {
+// unsupportedRoutes returns the routes that are rejected.
+func unsupportedRoutes() []route {
 	const get, post, put, deleteAny = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut, fasthttp.MethodDelete
 	var list []route
 	add := func(handle func(*request) error, path string, methods ...string) {
 		for _, m := range methods {
-			list = append(list, route{m, path, refused, handle})
+			list = append(list, route{m, path, unsupported, handle})
 		}
 	}
 	const raft = "/v1/ns/raft"
@@ -39,31 +39,31 @@ func foreign() []route {
 	add((*request).oldRaft, raft+"/leader", get)
 	add((*request).oldRaft, raft+"/listeners", get)
 
-	add((*request).otherMake, "/v1/ns/service/checksum", put)
-	add(notHere(noLookup), "/v1/core/cluster/switch/lookup", post)
-	add(notHere(noCommands), "/v1/core/ops/raft", post)
-	return append(list, nodeRoutes()...)
+	add((*request).rejectPeer, "/v1/ns/service/checksum", put)
+	add(unsupportedOp(noLookup), "/v1/core/cluster/switch/lookup", post)
+	add(unsupportedOp(noCommands), "/v1/core/ops/raft", post)
+	return append(list, peerRoutes()...)
 }
 
-// oldRaft answers as a Nacos all of whose members are 1.4 or later.
+// oldRaft responds like a Nacos cluster whose members are all 1.4 or later.
 func (r *request) oldRaft() error { return naming.Rejected("old raft protocol already stop") }
 
-// betweenServers reports whether a path, whatever the method, is one of those on which Nacos's
-// servers speak to each other.
-func betweenServers(path string) bool {
+// isPeerPath reports whether a path belongs to Nacos's server-to-server API, for any method.
+func isPeerPath(path string) bool {
 	path, _ = strings.CutPrefix(trimSlash(path), contextPath+"/v1/ns/")
 	return strings.HasPrefix(path, "distro/") || slices.Contains([]string{"service/status", "service/checksum", "operator/server/status", "ops/server/status"}, path)
 }
 
-// otherMake refuses a server of another make.
-func (r *request) otherMake() error {
-	r.refuse(fasthttp.StatusNotImplemented, trafficOfNacos)
+// rejectPeer rejects a request from a Nacos server that is not in this cluster.
+func (r *request) rejectPeer() error {
+	r.springError(fasthttp.StatusNotImplemented, peerRejectedMessage)
 	return nil
 }
 
-const trafficOfNacos = "this is traffic between servers of Nacos; this server is in no cluster with yours: nactor upgrade replace takes the place of a Java node"
+const peerRejectedMessage = "this is a Nacos server-to-server request, and this server is not in your cluster: use nactor upgrade replace to replace a Java node"
 
-// unknownMember is what Nacos answers a report of a server that is no member, and of none.
+// unknownMember responds as Nacos does to a member report that is invalid or comes from a
+// non-member.
 func (r *request) unknownMember() error {
 	var m struct {
 		IP   string
@@ -76,8 +76,9 @@ func (r *request) unknownMember() error {
 	return r.result("false")
 }
 
-// notHere refuses an operation of the core API, in its form: status 200, code 500.
-func notHere(why string) func(*request) error {
+// unsupportedOp returns a handler that rejects a core API operation in that API's format: HTTP
+// status 200 with code 500.
+func unsupportedOp(why string) func(*request) error {
 	return func(r *request) error {
 		b := wire.AppendString(append(r.begin(), `{"code":500,"message":`...), why)
 		r.json(append(b, `,"data":null}`...))

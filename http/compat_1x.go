@@ -1,0 +1,95 @@
+package http
+
+import (
+	"bytes"
+	"slices"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+)
+
+// While the v1 data model serves, Nacos uses different messages and response formats: a few in
+// 2.0.3 before the switchover, and more in 1.4.2, which a 1.X node emulates. This file has the
+// differences in responses; package naming/service has those in commands.
+
+// by1X reports whether the response comes from the v1 data model, because it serves or because the
+// request selects it.
+func (r *request) by1X() bool {
+	return !r.v2 && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.By1X()))
+}
+
+// is142 reports whether to respond as Nacos 1.4.2. That excludes the upgrade operations, which
+// 1.4.2 lacks, and the v2 API, which has only one response format.
+func (r *request) is142() bool { return r.s.is142 && r.dataModel == 0 && !r.v2 }
+
+// serviceNotFound returns the error for a service that is missing from the v1 data model. Nacos
+// 2.0.3 has one message for all endpoints; 1.4.2 has one per endpoint, passed as err142.
+func (r *request) serviceNotFound(key naming.Key, err142 error) error {
+	if r.is142() {
+		return err142
+	}
+	return naming.Rejected("service not found, namespace: %s, serviceName: %s", key.Namespace, key.Grouped())
+}
+
+// isJavaClient reports whether the client is the Java SDK 1.0.0 or later, which 1.4.2 treats
+// specially.
+func (r *request) isJavaClient() bool {
+	agent := r.agent()
+	_, v, _ := bytes.Cut(agent, []byte(":v"))
+	return bytes.HasPrefix(agent, []byte("Nacos-Java-Client")) && naming.ParseNacosVersion(string(v)).Major >= 1
+}
+
+// list142 responds with an instance list as Nacos 1.4.2 does. With isCheck=true the response is an
+// empty object if any instance matches.
+func (r *request) list142(key naming.Key, v *naming.View, q wire.Query) error {
+	env := r.optionalText("env")
+	if r.err != nil {
+		return r.err
+	}
+	if v != nil && parseStrict(r.optional("isCheck")) {
+		clusters := wire.SplitClusters(q.Clusters)
+		for _, in := range v.Instances {
+			if len(clusters) == 0 || slices.Contains(clusters, in.Cluster) {
+				r.json(append(r.begin(), "{}"...))
+				return nil
+			}
+		}
+	}
+	r.json(wire.AppendList142(r.begin(), key, v, wire.Query142{Query: q, Grouped: r.isJavaClient(), Env: env}))
+	return nil
+}
+
+// only142 wraps the handler of a route that exists in Nacos 1.4.2 but not in 2.0.3.
+func only142(handle func(*request) error) func(*request) error {
+	return func(r *request) error {
+		if r.s.is142 {
+			return handle(r)
+		}
+		r.s.notFound(r)
+		return nil
+	}
+}
+
+// since2 wraps the handler of a route that exists in Nacos 2.0.3 but not in 1.4.2.
+func since2(handle func(*request) error) func(*request) error {
+	return func(r *request) error {
+		if !r.s.is142 {
+			return handle(r)
+		}
+		r.s.notFound(r)
+		return nil
+	}
+}
+
+// distroStatus lists the members for action=view, the default.
+func (r *request) distroStatus() error {
+	action := r.springOr("action", "view")
+	if r.err != nil {
+		return r.err
+	}
+	if action != "view" {
+		r.json(append(r.begin(), "{}"...))
+		return nil
+	}
+	return r.marshal(map[string]any{"status": memberResponses(r.s.members())})
+}

@@ -1,0 +1,357 @@
+package http
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
+)
+
+// configOperation is one of several operations that Nacos serves under the same method and path,
+// and distinguishes by a parameter.
+type configOperation struct {
+	method, path string
+	param, value string // both "" if the route has only this operation
+	// resources returns the configs that need a permission; * is a wildcard. A list may filter its
+	// results further.
+	resources func(*request) []configs.Key
+	handle    func(*request) error
+}
+
+func configOperations() []configOperation {
+	const get, post, remove = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodDelete
+	one := func(r *request) []configs.Key { return []configs.Key{r.configKey()} }
+	return []configOperation{
+		{get, configsPath, "show", "all", one, (*request).showConfig},
+		{get, configsPath, "search", "accurate", (*request).searchedConfigs, (*request).searchConfigs},
+		{get, configsPath, "search", "blur", (*request).searchedConfigs, (*request).searchConfigs},
+		{get, configsPath, "beta", "true", one, (*request).showBeta},
+		{get, configsPath, "export", "true", (*request).selectedConfigs, (*request).exportConfigs},
+		{get, configsPath, "exportV2", "true", (*request).selectedConfigs, (*request).exportConfigs},
+		{post, configsPath, "import", "true", func(r *request) []configs.Key { return keyPattern(r.springOr("namespace", ""), "", "") }, (*request).importConfigs},
+		{post, configsPath, "clone", "true", func(r *request) []configs.Key { return keyPattern(r.springOr("tenant", ""), "", "") }, (*request).cloneConfigs},
+		{remove, configsPath, "delType", "ids", (*request).selectedConfigs, (*request).removeConfigs},
+		{remove, configsPath, "beta", "true", one, (*request).stopBeta},
+		{get, historyPath, "search", "accurate", (*request).searchedConfigs, (*request).listHistory},
+	}
+}
+
+// operationOf returns the operation that the request selects, or nil for the route's default.
+func (r *request) operationOf(method, path string) *configOperation {
+	for i := range r.s.operations {
+		if f := &r.s.operations[i]; f.method == method && f.path == path && (f.param == "" || string(r.raw(f.param)) == f.value) {
+			return f
+		}
+	}
+	return nil
+}
+
+// dispatchRoute returns a route with several operations. fallback handles requests that select
+// none.
+func dispatchRoute(method, path string, fallback func(*request) error) route {
+	level := configWrite
+	if method == fasthttp.MethodGet {
+		level = configRead
+	}
+	return route{method, path, level, func(r *request) error {
+		if f := r.operationOf(method, path); f != nil {
+			return f.handle(r)
+		}
+		return fallback(r)
+	}}
+}
+
+// keyPattern returns the key pattern that a query covers. An empty group or data ID becomes *.
+func keyPattern(namespace, group, dataID string) []configs.Key {
+	all := func(name string) string {
+		if name == "" {
+			return "*"
+		}
+		return name
+	}
+	return []configs.Key{{Namespace: configs.Namespace(namespace), Group: all(group), DataID: all(dataID)}}
+}
+
+func (r *request) searchedConfigs() []configs.Key {
+	return keyPattern(r.springOr("tenant", ""), r.springOr("group", ""), r.springOr("dataId", ""))
+}
+
+// keysByID returns the configs named by the ids parameter. As in Nacos, unknown IDs are skipped.
+func (r *request) keysByID() (keys []configs.Key) {
+	for _, id := range configs.SplitList(string(r.raw("ids"))) {
+		n, err := strconv.ParseInt(id, 10, 64)
+		if err != nil {
+			r.setErr(naming.Rejected("Failed to convert value of type 'java.lang.String' to required type 'java.util.List'; nested exception is java.lang.NumberFormatException: For input string: %q;caused: For input string: %q", printable(truncate(id)), printable(truncate(id))))
+			return nil
+		}
+		if k, ok := r.s.cfg.Configs.ByID(n); ok {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// selectedConfigs returns the configs with the given IDs, or else the pattern of the search.
+func (r *request) selectedConfigs() []configs.Key {
+	if len(bytes.TrimSpace(r.raw("ids"))) > 0 || r.IsDelete() {
+		return r.keysByID()
+	}
+	return r.searchedConfigs()
+}
+
+// orNull maps "" to JSON null, which is how Nacos renders unset fields.
+func orNull(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+// configDetails is the metadata that the console shows next to the content.
+type configDetails struct {
+	CreateTime int64   `json:"createTime"`
+	ModifyTime int64   `json:"modifyTime"`
+	CreateUser *string `json:"createUser"`
+	CreateIP   *string `json:"createIp"`
+	Desc       *string `json:"desc"`
+	Use        *string `json:"use"`
+	Effect     *string `json:"effect"`
+	Type       string  `json:"type"`
+	Schema     *string `json:"schema"`
+	Tags       *string `json:"configTags"`
+}
+
+func configDetailsOf(c *configs.Config) configDetails {
+	return configDetails{
+		c.Created, c.Modified, orNull(c.User), orNull(c.IP), orNull(c.Desc), orNull(c.Use), orNull(c.Effect), c.Type, orNull(c.Schema), orNull(strings.Join(c.Tags, ",")),
+	}
+}
+
+// configResponse is a config in a list.
+type configResponse struct {
+	ID      string  `json:"id"`
+	DataID  string  `json:"dataId"`
+	Group   string  `json:"group"`
+	Content string  `json:"content"`
+	MD5     *string `json:"md5"`
+	Tenant  string  `json:"tenant"`
+	AppName string  `json:"appName"`
+	DataKey string  `json:"encryptedDataKey,omitempty"`
+}
+
+func configResponseOf(c *configs.Config) configResponse {
+	return configResponse{strconv.FormatInt(c.ID, 10), c.DataID, c.Group, c.Content, nil, c.Namespace, c.AppName, c.EncryptedDataKey}
+}
+
+// mainConfig returns the requested config, ignoring gray releases, or nil if it does not exist.
+func (r *request) mainConfig() (*configs.Config, error) {
+	key := r.configKey()
+	if r.err != nil {
+		return nil, r.err
+	}
+	return r.s.cfg.Configs.Read(configs.Name{Key: key})
+}
+
+// showConfig responds with a config and its metadata, for the console's editor.
+func (r *request) showConfig() error {
+	c, err := r.mainConfig()
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		r.SetContentType(plainText)
+		return nil
+	}
+	resp := struct {
+		configResponse
+		configDetails
+	}{configResponseOf(c), configDetailsOf(c)}
+	resp.MD5 = &c.MD5
+	return r.marshal(resp)
+}
+
+func (r *request) describeConfig() error {
+	c, err := r.mainConfig()
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		return r.result(nil)
+	}
+	return r.result(configDetailsOf(c))
+}
+
+// maxPageBytes limits the total size of the contents in one page.
+const maxPageBytes = 32 << 20
+
+// searchConfigs lists configs, including their contents, which the console expects.
+func (r *request) searchConfigs() error {
+	dataID, group := r.springString("dataId"), r.springString("group")
+	no, size := r.springInt("pageNo"), r.springInt("pageSize")
+	if r.err != nil {
+		return r.err
+	}
+	if no <= 0 || size <= 0 {
+		r.setErr(naming.Rejected("serialize page error, dataId=%s, group=%s;caused: pageNo and pageSize must be greater than zero", truncate(dataID), truncate(group)))
+		return r.err
+	}
+	size = min(size, maxPageSize)
+	found, err := r.matchingConfigs(r.springOr("search", "blur") == "blur")
+	if err != nil {
+		return err
+	}
+	type item struct {
+		configResponse
+		Type string `json:"type"`
+	}
+	items, bytes := []item{}, 0
+	for _, f := range pageOf(found, no, size) {
+		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
+		if err != nil {
+			return err
+		}
+		if c == nil { // removed concurrently
+			continue
+		}
+		if bytes += len(c.Content); bytes > maxPageBytes {
+			return naming.Rejected("the configs on this page exceed %d bytes: use a smaller pageSize", maxPageBytes)
+		}
+		items = append(items, item{configResponseOf(c), c.Type})
+	}
+	return r.marshal(struct {
+		Total int    `json:"totalCount"`
+		No    int    `json:"pageNumber"`
+		Pages int    `json:"pagesAvailable"`
+		Items []item `json:"pageItems"`
+	}{len(found), no, (len(found) + size - 1) / size, items})
+}
+
+// findReadable returns the configs that match q and that the caller may read.
+func (r *request) findReadable(q configs.Search) []service.Found {
+	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f service.Found) bool { return !r.allowsConfig(auth.Read, f.Key) })
+}
+
+// matchingConfigs runs the search that the request describes. With blur, * in a name is a wildcard.
+func (r *request) matchingConfigs(blur bool) ([]service.Found, error) {
+	q := configs.Search{Namespace: configs.Namespace(r.springOr("tenant", "")), Group: r.springOr("group", ""), DataID: r.springOr("dataId", ""),
+		AppName: r.springOr("appName", ""), Tags: configs.SplitList(r.springOr("config_tags", "")), Blur: blur}
+	text := r.springOr("config_detail", "")
+	if r.err != nil {
+		return nil, r.err
+	}
+	found := r.findReadable(q)
+	if text == "" {
+		return found, nil
+	}
+	return r.filterByContent(found, text)
+}
+
+// filterByContent returns the configs whose content matches pattern, in which * is a wildcard.
+func (r *request) filterByContent(list []service.Found, pattern string) ([]service.Found, error) {
+	var out []service.Found
+	for _, f := range list {
+		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
+		if err != nil {
+			return nil, err
+		}
+		if c != nil && naming.Match(pattern, c.Content) {
+			out = append(out, f)
+		}
+	}
+	return out, nil
+}
+
+// restResult responds with a code, a message and data in Nacos's RestResult envelope.
+func (r *request) restResult(code int, message string, data any) error {
+	return r.marshal(struct {
+		Code    int    `json:"code"`
+		Message string `json:"message"`
+		Data    any    `json:"data"`
+	}{code, message, data})
+}
+
+const betaMessage = "stop beta ok" // Nacos also sends it for a query of the beta release
+
+func (r *request) showBeta() error {
+	key := r.configKey()
+	if r.err != nil {
+		return r.err
+	}
+	c, err := r.s.cfg.Configs.Read(configs.Name{Key: key, Variant: configs.Beta})
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		return r.restResult(fasthttp.StatusOK, betaMessage, nil)
+	}
+	return r.restResult(fasthttp.StatusOK, betaMessage, struct {
+		configResponse
+		Type     *string `json:"type"`
+		IPs      string  `json:"betaIps"`
+		Modified int64   `json:"lastModified"`
+	}{configResponseOf(c), &c.Type, strings.Join(c.IPs, ","), c.Modified})
+}
+
+func (r *request) stopBeta() error {
+	key, by := r.configKey(), r.author()
+	if r.err != nil {
+		return r.err
+	}
+	if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: key, Variant: configs.Beta}, by); err != nil {
+		return err
+	}
+	return r.restResult(fasthttp.StatusOK, betaMessage, true)
+}
+
+func (r *request) removeConfigs() error {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
+	keys, by := r.keysByID(), r.author()
+	if r.err != nil {
+		return r.err
+	}
+	// Authorize again: the IDs may resolve to more configs now than when the request was admitted.
+	if slices.ContainsFunc(keys, func(k configs.Key) bool { return !r.allowsConfig(auth.Write, k) }) {
+		r.deny(auth.ErrNotAllowed)
+		return nil
+	}
+	for _, k := range keys {
+		if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: k}, by); err != nil {
+			return err
+		}
+	}
+	return r.result(true)
+}
+
+// configHealth reports the health of the database in Nacos's format.
+func (r *request) configHealth() error {
+	if r.s.cfg.Database() != nil { // the reason is only logged, since this endpoint is public
+		r.text("DOWN:master db down. ")
+		return nil
+	}
+	r.text("UP")
+	return nil
+}
+
+// configChanged handles the notification that Java nodes send each other after each change. They
+// wait for the response.
+func (r *request) configChanged() error {
+	key := r.configKey()
+	if r.err != nil {
+		return r.err
+	}
+	if r.s.cfg.Reread == nil {
+		return naming.Rejected("this server does not share your database: it stores configs itself")
+	}
+	r.s.cfg.Reread(key)
+	return r.respondBool(true)
+}
