@@ -16,7 +16,7 @@ import (
 	"nactor/internal/auth/authtest"
 )
 
-// openControl is that of a server where nobody has to sign in.
+// openControl returns access control with authentication off.
 func openControl(t testing.TB, changes ...auth.Change) *access.Control {
 	secret := make(auth.Secret, 32)
 	return access.New(access.Config{
@@ -24,57 +24,57 @@ func openControl(t testing.TB, changes ...auth.Change) *access.Control {
 	})
 }
 
-// guarded is a server with the people of accesstest.
-func guarded(t testing.TB, change func(*access.Config)) (r *rig, token func(string) string) {
+// authRig returns a server with the users of accesstest.
+func authRig(t testing.TB, change func(*access.Config)) (r *rig, token func(string) string) {
 	control, token := accesstest.Control(t, change)
-	return unserved(t, func(c *Config) {
-		c.Access, c.Loader, c.Identity = control, newCrowd(), Identity{"Who-Am-I", "one of you"}
+	return handlerRig(t, func(c *Config) {
+		c.Access, c.Loader, c.Identity = control, newFakeLoader(), Identity{"Who-Am-I", "one of you"}
 	}), token
 }
 
 var (
-	far  = &net.TCPAddr{IP: net.IPv4(10, 0, 0, 9), Port: 40000}
-	here = peer
+	remoteAddr = &net.TCPAddr{IP: net.IPv4(10, 0, 0, 9), Port: 40000}
+	localAddr  = peer
 )
 
-// caller is somebody who tries every route.
+// caller is an identity with which every route is tried.
 type caller struct {
 	name    string
 	from    *net.TCPAddr
-	user    string // whose token is sent; "": none
+	user    string // whose token is sent; "" for none
 	headers []string
-	may     []accessLevel // beside refused and public
+	may     []accessLevel // in addition to unsupported and public
 }
 
-// Every route, and everybody who may ask for it: testdata/routes.txt has their levels.
+// Every route is tried with every kind of caller. testdata/routes.txt lists the access levels.
 func TestAccess(t *testing.T) {
 	clients := []accessLevel{authenticated, clientRead, clientList, clientWrite, configRead, configWrite}
 	all := append([]accessLevel{account, admin, clusterOnly}, clients...)
 	wrong, nacos := []string{"Authorization: Bearer abc"}, []string{"User-Agent: Nacos-Server:v2.0.3", "serverIdentity: security"}
 	for required, callers := range map[bool][]caller{
 		true: {
-			{"nobody", far, "", nil, nil},
-			{"nobody on this machine", here, "", nil, nil},
-			{"a wrong token", far, "", wrong, nil},
-			{"a server of Nacos, as it says", far, "", nacos, nil},
-			{"a server that shows our identity", far, "", []string{"Who-Am-I: one of you"}, []accessLevel{clusterOnly}},
-			{"plain", far, accesstest.Plain, nil, []accessLevel{authenticated}},
-			{"reader", far, accesstest.Reader, nil, []accessLevel{authenticated, clientRead, clientList, configRead, account}}, // the examples are about its account
-			{"writer", far, accesstest.Writer, nil, clients},
-			{"administrator", far, accesstest.Admin, nil, all},
+			{"nobody", remoteAddr, "", nil, nil},
+			{"nobody on this machine", localAddr, "", nil, nil},
+			{"a wrong token", remoteAddr, "", wrong, nil},
+			{"a server of Nacos, as it says", remoteAddr, "", nacos, nil},
+			{"a server that shows our identity", remoteAddr, "", []string{"Who-Am-I: one of you"}, []accessLevel{clusterOnly}},
+			{"plain", remoteAddr, accesstest.Plain, nil, []accessLevel{authenticated}},
+			{"reader", remoteAddr, accesstest.Reader, nil, []accessLevel{authenticated, clientRead, clientList, configRead, account}}, // the examples are about its account
+			{"writer", remoteAddr, accesstest.Writer, nil, clients},
+			{"administrator", remoteAddr, accesstest.Admin, nil, all},
 		},
 		false: {
-			{"nobody", far, "", nil, clients},
-			{"a wrong token", far, "", wrong, clients},
-			{"a server of Nacos, as it says", far, "", nacos, clients},
-			{"writer", far, accesstest.Writer, nil, clients},
-			{"administrator", far, accesstest.Admin, nil, all},
-			{"this machine", here, "", nil, all},
-			{"a proxy on this machine", here, "", []string{"X-Forwarded-For: 10.0.0.9"}, clients},
-			{"a check that this server makes", here, "", []string{HealthCheckHeader + ": true"}, clients},
-			{"a picture in a page", here, "", []string{"User-Agent: Mozilla/5.0"}, clients},
-			{"an address that somebody typed", here, "", []string{"User-Agent: Mozilla/5.0", "Sec-Fetch-Site: none"}, all},
-			{"a name that leads to this machine", here, "", []string{"Host: evil.example:8848"}, clients},
+			{"nobody", remoteAddr, "", nil, clients},
+			{"a wrong token", remoteAddr, "", wrong, clients},
+			{"a server of Nacos, as it says", remoteAddr, "", nacos, clients},
+			{"writer", remoteAddr, accesstest.Writer, nil, clients},
+			{"administrator", remoteAddr, accesstest.Admin, nil, all},
+			{"this machine", localAddr, "", nil, all},
+			{"a proxy on this machine", localAddr, "", []string{"X-Forwarded-For: 10.0.0.9"}, clients},
+			{"a check that this server makes", localAddr, "", []string{HealthCheckHeader + ": true"}, clients},
+			{"a picture in a page", localAddr, "", []string{"User-Agent: Mozilla/5.0"}, clients},
+			{"an address that somebody typed", localAddr, "", []string{"User-Agent: Mozilla/5.0", "Sec-Fetch-Site: none"}, all},
+			{"a name that leads to this machine", localAddr, "", []string{"Host: evil.example:8848"}, clients},
 		},
 	} {
 		for _, who := range callers {
@@ -83,7 +83,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// tryAll asks for every route, with the examples of the document.
+// tryAll calls every route with the examples of the OpenAPI document.
 func (who caller) tryAll(t *testing.T, required bool) {
 	d := readDocument(t)
 	var r *rig
@@ -91,12 +91,12 @@ func (who caller) tryAll(t *testing.T, required bool) {
 	var accounts *auth.Accounts
 	for _, rt := range routes() {
 		if r == nil || r.server.cfg.Access.Accounts() != accounts { // the one before has changed them
-			r, token = guarded(t, func(c *access.Config) { c.Required = required })
+			r, token = authRig(t, func(c *access.Config) { c.Required = required })
 			accounts = r.server.cfg.Access.Accounts()
 		}
-		r.forget()
+		r.reset()
 		r.from = who.from
-		a := r.example(d, rt, who.bearing(token)...)
+		a := r.example(d, rt, who.withToken(token)...)
 		may := rt.access == unsupported || rt.access == public || slices.Contains(who.may, rt.access)
 		if may != (a.code != 403) {
 			t.Errorf("%s %s (%s): %v", rt.method, rt.path, rt.access, a)
@@ -107,15 +107,15 @@ func (who caller) tryAll(t *testing.T, required bool) {
 	}
 }
 
-func (who caller) bearing(token func(string) string) []string {
+func (who caller) withToken(token func(string) string) []string {
 	if who.user == "" {
 		return who.headers
 	}
 	return append(slices.Clone(who.headers), "Authorization: Bearer "+token(who.user))
 }
 
-// example asks for a route with the examples of the document.
-func (r *rig) example(d *document, rt route, headers ...string) answer {
+// example calls a route with the examples of the OpenAPI document.
+func (r *rig) example(d *document, rt route, headers ...string) response {
 	r.t.Helper()
 	op, args := d.paths[rt.path][rt.method], url.Values{}
 	for _, p := range op.params {
@@ -123,25 +123,25 @@ func (r *rig) example(d *document, rt route, headers ...string) answer {
 			args.Set(p.name, fmt.Sprint(p.example))
 		}
 	}
-	return r.send(rt.method, filled(rt.path, args), op.body, headers...)
+	return r.send(rt.method, expandPath(rt.path, args), op.body, headers...)
 }
 
-// Who may read sees how pushes go, and only an administrator starts to count them anew.
+// Any user may read the push statistics, but only an administrator may reset them.
 func TestWhoResetsPushStatistics(t *testing.T) {
-	r, token := guarded(t, func(c *access.Config) { c.Required = true })
-	r.from = far
+	r, token := authRig(t, func(c *access.Config) { c.Required = true })
+	r.from = remoteAddr
 	for user, want := range map[string]int{accesstest.Reader: 403, accesstest.Writer: 403, accesstest.Admin: 200} {
 		who := caller{user: user}
 		for query, want := range map[string]int{"": 200, "?reset=true": want} {
-			if a := r.send("GET", "/v1/ns/operator/push/state"+query, "", who.bearing(token)...); a.code != want {
+			if a := r.send("GET", "/v1/ns/operator/push/state"+query, "", who.withToken(token)...); a.code != want {
 				t.Errorf("%s asks for %q: %v", user, query, a)
 			}
 		}
 	}
 }
 
-// A browser asks whether a page of another site may send a header like that of the console. It may not.
-func TestOtherSitesGetNoPermission(t *testing.T) {
+// A CORS preflight for the console's header is not granted.
+func TestCORSPreflightIsNotGranted(t *testing.T) {
 	r := start(t)
 	a := r.send("OPTIONS", configsPath, "", "Origin: http://evil.example", "Access-Control-Request-Method: POST", "Access-Control-Request-Headers: nactor-page")
 	for name := range a.head.All() {
@@ -151,9 +151,9 @@ func TestOtherSitesGetNoPermission(t *testing.T) {
 	}
 }
 
-// Nothing is changed for a page of another site, not even where the browser sits on the machine
-// of the server. Official clients are no browsers and send neither header.
-func TestPagesOfOtherSites(t *testing.T) {
+// Cross-site requests change nothing, even from a browser on the server's host. Official clients
+// send neither header.
+func TestCrossSiteRequests(t *testing.T) {
 	d := readDocument(t)
 	for _, tt := range []struct {
 		headers []string
@@ -170,12 +170,12 @@ func TestPagesOfOtherSites(t *testing.T) {
 		{[]string{"Sec-Fetch-Site: cross-site", "Nactor-Page: console"}, true},
 		{nil, false},
 	} {
-		r, _ := guarded(t, func(c *access.Config) { c.Required = false })
+		r, _ := authRig(t, func(c *access.Config) { c.Required = false })
 		for _, rt := range routes() {
 			if rt.access == unsupported || rt.method == "GET" && rt.access != admin {
 				continue
 			}
-			r.forget()
+			r.reset()
 			a := r.example(d, rt, tt.headers...)
 			// A wrong password of the examples is refused too.
 			if denied := a.code == 403 && rt.path != usersPath+"/login" || strings.Contains(a.body, errCrossSite.Error()); denied != tt.refused {
@@ -191,7 +191,7 @@ func TestPagesOfOtherSites(t *testing.T) {
 // An isolated node may not know that a user was deleted.
 func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 	d := readDocument(t)
-	r, token := guarded(t, func(c *access.Config) { c.Required = true })
+	r, token := authRig(t, func(c *access.Config) { c.Required = true })
 	r.status = Status{State: "WRITE_ONLY", Reason: "no leader", Isolated: true}
 	bearer := "Authorization: Bearer " + token(accesstest.Admin)
 	var served []string
@@ -209,7 +209,7 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 			t.Errorf("%s: %v", path, a)
 		}
 	}
-	r.forget()
+	r.reset()
 	a := r.send("PUT", "/v1/ns/instance/beat?serviceName=new&ip=10.0.0.1&port=80&beat="+url.QueryEscape(`{"ip":"10.0.0.1","port":80,"metadata":{"a":"b"}}`), "", bearer)
 	if a.code != 200 || len(r.commands) != 1 || !strings.HasSuffix(r.commands[0], " nil") {
 		t.Errorf("a heartbeat must pass without its instance: %v, %+v", a, r.commands)

@@ -4,8 +4,8 @@ package http
 
 import "testing"
 
-// What the front allocates for the requests that make up the load, so that nobody makes it more unseen:
-// the names and the command, which the registry keeps.
+// Guards against new allocations on the hot routes. Only the names and the command, which the
+// registry keeps, are allocated.
 func TestAllocations(t *testing.T) {
 	s, _ := benchServer(t)
 	most := map[string]float64{"light beat": 2, "full beat": 2, "list of 10": 0, "register": 3, "configuration": 0}

@@ -17,7 +17,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// hostile is what people and programs put into a parameter.
+// hostile returns unusual and invalid parameter values.
 func hostile() []string {
 	list := []string{
 		"", " ", "\t", "a b", "null", "undefined", "🚀", "\u202egnirts", "a\x00b", "a\r\nb", "\x7f", "<script>alert(1)</script>", `"'`, `\`,
@@ -37,24 +37,24 @@ func hostile() []string {
 	return list
 }
 
-// unsaid are parameters that the document leaves out.
-var unsaid = []string{"encoding", "cluster", "enable", "valid", "tid"}
+// undocumented lists parameters that the OpenAPI document omits.
+var undocumented = []string{"encoding", "cluster", "enable", "valid", "tid"}
 
-// structured are parameters with an inside; huge values go into these, and into one name.
+// structured lists the parameters that get huge values: those with inner syntax, and one name.
 var structured = []string{"metadata", "beat", "instances", "selector", "healthChecker", "value", "serviceName"}
 
-// Every parameter of every route gets all of it, on a node of each kind; the others are as
-// the document's examples. The answer is one of Nacos's, whatever is refused has changed
-// nothing, and what is repeated cannot be taken for anything but text.
+// Every parameter of every route gets every hostile value, on each kind of node. The response must
+// be in Nacos's format, a rejected request must change nothing, and echoed input must be plain
+// text.
 func TestBadInputEverywhere(t *testing.T) {
 	d := readDocument(t)
 	values := hostile()
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
-			r := unserved(t, func(c *Config) { c.Version = kinds[kind].version })
+			r := handlerRig(t, func(c *Config) { c.Version = kinds[kind].version })
 			asked, refused := 0, unsupportedRoutes()
 			for _, rt := range routes() {
-				// Those that read nothing, and those that are other names of others.
+				// Skip routes that read no parameters, and aliases.
 				if slices.ContainsFunc(refused, func(f route) bool { return f.path == rt.path && f.method == rt.method }) ||
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
@@ -71,7 +71,7 @@ func TestBadInputEverywhere(t *testing.T) {
 					}
 				}
 				if strings.HasPrefix(rt.path, inst) || strings.HasPrefix(rt.path, "/v1/ns/health") {
-					for _, name := range unsaid {
+					for _, name := range undocumented {
 						names[name] = true
 					}
 				}
@@ -97,7 +97,7 @@ func TestBadInputEverywhere(t *testing.T) {
 func (r *rig) hostile(kind string, rt route, base url.Values, name, value string) {
 	t := r.t
 	t.Helper()
-	r.forget()
+	r.reset()
 	r.layout = kinds[kind].layout
 	key := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "orders"}
 	in := &naming.Instance{IP: "10.0.0.5", Port: 8080, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
@@ -114,7 +114,7 @@ func (r *rig) hostile(kind string, rt route, base url.Values, name, value string
 		query, body = "", query
 	}
 	var ctx fasthttp.RequestCtx
-	ctx.Init(request4(rt.method, rt.path, query, body), peer, nil)
+	ctx.Init(newTestRequest(rt.method, rt.path, query, body), peer, nil)
 	r.server.fast.Handler(&ctx)
 	code, answer := ctx.Response.StatusCode(), slices.Clone(ctx.Response.Body())
 	checkHostile(t, &ctx, answer)
@@ -124,7 +124,7 @@ func (r *rig) hostile(kind string, rt route, base url.Values, name, value string
 	check(t, r.registry, r.logs, &ctx)
 }
 
-// checkHostile holds for the bytes of an answer.
+// checkHostile checks that a response is safe to display.
 func checkHostile(t testing.TB, ctx *fasthttp.RequestCtx, body []byte) {
 	t.Helper()
 	if string(ctx.Response.Header.Peek("X-Content-Type-Options")) != "nosniff" {

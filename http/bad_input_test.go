@@ -10,8 +10,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Whatever is wrong with a request: the answer says so, nothing is changed, no handler
-// panics.
+// An invalid request gets an error that names the problem, changes nothing and causes no panic.
 func TestBadInput(t *testing.T) {
 	const (
 		weight = "caused: instance format invalid: The weights range from 0.0 to 10000.0;"
@@ -159,7 +158,7 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// What is odd and yet fine.
+// Unusual but valid input is accepted.
 func TestOddInput(t *testing.T) {
 	r := start(t)
 	const at = "&ip=1.1.1.1&port=80"

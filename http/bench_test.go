@@ -20,17 +20,17 @@ import (
 	"nactor/internal/naming"
 )
 
-// still is a registry that knows everybody and does nothing: what is measured is the front.
-type still struct {
+// noopRegistry knows every instance and does nothing, so that only the HTTP layer is measured.
+type noopRegistry struct {
 	*registry
 	view *naming.View
 }
 
-func (s still) Do(context.Context, naming.Key, naming.Command) (naming.Result, error) {
+func (s noopRegistry) Do(context.Context, naming.Key, naming.Command) (naming.Result, error) {
 	return naming.Result{Known: true, Interval: 5 * time.Second}, nil
 }
 
-func (s still) View(naming.Key) *naming.View { return s.view }
+func (s noopRegistry) View(naming.Key) *naming.View { return s.view }
 
 func serveBench(b *testing.B, h fasthttp.RequestHandler, raw string) {
 	ln := fasthttputil.NewInmemoryListener()
@@ -80,7 +80,7 @@ func benchServer(b testing.TB, change ...func(*Config)) (*Server, int) {
 	for i := range 10 {
 		v.Instances = append(v.Instances, &naming.Instance{IP: fmt.Sprintf("10.0.0.%d", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true})
 	}
-	st := still{f, v}
+	st := noopRegistry{f, v}
 	texts, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
 		b.Fatal(err)
@@ -94,13 +94,13 @@ func benchServer(b testing.TB, change ...func(*Config)) (*Server, int) {
 	}
 	s := New(cfg)
 	var ctx fasthttp.RequestCtx
-	ctx.Init(request4("GET", inst+"/list", "serviceName=s", ""), peer, nil)
+	ctx.Init(newTestRequest("GET", inst+"/list", "serviceName=s", ""), peer, nil)
 	s.fast.Handler(&ctx)
 	return s, len(ctx.Response.Body())
 }
 
-// BenchmarkFront measures whole exchanges in memory, beside a bare handler that answers as
-// many bytes.
+// BenchmarkFront measures in-memory round trips, compared with a bare handler that writes as many
+// bytes.
 func BenchmarkFront(b *testing.B) {
 	s, listSize := benchServer(b)
 	sizes := map[string]int{"light beat": 64, "full beat": 64, "list of 10": listSize, "register": 2, "configuration": 200}
@@ -116,8 +116,7 @@ func BenchmarkFront(b *testing.B) {
 	}
 }
 
-// BenchmarkSignedIn measures whole exchanges of clients that bring a token, beside those of a server
-// that asks for none.
+// BenchmarkSignedIn measures round trips with a token, with and without authentication.
 func BenchmarkSignedIn(b *testing.B) {
 	control, token := accesstest.Control(b, nil)
 	open, _ := benchServer(b)
@@ -150,7 +149,7 @@ func BenchmarkBeatJSON(b *testing.B) {
 	})
 }
 
-// BenchmarkHandler measures the front alone: what it adds to reading and writing HTTP.
+// BenchmarkHandler measures the handler alone, without reading and writing HTTP.
 func BenchmarkHandler(b *testing.B) {
 	s, _ := benchServer(b)
 	for _, tt := range benchRequests {
@@ -164,7 +163,7 @@ func BenchmarkHandler(b *testing.B) {
 	}
 }
 
-// prepared returns what answers a request that was read already, again and again.
+// prepared returns a function that serves the same parsed request on each call.
 func (s *Server) prepared(t testing.TB, raw string) func() {
 	ctx, req := &fasthttp.RequestCtx{}, &fasthttp.Request{}
 	if err := req.Read(bufio.NewReader(strings.NewReader(raw))); err != nil {

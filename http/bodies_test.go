@@ -18,8 +18,9 @@ import (
 	"nactor/internal/budget"
 )
 
-// publishing sends the headers of a publication of 1 MB, and what else there is; answer reads what comes back.
-func publishing(t *testing.T, r *rig, query, more string) (c net.Conn, answer func() string) {
+// startPublish sends the headers of a 1 MB publish request, followed by more. The returned function
+// reads the status line.
+func startPublish(t *testing.T, r *rig, query, more string) (c net.Conn, answer func() string) {
 	t.Helper()
 	c, err := r.ln.Dial()
 	if err != nil {
@@ -42,8 +43,8 @@ func publishing(t *testing.T, r *rig, query, more string) (c net.Conn, answer fu
 	}
 }
 
-// reserved waits until memory is reserved, or is not.
-func reserved(t *testing.T, memory *budget.Budget, want bool) {
+// awaitReserved waits until memory is reserved, or is not.
+func awaitReserved(t *testing.T, memory *budget.Budget, want bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); (memory.Used() > 0) != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
@@ -52,14 +53,15 @@ func reserved(t *testing.T, memory *budget.Budget, want bool) {
 	}
 }
 
-// Large bodies that do not fit into memory are refused before they are sent, and small requests are not.
+// Large bodies that exceed the memory budget are rejected before they are sent. Small requests
+// still pass.
 func TestMemoryForBodies(t *testing.T) {
 	memory := budget.New(10_000_000)
 	r := start(t, func(c *Config) { c.Memory = memory })
 	const text = "content="
-	first, answered := publishing(t, r, "", "\r\n"+text)
-	reserved(t, memory, true)
-	if _, refused := publishing(t, r, "", "\r\n"); refused() != "HTTP/1.1 503 Service Unavailable" {
+	first, answered := startPublish(t, r, "", "\r\n"+text)
+	awaitReserved(t, memory, true)
+	if _, refused := startPublish(t, r, "", "\r\n"); refused() != "HTTP/1.1 503 Service Unavailable" {
 		t.Error("a body that does not fit is not refused before it comes")
 	}
 	if a := r.send("POST", "/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=1", ""); a.code != fasthttp.StatusOK {
@@ -68,32 +70,32 @@ func TestMemoryForBodies(t *testing.T) {
 	if _, err := first.Write([]byte(strings.Repeat("x", 1_000_000))); err != nil {
 		t.Fatal(err)
 	}
-	if got := answered(); got != "HTTP/1.1 200 OK" { // and not that it may go on: it has not asked
+	if got := answered(); got != "HTTP/1.1 200 OK" { // no 100 Continue, since the client did not ask for it
 		t.Error(got)
 	}
-	gone, _ := publishing(t, r, "", "\r\n"+text)
-	reserved(t, memory, true)
+	gone, _ := startPublish(t, r, "", "\r\n"+text)
+	awaitReserved(t, memory, true)
 	gone.Close()
-	reserved(t, memory, false)
-	if _, asked := publishing(t, r, "", "Expect: 100-continue\r\n\r\n"); asked() != "HTTP/1.1 100 Go on" {
+	awaitReserved(t, memory, false)
+	if _, asked := startPublish(t, r, "", "Expect: 100-continue\r\n\r\n"); asked() != "HTTP/1.1 100 Go on" {
 		t.Error("a client that asks is not told to go on")
 	}
 }
 
-// A token that is none is refused before the text comes.
+// An invalid token is rejected before the body is read.
 func TestTokenBeforeBody(t *testing.T) {
 	control, token := accesstest.Control(t, func(c *access.Config) { c.Required = true })
 	r := start(t, func(c *Config) { c.Access = control })
-	if _, answer := publishing(t, r, "&accessToken=abc", "\r\n"); answer() != "HTTP/1.1 403 Forbidden" {
+	if _, answer := startPublish(t, r, "&accessToken=abc", "\r\n"); answer() != "HTTP/1.1 403 Forbidden" {
 		t.Error("the text is read before the token is looked at")
 	}
-	if _, answer := publishing(t, r, "&accessToken="+token(accesstest.Writer), "\r\ncontent="+strings.Repeat("x", 1_000_000)); answer() != "HTTP/1.1 200 OK" {
+	if _, answer := startPublish(t, r, "&accessToken="+token(accesstest.Writer), "\r\ncontent="+strings.Repeat("x", 1_000_000)); answer() != "HTTP/1.1 200 OK" {
 		t.Error("a good token is refused")
 	}
 }
 
-// An archive needs memory beside its body. However little there is, one can be imported.
-func TestImportAlone(t *testing.T) {
+// An import needs memory beyond its body. A single import succeeds however small the budget is.
+func TestImportWithSmallBudget(t *testing.T) {
 	r := start(t, func(c *Config) { c.Memory = budget.New(1 << 20) })
 	body := "--B\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n" + strings.Repeat("x", 2*largeBody) + "\r\n--B--\r\n"
 	if a := r.send("POST", "/v1/cs/configs?import=true&namespace=", body, "Content-Type: multipart/form-data; boundary=B"); a.code != fasthttp.StatusOK {
@@ -101,8 +103,8 @@ func TestImportAlone(t *testing.T) {
 	}
 }
 
-// A connection that has carried a large text keeps no memory for the next one.
-func TestNothingKept(t *testing.T) {
+// A connection does not retain the buffer of a large response.
+func TestLargeBuffersAreNotRetained(t *testing.T) {
 	r := start(t)
 	text := strings.Repeat("x", 1<<20)
 	if a := r.send("POST", "/v1/cs/configs", "dataId=large&group=g&content="+text); a.code != fasthttp.StatusOK {

@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// What an operator sees before and beside a change of configurations.
+// The console's config endpoints: import preview, gray releases and syntax check.
 func TestConfigsOfConsole(t *testing.T) {
 	r := start(t)
 	r.registry.namespaces = []naming.Namespace{{ID: "prod"}}

@@ -17,10 +17,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// hold sends a request that waits for a change of a configuration, and returns when it waits.
-func (r *rig) hold(t *testing.T, probe string, headers ...string) <-chan answer {
+// longPoll starts a long poll and returns once it is waiting.
+func (r *rig) longPoll(t *testing.T, probe string, headers ...string) <-chan response {
 	t.Helper()
-	before, out := r.server.cfg.Configs.Listened(), make(chan answer, 1)
+	before, out := r.server.cfg.Configs.Listened(), make(chan response, 1)
 	go func() {
 		out <- r.send("POST", listenerPath, "Listening-Configs="+url.QueryEscape(probe), append(headers, longPollHeader+": 30000")...)
 	}()
@@ -35,15 +35,14 @@ func (r *rig) publish(t *testing.T, form string, headers ...string) {
 	}
 }
 
-// A client of 1.x that waits is told of the first change of what it listens to, in the words in which
-// it asked.
+// A long poll returns the first changed config, with the key spelled as in the request.
 func TestLongPolling(t *testing.T) {
 	r := start(t)
 	r.publish(t, "dataId=a.txt&group=G&content=one")
 	const quiet = "b.txt\x02G\x02\x01"
 	one := configs.MD5("one")
-	held := r.hold(t, quiet+"a.txt\x02G\x02"+one+"\x02public\x01")
-	other := r.hold(t, quiet+"a.txt\x02G\x02"+one+"\x01", "X-Real-IP: 9.9.9.9")
+	held := r.longPoll(t, quiet+"a.txt\x02G\x02"+one+"\x02public\x01")
+	other := r.longPoll(t, quiet+"a.txt\x02G\x02"+one+"\x01", "X-Real-IP: 9.9.9.9")
 	r.publish(t, "dataId=a.txt&group=G&content=beta", "betaIps: 9.9.9.9")
 	if a := <-other; a.code != 200 || a.body != "a.txt%02G%01\n" {
 		t.Errorf("who is given the beta release: %v", a)
@@ -52,7 +51,7 @@ func TestLongPolling(t *testing.T) {
 	if a := <-held; a.code != 200 || a.body != "a.txt%02G%02public%01\n" || string(a.head.Peek("Cache-Control")) != "no-cache,no-store" {
 		t.Errorf("everybody else: %v", a)
 	}
-	held = r.hold(t, "a.txt\x02G\x02"+configs.MD5("two")+"\x01")
+	held = r.longPoll(t, "a.txt\x02G\x02"+configs.MD5("two")+"\x01")
 	if a := r.send("DELETE", configsPath+"?dataId=a.txt&group=G", ""); a.body != "true" {
 		t.Fatal(a)
 	}
@@ -61,9 +60,9 @@ func TestLongPolling(t *testing.T) {
 	}
 }
 
-// Who says which text a change was made of does not overwrite a later one.
-func TestPublishOfAStaleText(t *testing.T) {
-	r := unserved(t)
+// A publish with a stale casMd5 does not overwrite newer content.
+func TestPublishCAS(t *testing.T) {
+	r := handlerRig(t)
 	r.publish(t, "dataId=a.txt&group=G&content=one")
 	r.publish(t, "dataId=a.txt&group=G&content=two", "casMd5: "+configs.MD5("one"))
 	if a := r.send("POST", configsPath, "dataId=a.txt&group=G&content=three", "casMd5: "+configs.MD5("one")); a.code != 500 || a.body != "caused: Cas publish config fail,server md5 may have changed.;" {
@@ -74,7 +73,8 @@ func TestPublishOfAStaleText(t *testing.T) {
 	}
 }
 
-// A beta release reaches the addresses of its list, however that is typed. A list without any is not one for everybody.
+// A beta release reaches the listed addresses, with any separator. An empty list does not publish
+// to everyone.
 func TestBetaAddresses(t *testing.T) {
 	r := start(t)
 	r.publish(t, "dataId=a&group=G&content=all")
@@ -92,10 +92,10 @@ func TestBetaAddresses(t *testing.T) {
 	}
 }
 
-// A server that stops lets go of those who wait: they ask another one.
+// Shutdown ends long polls, so that clients try another server.
 func TestLongPollingEndsWithTheServer(t *testing.T) {
-	var held <-chan answer
-	t.Run("server", func(t *testing.T) { held = start(t).hold(t, "a.txt\x02G\x02\x01") })
+	var held <-chan response
+	t.Run("server", func(t *testing.T) { held = start(t).longPoll(t, "a.txt\x02G\x02\x01") })
 	if a := <-held; a.code != 200 || a.body != "" {
 		t.Error(a)
 	}
@@ -120,17 +120,16 @@ func TestLargestConfig(t *testing.T) {
 	}
 }
 
-// A node that does not have all configurations yet says nothing of them: a client that hears that
-// there is none forgets what it has.
+// A starting node rejects config reads: on "not found" a client would discard its cached copy.
 func TestConfigsOfAStartingNode(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	r.registry.status = Status{State: "STARTING", Reason: "the store is catching up with its leader"}
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 503 || !strings.Contains(a.body, "catching up") {
 		t.Error(a)
 	}
 }
 
-// A write that is decided by other data than it changes needs a node that is up to date.
+// A write that depends on other data than it changes needs an up-to-date node.
 func TestWritesThatSyncFirst(t *testing.T) {
 	stale := func(what string) func(context.Context) error {
 		return func(context.Context) error { return naming.Unavailable("stale %s", what) }
@@ -149,16 +148,16 @@ func TestWritesThatSyncFirst(t *testing.T) {
 	}
 }
 
-// A text is no page of this server, whatever is in it.
+// Config content is sandboxed in a browser.
 func TestConfigInABrowser(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	r.publish(t, "dataId=a&group=G&type=html&content=<script>")
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.ct != htmlText || string(a.head.Peek("Content-Security-Policy")) != "sandbox" {
 		t.Errorf("%s %s", a.ct, a.head)
 	}
 }
 
-// The key of an encrypted text goes wherever the text goes.
+// The encrypted data key always accompanies the content.
 func TestEncryptedConfig(t *testing.T) {
 	const key, name = "7Yq+/w==", "dataId=cipher-aes-a&group=G"
 	r := start(t)
@@ -193,9 +192,9 @@ func TestEncryptedConfig(t *testing.T) {
 	}
 }
 
-// Who may read one configuration is shown that one, in lists and archives, and no other by its id.
+// Permissions also apply to lists, archives and lookups by ID.
 func TestConfigsOfOthers(t *testing.T) {
-	r, token := guarded(t, nil)
+	r, token := authRig(t, nil)
 	for _, c := range []auth.Change{
 		auth.AddRole{Role: auth.Role{Name: "M", User: accesstest.Plain}},
 		auth.AddPermission{Permission: auth.Permission{Role: "M", Resource: "ns2:*:config/mine*", Action: "rw"}},
@@ -236,24 +235,25 @@ func TestConfigsOfOthers(t *testing.T) {
 	}
 }
 
-// A server whose database is away goes on serving, and says so; another one tells it what has changed there.
+// A server keeps serving while its database is down, and reports it. Peers notify it of changes in
+// the database.
 func TestDatabase(t *testing.T) {
-	var away error
+	var dbErr error
 	var reread []configs.Key
-	r := unserved(t, func(c *Config) {
-		c.Database, c.Reread = func() error { return away }, func(keys ...configs.Key) { reread = append(reread, keys...) }
+	r := handlerRig(t, func(c *Config) {
+		c.Database, c.Reread = func() error { return dbErr }, func(keys ...configs.Key) { reread = append(reread, keys...) }
 	})
 	for _, tt := range []struct {
-		away                       error
+		dbErr                      error
 		configs, health, readiness string
 	}{
 		{nil, "UP", `{"status":"UP"}`, "OK"},
 		{errors.New("access denied for user nacos"), "DOWN:master db down. ", `{"status":"UP","components":{"db":{"status":"DOWN"}}}`, "OK"},
 	} {
-		away = tt.away
+		dbErr = tt.dbErr
 		for path, want := range map[string]string{"/v1/cs/health": tt.configs, "/actuator/health": tt.health, "/v1/console/health/readiness": tt.readiness} {
 			if a := r.send("GET", path, ""); a.code != 200 || a.body != want {
-				t.Errorf("%s with %v: %v, want %s", path, tt.away, a, want)
+				t.Errorf("%s with %v: %v, want %s", path, tt.dbErr, a, want)
 			}
 		}
 	}
@@ -262,9 +262,9 @@ func TestDatabase(t *testing.T) {
 	}
 }
 
-// Only listed nodes say what has changed: each time costs a query.
-func TestStrangersHaveNothingReadAgain(t *testing.T) {
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{ours: true} })
+// Only listed nodes may send change notifications, since each costs a query.
+func TestOnlyListedNodesTriggerReread(t *testing.T) {
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nactorLeads: true} })
 	for ip, code := range map[byte]int{9: 200, 8: 403} { // 10.0.0.9 is listed
 		r.from = &net.TCPAddr{IP: net.IPv4(10, 0, 0, ip), Port: 40000}
 		if a := r.send("GET", "/v1/cs/communication/dataChange?dataId=a&group=G", "", "User-Agent: Nacos-Server:v2.0.3"); a.code != code {
@@ -273,10 +273,10 @@ func TestStrangersHaveNothingReadAgain(t *testing.T) {
 	}
 }
 
-// A server that is for one thing only does not know the other.
+// In naming-only or config-only mode, the other API is not served.
 func TestFunctions(t *testing.T) {
 	for functions, codes := range map[string][2]int{"": {200, 200}, "naming": {200, 404}, "config": {501, 200}} {
-		r := unserved(t, func(c *Config) { c.Functions = functions })
+		r := handlerRig(t, func(c *Config) { c.Functions = functions })
 		services, configurations := r.send("GET", "/v1/ns/service/list?pageNo=1&pageSize=1", ""), r.send("GET", "/v1/cs/health", "")
 		if got := [2]int{services.code, configurations.code}; got != codes {
 			t.Errorf("%q: %v, want %v", functions, got, codes)
@@ -284,7 +284,7 @@ func TestFunctions(t *testing.T) {
 	}
 }
 
-// What an update has made of a text is found however long ago that was.
+// The result of an update is found however far back in the history it is.
 func TestChangeLongAgo(t *testing.T) {
 	r := start(t)
 	for i := range maxHistoryPage + 3 {

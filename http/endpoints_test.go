@@ -18,7 +18,7 @@ func (r *rig) rows(rows []row) {
 	r.t.Helper()
 	for _, tt := range rows {
 		a := r.send(tt.method, tt.path, tt.form)
-		got := steady(a.body)
+		got := normalize(a.body)
 		part, isPart := strings.CutPrefix(tt.body, "…")
 		if a.code != tt.code || !isPart && got != tt.body || isPart && !strings.Contains(got, part) {
 			r.t.Errorf("%s %s %s:\ngot  %d %s\nwant %d %s", tt.method, tt.path, tt.form, a.code, got, tt.code, tt.body)
@@ -37,9 +37,9 @@ const (
 	svc  = "/v1/ns/service"
 )
 
-// A switch that is set on this node alone is set so.
+// debug=true sets a switch on this node only.
 func TestSwitchOfOneNode(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	r.send("PUT", "/v1/ns/operator/switches?entry=pushEnabled&value=false", "")
 	r.send("PUT", "/v1/ns/ops/switches/", "entry=pushEnabled&value=true&debug=true")
 	if want := []string{"pushEnabled=false false", "pushEnabled=true true"}; !slices.Equal(r.set, want) {
@@ -47,9 +47,9 @@ func TestSwitchOfOneNode(t *testing.T) {
 	}
 }
 
-// Whoever opens the server without a path below /nacos is told where the page is.
+// The context path redirects to the console.
 func TestContextPath(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	if a := r.send("GET", "", ""); a.code != 302 || string(a.head.Peek("Location")) != "/nacos/" {
 		t.Errorf("/nacos: %v, Location %s", a, a.head.Peek("Location"))
 	}
@@ -58,9 +58,9 @@ func TestContextPath(t *testing.T) {
 	}
 }
 
-// The console is served with its policy, compressed, and once to each browser.
+// The console is served with its CSP, compressed, and with an ETag.
 func TestConsole(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	page := r.send("GET", "/", "")
 	if page.code != 200 || !strings.Contains(page.body, `src="console/main.js"`) || string(page.head.Peek("Content-Security-Policy")) != console.Policy {
 		t.Errorf("the page: %v %s", page, page.head.String())
@@ -79,9 +79,9 @@ func TestConsole(t *testing.T) {
 	}
 }
 
-// What Nacos's dashboard for Grafana reads is there: requests by route, and the nearest to a JVM.
+// The metrics that Nacos's Grafana dashboard reads are exported.
 func TestDashboardMetrics(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	r.send("GET", "/v1/core/cluster/self", "")
 	a := r.send("GET", "/actuator/prometheus", "")
 	for _, want := range []string{
@@ -100,7 +100,7 @@ func TestDashboardMetrics(t *testing.T) {
 	}
 }
 
-// The names of a page and those of an error must not depend on how a client asks.
+// Content types follow the Accept header only where they do in Nacos.
 func TestContentTypes(t *testing.T) {
 	r := start(t)
 	const java = "Accept: text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"

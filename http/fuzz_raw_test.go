@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// FuzzHTTPRaw sends any bytes down a connection. Whatever comes back are whole answers with
-// statuses of ours, and nothing was done that was not answered.
+// FuzzHTTPRaw sends arbitrary bytes over a connection. All responses must be complete and have an
+// expected status, and no command may run without a response.
 func FuzzHTTPRaw(f *testing.F) {
 	for _, s := range seeds {
 		f.Add([]byte(s.method + " " + contextPath + s.path + "?" + s.query + " HTTP/1.1\r\nHost: node\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: " + itoa(len(s.body)) + "\r\n\r\n" + s.body))
@@ -29,8 +29,8 @@ func FuzzHTTPRaw(f *testing.F) {
 	}
 	fake, logged, s := offline(f)
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		fake.forget()
-		c := &monologue{in: bytes.NewReader(raw)}
+		fake.reset()
+		c := &scriptedConn{in: bytes.NewReader(raw)}
 		_ = s.fast.ServeConn(c) // what was wrong with the bytes
 		if text := logged.String(); strings.Contains(text, "panic") {
 			t.Fatalf("panic: %s", text)
@@ -62,17 +62,17 @@ func FuzzHTTPRaw(f *testing.F) {
 	})
 }
 
-// monologue is a connection whose other end has sent all it will.
-type monologue struct {
+// scriptedConn is a connection with fixed input.
+type scriptedConn struct {
 	in  *bytes.Reader
 	out bytes.Buffer
 }
 
-func (c *monologue) Read(b []byte) (int, error)       { return c.in.Read(b) }
-func (c *monologue) Write(b []byte) (int, error)      { return c.out.Write(b) }
-func (c *monologue) Close() error                     { return nil }
-func (c *monologue) LocalAddr() net.Addr              { return peer }
-func (c *monologue) RemoteAddr() net.Addr             { return peer }
-func (c *monologue) SetDeadline(time.Time) error      { return nil }
-func (c *monologue) SetReadDeadline(time.Time) error  { return nil }
-func (c *monologue) SetWriteDeadline(time.Time) error { return nil }
+func (c *scriptedConn) Read(b []byte) (int, error)       { return c.in.Read(b) }
+func (c *scriptedConn) Write(b []byte) (int, error)      { return c.out.Write(b) }
+func (c *scriptedConn) Close() error                     { return nil }
+func (c *scriptedConn) LocalAddr() net.Addr              { return peer }
+func (c *scriptedConn) RemoteAddr() net.Addr             { return peer }
+func (c *scriptedConn) SetDeadline(time.Time) error      { return nil }
+func (c *scriptedConn) SetReadDeadline(time.Time) error  { return nil }
+func (c *scriptedConn) SetWriteDeadline(time.Time) error { return nil }

@@ -26,7 +26,7 @@ func offline(t testing.TB) (*registry, *logs, *Server) {
 	t.Helper()
 	f, l := newRegistry(), &logs{}
 	s := New(Config{
-		Registry: f, Reader: f, Structures: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: upgraded{}, Bridge: bridged{f}, Access: openControl(t),
+		Registry: f, Reader: f, Structures: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: upgraded{}, Bridge: fakeBridge{f}, Access: openControl(t),
 		Logger:      slog.New(slog.NewTextHandler(l, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
 	})
@@ -35,7 +35,7 @@ func offline(t testing.TB) (*registry, *logs, *Server) {
 
 var peer = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 40000}
 
-func request4(method, path, query, body string) *fasthttp.Request {
+func newTestRequest(method, path, query, body string) *fasthttp.Request {
 	req := &fasthttp.Request{}
 	req.Header.SetMethod(method)
 	req.Header.SetHost("127.0.0.1")
@@ -48,8 +48,8 @@ func request4(method, path, query, body string) *fasthttp.Request {
 	return req
 }
 
-// forget makes the registry as good as new.
-func (f *registry) forget() {
+// reset empties the registry.
+func (f *registry) reset() {
 	clear(f.services)
 	clear(f.views)
 	clear(f.subs)
@@ -105,19 +105,19 @@ func FuzzParams(f *testing.F) {
 	}
 	fake, logged, h := handler(f)
 	f.Fuzz(func(t *testing.T, n uint8, query, body string) {
-		fake.forget()
+		fake.reset()
 		rt := list[int(n)%len(list)]
 		if rt.path == "/actuator/prometheus" {
 			return
 		}
 		var ctx fasthttp.RequestCtx
-		ctx.Init(request4(rt.method, rt.path, query, body), peer, nil)
+		ctx.Init(newTestRequest(rt.method, rt.path, query, body), peer, nil)
 		h(&ctx)
 		check(t, fake, logged, &ctx)
 	})
 }
 
-// check holds for every answer.
+// check verifies the invariants of every response.
 func check(t testing.TB, fake *registry, logged *logs, ctx *fasthttp.RequestCtx) {
 	t.Helper()
 	code, body := ctx.Response.StatusCode(), ctx.Response.Body()
@@ -138,7 +138,7 @@ func check(t testing.TB, fake *registry, logged *logs, ctx *fasthttp.RequestCtx)
 	if string(ctx.Response.Header.ContentType()) == jsonText && !json.Valid(body) {
 		t.Fatalf("not JSON: %s", body)
 	}
-	// The buffers of the request are used again; nothing that was handed on may change.
+	// The request's buffers are reused, so nothing that was passed on may alias them.
 	uri, form := ctx.Request.Header.RequestURI(), ctx.Request.Body()
 	poison(uri)
 	poison(form)
@@ -181,10 +181,10 @@ func FuzzBeat(f *testing.F) {
 	}
 	fake, logged, h := handler(f)
 	f.Fuzz(func(t *testing.T, beat string) {
-		fake.forget()
+		fake.reset()
 		for _, b := range []string{beat, `{"ip":"9.9.9.9","port":9,"metadata":{"zz":"zz","yy":"yyyyyyyyyyyyyyyyyyyyyyyyyyyy"}}`} {
 			var ctx fasthttp.RequestCtx
-			ctx.Init(request4("PUT", inst+"/beat", "serviceName=s", "beat="+url.QueryEscape(b)), peer, nil)
+			ctx.Init(newTestRequest("PUT", inst+"/beat", "serviceName=s", "beat="+url.QueryEscape(b)), peer, nil)
 			h(&ctx)
 			check(t, fake, logged, &ctx)
 			if code := ctx.Response.StatusCode(); code == 200 && strings.TrimSpace(b) != "" && !json.Valid([]byte(b)) {

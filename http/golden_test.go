@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// golden is one request of a story, and its answer.
+// golden is one request of a scenario file, with its response.
 type golden struct {
 	at           string // file and line
 	head, source string // what the first comment of the file and the one above say
@@ -19,15 +19,15 @@ type golden struct {
 	body         string // its first line
 }
 
-// fails reports whether the answer is an error; those of the core API come with status 200.
+// fails reports whether the response is an error. Those of the core API have status 200.
 func (g *golden) fails() bool {
 	return g.code >= 400 || strings.HasPrefix(g.body, `{"code":`) && !strings.HasPrefix(g.body, `{"code":200`)
 }
 
-// goldens returns what the stories hold.
+// goldens returns the requests of all scenario files.
 func goldens(t *testing.T) []*golden {
 	var list []*golden
-	for _, file := range stories(t) {
+	for _, file := range scenarioFiles(t) {
 		b, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func goldens(t *testing.T) []*golden {
 				}
 				source += rest + " "
 			case ">":
-				method, target, form := parseAsk(rest)
+				method, target, form := parseRequestLine(rest)
 				path, query, _ := strings.Cut(target, "?")
 				g = &golden{at: file + ":" + strconv.Itoa(i+1), head: head, source: source, method: method, path: trimSlash(path)}
 				list = append(list, g)
@@ -71,8 +71,8 @@ func goldens(t *testing.T) []*golden {
 	return list
 }
 
-// Every route has a golden success and a golden error, and so has every parameter that it
-// demands: an error without it. A number of the document is seen not being one.
+// Every route has a golden success and a golden error, every required parameter a golden error for
+// its absence, and every numeric parameter a case with a non-number.
 func TestGoldensOfEveryRoute(t *testing.T) {
 	d := readDocument(t)
 	all := goldens(t)
@@ -92,7 +92,7 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 			if g.path != path {
 				continue
 			}
-			// What takes nothing can only be asked in a wrong way.
+			// A route without parameters can fail only by a wrong method.
 			if g.method == rt.method || len(params) == 0 {
 				fails = fails || g.fails()
 			}
@@ -132,7 +132,7 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 	}
 }
 
-// sourced is how a golden value tells where it is from; see testdata/README.
+// sourced matches the source citation of a golden value; see testdata/README.
 var sourced = regexp.MustCompile(`§\d|\b[Oo]urs\b|\bNacos 2\.0\.3\b|\b2\.0\.3 [A-Z]|\b1\.4\.2 [A-Z]|description`)
 
 func TestGoldensNameTheirSource(t *testing.T) {
@@ -144,10 +144,10 @@ func TestGoldensNameTheirSource(t *testing.T) {
 	}
 }
 
-// Whatever is asked of the naming API, and however: a server that is down does not answer, and
-// nobody answers a thousand parameters.
+// Every route limits the number of parameters, and the naming API is closed while the server is
+// down.
 func TestEveryRouteIsBounded(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path+"?"+strings.Repeat("a&", maxParams), "")
 		want := "caused: more than 1000 parameters;"

@@ -15,39 +15,39 @@ import (
 	"nactor/internal/naming"
 )
 
-// javaSide is a cluster in which Java nodes lead.
-type javaSide struct {
-	mu      sync.Mutex
-	ours    bool     // they do not any more
-	answer  bool     // they answer for this node while it starts, and always for configurations
-	nodes   []string // addresses
-	written []string
-	sent    []string // commands that they sent here
+// fakeJavaNodes is a cluster in which Java nodes lead.
+type fakeJavaNodes struct {
+	mu          sync.Mutex
+	nactorLeads bool     // Java nodes no longer lead
+	substitutes bool     // they serve while this node starts, and always serve configs
+	nodes       []string // addresses
+	written     []string
+	sent        []string // commands that they forwarded
 }
 
-func (j *javaSide) Lead() bool                          { j.mu.Lock(); defer j.mu.Unlock(); return !j.ours }
-func (j *javaSide) Substitute() bool                    { return j.answer }
-func (j *javaSide) KeepConfigurations() bool            { return j.answer }
-func (j *javaSide) KeepAccounts() bool                  { return j.answer }
-func (j *javaSide) SetLead(context.Context, bool) error { return nil }
-func (j *javaSide) For(naming.Key) []string             { return j.nodes }
-func (j *javaSide) Written(k naming.Key, _ bool)        { j.written = append(j.written, k.Name) }
-func (j *javaSide) Listed(a netip.Addr) bool            { return a == netip.MustParseAddr("10.0.0.9") }
-func (j *javaSide) Store() string                       { return "made" }
-func (j *javaSide) TakeDatums([]byte) error             { return nil }
-func (j *javaSide) TakeChecksums(string, []byte) error  { return errors.New("not a node") }
-func (j *javaSide) TakeStatus([]byte) error             { return nil }
-func (j *javaSide) Datum([]byte) ([]byte, error)        { return []byte("{}"), nil }
-func (j *javaSide) Datums() ([]byte, error)             { return []byte("{}"), nil }
-func (j *javaSide) Refusal() (int, string, string, string) {
+func (j *fakeJavaNodes) Lead() bool                          { j.mu.Lock(); defer j.mu.Unlock(); return !j.nactorLeads }
+func (j *fakeJavaNodes) Substitute() bool                    { return j.substitutes }
+func (j *fakeJavaNodes) KeepConfigurations() bool            { return j.substitutes }
+func (j *fakeJavaNodes) KeepAccounts() bool                  { return j.substitutes }
+func (j *fakeJavaNodes) SetLead(context.Context, bool) error { return nil }
+func (j *fakeJavaNodes) For(naming.Key) []string             { return j.nodes }
+func (j *fakeJavaNodes) Written(k naming.Key, _ bool)        { j.written = append(j.written, k.Name) }
+func (j *fakeJavaNodes) Listed(a netip.Addr) bool            { return a == netip.MustParseAddr("10.0.0.9") }
+func (j *fakeJavaNodes) Store() string                       { return "made" }
+func (j *fakeJavaNodes) TakeDatums([]byte) error             { return nil }
+func (j *fakeJavaNodes) TakeChecksums(string, []byte) error  { return errors.New("not a node") }
+func (j *fakeJavaNodes) TakeStatus([]byte) error             { return nil }
+func (j *fakeJavaNodes) Datum([]byte) ([]byte, error)        { return []byte("{}"), nil }
+func (j *fakeJavaNodes) Datums() ([]byte, error)             { return []byte("{}"), nil }
+func (j *fakeJavaNodes) Refusal() (int, string, string, string) {
 	return 503, "Accept-Charset", "Connection refused", "no"
 }
-func (j *javaSide) Do(_ context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {
+func (j *fakeJavaNodes) Do(_ context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {
 	j.sent = append(j.sent, describe(k, cmd))
 	return naming.Result{Known: true}, nil
 }
 
-// javaNode answers all requests alike, and notes them.
+// javaNode starts a server that records requests and gives a fixed response.
 func javaNode(t *testing.T, status int, body string) (address string, seen func() []string) {
 	var mu sync.Mutex
 	var all []string
@@ -63,11 +63,11 @@ func javaNode(t *testing.T, status int, body string) (address string, seen func(
 	return s.Listener.Addr().String(), func() []string { mu.Lock(); defer mu.Unlock(); return slices.Clone(all) }
 }
 
-// A node that starts at the address of a Java node has nothing yet. Whoever copies the Java nodes must not take
-// that for the end of all services.
+// A node that starts at a Java node's address has no data yet. Peers that sync from it must not
+// conclude that all services are gone.
 func TestStartingNodeIsNotCopied(t *testing.T) {
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{ours: true} })
-	r.from = far
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nactorLeads: true} })
+	r.from = remoteAddr
 	for state, want := range map[string]int{"STARTING": 503, "UP": 200} {
 		r.registry.status = Status{State: state}
 		for _, path := range []string{"/v1/ns/distro/datums", "/v1/ns/distro/datum", "/v1/ns/service/names", "/v1/ns/catalog/services?pageNo=1&pageSize=10&hasIpCount=false"} {
@@ -78,8 +78,8 @@ func TestStartingNodeIsNotCopied(t *testing.T) {
 	}
 }
 
-// What clients write is carried out by a Java node, in their own words.
-func TestJavaNodesCarryOutWrites(t *testing.T) {
+// Client writes are forwarded unchanged to a Java node.
+func TestWritesAreForwardedToJava(t *testing.T) {
 	confused, _ := javaNode(t, 400, "receive invalid redirect request from peer 10.0.0.9")
 	stopping, _ := javaNode(t, 500, `{"error":"Internal Server Error"}`)
 	good, seen := javaNode(t, 200, "ok")
@@ -88,8 +88,8 @@ func TestJavaNodesCarryOutWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	nobody.Close()
-	j := &javaSide{nodes: []string{nobody.Addr().String(), confused, stopping, good}}
-	r := unserved(t, func(c *Config) { c.JavaNodes = j })
+	j := &fakeJavaNodes{nodes: []string{nobody.Addr().String(), confused, stopping, good}}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	if a := r.send("POST", inst+"?ip=1.1.1.1&port=80", "serviceName=s", "User-Agent: Nacos-Go-Client:v1"); a.code != 200 || a.body != "ok" {
 		t.Errorf("%v", a)
 	}
@@ -105,10 +105,10 @@ func TestJavaNodesCarryOutWrites(t *testing.T) {
 	}
 }
 
-// While this node starts, a Java node answers for it; for configurations and namespaces also later.
+// A Java node serves reads while this node starts, and configs and namespaces afterwards too.
 func TestJavaNodesAnswerForThisOne(t *testing.T) {
 	good, seen := javaNode(t, 200, "from Java")
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{nodes: []string{good}, answer: true} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{good}, substitutes: true} })
 	r.status = Status{State: "STARTING"}
 	for _, target := range []string{inst + "/list?serviceName=s", "/v1/cs/configs?dataId=d&group=g", "/v1/console/namespaces"} {
 		if a := r.send("GET", target, ""); a.code != 200 || a.body != "from Java" {
@@ -124,13 +124,13 @@ func TestJavaNodesAnswerForThisOne(t *testing.T) {
 	}
 }
 
-// Java nodes of 1.x do not know the API v2: what they would have to do is refused, and not done here.
+// 1.x Java nodes lack the v2 API, so requests that would be forwarded are rejected.
 func TestJavaNodesHaveNoAPIv2(t *testing.T) {
 	java, seen := javaNode(t, 404, "")
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{nodes: []string{java}, answer: true} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{java}, substitutes: true} })
 	for _, target := range []string{"POST /v2/ns/instance?serviceName=s&ip=1.1.1.1&port=80", "GET /v2/cs/config?dataId=d&group=g", "GET /v2/console/namespace/list"} {
 		method, path, _ := strings.Cut(target, " ")
-		if a := r.send(method, path, ""); a.code != 503 || !strings.Contains(a.body, `"code":30000`) || !strings.Contains(a.body, "ask below /nacos/v1") {
+		if a := r.send(method, path, ""); a.code != 503 || !strings.Contains(a.body, `"code":30000`) || !strings.Contains(a.body, "use /nacos/v1") {
 			t.Errorf("%s: %v", target, a)
 		}
 	}
@@ -139,11 +139,11 @@ func TestJavaNodesHaveNoAPIv2(t *testing.T) {
 	}
 }
 
-// What a Java node refuses is refused; nobody else is asked.
+// A Java node's rejection is final; no other node is tried.
 func TestJavaNodesRefuse(t *testing.T) {
 	refuses, _ := javaNode(t, 500, "caused: specified service not exist;")
 	other, seen := javaNode(t, 200, "ok")
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{nodes: []string{refuses, other}} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{refuses, other}} })
 	if a := r.send("DELETE", svc+"?serviceName=s", ""); a.code != 500 || !strings.Contains(a.body, "not exist") || len(seen()) > 0 {
 		t.Errorf("%v, and another node was asked %q", a, seen())
 	}
@@ -151,43 +151,43 @@ func TestJavaNodesRefuse(t *testing.T) {
 
 // The last Java node goes while a client waits.
 func TestTakeOverWhileAClientWaits(t *testing.T) {
-	j := &javaSide{}
-	r := unserved(t, func(c *Config) { c.JavaNodes = j })
+	j := &fakeJavaNodes{}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	j.nodes = nil
-	answered := make(chan answer)
+	answered := make(chan response)
 	go func() { answered <- r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "") }()
 	j.mu.Lock()
-	j.ours = true
+	j.nactorLeads = true
 	j.mu.Unlock()
 	if a := <-answered; a.code != 200 || len(r.seen()) != 1 {
 		t.Errorf("%v", a)
 	}
 }
 
-// A Java node that takes this one for responsible is not sent its requests back. Others may call
-// themselves a server.
+// A write that a Java node forwards is not sent back. The User-Agent alone does not make a caller a
+// Java node.
 func TestJavaNodesSendWritesHere(t *testing.T) {
 	good, seen := javaNode(t, 200, "ok")
-	j := &javaSide{nodes: []string{good}}
-	r := unserved(t, func(c *Config) { c.JavaNodes = j })
+	j := &fakeJavaNodes{nodes: []string{good}}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	agent := "User-Agent: Nacos-Server:1.4.2"
 	r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "", agent)
 	if len(seen()) != 1 || len(j.sent) != 0 {
 		t.Errorf("a stranger: Java was sent %q, here was done %q", seen(), j.sent)
 	}
-	r.from = far
+	r.from = remoteAddr
 	r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "", agent)
 	if len(seen()) != 1 || len(j.sent) != 1 || len(r.commands) > 0 {
 		t.Errorf("a Java node: Java was sent %q, here was done %q and %q", seen(), j.sent, r.commands)
 	}
 }
 
-// Where clients have to sign in, a Java node has done that for those whom it sends on. It shows the identity of
-// the servers. What it keeps of users itself, it is asked for.
+// A write that a Java node forwards with the server identity is already authorized. Account
+// requests are forwarded if Java nodes store the accounts.
 func TestJavaNodesAdmit(t *testing.T) {
 	good, seen := javaNode(t, 200, "from Java")
-	j := &javaSide{nodes: []string{good}, answer: true}
-	r, _ := guarded(t, nil)
+	j := &fakeJavaNodes{nodes: []string{good}, substitutes: true}
+	r, _ := authRig(t, nil)
 	r.server.cfg.JavaNodes = j
 	agent, identity := "User-Agent: Nacos-Server:1.4.2", "Who-Am-I: one of you"
 	beat := func(want int, headers ...string) {
@@ -196,19 +196,19 @@ func TestJavaNodesAdmit(t *testing.T) {
 			t.Errorf("%q: %v, want %d", headers, a, want)
 		}
 	}
-	r.from = far
+	r.from = remoteAddr
 	beat(200, agent, identity)
 	beat(403, agent)
 	beat(403, identity)
-	r.from = here
+	r.from = localAddr
 	beat(403, agent, identity)
-	r.from = far
-	j.answer = false
+	r.from = remoteAddr
+	j.substitutes = false
 	beat(403, agent, identity)
 	if len(seen()) != 0 || len(j.sent) != 1 {
 		t.Errorf("Java was sent %q, here was done %q", seen(), j.sent)
 	}
-	j.answer = true
+	j.substitutes = true
 	for target, byJava := range map[string]bool{"/v1/auth/users/login": true, "/v1/auth/roles": true, firstAdminPath: false} {
 		if a := r.send("POST", target, "a=b"); (a.body == "from Java") != byJava {
 			t.Errorf("%s: %v", target, a)
@@ -216,19 +216,19 @@ func TestJavaNodesAdmit(t *testing.T) {
 	}
 }
 
-// What Java nodes ask of each other is answered to them alone, and all but the lists also while this node starts.
-func TestOnlyNodesAreAnswered(t *testing.T) {
-	r := unserved(t, func(c *Config) { c.JavaNodes = &javaSide{} })
+// Peer routes serve only listed nodes. All but the instance lists also work while this node starts.
+func TestPeerRoutesNeedListedNode(t *testing.T) {
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{} })
 	r.status = Status{State: "STARTING"}
 	for _, rt := range peerRoutes() {
 		if rt.path == "/v1/core/cluster/report" {
 			continue
 		}
-		r.from = here
+		r.from = localAddr
 		if a := r.send(rt.method, rt.path, "{}"); a.code != 501 && a.code != 503 {
 			t.Errorf("%s %s to a stranger: %v", rt.method, rt.path, a)
 		}
-		r.from = far
+		r.from = remoteAddr
 		if a := r.send(rt.method, rt.path, "{}", "X-Forwarded-For: 10.0.0.7"); a.code != 501 && a.code != 503 {
 			t.Errorf("%s %s to a stranger behind a proxy on the machine of a node: %v", rt.method, rt.path, a)
 		}
@@ -248,12 +248,12 @@ func TestOnlyNodesAreAnswered(t *testing.T) {
 	}
 }
 
-// Switches that both kinds of nodes know are the Java nodes'. Others, and what is set for one node
-// only, are set here.
+// Switches that Java nodes know are forwarded to them. Other switches, and node-local changes, are
+// set locally.
 func TestJavaNodesSetSwitches(t *testing.T) {
 	good, seen := javaNode(t, 200, "ok")
-	j := &javaSide{nodes: []string{good}}
-	r := unserved(t, func(c *Config) { c.JavaNodes = j })
+	j := &fakeJavaNodes{nodes: []string{good}}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	for _, query := range []string{"entry=pushEnabled&value=false", "entry=pushEnabled&value=false&debug=true", "entry=doubleWriteEnabled&value=true"} {
 		if a := r.send("PUT", "/v1/ns/operator/switches?"+query, ""); a.code != 200 {
 			t.Errorf("%s: %v", query, a)

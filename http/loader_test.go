@@ -13,54 +13,54 @@ import (
 	"nactor/internal/naming"
 )
 
-// crowd is a [Loader] that notes what it is told.
-type crowd struct {
+// fakeLoader is a [Loader] that records its calls.
+type fakeLoader struct {
 	mu    sync.Mutex
 	loads []ClientLoad
-	told  []string
+	calls []string
 }
 
-func newCrowd() *crowd {
-	return &crowd{loads: []ClientLoad{
+func newFakeLoader() *fakeLoader {
+	return &fakeLoader{loads: []ClientLoad{
 		{Address: "10.0.0.2:8848", All: 31, SDK: 30, Limits: `{"countLimit":50000}`, Load: 1},
 		{Address: "10.0.0.1:8848", All: 0, SDK: 0, Limits: `{}`, Load: 0.25},
 	}}
 }
 
-func (c *crowd) tell(format string, args ...any) {
+func (c *fakeLoader) record(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.told = append(c.told, fmt.Sprintf(format, args...))
+	c.calls = append(c.calls, fmt.Sprintf(format, args...))
 }
 
-func (c *crowd) Clients() []Client {
+func (c *fakeLoader) Clients() []Client {
 	return []Client{{
 		ID: "1700000000000_10.0.0.9_40000", Addr: netip.MustParseAddrPort("10.0.0.9:40000"), Port: 9848, Version: "Nacos-Java-Client:v2.0.4", App: "shop", Tenant: "t",
 		Labels: map[string]string{"source": "sdk", "module": "naming"}, Since: time.UnixMilli(1617892880057), LastActive: time.UnixMilli(1617892880058),
 	}}
 }
 
-func (c *crowd) Loads(context.Context) []ClientLoad { return slices.Clone(c.loads) }
+func (c *fakeLoader) Loads(context.Context) []ClientLoad { return slices.Clone(c.loads) }
 
-func (c *crowd) Reset(id, redirect string) { c.tell("reset %s to %q", id, redirect) }
+func (c *fakeLoader) Reset(id, redirect string) { c.record("reset %s to %q", id, redirect) }
 
-func (c *crowd) Shrink(_ context.Context, address string, keep int, redirect string) error {
-	c.tell("shrink %s to %d, to %q", address, keep, redirect)
+func (c *fakeLoader) Shrink(_ context.Context, address string, keep int, redirect string) error {
+	c.record("shrink %s to %d, to %q", address, keep, redirect)
 	if address == "10.0.0.3:8848" {
 		return naming.Unavailable("gone")
 	}
 	return nil
 }
 
-// The operations on connections, with the answers of Nacos 2.0.3's ServerLoaderController.
+// The connection endpoints respond as Nacos 2.0.3's ServerLoaderController does.
 func TestLoader(t *testing.T) {
-	c := newCrowd()
+	c := newFakeLoader()
 	r := start(t, func(cfg *Config) { cfg.Loader = c })
 	for _, tt := range []struct {
 		target string
 		code   int
 		body   string // … in front: a part of it
-		told   string
+		calls  string
 	}{
 		{"current", 200, `{"1700000000000_10.0.0.9_40000":{"traced":false,"abilities":null,"metaInfo":{"connectType":"GRPC","clientIp":"10.0.0.9","remoteIp":"10.0.0.9","remotePort":40000,"localPort":9848,` +
 			`"version":"Nacos-Java-Client:v2.0.4","connectionId":"1700000000000_10.0.0.9_40000","createTime":"2021-04-08T14:41:20.057+00:00","lastActiveTime":1617892880058,"appName":"shop","tenant":"t",` +
@@ -69,7 +69,7 @@ func TestLoader(t *testing.T) {
 			`{"address":"10.0.0.2:8848","metric":{"conCount":"31","cpu":"-1.0","diskFree":"0","limitRule":"{\"countLimit\":50000}","load":"1.0","release":"","sdkConCount":"30"}}],"max":30,"memberCount":2,"metricsCount":2,"min":0,"threshold":16.5,"total":30}`, ""},
 		{"reloadCurrent?count=5", 200, "success", `shrink 10.0.0.1:8848 to 5, to ""`},
 		{"reloadCurrent?count=0&redirectAddress=10.0.0.2:8848", 200, "success", `shrink 10.0.0.1:8848 to 0, to "10.0.0.2:8848"`},
-		{"reloadCurrent?count=0&redirectAddress=203.0.113.9:8848", 400, "…redirectAddress 203.0.113.9:8848 is no node of this cluster", ""},
+		{"reloadCurrent?count=0&redirectAddress=203.0.113.9:8848", 400, "…redirectAddress 203.0.113.9:8848 is not a node of this cluster", ""},
 		{"reloadClient?connectionId=c1&redirectAddress=10.0.0.2", 400, "…redirectAddress", ""},
 		{"reloadCurrent?count=-1", 200, "success", ""},
 		{"reloadCurrent", 500, "…'count' is not present", ""},
@@ -81,14 +81,14 @@ func TestLoader(t *testing.T) {
 		{"smartReloadCluster?loaderFactor=x", 400, "…loaderFactor", ""},
 		{"smartReloadCluster?loaderFactor=NaN", 400, "…loaderFactor", ""},
 	} {
-		c.told = nil
+		c.calls = nil
 		a := r.send("GET", "/v2/core/loader/"+tt.target, "")
 		part, partial := strings.CutPrefix(tt.body, "…")
 		if a.code != tt.code || !partial && a.body != tt.body || partial && !strings.Contains(a.body, part) {
 			t.Errorf("%s: %d %s, want %d %s", tt.target, a.code, a.body, tt.code, tt.body)
 		}
-		if told := strings.Join(c.told, "; "); told != tt.told {
-			t.Errorf("%s: told %q, want %q", tt.target, told, tt.told)
+		if calls := strings.Join(c.calls, "; "); calls != tt.calls {
+			t.Errorf("%s: told %q, want %q", tt.target, calls, tt.calls)
 		}
 	}
 	c.loads[0].Address = "10.0.0.3:8848"

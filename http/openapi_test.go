@@ -107,8 +107,8 @@ func (d *document) object(v any) map[string]any {
 	return d.object(at)
 }
 
-// mismatch tells how v is not what a schema says; "" when it is. It knows what the document
-// uses of JSON Schema.
+// mismatch describes how v violates a schema, or returns "". It supports the subset of JSON Schema
+// that the document uses.
 func (d *document) mismatch(schema any, v any) string {
 	s := d.object(schema)
 	if choices, ok := s["oneOf"].([]any); ok {
@@ -213,7 +213,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	}
 }
 
-// kinds are the nodes that answer in forms of their own.
+// kinds lists the kinds of node, each with its own response formats.
 var kinds = map[string]struct {
 	version string
 	layout  naming.Layout
@@ -223,10 +223,10 @@ var kinds = map[string]struct {
 	"1.4.2": {"1.4.2", naming.Layout{Serves: naming.V1}},
 }
 
-// furnished is a server with what the examples of the document are about.
-func furnished(t *testing.T, d *document, kind string) *rig {
-	r := unserved(t, func(c *Config) {
-		c.OpenAPI, c.Loader, c.Version = d.raw, newCrowd(), kinds[kind].version
+// seededRig returns a server with the data that the document's examples refer to.
+func seededRig(t *testing.T, d *document, kind string) *rig {
+	r := handlerRig(t, func(c *Config) {
+		c.OpenAPI, c.Loader, c.Version = d.raw, newFakeLoader(), kinds[kind].version
 		c.Access = openControl(t, append(slices.Clone(d.users), auth.AddRole{Role: auth.Role{Name: "R_READ", User: "reader"}})...)
 	})
 	r.layout = kinds[kind].layout
@@ -248,8 +248,8 @@ func furnished(t *testing.T, d *document, kind string) *rig {
 	return r
 }
 
-// Each operation is called with the examples of its parameters, and without each that it
-// demands; the answers are what the document says.
+// Each operation is called with its examples, and without each required parameter. The responses
+// must match the document.
 func TestOpenAPI(t *testing.T) {
 	d := readDocument(t)
 	for _, path := range slices.Sorted(maps.Keys(d.paths)) {
@@ -263,8 +263,8 @@ func TestOpenAPI(t *testing.T) {
 
 // drive calls one operation on a kind of node.
 func (d *document) drive(t *testing.T, kind, method, path string, op operation) {
-	r := furnished(t, d, kind)
-	call := func(without string) answer {
+	r := seededRig(t, d, kind)
+	call := func(without string) response {
 		args := url.Values{}
 		for _, p := range op.params {
 			if p.example != nil && p.name != without {
@@ -277,36 +277,36 @@ func (d *document) drive(t *testing.T, kind, method, path string, op operation) 
 		if args.Has("code") { // nobody can know it beforehand
 			args.Set("code", r.server.cfg.Access.OfferCode())
 		}
-		return r.send(method, filled(path, args), op.body, "User-Agent: Nacos-Java-Client:v1.4.2")
+		return r.send(method, expandPath(path, args), op.body, "User-Agent: Nacos-Java-Client:v1.4.2")
 	}
 	for _, p := range op.params {
 		if !p.required {
 			continue
 		}
 		a := call(p.name)
-		d.answers(t, op, a)
+		d.checkResponse(t, op, a)
 		if a.code < 400 {
 			t.Errorf("without %s: %v", p.name, a)
 		}
 	}
 	a := call("")
-	d.answers(t, op, a)
+	d.checkResponse(t, op, a)
 	_, works := op.responses["200"]
 	if _, other := op.responses["501"]; works && a.code != 200 && !(other && a.code == 501) {
 		t.Errorf("%v", a)
 	}
 }
 
-// filled returns a path with arguments, those in the path too.
-func filled(path string, args url.Values) string {
+// expandPath fills in the path variables and appends the query.
+func expandPath(path string, args url.Values) string {
 	for name, v := range args {
 		path = strings.ReplaceAll(path, "{"+name+"}", url.PathEscape(v[0]))
 	}
 	return path + "?" + args.Encode()
 }
 
-// answers checks an answer against what the document says of the operation.
-func (d *document) answers(t *testing.T, op operation, a answer) {
+// checkResponse validates a response against the operation's schema.
+func (d *document) checkResponse(t *testing.T, op operation, a response) {
 	t.Helper()
 	content, ok := op.responses[strconv.Itoa(a.code)]
 	if !ok {
@@ -332,7 +332,7 @@ func (d *document) answers(t *testing.T, op operation, a answer) {
 	}
 }
 
-// The switches of the answer that differ with a parameter.
+// Responses whose shape depends on a parameter also match the document.
 func TestOpenAPIOtherForms(t *testing.T) {
 	d := readDocument(t)
 	for _, tt := range []struct{ path, query string }{
@@ -348,13 +348,13 @@ func TestOpenAPIOtherForms(t *testing.T) {
 		{"/v1/ns/operator/distro/status", "action=x"},
 	} {
 		for kind := range kinds {
-			r := furnished(t, d, kind)
-			d.answers(t, d.paths[tt.path]["GET"], r.send("GET", tt.path+"?"+tt.query, ""))
+			r := seededRig(t, d, kind)
+			d.checkResponse(t, d.paths[tt.path]["GET"], r.send("GET", tt.path+"?"+tt.query, ""))
 		}
 	}
 }
 
-// What checks the answers finds what is wrong with one.
+// The schema validator detects violations.
 func TestMismatch(t *testing.T) {
 	d := readDocument(t)
 	detail := d.object(d.object(d.object(d.root["components"])["schemas"])["InstanceDetail"])

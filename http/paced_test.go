@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A time-out of a paced connection is prolonged by each piece, and ends one that stands still.
+// Each chunk extends the deadline, and a stalled connection times out.
 func TestPaced(t *testing.T) { synctest.Test(t, testPaced) }
 
 func testPaced(t *testing.T) {

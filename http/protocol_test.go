@@ -18,8 +18,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Requests as bytes: what fasthttp refuses, and what it lets through and we do not. An
-// upgrade of fasthttp must not loosen any of these.
+// Raw requests that fasthttp rejects, and those that it accepts but we reject. An upgrade of
+// fasthttp must not loosen any of these.
 func TestRawRequests(t *testing.T) {
 	t.Parallel()
 	patient, impatient := start(t), start(t, func(c *Config) { c.ReadTimeout = 300 * time.Millisecond })
@@ -113,7 +113,7 @@ func TestLargeBody(t *testing.T) {
 	}
 }
 
-// A real socket: the kernel must not throw the answer away because of what was unread.
+// On a real socket, the kernel must not discard the response because of unread input.
 func TestLargeBodyOverTCP(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -189,7 +189,7 @@ func TestGate(t *testing.T) {
 func TestShutdownAnswers(t *testing.T) {
 	r := start(t)
 	r.block = make(chan struct{})
-	answers := make(chan answer, 1)
+	answers := make(chan response, 1)
 	go func() { answers <- r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80") }()
 	eventually(t, "the request waits in the registry", func() bool { return r.blocked.Load() == 1 })
 	down := make(chan error, 1)
@@ -259,13 +259,13 @@ func TestShutdownClosesIdle(t *testing.T) {
 	}
 }
 
-// scarce is a listener without file descriptors, for a while.
-type scarce struct {
+// emfileListener fails with EMFILE a number of times.
+type emfileListener struct {
 	net.Listener
 	left atomic.Int32
 }
 
-func (l *scarce) Accept() (net.Conn, error) {
+func (l *emfileListener) Accept() (net.Conn, error) {
 	if l.left.Add(-1) >= 0 {
 		return nil, &net.OpError{Op: "accept", Err: syscall.EMFILE}
 	}
@@ -275,7 +275,7 @@ func (l *scarce) Accept() (net.Conn, error) {
 func TestOutOfFiles(t *testing.T) {
 	r := start(t)
 	inner := fasthttputil.NewInmemoryListener()
-	ln := &scarce{Listener: inner}
+	ln := &emfileListener{Listener: inner}
 	ln.left.Store(1)
 	go r.server.Serve(ln)
 	c, err := inner.Dial()

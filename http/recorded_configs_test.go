@@ -16,8 +16,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// configDifferences are the recorded answers of Nacos 2.0.3 that differ on purpose: why, and the names of
-// the requests.
+// configDifferences lists the requests whose responses deliberately differ from Nacos 2.0.3's, by
+// reason.
 var configDifferences = map[string][]string{
 	"public is the public namespace, whatever it is called":              {"get-tenant-public-published-there", "show-all-tenant-public-published-there"},
 	"an update keeps what it does not say":                               {"show-all-after-plain-update", "show-all-after-empty-tags", "exportV2-selected"},
@@ -45,15 +45,15 @@ var configDifferences = map[string][]string{
 	"the state tells what the server is for, and whether there is login": {"server-state"},
 }
 
-// unplayed are requests that are not sent, since other tests have them.
-var unplayed = map[string]string{
+// notReplayed lists requests that other tests cover.
+var notReplayed = map[string]string{
 	"listen-hold-until-timeout":       "takes 10 s",
 	"publish-form-body-2097152-bytes": "TestLargestConfig",
 	"publish-form-body-2097153-bytes": "TestLargestConfig",
 	"import-file-over-1MiB":           "a file may be larger; package configs has what may not",
 }
 
-// recordedConfig is one request to a running Nacos 2.0.3, and its answer.
+// recordedConfig is a request to a real Nacos 2.0.3, with its response.
 type recordedConfig struct {
 	Name, Method, Path, RequestBody, RequestBodyBase64 string
 	RequestHeaders                                     map[string]string
@@ -63,7 +63,7 @@ type recordedConfig struct {
 	ZipEntries                                         map[string]string
 }
 
-// What a real Nacos was asked is asked here in the same order, and answered in the same way.
+// The recorded requests are replayed in order and must get the same responses.
 func TestRecordedConfigs(t *testing.T) {
 	file, err := os.ReadFile("testdata/recorded/config-2.0.3.jsonl")
 	if err != nil {
@@ -83,13 +83,13 @@ func TestRecordedConfigs(t *testing.T) {
 		if err := json.Unmarshal(line, &q); err != nil {
 			t.Fatal(err)
 		}
-		if unplayed[q.Name] != "" {
+		if notReplayed[q.Name] != "" {
 			continue
 		}
 		played++
 		got := r.play(t, q, ids)
 		why := differs[q.Name]
-		bad := q.unlike(t, got, ids)
+		bad := q.diff(t, got, ids)
 		if (bad == "") != (why == "") {
 			t.Errorf("%s: %s %s %.200s\n%s (%s)\ngot  %d %s %.1500s\nwant %d %s %.1500s%v", q.Name, q.Method, q.Path, q.RequestBody, bad, why, got.code, got.ct, got.body, q.Status, q.Headers["Content-Type"], q.Body, q.ZipEntries)
 		}
@@ -101,7 +101,7 @@ func TestRecordedConfigs(t *testing.T) {
 
 var namedID = regexp.MustCompile(`(\bn?ids?=|"cfgId": "?)(\d+)`)
 
-func (r *rig) play(t *testing.T, q recordedConfig, ids map[string]string) answer {
+func (r *rig) play(t *testing.T, q recordedConfig, ids map[string]string) response {
 	body := q.RequestBody
 	if q.RequestBodyBase64 != "" {
 		b, err := base64.StdEncoding.DecodeString(q.RequestBodyBase64)
@@ -129,15 +129,15 @@ func (r *rig) play(t *testing.T, q recordedConfig, ids map[string]string) answer
 	return r.send(q.Method, strings.TrimPrefix(path, contextPath), body, headers...)
 }
 
-// telling are the headers that clients read.
-var telling = []string{"Config-Type", "Content-MD5", "isBeta", "Vipserver-Tag", "Probe-Modify-Response", "Probe-Modify-Response-New", "Cache-Control"}
+// significantHeaders are the headers that clients read.
+var significantHeaders = []string{"Config-Type", "Content-MD5", "isBeta", "Vipserver-Tag", "Probe-Modify-Response", "Probe-Modify-Response-New", "Cache-Control"}
 
-// unlike tells how an answer is not the recorded one; "" when it is. It learns the ids.
-func (q recordedConfig) unlike(t *testing.T, got answer, ids map[string]string) string {
+// diff describes how a response differs from the recorded one, or returns "". It also updates ids.
+func (q recordedConfig) diff(t *testing.T, got response, ids map[string]string) string {
 	if got.code != q.Status {
 		return "another status"
 	}
-	for _, h := range telling {
+	for _, h := range significantHeaders {
 		if have := headerOf(got, h); have != q.Headers[h] {
 			return fmt.Sprintf("%s is %q, want %q", h, have, q.Headers[h])
 		}
@@ -156,7 +156,7 @@ func (q recordedConfig) unlike(t *testing.T, got answer, ids map[string]string) 
 	}
 	var want, have any
 	if json.Unmarshal([]byte(q.Body), &want) == nil && json.Unmarshal([]byte(got.body), &have) == nil {
-		learn(want, have, ids)
+		mapIDs(want, have, ids)
 		return differ("", want, have)
 	}
 	if got.body != q.Body {
@@ -166,7 +166,7 @@ func (q recordedConfig) unlike(t *testing.T, got answer, ids map[string]string) 
 }
 
 // headerOf returns a header whatever the case of its name.
-func headerOf(a answer, name string) string {
+func headerOf(a response, name string) string {
 	for k, v := range a.head.All() {
 		if strings.EqualFold(string(k), name) {
 			return string(v)
@@ -198,8 +198,8 @@ func entries(t *testing.T, archive string) map[string]string {
 
 var timed = regexp.MustCompile(`(?i)time|lastModified`)
 
-// learn notes which of our ids stands where one of the recorded server does.
-func learn(want, have any, ids map[string]string) {
+// mapIDs maps the recorded server's IDs to ours.
+func mapIDs(want, have any, ids map[string]string) {
 	switch w := want.(type) {
 	case map[string]any:
 		h, _ := have.(map[string]any)
@@ -207,13 +207,13 @@ func learn(want, have any, ids map[string]string) {
 			if id, ok := v.(string); ok && k == "id" {
 				ids[id], _ = h[k].(string)
 			} else if h[k] != nil {
-				learn(v, h[k], ids)
+				mapIDs(v, h[k], ids)
 			}
 		}
 	case []any:
 		h, _ := have.([]any)
 		for i := range min(len(w), len(h)) {
-			learn(w[i], h[i], ids)
+			mapIDs(w[i], h[i], ids)
 		}
 	}
 }

@@ -23,15 +23,15 @@ import (
 	"nactor/internal/auth/authtest"
 )
 
-// recorded is one request to a running Nacos 2.0.3 that demands a login, and its answer.
+// recorded is a request to a real Nacos 2.0.3 with authentication on, with its response.
 type recorded struct {
 	Case, Who, Method, Path, Form, Body, Note string
 	Headers                                   map[string]string
 	Status                                    int
 }
 
-// otherwise are the answers that differ on purpose: their status, by the line of the file.
-var otherwise = map[int]int{
+// authDifferences has the status of the responses that deliberately differ, by line of the file.
+var authDifferences = map[int]int{
 	// A method that a path does not take is 405.
 	10: 405,
 	// A name and a password win over a token that is sent besides.
@@ -50,7 +50,7 @@ var otherwise = map[int]int{
 	71: 400,
 	// Needs a login.
 	106: 403, 108: 403, 111: 403, 112: 403, 114: 403, 115: 403, 117: 403,
-	// No request brings SQL along.
+	// There is no SQL endpoint.
 	113: 404,
 	// Of the server under test.
 	119: 200,
@@ -60,19 +60,19 @@ var otherwise = map[int]int{
 	127: 403, 130: 403,
 	// HEAD is GET.
 	132: 403, 149: 403,
-	// What is not spelled like a route is none.
+	// Paths must match exactly.
 	133: 404, 134: 404,
 	// Late1 was made outside of the recording.
 	136: 403, 138: 403,
-	// What is refused is not done.
+	// A denied request has no effect.
 	141: 200, 142: 403,
-	// A user that is gone has no rights.
+	// A deleted user has no permissions.
 	145: 403,
 	// The last administrator stays one.
 	150: 400, 151: 200, 152: 200,
 	// A permission is no regular expression.
 	153: 403,
-	// The right is decided on the service that is changed.
+	// The permission is checked on the service that is changed.
 	155: 403, 156: 200,
 }
 
@@ -87,8 +87,8 @@ func TestRecordedAnswers(t *testing.T) {
 		Required: true, Store: authtest.New(t, auth.FirstAdmin{User: authtest.User(t, "nacos", "nacos")}),
 		Secret: func() (auth.Secret, error) { return secret, nil }, Cost: bcrypt.MinCost,
 	})
-	r := unserved(t, func(c *Config) { c.Access, c.Loader = control, newCrowd() })
-	told := 0
+	r := handlerRig(t, func(c *Config) { c.Access, c.Loader = control, newFakeLoader() })
+	replayed := 0
 	for i, line := range bytes.Split(bytes.TrimSpace(file), []byte("\n")) {
 		var q recorded
 		if err := json.Unmarshal(line, &q); err != nil {
@@ -106,7 +106,7 @@ func TestRecordedAnswers(t *testing.T) {
 		}
 		a := r.send(q.Method, strings.TrimPrefix(fill(q.Path), contextPath), fill(q.Form), headers...)
 		got, want := fmt.Sprintf("%d %s", a.code, recordedBody(a.body)), fmt.Sprintf("%d %s", q.Status, recordedBody(q.Body))
-		if status := otherwise[i+1]; status != 0 {
+		if status := authDifferences[i+1]; status != 0 {
 			if got == want {
 				t.Errorf("line %d does not differ any more", i+1)
 			}
@@ -115,10 +115,10 @@ func TestRecordedAnswers(t *testing.T) {
 		if got != want {
 			t.Errorf("line %d: %s, by %s: %s %s %s\ngot  %s\nwant %s", i+1, q.Case, q.Who, q.Method, q.Path, q.Form, got, want)
 		}
-		told++
+		replayed++
 	}
-	if told < 90 {
-		t.Errorf("only %d requests", told)
+	if replayed < 90 {
+		t.Errorf("only %d requests", replayed)
 	}
 }
 
@@ -128,7 +128,7 @@ var (
 )
 
 // recordedBody is a body without what differs from call to call.
-func recordedBody(s string) string { return varying.ReplaceAllString(steady(s), "$1") }
+func recordedBody(s string) string { return varying.ReplaceAllString(normalize(s), "$1") }
 
 // recordedToken makes the token that a mark in the file stands for: a user and what is odd.
 func recordedToken(secret auth.Secret, mark string) string {

@@ -23,7 +23,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// recordedV2 is one request of the API v2 to a running Nacos 2.5.1, and its answer.
+// recordedV2 is a v2 request to a real Nacos 2.5.1, with its response.
 type recordedV2 struct {
 	name, method, target, body string
 	headers                    []string
@@ -42,7 +42,7 @@ func readRecordedV2(t *testing.T) (list []recordedV2) {
 	named := map[string]recordedV2{}
 	var q recordedV2
 	for line := range strings.Lines(text) {
-		mark, rest, _ := strings.Cut(spread(strings.TrimSuffix(line, "\n")), " ")
+		mark, rest, _ := strings.Cut(expandRepeats(strings.TrimSuffix(line, "\n")), " ")
 		switch mark {
 		case "@":
 			list = append(list, recordedV2{given: rest})
@@ -79,7 +79,7 @@ func readRecordedV2(t *testing.T) (list []recordedV2) {
 	return list
 }
 
-// What a real Nacos was asked over the API v2 is asked here in the same order, and answered in the same way.
+// The recorded v2 requests are replayed in order and must get the same responses.
 func TestRecordedV2(t *testing.T) {
 	differs := map[string]string{}
 	stays := map[string]bool{}
@@ -89,7 +89,7 @@ func TestRecordedV2(t *testing.T) {
 			differs[name], stays[name] = why, stay
 		}
 	}
-	r := unserved(t)
+	r := handlerRig(t)
 	tokens := strings.NewReplacer()
 	unasked := map[string]bool{}
 	for _, rt := range routes() {
@@ -104,7 +104,7 @@ func TestRecordedV2(t *testing.T) {
 			r.connect()
 			continue
 		case "sign-in":
-			r, tokens = signedInV2(t)
+			r, tokens = authRigV2(t)
 			continue
 		}
 		var headers []string
@@ -113,7 +113,7 @@ func TestRecordedV2(t *testing.T) {
 		}
 		at := r
 		if differs[q.name] != "" && !stays[q.name] && q.method != "GET" { // it does something that the recorded server has not done
-			at = unserved(t)
+			at = handlerRig(t)
 		}
 		got := at.send(q.method, tokens.Replace(r.fillIDs(q.target)), q.body, headers...)
 		if rt := routeOf(q.method, q.target); rt != nil && got.code == 200 {
@@ -126,7 +126,7 @@ func TestRecordedV2(t *testing.T) {
 			continue
 		}
 		played++
-		bad, why := q.unlike(got), differs[q.name]
+		bad, why := q.diff(got), differs[q.name]
 		if (bad == "") != (why == "") {
 			t.Errorf("%s: %s %.300s %.200s\n%s (%s)\ngot  %d %.1500s\nwant %d %.1500s", q.name, q.method, q.target, q.body, bad, why, got.code, got.body, q.status, q.answer)
 		}
@@ -182,7 +182,7 @@ func (r *rig) fillIDs(target string) string {
 	})
 }
 
-// connect is what a client of 2.x did that was there during the recording.
+// connect reproduces the 2.x client that was connected during the recording.
 func (r *rig) connect() {
 	client := &naming.Client{ID: "1797955864982_127.0.0.1_36452"}
 	for _, in := range []struct {
@@ -201,15 +201,15 @@ func (r *rig) connect() {
 	})
 }
 
-// signedInV2 returns a server with sign-in, at which nacos is the administrator and ann may read the namespace dev,
-// and what stands for their tokens.
-func signedInV2(t *testing.T) (*rig, *strings.Replacer) {
+// authRigV2 returns a server with authentication, where nacos is the administrator and ann may read
+// the namespace dev, and a replacer for their token placeholders.
+func authRigV2(t *testing.T) (*rig, *strings.Replacer) {
 	control := access.New(access.Config{
 		Required: true, Secret: func() (auth.Secret, error) { return make(auth.Secret, 32), nil }, Cost: bcrypt.MinCost,
 		Store: authtest.New(t, auth.FirstAdmin{User: authtest.User(t, "nacos", "secret1")}, auth.CreateUser{User: authtest.User(t, "ann", "secret2")},
 			auth.AddRole{Role: auth.Role{Name: "READER", User: "ann"}}, auth.AddPermission{Permission: auth.Permission{Role: "READER", Resource: "dev:*:*", Action: "r"}}),
 	})
-	r := unserved(t, func(c *Config) { c.Access = control; c.Identity = Identity{"ikey", "ival"} })
+	r := handlerRig(t, func(c *Config) { c.Access = control; c.Identity = Identity{"ikey", "ival"} })
 	token := func(user, password string) string {
 		var in struct{ AccessToken string }
 		if a := r.send("POST", "/v1/auth/users/login", "username="+user+"&password="+password); json.Unmarshal([]byte(a.body), &in) != nil || in.AccessToken == "" {
@@ -223,9 +223,9 @@ func signedInV2(t *testing.T) (*rig, *strings.Replacer) {
 
 var quoted = regexp.MustCompile(`'(\w+)'`)
 
-// unlike tells how an answer is not the recorded one; "" when it is. Of errors the status, the code and the name of a
-// missing parameter count, not the words.
-func (q recordedV2) unlike(got answer) string {
+// diff describes how a response differs from the recorded one, or returns "". For errors it
+// compares the status, the code and the name of a missing parameter, not the message.
+func (q recordedV2) diff(got response) string {
 	if got.code != q.status {
 		return "another status"
 	}
@@ -257,8 +257,8 @@ func (q recordedV2) unlike(got answer) string {
 	return ""
 }
 
-// free are members that differ from run to run, or on purpose everywhere.
-var free = map[string]string{
+// ignoredFields differ from run to run, or deliberately in all responses.
+var ignoredFields = map[string]string{
 	"lastRefTime": "time", "lastUpdatedTime": "time", "lastModified": "time", "lastModifiedTime": "time", "createdTime": "time", "id": "given by the store",
 	"instanceId": "told everywhere; Nacos has none for instances of the API v2", "instanceIdGenerator": "as instanceId",
 	"contextType": "of no use to clients", "cpu": "of the host", "load": "of the host", "mem": "of the host",
@@ -271,7 +271,7 @@ func canonical(v any) string {
 	case map[string]any:
 		var list []string
 		for k, x := range v {
-			if free[k] == "" {
+			if ignoredFields[k] == "" {
 				list = append(list, strconv.Quote(k)+":"+canonical(x))
 			}
 		}
@@ -290,8 +290,8 @@ func canonical(v any) string {
 	return fmt.Sprint(v)
 }
 
-// v2Differences are the recorded answers that differ on purpose: why, and the names of the requests. What changes
-// something that the recorded server has refused to change is asked at another server, unless there is a + before it.
+// v2Differences lists the requests whose responses deliberately differ, by reason. A write that the
+// recorded server rejected is sent to a separate server, unless its name starts with +.
 var v2Differences = map[string][]string{
 	"names may have more characters, and be longer, than Nacos takes since 2.3": {
 		"namespace.create: id of 65", "namespace.create: bad name", "namespace.get: bad", "namespace.update: bad name", "service.create: bad name (space)",

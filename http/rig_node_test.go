@@ -158,23 +158,23 @@ func (n node) Actor(ctx context.Context, identity string) (ActorDetail, error) {
 	return ActorDetail{}, naming.NotFound("service %s is not active", identity)
 }
 
-// bridged is a bridge to a server that answers whatever it is asked.
-type bridged struct{ f *registry }
+// fakeBridge is a bridge with canned responses.
+type fakeBridge struct{ f *registry }
 
-func (b bridged) BridgeID() string { return "" }
+func (b fakeBridge) BridgeID() string { return "" }
 
-func (b bridged) BridgeStatus() (any, error) {
+func (b fakeBridge) BridgeStatus() (any, error) {
 	return map[string]any{"on": true, "to": "http://old-nacos:8848", "here": 3, "there": 1, "configurations": 2, "remain": []string{"public@@g@@s"}}, nil
 }
 
-func (b bridged) SetBridge(_ context.Context, settings []byte) error {
+func (b fakeBridge) SetBridge(_ context.Context, settings []byte) error {
 	if !strings.HasPrefix(string(settings), "{") {
 		return naming.Invalid("the settings of a bridge cannot be read")
 	}
 	return b.failure()
 }
 
-func (b bridged) PreviewBridge(ctx context.Context, _ []byte) (any, error) {
+func (b fakeBridge) PreviewBridge(ctx context.Context, _ []byte) (any, error) {
 	if end, _ := ctx.Deadline(); time.Until(end) < time.Minute {
 		return nil, naming.Unavailable("there is no time to read all that a large server lists")
 	}
@@ -182,9 +182,9 @@ func (b bridged) PreviewBridge(ctx context.Context, _ []byte) (any, error) {
 	return map[string]any{"version": "2.0.3", "servicesHere": none, "servicesThere": none, "configurationsHere": none, "configurationsThere": none, "configurationsReplaced": none}, b.failure()
 }
 
-func (b bridged) StopBridge(context.Context) error { return b.failure() }
+func (b fakeBridge) StopBridge(context.Context) error { return b.failure() }
 
-func (b bridged) failure() error {
+func (b fakeBridge) failure() error {
 	b.f.mu.Lock()
 	defer b.f.mu.Unlock()
 	return b.f.fail

@@ -41,10 +41,10 @@ func TestMain(m *testing.M) {
 	)
 }
 
-// registry is a whole node in a map: services under one lock. It notes every command.
+// registry is an in-memory fake of a node. It records every command.
 type registry struct {
 	mu       sync.Mutex
-	layout   naming.Layout // of new services; zero: the 2.0 structure alone
+	layout   naming.Layout // of new services; the zero value is v2 only
 	now      naming.Instant
 	services map[naming.Key]*states.Service
 	views    map[naming.Key]*naming.View
@@ -124,8 +124,8 @@ func (f *registry) step(key naming.Key, s *states.Service, cmd naming.Command) n
 	return e
 }
 
-// pass lets time pass.
-func (f *registry) pass(d time.Duration) {
+// advance moves the clock forward.
+func (f *registry) advance(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.now = f.now.Add(d)
@@ -273,8 +273,8 @@ func (f *registry) Subscribe(key naming.Key, s naming.Subscriber) {
 var elsewhere = naming.Subscription{Key: naming.Key{Namespace: "public", Group: "far", Name: "away"}, Subscriber: naming.Subscriber{
 	Addr: netip.MustParseAddrPort("10.0.0.7:54321"), Agent: "Nacos-Go-Client:v1.1.6"}}
 
-// over is the same client of 2.x on two connections.
-func over(port uint16) naming.Subscription {
+// grpcSubscription returns a subscription of one 2.x client, on the connection with the given port.
+func grpcSubscription(port uint16) naming.Subscription {
 	return naming.Subscription{Key: naming.Key{Namespace: "public", Group: "far", Name: "off"}, Subscriber: naming.Subscriber{
 		Addr: netip.AddrPortFrom(netip.MustParseAddr("10.0.0.8"), port), Agent: "Nacos-Java-Client:v2.0.4", App: "shop", Connection: string(rune('a' + port%2))}}
 }
@@ -293,8 +293,8 @@ func (f *registry) SubscribersLike(_ context.Context, like naming.Key, everywher
 	if everywhere && elsewhere.Key.Like(like) {
 		out = append(out, elsewhere, elsewhere)
 	}
-	if everywhere && over(1).Key.Like(like) {
-		out = append(out, over(40001), over(40002))
+	if everywhere && grpcSubscription(1).Key.Like(like) {
+		out = append(out, grpcSubscription(40001), grpcSubscription(40002))
 	}
 	return out
 }
@@ -305,7 +305,7 @@ func (f *registry) Subscribers(key naming.Key) []naming.Subscriber {
 	return slices.Clone(f.subs[key])
 }
 
-// rig is a server with a client beside it.
+// rig is a test server with a client.
 type rig struct {
 	t testing.TB
 	*registry
@@ -314,7 +314,7 @@ type rig struct {
 	logs   *logs
 	store  *configstest.Memory // of configurations
 	served chan error
-	from   *net.TCPAddr // who asks an unserved one
+	from   *net.TCPAddr // the peer address for a handlerRig
 }
 
 // logs keeps what was logged.
@@ -338,13 +338,13 @@ func (l *logs) String() string {
 // start returns a server that serves connections.
 func start(t testing.TB, change ...func(*Config)) *rig {
 	t.Helper()
-	r := unserved(t, change...)
+	r := handlerRig(t, change...)
 	r.ln, r.served = fasthttputil.NewInmemoryListener(), make(chan error, 1)
-	go func() { r.served <- r.server.Serve(fromHere{r.ln}) }()
+	go func() { r.served <- r.server.Serve(loopbackListener{r.ln}) }()
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
-		if err := r.server.Shutdown(ctx); err != nil && !strings.Contains(err.Error(), "cut off") {
+		if err := r.server.Shutdown(ctx); err != nil && !strings.Contains(err.Error(), "closed forcibly") {
 			t.Errorf("shut down: %v", err)
 		}
 		if err := <-r.served; err != nil {
@@ -354,13 +354,13 @@ func start(t testing.TB, change ...func(*Config)) *rig {
 	return r
 }
 
-// unserved returns a server without connections: requests go to its handler, which is
-// quicker by the time that an end takes.
-func unserved(t testing.TB, change ...func(*Config)) *rig {
+// handlerRig returns a server without a listener. Requests go straight to its handler, which saves
+// the shutdown time.
+func handlerRig(t testing.TB, change ...func(*Config)) *rig {
 	r := &rig{t: t, registry: newRegistry(), logs: &logs{}, from: peer}
 	cfg := Config{
 		Registry: r.registry, Reader: r.registry, Structures: r.registry, Subscriptions: r.registry, Audience: r.registry, Settings: settings{r.registry},
-		Members: node{r.registry}, Inspector: node{r.registry}, Reread: func(...configs.Key) {}, Upgrade: upgraded{}, Bridge: bridged{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
+		Members: node{r.registry}, Inspector: node{r.registry}, Reread: func(...configs.Key) {}, Upgrade: upgraded{}, Bridge: fakeBridge{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
 		Logger:      slog.New(slog.NewTextHandler(r.logs, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
 		By1X:        r.by1X,
@@ -379,18 +379,18 @@ func unserved(t testing.TB, change ...func(*Config)) *rig {
 	return r
 }
 
-// answer is what came back.
-type answer struct {
+// response is a received response.
+type response struct {
 	code int
 	ct   string
 	body string
 	head *fasthttp.ResponseHeader
 }
 
-func (a answer) String() string { return fmt.Sprintf("%d %s", a.code, a.body) }
+func (a response) String() string { return fmt.Sprintf("%d %s", a.code, a.body) }
 
 // send sends a request; header lines are "Name: value".
-func (r *rig) send(method, path, body string, headers ...string) answer {
+func (r *rig) send(method, path, body string, headers ...string) response {
 	r.t.Helper()
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
@@ -412,7 +412,7 @@ func (r *rig) send(method, path, body string, headers ...string) answer {
 	} else if err := r.do(req, resp); err != nil {
 		r.t.Fatalf("%s %s: %v", method, path, err)
 	}
-	return answer{resp.StatusCode(), string(resp.Header.ContentType()), string(resp.Body()), &resp.Header}
+	return response{resp.StatusCode(), string(resp.Header.ContentType()), string(resp.Body()), &resp.Header}
 }
 
 // handle hands a request to the handler, as it is read from a connection.
@@ -482,17 +482,17 @@ func (r *rig) raw(b string) string {
 	}
 }
 
-// fromHere has connections of memory come from this machine.
-type fromHere struct{ net.Listener }
+// loopbackListener makes in-memory connections appear to come from localhost.
+type loopbackListener struct{ net.Listener }
 
-func (l fromHere) Accept() (net.Conn, error) {
+func (l loopbackListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return hereConn{c}, nil
+	return loopbackConn{c}, nil
 }
 
-type hereConn struct{ net.Conn }
+type loopbackConn struct{ net.Conn }
 
-func (hereConn) RemoteAddr() net.Addr { return peer }
+func (loopbackConn) RemoteAddr() net.Addr { return peer }

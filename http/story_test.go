@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "write the stories in testdata anew; look at what changes")
 
-// What serves in a story.
+// The data model layouts that a scenario can select.
 var opsLayouts = map[string]naming.Layout{
 	"v1, double write to v2": {Serves: naming.V1, DoubleWrite: true},
 	"v2, double write to v1": {Serves: naming.V2, DoubleWrite: true},
@@ -24,18 +24,18 @@ var opsLayouts = map[string]naming.Layout{
 	"v2":                     {Serves: naming.V2},
 }
 
-// TestStories tells each file of testdata/*/ anew; testdata/README says how they are written. What is
-// under /v1/ns/operator is told a second time under its other name, /v1/ns/ops.
+// TestStories replays each scenario file in testdata/*/; see testdata/README for the format.
+// Requests under /v1/ns/operator are replayed again under the alias /v1/ns/ops.
 func TestStories(t *testing.T) {
 	const path, alias = "/v1/ns/operator/", "/v1/ns/ops/"
-	for _, file := range stories(t) {
+	for _, file := range scenarioFiles(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			b, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
 			want := string(b)
-			got := tell(t, want)
+			got := runScenario(t, want)
 			if *update {
 				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
@@ -47,7 +47,7 @@ func TestStories(t *testing.T) {
 			}
 			if strings.Contains(want, path) {
 				want = strings.ReplaceAll(want, path, alias)
-				if got := tell(t, want); got != want {
+				if got := runScenario(t, want); got != want {
 					t.Errorf("under %s %s should be:\n%s", alias, file, got)
 				}
 			}
@@ -55,7 +55,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-func stories(t *testing.T) []string {
+func scenarioFiles(t *testing.T) []string {
 	files, err := filepath.Glob("testdata/*/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
@@ -63,16 +63,16 @@ func stories(t *testing.T) []string {
 	return files
 }
 
-// teller tells one story.
-type teller struct {
+// scenarioRunner replays one scenario.
+type scenarioRunner struct {
 	*rig
 	out     strings.Builder
 	headers []string // of the next request
 }
 
-func tell(t *testing.T, story string) string {
-	r := &teller{rig: unserved(t, func(c *Config) {
-		c.OpenAPI, c.Loader = []byte("openapi: 3.1.0\nand so on\n"), newCrowd()
+func runScenario(t *testing.T, story string) string {
+	r := &scenarioRunner{rig: handlerRig(t, func(c *Config) {
+		c.OpenAPI, c.Loader = []byte("openapi: 3.1.0\nand so on\n"), newFakeLoader()
 		if strings.Contains(story, "@ a node of 1.X\n") {
 			c.Version = "1.4.2"
 		}
@@ -85,7 +85,7 @@ func tell(t *testing.T, story string) string {
 		switch mark {
 		case "@":
 			said = false
-			r.turn(rest)
+			r.applyEvent(rest)
 			r.out.WriteString(line)
 		case "+":
 			said = false
@@ -94,7 +94,7 @@ func tell(t *testing.T, story string) string {
 		case ">":
 			said = true
 			r.out.WriteString(line)
-			r.ask(rest)
+			r.request(rest)
 		case "#":
 			said = false
 			r.out.WriteString(line)
@@ -110,11 +110,11 @@ func tell(t *testing.T, story string) string {
 	return r.out.String()
 }
 
-// turn is what happens in a story without a request.
-func (r *teller) turn(what string) {
+// applyEvent applies an "@" line.
+func (r *scenarioRunner) applyEvent(what string) {
 	kind, rest, _ := strings.Cut(what, " ")
 	if d, err := time.ParseDuration(what); err == nil {
-		r.pass(d)
+		r.advance(d)
 		return
 	}
 	layout, ok := opsLayouts[what]
@@ -140,10 +140,10 @@ func (r *teller) turn(what string) {
 	}
 }
 
-// ask sends a request and writes down the answer.
-func (r *teller) ask(request string) {
+// request sends a request and records the response.
+func (r *scenarioRunner) request(request string) {
 	request = strings.Replace(request, "{code}", r.server.cfg.Access.OfferCode(), 1)
-	method, path, body := parseAsk(request)
+	method, path, body := parseRequestLine(request)
 	a := r.send(method, path, body, r.headers...)
 	r.headers = nil
 	if string(a.head.Peek("X-Content-Type-Options")) != "nosniff" || len(a.head.Peek("Server")) > 0 {
@@ -161,16 +161,16 @@ func (r *teller) ask(request string) {
 		}
 		return
 	}
-	if body := strings.TrimSuffix(steady(a.body), "\n"); body != "" {
+	if body := strings.TrimSuffix(normalize(a.body), "\n"); body != "" {
 		r.out.WriteString(body + "\n")
 	}
 }
 
-// What a story cannot know of an answer.
+// Response fields that vary between runs.
 var changing = regexp.MustCompile(`"(accessToken|lastRefTime|timestamp|cpu|load|mem|at|lastModified)":("[^"]*"|[-\d.E]+)`)
 
-// steady takes out of a body what differs from call to call.
-func steady(body string) string {
+// normalize zeroes the fields that vary between runs.
+func normalize(body string) string {
 	return changing.ReplaceAllStringFunc(body, func(s string) string {
 		name, value, _ := strings.Cut(s, ":")
 		if value[0] == '"' {
@@ -182,8 +182,8 @@ func steady(body string) string {
 
 var repeated = regexp.MustCompile(`\{([^{}"]+)\*(\d+)\}`)
 
-// spread writes out what a line has n times as {x*n}.
-func spread(line string) string {
+// expandRepeats expands {x*n} to n times x.
+func expandRepeats(line string) string {
 	return repeated.ReplaceAllStringFunc(line, func(s string) string {
 		m := repeated.FindStringSubmatch(s)
 		n, _ := strconv.Atoi(m[2])
@@ -191,9 +191,9 @@ func spread(line string) string {
 	})
 }
 
-// parseAsk takes a line of a story apart.
-func parseAsk(request string) (method, path, body string) {
-	method, target, _ := strings.Cut(spread(request), " ")
+// parseRequestLine parses a ">" line.
+func parseRequestLine(request string) (method, path, body string) {
+	method, target, _ := strings.Cut(expandRepeats(request), " ")
 	path, query, _ := strings.Cut(target, "?")
 	if p, ok := strings.CutPrefix(query, "&"); ok {
 		body = p

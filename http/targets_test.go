@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// Prometheus is given targets that it takes, whatever clients have written into metadata.
+// Any metadata yields labels that Prometheus accepts.
 func TestTargets(t *testing.T) {
-	r := unserved(t)
+	r := handlerRig(t)
 	r.send("POST", inst, `serviceName=s&ip=::1&port=80&metadata={"app.name":"x","1st":"é","a/b c":"","ключ":"k"}`)
 	want := `[{"targets":["[::1]:80"],"labels":{"_1st":"é","____":"k","__meta_clusterName":"DEFAULT","a_b_c":"","app_name":"x"}}]`
 	if a := r.send("GET", "/prometheus", ""); a.body != want || a.ct != jsonText {
@@ -15,9 +15,10 @@ func TestTargets(t *testing.T) {
 	}
 }
 
-// Who may not read anything is refused, and not told that there is nothing: Prometheus would drop its targets.
+// A caller who may read nothing gets 403 rather than an empty list, on which Prometheus would drop
+// its targets.
 func TestTargetsOfOthers(t *testing.T) {
-	r, _ := signedInV2(t)
+	r, _ := authRigV2(t)
 	ann := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("ann:secret2"))
 	nacos := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("nacos:secret1"))
 	for _, ns := range []string{"public", "dev"} {

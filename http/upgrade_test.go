@@ -29,7 +29,7 @@ func (upgraded) ExplainUpgrade(context.Context) (switchover.Explanation, error) 
 			Differing: []switchover.Differing{{Service: "public##g@@s", Differences: []string{"service is missing in v1"}}}}}}, nil
 }
 
-// Whoever asks why a node does not serve yet gets an answer.
+// The upgrade status is served while the node starts.
 func TestUpgradeIsToldWhileStarting(t *testing.T) {
 	r := start(t)
 	r.registry.status = Status{State: "STARTING"}
@@ -38,7 +38,7 @@ func TestUpgradeIsToldWhileStarting(t *testing.T) {
 	}
 }
 
-// However many clients ask for the state of the server: the services are counted once.
+// Concurrent status requests count the services only once.
 func TestServicesAreCountedOnce(t *testing.T) {
 	var own cached[int]
 	var asked atomic.Int32
@@ -63,8 +63,8 @@ func TestServicesAreCountedOnce(t *testing.T) {
 	}
 }
 
-// What takes long to find out is found out rarely.
-func TestSlowLooksAreRare(t *testing.T) {
+// A value that is slow to compute is cached longer.
+func TestSlowValuesAreCachedLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var found cached[int]
 		looks := 0

@@ -17,14 +17,14 @@ import (
 	"nactor/internal/configs"
 )
 
-// Whatever the short way answers, the ordinary way answers the same, byte for byte, and has the same done.
-func TestShortWay(t *testing.T) {
+// The fast path and the router give identical responses and run the same commands.
+func TestFastPath(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		t.Run(fmt.Sprintf("sign-in required %t", required), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, 2))
 			control := func(c *access.Config) { c.Required = required }
-			short, token := guarded(t, control)
-			long, _ := guarded(t, control)
+			short, token := authRig(t, control)
+			long, _ := authRig(t, control)
 			long.server.cfg.Access, long.server.cfg.Configs = short.server.cfg.Access, short.server.cfg.Configs
 			for _, id := range []string{"a", "b"} {
 				if err := short.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "g", id)}, Content: "text of " + id}); err != nil {
@@ -43,7 +43,7 @@ func TestShortWay(t *testing.T) {
 					raw = rare[i]
 				}
 				got := short.answerRaw(handler, raw)
-				want := long.answerRaw(long.server.fast.Handler, ordinary(raw))
+				want := long.answerRaw(long.server.fast.Handler, forceRouter(raw))
 				if got != want {
 					t.Fatalf("%s\nthe short way:\n%s\nthe ordinary way:\n%s", raw, got, want)
 				}
@@ -67,8 +67,8 @@ var rare = []string{
 	"POST /nacos/v1/ns/instance?serviceName=a&port=80&ip=10.0.0.1 HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: multipart/form-data; boundary=x\r\nContent-Length: 0\r\n\r\n",
 }
 
-// ordinary returns a request with so many parameters without a name, which mean nothing, that it goes the ordinary way.
-func ordinary(raw string) string {
+// forceRouter pads a request with so many empty parameters that it leaves the fast path.
+func forceRouter(raw string) string {
 	target, rest, _ := strings.Cut(raw, " HTTP/")
 	path, query, _ := strings.Cut(target, "?")
 	return path + "?" + strings.Repeat("&", maxFastParams) + "&" + query + " HTTP/" + rest
@@ -83,7 +83,7 @@ func (r *rig) answerRaw(h fasthttp.RequestHandler, raw string) string {
 		return "refused before either way"
 	}
 	var ctx fasthttp.RequestCtx
-	ctx.Init(&req, far, nil)
+	ctx.Init(&req, remoteAddr, nil)
 	h(&ctx)
 	return times.ReplaceAllString(ctx.Response.String(), "")
 }

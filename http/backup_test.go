@@ -9,8 +9,8 @@ import (
 	"nactor/internal/backup"
 )
 
-// Each line gives the server an object that it has with other content: it stays, would be changed
-// in a dry run, and is changed when it is to be overwritten.
+// Each case restores an object that exists with other content. It changes only with overwrite, and
+// never in a dry run.
 func TestPutContentByTheRules(t *testing.T) {
 	const instance = `"instances":[{"ip":"10.0.0.1","port":80,"clusterName":"DEFAULT","weight":`
 	for _, tt := range []struct{ kind, first, second, shown string }{
@@ -28,7 +28,7 @@ func TestPutContentByTheRules(t *testing.T) {
 			`{"service":{"namespace":"public","group":"G","name":"s","protectThreshold":0.6,` + instance + `2}]}}`, `"weight":2`},
 	} {
 		t.Run(tt.kind, func(t *testing.T) {
-			r := unserved(t)
+			r := handlerRig(t)
 			put := func(query, body, want string) {
 				t.Helper()
 				if a := r.send("POST", contentsPath+query, body); a.code != 200 || !strings.Contains(a.body, want) {
@@ -64,7 +64,7 @@ func TestOverridesAreRestored(t *testing.T) {
 		instance = "/v1/ns/instance?serviceName=s&groupName=G&ip=10.0.0.1&port=80"
 		services = contentsPath + "?kind=services"
 	)
-	from := unserved(t)
+	from := handlerRig(t)
 	from.send("POST", instance, "")
 	if a := from.send("PUT", instance+"&enabled=false&weight=3&metadata=a=b", ""); a.code != 200 {
 		t.Fatal(a)
@@ -74,7 +74,7 @@ func TestOverridesAreRestored(t *testing.T) {
 		t.Fatal(err, page.Data)
 	}
 	for name, registered := range map[string]bool{"before": true, "after": false} {
-		to := unserved(t)
+		to := handlerRig(t)
 		if registered {
 			to.send("POST", instance, "")
 		}
@@ -106,7 +106,7 @@ func TestStaleContents(t *testing.T) {
 		{"STARTING", "&stale=true", time.Time{}, true, 503}, {"STARTING", "&stale=true", time.Now(), true, 200},
 		{"STARTING", "&stale=true", time.Now(), false, 503}, {"WRITE_ONLY", "&stale=true", time.Now(), false, 503},
 	} {
-		r := unserved(t, func(c *Config) {
+		r := handlerRig(t, func(c *Config) {
 			c.Age = func() backup.Age {
 				return backup.Age{Stale: "no leader", LastChange: tt.last, LastResort: tt.lastResort}
 			}

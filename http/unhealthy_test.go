@@ -9,8 +9,7 @@ import (
 	"nactor/internal/auth/access/accesstest"
 )
 
-// Services without a healthy instance come first, then those with unhealthy ones; who may not read one is not
-// told of it.
+// Services without a healthy instance come first, then those with unhealthy ones.
 func TestTroubles(t *testing.T) {
 	r := start(t)
 	for _, instance := range []string{"fine&ip=1.1.1.1&healthy=true", "half&ip=1.1.1.1&healthy=true", "half&ip=1.1.1.2&healthy=false", "dead&ip=1.1.1.1&healthy=false"} {
@@ -49,9 +48,9 @@ func TestTroubles(t *testing.T) {
 	}
 }
 
-// Who may not read a service is not told of its troubles; administrators see who was refused what.
+// Unhealthy services are filtered by permission, and administrators can list denied requests.
 func TestTroublesNeedRights(t *testing.T) {
-	r, token := guarded(t, nil)
+	r, token := authRig(t, nil)
 	as := func(user string) string { return "Authorization: Bearer " + token(user) }
 	if a := r.send("POST", "/v1/ns/instance?port=80&ephemeral=false&serviceName=dead&ip=1.1.1.1&healthy=false", "", as(accesstest.Writer)); a.code != 200 {
 		t.Fatal(a)

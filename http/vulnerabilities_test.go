@@ -8,13 +8,13 @@ import (
 	"nactor/internal/auth/access/accesstest"
 )
 
-// What was wrong with Nacos, once or still, and must not be here. Those of the token's key are in
-// package auth, those of gRPC in package grpc, those of the ports between nodes in cluster/guard.
+// Past and present vulnerabilities of Nacos, which Nactor must not have. Those of the token key are
+// tested in package auth, of gRPC in package grpc, and of the inter-node ports in cluster/guard.
 func TestHoles(t *testing.T) {
 	const users = "/v1/auth/users?pageNo=1&pageSize=9"
 	for _, tt := range []struct {
 		hole, request string
-		user          string // who asks; "": nobody
+		user          string // the caller; "" for anonymous
 		headers       []string
 		code          int
 	}{
@@ -43,8 +43,8 @@ func TestHoles(t *testing.T) {
 		{"while one's own is allowed", "POST /v1/ns/instance?serviceName=MINE@@s&groupName=OTHER&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 200},
 		{"administration by a token in a cookie or any other header", "GET " + users, "", []string{"accessToken: {admin}", "Cookie: accessToken={admin}"}, 403},
 	} {
-		r, token := guarded(t, nil)
-		r.from = far
+		r, token := authRig(t, nil)
+		r.from = remoteAddr
 		for _, c := range []auth.Change{
 			auth.AddRole{Role: auth.Role{Name: "M", User: accesstest.Plain}},
 			auth.AddPermission{Permission: auth.Permission{Role: "M", Resource: "ns2:MINE:*", Action: "rw"}},
@@ -67,9 +67,9 @@ func TestHoles(t *testing.T) {
 	}
 }
 
-// Nacos refuses to change somebody else's password with 403, and changes it all the same.
+// Nacos responds 403 to a change of another user's password, but changes it anyway.
 func TestPasswordsOfOthers(t *testing.T) {
-	r, token := guarded(t, nil)
+	r, token := authRig(t, nil)
 	as := func(user string) string { return "Authorization: Bearer " + token(user) }
 	before := r.server.cfg.Access.Accounts()
 	if a := r.send("PUT", "/v1/auth/users?username=nacos&newPassword=hacked-by-me", "", as(accesstest.Reader)); a.code != 403 || r.server.cfg.Access.Accounts() != before {
@@ -84,8 +84,8 @@ func TestPasswordsOfOthers(t *testing.T) {
 }
 
 // Lists show services that the caller may read, and namespaces in which it may do anything.
-func TestListsShowNoMore(t *testing.T) {
-	r, token := guarded(t, nil)
+func TestListsAreFilteredByPermission(t *testing.T) {
+	r, token := authRig(t, nil)
 	admin := "Authorization: Bearer " + token(accesstest.Admin)
 	for _, target := range []string{"/v1/ns/instance?serviceName=a&ip=1.1.1.1&port=80", "/v1/ns/instance?serviceName=hidden&namespaceId=ns2&ip=1.1.1.1&port=80",
 		"/v1/console/namespaces?customNamespaceId=ns2&namespaceName=hidden"} {
