@@ -10,14 +10,14 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// Inspector looks into the actors of the cluster.
+// Inspector gives access to the state of the cluster's actors.
 type Inspector interface {
-	// Actors returns a page of the actors that match, sorted by identity, and how many match
-	// in all.
+	// Actors returns a page of the matching actors, sorted by identity, and the total number of
+	// matches.
 	Actors(ctx context.Context, q ActorQuery) (page []Actor, total int, err error)
-	// Actor describes one actor without activating it. Error kinds: naming.KindInvalid for an
-	// identity that is of no kind, naming.KindNotFound when there is no such actor,
-	// naming.KindUnavailable when it did not respond before ctx ended.
+	// Actor describes one actor without activating it. The error kind is naming.KindInvalid for a
+	// malformed identity, naming.KindNotFound if there is no such actor, and naming.KindUnavailable
+	// if it does not respond before ctx ends.
 	Actor(ctx context.Context, identity string) (ActorDetail, error)
 }
 
@@ -45,10 +45,10 @@ type Actor struct {
 	Mailbox    *int64  `json:"mailbox,omitempty"`
 	Handled    *uint64 `json:"handled,omitempty"`
 	Restarts   *uint64 `json:"restarts,omitempty"`
-	IdleMillis *int64  `json:"idleMillis,omitempty"` // since the last message; nil: none yet
+	IdleMillis *int64  `json:"idleMillis,omitempty"` // since the last message; nil if there was none
 }
 
-// ActorDetail is a row, and at most one of the parts that belong to a kind.
+// ActorDetail is an [Actor] with the details of its kind. At most one of the pointers is set.
 type ActorDetail struct {
 	Actor
 	*ServiceDetail
@@ -64,10 +64,10 @@ type ServiceDetail struct {
 	V2Instances        int    `json:"v2Instances"`
 	PendingDoubleWrite int    `json:"pendingDoubleWrite"`
 	LastBeatMillisAgo  *int64 `json:"lastBeatMillisAgo"`
-	*ServiceStates            // nil: not reported
+	*ServiceStates            // nil if not reported
 }
 
-// ServiceStates is a service in both data models. nil: that model does not have it.
+// ServiceStates is a service in both data models. A field is nil if that model lacks the service.
 type ServiceStates struct {
 	V1 *ServiceState `json:"v1"`
 	V2 *ServiceState `json:"v2"`
@@ -117,22 +117,22 @@ type ClientSubscription struct {
 type CoordinatorDetail struct {
 	Phase        switchover.Phase  `json:"phase"`
 	WaitsFor     []string          `json:"waitsFor"`
-	LastDecision *switchover.State `json:"lastDecision"` // nil: none yet
+	LastDecision *switchover.State `json:"lastDecision"` // nil before the first decision
 	Votes        []Vote            `json:"votes"`
 }
 
-// Vote is what the coordinator holds of one member.
+// Vote is the coordinator's record of one member.
 type Vote struct {
 	Node    string   `json:"node"`
 	Version string   `json:"version"`
 	Status  string   `json:"status"`
-	Ready   *bool    `json:"ready"`   // nil: it has not voted; a 1.X node never does
+	Ready   *bool    `json:"ready"`   // nil if it has not voted; a 1.X node never does
 	Epoch   *uint64  `json:"epoch"`   // of the last decision that it has applied
 	Age     *string  `json:"age"`     // of the vote
 	Reasons []string `json:"reasons"` // why it is not ready
 }
 
-// inspectTimeout bounds what an inspection may cost.
+// inspectTimeout limits the wait for other actors and nodes.
 const inspectTimeout = 2 * time.Second
 
 func (r *request) listActors() error {
@@ -182,7 +182,7 @@ func (r *request) actorDetail() error {
 	return r.result(a)
 }
 
-// result answers with v in the envelope of the core API.
+// result responds with v in the envelope of the core API.
 func (r *request) result(v any) error {
 	if r.enveloped {
 		return r.marshal(v)
@@ -194,11 +194,11 @@ func (r *request) result(v any) error {
 	}{200, nil, v})
 }
 
-// marshal answers with v as JSON, where reflection does no harm.
+// marshal responds with v as JSON. It uses reflection, so hot paths avoid it.
 func (r *request) marshal(v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("render an answer: %w", err)
+		return fmt.Errorf("encode the response: %w", err)
 	}
 	r.json(append(r.begin(), b...))
 	return nil
