@@ -62,7 +62,7 @@ func TestConfigurations(t *testing.T) {
 
 	// A text that is no YAML is published only by who insists, here for clients with a tag.
 	p.write("pool: 60\nttl: 1: 2")
-	p.sees("Line 2 is no YAML")
+	p.sees("Invalid YAML at line 2")
 	p.click("Publish…")
 	p.fill("Only for clients with this tag", "green")
 	p.click("Publish all the same")

@@ -109,7 +109,7 @@ func TestAdministration(t *testing.T) {
 		t.Error("the page shows a password")
 	}
 	p.click("Switches")
-	p.sees("Tell subscribers of changes at once")
+	p.sees("Push changes to subscribers")
 	p.click("Actors")
 	p.sees("No actors found.")
 	p.click("Sign out")

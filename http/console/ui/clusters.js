@@ -15,7 +15,7 @@ const checks = () => ({
 })
 
 export const Clusters = ({ of: key, list }) => html`<h2>${t('Clusters')}</h2>
-  <p class="quiet">${t('Persistent instances are checked by the server. Ephemeral ones tell themselves that they live.')}</p>
+  <p class="quiet">${t('The server checks the health of persistent instances. Ephemeral instances send heartbeats.')}</p>
   <${Table} label=${t('Clusters')} rows=${list} name=${c => c.name} columns=${[
     { head: t('Name'), cell: c => c.name },
     { head: t('Health check'), cell: c => html`<b>${c.healthChecker.type}</b>, ${checks()[c.healthChecker.type]?.(c)}` },
@@ -33,7 +33,7 @@ const edit = (key, c) => {
       { name: 'port', label: t('Port'), type: 'number', min: 1, max: 65535, optional: true, value: c.useIPPort4Check ? '' : c.defaultCheckPort, hint: t('Empty: the port of the instance'), when: checked },
       { name: 'path', label: t('Path'), value: old.path, optional: true, when: is('HTTP') },
       { name: 'headers', label: t('Headers'), value: old.headers, optional: true, hint: t('As in {example}', { example: 'Host:shop|X-Check:1' }), when: is('HTTP') },
-      { name: 'code', label: t('Status of a healthy one'), type: 'number', min: 100, max: 599, value: old.expectedResponseCode ?? 200, when: is('HTTP') },
+      { name: 'code', label: t('Expected status code'), type: 'number', min: 100, max: 599, value: old.expectedResponseCode ?? 200, when: is('HTTP') },
       { name: 'user', label: t('User'), value: old.user, when: is('MYSQL'), autocomplete: 'off' },
       { name: 'pwd', label: t('Password'), type: 'password', value: old.pwd, optional: true, when: is('MYSQL'), autocomplete: 'new-password' },
       { name: 'cmd', label: t('Command'), value: old.cmd ?? 'show global variables where variable_name=\'read_only\'', when: is('MYSQL') },

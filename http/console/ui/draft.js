@@ -18,8 +18,8 @@ export const publish = (key, { content, encryptedDataKey }, type, { betaIps, tag
 const check = async (type, content, format) => (await send('POST', `${path}/check`, { type, content, format })).data
 const checked = ['yaml', 'json', 'xml', 'properties', 'toml']
 
-const faultText = ({ line, reason }, format) => line ? t('Line {line} is no {format}: {why}', { line, format: format.toUpperCase(), why: said(reason) })
-  : t('This is no {format}: {why}', { format: format.toUpperCase(), why: said(reason) })
+const faultText = ({ line, reason }, format) => line ? t('Invalid {format} at line {line}: {why}', { line, format: format.toUpperCase(), why: said(reason) })
+  : t('Invalid {format}: {why}', { format: format.toUpperCase(), why: said(reason) })
 
 // Draft follows the server until somebody types.
 export class Draft extends Component {

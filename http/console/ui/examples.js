@@ -45,7 +45,7 @@ export const serviceExamples = (ns, group, name) => ({
       namespace: ${text(ns)}`,
   Java: s => `${java(s, ns)}
 NamingService services = NacosFactory.createNamingService(server);
-services.registerInstance(${text(name)}, ${text(group)}, "10.0.0.5", 8080);
+services.registerInstance(${text(name)}, ${text(group)}, "127.0.0.1", 8080);
 services.subscribe(${text(name)}, ${text(group)}, event -> System.out.println(((NamingEvent) event).getInstances()));`,
   Go: s => go(s, ns, `	"github.com/nacos-group/nacos-sdk-go/v2/model"
 `, `services, err := clients.NewNamingClient(server)

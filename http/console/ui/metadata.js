@@ -14,7 +14,7 @@ export function readMetadata(text) {
   try {
     of = JSON.parse(text || '{}')
   } catch (error) {
-    throw new Failure(t('The metadata is no JSON: {why}', { why: error.message }))
+    throw new Failure(t('Invalid JSON in metadata: {why}', { why: error.message }))
   }
   if (of === null || typeof of !== 'object' || Array.isArray(of) || Object.values(of).some(v => typeof v !== 'string')) {
     throw new Failure(t('The metadata must be an object whose values are texts in quotation marks.'))

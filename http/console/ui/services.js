@@ -32,7 +32,7 @@ export function view({ count, serviceList }, { ns, q, group, health, full }) {
 // example is a command that registers an instance in a namespace. The namespace is from the address of
 // the page: whoever made the link must not add a command of their own. URLSearchParams also escapes quotes.
 export function example(ns) {
-  const instance = new URLSearchParams({ serviceName: 'orders', ip: '10.0.0.5', port: 8080, ephemeral: false, ...ns && { namespaceId: ns } })
+  const instance = new URLSearchParams({ serviceName: 'orders', ip: '127.0.0.1', port: 8080, ephemeral: false, ...ns && { namespaceId: ns } })
   return `curl -X POST '${location.origin}${location.pathname}v1/ns/instance?${instance}'`
 }
 

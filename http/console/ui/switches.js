@@ -16,15 +16,15 @@ const onOff = () => [{ value: 'true', label: t('on') }, { value: 'false', label:
 
 // Those that have an effect: the name to set it by, what it does, the name that it is shown by.
 const switches = () => [
-  { entry: 'pushEnabled', text: t('Tell subscribers of changes at once'), options: onOff() },
+  { entry: 'pushEnabled', text: t('Push changes to subscribers'), options: onOff() },
   { entry: 'check', shown: 'healthCheckEnabled', text: t('Take instances out whose heartbeats or checks fail'), options: onOff() },
   { entry: 'healthCheckTimes', shown: 'checkTimes', text: t('Checks in a row that change the health of a persistent instance') },
-  { entry: 'clientBeatInterval', text: t('Time between the heartbeats of a client, in ms') },
+  { entry: 'clientBeatInterval', text: t('Client heartbeat interval (ms)') },
   { entry: 'lightBeatEnabled', text: t('Short heartbeats, without the data of the instance'), options: onOff() },
-  { entry: 'defaultInstanceEphemeral', text: t('Instances that do not say their kind are ephemeral'), options: onOff() },
+  { entry: 'defaultInstanceEphemeral', text: t('Instances are ephemeral by default'), options: onOff() },
   { entry: 'pushCacheMillis', shown: 'defaultPushCacheMillis', text: t('Time after which clients ask again, in ms') },
-  { entry: 'overriddenServerStatus', text: t('State of the servers, whatever they find themselves'), options: [
-    { value: 'null', label: t('as they find') }, ...['UP', 'READ_ONLY', 'WRITE_ONLY', 'DOWN'].map(s => ({ value: s, label: s }))] },
+  { entry: 'overriddenServerStatus', text: t('Server status override'), options: [
+    { value: 'null', label: t('no override') }, ...['UP', 'READ_ONLY', 'WRITE_ONLY', 'DOWN'].map(s => ({ value: s, label: s }))] },
 ]
 
 export function view(data) {
@@ -35,7 +35,7 @@ export function view(data) {
       { head: t('Value'), cell: s => s.options ? html`<${Badge} kind=${{ true: 'ok', false: 'warn' }[value(s)]}>${s.options.find(o => o.value === value(s))?.label ?? value(s)}<//>` : value(s) },
       { head: t('Actions'), cell: s => html`<button onClick=${() => change(s, value(s))}>${t('Change')}</button>` },
     ]} />
-    <p>${t('Double write is closed on the page of the upgrade.')} <a href=${link('upgrade')}>${t('Upgrade')}</a></p>`
+    <p>${t('To turn off double write, open Upgrade.')} <a href=${link('upgrade')}>${t('Upgrade')}</a></p>`
 }
 
 const change = (s, value) => ask({

@@ -23,7 +23,7 @@ export function troublesOf({ services, serviceCount, withoutHealthyCount, savesC
   const behind = nodes.filter(n => ['UP', 'STARTING'].includes(n.state) && n.extendInfo.problem), away = nodes.filter(n => n.state !== 'UP' && !behind.includes(n))
   return [
     ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot save changes: its database is away, or its disk is full. Its log has the reason.'), to: link('nodes') }],
-    ...away.map(n => ({ kind: 'bad', text: t('{node} is not there: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
+    ...away.map(n => ({ kind: 'bad', text: t('{node} is unavailable: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
     ...behind.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: said(n.extendInfo.problem), to: link('nodes') })),
     ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services without a healthy instance: {n}', { n: number(withoutHealthyCount) }), names: names(dead), to: all(dead, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(weak), to: all(weak, 'unhealthy') }] : [],
@@ -31,7 +31,7 @@ export function troublesOf({ services, serviceCount, withoutHealthyCount, savesC
   ]
 }
 
-const kinds = () => ({ bad: t('broken'), warn: t('weak') })
+const kinds = () => ({ bad: t('critical'), warn: t('warning') })
 
 export function Troubles({ of }) {
   const list = troublesOf(of)
@@ -39,5 +39,5 @@ export function Troubles({ of }) {
     ${list.length ? html`<ul>${list.map(x => html`<li key=${x.text}><${Badge} kind=${x.kind}>${kinds()[x.kind]}<//>
       <span>${x.text} ${x.names?.map((n, i) => html`${i > 0 && ', '}<a href=${n.to}>${n.text}</a>`)}</span>
       ${x.to && html`<a class="button" href=${x.to} aria-label="${t('Show')}: ${x.text}">${t('Show')}</a>`}</li>`)}</ul>`
-      : html`<p><${Badge} kind="ok">${t('all is well')}<//> ${t('All nodes are there, and all instances are healthy.')}</p>`}</section>`
+      : html`<p><${Badge} kind="ok">${t('all is well')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`}</section>`
 }
