@@ -58,7 +58,7 @@ func (all nodes) follow(owner string, ids ...string) {
 				t.Peers = append(t.Peers, replication.Peer{ID: id, Process: id + "1"})
 			}
 		}
-		all[self].Follow(t)
+		all[self].SetTopology(t)
 	}
 }
 
@@ -99,24 +99,24 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 // An idle node detects an unresponsive owner equally fast, wherever between two pings a command
 // arrives.
 func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
-	for phase := time.Duration(0); phase < 2*clock.Repeat; phase += clock.Repeat / 5 {
+	for phase := time.Duration(0); phase < 2*clock.RetryInterval; phase += clock.RetryInterval / 5 {
 		synctest.Test(t, func(t *testing.T) {
 			silent := make(chan time.Time, 1)
 			var a *actorstest.Node
 			var cut atomic.Bool
-			a = actorstest.Start(t, actors.Config{Silent: func(string, bool) { silent <- time.Now() }}, func(_, _ string, m proto.Message) {
+			a = actorstest.Start(t, actors.Config{OnUnresponsive: func(string, bool) { silent <- time.Now() }}, func(_, _ string, m proto.Message) {
 				if m, ok := m.(*actorpb.Changes); ok && !cut.Load() {
 					a.Inboxes()[replication.InboxMerged]("b", &actorpb.Merged{Process: m.Process, From: m.From, To: m.To})
 				}
 			})
-			a.Follow(actorstest.OwnedBy("b", "b"))
+			a.SetTopology(actorstest.OwnedBy("b", "b"))
 			time.Sleep(10*time.Second + phase)
 			cut.Store(true)
 			begun := time.Now()
 			if _, err := a.Do(t.Context(), key, naming.UpdateService{}); err == nil {
 				t.Error("a silent owner responded")
 			}
-			if d := (<-silent).Sub(begun); d > clock.Standstill+5*clock.MergedPause/2 {
+			if d := (<-silent).Sub(begun); d > clock.MaxStall+5*clock.AckDelay/2 {
 				t.Errorf("noticed after %v", d)
 			}
 		})
@@ -183,7 +183,7 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 					done <- err
 				}()
 				time.Sleep(20 * time.Millisecond)
-				held, _ := all["c"].Views.Held(key, in.Addr())
+				held, _ := all["c"].Views.Lookup(key, in.Addr())
 				all["a"].Views.Merge(key, []naming.Registration{held}, replica.FromOwner, nil) // with the changes for others
 				knows := func(id string) bool { return (all[id].Listed(key, in.Addr()) != nil) == tt.listed }
 				if !knows("a") || knows("b") {
@@ -215,13 +215,13 @@ func TestOverriddenInstanceStaysHidden(t *testing.T) {
 			}
 		}
 		do(naming.Register{Instance: instance(1, true)})
-		do(naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 2}})
+		do(naming.Update{Addr: addr, Ephemeral: true, Override: naming.Override{Weight: 2}})
 		time.Sleep(time.Second)
 		for _, n := range all {
-			n.Host.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			n.Host.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 		}
 
-		go do(naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 3}})
+		go do(naming.Update{Addr: addr, Ephemeral: true, Override: naming.Override{Weight: 3}})
 		for range 20 { // nobody puts off an answer that is waited for
 			time.Sleep(time.Millisecond)
 			for id, n := range all {
@@ -231,8 +231,8 @@ func TestOverriddenInstanceStaysHidden(t *testing.T) {
 			}
 		}
 		for id, n := range all {
-			if in := n.Listed(key, addr); in.Weight != 3 || len(n.Views.View(key).Overlays) > 0 {
-				t.Errorf("%s lists weight %v, and has the overlays %v", id, in.Weight, n.Views.View(key).Overlays)
+			if in := n.Listed(key, addr); in.Weight != 3 || len(n.Views.View(key).Overrides) > 0 {
+				t.Errorf("%s lists weight %v, and has the overlays %v", id, in.Weight, n.Views.View(key).Overrides)
 			}
 		}
 	})

@@ -20,19 +20,19 @@ import (
 func (s *Services) Inboxes() map[string]func(from string, message proto.Message) {
 	return map[string]func(string, proto.Message){
 		replication.InboxReplica: s.replicator.Receive, replication.InboxMerged: s.replicator.Receive,
-		forward.Inbox: s.Router.Receive, query.Inbox: s.Asker.Receive,
+		forward.Inbox: s.Router.Receive, query.Inbox: s.Querier.Receive,
 	}
 }
 
 // SetTopology applies a membership change. It must not be called concurrently.
-func (s *Services) Follow(t partitions.Topology) {
-	gained := s.Table.Follow(t)
-	s.replicator.Follow(t.Peers, gained)
+func (s *Services) SetTopology(t partitions.Topology) {
+	gained := s.Table.SetTopology(t)
+	s.replicator.SetPeers(t.Peers, gained)
 	present := map[string]bool{}
 	for _, p := range t.Peers {
 		present[p.ID] = true // including a suspect peer, which still waits for responses
 	}
-	s.Router.Follow(present)
+	s.Router.SetPeers(present)
 }
 
 // How often this node checks whether it has stalled, and how often it prunes tombstones.
@@ -54,9 +54,9 @@ func (s *Services) Run(ctx context.Context) {
 		case <-tick.C:
 			s.recoverFromStall()
 		case <-prune.C:
-			s.cfg.Views.Forget(s.Host.Rules().EmptyService)
+			s.cfg.Views.Prune(s.Host.Rules().EmptyServiceTTL)
 			if s.memberUnreachable() {
-				s.Host.MemberAway()
+				s.Host.MarkMemberUnreachable()
 			}
 		case <-s.stale.wake:
 			for key := range s.stale.take() {
@@ -67,7 +67,7 @@ func (s *Services) Run(ctx context.Context) {
 		case <-ctx.Done():
 			wg.Wait()
 			s.Table.Stop()
-			s.Asker.Stop()
+			s.Querier.Stop()
 			return
 		}
 	}
@@ -80,7 +80,7 @@ func (s *Services) memberUnreachable() bool {
 	}
 	peers := s.Table.Topology().Peers
 	return slices.ContainsFunc(s.cfg.Members(), func(id string) bool {
-		return id != s.cfg.Self && !slices.ContainsFunc(peers, func(p replication.Peer) bool { return p.ID == id && !p.Doubted })
+		return id != s.cfg.Self && !slices.ContainsFunc(peers, func(p replication.Peer) bool { return p.ID == id && !p.Suspect })
 	})
 }
 
@@ -89,16 +89,16 @@ func (s *Services) memberUnreachable() bool {
 // out, and may have sent newer ones through another node.
 
 // stalled reports whether this node has stalled and not yet rejoined.
-func (s *Services) stalled() bool { return s.steady != nil && s.steady.Stood() > 0 }
+func (s *Services) stalled() bool { return s.steady != nil && s.steady.Stalled() > 0 }
 
 // recoverFromStall makes a node that has stalled rejoin the cluster.
 func (s *Services) recoverFromStall() {
 	if !s.stalled() {
 		return
 	}
-	d := s.steady.Stood()
+	d := s.steady.Stalled()
 	if !s.rejoining {
-		s.rejoining = s.cfg.Stood != nil && s.cfg.Stood(d)
+		s.rejoining = s.cfg.OnStall != nil && s.cfg.OnStall(d)
 	}
 	if s.rejoining && (s.Table.Owned() > 0 || s.Table.Leaving()) {
 		return
@@ -108,8 +108,8 @@ func (s *Services) recoverFromStall() {
 	}
 	s.rejoining = false
 	s.replicator.Exchange()
-	s.steady.Revive()
-	s.Table.Tell()
+	s.steady.ClearStall()
+	s.Table.Notify()
 }
 
 // AwaitSync waits until this node has synced with every node that owners returns. owners is called
@@ -122,7 +122,7 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 		}
 		ids, known := owners()
 		for _, id := range ids {
-			if !s.replicator.Told(id) {
+			if !s.replicator.SyncedWith(id) {
 				return false
 			}
 		}
@@ -131,7 +131,7 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 }
 
 // AwaitOwnership waits until this node owns partitions.
-func (s *Services) AwaitOpen(ctx context.Context) error {
+func (s *Services) AwaitOwnership(ctx context.Context) error {
 	return s.Table.Await(ctx, func() bool { return s.Table.Owned() > 0 })
 }
 
@@ -155,4 +155,4 @@ func (s *Services) AwaitReleased(ctx context.Context) error {
 
 // Synced reports whether this node is up to date on the services that it owns, and has handed over
 // all others.
-func (s *Services) Settled() bool { return s.replicator.Settled() && !s.Table.Leaving() }
+func (s *Services) Synced() bool { return s.replicator.Synced() && !s.Table.Leaving() }

@@ -49,7 +49,7 @@ type Config struct {
 	Self   string         // id of this node
 
 	// InitialLayout applies until SetLayout is called.
-	Begin naming.Layout
+	InitialLayout naming.Layout
 	// Saved returns the stored records of a service.
 	Saved func(naming.Key) (naming.Saved, bool)
 
@@ -63,20 +63,20 @@ type Config struct {
 	Members func() []string
 	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
 	// not block, and may be nil.
-	Silent func(id string, unresponsive bool)
+	OnUnresponsive func(id string, unresponsive bool)
 	// OnStall is called when this node has stalled (see [clock.Steady]) for so long that others may
 	// have taken over. It returns true if the node will release its partitions, through a prompt
 	// membership change, and rejoin. It must not block, and may be nil.
-	Stood func(time.Duration) bool
+	OnStall func(time.Duration) bool
 }
 
 // Services wires together a node's components for service discovery. It gives access to all
 // services, whichever node owns them.
 type Services struct {
-	Host   *service.Host     // hosts the services that this node owns
-	Router *forward.Router   // routes commands to the owner of a service
-	Asker  *query.Asker      // queries other nodes about services and actors
-	Table  *partitions.Table // maps partitions to owners
+	Host    *service.Host     // hosts the services that this node owns
+	Router  *forward.Router   // routes commands to the owner of a service
+	Querier *query.Querier    // queries other nodes about services and actors
+	Table   *partitions.Table // maps partitions to owners
 
 	cfg        Config
 	time       *clock.Cluster
@@ -107,20 +107,20 @@ func NewServices(cfg Config) *Services {
 	s.Table = partitions.NewTable(cfg.Self, s.Host)
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send, Owner: s.Table.Owner, Self: cfg.Self,
-		Changed: s.Host.Changed, Silent: cfg.Silent,
-	}, s.Table.Tell)
+		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive,
+	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
-		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, Judges: s.canCheckHealth,
-		Health: cfg.Health, Owns: s.owns, Present: s.Table.Present, Forward: s.forward, Alone: standalone,
+		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, CanCheckHealth: s.canCheckHealth,
+		Health: cfg.Health, Owns: s.owns, ProcessAlive: s.Table.ProcessAlive, Forward: s.forward, Standalone: standalone,
 	})
-	s.Host.Relayout(cfg.Begin)
+	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stood: s.stalled,
+		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stalled: s.stalled,
 	})
-	s.Asker = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
+	s.Querier = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
 	if standalone {
-		s.Table.Alone()
+		s.Table.SetStandalone()
 	}
 	return s
 }
@@ -130,12 +130,12 @@ func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) ==
 // canCheckHealth reports whether this node may time out a service's instances. Services are handed
 // over one by one, so some are still hosted here when their heartbeats already go to another node.
 func (s *Services) canCheckHealth(key naming.Key) bool {
-	return s.Owner(key) == s.cfg.Self && s.replicator.Settled() && !s.stalled()
+	return s.Owner(key) == s.cfg.Self && s.replicator.Synced() && !s.stalled()
 }
 
 // forward sends heartbeats to the next owner of a service that leaves this node. Heartbeats
 // received before a stall are stale, and are dropped.
-func (s *Services) forward(key naming.Key, beats []service.Heard) {
+func (s *Services) forward(key naming.Key, beats []service.Heartbeat) {
 	if !s.stalled() {
 		s.Router.Forward(key, beats)
 	}
@@ -161,13 +161,13 @@ func (s *Services) Census() service.Census {
 // Stats holds counters since startup, for metrics.
 type Stats struct {
 	service.Stats
-	Alone        uint64 // changes acknowledged with fewer copies than configured
-	BeatsDropped uint64 // heartbeats not forwarded because the queue was full
+	UnderReplicated uint64 // changes acknowledged with fewer copies than configured
+	BeatsDropped    uint64 // heartbeats not forwarded because the queue was full
 }
 
 // Stats returns the current counters.
 func (s *Services) Stats() Stats {
-	return Stats{Stats: s.Host.Stats(), Alone: s.replicator.Alone(), BeatsDropped: s.Router.Dropped()}
+	return Stats{Stats: s.Host.Stats(), UnderReplicated: s.replicator.UnderReplicated(), BeatsDropped: s.Router.Dropped()}
 }
 
 // Load loads the stored services into the replica at startup. It activates no service: the owner

@@ -36,7 +36,7 @@ func TestConformance(t *testing.T) {
 	for layout, model := range map[naming.Layout]namingtest.Model{{Serves: naming.V1}: namingtest.V1, {Serves: naming.V2}: namingtest.V2} {
 		t.Run(layout.Serves.String(), func(t *testing.T) {
 			m := &movable{Clock: clock.New()}
-			n := actorstest.Start(t, actors.Config{Begin: layout, Clock: m}, nil)
+			n := actorstest.Start(t, actors.Config{InitialLayout: layout, Clock: m}, nil)
 			advance := func(d time.Duration) {
 				m.ahead.Add(int64(d))
 				_, active := n.Host.List("", math.MaxInt)
@@ -98,7 +98,7 @@ func (stuck) Commit([]naming.Record, func(error)) {}
 func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := actorstest.Start(t, actors.Config{Store: stuck{}}, func(string, string, proto.Message) {})
-		n.Follow(actorstest.OwnedBy("a"))
+		n.SetTopology(actorstest.OwnedBy("a"))
 		time.Sleep(5 * time.Second)
 		in := instance(1, true)
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: in}); err != nil {
@@ -106,7 +106,7 @@ func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 		}
 		go n.Do(t.Context(), key, naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
-		n.Follow(actorstest.OwnedBy("b", "b"))
+		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		time.Sleep(naming.DefaultBeatTimeout + time.Second)
 		if held := n.Listed(key, in.Addr()); held == nil || !held.Healthy {
 			t.Errorf("it is shown as %v", held)

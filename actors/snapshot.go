@@ -21,12 +21,12 @@ import (
 // ephemeral instances, and lists them again for one timeout.
 
 // WriteSnapshot writes all ephemeral instances.
-func (s *Services) Remember(w io.Writer) error { return s.writeSnapshot(w, true) }
+func (s *Services) WriteSnapshot(w io.Writer) error { return s.writeSnapshot(w, true) }
 
 // WriteChanges writes a delta to append to the previous output: the ephemeral instances, and the
 // tombstones, of the services that have changed since. After an error, only
 // [Services.WriteSnapshot] recovers what was lost.
-func (s *Services) RememberChanges(w io.Writer) error { return s.writeSnapshot(w, false) }
+func (s *Services) WriteChanges(w io.Writer) error { return s.writeSnapshot(w, false) }
 
 func (s *Services) writeSnapshot(w io.Writer, full bool) error {
 	now := s.cfg.Clock.Now()
@@ -48,7 +48,7 @@ func (s *Services) writeSnapshot(w io.Writer, full bool) error {
 
 // ReadSnapshot restores what [Services.WriteSnapshot] wrote, and returns the number of services.
 // Their instances do not time out before [Services.Resume].
-func (s *Services) Recall(src io.Reader) (int, error) {
+func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 	in := bufio.NewReader(src)
 	var entry bytes.Buffer
 	for n := 0; ; n++ {
@@ -70,7 +70,7 @@ func (s *Services) Recall(src io.Reader) (int, error) {
 				r.Instance.Client = &naming.Client{ID: c.ID}
 			}
 		}
-		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Date)
+		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Timestamp)
 	}
 }
 

@@ -28,7 +28,7 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 		}
 		var file bytes.Buffer
 		remember := func() {
-			if err := before.RememberChanges(&file); err != nil {
+			if err := before.WriteChanges(&file); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -42,13 +42,13 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 			t.Error("what has not changed is written again")
 		}
 		var whole bytes.Buffer
-		if err := before.Remember(&whole); err != nil || whole.Len() >= size/2 {
+		if err := before.WriteSnapshot(&whole); err != nil || whole.Len() >= size/2 {
 			t.Errorf("all of it takes %d bytes, beside %d with what has ended: %v", whole.Len(), size, err)
 		}
 		torn := bytes.NewReader(file.Bytes()[:file.Len()-1])
 
 		after := actorstest.Start(t, actors.Config{}, nil)
-		if n, err := after.Recall(&file); n != 2 || err != nil {
+		if n, err := after.ReadSnapshot(&file); n != 2 || err != nil {
 			t.Fatal(n, err)
 		}
 		time.Sleep(2 * naming.DefaultDeleteTimeout) // a large registry takes long to read, and no client is heard meanwhile
@@ -70,7 +70,7 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 			t.Error("after 35 s not only the instance whose client is there is listed")
 		}
 
-		if n, err := actorstest.Start(t, actors.Config{}, nil).Recall(torn); n != 1 || err == nil {
+		if n, err := actorstest.Start(t, actors.Config{}, nil).ReadSnapshot(torn); n != 1 || err == nil {
 			t.Errorf("a torn file: %d services, %v", n, err)
 		}
 	})
@@ -95,7 +95,7 @@ func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 			if err := write(&file); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := after.Recall(&file); got != want || err != nil {
+			if got, err := after.ReadSnapshot(&file); got != want || err != nil {
 				t.Errorf("%d services are written, want %d: %v", got, want, err)
 			}
 			if got, want := after.Views.Counts(), n.Views.Counts(); got != want {
@@ -103,12 +103,12 @@ func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 			}
 		}
 		register(services, 1)
-		writes(n.Remember, services)
+		writes(n.WriteSnapshot, services)
 		register(10, 2)
-		writes(n.RememberChanges, 10)
+		writes(n.WriteChanges, 10)
 		register(20, 3)
-		writes(n.Remember, services)
-		writes(n.RememberChanges, 0)
+		writes(n.WriteSnapshot, services)
+		writes(n.WriteChanges, 0)
 	})
 }
 
@@ -133,17 +133,17 @@ func TestChangesAddUp(t *testing.T) {
 				}
 				time.Sleep(time.Duration(random.IntN(5000)) * time.Millisecond)
 				synctest.Wait()
-				if err := before.RememberChanges(&file); err != nil {
+				if err := before.WriteChanges(&file); err != nil {
 					t.Fatal(err)
 				}
 			}
 			after := actorstest.Start(t, actors.Config{}, nil)
-			if _, err := after.Recall(&file); err != nil {
+			if _, err := after.ReadSnapshot(&file); err != nil {
 				t.Fatal(err)
 			}
 			for i := range services {
-				if p := named(i).Partition(); after.Views.Sum(p) != before.Views.Sum(p) {
-					t.Errorf("seed %d: %v is listed again, want %v", seed, after.Views.Known(p), before.Views.Known(p))
+				if p := named(i).Partition(); after.Views.Checksum(p) != before.Views.Checksum(p) {
+					t.Errorf("seed %d: %v is listed again, want %v", seed, after.Views.Registrations(p), before.Views.Registrations(p))
 				}
 			}
 		})

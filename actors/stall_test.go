@@ -38,7 +38,7 @@ func TestStall(t *testing.T) {
 		}()
 		told := make(chan time.Duration, 1)
 		var taken, passed atomic.Int64
-		n := actorstest.Start(t, actors.Config{Clock: steady, Stood: func(d time.Duration) bool { told <- d; return true }}, func(_, _ string, m proto.Message) {
+		n := actorstest.Start(t, actors.Config{Clock: steady, OnStall: func(d time.Duration) bool { told <- d; return true }}, func(_, _ string, m proto.Message) {
 			switch m := m.(type) {
 			case *actorpb.BeatsTaken:
 				taken.Add(1)
@@ -46,7 +46,7 @@ func TestStall(t *testing.T) {
 				passed.Add(int64(len(m.Services)))
 			}
 		})
-		n.Follow(actorstest.OwnedBy("a", "b"))
+		n.SetTopology(actorstest.OwnedBy("a", "b"))
 		time.Sleep(time.Second)
 		in := instance(1, true)
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: in}); err != nil {
@@ -76,7 +76,7 @@ func TestStall(t *testing.T) {
 		if n.AwaitSync(soon, others) == nil {
 			t.Error("it is in sync before it has given up what it owned")
 		}
-		n.Follow(actorstest.OwnedBy("b", "b"))
+		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		if err := n.AwaitSync(t.Context(), others); err != nil {
 			t.Error(err)
 		}
@@ -93,12 +93,12 @@ func TestStall(t *testing.T) {
 func TestShortStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine := &movable{Clock: clock.New()}
-		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(machine), Stood: func(time.Duration) bool {
+		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(machine), OnStall: func(time.Duration) bool {
 			t.Error("it joins anew")
 			return false
 		}}, func(string, string, proto.Message) {})
-		n.Follow(actorstest.OwnedBy("a"))
-		machine.ahead.Add(int64(clock.Standstill - clock.ObserveEvery))
+		n.SetTopology(actorstest.OwnedBy("a"))
+		machine.ahead.Add(int64(clock.MaxStall - clock.ObserveEvery))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 			t.Error(err)
 		}

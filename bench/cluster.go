@@ -56,7 +56,7 @@ func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 		return err
 	}
 	defer single.killAll()
-	fleet := Fleet{Services: o.Services, Instances: o.Instances, Prefix: "bench", Patient: true}
+	fleet := Fleet{Services: o.Services, Instances: o.Instances, Prefix: "bench", LongTTL: true}
 	t := runner{Options: o, fleet: fleet, out: out, progress: progress}
 	for _, g := range []*localCluster{double, single} {
 		begin := time.Now()

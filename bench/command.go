@@ -105,7 +105,7 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 		return err
 	}
 	t := runner{Options: o, out: out, progress: progress,
-		fleet: Fleet{Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()), Persistent: o.Persistent, Patient: true}}
+		fleet: Fleet{Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()), Persistent: o.Persistent, LongTTL: true}}
 	scenarios := t.scenarios()
 	if len(scenarios) == 0 {
 		return fmt.Errorf("no request name contains %q: run without --only to see the names", o.Only)

@@ -17,7 +17,7 @@ import (
 // Load is one kind of request, sent over a number of connections.
 type Load struct {
 	Addr        string
-	Also        []string // more nodes; the connections are spread evenly
+	ExtraAddrs  []string // more nodes; the connections are spread evenly
 	Connections int
 	// Request returns the i-th request in wire format. It must be safe for concurrent use. The
 	// returned bytes are not modified.
@@ -57,8 +57,8 @@ func (l Load) Run(ctx context.Context) (Outcome, error) {
 	conns := make([]net.Conn, l.Connections)
 	for i := range conns {
 		addr := l.Addr
-		if n := i % (1 + len(l.Also)); n > 0 {
-			addr = l.Also[n-1]
+		if n := i % (1 + len(l.ExtraAddrs)); n > 0 {
+			addr = l.ExtraAddrs[n-1]
 		}
 		c, err := net.DialTimeout("tcp", addr, dialTimeout)
 		if err != nil {

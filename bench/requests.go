@@ -10,7 +10,7 @@ type Fleet struct {
 	Services, Instances int // Instances is per service
 	Prefix              string
 	Persistent          bool
-	Patient             bool // instances stay healthy for an hour without heartbeats
+	LongTTL             bool // instances stay healthy for an hour without heartbeats
 }
 
 // Size returns the total number of instances.
@@ -42,7 +42,7 @@ func formRequest(method, path, body string) []byte {
 func (f Fleet) Register(i int) []byte {
 	service, ip, port := f.address(i)
 	metadata := "{}"
-	if f.Patient {
+	if f.LongTTL {
 		metadata = `{"preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"}`
 	}
 	body := url.Values{

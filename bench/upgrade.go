@@ -74,7 +74,7 @@ func runUpgrade(ctx context.Context, o upgradeOptions, out, progress io.Writer) 
 		if part.services == 0 {
 			continue
 		}
-		t := &runner{Options: o.Options, fleet: Fleet{Services: part.services, Instances: o.Instances, Prefix: "bench", Patient: true}, out: out, progress: progress}
+		t := &runner{Options: o.Options, fleet: Fleet{Services: part.services, Instances: o.Instances, Prefix: "bench", LongTTL: true}, out: out, progress: progress}
 		t.Services = part.services
 		err := part.run(ctx, home, t)
 		if ctx.Err() != nil {

@@ -27,7 +27,7 @@ func TestClustersDoNotMerge(t *testing.T) {
 	} {
 		var all []*Member
 		for i, c := range strings.Split(tt.nodes, "") {
-			m := &Member{ID: string(rune('0' + i)), Host: "h", HTTPPort: 1 + i, RemotePort: 2, RaftPort: 3, SerfPort: 4, Speaks: protocol.Spoken(), State: Joining}
+			m := &Member{ID: string(rune('0' + i)), Host: "h", HTTPPort: 1 + i, RemotePort: 2, RaftPort: 3, SerfPort: 4, Protocols: protocol.Supported(), State: Joining}
 			if m.Cluster = strings.Trim(strings.ToLower(c), "-"); c != strings.ToLower(c) {
 				m.State = Ready
 			}
@@ -37,9 +37,9 @@ func TestClustersDoNotMerge(t *testing.T) {
 		}
 		ms, sees := newMembers(all, all[tt.self].ID), ""
 		for _, m := range ms.All() {
-			sees += map[Status]string{Alive: ".", Apart: "x"}[m.Status]
+			sees += map[Status]string{Alive: ".", Incompatible: "x"}[m.Status]
 		}
-		if why := ms.Apart(all[tt.self].ID); sees != tt.sees || strings.Contains(why, "--replace-node") != tt.excluded {
+		if why := ms.Incompatibility(all[tt.self].ID); sees != tt.sees || strings.Contains(why, "--replace-node") != tt.excluded {
 			t.Errorf("%+v: sees %s; %q", tt, sees, why)
 		}
 	}

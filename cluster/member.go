@@ -17,11 +17,11 @@ type Status string
 
 // The values of Status.
 const (
-	Alive   Status = "alive"
-	Suspect Status = "suspect" // alive in gossip, but refuses connections or does not acknowledge messages
-	Failed  Status = "failed"  // did not respond to probes
-	Left    Status = "left"    // left gracefully
-	Apart   Status = "apart"   // alive, but shares no protocol version with this node or holds another cluster's data; no messages are exchanged
+	Alive        Status = "alive"
+	Suspect      Status = "suspect" // alive in gossip, but refuses connections or does not acknowledge messages
+	Failed       Status = "failed"  // did not respond to probes
+	Left         Status = "left"    // left gracefully
+	Incompatible Status = "apart"   // alive, but shares no protocol version with this node or holds another cluster's data; no messages are exchanged
 )
 
 // State is the lifecycle state that a member announces.
@@ -43,21 +43,21 @@ type Member struct {
 
 	RemotePort, RaftPort, SerfPort int
 
-	Version string // the Nacos version that it reports
-	Release string // the Nactor release; "" before 0.2.0, which began to report it
-	Speaks  protocol.Range
-	State   State
-	Ready   *bool  // Nacos's readyToUpgrade; nil if not reported
-	Settled bool   // its store has been in a cluster that had a leader
-	Closed  bool   // it knows that double write is closed, so 1.X nodes are rejected
-	Removed string // id of a node that is still running although it was permanently removed
-	Cluster string // id of the cluster whose data it holds; "" if it has none yet or runs an older release
-	Full    bool   // its store rejects writes: its disk is full, or its data was deleted
-	Behind  bool   // its store lacks changes that other nodes have
+	Version           string // the Nacos version that it reports
+	Release           string // the Nactor release; "" before 0.2.0, which began to report it
+	Protocols         protocol.Range
+	State             State
+	ReadyToUpgrade    *bool  // Nacos's readyToUpgrade; nil if not reported
+	Bootstrapped      bool   // its store has been in a cluster that had a leader
+	DoubleWriteClosed bool   // it knows that double write is closed, so 1.X nodes are rejected
+	Removed           string // id of a node that is still running although it was permanently removed
+	Cluster           string // id of the cluster whose data it holds; "" if it has none yet or runs an older release
+	Full              bool   // its store rejects writes: its disk is full, or its data was deleted
+	Behind            bool   // its store lacks changes that other nodes have
 	// Leaderless is set if it has no contact with the raft leader. Older releases never set it.
 	Leaderless bool
 	Status     Status
-	Seen       time.Time // when it was last alive; zero if this node has never seen it alive
+	LastSeen   time.Time // when it was last alive; zero if this node has never seen it alive
 	startID    uint64    // orders the runs of a node; see nextStartID
 }
 
@@ -134,13 +134,13 @@ func (m *Member) tags() map[string]string {
 	if m.Release != "" {
 		t[tagRelease] = m.Release[:min(len(m.Release), maxRelease)]
 	}
-	if m.Speaks != protocol.Untold {
-		t[tagProtocols] = m.Speaks.String()
+	if m.Protocols != protocol.Legacy {
+		t[tagProtocols] = m.Protocols.String()
 	}
-	if m.Settled {
+	if m.Bootstrapped {
 		t[tagBootstrapped] = "1"
 	}
-	if m.Closed {
+	if m.DoubleWriteClosed {
 		t[tagDoubleWriteClosed] = "1"
 	}
 	if m.Removed != "" {
@@ -158,8 +158,8 @@ func (m *Member) tags() map[string]string {
 	if m.Leaderless {
 		t[tagLeaderless] = "1"
 	}
-	if m.Ready != nil {
-		t[tagReadyToUpgrade] = strconv.FormatBool(*m.Ready)
+	if m.ReadyToUpgrade != nil {
+		t[tagReadyToUpgrade] = strconv.FormatBool(*m.ReadyToUpgrade)
 	}
 	return t
 }
@@ -167,7 +167,7 @@ func (m *Member) tags() map[string]string {
 // parseMember decodes a member's serf tags. It returns false if they are not those of a Nactor
 // node.
 func parseMember(process string, t map[string]string) (*Member, bool) {
-	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Speaks: protocol.Parse(t[tagProtocols]), State: State(t[tagState]), Settled: t[tagBootstrapped] == "1", Closed: t[tagDoubleWriteClosed] == "1", Removed: t[tagRemoved],
+	m := &Member{ID: t[tagID], Process: process, Host: t[tagHost], Version: t[tagVersion], Protocols: protocol.Parse(t[tagProtocols]), State: State(t[tagState]), Bootstrapped: t[tagBootstrapped] == "1", DoubleWriteClosed: t[tagDoubleWriteClosed] == "1", Removed: t[tagRemoved],
 		Release: t[tagRelease], Cluster: t[tagCluster], Full: t[tagFull] == "1", Behind: t[tagBehind] == "1", Leaderless: t[tagLeaderless] == "1"}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
@@ -179,7 +179,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
 	m.startID = startID
 	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
-		m.Ready = &ready
+		m.ReadyToUpgrade = &ready
 	}
 	return m, ok && err == nil
 }
@@ -209,17 +209,17 @@ func newMembers(all []*Member, self string) *Members {
 	present := map[string]protocol.Node{}
 	for _, m := range ms.byID {
 		if m.Present() {
-			present[m.ID] = protocol.Node{Speaks: m.Speaks, Serves: m.State != Joining}
+			present[m.ID] = protocol.Node{Protocols: m.Protocols, Serving: m.State != Joining}
 		}
 	}
-	ms.protocol, ms.incompatible = protocol.Agree(present)
+	ms.protocol, ms.incompatible = protocol.Negotiate(present)
 	ms.separateClusters()
 	local := ms.byID[self]
 	var ready []string
 	for id, m := range ms.byID {
 		if m.Present() && ((ms.incompatible[id] == "") != (ms.incompatible[self] == "") || local != nil && local.foreign(m)) {
 			marked := *m
-			marked.Status = Apart
+			marked.Status = Incompatible
 			m = &marked
 			ms.byID[id] = m
 		}
@@ -250,7 +250,9 @@ func (m *Member) supersedes(old *Member) bool {
 }
 
 // Present reports whether gossip believes the process to be alive.
-func (m *Member) Present() bool { return m.Status == Alive || m.Status == Suspect || m.Status == Apart }
+func (m *Member) Present() bool {
+	return m.Status == Alive || m.Status == Suspect || m.Status == Incompatible
+}
 
 // All returns every known node. Do not modify.
 func (ms *Members) All() []*Member { return ms.list }
@@ -272,7 +274,7 @@ func (ms *Members) At(addr string) *Member {
 
 // Healthier returns a serving node whose store is in better shape than that of the given member, or
 // nil.
-func (ms *Members) Fitter(than *Member) *Member {
+func (ms *Members) Healthier(than *Member) *Member {
 	for _, m := range ms.list {
 		if m.Up() && m.State == Ready && m.healthier(than) {
 			return m
@@ -306,7 +308,7 @@ func (ms *Members) WithLeader(self string, voters []string) []*Member {
 // Duplicate returns the live process that has this node's id and takes precedence because it
 // started first, or nil. If there is one, this process may be running from a copy of its home
 // directory.
-func (ms *Members) Rival() *Member { return ms.duplicate }
+func (ms *Members) Duplicate() *Member { return ms.duplicate }
 
 // Protocol returns the protocol version that the cluster currently uses; see package protocol. It
 // can drop at any time, since an older node may join.
@@ -314,7 +316,7 @@ func (ms *Members) Protocol() int { return ms.protocol }
 
 // Incompatibility explains why the node with an id cannot join the cluster, and what to do about
 // it. It returns "" if the node is compatible.
-func (ms *Members) Apart(id string) string {
+func (ms *Members) Incompatibility(id string) string {
 	m, other := ms.byID[id], ms.byID[ms.incompatible[id]]
 	if other == nil {
 		return ""
@@ -325,7 +327,7 @@ func (ms *Members) Apart(id string) string {
 			m.Addr(), m.Cluster, other.Addr(), other.Cluster)
 	}
 	return fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: they need a common version to form a cluster. "+
-		"Run a release on %s that supports one of the other nodes' versions", m.Addr(), m.Speaks, other.Addr(), other.Speaks, m.Addr())
+		"Run a release on %s that supports one of the other nodes' versions", m.Addr(), m.Protocols, other.Addr(), other.Protocols, m.Addr())
 }
 
 // Ring returns the assignment of partitions to nodes.

@@ -44,9 +44,9 @@ func TestLastSeen(t *testing.T) {
 		{"a-3", Failed, time.Time{}},
 	} {
 		m := &Member{ID: "a", Process: step.process, Status: step.status}
-		m.Seen = lastSeen(known, m, at(i))
-		if !m.Seen.Equal(step.want) {
-			t.Errorf("step %d: %v, want %v", i, m.Seen, step.want)
+		m.LastSeen = lastSeen(known, m, at(i))
+		if !m.LastSeen.Equal(step.want) {
+			t.Errorf("step %d: %v, want %v", i, m.LastSeen, step.want)
 		}
 		known = newMembers([]*Member{m}, "")
 	}
@@ -56,7 +56,7 @@ func TestLastSeen(t *testing.T) {
 // may be alive.
 func TestProtocol(t *testing.T) {
 	member := func(id string, versions protocol.Range, status Status) *Member {
-		m := &Member{ID: id, Host: "10.0.0.1", HTTPPort: 1, RemotePort: 2, RaftPort: 3, SerfPort: 4, Speaks: versions, State: Ready}
+		m := &Member{ID: id, Host: "10.0.0.1", HTTPPort: 1, RemotePort: 2, RaftPort: 3, SerfPort: 4, Protocols: versions, State: Ready}
 		got, ok := parseMember(id, m.tags())
 		if !ok {
 			t.Fatalf("cannot parse %v", m.tags())
@@ -72,7 +72,7 @@ func TestProtocol(t *testing.T) {
 		}
 	}
 	// A node of a much later release starts. Each side marks the other as incompatible.
-	for self, want := range map[string][]Status{"a": {Alive, Alive, Apart}, "c": {Apart, Apart, Alive}} {
+	for self, want := range map[string][]Status{"a": {Alive, Alive, Incompatible}, "c": {Incompatible, Incompatible, Alive}} {
 		joins := member("c", later, Alive)
 		joins.State = Joining
 		ms := newMembers([]*Member{member("a", today, Alive), member("b", today, Alive), joins}, self)
@@ -80,8 +80,8 @@ func TestProtocol(t *testing.T) {
 		for _, id := range []string{"a", "b", "c"} {
 			got = append(got, ms.Find(id).Status)
 		}
-		if !slices.Equal(got, want) || ms.Apart("a") != "" || !strings.HasPrefix(ms.Apart("c"), "10.0.0.1:1 speaks protocol versions 3-3 and 10.0.0.1:1 speaks 1-2") {
-			t.Errorf("node %s sees %v, want %v; %q", self, got, want, ms.Apart("c"))
+		if !slices.Equal(got, want) || ms.Incompatibility("a") != "" || !strings.HasPrefix(ms.Incompatibility("c"), "10.0.0.1:1 speaks protocol versions 3-3 and 10.0.0.1:1 speaks 1-2") {
+			t.Errorf("node %s sees %v, want %v; %q", self, got, want, ms.Incompatibility("c"))
 		}
 		if owners := ms.Ring().Owners(); slices.Contains(owners, "c") || self == "c" && len(owners) > 0 {
 			t.Errorf("node %s believes that %v own services", self, owners)

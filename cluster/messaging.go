@@ -50,7 +50,7 @@ func (c *Cluster) Send(to, name string, message proto.Message) {
 		return
 	}
 	m := ms.Members().Find(to)
-	if m == nil || m.Status == Left || m.Status == Apart {
+	if m == nil || m.Status == Left || m.Status == Incompatible {
 		return
 	}
 	// Send even to a member that is believed dead: it may only have stalled, and be waiting for a
@@ -69,9 +69,9 @@ func (c *Cluster) Protocol() int {
 
 // SetUnresponsive reports to the membership whether a node acknowledges messages; see
 // [Membership.SetUnresponsive].
-func (c *Cluster) Doubt(id string, unresponsive bool) {
+func (c *Cluster) SetUnresponsive(id string, unresponsive bool) {
 	if ms := c.Membership(); ms != nil {
-		ms.Doubt(id, unresponsive)
+		ms.SetUnresponsive(id, unresponsive)
 	}
 }
 

@@ -109,13 +109,13 @@ func TestHealthier(t *testing.T) {
 	for i, a := range order {
 		a.Status, a.State = Alive, Ready
 		for j, b := range order {
-			if got := newMembers([]*Member{a}, "").Fitter(b) != nil; got != (i < j) {
+			if got := newMembers([]*Member{a}, "").Healthier(b) != nil; got != (i < j) {
 				t.Errorf("%s is healthier than %s: %v", a.ID, b.ID, got)
 			}
 		}
 	}
 	healthy.State = Joining
-	if newMembers([]*Member{healthy}, "").Fitter(both) != nil {
+	if newMembers([]*Member{healthy}, "").Healthier(both) != nil {
 		t.Error("a node that does not serve takes another's place")
 	}
 }
@@ -125,8 +125,8 @@ func TestLargestTagsFit(t *testing.T) {
 	no, id := false, "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f"
 	m := &Member{
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
-		Version: "2.0.3", Release: strings.Repeat("1", 100), Speaks: protocol.Spoken(), State: Joining, Ready: &no,
-		Settled: true, Closed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
+		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
+		Bootstrapped: true, DoubleWriteClosed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
 		startID: uint64(time.Now().UnixMilli()),
 	}
 	size := 4 // serf's magic byte, and MessagePack's header of a map
@@ -145,13 +145,13 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, Ready: &yes, Settled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
-	if !ok || *got.Ready != yes {
+	if !ok || *got.ReadyToUpgrade != yes {
 		t.Fatalf("%+v, %v", got, ok)
 	}
-	got.Ready = m.Ready
+	got.ReadyToUpgrade = m.ReadyToUpgrade
 	if *got != *m {
 		t.Errorf("%+v, want %+v", got, m)
 	}

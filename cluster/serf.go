@@ -90,7 +90,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.self.State, m.self.startID, m.self.Speaks = Joining, startID, cmp.Or(m.self.Speaks, protocol.Spoken())
+	m.self.State, m.self.startID, m.self.Protocols = Joining, startID, cmp.Or(m.self.Protocols, protocol.Supported())
 	m.self.Process = fmt.Sprintf("%s-%s", m.self.ID, strconv.FormatUint(m.self.startID, 36))
 	c := serf.DefaultConfig()
 	c.NodeName, c.Tags, c.EventCh = m.self.Process, m.self.tags(), m.events
@@ -146,7 +146,7 @@ func (m *Membership) Self() *Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	self := m.self
-	self.Status, self.Seen = Alive, time.Now()
+	self.Status, self.LastSeen = Alive, time.Now()
 	return &self
 }
 
@@ -223,7 +223,7 @@ func (m *Membership) Suspect(id string) {
 // SetUnresponsive records that a member has stopped, or resumed, acknowledging messages. An
 // unresponsive member leaves the ring without waiting for gossip, which takes several times as long
 // on a node that is partitioned from all others.
-func (m *Membership) Doubt(id string, unresponsive bool) {
+func (m *Membership) SetUnresponsive(id string, unresponsive bool) {
 	member := m.Members().Find(id)
 	if member == nil {
 		return
@@ -278,7 +278,7 @@ func (m *Membership) aliveInGossip(process string) bool {
 }
 
 // Ping probes a member directly and reports whether it responded within probeTimeout.
-func (m *Membership) Responds(member *Member) bool {
+func (m *Membership) Ping(member *Member) bool {
 	for _, s := range m.serf.Members() {
 		if s.Name == member.Process {
 			_, err := m.serf.Memberlist().Ping(s.Name, &net.UDPAddr{IP: s.Addr, Port: int(s.Port)})
@@ -374,10 +374,10 @@ func (m *Membership) rebuild() {
 		if m.cfg.Removed != nil && m.cfg.Removed(member.ID) {
 			member.State = Joining
 		}
-		member.Seen = lastSeen(known, member, now)
+		member.LastSeen = lastSeen(known, member, now)
 		if s.Name == m.self.Process {
 			self := m.self
-			self.Status, self.Seen = Alive, now
+			self.Status, self.LastSeen = Alive, now
 			member = &self
 		} else if member.ID == m.self.ID && member.Status == Alive && member.Addr() != m.self.Addr() {
 			conflict = member
@@ -417,7 +417,7 @@ func lastSeen(known *Members, member *Member, now time.Time) time.Time {
 	case before.Status == Alive:
 		return now
 	}
-	return before.Seen
+	return before.LastSeen
 }
 
 // logChanges logs the members whose status or state has changed.
@@ -431,8 +431,8 @@ func (m *Membership) logChanges(old, fresh *Members) {
 			continue
 		}
 		m.cfg.Logger.Info("member changed", "node", now.Addr(), "status", now.Status, "state", now.State, "version", now.Version, "id", now.ID)
-		if now.Status == Apart {
-			m.cfg.Logger.Warn("incompatible node cannot be in the same cluster as this node", "node", now.Addr(), "reason", cmp.Or(fresh.Apart(now.ID), fresh.Apart(m.cfg.Self.ID)))
+		if now.Status == Incompatible {
+			m.cfg.Logger.Warn("incompatible node cannot be in the same cluster as this node", "node", now.Addr(), "reason", cmp.Or(fresh.Incompatibility(now.ID), fresh.Incompatibility(m.cfg.Self.ID)))
 		}
 	}
 }

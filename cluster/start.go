@@ -30,7 +30,7 @@ func nextStartID(snapshot string, now time.Time) (uint64, error) {
 	if last, err := strconv.ParseUint(strings.TrimSpace(string(b)), 10, 63); err == nil {
 		start = max(start, last+1)
 	}
-	if err := files.Write(path, fmt.Appendln(nil, start), 0o600); err != nil {
+	if err := files.WriteAtomic(path, fmt.Appendln(nil, start), 0o600); err != nil {
 		return 0, fmt.Errorf("save the node's start time: %w", err)
 	}
 	return start, nil

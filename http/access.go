@@ -75,8 +75,8 @@ func (r *request) authorize(rt *route) error {
 	if open && len(cred.Token) == 0 && cred.Password == "" {
 		return errAdminOnly
 	}
-	caller, err := control.Who(context.Background(), cred) // blocks only briefly
-	if err != nil || caller.Name != "" {                   // the cluster key needs no account
+	caller, err := control.Authenticate(context.Background(), cred) // blocks only briefly
+	if err != nil || caller.Name != "" {                            // the cluster key needs no account
 		if stale := r.staleAccounts(); stale != nil && !servedWhenIsolated(rt) {
 			return stale
 		}
@@ -270,7 +270,7 @@ func (r *request) sameOrigin() bool {
 
 // deny responds with 403 as Nacos's auth filter does, records the denial, and returns false.
 func (r *request) deny(err error) bool {
-	r.s.cfg.Access.Refused(r.caller.Name, r.remoteIP(), string(r.Method())+" "+truncate(string(r.Path())), err)
+	r.s.cfg.Access.AuditDenial(r.caller.Name, r.remoteIP(), string(r.Method())+" "+truncate(string(r.Path())), err)
 	r.springError(fasthttp.StatusForbidden, err.Error())
 	return false
 }
@@ -301,7 +301,7 @@ func (r *request) audit(rt *route) {
 	} else if body := r.Request.Body(); len(body) > 0 {
 		entry = append(append(entry, ' '), body...)
 	}
-	r.s.cfg.Access.Done(r.caller, r.remoteIP(), printable(string(entry[:min(len(entry), maxAudit)])), r.Response.StatusCode())
+	r.s.cfg.Access.AuditChange(r.caller, r.remoteIP(), printable(string(entry[:min(len(entry), maxAudit)])), r.Response.StatusCode())
 }
 
 const maxAudit = 1000 // bytes logged per request

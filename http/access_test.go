@@ -20,7 +20,7 @@ import (
 func openControl(t testing.TB, changes ...auth.Change) *access.Control {
 	secret := make(auth.Secret, 32)
 	return access.New(access.Config{
-		Trusted: access.ThisMachine, Store: authtest.New(t, changes...), Secret: func() (auth.Secret, error) { return secret, nil }, Cost: bcrypt.MinCost,
+		Trusted: access.Localhost, Store: authtest.New(t, changes...), Secret: func() (auth.Secret, error) { return secret, nil }, BcryptCost: bcrypt.MinCost,
 	})
 }
 

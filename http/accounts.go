@@ -64,8 +64,8 @@ func (r *request) login() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
-	s, err := r.s.cfg.Access.SignIn(ctx, cred)
-	if errors.Is(err, auth.ErrUnknownUser) || errors.As(err, new(access.TooMany)) {
+	s, err := r.s.cfg.Access.Login(ctx, cred)
+	if errors.Is(err, auth.ErrUnknownUser) || errors.As(err, new(access.ThrottledError)) {
 		r.SetStatusCode(fasthttp.StatusForbidden)
 		r.text(err.Error())
 		return nil
@@ -283,7 +283,7 @@ func (r *request) listDenials() error {
 		Last    int64  `json:"last"`
 	}
 	out := []denial{}
-	for _, x := range r.s.cfg.Access.Refusals() {
+	for _, x := range r.s.cfg.Access.Denials() {
 		out = append(out, denial{x.User, x.From.String(), x.What, x.Reason, x.Count, x.Last.UnixMilli()})
 	}
 	return r.result(out)

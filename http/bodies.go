@@ -95,7 +95,7 @@ func (r *request) checkTokenEarly() bool {
 	if len(cred.Token) == 0 {
 		return true
 	}
-	_, err := r.s.cfg.Access.Who(context.Background(), cred) // blocks only briefly
+	_, err := r.s.cfg.Access.Authenticate(context.Background(), cred) // blocks only briefly
 	return err == nil || naming.KindOf(err) != naming.KindInternal || r.deny(err)
 }
 
@@ -108,7 +108,7 @@ type reservation struct {
 
 // Close implements [io.Closer].
 func (h *reservation) Close() error {
-	h.s.cfg.Memory.Give(h.n)
+	h.s.cfg.Memory.Release(h.n)
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (r *request) reserveMemory(n int64) error {
 		h = &reservation{s: r.s}
 		r.SetUserValue(reservationKey{}, h)
 	}
-	if !r.s.cfg.Memory.TakeMore(h.n, n) {
+	if !r.s.cfg.Memory.TryGrow(h.n, n) {
 		return naming.Unavailable("this server has no memory left for large requests: retry later or use another node")
 	}
 	h.n += n

@@ -15,7 +15,7 @@ import (
 // by1X reports whether the response comes from the v1 data model, because it serves or because the
 // request selects it.
 func (r *request) by1X() bool {
-	return !r.v2 && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.By1X()))
+	return !r.v2 && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.In1XMode()))
 }
 
 // is142 reports whether to respond as Nacos 1.4.2. That excludes the upgrade operations, which

@@ -20,9 +20,9 @@ import (
 type Config struct {
 	Registry      naming.Registry
 	Reader        naming.Reader
-	Structures    naming.Structures
+	DataModels    naming.DataModelReader
 	Subscriptions naming.Subscriptions
-	Audience      naming.Audience
+	Audience      naming.SubscriberFinder
 	Settings      naming.Settings
 	Configs       *service.Service
 	Listeners     ConfigListeners // defaults to this node's listeners
@@ -31,9 +31,9 @@ type Config struct {
 	Bridge        Bridge
 	Access        *access.Control
 
-	// Reread is called with configs that another server has changed in the shared database. It must
+	// ReloadConfigs is called with configs that another server has changed in the shared database. It must
 	// not block. It is nil if this server has its own store.
-	Reread func(...configs.Key)
+	ReloadConfigs func(...configs.Key)
 	// SyncStore and SyncConfigs are read barriers: they return once this node sees every write that
 	// was acknowledged before the call. SyncStore covers services and switches. SyncConfigs covers
 	// configs, namespaces and accounts, which may be in a database. Both are optional.
@@ -44,7 +44,7 @@ type Config struct {
 	Age      func() backup.Age
 	Identity Identity
 
-	By1X        func() bool                        // reports whether 1.X mode is in effect; optional
+	In1XMode    func() bool                        // reports whether 1.X mode is in effect; optional
 	Owner       func(naming.Key) string            // owner's address, "" if unknown; defaults to this node
 	SetLogLevel func(log string, level slog.Level) // for nacos, naming-server, naming-raft, naming-push; optional
 	Inspector   Inspector                          // optional
@@ -86,8 +86,8 @@ func (c Config) withDefaults() Config {
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
 	}
-	if c.By1X == nil {
-		c.By1X = func() bool { return false }
+	if c.In1XMode == nil {
+		c.In1XMode = func() bool { return false }
 	}
 	if c.Listeners == nil {
 		c.Listeners = localListeners{c.Configs}

@@ -105,7 +105,7 @@ func (r *request) clientIP() string {
 
 // configCaller returns the attributes of the caller that select a gray release.
 func (r *request) configCaller() configs.Caller {
-	return configs.Caller{IP: r.clientIP(), Label: string(r.Request.Header.Peek(tagHeader))}
+	return configs.Caller{IP: r.clientIP(), ClientTag: string(r.Request.Header.Peek(tagHeader))}
 }
 
 // author returns the caller as recorded in the history.
@@ -157,7 +157,7 @@ func (r *request) checkConfigPermission(action auth.Action, rt *route) error {
 // getConfig responds with the content that applies to the caller.
 func (r *request) getConfig() error {
 	key, caller := r.configKey(), configs.Caller{}
-	if r.s.cfg.Configs.Entry(key).Released() { // without gray releases the caller does not matter
+	if r.s.cfg.Configs.Entry(key).HasGrayRelease() { // without gray releases the caller does not matter
 		caller = r.configCaller()
 	}
 	if caller.Tag = r.springOr("tag", ""); r.err == nil {
@@ -263,7 +263,7 @@ func (r *request) publishConfig() error {
 	if ips := strings.TrimSpace(string(r.Request.Header.Peek(betaIPsHeader))); ips != "" { // a list without addresses must not publish to everyone
 		p.Variant, p.IPs = configs.Beta, configs.SplitAddresses(ips)
 	} else if tag := r.springOr("tag", ""); tag != "" {
-		p.Variant = configs.TagRelease(tag)
+		p.Variant = configs.TagVariant(tag)
 	}
 	p.By = r.author()
 	if r.err != nil {
@@ -279,7 +279,7 @@ func (r *request) removeConfig() error {
 	n := configs.Name{Key: r.configKey()}
 	if tag := r.springOr("tag", ""); tag != "" {
 		r.setErrIf(configs.CheckTag(tag))
-		n.Variant = configs.TagRelease(tag)
+		n.Variant = configs.TagVariant(tag)
 	}
 	by := r.author()
 	if r.err != nil {

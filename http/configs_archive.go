@@ -93,14 +93,14 @@ func (r *request) rejectImport(code int, ignored ...string) error {
 // unrecognized lists the archive entries that were not imported. Nacos's console shows only their
 // names, so each name is followed by the reason.
 type unrecognized struct {
-	Unknown int                `json:"unrecognizedCount,omitempty"`
-	Strange []unrecognizedItem `json:"unrecognizedData,omitempty"`
+	Count   int                `json:"unrecognizedCount,omitempty"`
+	Entries []unrecognizedItem `json:"unrecognizedData,omitempty"`
 }
 
 func unrecognizedOf(ignored []string) unrecognized {
-	out := unrecognized{Unknown: len(ignored)}
+	out := unrecognized{Count: len(ignored)}
 	for _, text := range ignored {
-		out.Strange = append(out.Strange, unrecognizedItem{text})
+		out.Entries = append(out.Entries, unrecognizedItem{text})
 	}
 	return out
 }
@@ -153,7 +153,7 @@ func (r *request) importAll(list []*configs.Publish, ignored []string, message s
 		Failed  []configName `json:"failData,omitempty"`
 		Skipped []configName `json:"skipData,omitempty"`
 		unrecognized
-	}{Done: m.Done, Failed: configNames(m.Failed), Skipped: configNames(m.Skipped), unrecognized: unrecognizedOf(ignored)}
+	}{Done: m.Imported, Failed: configNames(m.Failed), Skipped: configNames(m.Skipped), unrecognized: unrecognizedOf(ignored)}
 	if policy == configs.Skip {
 		out.Skips = len(m.Skipped)
 	}

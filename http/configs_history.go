@@ -27,7 +27,7 @@ type historyResponse struct {
 	DataKey  string  `json:"encryptedDataKey,omitempty"`
 }
 
-func historyResponseOf(p *configs.Past) historyResponse {
+func historyResponseOf(p *configs.HistoryEntry) historyResponse {
 	at := time.UnixMilli(p.Modified).Format("2006-01-02T15:04:05.000-07:00")
 	return historyResponse{
 		ID: strconv.FormatInt(p.ID, 10), LastID: -1, DataID: p.DataID, Group: p.Group, Tenant: p.Namespace, AppName: p.AppName,
@@ -41,7 +41,7 @@ const maxHistoryPage = 500
 func (r *request) listHistory() error { return historyPage(r, historyResponseOf) }
 
 // historyPage responds with a page of the history, converting each entry with render.
-func historyPage[T any](r *request, render func(*configs.Past) T) error {
+func historyPage[T any](r *request, render func(*configs.HistoryEntry) T) error {
 	key := configs.NewKey(r.springOr("tenant", ""), "", r.springString("dataId"))
 	key.Group = r.springString("group")
 	no, size := max(r.intOr("pageNo", 1), 1), min(max(r.intOr("pageSize", 100), 1), maxHistoryPage)
@@ -52,7 +52,7 @@ func historyPage[T any](r *request, render func(*configs.Past) T) error {
 	if no < maxPageSize {
 		skip = (no - 1) * size
 	}
-	var list []*configs.Past
+	var list []*configs.HistoryEntry
 	total := 0
 	if key.Check() == nil { // the console sends the query before the user has entered a key
 		var err error
@@ -74,7 +74,7 @@ func historyPage[T any](r *request, render func(*configs.Past) T) error {
 
 // historyEntry returns the requested history entry, which may belong to any namespace. It returns
 // nil if there is none or the caller may not read it.
-func (r *request) historyEntry(param string, find func(group, dataID string, id int64) (*configs.Past, error)) (*configs.Past, error) {
+func (r *request) historyEntry(param string, find func(group, dataID string, id int64) (*configs.HistoryEntry, error)) (*configs.HistoryEntry, error) {
 	text := r.springString(param)
 	key := r.configKey()
 	if r.err != nil {
@@ -93,13 +93,13 @@ func (r *request) historyEntry(param string, find func(group, dataID string, id 
 }
 
 // fullHistoryResponseOf returns a history entry with its content.
-func fullHistoryResponseOf(p *configs.Past) historyResponse {
+func fullHistoryResponseOf(p *configs.HistoryEntry) historyResponse {
 	resp := historyResponseOf(p)
 	resp.MD5, resp.Content = &p.MD5, &p.Content
 	return resp
 }
 
-func (r *request) respondHistoryEntry(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
+func (r *request) respondHistoryEntry(param string, find func(group, dataID string, id int64) (*configs.HistoryEntry, error)) error {
 	p, err := r.historyEntry(param, find)
 	if err != nil {
 		return err
@@ -111,5 +111,7 @@ func (r *request) respondHistoryEntry(param string, find func(group, dataID stri
 	return r.marshal(fullHistoryResponseOf(p))
 }
 
-func (r *request) showHistoryEntry() error { return r.respondHistoryEntry("nid", r.s.cfg.Configs.Past) }
-func (r *request) showPrevious() error     { return r.respondHistoryEntry("id", r.s.cfg.Configs.Previous) }
+func (r *request) showHistoryEntry() error {
+	return r.respondHistoryEntry("nid", r.s.cfg.Configs.HistoryEntry)
+}
+func (r *request) showPrevious() error { return r.respondHistoryEntry("id", r.s.cfg.Configs.Previous) }

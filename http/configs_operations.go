@@ -235,12 +235,12 @@ func (r *request) searchConfigs() error {
 }
 
 // findReadable returns the configs that match q and that the caller may read.
-func (r *request) findReadable(q configs.Search) []service.Found {
-	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f service.Found) bool { return !r.allowsConfig(auth.Read, f.Key) })
+func (r *request) findReadable(q configs.Search) []service.SearchResult {
+	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f service.SearchResult) bool { return !r.allowsConfig(auth.Read, f.Key) })
 }
 
 // matchingConfigs runs the search that the request describes. With blur, * in a name is a wildcard.
-func (r *request) matchingConfigs(blur bool) ([]service.Found, error) {
+func (r *request) matchingConfigs(blur bool) ([]service.SearchResult, error) {
 	q := configs.Search{Namespace: configs.Namespace(r.springOr("tenant", "")), Group: r.springOr("group", ""), DataID: r.springOr("dataId", ""),
 		AppName: r.springOr("appName", ""), Tags: configs.SplitList(r.springOr("config_tags", "")), Blur: blur}
 	text := r.springOr("config_detail", "")
@@ -255,8 +255,8 @@ func (r *request) matchingConfigs(blur bool) ([]service.Found, error) {
 }
 
 // filterByContent returns the configs whose content matches pattern, in which * is a wildcard.
-func (r *request) filterByContent(list []service.Found, pattern string) ([]service.Found, error) {
-	var out []service.Found
+func (r *request) filterByContent(list []service.SearchResult, pattern string) ([]service.SearchResult, error) {
+	var out []service.SearchResult
 	for _, f := range list {
 		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
 		if err != nil {
@@ -349,9 +349,9 @@ func (r *request) configChanged() error {
 	if r.err != nil {
 		return r.err
 	}
-	if r.s.cfg.Reread == nil {
+	if r.s.cfg.ReloadConfigs == nil {
 		return naming.Rejected("this server does not share your database: it stores configs itself")
 	}
-	r.s.cfg.Reread(key)
+	r.s.cfg.ReloadConfigs(key)
 	return r.respondBool(true)
 }

@@ -20,11 +20,11 @@ import (
 // longPoll starts a long poll and returns once it is waiting.
 func (r *rig) longPoll(t *testing.T, probe string, headers ...string) <-chan response {
 	t.Helper()
-	before, out := r.server.cfg.Configs.Listened(), make(chan response, 1)
+	before, out := r.server.cfg.Configs.ListenCount(), make(chan response, 1)
 	go func() {
 		out <- r.send("POST", listenerPath, "Listening-Configs="+url.QueryEscape(probe), append(headers, longPollHeader+": 30000")...)
 	}()
-	eventually(t, "the client waits", func() bool { return r.server.cfg.Configs.Listened() > before })
+	eventually(t, "the client waits", func() bool { return r.server.cfg.Configs.ListenCount() > before })
 	return out
 }
 
@@ -241,7 +241,7 @@ func TestDatabase(t *testing.T) {
 	var dbErr error
 	var reread []configs.Key
 	r := handlerRig(t, func(c *Config) {
-		c.Database, c.Reread = func() error { return dbErr }, func(keys ...configs.Key) { reread = append(reread, keys...) }
+		c.Database, c.ReloadConfigs = func() error { return dbErr }, func(keys ...configs.Key) { reread = append(reread, keys...) }
 	})
 	for _, tt := range []struct {
 		dbErr                      error

@@ -26,7 +26,7 @@ func offline(t testing.TB) (*registry, *logs, *Server) {
 	t.Helper()
 	f, l := newRegistry(), &logs{}
 	s := New(Config{
-		Registry: f, Reader: f, Structures: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: upgraded{}, Bridge: fakeBridge{f}, Access: openControl(t),
+		Registry: f, Reader: f, DataModels: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: upgraded{}, Bridge: fakeBridge{f}, Access: openControl(t),
 		Logger:      slog.New(slog.NewTextHandler(l, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
 	})

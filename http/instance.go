@@ -11,7 +11,7 @@ import (
 // do executes a command. The registry enforces the timeout.
 func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if r.dataModel != 0 {
-		cmd = naming.InStructure{Structure: r.dataModel, Command: cmd}
+		cmd = naming.InDataModel{DataModel: r.dataModel, Command: cmd}
 	}
 	registry := r.s.cfg.Registry
 	if r.registry != nil {
@@ -54,7 +54,7 @@ func (r *request) updateInstance() error {
 		return r.doOK(key, naming.Register{Instance: in})
 	}
 	return r.doOK(key, naming.Update{Addr: in.Addr(), Ephemeral: in.Ephemeral,
-		Overlay: naming.Overlay{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}})
+		Override: naming.Override{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}})
 }
 
 func (r *request) patchInstance() error {

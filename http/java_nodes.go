@@ -19,19 +19,19 @@ type JavaNodes interface {
 	// Lead reports whether the Java nodes are authoritative for naming data. It is called for every
 	// write.
 	Lead() bool
-	// KeepConfigurations reports whether they lead and keep configs in embedded storage, rather
+	// StoreConfigs reports whether they lead and keep configs in embedded storage, rather
 	// than in a database shared with this cluster.
-	KeepConfigurations() bool
-	// KeepAccounts reports the same for users, if authentication is enabled.
-	KeepAccounts() bool
-	// Substitute reports whether they can serve requests for this node while it starts.
-	Substitute() bool
+	StoreConfigs() bool
+	// StoreAccounts reports the same for users, if authentication is enabled.
+	StoreAccounts() bool
+	// CanServe reports whether they can serve requests for this node while it starts.
+	CanServe() bool
 	// SetLead hands the lead to the Java nodes or to this cluster. It returns a
 	// [naming.KindInvalid] error if that is not possible.
 	SetLead(ctx context.Context, java bool) error
-	// For returns the addresses of the live Java nodes, starting with the one responsible for a
+	// NodesFor returns the addresses of the live Java nodes, starting with the one responsible for a
 	// service.
-	For(naming.Key) []string
+	NodesFor(naming.Key) []string
 	// Written records that a Java node has applied a write to a service, or removed it.
 	Written(key naming.Key, removed bool)
 	// Listed reports whether an address belongs to a listed node that may be a Java node.
@@ -44,14 +44,14 @@ type JavaNodes interface {
 
 	// The Distro messages between Java nodes; see package distro. Bodies are passed through
 	// unparsed.
-	TakeDatums(body []byte) error
-	TakeChecksums(source string, body []byte) error
-	TakeStatus(body []byte) error
+	ReceiveDatums(body []byte) error
+	ReceiveChecksums(source string, body []byte) error
+	ReceiveStatus(body []byte) error
 	Datum(body []byte) ([]byte, error) // the instance lists that the body names
 	Datums() ([]byte, error)           // all instance lists
-	// Refusal returns the response to a member report that keeps Java nodes from making this node
+	// ReportRejection returns the response to a member report that keeps Java nodes from making this node
 	// responsible.
-	Refusal() (status int, header, value, body string)
+	ReportRejection() (status int, header, value, body string)
 }
 
 // While Java nodes lead, this node forwards writes unchanged, as if it were the client. A Java node
@@ -95,9 +95,9 @@ func (r *request) forwardWrite() bool {
 func storedByJava(path string) func(JavaNodes) bool {
 	switch {
 	case isConfigPath(contextPath + path), strings.HasPrefix(path, "/v1/console/namespaces"), strings.HasPrefix(path, "/v2/console/namespace"):
-		return JavaNodes.KeepConfigurations
+		return JavaNodes.StoreConfigs
 	case strings.HasPrefix(path, "/v1/auth/") && path != firstAdminPath:
-		return JavaNodes.KeepAccounts
+		return JavaNodes.StoreAccounts
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (r *request) forwardIfStoredByJava(stored func(JavaNodes) bool) bool {
 // finished syncing.
 func (r *request) forwardWhileStarting() bool {
 	java := r.s.cfg.JavaNodes
-	return java != nil && java.Substitute() && r.proxyToJava(naming.Key{}, forwardTimeout)
+	return java != nil && java.CanServe() && r.proxyToJava(naming.Key{}, forwardTimeout)
 }
 
 // forwardLongPollTimeout is longer than a Java node holds a long poll.
@@ -141,7 +141,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 	retry := time.NewTicker(forwardRetryDelay)
 	defer retry.Stop()
 	for end := r.Time().Add(forwardDeadline); time.Now().Before(end); <-retry.C {
-		for _, address := range java.For(key) {
+		for _, address := range java.NodesFor(key) {
 			req.SetRequestURI("http://" + address + target)
 			if err := r.s.upstream.DoTimeout(req, res, timeout); err != nil || !isFinalResponse(res) {
 				continue
@@ -156,7 +156,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 			r.Response.SetBody(res.Body())
 			return true
 		}
-		if !java.Lead() && !java.Substitute() {
+		if !java.Lead() && !java.CanServe() {
 			return false
 		}
 	}
@@ -194,7 +194,7 @@ func (r *request) forwardedByJava() bool {
 // authorizedByJava reports whether a Java node has forwarded a client's request that it has
 // authorized itself. If a server identity is configured, the request must carry it.
 func (r *request) authorizedByJava() bool {
-	return r.forwardedByJava() && len(r.s.cfg.JavaNodes.For(naming.Key{})) > 0 && r.s.cfg.JavaNodes.Substitute() && (r.s.cfg.Identity.Value == "" || r.hasServerIdentity())
+	return r.forwardedByJava() && len(r.s.cfg.JavaNodes.NodesFor(naming.Key{})) > 0 && r.s.cfg.JavaNodes.CanServe() && (r.s.cfg.Identity.Value == "" || r.hasServerIdentity())
 }
 
 // peerRoutes returns the routes that Java nodes call on each other. Other callers are rejected.
@@ -224,15 +224,15 @@ func peerRoutes() []route {
 const datumPath = "/v1/ns/distro/datum"
 
 func (r *request) receiveDatums() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.TakeDatums(r.Request.Body()))
+	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveDatums(r.Request.Body()))
 }
 
 func (r *request) receiveChecksums() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.TakeChecksums(string(r.QueryArgs().Peek("source")), r.Request.Body()))
+	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveChecksums(string(r.QueryArgs().Peek("source")), r.Request.Body()))
 }
 
 func (r *request) receiveStatus() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.TakeStatus(r.Request.Body()))
+	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveStatus(r.Request.Body()))
 }
 
 func (r *request) acknowledge(err error) error {
@@ -269,7 +269,7 @@ func (r *request) memberReport() error {
 	if r.s.cfg.JavaNodes == nil {
 		return r.unknownMember()
 	}
-	status, header, value, body := r.s.cfg.JavaNodes.Refusal()
+	status, header, value, body := r.s.cfg.JavaNodes.ReportRejection()
 	r.Response.Header.Set(header, value)
 	r.SetStatusCode(status)
 	r.SetContentType(plainText)

@@ -25,21 +25,21 @@ type fakeJavaNodes struct {
 	sent        []string // commands that they forwarded
 }
 
-func (j *fakeJavaNodes) Lead() bool                          { j.mu.Lock(); defer j.mu.Unlock(); return !j.nactorLeads }
-func (j *fakeJavaNodes) Substitute() bool                    { return j.substitutes }
-func (j *fakeJavaNodes) KeepConfigurations() bool            { return j.substitutes }
-func (j *fakeJavaNodes) KeepAccounts() bool                  { return j.substitutes }
-func (j *fakeJavaNodes) SetLead(context.Context, bool) error { return nil }
-func (j *fakeJavaNodes) For(naming.Key) []string             { return j.nodes }
-func (j *fakeJavaNodes) Written(k naming.Key, _ bool)        { j.written = append(j.written, k.Name) }
-func (j *fakeJavaNodes) Listed(a netip.Addr) bool            { return a == netip.MustParseAddr("10.0.0.9") }
-func (j *fakeJavaNodes) Store() string                       { return "made" }
-func (j *fakeJavaNodes) TakeDatums([]byte) error             { return nil }
-func (j *fakeJavaNodes) TakeChecksums(string, []byte) error  { return errors.New("not a node") }
-func (j *fakeJavaNodes) TakeStatus([]byte) error             { return nil }
-func (j *fakeJavaNodes) Datum([]byte) ([]byte, error)        { return []byte("{}"), nil }
-func (j *fakeJavaNodes) Datums() ([]byte, error)             { return []byte("{}"), nil }
-func (j *fakeJavaNodes) Refusal() (int, string, string, string) {
+func (j *fakeJavaNodes) Lead() bool                            { j.mu.Lock(); defer j.mu.Unlock(); return !j.nactorLeads }
+func (j *fakeJavaNodes) CanServe() bool                        { return j.substitutes }
+func (j *fakeJavaNodes) StoreConfigs() bool                    { return j.substitutes }
+func (j *fakeJavaNodes) StoreAccounts() bool                   { return j.substitutes }
+func (j *fakeJavaNodes) SetLead(context.Context, bool) error   { return nil }
+func (j *fakeJavaNodes) NodesFor(naming.Key) []string          { return j.nodes }
+func (j *fakeJavaNodes) Written(k naming.Key, _ bool)          { j.written = append(j.written, k.Name) }
+func (j *fakeJavaNodes) Listed(a netip.Addr) bool              { return a == netip.MustParseAddr("10.0.0.9") }
+func (j *fakeJavaNodes) Store() string                         { return "made" }
+func (j *fakeJavaNodes) ReceiveDatums([]byte) error            { return nil }
+func (j *fakeJavaNodes) ReceiveChecksums(string, []byte) error { return errors.New("not a node") }
+func (j *fakeJavaNodes) ReceiveStatus([]byte) error            { return nil }
+func (j *fakeJavaNodes) Datum([]byte) ([]byte, error)          { return []byte("{}"), nil }
+func (j *fakeJavaNodes) Datums() ([]byte, error)               { return []byte("{}"), nil }
+func (j *fakeJavaNodes) ReportRejection() (int, string, string, string) {
 	return 503, "Accept-Charset", "Connection refused", "no"
 }
 func (j *fakeJavaNodes) Do(_ context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {

@@ -27,7 +27,7 @@ func (r *request) listInstances() error {
 	case r.is142():
 		return r.list142(key, v, q)
 	case by1X:
-		r.json(wire.AppendListBy1X(r.begin(), key, v, q))
+		r.json(wire.AppendListV1(r.begin(), key, v, q))
 	default:
 		r.json(wire.AppendList(r.begin(), key, v, q))
 	}

@@ -45,7 +45,7 @@ func (r *request) visibleNamespaces(all []naming.Namespace) []naming.Namespace {
 	}
 	var out []naming.Namespace
 	for _, ns := range all {
-		if r.caller.Sees(ns.ID) {
+		if r.caller.CanAccessNamespace(ns.ID) {
 			out = append(out, ns)
 		}
 	}

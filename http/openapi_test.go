@@ -275,7 +275,7 @@ func (d *document) drive(t *testing.T, kind, method, path string, op operation) 
 			args.Set("ver", "v1") // a node of 1.X has no other
 		}
 		if args.Has("code") { // nobody can know it beforehand
-			args.Set("code", r.server.cfg.Access.OfferCode())
+			args.Set("code", r.server.cfg.Access.NewSetupCode())
 		}
 		return r.send(method, expandPath(path, args), op.body, "User-Agent: Nacos-Java-Client:v1.4.2")
 	}

@@ -11,16 +11,16 @@ func parsePlainBeat(b []byte) (beatInfo, bool) {
 		return zero, false
 	}
 	out := beatInfo{present: true, weight: 1, ephemeral: true}
-	rest, ok := naming.After(b, '{')
+	rest, ok := naming.ConsumeByte(b, '{')
 	for ok {
 		var name, text []byte
 		if name, rest, ok = naming.PlainString(rest); !ok {
 			return zero, false
 		}
-		if rest, ok = naming.After(rest, ':'); !ok {
+		if rest, ok = naming.ConsumeByte(rest, ':'); !ok {
 			return zero, false
 		}
-		rest = naming.SkipBlanks(rest)
+		rest = naming.SkipSpace(rest)
 		kind, number, empty := byte(0), 0, false
 		if len(rest) > 0 {
 			kind = rest[0]
@@ -59,12 +59,12 @@ func parsePlainBeat(b []byte) (beatInfo, bool) {
 		if !ok {
 			return zero, false
 		}
-		if next, more := naming.After(rest, ','); more {
+		if next, more := naming.ConsumeByte(rest, ','); more {
 			rest = next
 			continue
 		}
-		rest, ok = naming.After(rest, '}')
-		return out, ok && len(naming.SkipBlanks(rest)) == 0
+		rest, ok = naming.ConsumeByte(rest, '}')
+		return out, ok && len(naming.SkipSpace(rest)) == 0
 	}
 	return zero, false
 }
@@ -84,25 +84,25 @@ func plainNumber(b []byte) (n int, rest []byte) {
 
 // skipStrings skips an object whose values are all unescaped strings.
 func skipStrings(b []byte) (rest []byte, empty, ok bool) {
-	rest, _ = naming.After(b, '{')
-	if after, isEmpty := naming.After(rest, '}'); isEmpty {
+	rest, _ = naming.ConsumeByte(b, '{')
+	if after, isEmpty := naming.ConsumeByte(rest, '}'); isEmpty {
 		return after, true, true
 	}
 	for more := true; more; {
 		if _, rest, ok = naming.PlainString(rest); !ok {
 			return nil, false, false
 		}
-		if rest, ok = naming.After(rest, ':'); !ok {
+		if rest, ok = naming.ConsumeByte(rest, ':'); !ok {
 			return nil, false, false
 		}
 		if _, rest, ok = naming.PlainString(rest); !ok {
 			return nil, false, false
 		}
 		var next []byte
-		if next, more = naming.After(rest, ','); more {
+		if next, more = naming.ConsumeByte(rest, ','); more {
 			rest = next
 		}
 	}
-	rest, ok = naming.After(rest, '}')
+	rest, ok = naming.ConsumeByte(rest, '}')
 	return rest, false, ok
 }

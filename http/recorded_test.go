@@ -85,7 +85,7 @@ func TestRecordedAnswers(t *testing.T) {
 	secret := make(auth.Secret, 51) // as long as that of the recorded server: HS384 is taken, HS512 is not
 	control := access.New(access.Config{
 		Required: true, Store: authtest.New(t, auth.FirstAdmin{User: authtest.User(t, "nacos", "nacos")}),
-		Secret: func() (auth.Secret, error) { return secret, nil }, Cost: bcrypt.MinCost,
+		Secret: func() (auth.Secret, error) { return secret, nil }, BcryptCost: bcrypt.MinCost,
 	})
 	r := handlerRig(t, func(c *Config) { c.Access, c.Loader = control, newFakeLoader() })
 	replayed := 0

@@ -205,7 +205,7 @@ func (r *rig) connect() {
 // the namespace dev, and a replacer for their token placeholders.
 func authRigV2(t *testing.T) (*rig, *strings.Replacer) {
 	control := access.New(access.Config{
-		Required: true, Secret: func() (auth.Secret, error) { return make(auth.Secret, 32), nil }, Cost: bcrypt.MinCost,
+		Required: true, Secret: func() (auth.Secret, error) { return make(auth.Secret, 32), nil }, BcryptCost: bcrypt.MinCost,
 		Store: authtest.New(t, auth.FirstAdmin{User: authtest.User(t, "nacos", "secret1")}, auth.CreateUser{User: authtest.User(t, "ann", "secret2")},
 			auth.AddRole{Role: auth.Role{Name: "READER", User: "ann"}}, auth.AddPermission{Permission: auth.Permission{Role: "READER", Resource: "dev:*:*", Action: "r"}}),
 	})

@@ -40,7 +40,7 @@ type request struct {
 	v2, enveloped bool
 
 	// dataModel is the data model that the request selects, or 0 for the one that serves.
-	dataModel naming.Structure
+	dataModel naming.DataModel
 
 	// err is the first parameter error. Later reads continue and return zero values, so a handler
 	// checks it once, before it acts.

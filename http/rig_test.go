@@ -134,7 +134,7 @@ func (f *registry) advance(d time.Duration) {
 	}
 }
 
-func (f *registry) ViewIn(_ context.Context, key naming.Key, x naming.Structure) (*naming.View, error) {
+func (f *registry) ViewIn(_ context.Context, key naming.Key, x naming.DataModel) (*naming.View, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.fail != nil {
@@ -147,7 +147,7 @@ func (f *registry) ViewIn(_ context.Context, key naming.Key, x naming.Structure)
 	return s.ViewIn(x, f.layout.DoubleWrite), nil
 }
 
-func (f *registry) ServicesIn(ctx context.Context, ns string, x naming.Structure) ([]naming.Key, error) {
+func (f *registry) ServicesIn(ctx context.Context, ns string, x naming.DataModel) ([]naming.Key, error) {
 	f.mu.Lock()
 	var all []naming.Key
 	for k := range f.services {
@@ -184,8 +184,8 @@ func describe(key naming.Key, cmd naming.Command) string {
 		return fmt.Sprintf("{%s %d %s weight=%g enabled=%t healthy=%t ephemeral=%t %v}", in.IP, in.Port, in.Cluster, in.Weight, in.Enabled, in.Healthy, in.Ephemeral, in.Metadata)
 	}
 	switch c := cmd.(type) {
-	case naming.InStructure:
-		return fmt.Sprintf("in %v: %s", c.Structure, describe(key, c.Command))
+	case naming.InDataModel:
+		return fmt.Sprintf("in %v: %s", c.DataModel, describe(key, c.Command))
 	case naming.Register:
 		return fmt.Sprintf("%v Register %s", key, inst(c.Instance))
 	case naming.Beat:
@@ -359,11 +359,11 @@ func start(t testing.TB, change ...func(*Config)) *rig {
 func handlerRig(t testing.TB, change ...func(*Config)) *rig {
 	r := &rig{t: t, registry: newRegistry(), logs: &logs{}, from: peer}
 	cfg := Config{
-		Registry: r.registry, Reader: r.registry, Structures: r.registry, Subscriptions: r.registry, Audience: r.registry, Settings: settings{r.registry},
-		Members: node{r.registry}, Inspector: node{r.registry}, Reread: func(...configs.Key) {}, Upgrade: upgraded{}, Bridge: fakeBridge{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
+		Registry: r.registry, Reader: r.registry, DataModels: r.registry, Subscriptions: r.registry, Audience: r.registry, Settings: settings{r.registry},
+		Members: node{r.registry}, Inspector: node{r.registry}, ReloadConfigs: func(...configs.Key) {}, Upgrade: upgraded{}, Bridge: fakeBridge{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
 		Logger:      slog.New(slog.NewTextHandler(r.logs, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
-		By1X:        r.by1X,
+		In1XMode:    r.by1X,
 	}
 	cfg.Access = openControl(t)
 	r.store = &configstest.Memory{}

@@ -11,8 +11,8 @@ import (
 // A node keeps samples of a few metrics for the last hour, for the console's charts.
 const (
 	// SampleInterval is how often [Server.RecordSample] should be called.
-	FiguresEvery = 20 * time.Second
-	maxSamples   = int(time.Hour / FiguresEvery)
+	SampleInterval = 20 * time.Second
+	maxSamples     = int(time.Hour / SampleInterval)
 )
 
 // sample is a snapshot of a node's metrics. Counters are cumulative; a chart plots the difference
@@ -37,7 +37,7 @@ type sampleHistory struct {
 }
 
 // RecordSample adds the current metrics to the history.
-func (s *Server) NoteFigures() {
+func (s *Server) RecordSample() {
 	f := s.takeSample()
 	s.samples.mu.Lock()
 	defer s.samples.mu.Unlock()

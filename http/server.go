@@ -40,7 +40,7 @@ type Server struct {
 func New(cfg Config) *Server {
 	s := &Server{cfg: cfg.withDefaults(), methods: map[string]string{}, operations: append(configOperations(), v2Operations()...)}
 	s.is142 = strings.HasPrefix(s.cfg.Version, "1.")
-	s.SendAway()
+	s.ReleaseLongPolls()
 	s.metrics = newMetrics(s)
 	s.upstream = &fasthttp.Client{
 		MaxConnsPerHost: s.cfg.Limits.Connections, MaxResponseBodySize: max(s.cfg.Limits.Body, maxConfigBody), NoDefaultUserAgentHeader: true,
@@ -120,7 +120,7 @@ func (s *Server) Serve(ln net.Listener) error {
 }
 
 // ReleaseLongPolls ends all waiting long polls. Call it when this node may miss config changes.
-func (s *Server) SendAway() {
+func (s *Server) ReleaseLongPolls() {
 	next := make(chan struct{})
 	if old := s.released.Swap(&next); old != nil {
 		close(*old)

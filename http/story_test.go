@@ -142,7 +142,7 @@ func (r *scenarioRunner) applyEvent(what string) {
 
 // request sends a request and records the response.
 func (r *scenarioRunner) request(request string) {
-	request = strings.Replace(request, "{code}", r.server.cfg.Access.OfferCode(), 1)
+	request = strings.Replace(request, "{code}", r.server.cfg.Access.NewSetupCode(), 1)
 	method, path, body := parseRequestLine(request)
 	a := r.send(method, path, body, r.headers...)
 	r.headers = nil

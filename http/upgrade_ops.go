@@ -57,7 +57,7 @@ func (r *request) view(key naming.Key) (*naming.View, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	return r.s.cfg.Structures.ViewIn(ctx, key, r.dataModel)
+	return r.s.cfg.DataModels.ViewIn(ctx, key, r.dataModel)
 }
 
 // viewOrNotFound is like view, but a service that is missing from the v1 data model is an error, as
@@ -76,7 +76,7 @@ func (r *request) services(ns string) (iter.Seq[naming.Key], error) {
 	if r.dataModel != 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 		defer cancel()
-		list, err := r.s.cfg.Structures.ServicesIn(ctx, ns, r.dataModel)
+		list, err := r.s.cfg.DataModels.ServicesIn(ctx, ns, r.dataModel)
 		return r.readable(slices.Values(list)), err
 	}
 	return r.readable(r.s.cfg.Reader.Services(ns)), nil
@@ -110,7 +110,7 @@ func (r *request) listInstancesInModel() error {
 	if r.dataModel == naming.V1 {
 		cache = sw.DefaultCacheMillis
 	}
-	r.json(wire.AppendListOfOps(r.begin(), key, v, wire.Query{
+	r.json(wire.AppendOpsList(r.begin(), key, v, wire.Query{
 		Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now(),
 	}))
 	return nil

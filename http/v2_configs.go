@@ -14,7 +14,7 @@ type historyResponseV2 struct {
 	ExtInfo     string `json:"extInfo"`
 }
 
-func historyResponseV2Of(p *configs.Past) historyResponseV2 {
+func historyResponseV2Of(p *configs.HistoryEntry) historyResponseV2 {
 	return historyResponseV2{historyResponseOf(p), "formal", "", extInfo(p.Type)}
 }
 
@@ -27,14 +27,14 @@ func extInfo(configType string) string {
 func (r *request) listHistoryV2() error { return historyPage(r, historyResponseV2Of) }
 
 func (r *request) showHistoryEntryV2() error {
-	return r.respondHistoryEntryV2("nid", r.s.cfg.Configs.Past)
+	return r.respondHistoryEntryV2("nid", r.s.cfg.Configs.HistoryEntry)
 }
 
 func (r *request) showPreviousV2() error {
 	return r.respondHistoryEntryV2("id", r.s.cfg.Configs.Previous)
 }
 
-func (r *request) respondHistoryEntryV2(param string, find func(group, dataID string, id int64) (*configs.Past, error)) error {
+func (r *request) respondHistoryEntryV2(param string, find func(group, dataID string, id int64) (*configs.HistoryEntry, error)) error {
 	p, err := r.historyEntry(param, find)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func configVersionOf(md5, content, dataKey, configType string) configVersion {
 
 // showChange responds with a history entry and the content before and after that change.
 func (r *request) showChange() error {
-	p, err := r.historyEntry("nid", r.s.cfg.Configs.Past)
+	p, err := r.historyEntry("nid", r.s.cfg.Configs.HistoryEntry)
 	if err != nil {
 		return err
 	}
@@ -105,13 +105,13 @@ func (r *request) showChange() error {
 
 // versionAfter returns the result of an update: the content of the next history entry, or else the
 // current content.
-func (r *request) versionAfter(p *configs.Past) (configVersion, error) {
+func (r *request) versionAfter(p *configs.HistoryEntry) (configVersion, error) {
 	next, err := r.nextHistoryEntry(p)
 	if err != nil {
 		return configVersion{}, err
 	}
 	if next != nil {
-		if next, err = r.s.cfg.Configs.Past(p.Group, p.DataID, next.ID); err != nil || next == nil {
+		if next, err = r.s.cfg.Configs.HistoryEntry(p.Group, p.DataID, next.ID); err != nil || next == nil {
 			return configVersion{}, err
 		}
 		return configVersionOf(next.MD5, next.Content, next.EncryptedDataKey, next.Type), nil
@@ -124,7 +124,7 @@ func (r *request) versionAfter(p *configs.Past) (configVersion, error) {
 }
 
 // nextHistoryEntry returns the entry after p, or nil if p is the latest.
-func (r *request) nextHistoryEntry(p *configs.Past) (next *configs.Past, err error) {
+func (r *request) nextHistoryEntry(p *configs.HistoryEntry) (next *configs.HistoryEntry, err error) {
 	for skip := 0; ; skip += maxHistoryPage {
 		list, _, err := r.s.cfg.Configs.History(p.Key, skip, maxHistoryPage) // newest first
 		if err != nil || len(list) == 0 {

@@ -16,7 +16,7 @@ type Store interface {
 	// not block or call Close. Commit never waits for the disk, and does not use batch after it
 	// returns.
 	//
-	// In a cluster a batch may have a [naming.Basis]. If that no longer matches the stored state,
+	// In a cluster a batch may have a [naming.Precondition]. If that no longer matches the stored state,
 	// nothing is written and the error is [naming.ErrStale].
 	//
 	// The error has kind [naming.KindInvalid] if a record cannot be stored. It has kind

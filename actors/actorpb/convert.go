@@ -105,15 +105,15 @@ func toInstances(list []*Instance) []*naming.Instance {
 	return out
 }
 
-func fromOverride(a naming.Addr, o *naming.Overlay) *Overlay {
+func fromOverride(a naming.Addr, o *naming.Override) *Overlay {
 	return &Overlay{Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata)}
 }
 
-func (o *Overlay) naming() *naming.Overlay {
-	return &naming.Overlay{Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata())}
+func (o *Overlay) naming() *naming.Override {
+	return &naming.Override{Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata())}
 }
 
-func fromOverrides(m map[naming.Addr]*naming.Overlay) []*Overlay {
+func fromOverrides(m map[naming.Addr]*naming.Override) []*Overlay {
 	var out []*Overlay
 	for a, o := range m {
 		out = append(out, fromOverride(a, o))
@@ -121,11 +121,11 @@ func fromOverrides(m map[naming.Addr]*naming.Overlay) []*Overlay {
 	return out
 }
 
-func toOverrides(list []*Overlay) map[naming.Addr]*naming.Overlay {
+func toOverrides(list []*Overlay) map[naming.Addr]*naming.Override {
 	if len(list) == 0 {
 		return nil
 	}
-	out := make(map[naming.Addr]*naming.Overlay, len(list))
+	out := make(map[naming.Addr]*naming.Override, len(list))
 	for _, o := range list {
 		out[o.Addr.Naming()] = o.naming()
 	}
@@ -189,15 +189,15 @@ func (c *ClusterMeta) Naming() naming.ClusterMeta {
 // FromView converts a view to its message.
 func FromView(v *naming.View) *View {
 	return &View{
-		Key: FromKey(v.Key), Structure: uint32(v.Structure), Meta: FromMeta(v.Meta), Instances: fromInstances(v.Instances), Overlays: fromOverrides(v.Overlays),
+		Key: FromKey(v.Key), Structure: uint32(v.DataModel), Meta: FromMeta(v.Meta), Instances: fromInstances(v.Instances), Overlays: fromOverrides(v.Overrides),
 	}
 }
 
 // Naming returns the view.
 func (v *View) Naming() *naming.View {
 	return &naming.View{
-		Key: v.GetKey().Naming(), Structure: naming.Structure(v.GetStructure()), Meta: v.GetMeta().Naming(),
-		Instances: toInstances(v.GetInstances()), Overlays: toOverrides(v.GetOverlays()),
+		Key: v.GetKey().Naming(), DataModel: naming.DataModel(v.GetStructure()), Meta: v.GetMeta().Naming(),
+		Instances: toInstances(v.GetInstances()), Overrides: toOverrides(v.GetOverlays()),
 	}
 }
 
@@ -224,7 +224,7 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 	case naming.Beat:
 		out.Command = &Command_Beat{&Beat{Addr: FromAddr(c.Addr), Instance: FromInstance(c.Instance)}}
 	case naming.Update:
-		out.Command = &Command_Update{&Update{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Overlay: fromOverride(c.Addr, &c.Overlay)}}
+		out.Command = &Command_Update{&Update{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Overlay: fromOverride(c.Addr, &c.Override)}}
 	case naming.Patch:
 		p := &Patch{Addr: FromAddr(c.Addr), Weight: c.Weight, Enabled: c.Enabled, Healthy: c.Healthy, HasMetadata: c.Metadata != nil}
 		if c.Metadata != nil {
@@ -247,15 +247,15 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 		out.Command = &Command_UpdateCluster{FromCluster(c.Cluster)}
 	case naming.SetHealth:
 		out.Command = &Command_SetHealth{&SetHealth{Addr: FromAddr(c.Addr), Healthy: c.Healthy, Probe: c.Probe}}
-	case naming.InStructure:
+	case naming.InDataModel:
 		inner, ok := FromCommand(0, naming.Key{}, c.Command, naming.Version{})
 		if !ok {
 			return nil, false
 		}
 		inner.Key = nil
-		out.Command = &Command_In{&In{Structure: uint32(c.Structure), Command: inner}}
-	case naming.Show:
-		out.Command = &Command_Show{&Show{Structure: uint32(c.Structure)}}
+		out.Command = &Command_In{&In{Structure: uint32(c.DataModel), Command: inner}}
+	case naming.Inspect:
+		out.Command = &Command_Show{&Show{Structure: uint32(c.DataModel)}}
 	default:
 		return nil, false
 	}
@@ -263,18 +263,18 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 }
 
 // NamingVersion returns the version that the receiving node assigned to the command.
-func (c *Command) Drawn() naming.Version { return c.GetVersion().naming() }
+func (c *Command) NamingVersion() naming.Version { return c.GetVersion().naming() }
 
 // Naming returns the command, or nil if this build does not know it.
 func (c *Command) Naming() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_In:
 		if cmd := m.In.GetCommand().plain(); cmd != nil {
-			return naming.InStructure{Structure: naming.Structure(m.In.GetStructure()), Command: cmd}
+			return naming.InDataModel{DataModel: naming.DataModel(m.In.GetStructure()), Command: cmd}
 		}
 		return nil
 	case *Command_Show:
-		return naming.Show{Structure: naming.Structure(m.Show.GetStructure())}
+		return naming.Inspect{DataModel: naming.DataModel(m.Show.GetStructure())}
 	}
 	return c.plain()
 }
@@ -291,7 +291,7 @@ func (c *Command) plain() naming.Command {
 	case *Command_Beat:
 		return naming.Beat{Addr: m.Beat.GetAddr().Naming(), Instance: m.Beat.GetInstance().Naming()}
 	case *Command_Update:
-		return naming.Update{Addr: m.Update.GetAddr().Naming(), Ephemeral: m.Update.GetEphemeral(), Overlay: *m.Update.GetOverlay().naming()}
+		return naming.Update{Addr: m.Update.GetAddr().Naming(), Ephemeral: m.Update.GetEphemeral(), Override: *m.Update.GetOverlay().naming()}
 	case *Command_Patch:
 		p := naming.Patch{Addr: m.Patch.GetAddr().Naming(), Weight: m.Patch.Weight, Enabled: m.Patch.Enabled, Healthy: m.Patch.Healthy}
 		if m.Patch.GetHasMetadata() {
@@ -329,8 +329,8 @@ func (m *Meta) orEmpty() *naming.ServiceMeta {
 // FromResult returns the reply to a command.
 func FromResult(id uint64, r naming.Result, err error) *Reply {
 	out := &Reply{Id: id, Known: r.Known, Interval: int64(r.Interval), Updated: fromInstances(r.Updated)}
-	if r.Shown != nil {
-		out.Shown = FromView(r.Shown)
+	if r.View != nil {
+		out.Shown = FromView(r.View)
 	}
 	if err != nil {
 		out.Failed, out.Kind, out.Error = true, uint32(naming.KindOf(err)), err.Error()
@@ -345,7 +345,7 @@ func (r *Reply) Naming() (naming.Result, error) {
 		result.Updated = toInstances(list)
 	}
 	if v := r.GetShown(); v != nil {
-		result.Shown = v.Naming()
+		result.View = v.Naming()
 	}
 	if r.GetFailed() {
 		return result, &naming.Error{Kind: naming.Kind(r.GetKind()), Message: r.GetError()}

@@ -40,7 +40,7 @@ func TestCommandsRoundTrip(t *testing.T) {
 			return
 		}
 		got := through(t, pb, &Command{})
-		if got.Id != 7 || got.Key.Naming() != key || got.Drawn() != version {
+		if got.Id != 7 || got.Key.Naming() != key || got.NamingVersion() != version {
 			t.Fatalf("%v", got)
 		}
 		if !reflect.DeepEqual(normal(got.Naming()), normal(cmd)) {
@@ -60,16 +60,16 @@ func TestPatchedHealthRoundTrip(t *testing.T) {
 
 func TestDataModelCommandsRoundTrip(t *testing.T) {
 	for _, cmd := range []naming.Command{
-		naming.Show{Structure: naming.V1},
-		naming.InStructure{Structure: naming.V2, Command: naming.RemoveService{}},
-		naming.InStructure{Structure: naming.V1, Command: naming.Deregister{Addr: naming.Addr{IP: "1", Port: 2, Cluster: "c"}, Ephemeral: true}},
+		naming.Inspect{DataModel: naming.V1},
+		naming.InDataModel{DataModel: naming.V2, Command: naming.RemoveService{}},
+		naming.InDataModel{DataModel: naming.V1, Command: naming.Deregister{Addr: naming.Addr{IP: "1", Port: 2, Cluster: "c"}, Ephemeral: true}},
 	} {
 		pb, _ := FromCommand(7, naming.Key{Name: "s"}, cmd, naming.Version{})
 		if got := through(t, pb, &Command{}).Naming(); got != cmd {
 			t.Errorf("%+v arrives as %+v", cmd, got)
 		}
 	}
-	twice := naming.InStructure{Structure: naming.V1, Command: naming.InStructure{Structure: naming.V2, Command: naming.RemoveService{}}}
+	twice := naming.InDataModel{DataModel: naming.V1, Command: naming.InDataModel{DataModel: naming.V2, Command: naming.RemoveService{}}}
 	if pb, ok := FromCommand(7, naming.Key{Name: "s"}, twice, naming.Version{}); ok && pb.Naming() != nil {
 		t.Errorf("%+v arrives as %+v", twice, pb.Naming())
 	}
@@ -102,8 +102,8 @@ func TestViewsRoundTrip(t *testing.T) {
 				continue
 			}
 			view := s.View()
-			shown, err := through(t, FromResult(3, naming.Result{Shown: view}, nil), &Reply{}).Naming()
-			if v := shown.Shown; err != nil || len(v.Instances) != len(view.Instances) || !reflect.DeepEqual(v.Meta, view.Meta) || len(v.Overlays) != len(view.Overlays) {
+			shown, err := through(t, FromResult(3, naming.Result{View: view}, nil), &Reply{}).Naming()
+			if v := shown.View; err != nil || len(v.Instances) != len(view.Instances) || !reflect.DeepEqual(v.Meta, view.Meta) || len(v.Overrides) != len(view.Overrides) {
 				t.Fatalf("got %+v, %v, want %+v", v, err, view)
 			}
 		}
@@ -119,7 +119,7 @@ func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 		draw := func() naming.Version { drawn++; return naming.Version{Time: drawn, Node: 7} }
 		for i := range rapid.IntRange(1, 20).Draw(t, "commands") {
 			now := naming.Instant(i) * naming.Instant(time.Second)
-			e := s.Step(naming.Env{Now: now, Rules: &rules, Draw: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
+			e := s.Step(naming.Env{Now: now, Rules: &rules, NewVersion: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
 			if !yield(s, e.Events) {
 				return
 			}

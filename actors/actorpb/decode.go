@@ -63,7 +63,7 @@ func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, er
 		case 3:
 			health, _ = f.Uint32()
 		case 4:
-			r.Judged, _ = f.Fixed64()
+			r.HealthTime, _ = f.Fixed64()
 		case 5:
 			removedMillis, _ = f.Uint32()
 		}
@@ -71,9 +71,9 @@ func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, er
 	r.Addr, r.Ephemeral, r.Health = in.Addr(), in.Ephemeral, naming.Health(min(health, uint32(naming.Expired)))
 	switch {
 	case r.Health == naming.Expired:
-		r.Ended = now.Add(-time.Duration(removedMillis) * time.Millisecond)
+		r.RemovedAt = now.Add(-time.Duration(removedMillis) * time.Millisecond)
 	case r.Ephemeral:
-		in.Healthy, in.Version, in.Judged, in.Clock = r.Health == naming.Healthy, r.Version, r.Judged, &naming.BeatClock{}
+		in.Healthy, in.Version, in.HealthTime, in.Clock = r.Health == naming.Healthy, r.Version, r.HealthTime, &naming.BeatClock{}
 		r.Instance = new(in)
 	}
 	return r, err

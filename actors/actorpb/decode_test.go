@@ -18,12 +18,12 @@ import (
 func generated(key naming.Key, list []naming.Registration, now naming.Instant) *Service {
 	out := &Service{Key: FromKey(key)}
 	for _, r := range list {
-		pb := &Registration{Version: fromVersion(r.Version), Instance: FromInstance(r.Instance), Health: uint32(r.Health), Judged: r.Judged}
+		pb := &Registration{Version: fromVersion(r.Version), Instance: FromInstance(r.Instance), Health: uint32(r.Health), Judged: r.HealthTime}
 		if r.Instance == nil && r.Addr != (naming.Addr{}) {
 			pb.Instance = &Instance{Ip: r.IP, Port: uint32(r.Port), Cluster: r.Cluster, Ephemeral: r.Ephemeral}
 		}
 		if r.Health == naming.Expired {
-			pb.Ended = uint32(now.Since(r.Ended).Milliseconds())
+			pb.Ended = uint32(now.Since(r.RemovedAt).Milliseconds())
 		}
 		out.Registrations = append(out.Registrations, pb)
 	}
@@ -41,7 +41,7 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 			for _, event := range events {
 				if r, ok := event.Registration(); ok {
 					if r.Health == naming.Expired {
-						r.Ended = ended
+						r.RemovedAt = ended
 					}
 					all = append(all, r)
 				}
@@ -53,11 +53,11 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 			}
 			for i := range got {
 				if in, want := got[i].Instance, all[i].Instance; in != nil { // the registration has its version and the verdict
-					in.Healthy, in.Version, in.Judged = want.Healthy, want.Version, want.Judged
+					in.Healthy, in.Version, in.HealthTime = want.Healthy, want.Version, want.HealthTime
 					in.Clock = want.Clock // each node has its own
 				}
 				if got[i].Health == naming.Expired {
-					got[i].Ended = got[i].Ended.Add(-travels)
+					got[i].RemovedAt = got[i].RemovedAt.Add(-travels)
 				}
 			}
 			if !reflect.DeepEqual(got, all) {
@@ -99,7 +99,7 @@ func TestCorruptServicesAreRejected(t *testing.T) {
 
 // FuzzRegistrations checks that any input from another node is either rejected or can be merged.
 func FuzzRegistrations(f *testing.F) {
-	in := &naming.Instance{IP: "1", Port: 1, Cluster: "c", Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 5}
+	in := &naming.Instance{IP: "1", Port: 1, Cluster: "c", Ephemeral: true, Version: naming.Version{Time: 5}, HealthTime: 5}
 	for _, r := range []naming.Registration{in.Registration(), {Addr: in.Addr(), Ephemeral: true, Health: naming.Expired}, {}} {
 		f.Add(EncodeService(naming.Key{}, []naming.Registration{r, r}, 0))
 	}

@@ -55,9 +55,9 @@ func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, no
 		encodeInstance(m.AppendMessage(2), &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral})
 	}
 	m.AppendUint32(3, uint32(r.Health))
-	m.AppendFixed64(4, r.Judged)
+	m.AppendFixed64(4, r.HealthTime)
 	if r.Health == naming.Expired {
-		m.AppendUint32(5, uint32(max(0, now.Since(r.Ended)).Milliseconds()))
+		m.AppendUint32(5, uint32(max(0, now.Since(r.RemovedAt)).Milliseconds()))
 	}
 }
 

@@ -3,7 +3,7 @@ package actorpb
 import "google.golang.org/protobuf/proto"
 
 // MessageNames returns the names of the messages that nodes send each other.
-func Wire() []string {
+func MessageNames() []string {
 	var out []string
 	for _, m := range []proto.Message{&Changes{}, &Merged{}, &Digest{}, &Known{}, &Commands{}, &Replies{}, &Beats{}, &BeatsTaken{},
 		&ActorsQuery{}, &ActorsAnswer{}, &ActorQuery{}, &ActorAnswer{}, &StructureQuery{}, &StructureAnswer{}, &SubscribersQuery{}, &SubscribersAnswer{},

@@ -35,7 +35,7 @@ type Send func(to, inbox string, message proto.Message)
 // Send implements actors.Peers. It passes on a copy that was marshaled and unmarshaled, as on the
 // wire.
 func (s Send) Send(to, inbox string, message proto.Message) {
-	if name := string(proto.MessageName(message)); !slices.Contains(actorpb.Wire(), name) {
+	if name := string(proto.MessageName(message)); !slices.Contains(actorpb.MessageNames(), name) {
 		panic(name + " is not a registered message between nodes")
 	}
 	b, err := proto.Marshal(message)
@@ -47,7 +47,7 @@ func (s Send) Send(to, inbox string, message proto.Message) {
 }
 
 // Protocol implements actors.Peers.
-func (s Send) Protocol() int { return protocol.Spoken().Last }
+func (s Send) Protocol() int { return protocol.Supported().Last }
 
 // Start starts the services of a node. Unset fields of cfg default to those of a new node "a". If
 // send is nil, the node is standalone.
@@ -70,7 +70,7 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 		cfg.Peers = send
 	}
 	n.Services = actors.NewServices(cfg)
-	n.Host.Place(System(t))
+	n.Host.SetSystem(System(t))
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { n.Run(ctx); close(done) }()

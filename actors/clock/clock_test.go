@@ -12,13 +12,13 @@ import (
 
 func TestTimeoutsAreInOrder(t *testing.T) {
 	all := []time.Duration{
-		clock.BeatPause, clock.MergedPause, clock.Repeat, clock.Quiet, clock.Standstill, clock.AckTime, naming.MaxRequestTime,
+		clock.BeatBatchDelay, clock.AckDelay, clock.RetryInterval, clock.HandoverGrace, clock.MaxStall, clock.AckTimeout, naming.MaxRequestTime,
 		naming.DefaultBeatTimeout, naming.DefaultDeleteTimeout,
 	}
 	if !slices.IsSorted(all) || len(slices.Compact(slices.Clone(all))) != len(all) {
 		t.Errorf("not in order: %v", all)
 	}
-	if rest := naming.DefaultBeatTimeout - naming.DefaultBeatInterval; clock.Standstill+clock.Quiet+naming.MaxRequestTime > rest {
+	if rest := naming.DefaultBeatTimeout - naming.DefaultBeatInterval; clock.MaxStall+clock.HandoverGrace+naming.MaxRequestTime > rest {
 		t.Errorf("an owner that dies right after a heartbeat may cost more than the %v that a healthy instance has", rest)
 	}
 }

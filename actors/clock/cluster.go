@@ -32,7 +32,7 @@ func NewCluster(process string, wall time.Time) *Cluster {
 func (c *Cluster) Now() uint64 { return uint64(c.offset.Load() + int64(time.Since(c.began))) }
 
 // Timestamp returns a time later than any that this clock has issued or observed.
-func (c *Cluster) Date() uint64 {
+func (c *Cluster) Timestamp() uint64 {
 	now := c.Now()
 	for {
 		last := c.last.Load()
@@ -44,7 +44,7 @@ func (c *Cluster) Date() uint64 {
 }
 
 // Next returns a new version.
-func (c *Cluster) Next() naming.Version { return naming.Version{Time: c.Date(), Node: c.node} }
+func (c *Cluster) Next() naming.Version { return naming.Version{Time: c.Timestamp(), Node: c.node} }
 
 // Observe advances the clock past a timestamp received from another node.
 func (c *Cluster) Observe(at uint64) {

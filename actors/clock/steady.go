@@ -70,7 +70,7 @@ func (c *Steady) skip() {
 	defer c.mu.Unlock()
 	now := int64(c.machine.Now())
 	if gap := now - c.seen.Load(); gap > int64(maxGap) {
-		if gap > int64(Standstill) {
+		if gap > int64(MaxStall) {
 			c.stall.Store(gap) // before anybody can read the clock again
 		}
 		c.skipped.Add(gap - int64(ObserveEvery))
@@ -80,10 +80,10 @@ func (c *Steady) skip() {
 
 // Stalled returns the length of a stall long enough for other nodes to have taken over, or 0. It
 // keeps doing so until ClearStall is called.
-func (c *Steady) Stood() time.Duration {
+func (c *Steady) Stalled() time.Duration {
 	c.Now() // the caller may be the first goroutine to run after the stall
 	return time.Duration(c.stall.Load())
 }
 
 // ClearStall marks the stall as handled: the node has rejoined as a new member.
-func (c *Steady) Revive() { c.stall.Store(0) }
+func (c *Steady) ClearStall() { c.stall.Store(0) }

@@ -193,7 +193,7 @@ func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
 		return true
 	}
 	listed := view.FindClient(in.IP, in.Port, true)
-	return listed == nil || listed.Client == nil || listed.Client.StandsIn() || listed.Client.ID != c.info.ID && !c.cfg.Present(listed.Client.Node)
+	return listed == nil || listed.Client == nil || listed.Client.IsMirror() || listed.Client.ID != c.info.ID && !c.cfg.ProcessAlive(listed.Client.Node)
 }
 
 // stale withdraws an instance that is listed but not wanted.

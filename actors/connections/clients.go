@@ -21,11 +21,11 @@ type Config struct {
 	Registry naming.Registry
 	Views    *replica.Views
 	Clock    clock.Clock
-	Asker    *query.Asker
+	Querier  *query.Querier
 	// Process identifies the current run of this node. ProcessAlive reports whether a process of
 	// any node is still in the cluster.
-	Process func() string
-	Present func(process string) bool
+	Process      func() string
+	ProcessAlive func(process string) bool
 }
 
 // Clients holds this node's connections, with one actor for each. The actors hold the desired
@@ -35,7 +35,7 @@ type Clients struct {
 
 	mu        sync.Mutex
 	open      map[string]*connection
-	server    Front
+	server    Server
 	detached  map[string]naming.Instant // close times, by id, of connections whose clients move to another node
 	opened    int                       // connections since startup
 	detaching bool                      // closing connections leave their instances to the client's next one
@@ -80,7 +80,7 @@ var errClosed = naming.Unavailable("the connection is closed")
 func New(cfg Config) *Clients {
 	quit, stop := context.WithCancel(context.Background())
 	c := &Clients{cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{}, tokens: make(chan struct{}, maxInFlight), quit: quit, stop: stop}
-	cfg.Asker.AnswerClients(c.handleQuery)
+	cfg.Querier.HandleClients(c.handleQuery)
 	return c
 }
 
@@ -108,7 +108,7 @@ func (c *Clients) Len() int {
 
 // Notify tells the subscribed connections that a service has changed. It does not block.
 func (c *Clients) Notify(key naming.Key) {
-	for _, id := range c.cfg.Views.Followers(key) {
+	for _, id := range c.cfg.Views.SubscribedConns(key) {
 		c.mu.Lock()
 		conn := c.open[id]
 		c.mu.Unlock()
@@ -120,7 +120,7 @@ func (c *Clients) Notify(key naming.Key) {
 
 // DetachAll makes connections that close from now on leave their instances registered. This node is
 // shutting down, and its clients reconnect to another, which takes the instances over.
-func (c *Clients) Leave() {
+func (c *Clients) DetachAll() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.detaching = true
@@ -171,7 +171,7 @@ func (c *Clients) sweep(from, to int) {
 	for p := from; p < to; p++ {
 		for _, v := range c.cfg.Views.Partition(p) {
 			for _, in := range v.Instances {
-				if in.Client == nil || in.Client.Node != process || in.Client.StandsIn() { // a bridge cleans up its own
+				if in.Client == nil || in.Client.Node != process || in.Client.IsMirror() { // a bridge cleans up its own
 					continue
 				}
 				c.mu.Lock()
@@ -251,7 +251,7 @@ func (c *connection) Subscribe(key naming.Key, clusters string) {
 		return
 	}
 	c.subs[key] = true
-	c.clients.cfg.Views.Follow(key, naming.Subscriber{Addr: c.info.Addr, Agent: c.info.Agent, App: c.info.App, Clusters: clusters, Connection: c.info.ID})
+	c.clients.cfg.Views.SubscribeConn(key, naming.Subscriber{Addr: c.info.Addr, Agent: c.info.Agent, App: c.info.App, Clusters: clusters, Connection: c.info.ID})
 }
 
 // Unsubscribe implements [naming.Connection].
@@ -260,7 +260,7 @@ func (c *connection) Unsubscribe(key naming.Key) {
 	defer c.mu.Unlock()
 	if c.subs[key] {
 		delete(c.subs, key)
-		c.clients.cfg.Views.Unfollow(key, c.info.ID)
+		c.clients.cfg.Views.UnsubscribeConn(key, c.info.ID)
 	}
 }
 
@@ -268,14 +268,14 @@ func (c *connection) Unsubscribe(key naming.Key) {
 func (c *connection) Close() { c.close(false) }
 
 // Detach implements [naming.Connection].
-func (c *connection) Leave() { c.close(true) }
+func (c *connection) Detach() { c.close(true) }
 
 func (c *connection) close(detach bool) {
 	c.mu.Lock()
 	already := c.closed
 	c.closed = true
 	for key := range c.subs {
-		c.clients.cfg.Views.Unfollow(key, c.info.ID)
+		c.clients.cfg.Views.UnsubscribeConn(key, c.info.ID)
 	}
 	clear(c.subs)
 	c.mu.Unlock()

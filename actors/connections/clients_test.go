@@ -29,7 +29,7 @@ func start(t *testing.T) node {
 	n := actorstest.Start(t, actors.Config{}, func(string, string, proto.Message) {})
 	system := actorstest.System(t)
 	c := New(Config{
-		Self: "a", System: system, Registry: n, Views: n.Views, Clock: n.Clock, Asker: n.Asker, Process: n.Table.Process, Present: n.Table.Present,
+		Self: "a", System: system, Registry: n, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, ProcessAlive: n.Table.ProcessAlive,
 	})
 	ctx, end := context.WithCancel(context.Background())
 	over := make(chan struct{})
@@ -44,9 +44,9 @@ func start(t *testing.T) node {
 func (n node) sees(processes ...string) {
 	t := partitions.Topology{Process: "a1", Owner: func(int) string { return "a" }}
 	for _, p := range processes {
-		t.Peers = append(t.Peers, replication.Peer{ID: p[:1], Process: p, Doubted: true})
+		t.Peers = append(t.Peers, replication.Peer{ID: p[:1], Process: p, Suspect: true})
 	}
-	n.Follow(t)
+	n.SetTopology(t)
 }
 
 func (n node) connect(id string) naming.Connection {
@@ -187,7 +187,7 @@ func TestConnection(t *testing.T) {
 			conn := n.connect("c1")
 			publish(t, conn, 2)
 			n.registers(t, 3, "a1", "c1")
-			n.registers(t, 4, "a1", naming.StandIn("a1").ID)
+			n.registers(t, 4, "a1", naming.MirrorClient("a1").ID)
 			time.Sleep(3 * staleEvery * verifyEvery)
 			if n.listed(1) != nil || n.listed(3) != nil || n.listed(2) == nil || n.listed(4) == nil {
 				t.Error("a ghost is listed, or who lives is not, or what a bridge has brought")
@@ -214,8 +214,8 @@ func TestConnection(t *testing.T) {
 			if err := lost.Publish(t.Context(), key(2), []*naming.Instance{instance(2)}); err != nil {
 				t.Fatal(err)
 			}
-			conn.Leave()
-			lost.Leave()
+			conn.Detach()
+			lost.Detach()
 			time.Sleep(naming.ConnectionGrace - time.Second)
 			if n.listed(1) == nil || n.Listed(key(2), instance(2).Addr()) == nil {
 				t.Fatal("it was withdrawn")
@@ -232,7 +232,7 @@ func TestConnection(t *testing.T) {
 		"a node that stops leaves what was published": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
-			n.Leave()
+			n.DetachAll()
 			conn.Close()
 			time.Sleep(time.Second)
 			if n.listed(1) == nil {
@@ -264,7 +264,7 @@ func TestConnectionSubscribes(t *testing.T) {
 			t.Errorf("heard of %v", heard)
 		}
 		conn.Close()
-		if left := n.Views.Counts().Subscribers; left != 0 || len(n.Views.Followers(key(1))) != 0 {
+		if left := n.Views.Counts().Subscribers; left != 0 || len(n.Views.SubscribedConns(key(1))) != 0 {
 			t.Errorf("%d subscribers after the end", left)
 		}
 	})

@@ -56,7 +56,7 @@ func (c *Clients) queryAll(ctx context.Context, node string, q *actorpb.ClientsQ
 	if node == "" || node == c.cfg.Self {
 		add(c.cfg.Self, c.handleQuery(q))
 	}
-	query.All(ctx, c.cfg.Asker, node, func(id uint64) proto.Message {
+	query.All(ctx, c.cfg.Querier, node, func(id uint64) proto.Message {
 		numbered := proto.CloneOf(q)
 		numbered.Id = id
 		return numbered
@@ -105,7 +105,7 @@ func (c *Clients) inspect(id string, out *actorpb.ClientsAnswer) {
 			Addr: conn.info.Addr.String(), Agent: conn.info.Agent, App: conn.info.App,
 			Publications: published, Subscriptions: conn.subscriptions(),
 		}
-	case <-time.After(query.AskTime / 2): // so that the row still reaches the requesting node in time
+	case <-time.After(query.Timeout / 2): // so that the row still reaches the requesting node in time
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Server is the gRPC server that holds a node's 2.x connections. Its methods must not block.
-type Front interface {
+type Server interface {
 	// Load returns the connection counts. Node is left empty.
 	Load() Load
 	// Shrink redirects clients until keep are left: to redirect (ip:port) or, if that is empty, to
@@ -20,25 +20,25 @@ type Front interface {
 
 // Load describes a node's 2.x connections and resources.
 type Load struct {
-	Node   string // id
-	Serves bool   // the node accepts 2.x clients
-	All    int
-	SDK    int     // connections that identify as an SDK
-	Limits string  // the connection limit rule, in Nacos's JSON
-	Load   float64 // the host's one-minute load average; negative if unknown
+	Node    string // id
+	Serving bool   // the node accepts 2.x clients
+	All     int
+	SDK     int     // connections that identify as an SDK
+	Limits  string  // the connection limit rule, in Nacos's JSON
+	Load    float64 // the host's one-minute load average; negative if unknown
 
 	Release  string // Nactor version; "" if unknown
 	DiskFree int64  // bytes available for data; 0 if unknown
 }
 
 // SetServer sets the server that holds this node's connections.
-func (c *Clients) Announce(srv Front) {
+func (c *Clients) SetServer(srv Server) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.server = srv
 }
 
-func (c *Clients) currentServer() Front {
+func (c *Clients) currentServer() Server {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.server
@@ -47,7 +47,7 @@ func (c *Clients) currentServer() Front {
 // Loads returns the load of this node, followed by that of each node that responds.
 func (c *Clients) Loads(ctx context.Context) []Load {
 	out := []Load{loadOf(c.cfg.Self, c.handleQuery(&actorpb.ClientsQuery{}))}
-	query.All(ctx, c.cfg.Asker, "", func(id uint64) proto.Message { return &actorpb.ClientsQuery{Id: id} }, func(node string, a *actorpb.ClientsAnswer) {
+	query.All(ctx, c.cfg.Querier, "", func(id uint64) proto.Message { return &actorpb.ClientsQuery{Id: id} }, func(node string, a *actorpb.ClientsAnswer) {
 		out = append(out, loadOf(node, a))
 	})
 	return out
@@ -62,7 +62,7 @@ func (c *Clients) Shrink(ctx context.Context, node string, keep int, redirect st
 		}
 		return nil
 	}
-	_, err := query.One[*actorpb.ClientsAnswer](ctx, c.cfg.Asker, node, func(id uint64) proto.Message {
+	_, err := query.One[*actorpb.ClientsAnswer](ctx, c.cfg.Querier, node, func(id uint64) proto.Message {
 		return &actorpb.ClientsQuery{Id: id, Shrink: true, Keep: int64(keep), Redirect: redirect}
 	})
 	return err
@@ -91,5 +91,5 @@ func (c *Clients) handleQuery(q *actorpb.ClientsQuery) *actorpb.ClientsAnswer {
 }
 
 func loadOf(node string, a *actorpb.ClientsAnswer) Load {
-	return Load{Node: node, Serves: a.Serves, All: int(a.All), SDK: int(a.Sdk), Limits: a.Limits, Load: a.Load, Release: a.Release, DiskFree: a.DiskFree}
+	return Load{Node: node, Serving: a.Serves, All: int(a.All), SDK: int(a.Sdk), Limits: a.Limits, Load: a.Load, Release: a.Release, DiskFree: a.DiskFree}
 }

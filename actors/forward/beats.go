@@ -16,7 +16,7 @@ import (
 // they follow a service that moves.
 type beats struct {
 	mu      sync.Mutex
-	waiting map[naming.Key][]service.Heard
+	waiting map[naming.Key][]service.Heartbeat
 	count   int
 	unacked map[uint64]beatBatch // by message id
 	wake    wake.Signal
@@ -26,7 +26,7 @@ type beats struct {
 // beatBatch is the content of one sent message.
 type beatBatch struct {
 	sent  naming.Instant
-	beats map[naming.Key][]service.Heard
+	beats map[naming.Key][]service.Heartbeat
 }
 
 // maxBeats limits the queue. A dropped heartbeat is only one of the three that an instance may
@@ -34,12 +34,12 @@ type beatBatch struct {
 const maxBeats = 200_000
 
 // Forward sends heartbeats to the owner of a service within [clock.BeatBatchDelay].
-func (r *Router) Forward(key naming.Key, list []service.Heard) { r.beats.add(key, list) }
+func (r *Router) Forward(key naming.Key, list []service.Heartbeat) { r.beats.add(key, list) }
 
 // Dropped returns how many heartbeats were dropped because the queue was full.
 func (r *Router) Dropped() uint64 { return r.beats.dropped.Load() }
 
-func (b *beats) add(key naming.Key, list []service.Heard) {
+func (b *beats) add(key naming.Key, list []service.Heartbeat) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.count >= maxBeats {
@@ -47,7 +47,7 @@ func (b *beats) add(key naming.Key, list []service.Heard) {
 		return
 	}
 	if b.waiting == nil {
-		b.waiting = map[naming.Key][]service.Heard{}
+		b.waiting = map[naming.Key][]service.Heartbeat{}
 	}
 	b.waiting[key] = append(b.waiting[key], list...)
 	b.count += len(list)
@@ -62,14 +62,14 @@ func (r *Router) flush() {
 	b.waiting, b.count = nil, 0
 	b.mu.Unlock()
 	now := r.cfg.Clock.Now()
-	out := map[string]map[naming.Key][]service.Heard{}
+	out := map[string]map[naming.Key][]service.Heartbeat{}
 	for key, list := range waiting {
 		switch owner := r.cfg.Owners.Owner(key.Partition()); owner {
 		case r.cfg.Self:
 			r.cfg.Services.Beats(key, list)
 		default:
 			if out[owner] == nil {
-				out[owner] = map[naming.Key][]service.Heard{}
+				out[owner] = map[naming.Key][]service.Heartbeat{}
 			}
 			out[owner][key] = list
 		}
@@ -110,7 +110,7 @@ func (b *beats) requeue(now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, f := range b.unacked {
-		if now.Since(f.sent) < clock.Repeat {
+		if now.Since(f.sent) < clock.RetryInterval {
 			continue
 		}
 		delete(b.unacked, id)
@@ -118,7 +118,7 @@ func (b *beats) requeue(now naming.Instant) {
 			for _, beat := range list {
 				if now.Since(beat.At) < naming.DefaultBeatTimeout && b.count < maxBeats {
 					if b.waiting == nil {
-						b.waiting = map[naming.Key][]service.Heard{}
+						b.waiting = map[naming.Key][]service.Heartbeat{}
 					}
 					b.waiting[key] = append(b.waiting[key], beat)
 					b.count++
@@ -136,9 +136,9 @@ func (b *beats) requeue(now naming.Instant) {
 func (r *Router) receiveBeats(m *actorpb.Beats) {
 	now := r.cfg.Clock.Now()
 	for _, s := range m.Services {
-		list := make([]service.Heard, 0, len(s.Addrs))
+		list := make([]service.Heartbeat, 0, len(s.Addrs))
 		for i, a := range s.Addrs {
-			beat := service.Heard{Addr: a.Naming(), At: now}
+			beat := service.Heartbeat{Addr: a.Naming(), At: now}
 			if i < len(s.MillisAgo) {
 				beat.At = now.Add(-time.Duration(s.MillisAgo[i]) * time.Millisecond)
 			}

@@ -115,7 +115,7 @@ func (r *Router) applyReply(ctx context.Context, key naming.Key, reply *actorpb.
 		if err != nil {
 			return naming.Result{}, naming.Unavailable("cannot decode the response of service %s: %w; the request may have been executed", key.Grouped(), err)
 		}
-		r.cfg.Views.Merge(key, changes, replica.FromReplica, r.cfg.Time.Date)
+		r.cfg.Views.Merge(key, changes, replica.FromReplica, r.cfg.Time.Timestamp)
 		if r.cfg.Owners.Owner(key.Partition()) == r.cfg.Self { // ownership just moved here, and the grain may be running already
 			r.cfg.Services.Changed(key)
 		}
@@ -162,7 +162,7 @@ func (l *link) failPending() {
 
 // run sends batches until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.Repeat), time.NewTimer(batchDelay)
+	t, pause := time.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer pause.Stop()
 	for {
@@ -192,7 +192,7 @@ func (l *link) resendOverdue(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, q := range l.waiting {
-		if q.resend && now.Sub(q.sent) >= clock.Repeat {
+		if q.resend && now.Sub(q.sent) >= clock.RetryInterval {
 			q.sent = now
 			l.commands = append(l.commands, q.Command)
 		}

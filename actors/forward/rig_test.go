@@ -44,7 +44,7 @@ type node struct {
 
 	mu      sync.Mutex
 	done    []service.Request
-	heard   []service.Heard
+	heard   []service.Heartbeat
 	changed bool   // another node has changed a local service
 	moved   bool   // the services are leaving
 	after   func() // if set, called between executing commands and responding
@@ -53,18 +53,18 @@ type node struct {
 // log is how far a node has applied the store's log.
 type log struct {
 	index    atomic.Uint64
-	advanced wake.Change
+	advanced wake.Broadcast
 }
 
 func (l *log) Index() uint64 { return l.index.Load() }
 
 func (l *log) AwaitIndex(ctx context.Context, index uint64) error {
-	return l.advanced.Await(ctx, func() bool { return l.Index() >= index })
+	return l.advanced.WaitUntil(ctx, func() bool { return l.Index() >= index })
 }
 
 func (l *log) advance(index uint64) {
 	l.index.Store(index)
-	l.advanced.Tell()
+	l.advanced.Notify()
 }
 
 func begin(t *testing.T, owner string, ids ...string) *world {
@@ -74,7 +74,7 @@ func begin(t *testing.T, owner string, ids ...string) *world {
 		n.views = replica.New(n.clock.Now, nil)
 		n.router = forward.NewRouter(forward.Config{
 			Self: id, Clock: n.clock, Time: n.time, Views: n.views, Services: n, Owners: w,
-			Send: n.send, Log: &n.log, Stood: func() bool { return n.stood },
+			Send: n.send, Log: &n.log, Stalled: func() bool { return n.stood },
 		})
 		w.nodes[id] = n
 		ctx, end := context.WithCancel(context.Background())
@@ -144,14 +144,14 @@ func (n *node) DoAll(all []service.Request) {
 		n.done = append(n.done, r)
 		var changes []naming.Registration
 		if c, ok := r.Command.(naming.Register); ok {
-			changes = append(changes, naming.Registration{Addr: c.Instance.Addr(), Ephemeral: true, Version: r.Version, Judged: r.Version.Time, Instance: c.Instance})
+			changes = append(changes, naming.Registration{Addr: c.Instance.Addr(), Ephemeral: true, Version: r.Version, HealthTime: r.Version.Time, Instance: c.Instance})
 		}
 		r.Reply(naming.Result{Known: true}, changes, nil)
 	}
 }
 
 // Beats implements forward.Services.
-func (n *node) Beats(_ naming.Key, heard []service.Heard) {
+func (n *node) Beats(_ naming.Key, heard []service.Heartbeat) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.heard = append(n.heard, heard...)
@@ -167,11 +167,11 @@ func (n *node) Changed(naming.Key) {
 // lists adds an instance to a node's replica.
 func (n *node) lists(in *naming.Instance, health naming.Health) {
 	v := n.time.Next()
-	r := naming.Registration{Addr: in.Addr(), Ephemeral: true, Version: v, Judged: v.Time, Health: health, Ended: n.clock.Now()}
+	r := naming.Registration{Addr: in.Addr(), Ephemeral: true, Version: v, HealthTime: v.Time, Health: health, RemovedAt: n.clock.Now()}
 	if health != naming.Expired {
 		r.Instance = in
 	}
-	n.views.Merge(key, []naming.Registration{r}, replica.FromOwner, n.time.Date)
+	n.views.Merge(key, []naming.Registration{r}, replica.FromOwner, n.time.Timestamp)
 }
 
 func instance() *naming.Instance {

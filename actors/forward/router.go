@@ -24,7 +24,7 @@ const Inbox = "command"
 type Services interface {
 	Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error)
 	DoAll([]service.Request)
-	Beats(naming.Key, []service.Heard)
+	Beats(naming.Key, []service.Heartbeat)
 	// Changed reports that another node has changed a service that this node owns.
 	Changed(naming.Key)
 }
@@ -56,7 +56,7 @@ type Config struct {
 	// Awaiting is called when a node has not responded to a command at once. It may be nil.
 	Awaiting func(id string)
 	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
-	Stood func() bool
+	Stalled func() bool
 }
 
 // Router forwards commands and heartbeats. It implements [naming.Registry].
@@ -78,11 +78,11 @@ var _ naming.Registry = (*Router)(nil)
 
 // NewRouter returns a router without peers.
 func NewRouter(cfg Config) *Router {
-	if cfg.Stood == nil {
-		cfg.Stood = func() bool { return false }
+	if cfg.Stalled == nil {
+		cfg.Stalled = func() bool { return false }
 	}
 	r := &Router{cfg: cfg, links: map[string]*link{}, jobs: make(chan func()), done: make(chan struct{})}
-	r.ids.Store(cfg.Time.Date()) // so that a reply from before a restart matches no new request
+	r.ids.Store(cfg.Time.Timestamp()) // so that a reply from before a restart matches no new request
 	r.beats.wake = wake.New()
 	return r
 }
@@ -101,7 +101,7 @@ var (
 
 // Do implements [naming.Registry].
 func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if r.cfg.Stood() {
+	if r.cfg.Stalled() {
 		return naming.Result{}, errStalled
 	}
 	partition := key.Partition()
@@ -163,7 +163,7 @@ func idempotent(cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.CreateService, naming.RemoveService:
 		return false
-	case naming.InStructure:
+	case naming.InDataModel:
 		return idempotent(c.Command)
 	}
 	return true
@@ -173,16 +173,16 @@ func idempotent(cmd naming.Command) bool {
 // the owner. It returns false for any other: only the owner knows whether an instance that missed
 // heartbeats still exists.
 func (r *Router) acceptBeat(key naming.Key, b naming.Beat) (naming.Result, bool) {
-	in := r.cfg.Views.View(key).Beating(b.Addr)
+	in := r.cfg.Views.View(key).BeatTarget(b.Addr)
 	if in == nil {
 		return naming.Result{}, false
 	}
-	r.Forward(key, []service.Heard{{Addr: in.Addr(), At: r.cfg.Clock.Now()}})
+	r.Forward(key, []service.Heartbeat{{Addr: in.Addr(), At: r.cfg.Clock.Now()}})
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 
 // SetPeers closes the links to all nodes whose ids are not in peers.
-func (r *Router) Follow(peers map[string]bool) {
+func (r *Router) SetPeers(peers map[string]bool) {
 	r.mu.Lock()
 	var ended []*link
 	for id, l := range r.links {
@@ -199,7 +199,7 @@ func (r *Router) Follow(peers map[string]bool) {
 }
 
 // ConnectionLost reports that the connection to a node broke, and messages in flight were lost.
-func (r *Router) Lost(id string) {
+func (r *Router) ConnectionLost(id string) {
 	r.mu.Lock()
 	l := r.links[id]
 	r.mu.Unlock()
@@ -220,7 +220,7 @@ func (r *Router) Receive(from string, message proto.Message) {
 		r.cfg.Time.Observe(m.Time)
 		r.link(from).deliver(m.Replies)
 	case *actorpb.Beats:
-		if !r.cfg.Stood() { // heartbeats from during the stall would keep dead instances alive
+		if !r.cfg.Stalled() { // heartbeats from during the stall would keep dead instances alive
 			r.receiveBeats(m)
 		}
 		r.cfg.Send(from, Inbox, &actorpb.BeatsTaken{Id: m.Id})
@@ -245,23 +245,23 @@ func (r *Router) execute(from string, commands []*actorpb.Command) {
 		case cmd == nil:
 			reply(actorpb.FromResult(id, naming.Result{}, naming.Invalid("node %s does not support this request: it is older than %s; upgrade it", r.cfg.Self, from)))
 			continue
-		case r.cfg.Time.Now() > pb.Drawn().Time+uint64(naming.MaxRequestTime):
+		case r.cfg.Time.Now() > pb.NamingVersion().Time+uint64(naming.MaxRequestTime):
 			// A network partition delayed it. The sender has timed out and may have sent a newer
 			// command since, and durable data has no version to order the two.
 			reply(actorpb.FromResult(id, naming.Result{}, naming.Unavailable("the request expired in transit; try again")))
 			continue
-		case r.cfg.Stood(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:
+		case r.cfg.Stalled(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:
 			reply(&actorpb.Reply{Id: id, Moved: true}) // the sender retries, possibly on another node
 			continue
 		}
-		all = append(all, service.Request{From: from, Key: key, Command: cmd, Version: pb.Drawn(), Reply: func(result naming.Result, changes []naming.Registration, err error) {
+		all = append(all, service.Request{From: from, Key: key, Command: cmd, Version: pb.NamingVersion(), Reply: func(result naming.Result, changes []naming.Registration, err error) {
 			if errors.Is(err, service.ErrMoved) {
 				reply(&actorpb.Reply{Id: id, Moved: true})
 				return
 			}
 			m := actorpb.FromResult(id, result, err)
 			m.Changes = actorpb.EncodeRegistrations(changes, r.cfg.Clock.Now())
-			if r.cfg.Log != nil && service.Durable(cmd) && !result.Unstored {
+			if r.cfg.Log != nil && service.Durable(cmd) && !result.MemoryOnly {
 				m.Stored = r.cfg.Log.Index()
 			}
 			reply(m)
@@ -311,12 +311,12 @@ func (r *Router) nextJob() (f func()) {
 
 // Run forwards heartbeats until ctx is done, and then closes the links to other nodes.
 func (r *Router) Run(ctx context.Context) {
-	t := time.NewTicker(clock.Repeat)
+	t := time.NewTicker(clock.RetryInterval)
 	defer t.Stop()
 	for {
 		select {
 		case <-r.beats.wake:
-			pause := time.NewTimer(clock.BeatPause)
+			pause := time.NewTimer(clock.BeatBatchDelay)
 			select {
 			case <-pause.C:
 				r.flush()
@@ -330,7 +330,7 @@ func (r *Router) Run(ctx context.Context) {
 			r.closed = true
 			r.mu.Unlock()
 			close(r.done)
-			r.Follow(nil)
+			r.SetPeers(nil)
 			r.wg.Wait()
 			return
 		}

@@ -53,14 +53,14 @@ func TestOwnerChanges(t *testing.T) {
 		"just before it is sent": func(w *world) {
 			w.after = func(asked int) {
 				if asked == 2 { // once to see whether it is a itself
-					w.nodes["a"].router.Follow(map[string]bool{"c": true})
+					w.nodes["a"].router.SetPeers(map[string]bool{"c": true})
 					w.own("c")
 				}
 			}
 		},
 		"before the answer": func(w *world) {
 			time.AfterFunc(100*time.Millisecond, func() {
-				w.nodes["a"].router.Follow(map[string]bool{"c": true})
+				w.nodes["a"].router.SetPeers(map[string]bool{"c": true})
 				w.own("c")
 			})
 		},
@@ -135,7 +135,7 @@ func TestNoResponse(t *testing.T) {
 	}{
 		"nobody owns the service":       {naming.RemoveService{}, func(w *world) { w.own("") }, naming.MaxRequestTime},
 		"the owner does not answer":     {naming.Register{Instance: instance()}, func(w *world) {}, naming.MaxRequestTime},
-		"it must not be done twice":     {naming.CreateService{}, func(w *world) { time.AfterFunc(time.Second, func() { w.nodes["a"].router.Lost("b") }) }, time.Second},
+		"it must not be done twice":     {naming.CreateService{}, func(w *world) { time.AfterFunc(time.Second, func() { w.nodes["a"].router.ConnectionLost("b") }) }, time.Second},
 		"this node has stood still":     {naming.Register{Instance: instance()}, func(w *world) { w.nodes["a"].stood = true }, 0},
 		"this one too, and is asked so": {naming.RemoveService{}, func(w *world) { w.own("a"); w.nodes["a"].stood = true }, 0},
 	} {
@@ -232,7 +232,7 @@ func TestVersionOfADurableRetry(t *testing.T) {
 		var sent []naming.Version
 		w.lose = func(_, to string, m proto.Message) bool {
 			if m, ok := m.(*actorpb.Commands); ok {
-				sent = append(sent, m.Commands[0].Drawn())
+				sent = append(sent, m.Commands[0].NamingVersion())
 			}
 			return to == "b" && len(sent) == 2
 		}
@@ -252,7 +252,7 @@ func TestResponseToARejoinedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t, "b", "a", "b")
 		b := w.nodes["b"]
-		b.after = func() { b.router.Follow(nil); time.Sleep(time.Millisecond) }
+		b.after = func() { b.router.SetPeers(nil); time.Sleep(time.Millisecond) }
 		begun := time.Now()
 		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.UpdateService{}); err != nil || time.Since(begun) > time.Second {
 			t.Errorf("after %v: %v", time.Since(begun), err)

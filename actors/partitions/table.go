@@ -30,7 +30,7 @@ type Table struct {
 	self     string
 	services Services
 	current  atomic.Pointer[assignment]
-	changed  wake.Change
+	changed  wake.Broadcast
 
 	mu      sync.Mutex
 	leaving int // partitions that this node is handing over
@@ -55,13 +55,13 @@ func NewTable(self string, services Services) *Table {
 }
 
 // SetStandalone makes this node the owner of all partitions.
-func (t *Table) Alone() {
+func (t *Table) SetStandalone() {
 	t.current.Store(&assignment{Topology: Topology{Process: t.self, Owner: func(int) string { return t.self }}, owned: naming.Partitions, processes: map[string]bool{t.self: true}})
 }
 
 // SetTopology applies a new topology, and reports whether this node gained partitions. It must not
 // be called concurrently.
-func (t *Table) Follow(topology Topology) (gained bool) {
+func (t *Table) SetTopology(topology Topology) (gained bool) {
 	old := t.current.Load()
 	next := &assignment{Topology: topology, processes: map[string]bool{topology.Process: true}}
 	for _, p := range topology.Peers {
@@ -84,7 +84,7 @@ func (t *Table) Follow(topology Topology) (gained bool) {
 	}
 	t.current.Store(next)
 	t.move(moves)
-	t.Tell()
+	t.Notify()
 	return gained
 }
 
@@ -134,7 +134,7 @@ func (t *Table) addLeaving(n int) {
 	last := t.leaving == 0
 	t.mu.Unlock()
 	if last {
-		t.Tell()
+		t.Notify()
 	}
 }
 
@@ -147,13 +147,15 @@ func (t *Table) Stop() {
 }
 
 // Notify wakes the goroutines that wait for a change.
-func (t *Table) Tell() { t.changed.Tell() }
+func (t *Table) Notify() { t.changed.Notify() }
 
 // Changed returns a channel that is closed at the next change.
 func (t *Table) Changed() <-chan struct{} { return t.changed.Next() }
 
 // Await waits until cond holds, evaluating it on each change.
-func (t *Table) Await(ctx context.Context, cond func() bool) error { return t.changed.Await(ctx, cond) }
+func (t *Table) Await(ctx context.Context, cond func() bool) error {
+	return t.changed.WaitUntil(ctx, cond)
+}
 
 // Owner returns the id of the node that owns a partition, or "" if there is none.
 func (t *Table) Owner(partition int) string { return t.current.Load().Owner(partition) }
@@ -165,7 +167,7 @@ func (t *Table) Topology() Topology { return t.current.Load().Topology }
 func (t *Table) Process() string { return t.current.Load().Process }
 
 // ProcessAlive reports whether a process is in the current topology.
-func (t *Table) Present(process string) bool { return t.current.Load().processes[process] }
+func (t *Table) ProcessAlive(process string) bool { return t.current.Load().processes[process] }
 
 // Owned returns how many partitions this node owns.
 func (t *Table) Owned() int { return t.current.Load().owned }

@@ -38,23 +38,23 @@ func TestPartitionsComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}}
 		table := partitions.NewTable("a", s)
-		if table.Owner(7) != "" || table.Present("b1") {
+		if table.Owner(7) != "" || table.ProcessAlive("b1") {
 			t.Error("it knows others before it is told")
 		}
 		open := make(chan error, 1)
 		go func() { open <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
-		if !table.Follow(ownedBy("a")) || table.Follow(ownedBy("a")) {
+		if !table.SetTopology(ownedBy("a")) || table.SetTopology(ownedBy("a")) {
 			t.Error("it does not know whether it owns more than before")
 		}
 		synctest.Wait()
 		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(open) == 0 {
 			t.Errorf("%d partitions are active, %d owned; %d waiters are told", len(s.active), table.Owned(), len(open))
 		}
-		if table.Owner(7) != "a" || !table.Present("a1") || !table.Present("b1") || table.Present("b2") {
+		if table.Owner(7) != "a" || !table.ProcessAlive("a1") || !table.ProcessAlive("b1") || table.ProcessAlive("b2") {
 			t.Error("it does not know who is here")
 		}
 
-		if table.Follow(ownedBy("b")) {
+		if table.SetTopology(ownedBy("b")) {
 			t.Error("it believes to own more")
 		}
 		synctest.Wait()
@@ -78,10 +78,10 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}, wait: make(chan struct{})}
 		table := partitions.NewTable("a", s)
-		table.Follow(ownedBy("a"))
+		table.SetTopology(ownedBy("a"))
 		synctest.Wait() // the first partition is being activated
-		table.Follow(ownedBy("b"))
-		table.Follow(ownedBy("a"))
+		table.SetTopology(ownedBy("b"))
+		table.SetTopology(ownedBy("a"))
 		close(s.wait)
 		synctest.Wait()
 		if len(s.active) != naming.Partitions || len(s.done) != 0 || table.Leaving() {
@@ -89,14 +89,14 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 		}
 		// And the other way round: nothing is activated that belongs to b again.
 		s.active, s.wait = map[int]bool{}, make(chan struct{})
-		table.Follow(ownedBy("b"))
+		table.SetTopology(ownedBy("b"))
 		synctest.Wait()
 		for _, done := range s.done {
 			done()
 		}
-		table.Follow(ownedBy("a"))
+		table.SetTopology(ownedBy("a"))
 		synctest.Wait()
-		table.Follow(ownedBy("b"))
+		table.SetTopology(ownedBy("b"))
 		close(s.wait)
 		synctest.Wait()
 		if len(s.active) != 0 {

@@ -56,7 +56,7 @@ func First(list []Actor, limit int) []Actor {
 
 // Actors returns how many services match, active or passivated, and the first of them by identity.
 // A node that does not respond is left out; the list of members shows its state.
-func (a *Asker) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
+func (a *Querier) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
 	limit := min(f.Limit, maxResults)
 	add := func(node string, m *actorpb.ActorsAnswer) {
 		if f.Active != nil && !m.Filtered {
@@ -78,7 +78,7 @@ func (a *Asker) Actors(ctx context.Context, f Filter) (total int, list []Actor) 
 }
 
 // actors lists the services of this node.
-func (a *Asker) actors(q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
+func (a *Querier) actors(q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
 	var total int
 	var list []service.Activation
 	if q.Active == nil {
@@ -106,7 +106,7 @@ const maxInstances = 1000
 
 // Inspect describes a service on any node without activating it. The error is of kind
 // [naming.KindNotFound] if there is no such service, and [naming.KindUnavailable] on a timeout.
-func (a *Asker) Inspect(ctx context.Context, identity string) (Service, error) {
+func (a *Querier) Inspect(ctx context.Context, identity string) (Service, error) {
 	key, err := parseIdentity(identity)
 	if err != nil {
 		return Service{}, err
@@ -127,14 +127,14 @@ func (a *Asker) Inspect(ctx context.Context, identity string) (Service, error) {
 	row := FromActivation(service.Kind, owner, &actorpb.Activation{Identity: identity, Pid: m.Pid, Stats: m.Stats})
 	row.Mailbox, row.Handled = m.Mailbox, m.Handled
 	return Service{Partial: row.Partial, Info: service.Info{
-		Activation: row.Activation, Revision: m.Revision, Serves: naming.Structure(m.Serves),
+		Activation: row.Activation, Revision: m.Revision, Serves: naming.DataModel(m.Serves),
 		V1: int(m.InstancesV1), V2: int(m.Instances), V1State: fromState(m.V1State), V2State: fromState(m.V2State),
 		Pending: m.Pending, Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
 	}}, nil
 }
 
 // inspect describes a service of this node.
-func (a *Asker) inspect(ctx context.Context, identity string) (*actorpb.ActorAnswer, error) {
+func (a *Querier) inspect(ctx context.Context, identity string) (*actorpb.ActorAnswer, error) {
 	key, err := parseIdentity(identity)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"nactor/internal/naming"
 )
 
-var _ naming.Structures = (*Asker)(nil)
+var _ naming.DataModelReader = (*Querier)(nil)
 
 // mismatches lists the services of a node that exist in only one data model.
 type mismatches struct {
@@ -21,20 +21,20 @@ type mismatches struct {
 
 // locate reports where to read a data model: from the local replica if it is the serving one, or
 // nowhere if double write is closed. If both are false, the owner of each service has it.
-func (a *Asker) locate(x naming.Structure) (replica, nowhere bool) {
-	return x == a.cfg.Views.Structure(), x == naming.V1 && !a.cfg.Services.Layout().Keeps(x)
+func (a *Querier) locate(x naming.DataModel) (replica, nowhere bool) {
+	return x == a.cfg.Views.DataModel(), x == naming.V1 && !a.cfg.Services.Layout().Has(x)
 }
 
-func (a *Asker) mismatches(x naming.Structure) mismatches {
-	out := mismatches{kept: a.cfg.Services.Layout().Keeps(x)}
+func (a *Querier) mismatches(x naming.DataModel) mismatches {
+	out := mismatches{kept: a.cfg.Services.Layout().Has(x)}
 	if out.kept {
-		out.missing, out.extra = a.cfg.Services.Exceptions(x)
+		out.missing, out.extra = a.cfg.Services.Mismatches(x)
 	}
 	return out
 }
 
 // ViewIn implements [naming.DataModelReader].
-func (a *Asker) ViewIn(ctx context.Context, key naming.Key, x naming.Structure) (*naming.View, error) {
+func (a *Querier) ViewIn(ctx context.Context, key naming.Key, x naming.DataModel) (*naming.View, error) {
 	replica, nowhere := a.locate(x)
 	switch {
 	case replica:
@@ -42,12 +42,12 @@ func (a *Asker) ViewIn(ctx context.Context, key naming.Key, x naming.Structure) 
 	case nowhere:
 		return nil, nil
 	}
-	r, err := a.cfg.Registry.Do(ctx, key, naming.Show{Structure: x})
-	return r.Shown, err
+	r, err := a.cfg.Registry.Do(ctx, key, naming.Inspect{DataModel: x})
+	return r.View, err
 }
 
 // ServicesIn implements [naming.DataModelReader].
-func (a *Asker) ServicesIn(ctx context.Context, namespace string, x naming.Structure) ([]naming.Key, error) {
+func (a *Querier) ServicesIn(ctx context.Context, namespace string, x naming.DataModel) ([]naming.Key, error) {
 	replica, nowhere := a.locate(x)
 	if nowhere {
 		return nil, nil

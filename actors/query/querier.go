@@ -30,9 +30,9 @@ type Config struct {
 }
 
 // Querier sends queries to the other nodes and responds to theirs.
-type Asker struct {
+type Querier struct {
 	cfg      Config
-	requests *Questions
+	requests *Requests
 	wg       sync.WaitGroup
 
 	mu      sync.Mutex
@@ -42,24 +42,24 @@ type Asker struct {
 }
 
 // New returns a Querier.
-func New(cfg Config) *Asker { return &Asker{cfg: cfg, requests: NewQuestions()} }
+func New(cfg Config) *Querier { return &Querier{cfg: cfg, requests: NewRequests()} }
 
 // HandleClients sets the handler for queries about this node's clients.
-func (a *Asker) AnswerClients(handler func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) {
+func (a *Querier) HandleClients(handler func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.clients = handler
 }
 
 // HandleConfigs sets the handler for queries about this node's config listeners.
-func (a *Asker) AnswerConfigs(handler func(like *actorpb.ConfigListener) []*actorpb.ConfigListener) {
+func (a *Querier) HandleConfigs(handler func(like *actorpb.ConfigListener) []*actorpb.ConfigListener) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.configs = handler
 }
 
 // Stop rejects new queries and waits for the running handlers.
-func (a *Asker) Stop() {
+func (a *Querier) Stop() {
 	a.mu.Lock()
 	a.closed = true
 	a.mu.Unlock()
@@ -67,13 +67,13 @@ func (a *Asker) Stop() {
 }
 
 // One queries one node. request builds the message for a request id.
-func One[Answer proto.Message](ctx context.Context, a *Asker, to string, request func(id uint64) proto.Message) (Answer, error) {
-	return Ask[Answer](ctx, a.requests, to, func(id uint64) { a.cfg.Send(to, Inbox, request(id)) })
+func One[Answer proto.Message](ctx context.Context, a *Querier, to string, request func(id uint64) proto.Message) (Answer, error) {
+	return Call[Answer](ctx, a.requests, to, func(id uint64) { a.cfg.Send(to, Inbox, request(id)) })
 }
 
 // All queries all other nodes, or only node if it is not empty, and calls add for each response,
 // one at a time. It returns the nodes that did not respond in time.
-func All[Answer proto.Message](ctx context.Context, a *Asker, node string, request func(id uint64) proto.Message, add func(node string, response Answer)) (failed []string) {
+func All[Answer proto.Message](ctx context.Context, a *Querier, node string, request func(id uint64) proto.Message, add func(node string, response Answer)) (failed []string) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, id := range a.cfg.Nodes() {
@@ -96,12 +96,12 @@ func All[Answer proto.Message](ctx context.Context, a *Asker, node string, reque
 }
 
 // Receive handles a query or a response from another node.
-func (a *Asker) Receive(from string, message proto.Message) {
+func (a *Querier) Receive(from string, message proto.Message) {
 	if m, ok := message.(interface{ GetId() uint64 }); ok {
 		switch message.(type) {
 		case *actorpb.ActorsAnswer, *actorpb.ActorAnswer, *actorpb.ClientsAnswer, *actorpb.StructureAnswer, *actorpb.SubscribersAnswer,
 			*actorpb.ConfigListenersAnswer:
-			a.requests.Answer(m.GetId(), message)
+			a.requests.Deliver(m.GetId(), message)
 			return
 		}
 	}
@@ -112,7 +112,7 @@ func (a *Asker) Receive(from string, message proto.Message) {
 	}
 	clients, listeners := a.clients, a.configs
 	a.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), AskTime)
+		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 		defer cancel()
 		m := a.handle(ctx, message, clients)
 		if q, ok := message.(*actorpb.ConfigListenersQuery); ok && listeners != nil {
@@ -126,7 +126,7 @@ func (a *Asker) Receive(from string, message proto.Message) {
 }
 
 // handle returns the response to another node's query, or nil if the message is not a query.
-func (a *Asker) handle(ctx context.Context, request proto.Message, clients func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) proto.Message {
+func (a *Querier) handle(ctx context.Context, request proto.Message, clients func(*actorpb.ClientsQuery) *actorpb.ClientsAnswer) proto.Message {
 	switch m := request.(type) {
 	case *actorpb.ActorsQuery:
 		return a.actors(m)
@@ -145,7 +145,7 @@ func (a *Asker) handle(ctx context.Context, request proto.Message, clients func(
 		out.Id = m.Id
 		return out
 	case *actorpb.StructureQuery:
-		x := a.mismatches(naming.Structure(m.Structure))
+		x := a.mismatches(naming.DataModel(m.Structure))
 		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.kept}
 		for _, k := range x.missing {
 			out.Missing = append(out.Missing, actorpb.FromKey(k))

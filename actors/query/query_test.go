@@ -59,13 +59,13 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 			}
 			return nil
 		})
-		n.Follow(actorstest.OwnedBy("a", "b", "silent"))
+		n.SetTopology(actorstest.OwnedBy("a", "b", "silent"))
 		n.Views.Subscribe(mine.Key, mine.Subscriber)
 		n.Views.Subscribe(naming.Key{Namespace: "other", Group: "g", Name: "s1"}, mine.Subscriber)
-		if got := n.Asker.SubscribersLike(t.Context(), service(1), false); !slices.Equal(got, []naming.Subscription{mine}) {
+		if got := n.Querier.SubscribersLike(t.Context(), service(1), false); !slices.Equal(got, []naming.Subscription{mine}) {
 			t.Errorf("of this node: %v", got)
 		}
-		if got := n.Asker.SubscribersLike(t.Context(), service(1), true); !slices.Equal(got, []naming.Subscription{mine, theirs}) {
+		if got := n.Querier.SubscribersLike(t.Context(), service(1), true); !slices.Equal(got, []naming.Subscription{mine, theirs}) {
 			t.Errorf("of all nodes: %v", got)
 		}
 		n.Inboxes()[query.Inbox]("b", &actorpb.SubscribersQuery{Id: 7, Like: actorpb.FromKey(service(1))})
@@ -79,24 +79,24 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 // Each data model can be queried, including the one that is not serving.
 func TestDataModels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := actorstest.Start(t, actors.Config{Begin: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, nil)
+		n := actorstest.Start(t, actors.Config{InitialLayout: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, nil)
 		do := func(i int, cmd naming.Command) {
 			t.Helper()
 			if _, err := n.Do(t.Context(), service(i), cmd); err != nil {
 				t.Fatalf("%T: %v", cmd, err)
 			}
 		}
-		has := func(x naming.Structure, want ...int) {
+		has := func(x naming.DataModel, want ...int) {
 			t.Helper()
 			var keys []naming.Key
 			for _, i := range want {
 				keys = append(keys, service(i))
-				if v, err := n.Asker.ViewIn(t.Context(), service(i), x); err != nil || v == nil || len(v.Instances) != 1 {
+				if v, err := n.Querier.ViewIn(t.Context(), service(i), x); err != nil || v == nil || len(v.Instances) != 1 {
 					t.Errorf("service %d in %v: %v, %v", i, x, v, err)
 				}
 			}
 			for _, ns := range []string{"", "n"} {
-				if got, err := n.Asker.ServicesIn(t.Context(), ns, x); err != nil || !slices.Equal(got, keys) {
+				if got, err := n.Querier.ServicesIn(t.Context(), ns, x); err != nil || !slices.Equal(got, keys) {
 					t.Errorf("namespace %q in %v: %v, %v, want %v", ns, x, got, err, keys)
 				}
 			}
@@ -106,12 +106,12 @@ func TestDataModels(t *testing.T) {
 		has(naming.V2, 1)
 
 		// An operator writes to the one that does not serve.
-		do(2, naming.InStructure{Structure: naming.V2, Command: naming.Register{Instance: instance(2)}})
+		do(2, naming.InDataModel{DataModel: naming.V2, Command: naming.Register{Instance: instance(2)}})
 		time.Sleep(time.Second)
 		has(naming.V1, 1)
 		has(naming.V2, 1, 2)
-		if c := n.Census(); !slices.Equal(c.Only2, []string{"n##g@@s2"}) {
-			t.Errorf("the census finds only in 2.0: %v", c.Only2)
+		if c := n.Census(); !slices.Equal(c.OnlyV2, []string{"n##g@@s2"}) {
+			t.Errorf("the census finds only in 2.0: %v", c.OnlyV2)
 		}
 		if count, d := n.Host.Differing(); count != 1 || len(d) != 1 || len(d[0].Differences) != 2 {
 			t.Errorf("the upgrade check sees %d: %+v", count, d)
@@ -122,7 +122,7 @@ func TestDataModels(t *testing.T) {
 			t.Errorf("after the repair: %d differ, %d active", count, n.Stats().Grains)
 		}
 
-		do(3, naming.InStructure{Structure: naming.V1, Command: naming.Register{Instance: instance(3)}})
+		do(3, naming.InDataModel{DataModel: naming.V1, Command: naming.Register{Instance: instance(3)}})
 		has(naming.V1, 1, 3)
 	})
 }
@@ -130,22 +130,22 @@ func TestDataModels(t *testing.T) {
 func TestUnmaintainedDataModel(t *testing.T) {
 	for _, tt := range []struct {
 		layout naming.Layout
-		x      naming.Structure
+		x      naming.DataModel
 	}{{naming.Layout{Serves: naming.V1}, naming.V2}, {naming.Layout{Serves: naming.V2}, naming.V1}} {
 		t.Run(tt.x.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n := actorstest.Start(t, actors.Config{Begin: tt.layout}, nil)
+				n := actorstest.Start(t, actors.Config{InitialLayout: tt.layout}, nil)
 				if _, err := n.Do(t.Context(), service(1), naming.Register{Instance: instance(1)}); err != nil {
 					t.Fatal(err)
 				}
-				if v, err := n.Asker.ViewIn(t.Context(), service(1), tt.x); v != nil || err != nil {
+				if v, err := n.Querier.ViewIn(t.Context(), service(1), tt.x); v != nil || err != nil {
 					t.Errorf("%v, %v", v, err)
 				}
-				if all, err := n.Asker.ServicesIn(t.Context(), "n", tt.x); len(all) > 0 || err != nil {
+				if all, err := n.Querier.ServicesIn(t.Context(), "n", tt.x); len(all) > 0 || err != nil {
 					t.Errorf("%v, %v", all, err)
 				}
 				for _, i := range []int{1, 2} {
-					_, err := n.Do(t.Context(), service(i), naming.InStructure{Structure: tt.x, Command: naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true}})
+					_, err := n.Do(t.Context(), service(i), naming.InDataModel{DataModel: tt.x, Command: naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true}})
 					if naming.KindOf(err) != naming.KindInvalid {
 						t.Errorf("service %d: %v", i, err)
 					}
@@ -159,7 +159,7 @@ func TestUnmaintainedDataModel(t *testing.T) {
 func TestDataModelsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var answer *actorpb.StructureAnswer
-		n := among(t, actors.Config{Begin: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {
+		n := among(t, actors.Config{InitialLayout: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {
 			if q, ok := m.(*actorpb.StructureQuery); ok && answer != nil {
 				a := proto.Clone(answer).(*actorpb.StructureAnswer)
 				a.Id = q.Id
@@ -167,20 +167,20 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 			}
 			return nil
 		})
-		n.Follow(actorstest.OwnedBy("b", "b"))
+		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		for i := range 3 {
 			n.Views.Load(naming.Saved{Key: service(i), Meta: &naming.ServiceMeta{}})
 		}
-		if _, err := n.Asker.ServicesIn(t.Context(), "n", naming.V2); naming.KindOf(err) != naming.KindUnavailable {
+		if _, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); naming.KindOf(err) != naming.KindUnavailable {
 			t.Errorf("nobody answers: %v", err)
 		}
 		answer = &actorpb.StructureAnswer{}
-		if all, err := n.Asker.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 0 {
+		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 0 {
 			t.Errorf("of a node that has only 1.x: %v, %v", all, err)
 		}
 		answer = &actorpb.StructureAnswer{Kept: true, Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Extra: []*actorpb.Key{actorpb.FromKey(service(7))}}
 		want := []naming.Key{service(0), service(2), service(7)}
-		if all, err := n.Asker.ServicesIn(t.Context(), "n", naming.V2); err != nil || !slices.Equal(all, want) {
+		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || !slices.Equal(all, want) {
 			t.Errorf("%v, %v, want %v", all, err, want)
 		}
 	})
@@ -198,11 +198,11 @@ func TestActorsOfOtherNodes(t *testing.T) {
 			}
 			return nil
 		})
-		n.Follow(actorstest.OwnedBy("a", "b"))
+		n.SetTopology(actorstest.OwnedBy("a", "b"))
 		if _, err := n.Do(t.Context(), service(1), naming.Register{Instance: instance(1)}); err != nil {
 			t.Fatal(err)
 		}
-		total, list := n.Asker.Actors(t.Context(), query.Filter{Name: "s", Limit: 10})
+		total, list := n.Querier.Actors(t.Context(), query.Filter{Name: "s", Limit: 10})
 		if total != 6 || len(list) != 2 || list[0].Node != "b" || list[1].Node != "a" || list[1].Identity != service(1).String() {
 			t.Errorf("%d: %+v", total, list)
 		}
@@ -211,18 +211,18 @@ func TestActorsOfOtherNodes(t *testing.T) {
 			t.Errorf("states: %+v", list)
 		}
 		for active, want := range map[bool]int{true: 1, false: 0} {
-			if total, list := n.Asker.Actors(t.Context(), query.Filter{Active: &active, Limit: 10}); total != want || len(list) != want {
+			if total, list := n.Querier.Actors(t.Context(), query.Filter{Active: &active, Limit: 10}); total != want || len(list) != want {
 				t.Errorf("active %v: %d: %+v", active, total, list)
 			}
 		}
-		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 || len(info.V2State.Instances) != 1 {
+		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 || len(info.V2State.Instances) != 1 {
 			t.Errorf("here: %+v, %v", info, err)
 		}
-		n.Follow(actorstest.OwnedBy("b", "b"))
-		if info, err := n.Asker.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 || !info.Partial || info.LastBeat != time.Second {
+		n.SetTopology(actorstest.OwnedBy("b", "b"))
+		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 || !info.Partial || info.LastBeat != time.Second {
 			t.Errorf("there: %+v, %v", info, err)
 		}
-		if _, err := n.Asker.Inspect(t.Context(), "nonsense"); naming.KindOf(err) != naming.KindInvalid {
+		if _, err := n.Querier.Inspect(t.Context(), "nonsense"); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("nonsense: %v", err)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 )
 
 // Requests matches responses from other nodes to pending requests.
-type Questions struct {
+type Requests struct {
 	mu      sync.Mutex
 	last    uint64
 	waiting map[uint64]chan proto.Message // capacity 1
@@ -20,20 +20,20 @@ type Questions struct {
 
 // Limits on requests.
 const (
-	AskTime    = 2 * time.Second
+	Timeout    = 2 * time.Second
 	maxPending = 64 // concurrent requests
 )
 
 // NewRequests returns an empty set of requests. Ids start at a random number, so that a response to
 // a previous run of this node matches none.
-func NewQuestions() *Questions {
-	return &Questions{last: rand.Uint64() >> 1, waiting: map[uint64]chan proto.Message{}}
+func NewRequests() *Requests {
+	return &Requests{last: rand.Uint64() >> 1, waiting: map[uint64]chan proto.Message{}}
 }
 
 // Call sends a request to a node and returns the response, which must be of the given type. The
 // error is of kind [naming.KindUnavailable] if there is none within [Timeout], or too many requests
 // are pending.
-func Ask[Answer proto.Message](ctx context.Context, q *Questions, to string, send func(id uint64)) (response Answer, err error) {
+func Call[Answer proto.Message](ctx context.Context, q *Requests, to string, send func(id uint64)) (response Answer, err error) {
 	m, err := q.call(ctx, to, send)
 	if err != nil {
 		return response, err
@@ -45,7 +45,7 @@ func Ask[Answer proto.Message](ctx context.Context, q *Questions, to string, sen
 	return response, nil
 }
 
-func (q *Questions) call(ctx context.Context, to string, send func(id uint64)) (proto.Message, error) {
+func (q *Requests) call(ctx context.Context, to string, send func(id uint64)) (proto.Message, error) {
 	response := make(chan proto.Message, 1)
 	q.mu.Lock()
 	if len(q.waiting) >= maxPending {
@@ -61,7 +61,7 @@ func (q *Questions) call(ctx context.Context, to string, send func(id uint64)) (
 		defer q.mu.Unlock()
 		delete(q.waiting, id)
 	}()
-	ctx, cancel := context.WithTimeout(ctx, AskTime)
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	send(id)
 	select {
@@ -73,7 +73,7 @@ func (q *Questions) call(ctx context.Context, to string, send func(id uint64)) (
 }
 
 // Deliver passes a response to its pending request, or drops it if there is none.
-func (q *Questions) Answer(id uint64, m proto.Message) {
+func (q *Requests) Deliver(id uint64, m proto.Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if c := q.waiting[id]; c != nil {

@@ -9,12 +9,12 @@ import (
 	"nactor/internal/naming"
 )
 
-var _ naming.Audience = (*Asker)(nil)
+var _ naming.SubscriberFinder = (*Querier)(nil)
 
 // SubscribersLike implements [naming.SubscriberFinder]. A node that does not respond in time is
 // skipped, since its subscribers are about to move to another. Each remote node returns at most
 // maxResults.
-func (a *Asker) SubscribersLike(ctx context.Context, like naming.Key, everywhere bool) []naming.Subscription {
+func (a *Querier) SubscribersLike(ctx context.Context, like naming.Key, everywhere bool) []naming.Subscription {
 	all := a.cfg.Views.SubscribersLike(like)
 	if everywhere {
 		All(ctx, a, "", func(id uint64) proto.Message {

@@ -26,7 +26,7 @@ func (s *Views) Apply(records []naming.Record) {
 
 // StoredRevision returns the revision of a service's durable records. A view that is read
 // afterwards includes that revision.
-func (s *Views) Stored(key naming.Key) *naming.Revision { return s.stored[key.Slot()].Load() }
+func (s *Views) StoredRevision(key naming.Key) *naming.Revision { return s.stored[key.Slot()].Load() }
 
 // apply applies the records of one service.
 func (s *Views) apply(key naming.Key, records []naming.Record) {
@@ -35,7 +35,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	e := sh.entry(key)
 	old := e.view
 	if old == nil {
-		old = &naming.View{Key: key, Structure: sh.serves()}
+		old = &naming.View{Key: key, DataModel: sh.serves()}
 	}
 	next := shallow(old)
 	overridden := map[naming.Addr]bool{}
@@ -44,17 +44,17 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		switch r.Kind {
 		case naming.RecordService:
 			next.Meta = r.Service
-		case naming.RecordOverlay:
+		case naming.RecordOverride:
 			if len(overridden) == 0 {
-				next.Overlays = maps.Clone(next.Overlays)
+				next.Overrides = maps.Clone(next.Overrides)
 			}
 			overridden[r.Addr] = true
 			if r.Delete {
-				delete(next.Overlays, r.Addr)
-			} else if next.Overlays == nil {
-				next.Overlays = map[naming.Addr]*naming.Overlay{r.Addr: r.Overlay}
+				delete(next.Overrides, r.Addr)
+			} else if next.Overrides == nil {
+				next.Overrides = map[naming.Addr]*naming.Override{r.Addr: r.Override}
 			} else {
-				next.Overlays[r.Addr] = r.Overlay
+				next.Overrides[r.Addr] = r.Override
 			}
 		case naming.RecordInstance:
 			if persistent[r.Addr] = r.Instance; r.Delete {
@@ -67,13 +67,13 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	}
 	var put, drop []*naming.Instance
 	for addr, in := range persistent {
-		listed := find(old.Instances, next.Structure, naming.Registration{Addr: addr})
+		listed := find(old.Instances, next.DataModel, naming.Registration{Addr: addr})
 		if listed != nil {
 			sh.sum -= checksum(listed)
 		}
 		switch {
 		case in != nil:
-			visible := next.Overlays[addr].Cover(in)
+			visible := next.Overrides[addr].Apply(in)
 			sh.sum += checksum(visible)
 			put = append(put, visible)
 		case listed != nil:
@@ -88,8 +88,8 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		for _, ephemeral := range []bool{true, false} {
 			listed := find(old.Instances, naming.V1, naming.Registration{Addr: addr, Ephemeral: ephemeral})
 			if _, written := persistent[addr]; listed != nil && (ephemeral || !written) {
-				in := *next.Overlays[addr].Cover(listed.Base())
-				in.Healthy, in.Version, in.Judged, in.Clock = listed.Healthy, listed.Version, listed.Judged, listed.Clock
+				in := *next.Overrides[addr].Apply(listed.Base())
+				in.Healthy, in.Version, in.HealthTime, in.Clock = listed.Healthy, listed.Version, listed.HealthTime, listed.Clock
 				put = append(put, &in)
 			}
 		}
@@ -98,10 +98,10 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(naming.AtHost(next.Instances, in.IP, in.Port)) > 1 }) {
 		all := next.Instances
 		var surplus []naming.Addr
-		next.Instances, surplus = next.Structure.Hold(all)
+		next.Instances, surplus = next.DataModel.Fit(all)
 		next.Surplus = append(next.Surplus, surplus...)
 		for _, addr := range surplus {
-			sh.sum -= checksum(find(all, next.Structure, naming.Registration{Addr: addr}))
+			sh.sum -= checksum(find(all, next.DataModel, naming.Registration{Addr: addr}))
 		}
 	}
 	notify := s.publish(key, sh, e, next, true)
@@ -124,15 +124,15 @@ func (s *Views) Load(saved naming.Saved) {
 			base := listed.Base()
 			if !listed.Ephemeral {
 				sh.sum -= checksum(listed)
-				saved := find(next.Instances, next.Structure, listed.Registration())
-				if saved == nil || listed.Judged == 0 {
+				saved := find(next.Instances, next.DataModel, listed.Registration())
+				if saved == nil || listed.HealthTime == 0 {
 					continue
 				}
 				sh.sum += checksum(listed)
 				base = saved.Base()
 			}
-			in := *next.Overlays[listed.Addr()].Cover(base)
-			in.Healthy, in.Version, in.Judged, in.Clock = listed.Healthy, listed.Version, listed.Judged, listed.Clock
+			in := *next.Overrides[listed.Addr()].Apply(base)
+			in.Healthy, in.Version, in.HealthTime, in.Clock = listed.Healthy, listed.Version, listed.HealthTime, listed.Clock
 			put = append(put, &in)
 		}
 		next.Instances = splice(next.Instances, put, nil)
@@ -146,7 +146,7 @@ func (s *Views) Load(saved naming.Saved) {
 
 // SetDataModel converts all services to a data model, and notifies subscribers where that makes a
 // difference. It returns the services that lost instances in the conversion.
-func (s *Views) Reshape(model naming.Structure) (truncated []naming.Key) {
+func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
 	if s.model.Swap(uint32(model)) == uint32(model) {
 		return nil
 	}

@@ -24,14 +24,14 @@ func writes(t *rapid.T) []naming.Record {
 				r.Service = &meta
 			}
 		case naming.RecordInstance:
-			in := namingtest.Instances(namingtest.SettledAddrs()).Draw(t, "instance")
+			in := namingtest.Instances(namingtest.FixedClusterAddrs()).Draw(t, "instance")
 			if r.Addr = in.Addr(); !r.Delete {
 				in.Ephemeral, in.Client = false, nil
 				r.Instance = in
 			}
-		case naming.RecordOverlay:
+		case naming.RecordOverride:
 			if r.Addr = namingtest.Addrs().Draw(t, "addr"); !r.Delete {
-				r.Overlay = &naming.Overlay{Weight: 7, Enabled: rapid.Bool().Draw(t, "enabled"), Metadata: namingtest.OperatorMetadata().Draw(t, "metadata")}
+				r.Override = &naming.Override{Weight: 7, Enabled: rapid.Bool().Draw(t, "enabled"), Metadata: namingtest.OperatorMetadata().Draw(t, "metadata")}
 			}
 		}
 		return r
@@ -47,9 +47,9 @@ func sameView(a, b *naming.View) bool {
 	if b == nil {
 		b = &naming.View{}
 	}
-	return a.Meta.Same(b.Meta) && maps.EqualFunc(a.Overlays, b.Overlays, (*naming.Overlay).Same) && len(a.Surplus)+len(b.Surplus) == 0 &&
+	return a.Meta.Same(b.Meta) && maps.EqualFunc(a.Overrides, b.Overrides, (*naming.Override).Same) && len(a.Surplus)+len(b.Surplus) == 0 &&
 		slices.EqualFunc(a.Instances, b.Instances, func(a, b *naming.Instance) bool {
-			return a.Same(b) && a.Version == b.Version && a.Judged == b.Judged
+			return a.Same(b) && a.Version == b.Version && a.HealthTime == b.HealthTime
 		})
 }
 
@@ -57,7 +57,7 @@ func sameView(a, b *naming.View) bool {
 // node that loaded the store at startup.
 func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
+		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		records, all := writes(t), registrations(t)
 		ledger := namingtest.Ledger{}
 		ledger.Write(records)
@@ -79,7 +79,7 @@ func TestApplyAndMergeCommute(t *testing.T) {
 			r.consistent(t)
 			same := func(what string) {
 				t.Helper()
-				if !sameView(r.View(key), started.View(key)) || r.Sum(key.Partition()) != started.Sum(key.Partition()) {
+				if !sameView(r.View(key), started.View(key)) || r.Checksum(key.Partition()) != started.Checksum(key.Partition()) {
 					t.Fatalf("%s: shown are %s\nwant %s", what, r.listed(), started.listed())
 				}
 			}
@@ -94,12 +94,12 @@ func TestApplyAndMergeCommute(t *testing.T) {
 // An override and the registration beneath it may arrive in either order.
 func TestOverrides(t *testing.T) {
 	in := ephemeral("1.1.1.1", "a", 5)
-	lay := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: in.Addr(), Overlay: &naming.Overlay{Weight: 7, Enabled: true}}
-	lift := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: in.Addr(), Delete: true}
+	lay := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Override: &naming.Override{Weight: 7, Enabled: true}}
+	lift := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Delete: true}
 	register := func(r *rig) { r.merge(FromOwner, in.Registration()) }
 	sicken := func(r *rig) {
 		sick := in.Registration()
-		sick.Health, sick.Judged = naming.Unhealthy, 9
+		sick.Health, sick.HealthTime = naming.Unhealthy, 9
 		r.merge(FromOwner, sick)
 	}
 	store := func(records ...naming.Record) func(*rig) { return func(r *rig) { r.Apply(records) } }
@@ -138,12 +138,12 @@ func TestOverrides(t *testing.T) {
 func TestViewsDoNotChange(t *testing.T) {
 	r := newRig(naming.V2)
 	lay := func(weight float64) {
-		r.Apply([]naming.Record{{Kind: naming.RecordOverlay, Key: key, Addr: naming.Addr{IP: "1.1.1.1"}, Overlay: &naming.Overlay{Weight: weight}}})
+		r.Apply([]naming.Record{{Kind: naming.RecordOverride, Key: key, Addr: naming.Addr{IP: "1.1.1.1"}, Override: &naming.Override{Weight: weight}}})
 	}
 	lay(1)
 	v := r.View(key)
-	if lay(2); v.Overlays[naming.Addr{IP: "1.1.1.1"}].Weight != 1 || r.View(key).Overlays[naming.Addr{IP: "1.1.1.1"}].Weight != 2 {
-		t.Errorf("before %+v, after %+v", v.Overlays, r.View(key).Overlays)
+	if lay(2); v.Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 1 || r.View(key).Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 2 {
+		t.Errorf("before %+v, after %+v", v.Overrides, r.View(key).Overrides)
 	}
 }
 
@@ -194,11 +194,11 @@ func TestSetDataModel(t *testing.T) {
 		}
 		r.Subscribe(key, subscriber(1))
 		r.takeNotices()
-		r.View(key).KeepRendering(0, []byte("list"))
-		r.Reshape(naming.V2)
+		r.View(key).CacheRendering(0, []byte("list"))
+		r.SetDataModel(naming.V2)
 		r.consistent(t)
 		told, kept := len(r.notices), r.View(key).Rendering(0) != nil
-		if got := r.listed(); got != tt.two || kept != (told == 0) || r.View(key).Structure != naming.V2 {
+		if got := r.listed(); got != tt.two || kept != (told == 0) || r.View(key).DataModel != naming.V2 {
 			t.Errorf("%s: 2.0 lists %s, want %s; %d notices, the rendering is kept: %v", tt.name, got, tt.two, told, kept)
 		}
 		surplus := ""
@@ -210,8 +210,8 @@ func TestSetDataModel(t *testing.T) {
 			t.Errorf("%s: surplus are %q, and %v when they are deleted; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
 		}
 		told = r.takeNotices() - len(tt.surplus)
-		r.Reshape(naming.V1)
-		r.Reshape(naming.V1) // nothing to do
+		r.SetDataModel(naming.V1)
+		r.SetDataModel(naming.V1) // nothing to do
 		r.consistent(t)
 		if told += r.takeNotices(); r.listed() != tt.one || told != tt.told {
 			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.one, told, tt.told)
@@ -225,11 +225,11 @@ func TestTombstonesOfAnotherDataModel(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "b", 6), r.tombstone("1.1.1.2", "a", 6))
 	r.Apply([]naming.Record{persistent("1.1.1.2", "a")})
-	r.Reshape(naming.V2)
+	r.SetDataModel(naming.V2)
 	if m := r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration()); len(m.Newer) > 0 {
 		t.Errorf("the others are to take the instance off their lists: %s", brief(m.Newer))
 	}
-	if m := r.merge(FromOwner, ephemeral("1.1.1.2", "a", 5).Registration()); len(m.Taken) > 0 {
+	if m := r.merge(FromOwner, ephemeral("1.1.1.2", "a", 5).Registration()); len(m.Applied) > 0 {
 		t.Error("what was deregistered is back, because a persistent instance is there")
 	}
 }
@@ -273,10 +273,10 @@ func TestBookkeeping(t *testing.T) {
 			},
 			"load":    func(t *rapid.T) { r.Load(ledger.Saved(key)) },
 			"clear":   func(t *rapid.T) { r.Clear() },
-			"reshape": func(t *rapid.T) { r.Reshape(r.Structure().Other()) },
+			"reshape": func(t *rapid.T) { r.SetDataModel(r.DataModel().Other()) },
 			"forget": func(t *rapid.T) {
 				r.clock = r.clock.Add(tombstoneTTL)
-				r.Forget(0)
+				r.Prune(0)
 			},
 		})
 	})

@@ -31,12 +31,12 @@ const (
 )
 
 // MergeResult is the outcome of a merge.
-type Merged struct {
-	Taken []naming.Registration // registrations that changed the replica
-	Newer []naming.Registration // local registrations that are newer than the sender's
+type MergeResult struct {
+	Applied []naming.Registration // registrations that changed the replica
+	Newer   []naming.Registration // local registrations that are newer than the sender's
 	// Unresolved means that something could not be applied yet: the owner is still syncing, or the
 	// store has not delivered the instance.
-	Open bool
+	Unresolved bool
 }
 
 // tombstoneTTL is how long a tombstone is kept: as long as another node may still list the instance
@@ -50,21 +50,21 @@ const maxTombstones = 16384
 // Merge merges registrations of a service into the replica. It is commutative and idempotent, and
 // takes ownership of all. timestamp must return a cluster time later than any that this node has
 // seen.
-func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) Merged {
+func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
 	sh := s.shard(key)
 	sh.Lock()
 	all = latest(all, sh.serves())
 	m := merger{entry: sh.entry(key), model: sh.serves(), now: s.now()}
-	m.Taken = all[:0] // filter in place
+	m.Applied = all[:0] // filter in place
 	if m.view = m.entry.view; m.view == nil {
-		m.view = &naming.View{Key: key, Structure: m.model}
+		m.view = &naming.View{Key: key, DataModel: m.model}
 	}
 	for _, r := range all {
 		m.merge(r, from, timestamp)
 	}
 	if m.removed && m.entry.emptied != 0 {
 		m.entry.emptied, m.visibleChange = 0, true
-		m.Taken = append(slices.Clip(m.Taken), naming.Registration{Health: naming.Expired})
+		m.Applied = append(slices.Clip(m.Applied), naming.Registration{Health: naming.Expired})
 	}
 	notify := false
 	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
@@ -82,11 +82,11 @@ func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, ti
 	if notify {
 		s.onChange(Notice{Key: key})
 	}
-	return m.Merged
+	return m.MergeResult
 }
 
 // latest returns the winning registration of each instance, in view order.
-func latest(all []naming.Registration, model naming.Structure) []naming.Registration {
+func latest(all []naming.Registration, model naming.DataModel) []naming.Registration {
 	if len(all) < 2 {
 		return all
 	}
@@ -96,7 +96,7 @@ func latest(all []naming.Registration, model naming.Structure) []naming.Registra
 		if c == 0 && (model == naming.V1 || !a.Ephemeral) {
 			c = strings.Compare(a.Cluster, b.Cluster)
 		}
-		return cmp.Or(c, b.Version.Compare(a.Version), cmp.Compare(b.Judged, a.Judged))
+		return cmp.Or(c, b.Version.Compare(a.Version), cmp.Compare(b.HealthTime, a.HealthTime))
 	})
 	return slices.CompactFunc(all, func(a, b naming.Registration) bool {
 		return a.Ephemeral == b.Ephemeral && (a.Ephemeral && model.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
@@ -119,10 +119,10 @@ func compareKinds(a, b bool) int {
 
 // merger holds the state of one merge.
 type merger struct {
-	Merged
+	MergeResult
 	entry *entry
 	view  *naming.View
-	model naming.Structure
+	model naming.DataModel
 	now   naming.Instant
 
 	put, drop     []*naming.Instance
@@ -137,46 +137,46 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		m.removed = true
 		return
 	}
-	if r.Health == naming.Expired && m.now.Since(r.Ended) > tombstoneTTL {
+	if r.Health == naming.Expired && m.now.Since(r.RemovedAt) > tombstoneTTL {
 		return
 	}
 	listed, current, known := m.lookup(r)
 	if !r.Ephemeral && listed == nil {
-		m.Open = r.Judged != 0 // otherwise the sender does not have it either
+		m.Unresolved = r.HealthTime != 0 // otherwise the sender does not have it either
 		return
 	}
 	switch c := r.Version.Compare(current.Version); {
 	case c > 0 && m.outlives(listed, r):
 		// Just above the expired version, so that any later deregistration still wins.
-		current.Version, current.Judged = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, timestamp()
+		current.Version, current.HealthTime = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, timestamp()
 		r, m.Newer = current, append(m.Newer, current)
 	case !known || c > 0:
 	case c < 0:
 		m.Newer = append(m.Newer, current)
 		return
 	// From here on the versions are equal, and only the health states may differ.
-	case r.Judged == current.Judged && r.Health == current.Health:
+	case r.HealthTime == current.HealthTime && r.Health == current.Health:
 		return
 	case from == FromReplica:
 		return
 	case from == FromOwner || from == FromNewOwner:
-		if r.Judged < current.Judged {
+		if r.HealthTime < current.HealthTime {
 			return
 		}
 		if from == FromNewOwner && r.Health >= current.Health {
-			m.Open = true
+			m.Unresolved = true
 			return
 		}
 	// From here on this node is the owner. If the sender's health timestamp is later, the state
 	// that this node chooses gets a new one, so that it wins everywhere.
 	case from == AtNewOwner && r.Health < current.Health:
-		r.Judged = timestamp()
-	case r.Judged < current.Judged:
+		r.HealthTime = timestamp()
+	case r.HealthTime < current.HealthTime:
 		m.Newer = append(m.Newer, current)
 		return
 	default:
 		r = current
-		r.Judged = timestamp()
+		r.HealthTime = timestamp()
 	}
 	m.accept(listed, r)
 }
@@ -187,7 +187,7 @@ func (m *merger) outlives(listed *naming.Instance, r naming.Registration) bool {
 	if r.Health != naming.Expired || r.Deregistered() || listed == nil || listed.Client != nil || listed.Clock == nil {
 		return false
 	}
-	lastBeat := listed.Clock.Heard()
+	lastBeat := listed.Clock.LastBeat()
 	return lastBeat != 0 && m.now.Since(lastBeat) < naming.DeleteTimeout(listed.Metadata)
 }
 
@@ -205,7 +205,7 @@ func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registr
 
 // find returns the listed instance that r is about, or nil. It prefers one in the same cluster,
 // because the view may still be in the 1.x data model.
-func find(all []*naming.Instance, model naming.Structure, r naming.Registration) (found *naming.Instance) {
+func find(all []*naming.Instance, model naming.DataModel, r naming.Registration) (found *naming.Instance) {
 	for _, in := range naming.AtHost(all, r.IP, r.Port) {
 		switch {
 		case in.Ephemeral != r.Ephemeral:
@@ -219,7 +219,7 @@ func find(all []*naming.Instance, model naming.Structure, r naming.Registration)
 }
 
 // findTombstone returns the index of an instance's tombstone, or -1.
-func (e *entry) findTombstone(model naming.Structure, r naming.Registration) int {
+func (e *entry) findTombstone(model naming.DataModel, r naming.Registration) int {
 	i, _ := slices.BinarySearchFunc(e.tombstones, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
 	for ; i < len(e.tombstones) && compareHosts(e.tombstones[i].Addr, r.Addr) == 0; i++ {
 		if model.SameInstance(e.tombstones[i].Addr, r.Addr) {
@@ -231,7 +231,7 @@ func (e *entry) findTombstone(model naming.Structure, r naming.Registration) int
 
 // accept makes r the current registration of its instance.
 func (m *merger) accept(listed *naming.Instance, r naming.Registration) {
-	m.Taken = append(m.Taken, r)
+	m.Applied = append(m.Applied, r)
 	if i := m.entry.findTombstone(m.model, r); i >= 0 && r.Ephemeral {
 		m.entry.tombstones = slices.Delete(m.entry.tombstones, i, i+1)
 	}
@@ -262,7 +262,7 @@ func (m *merger) remove(listed *naming.Instance, r naming.Registration) {
 	if len(e.tombstones) >= maxTombstones {
 		oldest := 0
 		for i := range e.tombstones {
-			if e.tombstones[i].Ended < e.tombstones[oldest].Ended {
+			if e.tombstones[i].RemovedAt < e.tombstones[oldest].RemovedAt {
 				oldest = i
 			}
 		}
@@ -278,22 +278,22 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 	if base == nil { // r carries only a health state
 		base = listed.Base()
 	}
-	visible := m.view.Overlays[r.Addr].Cover(base)
+	visible := m.view.Overrides[r.Addr].Apply(base)
 	healthy, clock := r.Health == naming.Healthy, visible.Clock
 	if listed != nil && (listed.Client == nil) == (visible.Client == nil) {
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
-	if visible.Healthy == healthy && visible.Version == r.Version && visible.Judged == r.Judged && visible.Clock == clock {
+	if visible.Healthy == healthy && visible.Version == r.Version && visible.HealthTime == r.HealthTime && visible.Clock == clock {
 		return visible
 	}
 	in := *visible
-	in.Healthy, in.Version, in.Judged, in.Clock = healthy, r.Version, r.Judged, clock
+	in.Healthy, in.Version, in.HealthTime, in.Clock = healthy, r.Version, r.HealthTime, clock
 	return &in
 }
 
 // shallow returns a copy of a view without its renderings and instances.
 func shallow(v *naming.View) *naming.View {
-	return &naming.View{Key: v.Key, Structure: v.Structure, Meta: v.Meta, Overlays: v.Overlays, Surplus: v.Surplus}
+	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Surplus: v.Surplus}
 }
 
 // splice returns old without drop and with put, whose elements replace those at the same address.
@@ -332,13 +332,13 @@ func splice(old, put, drop []*naming.Instance) []*naming.Instance {
 
 // Prune drops old tombstones, and empty services that their owner should have removed after
 // emptyTTL. Call it every few seconds.
-func (s *Views) Forget(emptyTTL time.Duration) {
+func (s *Views) Prune(emptyTTL time.Duration) {
 	now := s.now()
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.expiring {
-			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.Ended) > tombstoneTTL })
+			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.RemovedAt) > tombstoneTTL })
 			if e.emptied != 0 && now.Since(e.emptied) > emptyTTL+tombstoneTTL {
 				e.emptied = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {

@@ -27,19 +27,19 @@ func registrations(t *rapid.T) []naming.Registration {
 	judge := func(r naming.Registration, worst naming.Health) {
 		for _, later := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 5), 0, 3, rapid.ID[uint64]).Draw(t, "dates") {
 			r := r
-			r.Judged += later
+			r.HealthTime += later
 			if r.Health = naming.Health(rapid.Uint8Range(0, uint8(worst)).Draw(t, "health")); r.Health == naming.Expired {
-				r.Instance, r.Ended = nil, begin
+				r.Instance, r.RemovedAt = nil, begin
 			}
 			all = append(all, r)
 		}
 	}
 	for _, v := range versions {
 		in := namingtest.Instances(namingtest.Addrs()).Draw(t, "instance")
-		in.Ephemeral, in.Version, in.Judged = true, v, v.Time
+		in.Ephemeral, in.Version, in.HealthTime = true, v, v.Time
 		r := in.Registration()
 		if rapid.IntRange(0, 3).Draw(t, "deregistered") == 0 {
-			r.Instance, r.Health, r.Ended = nil, naming.Expired, begin
+			r.Instance, r.Health, r.RemovedAt = nil, naming.Expired, begin
 		} else {
 			judge(r, naming.Expired)
 		}
@@ -52,17 +52,17 @@ func registrations(t *rapid.T) []naming.Registration {
 }
 
 // same reports whether two registrations are about one instance.
-func same(s naming.Structure, a, b naming.Registration) bool {
+func same(s naming.DataModel, a, b naming.Registration) bool {
 	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s.SameInstance(a.Addr, b.Addr))
 }
 
 // greatest returns the winning registration of each instance.
-func greatest(s naming.Structure, all []naming.Registration) (out []naming.Registration) {
+func greatest(s naming.DataModel, all []naming.Registration) (out []naming.Registration) {
 	for _, r := range all {
 		i := slices.IndexFunc(out, func(o naming.Registration) bool { return same(s, r, o) })
 		if i < 0 {
 			out = append(out, r)
-		} else if cmp.Or(r.Version.Compare(out[i].Version), cmp.Compare(r.Judged, out[i].Judged)) > 0 {
+		} else if cmp.Or(r.Version.Compare(out[i].Version), cmp.Compare(r.HealthTime, out[i].HealthTime)) > 0 {
 			out[i] = r
 		}
 	}
@@ -76,20 +76,20 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 	for _, r := range all {
 		if r.Ephemeral && r.Health != naming.Expired {
 			in := *r.Instance
-			in.Healthy, in.Judged = r.Health == naming.Healthy, r.Judged
+			in.Healthy, in.HealthTime = r.Health == naming.Healthy, r.HealthTime
 			want = append(want, &in)
 		}
 	}
 	for _, s := range stored {
 		in := *s.Instance
 		if i := slices.IndexFunc(all, func(r naming.Registration) bool { return !r.Ephemeral && r.Addr == s.Addr }); i >= 0 {
-			in.Healthy, in.Judged = all[i].Health == naming.Healthy, all[i].Judged
+			in.Healthy, in.HealthTime = all[i].Health == naming.Healthy, all[i].HealthTime
 		}
 		want = append(want, &in)
 	}
 	slices.SortFunc(want, (*naming.Instance).Compare)
 	if got := r.View(key).Instances; !slices.EqualFunc(got, want, func(a, b *naming.Instance) bool {
-		return a.Same(b) && a.Version == b.Version && a.Judged == b.Judged
+		return a.Same(b) && a.Version == b.Version && a.HealthTime == b.HealthTime
 	}) {
 		t.Fatalf("shown are %v\nwant %v", got, want)
 	}
@@ -99,7 +99,7 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 // its greatest version and that version's latest health state.
 func TestStoresConverge(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
+		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		all := registrations(t)
 		want := greatest(structure, all)
 		var first *rig
@@ -118,8 +118,8 @@ func TestStoresConverge(t *testing.T) {
 				first = r
 			}
 			p := key.Partition()
-			if r.Sum(p) != first.Sum(p) || brief(r.Known(p)[key]) != brief(first.Known(p)[key]) {
-				t.Fatalf("the digests differ, or what is known:\n%s\nand\n%s", brief(r.Known(p)[key]), brief(first.Known(p)[key]))
+			if r.Checksum(p) != first.Checksum(p) || brief(r.Registrations(p)[key]) != brief(first.Registrations(p)[key]) {
+				t.Fatalf("the digests differ, or what is known:\n%s\nand\n%s", brief(r.Registrations(p)[key]), brief(first.Registrations(p)[key]))
 			}
 
 			// A second merge applies nothing, and returns what is newer than the sender's.
@@ -129,8 +129,8 @@ func TestStoresConverge(t *testing.T) {
 				if i := slices.IndexFunc(want, func(w naming.Registration) bool { return same(structure, w, said) }); want[i].Version.Compare(said.Version) > 0 {
 					newer = want[i : i+1]
 				}
-				if m := r.merge(FromOwner, said); len(m.Taken) > 0 || brief(m.Newer) != brief(newer) {
-					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{said}), brief(m.Taken), brief(m.Newer), brief(newer))
+				if m := r.merge(FromOwner, said); len(m.Applied) > 0 || brief(m.Newer) != brief(newer) {
+					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{said}), brief(m.Applied), brief(m.Newer), brief(newer))
 				}
 			}
 			if r.View(key) != shown {
@@ -144,7 +144,7 @@ func TestStoresConverge(t *testing.T) {
 // exactly what the other lacked.
 func TestExchange(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.Structure{naming.V1, naming.V2}).Draw(t, "structure")
+		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		all, p := registrations(t), key.Partition()
 		owner, other := newRig(structure), newRig(structure)
 		for _, r := range []*rig{owner, other} {
@@ -152,18 +152,18 @@ func TestExchange(t *testing.T) {
 			r.merge(FromOwner, rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "known")...)
 		}
 		at := rapid.SampledFrom([]Source{AtOwner, AtNewOwner}).Draw(t, "at")
-		m := owner.merge(at, other.Known(p)[key]...)
-		if back := other.merge(FromOwner, m.Newer...); len(back.Taken) != len(m.Newer) || len(back.Newer) > 0 {
-			t.Fatalf("of the answer\n%s\nis taken\n%s", brief(m.Newer), brief(back.Taken))
+		m := owner.merge(at, other.Registrations(p)[key]...)
+		if back := other.merge(FromOwner, m.Newer...); len(back.Applied) != len(m.Newer) || len(back.Newer) > 0 {
+			t.Fatalf("of the answer\n%s\nis taken\n%s", brief(m.Newer), brief(back.Applied))
 		}
-		other.merge(FromOwner, owner.Known(p)[key]...)
+		other.merge(FromOwner, owner.Registrations(p)[key]...)
 		owner.consistent(t)
 		other.consistent(t)
-		if a, b := brief(owner.Known(p)[key]), brief(other.Known(p)[key]); a != b || owner.Sum(p) != other.Sum(p) || owner.listed() != other.listed() {
+		if a, b := brief(owner.Registrations(p)[key]), brief(other.Registrations(p)[key]); a != b || owner.Checksum(p) != other.Checksum(p) || owner.listed() != other.listed() {
 			t.Fatalf("the owner knows\n%s\nand the other\n%s", a, b)
 		}
-		if m := owner.merge(at, other.Known(p)[key]...); len(m.Taken)+len(m.Newer) > 0 {
-			t.Fatalf("the next exchange goes on with %q and %q", brief(m.Taken), brief(m.Newer))
+		if m := owner.merge(at, other.Registrations(p)[key]...); len(m.Applied)+len(m.Newer) > 0 {
+			t.Fatalf("the next exchange goes on with %q and %q", brief(m.Applied), brief(m.Newer))
 		}
 	})
 }
@@ -211,27 +211,27 @@ func TestHealthStates(t *testing.T) {
 		parse := func(s string) naming.Registration {
 			in := ephemeral("1.1.1.1", "a", 0)
 			var health string
-			if _, err := fmt.Sscanf(s, "%d.%d %s", &in.Version.Time, &in.Judged, &health); err != nil {
+			if _, err := fmt.Sscanf(s, "%d.%d %s", &in.Version.Time, &in.HealthTime, &health); err != nil {
 				t.Fatal(err)
 			}
 			r := in.Registration()
 			if r.Health = naming.Health(slices.Index([]string{"healthy", "unhealthy", "expired"}, health)); r.Health == naming.Expired {
-				r.Instance, r.Ended = nil, begin
+				r.Instance, r.RemovedAt = nil, begin
 			}
 			return r
 		}
 		r := newRig(naming.V2)
 		r.time = 100
 		held, want := parse(tt.held), []naming.Registration{parse(tt.then)}
-		if m := r.merge(FromReplica, held); brief(m.Taken) != brief([]naming.Registration{held}) {
-			t.Errorf("%s: what is not known is not taken: %q", tt.reason, brief(m.Taken))
+		if m := r.merge(FromReplica, held); brief(m.Applied) != brief([]naming.Registration{held}) {
+			t.Errorf("%s: what is not known is not taken: %q", tt.reason, brief(m.Applied))
 		}
 		m := r.merge(tt.from, parse(tt.said))
-		if got, _ := r.Held(key, held.Addr); brief([]naming.Registration{got}) != brief(want) {
+		if got, _ := r.Lookup(key, held.Addr); brief([]naming.Registration{got}) != brief(want) {
 			t.Errorf("%s: %s\nwant %s", tt.reason, brief([]naming.Registration{got}), brief(want))
 		}
-		if (len(m.Taken) == 1) != (tt.what == taken) || (len(m.Newer) == 1) != (tt.what == newer) {
-			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Taken), brief(m.Newer), tt.what)
+		if (len(m.Applied) == 1) != (tt.what == taken) || (len(m.Newer) == 1) != (tt.what == newer) {
+			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Applied), brief(m.Newer), tt.what)
 		}
 		r.consistent(t)
 	}
@@ -251,12 +251,12 @@ func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 	} {
 		r, in := newRig(naming.V2), ephemeral("1.1.1.1", "a", 5)
 		in.Clock = &naming.BeatClock{}
-		in.Clock.Hear(begin.Add(-tt.ago))
+		in.Clock.RecordBeat(begin.Add(-tt.ago))
 		r.merge(FromOwner, in.Registration())
 		ended := r.tombstone("1.1.1.1", "a", 20)
-		ended.Judged = tt.judged
+		ended.HealthTime = tt.judged
 		m := r.merge(FromOwner, ended)
-		got, _ := r.Held(key, in.Addr())
+		got, _ := r.Lookup(key, in.Addr())
 		if brief([]naming.Registration{got}) != tt.want || (len(m.Newer) == 1) != (got.Health == naming.Healthy) {
 			t.Errorf("%s: holds %s, responds %q", tt.name, brief([]naming.Registration{got}), brief(m.Newer))
 		}
@@ -267,16 +267,16 @@ func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 // The owner decides the health of a persistent instance, but only the store decides that it exists.
 func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)
-	sick := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, Judged: 5}
-	if m := r.merge(FromOwner, sick); len(m.Taken) > 0 || r.View(key) != nil {
-		t.Errorf("not stored: taken %q", brief(m.Taken))
+	sick := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, HealthTime: 5}
+	if m := r.merge(FromOwner, sick); len(m.Applied) > 0 || r.View(key) != nil {
+		t.Errorf("not stored: taken %q", brief(m.Applied))
 	}
 	r.Apply(stored)
-	if known := r.Known(key.Partition()); len(known) > 0 {
+	if known := r.Registrations(key.Partition()); len(known) > 0 {
 		t.Errorf("nodes are told what is in their stores: %v", known)
 	}
-	if m := r.merge(FromOwner, sick); len(m.Taken) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
-		t.Errorf("taken %q, listed %s", brief(m.Taken), r.listed())
+	if m := r.merge(FromOwner, sick); len(m.Applied) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
+		t.Errorf("taken %q, listed %s", brief(m.Applied), r.listed())
 	}
 	r.consistent(t)
 }
@@ -287,22 +287,22 @@ func TestTombstonesArePruned(t *testing.T) {
 	old, tomb := ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "a", 6)
 	r.merge(FromReplica, tomb)
 	r.clock = r.clock.Add(tombstoneTTL)
-	r.Forget(0)
+	r.Prune(0)
 	if m := r.merge(FromReplica, old); len(m.Newer) != 1 {
 		t.Errorf("after %v the tombstone is not known", tombstoneTTL)
 	}
 	r.clock = r.clock.Add(1)
-	if m := r.merge(FromReplica, tomb); len(m.Taken)+len(m.Newer) > 0 {
+	if m := r.merge(FromReplica, tomb); len(m.Applied)+len(m.Newer) > 0 {
 		t.Error("a tombstone is merged that others forget")
 	}
-	r.Forget(0)
+	r.Prune(0)
 	if n := len(r.shard(key).entries); n != 0 {
 		t.Errorf("%d entries are left of nothing", n)
 	}
-	if m := r.merge(FromReplica, tomb); len(m.Taken) > 0 {
+	if m := r.merge(FromReplica, tomb); len(m.Applied) > 0 {
 		t.Error("nodes hand an old tombstone back to each other")
 	}
-	if m := r.merge(FromReplica, old); len(m.Taken) != 1 {
+	if m := r.merge(FromReplica, old); len(m.Applied) != 1 {
 		t.Error("the tombstone is still known")
 	}
 }
@@ -314,16 +314,16 @@ func TestTombstonesAreBounded(t *testing.T) {
 	for i := range maxTombstones + 2 {
 		tomb := r.tombstone("1.1.1.1", "a", 6)
 		tomb.Port = (i*7919)%(maxTombstones+2) + 1 // in another order than that of the ports
-		tomb.Ended = r.clock.Add(time.Duration(i))
+		tomb.RemovedAt = r.clock.Add(time.Duration(i))
 		all = append(all, tomb)
 	}
 	r.merge(FromReplica, all...)
-	known := r.Known(key.Partition())[key]
+	known := r.Registrations(key.Partition())[key]
 	if len(known) != maxTombstones {
 		t.Errorf("%d are known, want %d", len(known), maxTombstones)
 	}
 	for i, tomb := range all {
-		if _, ok := r.Held(key, tomb.Addr); ok != (i >= 2) {
+		if _, ok := r.Lookup(key, tomb.Addr); ok != (i >= 2) {
 			t.Errorf("number %d is known: %v", i, ok)
 		}
 	}
@@ -339,7 +339,7 @@ func TestLargeServiceIsShutDown(t *testing.T) {
 	}
 	r.merge(FromOwner, before...)
 	r.merge(FromOwner, after...)
-	if back := len(r.merge(FromReplica, before...).Taken); back > 0 {
+	if back := len(r.merge(FromReplica, before...).Applied); back > 0 {
 		t.Errorf("%d instances are back", back)
 	}
 }
@@ -356,15 +356,15 @@ func TestEmptyServices(t *testing.T) {
 	}{
 		{"at first", func(r *rig) {}, true},
 		{"the owner has ended it", func(r *rig) {
-			if m := r.merge(FromOwner, gone); len(m.Taken) != 1 || m.Taken[0] != (naming.Registration{Health: naming.Expired}) {
-				t.Errorf("the other nodes are to be told %+v", m.Taken)
+			if m := r.merge(FromOwner, gone); len(m.Applied) != 1 || m.Applied[0] != (naming.Registration{Health: naming.Expired}) {
+				t.Errorf("the other nodes are to be told %+v", m.Applied)
 			}
-			if m := r.merge(FromOwner, gone); len(m.Taken) > 0 {
+			if m := r.merge(FromOwner, gone); len(m.Applied) > 0 {
 				t.Error("it ends twice")
 			}
 		}, false},
-		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL); r.Forget(empty) }, true},
-		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL + 1); r.Forget(empty) }, false},
+		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL); r.Prune(empty) }, true},
+		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL + 1); r.Prune(empty) }, false},
 		{"what was learned does not count", func(r *rig) { r.Clear() }, false},
 	} {
 		r := newRig(naming.V2)
@@ -380,14 +380,14 @@ func TestEmptyServices(t *testing.T) {
 func TestClear(t *testing.T) {
 	r := newRig(naming.V2)
 	r.Apply(stored)
-	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.3", "a", 6), naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, Judged: 5})
+	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.3", "a", 6), naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, HealthTime: 5})
 	r.merge(FromOwner, ephemeral("1.1.1.4", "a", 5).Registration())
 	r.Clear()
 	if got := r.listed(); got != "1.1.1.1b!? 1.1.1.2b!" {
 		t.Errorf("listed are %s", got)
 	}
 	r.consistent(t)
-	if m := r.merge(FromReplica, ephemeral("1.1.1.3", "a", 5).Registration()); len(m.Taken) != 1 {
+	if m := r.merge(FromReplica, ephemeral("1.1.1.3", "a", 5).Registration()); len(m.Applied) != 1 {
 		t.Error("a tombstone is still known")
 	}
 }
@@ -403,12 +403,12 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 		news bool
 	}{
 		{"registered again", ephemeral("1.1.1.1", "a", 9).Registration(), false},
-		{"found healthy again", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 9, Instance: ephemeral("1.1.1.1", "a", 5)}, false},
+		{"found healthy again", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, HealthTime: 9, Instance: ephemeral("1.1.1.1", "a", 5)}, false},
 		{"an old registration", ephemeral("1.1.1.1", "b", 4).Registration(), false},
 		{"an unknown instance has ended", newRig(naming.V2).tombstone("1.1.1.2", "a", 9), false},
 		{"registered with another weight", heavy.Registration(), true},
 		{"registered in another cluster", moved.Registration(), true},
-		{"unhealthy", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, Judged: 9, Instance: ephemeral("1.1.1.1", "a", 5), Health: naming.Unhealthy}, true},
+		{"unhealthy", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, HealthTime: 9, Instance: ephemeral("1.1.1.1", "a", 5), Health: naming.Unhealthy}, true},
 		{"deregistered", newRig(naming.V2).tombstone("1.1.1.1", "a", 9), true},
 		{"another instance", ephemeral("1.1.1.2", "a", 5).Registration(), true},
 	} {
@@ -418,7 +418,7 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 		if r.takeNotices() != 2 { // the subscriber, the instance
 			t.Fatal("not told of a new service")
 		}
-		r.View(key).KeepRendering(3, []byte("list"))
+		r.View(key).CacheRendering(3, []byte("list"))
 		r.merge(FromOwner, tt.said)
 		if told, kept := r.takeNotices(), r.View(key).Rendering(3) != nil; (told == 1) != tt.news || kept == tt.news {
 			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, told, kept)
@@ -432,7 +432,7 @@ func TestInstanceKeepsItsClock(t *testing.T) {
 	s := New(func() naming.Instant { return 1 }, nil)
 	key := naming.Key{Namespace: "n", Group: "g", Name: "s"}
 	tell := func(at uint64) *naming.Instance {
-		in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: "DEFAULT", Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at, Clock: &naming.BeatClock{}}
+		in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: "DEFAULT", Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, HealthTime: at, Clock: &naming.BeatClock{}}
 		s.Merge(key, []naming.Registration{in.Registration()}, FromOwner, func() uint64 { return at })
 		return s.View(key).Instances[0]
 	}

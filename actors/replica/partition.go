@@ -11,7 +11,7 @@ import (
 
 // Checksum returns a digest of the listed instances of a partition. It is equal on two nodes that
 // list the same registrations with the same health states.
-func (s *Views) Sum(partition int) uint64 {
+func (s *Views) Checksum(partition int) uint64 {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
@@ -21,11 +21,11 @@ func (s *Views) Sum(partition int) uint64 {
 // checksum is an instance's term in its partition's checksum. A persistent instance contributes
 // only once it has a health timestamp; the store replicates the rest of it.
 func checksum(in *naming.Instance) uint64 {
-	if in.Judged == 0 {
+	if in.HealthTime == 0 {
 		return 0
 	}
 	h := naming.Hash(in.IP, in.Cluster)
-	h ^= uint64(in.Port)<<32 ^ uint64(in.Version.Node) ^ bits.RotateLeft64(in.Version.Time, 17) ^ bits.RotateLeft64(in.Judged, 43)
+	h ^= uint64(in.Port)<<32 ^ uint64(in.Version.Node) ^ bits.RotateLeft64(in.Version.Time, 17) ^ bits.RotateLeft64(in.HealthTime, 43)
 	if in.Healthy {
 		h++
 	}
@@ -49,7 +49,7 @@ func (s *Views) Partition(partition int) []*naming.View {
 }
 
 // Registrations returns the listed instances and the tombstones of a partition, by service.
-func (s *Views) Known(partition int) map[naming.Key][]naming.Registration {
+func (s *Views) Registrations(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
@@ -70,7 +70,7 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	// Copy without the write lock, so that readers need not wait. A change before the copy is
 	// returned again next time.
 	if all {
-		return s.Known(partition)
+		return s.Registrations(partition)
 	}
 	if len(changed) == 0 {
 		return nil
@@ -108,7 +108,7 @@ func collectRegistrations(entries iter.Seq2[naming.Key, *entry], n int) map[nami
 		if e.view != nil {
 			all = slices.Grow(all, len(e.view.Instances))
 			for _, in := range e.view.Instances {
-				if in.Judged != 0 {
+				if in.HealthTime != 0 {
 					all = append(all, in.Registration())
 				}
 			}
@@ -121,7 +121,7 @@ func collectRegistrations(entries iter.Seq2[naming.Key, *entry], n int) map[nami
 }
 
 // Lookup returns the registration or tombstone of an ephemeral instance, and whether there is one.
-func (s *Views) Held(key naming.Key, addr naming.Addr) (naming.Registration, bool) {
+func (s *Views) Lookup(key naming.Key, addr naming.Addr) (naming.Registration, bool) {
 	sh := s.shard(key)
 	sh.RLock()
 	defer sh.RUnlock()
@@ -131,7 +131,7 @@ func (s *Views) Held(key naming.Key, addr naming.Addr) (naming.Registration, boo
 	}
 	r := naming.Registration{Addr: addr, Ephemeral: true}
 	if e.view != nil {
-		if in := find(e.view.Instances, e.view.Structure, r); in != nil {
+		if in := find(e.view.Instances, e.view.DataModel, r); in != nil {
 			return in.Registration(), true
 		}
 	}

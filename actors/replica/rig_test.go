@@ -25,17 +25,17 @@ type rig struct {
 	notices []Notice
 }
 
-func newRig(structure naming.Structure) *rig {
+func newRig(structure naming.DataModel) *rig {
 	r := &rig{clock: begin, time: 1000}
 	r.Views = New(func() naming.Instant { return r.clock }, func(n Notice) { r.notices = append(r.notices, n) })
-	r.Reshape(structure)
+	r.SetDataModel(structure)
 	return r
 }
 
 func (r *rig) date() uint64 { r.time++; return r.time }
 
 // merge merges registrations of the test service.
-func (r *rig) merge(from Source, all ...naming.Registration) Merged {
+func (r *rig) merge(from Source, all ...naming.Registration) MergeResult {
 	return r.Merge(key, all, from, r.date)
 }
 
@@ -51,12 +51,12 @@ func subscriber(port uint16) naming.Subscriber {
 
 // ephemeral returns a healthy instance that was registered at a time.
 func ephemeral(ip, cluster string, at uint64) *naming.Instance {
-	return &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at}
+	return &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, HealthTime: at}
 }
 
 // tombstone returns the tombstone of an instance that was deregistered at a time.
 func (r *rig) tombstone(ip, cluster string, at uint64) naming.Registration {
-	return naming.Registration{Addr: naming.Addr{IP: ip, Port: 80, Cluster: cluster}, Ephemeral: true, Version: naming.Version{Time: at}, Judged: at, Health: naming.Expired, Ended: r.clock}
+	return naming.Registration{Addr: naming.Addr{IP: ip, Port: 80, Cluster: cluster}, Ephemeral: true, Version: naming.Version{Time: at}, HealthTime: at, Health: naming.Expired, RemovedAt: r.clock}
 }
 
 // persistent returns the record of a persistent instance.
@@ -75,7 +75,7 @@ func brief(all []naming.Registration) string {
 		if r.Ephemeral {
 			kind = "e"
 		}
-		out = append(out, fmt.Sprintf("%s:%d/%s %s %d.%d %d %s", r.IP, r.Port, r.Cluster, kind, r.Version.Time, r.Version.Node, r.Judged, [...]string{"healthy", "unhealthy", "expired"}[r.Health]))
+		out = append(out, fmt.Sprintf("%s:%d/%s %s %d.%d %d %s", r.IP, r.Port, r.Cluster, kind, r.Version.Time, r.Version.Node, r.HealthTime, [...]string{"healthy", "unhealthy", "expired"}[r.Health]))
 	}
 	slices.Sort(out)
 	return strings.Join(out, "\n")
@@ -118,7 +118,7 @@ func (r *rig) consistent(t rapid.TB) {
 				t.Fatalf("not sorted: %s", r.listed())
 			}
 			for _, a := range v.Surplus {
-				if find(v.Instances, v.Structure, naming.Registration{Addr: a}) != nil {
+				if find(v.Instances, v.DataModel, naming.Registration{Addr: a}) != nil {
 					t.Fatalf("%v is listed, and to be deleted", a)
 				}
 			}
@@ -131,7 +131,7 @@ func (r *rig) consistent(t rapid.TB) {
 				t.Fatalf("%v has something that expires: %v, but the opposite is noted", key, expires)
 			}
 		}
-		if got := r.Sum(p); got != want {
+		if got := r.Checksum(p); got != want {
 			t.Fatalf("the sum of partition %d is %x, that of its instances %x", p, got, want)
 		}
 	}

@@ -82,12 +82,12 @@ func (s *Views) Watch(f func(naming.Key)) {
 }
 
 // DataModel returns the serving data model.
-func (s *Views) Structure() naming.Structure { return naming.Structure(s.model.Load()) }
+func (s *Views) DataModel() naming.DataModel { return naming.DataModel(s.model.Load()) }
 
 // Serves returns the serving data model of one partition.
-func (s *Views) Serves(partition int) naming.Structure { return s.shards[partition].serves() }
+func (s *Views) Serves(partition int) naming.DataModel { return s.shards[partition].serves() }
 
-func (sh *shard) serves() naming.Structure { return naming.Structure(sh.model.Load()) }
+func (sh *shard) serves() naming.DataModel { return naming.DataModel(sh.model.Load()) }
 
 func (s *Views) shard(key naming.Key) *shard {
 	return &s.shards[key.Partition()]
@@ -108,7 +108,7 @@ func (s *Views) View(key naming.Key) *naming.View {
 // says that readers can see a difference. The shard is locked.
 func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, visibleChange bool) bool {
 	old := e.view
-	if len(next.Instances) == 0 && next.Meta == nil && len(next.Overlays) == 0 && e.emptied == 0 {
+	if len(next.Instances) == 0 && next.Meta == nil && len(next.Overrides) == 0 && e.emptied == 0 {
 		next = nil
 	}
 	before, after := 0, 0
@@ -119,7 +119,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 		after = len(next.Instances)
 		if old != nil && !visibleChange {
 			next.Revision = old.Revision
-			next.KeepRenderings(old)
+			next.ShareRenderings(old)
 		} else {
 			next.Revision = s.revision.Add(1)
 		}
@@ -215,7 +215,7 @@ func (s *Views) SubscribersLike(like naming.Key) []naming.Subscription {
 
 // SubscribeConn subscribes a connection to a service until UnsubscribeConn. The service need not
 // exist.
-func (s *Views) Follow(key naming.Key, sub naming.Subscriber) {
+func (s *Views) SubscribeConn(key naming.Key, sub naming.Subscriber) {
 	sh := s.shard(key)
 	sh.Lock()
 	defer sh.Unlock()
@@ -229,7 +229,7 @@ func (s *Views) Follow(key naming.Key, sub naming.Subscriber) {
 }
 
 // UnsubscribeConn ends the subscription of a connection.
-func (s *Views) Unfollow(key naming.Key, connection string) {
+func (s *Views) UnsubscribeConn(key naming.Key, connection string) {
 	sh := s.shard(key)
 	sh.Lock()
 	defer sh.Unlock()
@@ -242,7 +242,7 @@ func (s *Views) Unfollow(key naming.Key, connection string) {
 }
 
 // SubscribedConns returns the connections that are subscribed to a service, in no particular order.
-func (s *Views) Followers(key naming.Key) []string {
+func (s *Views) SubscribedConns(key naming.Key) []string {
 	sh := s.shard(key)
 	sh.RLock()
 	defer sh.RUnlock()

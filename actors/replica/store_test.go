@@ -206,7 +206,7 @@ func TestConcurrentUse(t *testing.T) {
 				for range s.Services("n") {
 				}
 				s.TakeChanged(k.Partition(), i%7 == 0)
-				s.Known(k.Partition())
+				s.Registrations(k.Partition())
 				if i < 250 {
 					s.Merge(k, []naming.Registration{(&rig{}).tombstone(fmt.Sprint(g), "a", 2*i+2)}, FromOwner, date)
 				}
@@ -227,7 +227,7 @@ func TestSubscribersLike(t *testing.T) {
 	for _, k := range []naming.Key{key("n", "shop", "orders"), key("n", "shop", "other"), key("n", "g", "orders"), key("m", "shop", "orders")} {
 		s.Subscribe(k, naming.Subscriber{App: "udp"})
 	}
-	s.Follow(key("n", "shop", "orders"), naming.Subscriber{Connection: "c"})
+	s.SubscribeConn(key("n", "shop", "orders"), naming.Subscriber{Connection: "c"})
 	got := s.SubscribersLike(key("n", "sho", "der"))
 	if len(got) != 2 || got[0].Key != key("n", "shop", "orders") || got[1].Key != got[0].Key || got[0].Subscriber == got[1].Subscriber {
 		t.Errorf("%+v", got)

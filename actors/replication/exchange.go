@@ -55,7 +55,7 @@ func (l *link) sendDigest() {
 	m := &actorpb.Digest{Id: l.pull.id, Partitions: l.pull.remaining, Back: l.pull.reverse, Time: l.r.cfg.Time.Now()}
 	l.mu.Unlock()
 	for _, p := range m.Partitions {
-		m.Sums = append(m.Sums, l.r.cfg.Views.Sum(int(p)))
+		m.Sums = append(m.Sums, l.r.cfg.Views.Checksum(int(p)))
 	}
 	l.r.cfg.Send(l.peer.ID, InboxReplica, m)
 }
@@ -63,7 +63,7 @@ func (l *link) sendDigest() {
 // resendDigest resends a digest whose response is overdue.
 func (l *link) resendDigest(now naming.Instant) {
 	l.mu.Lock()
-	late := len(l.pull.remaining) > 0 && now.Since(l.pull.sent) >= clock.Repeat
+	late := len(l.pull.remaining) > 0 && now.Since(l.pull.sent) >= clock.RetryInterval
 	l.mu.Unlock()
 	if late {
 		l.sendDigest()
@@ -98,7 +98,7 @@ func (l *link) serveDigest() bool {
 		if p >= naming.Partitions || i >= len(m.Sums) {
 			continue
 		}
-		if l.r.cfg.Views.Sum(int(p)) != m.Sums[i] {
+		if l.r.cfg.Views.Checksum(int(p)) != m.Sums[i] {
 			if total > messageSize {
 				// The response is full, so the peer will ask again for this partition. Later
 				// partitions that match still count as compared: under load, a second comparison
@@ -107,7 +107,7 @@ func (l *link) serveDigest() bool {
 			}
 			mayLack = mayLack || m.Sums[i] != 0
 			now := l.r.cfg.Clock.Now()
-			for key, all := range l.r.cfg.Views.Known(int(p)) {
+			for key, all := range l.r.cfg.Views.Registrations(int(p)) {
 				for chunk := range slices.Chunk(all, maxRegistrations) {
 					service := actorpb.EncodeService(key, chunk, now)
 					out.Services = append(out.Services, service)

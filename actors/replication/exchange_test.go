@@ -26,11 +26,11 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		large := instance(0)
 		large.Metadata = naming.Metadata{{Key: "k", Value: strings.Repeat("x", messageSize/4)}}
 		large.Version = a.time.Next()
-		large.Judged = large.Version.Time
+		large.HealthTime = large.Version.Time
 		lacks := map[int]bool{} // partitions
 		for i := range 20 {
 			lacks[service(i).Partition()] = true
-			a.views.Merge(service(i), []naming.Registration{large.Registration()}, replica.FromOwner, a.time.Date)
+			a.views.Merge(service(i), []naming.Registration{large.Registration()}, replica.FromOwner, a.time.Timestamp)
 		}
 		var compared []uint32
 		n.mu.Lock()
@@ -49,7 +49,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		n.mu.Unlock()
 		n.dropTo(b.id) // so that there is one answer
 		b.compare(true)
-		time.Sleep(clock.Repeat / 2)
+		time.Sleep(clock.RetryInterval / 2)
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if len(lacks) == 0 {

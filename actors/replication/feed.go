@@ -227,7 +227,7 @@ func (f *feed) releaseAndUnlock() {
 	var ready []waiter
 	rest := f.waiting[:0]
 	for _, w := range f.waiting {
-		late := now.Sub(w.since) > clock.AckTime
+		late := now.Sub(w.since) > clock.AckTimeout
 		if !late && f.mustWait(w) {
 			rest = append(rest, w)
 			continue

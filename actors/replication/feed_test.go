@@ -32,7 +32,7 @@ func TestFeedWaitsForCopies(t *testing.T) {
 		}, waits: true},
 		"nor one that was too far behind": {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, f.skip(a)-1) }, waits: true},
 		"nobody has it in time": {minAcks: 1, then: func(f *feed, _, _ *link) {
-			time.Sleep(clock.AckTime + time.Millisecond)
+			time.Sleep(clock.AckTimeout + time.Millisecond)
 			f.sweep()
 		}, alone: true},
 	} {
@@ -64,7 +64,7 @@ func TestFeedWaitsForAll(t *testing.T) {
 		"both have it":   {func(f *feed, b *link) { f.ack(b, 1) }, false},
 		"one is doubted": {func(f *feed, b *link) { f.setSuspect(b, true) }, false},
 		"one is new":     {func(f *feed, b *link) { f.join(&link{}); f.leave(b) }, false},
-		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTime + time.Millisecond); f.sweep() }, false},
+		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTimeout + time.Millisecond); f.sweep() }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

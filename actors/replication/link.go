@@ -15,7 +15,7 @@ import (
 type Peer struct {
 	ID      string // of the node
 	Process string // identifies its current run
-	Doubted bool   // possibly dead or partitioned: it is not waited for, and owns nothing
+	Suspect bool   // possibly dead or partitioned: it is not waited for, and owns nothing
 }
 
 // link is the replication state between this node and one process of another node.
@@ -67,7 +67,7 @@ func newLink(r *Replicator, p Peer) *link {
 
 // run sends until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.Repeat/2), time.NewTimer(batchDelay)
+	t, pause := time.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer pause.Stop()
 	for {
@@ -182,9 +182,9 @@ func (l *link) transmit(m *actorpb.Changes) {
 func (l *link) retry() {
 	l.mu.Lock()
 	now := l.r.cfg.Clock.Now()
-	l.rewind(now, clock.Repeat)
+	l.rewind(now, clock.RetryInterval)
 	l.mu.Unlock()
-	l.pingIfIdle(clock.Repeat)
+	l.pingIfIdle(clock.RetryInterval)
 	l.resendDigest(now)
 	l.wake.Send()
 }
@@ -215,7 +215,7 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 	l.unackedSince, l.sent = 0, now
 	switch {
 	case m.From > l.acked+1: // an earlier message was lost
-		l.rewind(now, clock.Repeat/10)
+		l.rewind(now, clock.RetryInterval/10)
 	case m.To > l.acked:
 		l.acked, l.lastProgress, l.urgent = m.To, now, false
 		l.next = max(l.next, l.acked+1) // next may have been rewound meanwhile
@@ -235,7 +235,7 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 func (l *link) unresponsive(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.unackedSince != 0 && now.Since(l.unackedSince) > clock.Standstill
+	return l.unackedSince != 0 && now.Since(l.unackedSince) > clock.MaxStall
 }
 
 // idle reports whether the peer has merged everything.

@@ -19,7 +19,7 @@ func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(compareEvery + clock.Quiet + time.Second) // it has compared; the next time is later than this test
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // it has compared; the next time is later than this test
 		key := a.owned()
 		n.dropTo("b")
 		for i := range 3 {
@@ -34,7 +34,7 @@ func TestAckDuringAResend(t *testing.T) {
 		n.dropTo("")
 		a.publish(key, 3, naming.Healthy, nil)
 		time.Sleep(100 * time.Millisecond)
-		if _, ok := b.views.Held(key, instance(3).Addr()); !ok {
+		if _, ok := b.views.Lookup(key, instance(3).Addr()); !ok {
 			t.Error("b is not told any more what changes")
 		}
 	})
@@ -45,7 +45,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.Quiet + time.Second)
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		n.dropTo("b")
 		key := a.owned()
 		var sent atomic.Int64
@@ -65,7 +65,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 		if n := sent.Load(); n > 2*changes {
 			t.Errorf("%d changes were sent as %d", changes, n)
 		}
-		time.Sleep(clock.Repeat)
+		time.Sleep(clock.RetryInterval)
 		if err := n.converged(); err != nil {
 			t.Error(err)
 		}
@@ -77,7 +77,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.Quiet + time.Second)
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		n.mu.Lock()
 		n.seen = func(_, _ string, m proto.Message) {
 			if size := proto.Size(m); size > 3*messageSize {
@@ -90,11 +90,11 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		for i := range 2000 {
 			in := instance(i)
 			in.Metadata, in.Version = long, a.time.Next()
-			in.Judged = in.Version.Time
+			in.HealthTime = in.Version.Time
 			all = append(all, in.Registration())
 		}
 		key := a.owned()
-		taken := a.views.Merge(key, all, replica.FromOwner, a.time.Date).Taken
+		taken := a.views.Merge(key, all, replica.FromOwner, a.time.Timestamp).Applied
 		merged := make(chan int)
 		a.Await(a.Publish(key, taken, true, ""), 0, func() { merged <- len(n.nodes["b"].views.View(key).Instances) })
 		if got := <-merged; got != len(all) {
@@ -103,7 +103,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		c := n.start("c", 0, []string{"a", "b"})
 		a.setPeers("b", "c")
 		c.setPeers("a", "b")
-		time.Sleep(clock.Quiet)
+		time.Sleep(clock.HandoverGrace)
 		if err := n.converged(); err != nil {
 			t.Error("c does not learn all")
 		}
@@ -118,7 +118,7 @@ func TestDeregisteredWhileAway(t *testing.T) {
 		a, b := n.nodes["a"], n.nodes["b"]
 		key := a.owned()
 		a.publish(key, 1, naming.Healthy, nil)
-		time.Sleep(compareEvery + clock.Quiet + time.Second)
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		a.setPeers()
 		a.publish(key, 1, naming.Expired, nil)
 		a.setPeers("b")

@@ -19,7 +19,7 @@ func TestDelayedAcks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b")
 			a := n.nodes["a"]
-			time.Sleep(compareEvery + clock.Quiet + time.Second)
+			time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 			sent, answers, began := 0, 0, time.Now()
 			n.mu.Lock()
 			n.seen = func(from, _ string, m proto.Message) {
@@ -61,7 +61,7 @@ func TestOneNodeGetsAChangeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b", "c")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.Quiet + time.Second)
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		for i, deaf := range []string{"", "b"} {
 			n.dropTo(deaf)
 			begun := time.Now()
@@ -75,7 +75,7 @@ func TestOneNodeGetsAChangeFirst(t *testing.T) {
 				t.Errorf("with %q deaf it takes %v until another node has a change, not %v", deaf, d, want)
 			}
 			time.Sleep(batchDelay + time.Millisecond)
-			if _, ok := n.nodes["c"].views.Held(a.owned(), instance(i).Addr()); !ok {
+			if _, ok := n.nodes["c"].views.Lookup(a.owned(), instance(i).Addr()); !ok {
 				t.Errorf("with %q deaf c is not told", deaf)
 			}
 		}

@@ -45,7 +45,7 @@ type Config struct {
 	Changed func(naming.Key)
 	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
 	// not block, and may be nil.
-	Silent func(id string, unresponsive bool)
+	OnUnresponsive func(id string, unresponsive bool)
 }
 
 // Replicator replicates registrations between this node and its peers.
@@ -68,7 +68,7 @@ type Replicator struct {
 // New returns a replicator without peers. exchanged is called whenever an anti-entropy exchange
 // ends, and must not block.
 func New(cfg Config, exchanged func()) *Replicator {
-	r := &Replicator{cfg: cfg, feed: newFeed(cfg.MinAcks), process: cfg.Time.Date(), links: map[string]*link{}, onExchanged: exchanged}
+	r := &Replicator{cfg: cfg, feed: newFeed(cfg.MinAcks), process: cfg.Time.Timestamp(), links: map[string]*link{}, onExchanged: exchanged}
 	r.ids.Store(r.process)
 	return r
 }
@@ -122,7 +122,7 @@ func (r *Replicator) AwaitAll(done func()) {
 }
 
 // UnderReplicated returns how many changes were acknowledged with fewer copies than configured.
-func (r *Replicator) Alone() uint64 {
+func (r *Replicator) UnderReplicated() uint64 {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
 	return r.feed.underReplicated
@@ -131,7 +131,7 @@ func (r *Replicator) Alone() uint64 {
 // SetPeers opens and closes links to match peers. gained says that this node is taking over
 // services. In that case, and when a node has joined, no instance is timed out until this node has
 // synced with the others.
-func (r *Replicator) Follow(peers []Peer, gained bool) {
+func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	present := map[string]Peer{}
 	var ended, toSync []*link
 	r.mu.Lock()
@@ -149,14 +149,14 @@ func (r *Replicator) Follow(peers []Peer, gained bool) {
 	}
 	for id, p := range present {
 		l := r.links[id]
-		joined := l == nil || l.peer.Doubted && !p.Doubted
+		joined := l == nil || l.peer.Suspect && !p.Suspect
 		if l == nil {
 			l = newLink(r, p)
 			r.links[id] = l
 			r.wg.Go(l.run)
 		}
-		l.peer.Doubted = p.Doubted
-		if joined || gained && !p.Doubted {
+		l.peer.Suspect = p.Suspect
+		if joined || gained && !p.Suspect {
 			toSync = append(toSync, l)
 		}
 	}
@@ -166,15 +166,15 @@ func (r *Replicator) Follow(peers []Peer, gained bool) {
 		r.feed.leave(l)
 	}
 	for _, p := range present {
-		r.feed.setSuspect(r.link(p.ID), p.Doubted)
+		r.feed.setSuspect(r.link(p.ID), p.Suspect)
 	}
 	if len(toSync) > 0 || gained {
-		r.Postpone(clock.Quiet)
+		r.SuspendHealthChecks(clock.HandoverGrace)
 		// Nodes may briefly disagree about ownership and ignore each other's health states, so
 		// compare again afterwards.
-		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(clock.Quiet)))
+		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(clock.HandoverGrace)))
 	}
-	until := r.cfg.Clock.Now().Add(clock.Standstill + clock.Quiet)
+	until := r.cfg.Clock.Now().Add(clock.MaxStall + clock.HandoverGrace)
 	for _, l := range toSync {
 		l.exchange(until, false)
 	}
@@ -185,7 +185,7 @@ func (r *Replicator) Follow(peers []Peer, gained bool) {
 func (r *Replicator) compareLinks(a, b *link) int {
 	rank := func(l *link) int {
 		switch {
-		case l.peer.Doubted:
+		case l.peer.Suspect:
 			return 2
 		case l.peer.ID < r.cfg.Self:
 			return 1
@@ -200,14 +200,14 @@ func (r *Replicator) Exchange() {
 	r.mu.Lock()
 	all := slices.Collect(maps.Values(r.links))
 	r.mu.Unlock()
-	until := r.cfg.Clock.Now().Add(clock.Standstill + clock.Quiet)
+	until := r.cfg.Clock.Now().Add(clock.MaxStall + clock.HandoverGrace)
 	for _, l := range all {
 		l.exchange(until, false)
 	}
 }
 
 // SuspendHealthChecks keeps this node from timing out instances for d.
-func (r *Replicator) Postpone(d time.Duration) {
+func (r *Replicator) SuspendHealthChecks(d time.Duration) {
 	until := int64(r.cfg.Clock.Now().Add(d))
 	for {
 		old := r.graceUntil.Load()
@@ -221,13 +221,13 @@ func (r *Replicator) Postpone(d time.Duration) {
 // for it.
 func (r *Replicator) exchanged(awaited bool) {
 	if awaited {
-		r.Postpone(clock.Quiet) // heartbeats that were handed over may still be in flight
+		r.SuspendHealthChecks(clock.HandoverGrace) // heartbeats that were handed over may still be in flight
 	}
 	r.onExchanged()
 }
 
 // Synced reports whether this node is in sync with the others. Only then may it time out instances.
-func (r *Replicator) Settled() bool {
+func (r *Replicator) Synced() bool {
 	now := r.cfg.Clock.Now()
 	return int64(now) >= r.graceUntil.Load() && !r.exchanging(now)
 }
@@ -245,7 +245,7 @@ func (r *Replicator) exchanging(now naming.Instant) bool {
 }
 
 // SyncedWith reports whether this node has completed an exchange with a node.
-func (r *Replicator) Told(id string) bool {
+func (r *Replicator) SyncedWith(id string) bool {
 	l := r.link(id)
 	return l != nil && l.synced()
 }
@@ -255,7 +255,7 @@ func (r *Replicator) Idle() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.links {
-		if !l.peer.Doubted && !l.idle() {
+		if !l.peer.Suspect && !l.idle() {
 			return false
 		}
 	}
@@ -331,13 +331,13 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 		case owner == from:
 			source = replica.FromNewOwner
 		}
-		merged := r.cfg.Views.Merge(key, all, source, r.cfg.Time.Date)
-		if len(merged.Taken) > 0 && owner == r.cfg.Self {
-			r.Publish(key, merged.Taken, false, "")
+		merged := r.cfg.Views.Merge(key, all, source, r.cfg.Time.Timestamp)
+		if len(merged.Applied) > 0 && owner == r.cfg.Self {
+			r.Publish(key, merged.Applied, false, "")
 			r.cfg.Changed(key)
 		}
-		if merged.Open && owner == from {
-			r.recompareAt.CompareAndSwap(0, int64(now.Add(clock.Quiet)))
+		if merged.Unresolved && owner == from {
+			r.recompareAt.CompareAndSwap(0, int64(now.Add(clock.HandoverGrace)))
 		}
 		if len(merged.Newer) > 0 {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
@@ -351,7 +351,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 
 // Run maintains the links until ctx is done, and then closes them.
 func (r *Replicator) Run(ctx context.Context) {
-	t := time.NewTicker(clock.MergedPause)
+	t := time.NewTicker(clock.AckDelay)
 	defer t.Stop()
 	compared := time.Now()
 	for {
@@ -370,7 +370,7 @@ func (r *Replicator) Run(ctx context.Context) {
 			r.mu.Lock()
 			r.stopped = true
 			r.mu.Unlock()
-			r.Follow(nil, false)
+			r.SetPeers(nil, false)
 			r.wg.Wait()
 			return
 		}
@@ -385,7 +385,7 @@ func (r *Replicator) compare(all bool) {
 	r.mu.Lock()
 	var links []*link
 	for _, l := range r.links {
-		if !l.peer.Doubted {
+		if !l.peer.Suspect {
 			links = append(links, l)
 		}
 	}
@@ -411,7 +411,7 @@ func (r *Replicator) Awaiting(id string) {
 
 // checkPeers reports the nodes that have stopped responding, and those that respond again.
 func (r *Replicator) checkPeers() {
-	if r.cfg.Silent == nil {
+	if r.cfg.OnUnresponsive == nil {
 		return
 	}
 	now := r.cfg.Clock.Now()
@@ -429,6 +429,6 @@ func (r *Replicator) checkPeers() {
 	}
 	r.mu.Unlock()
 	for id, unresponsive := range changed {
-		r.cfg.Silent(id, unresponsive)
+		r.cfg.OnUnresponsive(id, unresponsive)
 	}
 }

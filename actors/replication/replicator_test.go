@@ -35,7 +35,7 @@ func TestNodesConverge(t *testing.T) {
 				if err := n.converged(); err != nil {
 					t.Error(err)
 				}
-				if !n.nodes["a"].Idle() || !n.nodes["a"].Settled() {
+				if !n.nodes["a"].Idle() || !n.nodes["a"].Synced() {
 					t.Error("a does not come to rest")
 				}
 			})
@@ -56,7 +56,7 @@ func TestAcknowledgedMeansMerged(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		begun, merged := time.Now(), make(chan bool, 1)
 		a.publish(key, 1, naming.Healthy, func() {
-			_, ok := b.views.Held(key, instance(1).Addr())
+			_, ok := b.views.Lookup(key, instance(1).Addr())
 			merged <- ok
 		})
 		if !<-merged {
@@ -95,15 +95,15 @@ func TestDigestsInParts(t *testing.T) {
 				a.setPeers("a", "b")
 				b.setPeers("a", "b")
 				time.Sleep(time.Millisecond)
-				if b.Settled() || b.Told("a") {
+				if b.Synced() || b.SyncedWith("a") {
 					t.Error("b believes to know everything at once")
 				}
-				for begun := time.Now(); !b.Told("a"); time.Sleep(10 * time.Millisecond) {
+				for begun := time.Now(); !b.SyncedWith("a"); time.Sleep(10 * time.Millisecond) {
 					if time.Since(begun) > time.Minute {
 						t.Fatal("b does not learn all that a knows")
 					}
 				}
-				if b.Settled() {
+				if b.Synced() {
 					t.Error("b does not wait for heartbeats that are on their way")
 				}
 				if err := n.converged(); err != nil {
@@ -112,8 +112,8 @@ func TestDigestsInParts(t *testing.T) {
 				if parts.Load() < 4 {
 					t.Errorf("%d messages", parts.Load())
 				}
-				time.Sleep(clock.Quiet)
-				if !b.Settled() {
+				time.Sleep(clock.HandoverGrace)
+				if !b.Synced() {
 					t.Error("b does not judge silence though it knows all")
 				}
 			})
@@ -126,7 +126,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.Quiet + time.Second) // it has compared; the next time is later than this test
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // it has compared; the next time is later than this test
 		n.dropTo("b")
 		key := a.owned()
 		for i := range maxLag + window + 10 {
@@ -155,7 +155,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 			peers = append(peers, fmt.Sprint("silent", i))
 		}
 		b.setPeers(peers...)
-		time.Sleep(compareEvery + clock.Quiet + time.Second)
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		key, in := a.owned(), instance(0)
 		in.Ephemeral = false
 		for _, d := range n.nodes {
@@ -163,14 +163,14 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		}
 		a.setPeers("a", "b", "c") // c does not answer
 		verdict := in.Registration()
-		verdict.Health, verdict.Judged = naming.Unhealthy, a.time.Date()
-		a.Publish(key, a.views.Merge(key, []naming.Registration{verdict}, replica.FromOwner, a.time.Date).Taken, false, "")
+		verdict.Health, verdict.HealthTime = naming.Unhealthy, a.time.Timestamp()
+		a.Publish(key, a.views.Merge(key, []naming.Registration{verdict}, replica.FromOwner, a.time.Timestamp).Applied, false, "")
 		time.Sleep(100 * time.Millisecond)
 		healthy := func(d *node) bool { return d.views.View(key).Instances[0].Healthy }
 		if healthy(a) || !healthy(b) {
 			t.Fatalf("healthy at a: %v, at b: %v", healthy(a), healthy(b))
 		}
-		time.Sleep(clock.Standstill + 3*clock.Quiet)
+		time.Sleep(clock.MaxStall + 3*clock.HandoverGrace)
 		if healthy(b) {
 			t.Error("b does not know what the owner has found out")
 		}
@@ -183,21 +183,21 @@ func TestUnresponsiveNode(t *testing.T) {
 		n := connect(t, 0, "a")
 		a := n.nodes["a"]
 		a.setPeers("a", "b")
-		time.Sleep(clock.Standstill)
+		time.Sleep(clock.MaxStall)
 		synctest.Wait()
-		if a.silent["b"] || a.Settled() {
+		if a.silent["b"] || a.Synced() {
 			t.Error("too soon")
 		}
-		time.Sleep(clock.Quiet + clock.Repeat)
+		time.Sleep(clock.HandoverGrace + clock.RetryInterval)
 		synctest.Wait()
-		if !a.silent["b"] || !a.Settled() || a.Told("b") {
-			t.Errorf("silent: %v, settled: %v", a.silent["b"], a.Settled())
+		if !a.silent["b"] || !a.Synced() || a.SyncedWith("b") {
+			t.Errorf("silent: %v, settled: %v", a.silent["b"], a.Synced())
 		}
 		b := n.start("b", 0, []string{"a"})
 		b.setPeers("a", "b")
-		time.Sleep(2 * clock.Repeat)
+		time.Sleep(2 * clock.RetryInterval)
 		synctest.Wait()
-		if a.silent["b"] || !a.Told("b") {
+		if a.silent["b"] || !a.SyncedWith("b") {
 			t.Error("it is not heard when it answers again")
 		}
 	})

@@ -85,9 +85,9 @@ func (n *network) start(id string, ahead time.Duration, owners []string) *node {
 	}
 	d.Replicator = New(Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: machine, Time: d.time, Views: d.views, MinAcks: 1, Self: id, Send: d.send,
-		Owner:   func(p int) string { return owners[p%len(owners)] },
-		Changed: func(key naming.Key) { d.changed(key) },
-		Silent:  func(id string, silent bool) { d.silent[id] = silent },
+		Owner:          func(p int) string { return owners[p%len(owners)] },
+		Changed:        func(key naming.Key) { d.changed(key) },
+		OnUnresponsive: func(id string, silent bool) { d.silent[id] = silent },
 	}, func() {})
 	n.mu.Lock()
 	n.nodes[id] = d
@@ -107,7 +107,7 @@ func (d *node) setPeers(ids ...string) {
 			peers = append(peers, Peer{ID: id, Process: id + "1"})
 		}
 	}
-	d.Follow(peers, false)
+	d.SetPeers(peers, false)
 }
 
 func (d *node) send(to, inbox string, message proto.Message) {
@@ -151,13 +151,13 @@ func (d *node) send(to, inbox string, message proto.Message) {
 // another node has it.
 func (d *node) publish(key naming.Key, i int, health naming.Health, done func()) naming.Registration {
 	v := d.time.Next()
-	r := naming.Registration{Addr: instance(i).Addr(), Ephemeral: true, Version: v, Judged: v.Time, Health: health, Ended: d.cfg.Clock.Now()}
+	r := naming.Registration{Addr: instance(i).Addr(), Ephemeral: true, Version: v, HealthTime: v.Time, Health: health, RemovedAt: d.cfg.Clock.Now()}
 	if health != naming.Expired {
 		r.Instance = instance(i)
-		r.Instance.Healthy, r.Instance.Version, r.Instance.Judged = health == naming.Healthy, v, v.Time
+		r.Instance.Healthy, r.Instance.Version, r.Instance.HealthTime = health == naming.Healthy, v, v.Time
 	}
-	merged := d.views.Merge(key, []naming.Registration{r}, replica.FromOwner, d.time.Date)
-	place := d.Publish(key, merged.Taken, done != nil, "")
+	merged := d.views.Merge(key, []naming.Registration{r}, replica.FromOwner, d.time.Timestamp)
+	place := d.Publish(key, merged.Applied, done != nil, "")
 	if done != nil {
 		d.Await(place, 0, done)
 	}
@@ -172,8 +172,8 @@ func (n *network) converged() error {
 			first = d
 		}
 		for p := range naming.Partitions {
-			mine, theirs := d.views.Known(p), first.views.Known(p)
-			if len(mine) != len(theirs) || d.views.Sum(p) != first.views.Sum(p) {
+			mine, theirs := d.views.Registrations(p), first.views.Registrations(p)
+			if len(mine) != len(theirs) || d.views.Checksum(p) != first.views.Checksum(p) {
 				return fmt.Errorf("%s knows %v in partition %d, and %s %v", d.id, mine, p, first.id, theirs)
 			}
 		}

@@ -201,7 +201,7 @@ func (h *Host) review(e *entry) (ok bool) {
 		h.watch(e.key, view)
 	}
 	switch due, waits := e.checkpoint.Deadline(h.env(now)); {
-	case waits && due <= now && h.cfg.Judges(e.key):
+	case waits && due <= now && h.cfg.CanCheckHealth(e.key):
 		return false
 	case waits:
 		h.reminders(e).set(e, max(due, now.Add(reminderGap)))

@@ -45,13 +45,13 @@ func (r *rig) activations() func() uint64 {
 func (r *rig) replicate(i int) {
 	in := instance(i, true)
 	in.Clock, in.Version = &naming.BeatClock{}, r.time.Next()
-	r.views.Merge(key, []naming.Registration{in.Registration()}, replica.FromOwner, r.time.Date)
+	r.views.Merge(key, []naming.Registration{in.Registration()}, replica.FromOwner, r.time.Timestamp)
 }
 
 func TestIdleGrainPassivates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.Relayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		r.do(naming.Register{Instance: instance(1, true)})
 		time.Sleep(service.IdleTime - time.Second)
 		first := r.inspect() // is no activity
@@ -79,7 +79,7 @@ func TestIdleGrainPassivates(t *testing.T) {
 func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
-		r.Relayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		connected := instance(2, true)
 		connected.Client = &naming.Client{ID: "c", Node: "b"}
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -92,15 +92,15 @@ func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 			case 0:
 				r.do(naming.Beat{Addr: addr})
 			case 1:
-				r.Beats(key, []service.Heard{{Addr: addr, At: r.clock.Now()}})
+				r.Beats(key, []service.Heartbeat{{Addr: addr, At: r.clock.Now()}})
 			case 2:
 				r.do(naming.Register{Instance: instance(1, true)})
 			}
 			if i == 15 {
-				r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+				r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 			}
-			for _, model := range []naming.Structure{naming.V1, naming.V2} {
-				if v := r.do(naming.Show{Structure: model}).Shown; v.Structure != model || len(v.Instances) != 2 || !v.Instances[0].Healthy {
+			for _, model := range []naming.DataModel{naming.V1, naming.V2} {
+				if v := r.do(naming.Inspect{DataModel: model}).View; v.DataModel != model || len(v.Instances) != 2 || !v.Instances[0].Healthy {
 					t.Fatalf("round %d, %v: %+v", i, model, v)
 				}
 			}
@@ -169,7 +169,7 @@ func TestMovesActivateNothing(t *testing.T) {
 		if v := r.views.View(key); len(v.Instances) != 1 || !v.Instances[0].Healthy {
 			t.Errorf("only the later instance has time left: %v", v.Instances)
 		}
-		time.Sleep(naming.DefaultDeleteTimeout + naming.DefaultRules().EmptyService)
+		time.Sleep(naming.DefaultDeleteTimeout + naming.DefaultRules().EmptyServiceTTL)
 		if r.listed() != -1 || r.Stats().Grains != 0 {
 			t.Errorf("%d instances, %+v", r.listed(), r.Stats())
 		}
@@ -180,7 +180,7 @@ func TestMovesActivateNothing(t *testing.T) {
 func TestMessagesDoNotPostponeTimeouts(t *testing.T) {
 	for name, message := range map[string]func(*rig){
 		"changes":    func(r *rig) { r.replicate(2); r.Changed(key) },
-		"heartbeats": func(r *rig) { r.Beats(key, []service.Heard{{Addr: instance(2, true).Addr(), At: r.clock.Now()}}) },
+		"heartbeats": func(r *rig) { r.Beats(key, []service.Heartbeat{{Addr: instance(2, true).Addr(), At: r.clock.Now()}}) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, false)
@@ -236,7 +236,7 @@ func TestLargeServiceStaysActive(t *testing.T) {
 		r.Changed(key)
 		spawned := r.activations()
 		for range 10 {
-			r.Beats(key, []service.Heard{{Addr: instance(999, true).Addr(), At: r.clock.Now()}})
+			r.Beats(key, []service.Heartbeat{{Addr: instance(999, true).Addr(), At: r.clock.Now()}})
 		}
 		if n := spawned(); n > 2 { // the guardian and the grain
 			t.Errorf("%d actors were spawned", n)
@@ -287,7 +287,7 @@ func TestIdentityLookup(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Stop(t.Context())
-	r.Place(c.System())
+	r.SetSystem(c.System())
 	r.do(naming.Register{Instance: instance(1, true)})
 	pid := c.Activate(service.Kind, key.String())
 	if info := r.inspect(); pid == nil || pid.Id != info.PID {

@@ -3,7 +3,7 @@ package service
 import "nactor/internal/naming"
 
 // Heartbeat is a heartbeat that was received earlier, possibly by another node.
-type Heard struct {
+type Heartbeat struct {
 	naming.Addr
 	At naming.Instant
 }
@@ -13,15 +13,15 @@ type Heard struct {
 func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
-		return h.recordBeat(key, Heard{c.Addr, h.cfg.Clock.Now()}, nil)
+		return h.recordBeat(key, Heartbeat{c.Addr, h.cfg.Clock.Now()}, nil)
 	case naming.Register:
-		if h.cfg.Alone && c.Instance != nil { // in a cluster its version must be replicated
-			_, ok := h.recordBeat(key, Heard{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
+		if h.cfg.Standalone && c.Instance != nil { // in a cluster its version must be replicated
+			_, ok := h.recordBeat(key, Heartbeat{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
 			return naming.Result{}, ok
 		}
-	case naming.Show:
+	case naming.Inspect:
 		if h.cfg.Owns(key.Partition()) && !h.repairs.has(key) {
-			return naming.Result{Shown: h.derive(h.cfg.Views.View(key), c.Structure)}, true
+			return naming.Result{View: h.derive(h.cfg.Views.View(key), c.DataModel)}, true
 		}
 	}
 	return naming.Result{}, false
@@ -30,12 +30,12 @@ func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, 
 // recordBeat records the heartbeat of a healthy instance on its clock in the replica, which the
 // grain reads when it checks timeouts. If same is not nil, the instance must equal it. It returns
 // false if the heartbeat needs the grain.
-func (h *Host) recordBeat(key naming.Key, beat Heard, same *naming.Instance) (naming.Result, bool) {
+func (h *Host) recordBeat(key naming.Key, beat Heartbeat, same *naming.Instance) (naming.Result, bool) {
 	in := h.beatTarget(key, beat.Addr, same)
 	if in == nil {
 		return naming.Result{}, false
 	}
-	if beat.At.Since(in.Clock.Last()) >= naming.BeatTimeout(in.Metadata)/2 {
+	if beat.At.Since(in.Clock.TimeoutStart()) >= naming.BeatTimeout(in.Metadata)/2 {
 		// An active grain may be marking the instance unhealthy right now. The lock keeps a
 		// passivated one from starting to.
 		e := h.directory.find(key)
@@ -48,13 +48,13 @@ func (h *Host) recordBeat(key naming.Key, beat Heard, same *naming.Instance) (na
 			return naming.Result{}, false
 		}
 	}
-	in.Clock.Hear(beat.At)
+	in.Clock.RecordBeat(beat.At)
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 
 // beatTarget returns the healthy instance that a heartbeat is for, or nil.
 func (h *Host) beatTarget(key naming.Key, addr naming.Addr, same *naming.Instance) *naming.Instance {
-	in := h.cfg.Views.View(key).Beating(addr)
+	in := h.cfg.Views.View(key).BeatTarget(addr)
 	if in == nil || in.Clock == nil || same != nil && !in.Same(same) {
 		return nil
 	}
@@ -62,10 +62,10 @@ func (h *Host) beatTarget(key naming.Key, addr naming.Addr, same *naming.Instanc
 }
 
 // mergeBeats merges the heartbeats that were recorded without the grain into its state.
-func (g *ServiceGrain) mergeBeats() { g.state.Listen(g.host.cfg.Views.View(g.key)) }
+func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(g.key)) }
 
 // beats are heartbeats that other nodes have responded to.
-type beats struct{ late []Heard }
+type beats struct{ late []Heartbeat }
 
 func (b *beats) run(g *ServiceGrain) {
 	if g.moved {
@@ -81,11 +81,11 @@ func (b *beats) run(g *ServiceGrain) {
 func (*beats) fail(*ServiceGrain, error) {}
 
 // Beats records heartbeats that other nodes have responded to.
-func (h *Host) Beats(key naming.Key, late []Heard) {
+func (h *Host) Beats(key naming.Key, late []Heartbeat) {
 	if h.cfg.Views.View(key) == nil {
 		return
 	}
-	var rest []Heard
+	var rest []Heartbeat
 	for _, beat := range late {
 		if _, ok := h.recordBeat(key, beat, nil); !ok {
 			rest = append(rest, beat)

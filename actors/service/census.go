@@ -33,11 +33,11 @@ func (c *Count) add(o Count) {
 
 // Census counts the contents of both data models, as this node sees them.
 type Census struct {
-	One, Two     Count
-	Own1, Own2   Count    // the part that this node owns
-	Only1, Only2 []string // services in only one model, as namespace##group@@service; at most maxOnly each
-	Ephemeral2   int      // number of services
-	Persistent2  int
+	V1, V2           Count
+	OwnedV1, OwnedV2 Count    // the part that this node owns
+	OnlyV1, OnlyV2   []string // services in only one model, as namespace##group@@service; at most maxOnly each
+	EphemeralV2      int      // number of services
+	PersistentV2     int
 }
 
 // maxOnly limits the lists of services that only one data model has.
@@ -49,30 +49,30 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 	layout, repairs := h.Layout(), h.repairs.all()
 	add := func(key naming.Key, v *naming.View) {
 		var counts [3]Count // by data model
-		for _, s := range []naming.Structure{naming.V1, naming.V2} {
+		for _, s := range []naming.DataModel{naming.V1, naming.V2} {
 			if r, repaired := repairs[key]; repaired && s != layout.Serves {
-				counts[s] = r.Held
-			} else if layout.Keeps(s) {
+				counts[s] = r.Count
+			} else if layout.Has(s) {
 				counts[s] = countOf(v.As(s))
 			}
 		}
 		v1, v2 := counts[naming.V1], counts[naming.V2]
-		c.One.add(v1)
-		c.Two.add(v2)
+		c.V1.add(v1)
+		c.V2.add(v2)
 		if own(key) {
-			c.Own1.add(v1)
-			c.Own2.add(v2)
+			c.OwnedV1.add(v1)
+			c.OwnedV2.add(v2)
 		}
 		if v != nil && v.Ephemeral() {
-			c.Ephemeral2 += v2.Services
+			c.EphemeralV2 += v2.Services
 		} else {
-			c.Persistent2 += v2.Services
+			c.PersistentV2 += v2.Services
 		}
 		if layout.DoubleWrite && v1.Services > v2.Services {
-			c.Only1 = append(c.Only1, upgradeName(key))
+			c.OnlyV1 = append(c.OnlyV1, upgradeName(key))
 		}
 		if layout.DoubleWrite && v2.Services > v1.Services {
-			c.Only2 = append(c.Only2, upgradeName(key))
+			c.OnlyV2 = append(c.OnlyV2, upgradeName(key))
 		}
 	}
 	for p := range naming.Partitions {
@@ -85,7 +85,7 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 			add(key, nil)
 		}
 	}
-	for _, names := range []*[]string{&c.Only1, &c.Only2} {
+	for _, names := range []*[]string{&c.OnlyV1, &c.OnlyV2} {
 		slices.Sort(*names)
 		*names = (*names)[:min(maxOnly, len(*names))]
 	}
@@ -94,10 +94,10 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 
 // Mismatches returns this node's services that exist in only one data model: those that x lacks,
 // and those that only x has.
-func (h *Host) Exceptions(x naming.Structure) (missing, extra []naming.Key) {
+func (h *Host) Mismatches(x naming.DataModel) (missing, extra []naming.Key) {
 	for key, r := range h.repairs.all() {
-		has, other := r.Held.Services > 0, h.cfg.Views.View(key) != nil
-		if x == h.cfg.Views.Structure() {
+		has, other := r.Count.Services > 0, h.cfg.Views.View(key) != nil
+		if x == h.cfg.Views.DataModel() {
 			has, other = other, has
 		}
 		switch {

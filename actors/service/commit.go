@@ -62,7 +62,7 @@ func Durable(cmd naming.Command) bool {
 		return !c.Ephemeral
 	case naming.SetHealth:
 		return !c.Probe
-	case naming.InStructure:
+	case naming.InDataModel:
 		return Durable(c.Command)
 	case naming.Update, naming.Patch, naming.EditMetadata, naming.CreateService, naming.UpdateService, naming.RemoveService, naming.UpdateCluster:
 		return true
@@ -73,7 +73,7 @@ func Durable(cmd naming.Command) bool {
 // storeDecides reports whether a command goes through the store. A write to the data model that is
 // not serving does not.
 func (g *ServiceGrain) storeDecides(cmd naming.Command) bool {
-	if in, ok := cmd.(naming.InStructure); ok && in.Structure != g.host.serves(g.entry) {
+	if in, ok := cmd.(naming.InDataModel); ok && in.DataModel != g.host.serves(g.entry) {
 		return false
 	}
 	return Durable(cmd)
@@ -81,7 +81,7 @@ func (g *ServiceGrain) storeDecides(cmd naming.Command) bool {
 
 // admit reports whether a call is to be executed. If not, it has set the response.
 func (g *ServiceGrain) admit(c *call) bool {
-	if g.host.cfg.Alone || c.expires.IsZero() {
+	if g.host.cfg.Standalone || c.expires.IsZero() {
 		return true
 	}
 	if g.storeDecides(c.cmd) {
@@ -108,7 +108,7 @@ func (g *ServiceGrain) checkReceipt(c *call) bool {
 	case found && !receipt.OK:
 		c.err = naming.Unavailable("service %s executed the request, but its response was lost; try again", g.key.Grouped())
 	case found:
-	case g.revision.Forgot(c.version):
+	case g.revision.MayHaveDropped(c.version):
 		// The sender knows whether it has tried before. If not, it retries with a later version.
 		g.host.cfg.Time.Observe(g.revision.Floor)
 		c.err = ErrMoved
@@ -121,7 +121,7 @@ func (g *ServiceGrain) checkReceipt(c *call) bool {
 // needsStore reports whether a command that produced no records must still be confirmed by the
 // store.
 func (g *ServiceGrain) needsStore(cmd naming.Command, e naming.Effects) bool {
-	if g.host.cfg.Alone && g.batch.empty() {
+	if g.host.cfg.Standalone && g.batch.empty() {
 		return false // the state equals what is stored
 	}
 	return g.storeDecides(cmd) && !editsEphemeral(cmd, e)
@@ -154,7 +154,7 @@ func cloneInstance(cmd naming.Command) naming.Command {
 			c.Instance = new(*c.Instance)
 		}
 		return c
-	case naming.InStructure:
+	case naming.InDataModel:
 		c.Command = cloneInstance(c.Command)
 		return c
 	}
@@ -207,7 +207,7 @@ func (g *ServiceGrain) write() {
 	b := g.batch
 	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
 	g.writing += len(b.writers)
-	if !g.host.cfg.Alone {
+	if !g.host.cfg.Standalone {
 		r := b.condition(g.key, g.host.newVersion())
 		b.records = append(b.records, r)
 		if !g.reloaded {
@@ -224,17 +224,17 @@ func (g *ServiceGrain) write() {
 
 // condition returns the revision record, which makes the batch conditional.
 func (b *batch) condition(key naming.Key, id naming.Version) naming.Record {
-	basis := &naming.Basis{Revision: b.base.Version()}
+	basis := &naming.Precondition{Revision: b.base.Version()}
 	var receipts []naming.Receipt
 	for _, c := range b.writers {
 		if addr, ok := target(c.cmd); ok {
-			basis.Read = append(basis.Read, addr)
+			basis.ReadSet = append(basis.ReadSet, addr)
 		}
 		if b.commands[c.version] {
 			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil && !c.result.Known})
 		}
 	}
-	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Basis: basis}
+	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Precondition: basis}
 }
 
 // target returns the address of the single instance that a command targets, if any.
@@ -268,7 +268,7 @@ func (g *ServiceGrain) store(records []naming.Record) {
 // an operator may have disabled. So such records wait until the other nodes have the registration.
 
 // isOverrideRemoval reports whether a record deletes an override.
-func isOverrideRemoval(r naming.Record) bool { return r.Kind == naming.RecordOverlay && r.Delete }
+func isOverrideRemoval(r naming.Record) bool { return r.Kind == naming.RecordOverride && r.Delete }
 
 // replicated tells the grain that delayed records no longer have to wait for the other nodes.
 type replicated struct {

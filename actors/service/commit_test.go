@@ -20,14 +20,14 @@ func register() naming.Register { return naming.Register{Instance: instance(1, f
 
 // elsewhere has another owner write records, which this node applies only with its next commit.
 func (r *rig) elsewhere(receipts []naming.Receipt, records ...naming.Record) {
-	next := r.views.Stored(key).Next(key, r.time.Next(), receipts)
+	next := r.views.StoredRevision(key).Next(key, r.time.Next(), receipts)
 	r.unseen = append(records, naming.Record{Kind: naming.RecordRevision, Revision: next})
 }
 
 // A command has the effect and the response that it would have on the current state.
 func TestStaleOwner(t *testing.T) {
 	removed := naming.Record{Kind: naming.RecordInstance, Key: key, Addr: persistent.Addr(), Delete: true}
-	offline := naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: persistent.Addr(), Overlay: &naming.Overlay{Weight: 1}}
+	offline := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: persistent.Addr(), Override: &naming.Override{Weight: 1}}
 	unchecked := naming.Record{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{
 		Clusters: []naming.ClusterMeta{{Name: "DEFAULT", Checker: naming.HealthChecker{Type: "NONE"}}},
 	}}
@@ -147,7 +147,7 @@ func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
 func TestRetryByTheRulesOf1X(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.Relayout(naming.Layout{Serves: naming.V1})
+		r.SetLayout(naming.Layout{Serves: naming.V1})
 		r.do(naming.Register{Instance: instance(2, true)})
 		r.elsewhere(nil)
 		if r.do(naming.RemoveService{}); r.listed() != -1 {
@@ -170,12 +170,12 @@ func TestOverrideExpiresBesideABusyService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.CreateService{})
-		r.do(naming.Update{Addr: persistent.Addr(), Overlay: naming.Overlay{Weight: 1}})
+		r.do(naming.Update{Addr: persistent.Addr(), Override: naming.Override{Weight: 1}})
 		for range 10 {
-			r.views.Apply([]naming.Record{{Kind: naming.RecordRevision, Revision: r.views.Stored(key).Next(key, r.time.Next(), nil)}})
+			r.views.Apply([]naming.Record{{Kind: naming.RecordRevision, Revision: r.views.StoredRevision(key).Next(key, r.time.Next(), nil)}})
 			time.Sleep(25 * time.Second)
 		}
-		if overlays := r.views.View(key).Overlays; len(overlays) > 0 {
+		if overlays := r.views.View(key).Overrides; len(overlays) > 0 {
 			t.Errorf("%v is kept", overlays)
 		}
 	})
@@ -187,16 +187,16 @@ func TestOverrideIsKeptWhileAMemberIsUnreachable(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)
 		r.do(naming.Register{Instance: in})
-		r.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 1}})
+		r.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Override: naming.Override{Weight: 1}})
 		for range 60 {
-			r.MemberAway()
+			r.MarkMemberUnreachable()
 			time.Sleep(5 * time.Second)
 		}
-		kept := func() bool { v := r.views.View(key); return v != nil && v.Overlays[in.Addr()] != nil }
-		if time.Sleep(r.Rules().Remember / 2); !kept() || r.listed() != 0 {
+		kept := func() bool { v := r.views.View(key); return v != nil && v.Overrides[in.Addr()] != nil }
+		if time.Sleep(r.Rules().OverrideTTL / 2); !kept() || r.listed() != 0 {
 			t.Errorf("soon after the member is back: kept %v, %d instances are listed", kept(), r.listed())
 		}
-		if time.Sleep(r.Rules().Remember); kept() {
+		if time.Sleep(r.Rules().OverrideTTL); kept() {
 			t.Error("it is kept for ever")
 		}
 	})

@@ -27,7 +27,7 @@ func (g *ServiceGrain) take(c *call) {
 // step applies a command to the state. c is nil when no caller waits for it.
 func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	now := g.host.cfg.Clock.Now()
-	if g.state.Structure() != g.host.serves(g.entry) {
+	if g.state.DataModel() != g.host.serves(g.entry) {
 		g.reload() // the cluster has switched data models
 	}
 	env := g.host.env(now)
@@ -49,11 +49,11 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	e := g.state.Step(env, cmd)
 	first := len(g.changes)
 	for _, event := range e.Events {
-		if event.Kind == naming.InstanceRenewed && g.host.cfg.Alone {
+		if event.Kind == naming.InstanceRenewed && g.host.cfg.Standalone {
 			continue // only its version is new, which matters only between nodes
 		}
 		if r, ok := event.Registration(); ok {
-			r.Ended = now
+			r.RemovedAt = now
 			if r.Health == naming.Expired || mirrored(r) {
 				g.lastRemoval = now
 			}
@@ -78,7 +78,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		g.collect(e.Records, c)
 		g.deferChanges(first)
 	case len(g.changes) > first:
-		c.result.Unstored = c.reply != nil
+		c.result.MemoryOnly = c.reply != nil
 		g.held = append(g.held, c)
 	default:
 		g.reply(c)
@@ -92,7 +92,7 @@ func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
 	if !ok || c.version == (naming.Version{}) {
 		return naming.Registration{}, false
 	}
-	known, ok := g.host.cfg.Views.Held(g.key, addr)
+	known, ok := g.host.cfg.Views.Lookup(g.key, addr)
 	return known, ok && known.Health == naming.Expired && known.Version.Compare(c.version) >= 0
 }
 
@@ -110,15 +110,15 @@ func (g *ServiceGrain) staleBeat(b naming.Beat, env naming.Env) bool {
 	if env.Now.Since(g.lastRemoval) >= maxBeatDelay {
 		return false
 	}
-	known, ok := g.host.cfg.Views.Held(g.key, b.Addr)
+	known, ok := g.host.cfg.Views.Lookup(g.key, b.Addr)
 	if mirrored(known) {
 		return time.Duration(g.host.cfg.Time.Now()-known.Version.Time) < maxBeatDelay
 	}
-	return ok && known.Deregistered() && env.Now.Since(known.Ended) < maxBeatDelay
+	return ok && known.Deregistered() && env.Now.Since(known.RemovedAt) < maxBeatDelay
 }
 
 // mirrored reports whether a registration is a bridge's copy of an instance in another registry.
-func mirrored(r naming.Registration) bool { return r.Instance != nil && r.Instance.Client.StandsIn() }
+func mirrored(r naming.Registration) bool { return r.Instance != nil && r.Instance.Client.IsMirror() }
 
 // ephemeralTarget returns the ephemeral instance that a command registers or deregisters, if any.
 func ephemeralTarget(cmd naming.Command) (naming.Addr, bool) {
@@ -138,6 +138,6 @@ func (g *ServiceGrain) tombstone(cmd naming.Command, env naming.Env, now naming.
 	if !ok || !c.Ephemeral || c.Client != "" || g.state.Has(c.Addr) {
 		return naming.Registration{}, false
 	}
-	v := env.Next()
-	return naming.Registration{Addr: c.Addr, Ephemeral: true, Version: v, Judged: v.Time, Health: naming.Expired, Ended: now}, true
+	v := env.StepVersion()
+	return naming.Registration{Addr: c.Addr, Ephemeral: true, Version: v, HealthTime: v.Time, Health: naming.Expired, RemovedAt: now}, true
 }

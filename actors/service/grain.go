@@ -124,11 +124,11 @@ func (g *ServiceGrain) reload() {
 		g.publish()
 	}
 	g.reloaded = g.writes()
-	g.revision = g.host.cfg.Views.Stored(g.key) // before the view, which may only be newer
+	g.revision = g.host.cfg.Views.StoredRevision(g.key) // before the view, which may only be newer
 	view := g.host.cfg.Views.View(g.key)
 	now := g.host.cfg.Clock.Now()
 	g.lastRemoval = now // another node may have removed an instance
-	g.state.Follow(now, g.host.serves(g.entry), view)
+	g.state.Sync(now, g.host.serves(g.entry), view)
 	if view != nil && !g.reloaded {
 		for _, addr := range view.Surplus {
 			g.collect([]naming.Record{{Kind: naming.RecordInstance, Key: view.Key, Addr: addr, Delete: true}}, nil)
@@ -172,10 +172,10 @@ type reminder struct{}
 func (reminder) run(g *ServiceGrain) {
 	now := g.host.cfg.Clock.Now()
 	g.lastReminder = now
-	if deadline, ok := g.state.Deadline(); !ok || deadline > now || g.moved || !g.host.cfg.Judges(g.key) {
+	if deadline, ok := g.state.Deadline(); !ok || deadline > now || g.moved || !g.host.cfg.CanCheckHealth(g.key) {
 		return
 	}
-	if !g.writes() && g.host.cfg.Views.Stored(g.key).Version() != g.revision.Version() {
+	if !g.writes() && g.host.cfg.Views.StoredRevision(g.key).Version() != g.revision.Version() {
 		g.reload() // a service in the same slot was written: the store would reject what the tick removes
 	}
 	g.mergeBeats()

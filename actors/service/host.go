@@ -56,19 +56,19 @@ type Config struct {
 	Replicas Replicas
 	// CanCheckHealth reports whether this node may time out a service's instances for missed
 	// heartbeats: it owns the service and is in sync with the other nodes.
-	Judges func(naming.Key) bool
-	Health Health // nil disables active health checks
+	CanCheckHealth func(naming.Key) bool
+	Health         Health // nil disables active health checks
 
 	// Owns reports whether this node owns a partition.
 	Owns func(partition int) bool
 	// ProcessAlive reports whether a process that holds client connections is still in the cluster.
 	// If it is nil, all are.
-	Present func(process string) bool
+	ProcessAlive func(process string) bool
 	// Forward sends the heartbeats of a service that leaves this node to its next owner.
-	Forward func(naming.Key, []Heard)
+	Forward func(naming.Key, []Heartbeat)
 	// Standalone means that no other node can know a service. In a cluster, a command that finds
 	// nothing must still be recorded.
-	Alone bool
+	Standalone bool
 }
 
 // Host holds the services that this node owns, and routes commands to their grains.
@@ -103,7 +103,7 @@ func (h *Host) Configure(cfg Config) {
 }
 
 // SetSystem sets the actor system in which the grains run. They stop with it.
-func (h *Host) Place(system *actor.ActorSystem) {
+func (h *Host) SetSystem(system *actor.ActorSystem) {
 	h.system, h.supervised = system, system.Root.Copy().WithGuardian(supervisor{h})
 }
 
@@ -112,7 +112,7 @@ func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
 
 // MarkMemberUnreachable records that a cluster member is unreachable now. Overrides of instances
 // that seem to be gone are kept until all members have been back for [naming.Rules].OverrideTTL.
-func (h *Host) MemberAway() { h.lastUnreachable.Store(int64(h.cfg.Clock.Now())) }
+func (h *Host) MarkMemberUnreachable() { h.lastUnreachable.Store(int64(h.cfg.Clock.Now())) }
 
 // Rules returns the current rules.
 func (h *Host) Rules() *naming.Rules { return h.rules.Load() }
@@ -124,8 +124,8 @@ var ErrMoved = errors.New("the service is moving to another node")
 // env returns the environment for a step of the state machine.
 func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
-		Now: now, Rules: h.rules.Load(), Draw: h.newVersion, Present: h.cfg.Present,
-		Away: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
+		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.cfg.ProcessAlive,
+		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
 	}
 }
 
@@ -177,7 +177,7 @@ func (h *Host) DoAll(requests []Request) {
 		var result naming.Result
 		var err error
 		done := false
-		if _, query := r.Command.(naming.Show); query { // the others must stay in order
+		if _, query := r.Command.(naming.Inspect); query { // the others must stay in order
 			result, done = h.withoutGrain(r.Key, r.Command)
 		}
 		if !done && !h.noop(r.Key, r.Command) {
@@ -206,10 +206,10 @@ func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
 	case naming.Beat:
 		harmless = c.Instance == nil
 	case naming.Deregister, naming.EditMetadata:
-		harmless = h.cfg.Alone // in a cluster this node may not know of the service yet
+		harmless = h.cfg.Standalone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
-		harmless = h.cfg.Alone && h.cfg.Views.Structure() != naming.V1 // 1.x rejects it
-	case naming.Tick, naming.Show:
+		harmless = h.cfg.Standalone && h.cfg.Views.DataModel() != naming.V1 // 1.x rejects it
+	case naming.Tick, naming.Inspect:
 		harmless = true
 	}
 	return harmless && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil

@@ -27,7 +27,7 @@ type Activation struct {
 type Info struct {
 	Activation
 	Revision   uint64 // of the view that is published on its node
-	Serves     naming.Structure
+	Serves     naming.DataModel
 	V1, V2     int           // instances in each data model
 	V1State    *naming.View  // nil if the data model lacks the service or is not maintained
 	V2State    *naming.View  // likewise
@@ -66,7 +66,7 @@ func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 	last := naming.Instant(0)
 	for _, in := range v.Instances {
 		if in.Ephemeral && in.Client == nil {
-			last = max(last, in.Clock.Heard())
+			last = max(last, in.Clock.LastBeat())
 		}
 	}
 	if last != 0 {

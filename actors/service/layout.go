@@ -14,14 +14,14 @@ import (
 
 // Layout returns the serving data model and whether double write is on.
 func (h *Host) Layout() naming.Layout {
-	return naming.Layout{Serves: h.cfg.Views.Structure(), DoubleWrite: h.doubleWrite.Load()}
+	return naming.Layout{Serves: h.cfg.Views.DataModel(), DoubleWrite: h.doubleWrite.Load()}
 }
 
 // SetLayout switches all services to a layout. Readers see it when SetLayout returns; each grain
 // adopts it at its next step.
-func (h *Host) Relayout(to naming.Layout) {
+func (h *Host) SetLayout(to naming.Layout) {
 	h.doubleWrite.Store(to.DoubleWrite)
-	truncated := h.cfg.Views.Reshape(to.Serving())
+	truncated := h.cfg.Views.SetDataModel(to.Serving())
 	for _, key := range slices.AppendSeq(truncated, maps.Keys(h.repairs.all())) {
 		if e := h.directory.find(key); e != nil {
 			h.post(e, changed{})
@@ -30,11 +30,11 @@ func (h *Host) Relayout(to naming.Layout) {
 }
 
 // serves returns the data model in which readers see a service.
-func (h *Host) serves(e *entry) naming.Structure { return h.cfg.Views.Serves(int(e.partition)) }
+func (h *Host) serves(e *entry) naming.DataModel { return h.cfg.Views.Serves(int(e.partition)) }
 
 // derive converts a view to a data model. It returns nil if that model is not maintained.
-func (h *Host) derive(v *naming.View, x naming.Structure) *naming.View {
-	if !h.Layout().Keeps(x) {
+func (h *Host) derive(v *naming.View, x naming.DataModel) *naming.View {
+	if !h.Layout().Has(x) {
 		return nil
 	}
 	return v.As(x)
@@ -43,7 +43,7 @@ func (h *Host) derive(v *naming.View, x naming.Structure) *naming.View {
 // Repair describes an operator's direct writes to a service in the non-serving data model.
 type Repair struct {
 	Writes      int // 0 if there were none
-	Held        Count
+	Count       Count
 	Differences []string
 }
 
@@ -89,7 +89,7 @@ func (g *ServiceGrain) reportRepairs() {
 	differs := g.state.Differences()
 	g.host.repairs.set(g.key, Repair{
 		Writes: n, Differences: differs[:min(maxDifferences, len(differs))],
-		Held: countOf(g.state.ViewIn(g.state.Structure().Other(), true)),
+		Count: countOf(g.state.ViewIn(g.state.DataModel().Other(), true)),
 	})
 }
 

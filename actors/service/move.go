@@ -31,7 +31,7 @@ func (changed) fail(*ServiceGrain, error) {}
 // start now. It sets reminders and activates no grain.
 func (h *Host) Adopt(partition int) {
 	for _, v := range h.cfg.Views.Partition(partition) {
-		if len(v.Instances) > 0 || v.Meta == nil || len(v.Overlays) > 0 {
+		if len(v.Instances) > 0 || v.Meta == nil || len(v.Overrides) > 0 {
 			h.Changed(v.Key)
 		}
 	}
@@ -65,10 +65,10 @@ func (h *Host) releasePassivated(e *entry) bool {
 
 // forwardBeats tells the next owner when each instance last sent a heartbeat.
 func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
-	var list []Heard
+	var list []Heartbeat
 	for _, in := range instances {
-		if in.Ephemeral && in.Clock.Heard() != 0 {
-			list = append(list, Heard{in.Addr(), in.Clock.Heard()})
+		if in.Ephemeral && in.Clock.LastBeat() != 0 {
+			list = append(list, Heartbeat{in.Addr(), in.Clock.LastBeat()})
 		}
 	}
 	if len(list) > 0 {

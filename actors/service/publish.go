@@ -36,12 +36,12 @@ func (g *ServiceGrain) publish() {
 	cfg := &g.host.cfg
 	changes := g.changes
 	persistent := slices.ContainsFunc(changes, func(r naming.Registration) bool { return !r.Ephemeral })
-	merged := cfg.Views.Merge(g.key, changes, replica.FromOwner, cfg.Time.Date)
+	merged := cfg.Views.Merge(g.key, changes, replica.FromOwner, cfg.Time.Timestamp)
 	g.changes = nil
 	if persistent {
 		g.watch(cfg.Views.View(g.key))
 	}
-	if cfg.Alone {
+	if cfg.Standalone {
 		clear(changes)
 		g.changes = changes[:0]
 		for _, c := range g.held {

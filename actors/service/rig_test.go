@@ -88,15 +88,15 @@ func start(t *testing.T, alone bool) *rig {
 	r.Host = service.NewHost()
 	r.Configure(service.Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: r.time, Store: r, Views: r.views, Rules: &rules,
-		Replicas: r, Judges: r.judges, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Alone: alone,
-		Forward: func(_ naming.Key, heard []service.Heard) {
+		Replicas: r, CanCheckHealth: r.judges, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Standalone: alone,
+		Forward: func(_ naming.Key, heard []service.Heartbeat) {
 			for _, h := range heard {
 				r.forwarded[h.Addr] = h.At
 			}
 		},
 	})
 	r.system = actorstest.System(t)
-	r.Place(r.system)
+	r.SetSystem(r.system)
 	return r
 }
 
@@ -121,9 +121,9 @@ func (r *rig) Commit(batch []naming.Record, done func(error)) {
 	r.mu.Lock()
 	write := func() {
 		err := r.storeErr
-		if last := batch[len(batch)-1]; err == nil && last.Basis != nil {
+		if last := batch[len(batch)-1]; err == nil && last.Precondition != nil {
 			r.views.Apply(r.unseen) // they are earlier in the log
-			if r.unseen = nil; last.Basis.Revision != r.views.Stored(last.Key).Version() {
+			if r.unseen = nil; last.Precondition.Revision != r.views.StoredRevision(last.Key).Version() {
 				err = naming.ErrStale
 			}
 		}

@@ -99,7 +99,7 @@ func TestLateCommands(t *testing.T) {
 		if told := says(8, register); r.listed() != 0 || len(told) != 1 || told[0].Version.Time != 9 || told[0].Health != naming.Expired {
 			t.Errorf("%d instances are listed, the sender learns of %v", r.listed(), told)
 		}
-		r.Beats(key, []service.Heard{{Addr: in.Addr(), At: r.clock.Now()}})
+		r.Beats(key, []service.Heartbeat{{Addr: in.Addr(), At: r.clock.Now()}})
 		if res := r.do(naming.Beat{Addr: in.Addr()}); res.Known || r.listed() != 0 {
 			t.Error("a heartbeat revives what was deregistered")
 		}
@@ -144,12 +144,12 @@ func TestHeartbeatOvertakenByABridge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in, from := instance(1, true), instance(1, true)
-		from.Client = naming.StandIn("here")
+		from.Client = naming.MirrorClient("here")
 		beat := naming.Beat{Addr: in.Addr(), Instance: in}
 		r.do(naming.Register{Instance: in})
 		r.do(naming.Register{Instance: from})
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true})
-		if res := r.do(beat); !res.Known || !r.views.View(key).Instances[0].Client.StandsIn() {
+		if res := r.do(beat); !res.Known || !r.views.View(key).Instances[0].Client.IsMirror() {
 			t.Errorf("%+v, and listed is %+v", res, r.views.View(key).Instances[0])
 		}
 		time.Sleep(time.Second)
@@ -166,7 +166,7 @@ func TestMissedHeartbeats(t *testing.T) {
 		in := instance(1, true)
 		r.do(naming.Register{Instance: in})
 		time.Sleep(10 * time.Second)
-		r.Beats(key, []service.Heard{{Addr: in.Addr(), At: r.clock.Now().Add(-4 * time.Second)}})
+		r.Beats(key, []service.Heartbeat{{Addr: in.Addr(), At: r.clock.Now().Add(-4 * time.Second)}})
 		for _, step := range []struct {
 			wait    time.Duration
 			listed  int
@@ -309,7 +309,7 @@ func TestEmptyServiceRetires(t *testing.T) {
 				t.Fatalf("%d grains are active", n)
 			}
 			r.do(naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true})
-			time.Sleep(naming.DefaultRules().EmptyService + time.Second)
+			time.Sleep(naming.DefaultRules().EmptyServiceTTL + time.Second)
 			if r.Stats().Grains != 0 || r.listed() != -1 {
 				t.Errorf("%d grains are active, %d instances are listed", r.Stats().Grains, r.listed())
 			}
@@ -321,7 +321,7 @@ func TestCallsDuringRetirementComplete(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		rules := naming.DefaultRules()
-		rules.EmptyService = 0
+		rules.EmptyServiceTTL = 0
 		r.SetRules(rules)
 		var wg sync.WaitGroup
 		for i := range 8 {
@@ -408,10 +408,10 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := start(t, false)
-				update := naming.Update{Addr: instance(1, true).Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 2}}
+				update := naming.Update{Addr: instance(1, true).Addr(), Ephemeral: true, Override: naming.Override{Weight: 2}}
 				r.do(naming.Register{Instance: instance(1, true)})
 				r.do(update)
-				r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+				r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 				synctest.Wait()
 				r.alone = true
 				answer := r.doAsync(update)
@@ -419,8 +419,8 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 				meanwhile(r)
 				synctest.Wait()
 				r.release(&r.waiting)
-				if err := <-answer; !errors.Is(err, service.ErrMoved) || len(r.views.View(key).Overlays) != 1 {
-					t.Errorf("the answer is %v, and the overlays are %v", err, r.views.View(key).Overlays)
+				if err := <-answer; !errors.Is(err, service.ErrMoved) || len(r.views.View(key).Overrides) != 1 {
+					t.Errorf("the answer is %v, and the overlays are %v", err, r.views.View(key).Overrides)
 				}
 			})
 		})
@@ -432,14 +432,14 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 func TestDeregisteredDuringASwitch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 		one, two := instance(1, true), instance(1, true)
 		one.Cluster, two.Cluster = "one", "two"
 		r.do(naming.Register{Instance: one})
 		r.do(naming.Register{Instance: two})
-		r.views.Reshape(naming.V2) // Relayout begins with it
+		r.views.SetDataModel(naming.V2) // Relayout begins with it
 		r.do(naming.Deregister{Addr: two.Addr(), Ephemeral: true})
-		r.Relayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		listed := r.views.View(key).Find(one.Addr()) != nil
 		if known := r.do(naming.Beat{Addr: one.Addr()}).Known; known != listed {
 			t.Errorf("listed: %v, and its client is told: %v", listed, known)

@@ -74,7 +74,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 			return <-r.doAsync(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
 		"in a switch": func(r *rig) error {
-			r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 			r.fail("clock", 1)
 			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
 		},
@@ -207,9 +207,9 @@ func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
 func TestRepairEndsWithItsGrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.Relayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 		r.do(naming.Register{Instance: instance(1, true)})
-		r.do(naming.InStructure{Structure: naming.V2, Command: naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true}})
+		r.do(naming.InDataModel{DataModel: naming.V2, Command: naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true}})
 		if n, _ := r.Differing(); n != 1 {
 			t.Fatalf("%d services differ after a repair", n)
 		}

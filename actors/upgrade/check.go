@@ -18,14 +18,14 @@ func (u *Upgrade) reasons(state switchover.State) []string {
 
 // blockers returns the reasons that concern the cluster rather than its services.
 func (u *Upgrade) blockers(state switchover.State) []string {
-	out := u.Lacks()
+	out := u.Blockers()
 	for _, m := range u.topology.Load().Members {
 		switch {
 		case m.Version == "" && state.Mode == switchover.V1: // it may run 1.X
 			out = append(out, fmt.Sprintf("%s has not reported its version: it is %s", m.Address, m.Status))
-		case switchover.Old(m.Version) && m.Up:
+		case switchover.Is1X(m.Version) && m.Up:
 			out = append(out, fmt.Sprintf("%s runs %s", m.Address, m.Version))
-		case switchover.Old(m.Version):
+		case switchover.Is1X(m.Version):
 			out = append(out, fmt.Sprintf("%s runs %s, and is %s", m.Address, m.Version, m.Status))
 		}
 	}

@@ -109,17 +109,17 @@ func (c *UpgradeCoordinator) step(ctx actor.Context) {
 		return
 	}
 	next := c.tally.Step(c.node.Clock.Now(), time.Now())
-	if next.Ask != 0 { // all are ready: have them confirm it
-		c.sendAll(&actorpb.UpgradeAsk{Round: next.Ask})
+	if next.Poll != 0 { // all are ready: have them confirm it
+		c.sendAll(&actorpb.UpgradeAsk{Round: next.Poll})
 	}
-	if next.Follow && time.Since(c.reminded) > c.node.Rules.Confirm { // some have not applied the decision
+	if next.Remind && time.Since(c.reminded) > c.node.Rules.Confirm { // some have not applied the decision
 		c.reminded = time.Now()
 		last, _ := c.tally.State()
 		c.sendAll(&actorpb.UpgradeAsk{Epoch: last.Epoch})
 	}
 	if s := next.Settled; s != nil && s.Epoch > 0 { // all have applied it
 		if c.decided {
-			c.node.Reached("upgrade.before-done")
+			c.node.FaultPoint("upgrade.before-done")
 		}
 		c.node.Logger.Info("all members have applied the decision", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "took", max(0, next.Took))
 	}
@@ -138,14 +138,14 @@ func (c *UpgradeCoordinator) broadcast(ctx actor.Context, s switchover.State) {
 	node := c.node
 	node.Logger.Info("decided", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "cause", s.Cause)
 	c.decided = true // all may have applied it before the store responds
-	node.Reached("upgrade.before-commit")
+	node.FaultPoint("upgrade.before-commit")
 	root, self, version := ctx.ActorSystem().Root, ctx.Self(), c.version
 	go func() { // bounded by the timeout
 		wait, cancel := context.WithTimeout(context.Background(), commitTimeout)
 		defer cancel()
 		_, err := node.Store.PutDocument(wait, Document, version, s.Encode())
 		if err == nil {
-			node.Reached("upgrade.after-commit")
+			node.FaultPoint("upgrade.after-commit")
 		}
 		root.Send(self, &committed{s.Epoch, err})
 	}()
@@ -171,7 +171,7 @@ func (c *UpgradeCoordinator) sendAll(m *actorpb.UpgradeAsk) {
 			c.node.send(member.ID, m)
 		}
 		if i == 0 && m.Epoch != 0 {
-			c.node.Reached("upgrade.mid-broadcast")
+			c.node.FaultPoint("upgrade.mid-broadcast")
 		}
 	}
 }
@@ -211,6 +211,6 @@ func (c *UpgradeCoordinator) replyToClosers(err error) {
 
 // retire stops a coordinator whose identity another node owns now.
 func (c *UpgradeCoordinator) retire(ctx actor.Context) {
-	c.node.Place.Retire(Kind, Identity, ctx.Self())
+	c.node.Placement.Retire(Kind, Identity, ctx.Self())
 	ctx.Stop(ctx.Self())
 }

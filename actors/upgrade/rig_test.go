@@ -104,11 +104,11 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 	r.mu.Unlock()
 	n.Configure(Config{
 		Logger: slog.New(n), Clock: clock.New(), Self: name, Process: n.process, Version: version, Rules: switchover.DefaultRules(),
-		Store: n, Services: n, Peers: n, Place: n, Topology: r.topology, Lacks: func() []string { return slices.Clone(*r.lacks.Load()) },
-		Announce: func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
-		Reached:  n.reached,
+		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.lacks.Load()) },
+		Announce:   func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
+		FaultPoint: n.reached,
 	})
-	if err := n.Begin(r.t.Context()); err != nil {
+	if err := n.Start(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(context.Background())
@@ -263,7 +263,7 @@ func (n *testNode) Send(to, inbox string, message proto.Message) {
 }
 
 // Protocol implements actors.Peers.
-func (n *testNode) Protocol() int { return protocol.Spoken().Last }
+func (n *testNode) Protocol() int { return protocol.Supported().Last }
 
 // System implements upgrade.Placement.
 func (n *testNode) System() *actor.ActorSystem { return n.system }
@@ -346,7 +346,7 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 }
 
 // SetLayout implements Services.
-func (n *testNode) Relayout(to naming.Layout) {
+func (n *testNode) SetLayout(to naming.Layout) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.layouts = append(n.layouts, to)

@@ -31,7 +31,7 @@ const Document = "upgrade"
 // Services is what is upgraded. [*actors.Services] implements it.
 type Services interface {
 	// SetLayout switches all services of this node to a layout.
-	Relayout(to naming.Layout)
+	SetLayout(to naming.Layout)
 	// Differing returns how many services differ between the data models, and the first few.
 	Differing() (int, []switchover.Differing)
 	Stats() service.Stats
@@ -57,16 +57,16 @@ type Config struct {
 	Store     document.Store
 	Services  Services
 	Peers     actors.Peers
-	Place     Placement
+	Placement Placement
 	// Topology returns the current membership. It is called several times a second.
 	Topology func() *Topology
 	// Blockers returns what this node waits for besides its services, one sentence for each.
-	Lacks func() []string
+	Blockers func() []string
 	// Announce tells the other nodes whether this one is ready (nil if it does not say), and
 	// whether double write is closed.
 	Announce func(ready *bool, closed bool)
 	// FaultPoint is called at the points where tests inject failures. It may be nil.
-	Reached func(point string)
+	FaultPoint func(point string)
 }
 
 // Topology is the membership as the upgrade needs it. It is immutable.
@@ -84,17 +84,17 @@ type Member struct {
 // Upgrade is one node's part in the upgrade.
 type Upgrade struct {
 	Config
-	requests       *query.Questions
+	requests       *query.Requests
 	topology       atomic.Pointer[Topology]
-	stored         document.Watched[switchover.State] // latest decision in the store
-	applied        atomic.Pointer[switchover.State]   // the decision in effect on this node
-	appliedChanged wake.Change                        // signals changes of applied
-	started        chan struct{}                      // closed once a decision is applied
-	wake           wake.Signal                        // wakes Run
-	round          atomic.Uint64                      // the coordinator's latest poll
-	reminded       atomic.Bool                        // the coordinator wants to know which decision is applied
-	rejected       map[string]bool                    // 1.X processes already logged as rejected; used only by Run
-	announcements  chan announcement                  // capacity 1; the latest one not yet sent
+	stored         document.Latest[switchover.State] // latest decision in the store
+	applied        atomic.Pointer[switchover.State]  // the decision in effect on this node
+	appliedChanged wake.Broadcast                    // signals changes of applied
+	started        chan struct{}                     // closed once a decision is applied
+	wake           wake.Signal                       // wakes Run
+	round          atomic.Uint64                     // the coordinator's latest poll
+	reminded       atomic.Bool                       // the coordinator wants to know which decision is applied
+	rejected       map[string]bool                   // 1.X processes already logged as rejected; used only by Run
+	announcements  chan announcement                 // capacity 1; the latest one not yet sent
 
 	coordinator atomic.Pointer[actor.PID] // nil unless it is active on this node
 	meter       query.Meter               // of the coordinator
@@ -111,7 +111,7 @@ const tickEvery = 200 * time.Millisecond
 
 // New returns a node's part in the upgrade. It applies no decision before Start.
 func New() *Upgrade {
-	u := &Upgrade{requests: query.NewQuestions(), wake: wake.New(), announcements: make(chan announcement, 1), rejected: map[string]bool{}, started: make(chan struct{})}
+	u := &Upgrade{requests: query.NewRequests(), wake: wake.New(), announcements: make(chan announcement, 1), rejected: map[string]bool{}, started: make(chan struct{})}
 	u.topology.Store(&Topology{})
 	return u
 }
@@ -119,25 +119,25 @@ func New() *Upgrade {
 // Configure sets the dependencies. Call it once, before any other method.
 func (u *Upgrade) Configure(cfg Config) {
 	u.Config = cfg
-	if u.Reached == nil {
-		u.Reached = func(string) {}
+	if u.FaultPoint == nil {
+		u.FaultPoint = func(string) {}
 	}
 	u.topology.Store(u.Topology())
 }
 
 // Start applies the stored decision, and returns once this node's services use it. The store must
 // have caught up with the other nodes. Call it each time the node joins the cluster.
-func (u *Upgrade) Begin(ctx context.Context) error {
+func (u *Upgrade) Start(ctx context.Context) error {
 	if u.applied.Load() != nil {
 		return u.CatchUp(ctx)
 	}
-	if err := document.Follow(u.Store, Document, u.decided, func(err error) {
+	if err := document.Watch(u.Store, Document, u.decided, func(err error) {
 		u.Logger.Error("cannot decode the stored upgrade decision: this node keeps its current mode", "err", err)
 	}); err != nil {
 		return err
 	}
 	state := u.Stored()
-	u.Services.Relayout(u.layout(state))
+	u.Services.SetLayout(u.layout(state))
 	u.applied.Store(&state)
 	u.Logger.Info("starting with the cluster's upgrade decision", "mode", state.Mode, "epoch", state.Epoch, "doubleWrite", state.DoubleWrite, "cause", state.Cause)
 	u.announce(announcement{nil, state.Closed()})
@@ -154,15 +154,15 @@ func (u *Upgrade) CatchUp(ctx context.Context) error {
 	if _, err := u.record(value, version); err != nil {
 		return err
 	}
-	return u.appliedChanged.Await(ctx, func() bool { return u.State().Epoch >= u.Stored().Epoch })
+	return u.appliedChanged.WaitUntil(ctx, func() bool { return u.State().Epoch >= u.Stored().Epoch })
 }
 
 // layout returns the layout for a decision. A 1.X node uses the 1.x data model regardless.
 func (u *Upgrade) layout(s switchover.State) naming.Layout {
-	if switchover.Old(u.Version) {
+	if switchover.Is1X(u.Version) {
 		return naming.Layout{Serves: naming.V1}
 	}
-	return naming.Layout{Serves: naming.Structure(s.Mode), DoubleWrite: s.DoubleWrite}
+	return naming.Layout{Serves: naming.DataModel(s.Mode), DoubleWrite: s.DoubleWrite}
 }
 
 // State returns the decision in effect on this node.
@@ -175,7 +175,7 @@ func (u *Upgrade) State() switchover.State {
 
 // Stored returns the latest decision that this node knows of.
 func (u *Upgrade) Stored() switchover.State {
-	if s, version := u.stored.Newest(); version > 0 {
+	if s, version := u.stored.Load(); version > 0 {
 		return s
 	}
 	return switchover.Initial()
@@ -200,7 +200,7 @@ func (u *Upgrade) decided(value []byte, version uint64) error {
 // record records a decision, and reports whether it is new.
 func (u *Upgrade) record(value []byte, version uint64) (isNew bool, err error) {
 	state, err := switchover.Decode(value)
-	if err != nil || !u.stored.Note(state, version) {
+	if err != nil || !u.stored.Update(state, version) {
 		return false, err
 	}
 	u.wake.Send()
@@ -268,10 +268,10 @@ func (u *Upgrade) applyDecision() {
 		return
 	}
 	began := time.Now()
-	u.Services.Relayout(u.layout(next))
-	u.Reached("upgrade.mid-flip")
+	u.Services.SetLayout(u.layout(next))
+	u.FaultPoint("upgrade.mid-flip")
 	u.applied.Store(&next)
-	u.appliedChanged.Tell()
+	u.appliedChanged.Notify()
 	took := time.Since(began)
 	u.Logger.Info("applied an upgrade decision", "mode", next.Mode, "epoch", next.Epoch, "doubleWrite", next.DoubleWrite, "cause", next.Cause, "took", took)
 	u.wake.Send()
@@ -283,7 +283,7 @@ func (u *Upgrade) logRejected(s switchover.State) {
 		return
 	}
 	for _, m := range u.topology.Load().Members {
-		if m.Up && switchover.Old(m.Version) && !u.rejected[m.Process] {
+		if m.Up && switchover.Is1X(m.Version) && !u.rejected[m.Process] {
 			u.rejected[m.Process] = true
 			u.Logger.Warn("a 1.X node is rejected: double write is closed, a downgrade is no longer possible",
 				"node", m.Address, "version", m.Version, "closed", s.DecidedAt, "cause", s.Cause)
@@ -294,7 +294,7 @@ func (u *Upgrade) logRejected(s switchover.State) {
 // coordinate sends a tick to the coordinator, which activates it if this node owns it, and retires
 // it if this node no longer does.
 func (u *Upgrade) coordinate() {
-	state, version := u.stored.Newest()
+	state, version := u.stored.Load()
 	u.sendToCoordinator(&tick{u.topology.Load(), state, version})
 }
 
@@ -303,11 +303,11 @@ func (u *Upgrade) owner() string { return u.topology.Load().Owner }
 // sendToCoordinator sends a message to the coordinator, and returns false if it is not on this
 // node.
 func (u *Upgrade) sendToCoordinator(message any) bool {
-	pid := u.Place.Activate(Kind, Identity)
+	pid := u.Placement.Activate(Kind, Identity)
 	if pid == nil {
 		return false
 	}
-	u.Place.System().Root.Send(pid, message)
+	u.Placement.System().Root.Send(pid, message)
 	return true
 }
 
@@ -342,7 +342,7 @@ func (u *Upgrade) receive(from string, message proto.Message) {
 	case *actorpb.UpgradeClose:
 		u.sendToCoordinator(&closing{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
 	case *actorpb.UpgradeAnswer:
-		u.requests.Answer(m.Id, m)
+		u.requests.Deliver(m.Id, m)
 	}
 }
 
@@ -382,7 +382,7 @@ func (u *Upgrade) Close(ctx context.Context) error {
 	if _, err := u.call(ctx, u.owner(), func(id uint64) proto.Message { return &actorpb.UpgradeClose{Id: id} }); err != nil {
 		return err
 	}
-	if err := u.appliedChanged.Await(ctx, func() bool { return u.State().Closed() }); err != nil {
+	if err := u.appliedChanged.WaitUntil(ctx, func() bool { return u.State().Closed() }); err != nil {
 		return naming.Unavailable("double write has been closed, but this node has not applied the decision yet: %w", err)
 	}
 	return nil
@@ -393,7 +393,7 @@ func (u *Upgrade) call(ctx context.Context, to string, request func(id uint64) p
 	if to == "" {
 		return nil, naming.Unavailable("no node is ready to coordinate the upgrade; try again later")
 	}
-	a, err := query.Ask[*actorpb.UpgradeAnswer](ctx, u.requests, to, func(id uint64) { u.send(to, request(id)) })
+	a, err := query.Call[*actorpb.UpgradeAnswer](ctx, u.requests, to, func(id uint64) { u.send(to, request(id)) })
 	if err != nil {
 		return nil, err
 	}

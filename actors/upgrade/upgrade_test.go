@@ -378,7 +378,7 @@ func TestRejoin(t *testing.T) {
 		r.startAll()
 		b := r.node("b")
 		for range 2 {
-			if err := b.Begin(t.Context()); err != nil {
+			if err := b.Start(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(2 * switchover.DefaultRules().Check)

@@ -58,7 +58,7 @@ func (v *voter) check(now time.Time) {
 // logDecision logs a newly applied decision with Nacos's log lines, which operators search for.
 func (v *voter) logDecision(before, state switchover.State) {
 	first := before.Epoch == ^uint64(0)
-	if switchover.Old(v.Version) {
+	if switchover.Is1X(v.Version) {
 		return
 	}
 	if !v.watcherLogged && !state.Closed() {
@@ -97,7 +97,7 @@ func (v *voter) report(state switchover.State, round uint64) {
 		Node: v.Self, Process: v.Process, Applied: state, Round: round, Services: int(v.Services.Stats().Grains), Without1X: v.Without1X,
 	}
 	r.Pending, r.Differing = v.Services.Differing()
-	if switchover.Old(v.Version) {
+	if switchover.Is1X(v.Version) {
 		return // no vote
 	}
 	r.Reasons = v.reasons(state)
@@ -108,7 +108,7 @@ func (v *voter) report(state switchover.State, round uint64) {
 	}
 	v.send(v.owner(), toReport(r))
 	if r.Ready {
-		v.Reached("upgrade.vote")
+		v.FaultPoint("upgrade.vote")
 	}
 }
 

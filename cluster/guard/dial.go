@@ -90,12 +90,12 @@ func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 func explain(err error) error {
 	var op *net.OpError
 	switch reason := handshakeReason(err); {
-	case errors.Is(err, ErrKeyDiffers):
+	case errors.Is(err, ErrKeyMismatch):
 		return err
-	case reason == ReasonPlain:
+	case reason == ReasonPlaintext:
 		return fmt.Errorf("the peer does not use TLS: set %s on that node too: %w", Property, err)
 	case errors.As(err, &op) && op.Op == "remote error":
-		return fmt.Errorf("%w: %w", ErrKeyDiffers, err)
+		return fmt.Errorf("%w: %w", ErrKeyMismatch, err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return fmt.Errorf("the peer closed the connection: is %s set on it, and is this node one of its members? %w", Property, err)
 	}

@@ -22,14 +22,14 @@ const (
 
 // Reasons for rejecting a connection. They are keys of the map that Rejected returns.
 const (
-	ReasonShortage = "shortage" // accept failed for lack of resources, such as file descriptors
-	ReasonAddress  = "address"  // the source address is not a member's
-	ReasonCrowded  = "crowded"  // the oldest of too many unauthenticated connections
-	ReasonClosed   = "closed"   // closed before the handshake, as by a port probe
-	ReasonSlow     = "slow"     // did not finish the handshake in time
-	ReasonPlain    = "plain"    // does not use TLS, so it has no key
-	ReasonKey      = "key"      // has a different key, or none
-	ReasonBroken   = "broken"   // any other handshake failure
+	ReasonResources = "shortage" // accept failed for lack of resources, such as file descriptors
+	ReasonAddress   = "address"  // the source address is not a member's
+	ReasonEvicted   = "crowded"  // the oldest of too many unauthenticated connections
+	ReasonClosed    = "closed"   // closed before the handshake, as by a port probe
+	ReasonTimeout   = "slow"     // did not finish the handshake in time
+	ReasonPlaintext = "plain"    // does not use TLS, so it has no key
+	ReasonKey       = "key"      // has a different key, or none
+	ReasonHandshake = "broken"   // any other handshake failure
 )
 
 // gate tracks connections until they have authenticated, and limits their number. When it is full,
@@ -77,7 +77,7 @@ func (d *gate) enter(c net.Conn) *pendingConn {
 	if oldest != nil {
 		close(oldest.evicted)
 		oldest.conn.Close()
-		d.rejections.record(ReasonCrowded, remoteIP(oldest.conn).String(), "too many pending handshakes")
+		d.rejections.record(ReasonEvicted, remoteIP(oldest.conn).String(), "too many pending handshakes")
 	}
 	return v
 }
@@ -109,10 +109,10 @@ func (d *gate) failed(v *pendingConn, err error) {
 	}
 	var detail any = err
 	switch reason {
-	case ReasonPlain:
+	case ReasonPlaintext:
 		detail = "the peer does not use TLS: set " + Property + " on that node too"
 	case ReasonKey:
-		detail = ErrKeyDiffers
+		detail = ErrKeyMismatch
 	}
 	d.rejections.record(reason, remoteIP(v.conn).String(), detail)
 }
@@ -131,20 +131,20 @@ func handshakeReason(err error) string {
 	var record tls.RecordHeaderError
 	var op *net.OpError
 	switch {
-	case errors.Is(err, ErrKeyDiffers):
+	case errors.Is(err, ErrKeyMismatch):
 		return ReasonKey
 	case errors.As(err, &record):
-		return ReasonPlain
+		return ReasonPlaintext
 	case errors.As(err, &op) && op.Op == "remote error": // the peer sent a TLS alert
 		return ReasonKey
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return ReasonSlow
+		return ReasonTimeout
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return ReasonClosed
 	case err != nil && err.Error() == "tls: client didn't provide a certificate":
 		return ReasonKey
 	}
-	return ReasonBroken
+	return ReasonHandshake
 }
 
 // remoteIP returns the peer's IP address, or the zero Addr if it has none.

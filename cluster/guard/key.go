@@ -19,16 +19,16 @@ import (
 )
 
 // MinKeyLen is the minimum length of a cluster key, in bytes.
-const MinKey = 16
+const MinKeyLen = 16
 
 // Property is the setting that holds the cluster key. Error messages refer to it.
 const Property = "nactor.cluster.key"
 
 // ErrKeyMismatch means that a peer has a different cluster key than this node.
-var ErrKeyDiffers = errors.New("the cluster key differs: set " + Property + " to the same secret on every node")
+var ErrKeyMismatch = errors.New("the cluster key differs: set " + Property + " to the same secret on every node")
 
 // ErrNoKey means that this node has no cluster key and the peer is on another machine.
-var ErrNoKey = fmt.Errorf("the peer is on another machine: set %s to the same secret of at least %d characters on every node", Property, MinKey)
+var ErrNoKey = fmt.Errorf("the peer is on another machine: set %s to the same secret of at least %d characters on every node", Property, MinKeyLen)
 
 // Key holds the keys derived from the cluster secret. The zero Key means no secret: plain TCP, for
 // a cluster on one machine. A Key can be copied, and printing it does not reveal the secret.
@@ -62,8 +62,8 @@ func ParseKey(text string) (Key, error) {
 		return Key{}, nil
 	}
 	text = strings.TrimSpace(text)
-	if len(text) < MinKey {
-		return Key{}, fmt.Errorf("%s has %d characters: use at least %d, for example from `openssl rand -hex 32`", Property, len(text), MinKey)
+	if len(text) < MinKeyLen {
+		return Key{}, fmt.Errorf("%s has %d characters: use at least %d, for example from `openssl rand -hex 32`", Property, len(text), MinKeyLen)
 	}
 	if guessable(text) {
 		return Key{}, fmt.Errorf("%s is easy to guess (repeated or sequential characters): use a random string, for example from `openssl rand -hex 32`", Property)
@@ -193,7 +193,7 @@ func (k Key) config() *tls.Config {
 
 func (k Key) verify(state tls.ConnectionState) error {
 	if len(state.PeerCertificates) == 0 || !k.s.public.Equal(state.PeerCertificates[0].PublicKey) {
-		return ErrKeyDiffers
+		return ErrKeyMismatch
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func CheckKey(key Key, hosts []string) error {
 		}
 	}
 	return fmt.Errorf("members are not all on loopback: set %s to the same secret of at least %d characters on every node "+
-		"(members: %s)", Property, MinKey, strings.Join(unique, ", "))
+		"(members: %s)", Property, MinKeyLen, strings.Join(unique, ", "))
 }
 
 // Loopback reports whether all hosts, with or without a port, are loopback addresses or

@@ -76,7 +76,7 @@ func (l *Listener) run() {
 			return
 		default:
 			backoff = min(max(2*backoff, 5*time.Millisecond), time.Second)
-			l.record(ReasonShortage, "", err)
+			l.record(ReasonResources, "", err)
 			select {
 			case <-time.After(backoff):
 			case <-l.quit:

@@ -111,7 +111,7 @@ func TestUnauthenticatedClients(t *testing.T) {
 
 	t.Run("another key", func(t *testing.T) {
 		err := reach(addr, keyB())
-		if !errors.Is(err, ErrKeyDiffers) || !strings.Contains(err.Error(), addr) ||
+		if !errors.Is(err, ErrKeyMismatch) || !strings.Contains(err.Error(), addr) ||
 			!strings.Contains(err.Error(), "the cluster key differs: set nactor.cluster.key to the same secret on every node") {
 			t.Error(err)
 		}
@@ -152,7 +152,7 @@ func TestUnauthenticatedClients(t *testing.T) {
 		if err := reach(addr, Key{}); err == nil {
 			t.Error("it got in")
 		}
-		eventually(t, "counted", func() bool { return l.Rejected()[ReasonPlain] == 1 })
+		eventually(t, "counted", func() bool { return l.Rejected()[ReasonPlaintext] == 1 })
 	})
 	t.Run("a probe", func(t *testing.T) {
 		c, err := net.Dial("tcp", addr)
@@ -299,7 +299,7 @@ func TestHalfOpen(t *testing.T) {
 		t.Error(err)
 	}
 	// The peer's connection is no longer pending. Of 501 connections, at most 256 remain.
-	eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonCrowded] == n+1-maxPending })
+	eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonEvicted] == n+1-maxPending })
 	idle[0].SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := idle[0].Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the oldest connection: %v", err)
@@ -325,7 +325,7 @@ func TestNobodyAccepts(t *testing.T) {
 				}
 				defer c.Close()
 			}
-			eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonCrowded] == 10 })
+			eventually(t, "the oldest are evicted", func() bool { return l.Rejected()[ReasonEvicted] == 10 })
 			c, err := l.Accept()
 			if err != nil {
 				t.Fatal(err)
@@ -389,7 +389,7 @@ func TestTemporaryAcceptErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Close()
-	if n := l.Rejected()[ReasonShortage]; n != 6 {
+	if n := l.Rejected()[ReasonResources]; n != 6 {
 		t.Errorf("counted %d", n)
 	}
 	inner.push(syscall.EMFILE) // Close interrupts the backoff

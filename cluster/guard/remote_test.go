@@ -475,7 +475,7 @@ func TestUnauthenticatedOnRemote(t *testing.T) {
 	}
 	eventually(t, "both are counted", func() bool {
 		r := n.guard.Rejected()
-		return r[ReasonPlain] > 0 && r[ReasonKey] > 0
+		return r[ReasonPlaintext] > 0 && r[ReasonKey] > 0
 	})
 	// The clients retry on their own, but only one line a minute is logged.
 	if lines := strings.Count(n.log.String(), "\n"); lines != 1 || !strings.Contains(n.log.String(), Property) {
@@ -521,7 +521,7 @@ func TestHalfOpenOnTheRemote(t *testing.T) {
 		defer c.Close()
 	}
 	n.checkHealthy(t, keyA())
-	eventually(t, "the oldest are evicted", func() bool { return n.guard.Rejected()[ReasonCrowded] >= 500-maxPending })
+	eventually(t, "the oldest are evicted", func() bool { return n.guard.Rejected()[ReasonEvicted] >= 500-maxPending })
 }
 
 func TestInvalidPolicy(t *testing.T) {

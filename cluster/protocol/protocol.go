@@ -43,18 +43,18 @@ var spoken = "1-3"
 const Bridges = 3
 
 // Supported returns the versions that this binary supports.
-func Spoken() Range { return Parse(spoken) }
+func Supported() Range { return Parse(spoken) }
 
 // Range is an inclusive range of protocol versions. The zero Range is empty.
 type Range struct{ First, Last int }
 
 // Legacy is the range of a node that advertises no versions.
-var Untold = Range{1, 1}
+var Legacy = Range{1, 1}
 
 // Parse parses the range that a node advertises. Invalid input yields the empty Range.
 func Parse(text string) Range {
 	if text == "" {
-		return Untold
+		return Legacy
 	}
 	var r Range
 	if n, err := fmt.Sscanf(text, "%d-%d", &r.First, &r.Last); n != 2 || err != nil || r.First < 1 || r.Last < r.First {
@@ -70,28 +70,28 @@ func (r Range) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
 func (r Range) Has(version int) bool { return r.First <= version && version <= r.Last && version > 0 }
 
 // Overlaps reports whether two ranges have a version in common.
-func (r Range) Meets(o Range) bool {
+func (r Range) Overlaps(o Range) bool {
 	return r.Has(max(r.First, o.First)) && o.Has(max(r.First, o.First))
 }
 
 // Node is what a live node advertises.
 type Node struct {
-	Speaks Range
-	Serves bool // false while it is joining
+	Protocols Range
+	Serving   bool // false while it is joining
 }
 
 // Negotiate returns the version that the live nodes use, or 0 if there are none. It picks the
 // version that most serving nodes support, then most joining nodes, then the newest. A joining node
 // can therefore lower the version, but cannot exclude a serving node. incompatible maps each node
 // that does not support the version to one that does and has no version in common with it.
-func Agree(nodes map[string]Node) (version int, incompatible map[string]string) {
+func Negotiate(nodes map[string]Node) (version int, incompatible map[string]string) {
 	bestScore := 0
 	for _, n := range nodes {
-		v, score := n.Speaks.Last, 0 // the best version is the newest of some node, so only those are scored
+		v, score := n.Protocols.Last, 0 // the best version is the newest of some node, so only those are scored
 		for _, o := range nodes {
 			switch {
-			case !o.Speaks.Has(v):
-			case o.Serves:
+			case !o.Protocols.Has(v):
+			case o.Serving:
 				score += len(nodes) // outweighs all joining nodes
 			default:
 				score++
@@ -104,11 +104,11 @@ func Agree(nodes map[string]Node) (version int, incompatible map[string]string) 
 	names := slices.Sorted(maps.Keys(nodes))
 	for _, name := range names {
 		n := nodes[name]
-		if n.Speaks.Has(version) {
+		if n.Protocols.Has(version) {
 			continue
 		}
 		for _, other := range names {
-			if o := nodes[other]; o.Speaks.Has(version) && !o.Speaks.Meets(n.Speaks) {
+			if o := nodes[other]; o.Protocols.Has(version) && !o.Protocols.Overlaps(n.Protocols) {
 				if incompatible == nil {
 					incompatible = map[string]string{}
 				}

@@ -29,10 +29,10 @@ func TestNegotiate(t *testing.T) {
 		nodes := map[string]Node{}
 		for _, one := range strings.Split(test.nodes, ", ") {
 			if name, versions, ok := strings.Cut(one, " "); ok {
-				nodes[name] = Node{Speaks: Parse(versions), Serves: name == strings.ToUpper(name)}
+				nodes[name] = Node{Protocols: Parse(versions), Serving: name == strings.ToUpper(name)}
 			}
 		}
-		if got, incompatible := Agree(nodes); got != test.want || !maps.Equal(incompatible, test.incompatible) {
+		if got, incompatible := Negotiate(nodes); got != test.want || !maps.Equal(incompatible, test.incompatible) {
 			t.Errorf("%s: version %d without %v, want %d without %v", test.nodes, got, incompatible, test.want, test.incompatible)
 		}
 	}
@@ -40,12 +40,12 @@ func TestNegotiate(t *testing.T) {
 
 // Every range round-trips through String and Parse.
 func TestRange(t *testing.T) {
-	for _, r := range []Range{{1, 1}, {1, 2}, {3, 3}, {12, 345}, Spoken()} {
+	for _, r := range []Range{{1, 1}, {1, 2}, {3, 3}, {12, 345}, Supported()} {
 		if got := Parse(r.String()); got != r {
 			t.Errorf("%v is read as %v", r, got)
 		}
 	}
-	if s := Spoken(); !s.Has(s.Last) {
+	if s := Supported(); !s.Has(s.Last) {
 		t.Errorf("this binary supports %v", s)
 	}
 }

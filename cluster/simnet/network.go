@@ -73,7 +73,7 @@ func (n *Network) ip(name string) netip.Addr {
 
 // BufferDuringCuts sets what happens to messages during a cut. If true, they are delivered when it
 // ends, as by TCP retransmission; otherwise they are lost, as when TCP gives up.
-func (n *Network) Hold(buffer bool) {
+func (n *Network) BufferDuringCuts(buffer bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.bufferCuts = buffer
@@ -94,7 +94,7 @@ func (n *Network) CutOneWay(from, to string) {
 }
 
 // Restore undoes Cut.
-func (n *Network) Mend(a, b string) {
+func (n *Network) Restore(a, b string) {
 	n.mu.Lock()
 	delete(n.cut, route{a, b})
 	delete(n.cut, route{b, a})
@@ -121,7 +121,7 @@ func runAll(all []func()) {
 }
 
 // Blackhole drops all actor messages from one host to another. Gossip is not affected.
-func (n *Network) Silence(from, to string) {
+func (n *Network) Blackhole(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.blackholed[route{from, to}] = true

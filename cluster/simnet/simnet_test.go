@@ -57,7 +57,7 @@ func TestMessages(t *testing.T) {
 		a.sendRange("b", 0, 2)
 		n.Cut("a", "b")
 		b.expect(t, "in flight when cut")
-		n.Mend("a", "b")
+		n.Restore("a", "b")
 
 		n.Pause("b")
 		a.sendRange("b", 0, 2)
@@ -65,7 +65,7 @@ func TestMessages(t *testing.T) {
 		n.Resume("b")
 		b.expect(t, "resumed", 0, 1)
 
-		n.Silence("a", "b")
+		n.Blackhole("a", "b")
 		a.sendRange("b", 0, 2)
 		b.expect(t, "silenced")
 		n.Heal()

@@ -115,7 +115,7 @@ type backupRun struct {
 }
 
 func (b *backupRun) fromServer(ctx context.Context, address string) error {
-	from := newClientWith(address, api.Options{Patience: retryTimeout, Stale: true})
+	from := newClientWith(address, api.Options{RetryTimeout: retryTimeout, Stale: true})
 	defer from.Close()
 	age, err := from.Age(ctx)
 	if err == nil {
@@ -172,11 +172,11 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 	for _, kind := range kinds {
 		n := 0
 		for o, err := range from(ctx, kind) {
-			var omitted *backup.Untold
+			var omitted *backup.OmittedError
 			switch {
 			case errors.As(err, &omitted):
 				incomplete = true
-				b.Lack(omitted.What)
+				b.NoteOmitted(omitted.What)
 				fmt.Fprintf(cmd.OutOrStdout(), "not provided by the server: %s\n", sanitize(omitted.What))
 				continue
 			case err != nil:
@@ -199,11 +199,11 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 // writePrivateFile atomically writes a file with mode 0600. The file gets its name only once it is
 // complete and synced.
 func writePrivateFile(path string, write func(io.Writer) error) error {
-	f, err := files.Begin(path, 0o600)
+	f, err := files.CreatePending(path, 0o600)
 	if err != nil {
 		return err
 	}
-	defer f.Drop()
+	defer f.Discard()
 	if err := write(f); err != nil {
 		return err
 	}

@@ -17,9 +17,9 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/configs/service"
 	"nactor/internal/naming"
-	"nactor/persistence/alone"
 	"nactor/persistence/records"
 	"nactor/persistence/recovery"
+	"nactor/persistence/standalone"
 )
 
 // withStoppedHome calls use with the contents of the stopped server whose data directory is dir. It
@@ -34,7 +34,7 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 	if err != nil {
 		return err
 	}
-	store, err := alone.Open(alone.Options{Dir: temp})
+	store, err := standalone.Open(standalone.Options{Dir: temp})
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 	return use(func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 		return func(yield func(*backup.Object, error) bool) {
 			if external && !slices.Contains([]backup.Kind{backup.Switches, backup.Services}, kind) &&
-				!yield(nil, &backup.Untold{What: fmt.Sprintf("%s in the external database: back it up with its own tools", kind)}) {
+				!yield(nil, &backup.OmittedError{What: fmt.Sprintf("%s in the external database: back it up with its own tools", kind)}) {
 				return
 			}
 			for o, err := range s.Contents(kind) {
@@ -64,7 +64,7 @@ func withStoppedHome(dir string, use func(source, *recovery.Found) error) (err e
 }
 
 // contentsServer returns a Server that lists the contents of store.
-func contentsServer(store *alone.Store) (*server.Server, error) {
+func contentsServer(store *standalone.Store) (*server.Server, error) {
 	settings, err := store.Settings()
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func contentsServer(store *alone.Store) (*server.Server, error) {
 		return nil, err
 	}
 	views := replica.New(func() naming.Instant { return 0 }, func(replica.Notice) {})
-	views.Reshape(naming.V1) // v1 can hold every instance; v2 allows an address in only one cluster
+	views.SetDataModel(naming.V1) // v1 can hold every instance; v2 allows an address in only one cluster
 	for saved, err := range store.Services() {
 		if err != nil {
 			return nil, err

@@ -114,11 +114,11 @@ func printPreview(w io.Writer, body []byte) error {
 	p := resp.Data
 	for _, part := range []struct {
 		what string
-		bridge.Previewed
+		bridge.PreviewList
 	}{
-		{"services would be mirrored to this server", p.ServicesHere}, {"services would be mirrored to the remote server", p.ServicesThere},
-		{"configs would be copied to this server", p.ConfigurationsHere}, {"configs would be overwritten on this server", p.ConfigurationsReplaced},
-		{"configs would be copied to the remote server", p.ConfigurationsThere},
+		{"services would be mirrored to this server", p.ServicesLocal}, {"services would be mirrored to the remote server", p.ServicesRemote},
+		{"configs would be copied to this server", p.ConfigsLocal}, {"configs would be overwritten on this server", p.ConfigsReplaced},
+		{"configs would be copied to the remote server", p.ConfigsRemote},
 	} {
 		fmt.Fprintf(w, "%d %s\n", part.Count, part.what)
 		for _, name := range part.Names {
@@ -195,19 +195,19 @@ func printBridge(w io.Writer, body []byte) error {
 	if s.Missing > 0 {
 		fmt.Fprintf(w, "%d configs disappeared from the remote server at once. They are kept on this server until you decide: see nactor bridge missing --help\n", s.Missing)
 	}
-	fmt.Fprintf(w, "%d configs\n", s.Configurations)
+	fmt.Fprintf(w, "%d configs\n", s.Configs)
 	for _, conflict := range s.Conflicts {
 		fmt.Fprintf(w, "  changed on both sides: %s\n", sanitize(conflict))
 	}
-	fmt.Fprintf(w, "%d instances are registered here, %d only on the remote server\n", s.Here, s.There)
-	for _, key := range s.Remain {
+	fmt.Fprintf(w, "%d instances are registered here, %d only on the remote server\n", s.Local, s.Remote)
+	for _, key := range s.Remaining {
 		fmt.Fprintf(w, "  %s\n", sanitize(key))
 	}
 	if s.Leader != "" {
 		fmt.Fprintf(w, "The bridge leader is %[1]s. For details, run nactor bridge status --server %[1]s\n", sanitize(s.Leader))
 		return nil
 	}
-	if s.There == 0 && s.Here > 0 && s.Problem == "" {
+	if s.Remote == 0 && s.Local > 0 && s.Problem == "" {
 		fmt.Fprintln(w, "All applications have migrated. Run nactor bridge stop, then shut down the remote server.")
 	}
 	return nil

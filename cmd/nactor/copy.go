@@ -32,7 +32,7 @@ type copier struct {
 	server target
 	all    []backup.Kind // the kinds that the source can contain
 	kinds  []string
-	rules  api.Rules
+	rules  api.PutOptions
 	token  func() string // for the destination; nil uses the saved token
 }
 
@@ -87,7 +87,7 @@ func (m *copier) run(cmd *cobra.Command, from source) error {
 }
 
 func (m *copier) copyAll(ctx context.Context, kinds []backup.Kind, from source, r *report) error {
-	to := newClientWith(m.server.address(), api.Options{Patience: retryTimeout, Token: m.token})
+	to := newClientWith(m.server.address(), api.Options{RetryTimeout: retryTimeout, Token: m.token})
 	defer to.Close()
 	for _, kind := range kinds {
 		if err := m.copyKind(ctx, to, kind, from, r); err != nil {
@@ -101,7 +101,7 @@ func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, fro
 	var readErr error
 	objects := func(yield func(*backup.Object) bool) {
 		for o, err := range from(ctx, kind) {
-			var omitted *backup.Untold
+			var omitted *backup.OmittedError
 			switch {
 			case errors.As(err, &omitted):
 				r.omitted = append(r.omitted, omitted.What)
@@ -129,7 +129,7 @@ func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, fro
 type report struct {
 	out      io.Writer
 	progress progress
-	rules    api.Rules
+	rules    api.PutOptions
 
 	kind                                             backup.Kind
 	created, updated, unchanged, different, rejected int
@@ -139,7 +139,7 @@ type report struct {
 	ephemeral, withEphemeral, overrides              int
 }
 
-func newReport(cmd *cobra.Command, rules api.Rules) *report {
+func newReport(cmd *cobra.Command, rules api.PutOptions) *report {
 	r := &report{out: cmd.OutOrStdout(), progress: newProgress(cmd.ErrOrStderr()), rules: rules}
 	fmt.Fprintf(r.out, reportLine, "", "created", "updated", "unchanged", "different", "refused")
 	return r
@@ -162,17 +162,17 @@ func (r *report) beginKind(kind backup.Kind) {
 	r.kind, r.created, r.updated, r.unchanged, r.different, r.rejected = kind, 0, 0, 0, 0, 0
 }
 
-func (r *report) add(d *api.Done) {
+func (r *report) add(d *api.PutResult) {
 	const maxListed = 1000
 	name := fmt.Sprintf("%s %s", r.kind, sanitize(d.ID()))
 	switch {
-	case d.Refused != nil:
+	case d.Err != nil:
 		r.rejected++
 		if len(r.rejections) == maxListed {
 			r.moreRejections++
 			break
 		}
-		r.rejections = append(r.rejections, name+": "+sanitize(d.Refused.Error()))
+		r.rejections = append(r.rejections, name+": "+sanitize(d.Err.Error()))
 	case len(d.Differs) > 0:
 		r.different++
 		if len(r.conflicts) == maxListed {

@@ -104,15 +104,15 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 			cfg.Mode = settings.Standalone
 		}
 	}
-	findings = append(findings, doctor.Between(ctx, cfg, runningPeers(ctx, cfg))...)
+	findings = append(findings, doctor.Connectivity(ctx, cfg, runningPeers(ctx, cfg))...)
 	switch {
 	case pid == 0:
-		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "no server is running in " + home, ToDo: "start it and run this again for the remaining checks"})
+		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "no server is running in " + home, Advice: "start it and run this again for the remaining checks"})
 	case addr == "":
-		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "the server is starting and does not respond yet", ToDo: "wait for it with nactor ready --timeout 60s"})
+		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "the server is starting and does not respond yet", Advice: "wait for it with nactor ready --timeout 60s"})
 	default:
 		if changedSinceStart(cfg) {
-			findings = append(findings, doctor.Finding{Check: "settings", Level: doctor.Note, Found: "the configuration files have changed since the server was started", ToDo: "restart it to apply them"})
+			findings = append(findings, doctor.Finding{Check: "settings", Level: doctor.Note, Found: "the configuration files have changed since the server was started", Advice: "restart it to apply them"})
 		}
 		findings = append(findings, checkCluster(ctx, dialable(addr))...)
 	}
@@ -125,7 +125,7 @@ func runningPeers(ctx context.Context, cfg *settings.Config) (running []string) 
 		if p == (settings.Peer{Host: cfg.IP, Port: cfg.Port}) {
 			continue
 		}
-		if state, err := newClient(p.String()).State(ctx); err == nil && !switchover.Old(state.Version) {
+		if state, err := newClient(p.String()).State(ctx); err == nil && !switchover.Is1X(state.Version) {
 			running = append(running, p.String())
 		}
 	}

@@ -71,7 +71,7 @@ func writePID(f *os.File) error {
 
 // writeAddr records the server's listen address for the other commands.
 func (h *homeLock) writeAddr(addr string) error {
-	if err := files.Write(filepath.Join(h.dir, addrFile), []byte(addr+"\n"), 0o644); err != nil {
+	if err := files.WriteAtomic(filepath.Join(h.dir, addrFile), []byte(addr+"\n"), 0o644); err != nil {
 		return fmt.Errorf("write the address file: %w", err)
 	}
 	return nil

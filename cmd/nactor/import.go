@@ -41,7 +41,7 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			if from == "" {
 				return &exitError{exitUsage, errors.New("--from is required: the address of the source server, such as http://old-nacos:8848")}
 			}
-			src := newClientWith(from, api.Options{Patience: retryTimeout, Token: func() string { return sourceToken(from) }})
+			src := newClientWith(from, api.Options{RetryTimeout: retryTimeout, Token: func() string { return sourceToken(from) }})
 			defer src.Close()
 			return src.withLoginHint(m.run(cmd, src.Contents))
 		},

@@ -115,7 +115,7 @@ func saveToken(token, server string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("save the token: %w", err)
 	}
-	if err := files.Write(path, text, 0o600); err != nil {
+	if err := files.WriteAtomic(path, text, 0o600); err != nil {
 		return fmt.Errorf("save the token: %w", err)
 	}
 	return nil

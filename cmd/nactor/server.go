@@ -170,8 +170,8 @@ func checkRequired(cfg *settings.Config) error {
 		return errors.New("external storage is selected but no database is configured: set db.url, db.user and db.password in conf/application.properties, or " + instead + " to store configs, users and namespaces on the nodes")
 	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0:
 		why := ""
-		if cfg.ClusterSign != "" {
-			why = " (" + cfg.ClusterSign + ")"
+		if cfg.ClusterHint != "" {
+			why = " (" + cfg.ClusterHint + ")"
 		}
 		return errors.New("cluster mode requires a member list" + why + ": set it in conf/cluster.conf or with -c, or join a running node with --join; for a single server, use -m standalone")
 	}

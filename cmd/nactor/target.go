@@ -55,7 +55,7 @@ func acceptsConnections(server string) bool {
 }
 
 func (t *target) get(ctx context.Context, path string, query url.Values) ([]byte, error) {
-	var transportErr *api.NoAnswer
+	var transportErr *api.TransportError
 	if t.server == "" {
 		body, err := newClient(t.address()).get(ctx, path, query)
 		if errors.As(err, &transportErr) {

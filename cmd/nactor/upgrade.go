@@ -26,7 +26,7 @@ func upgradeCommand() *cobra.Command {
 
 Run "preflight" once, then "replace" on each machine in turn, and follow the switch
 to 2.0 with "status". Until double write is closed, "return" rolls a node back to
-Java. See docs/upgrade.md for the procedure.`,
+Java. See docs/upgrade-1x-to-2.md for the procedure.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -103,7 +103,7 @@ func waitUpgrade(ctx context.Context, server *target, mode string, timeout time.
 	defer t.Stop()
 	for {
 		resp, err := server.get(ctx, explainPath, nil)
-		if statusErr, ok := errors.AsType[*api.Refusal](err); ok && (statusErr.Status == http.StatusNotImplemented || statusErr.Status == http.StatusNotFound) {
+		if statusErr, ok := errors.AsType[*api.StatusError](err); ok && (statusErr.Status == http.StatusNotImplemented || statusErr.Status == http.StatusNotFound) {
 			err = fmt.Errorf("%s is a Java node: specify a Nactor node with --server or, if there is none yet, use nactor upgrade preflight", statusErr.Server)
 		}
 		if mode == "" {

@@ -79,7 +79,7 @@ func (i *identityFlag) client() (*distro.Client, error) {
 // blockerError returns errSilent if any finding blocks the replacement of a node.
 func blockerError(findings []handover.Finding) error {
 	for _, f := range findings {
-		if f.Level == handover.Stop {
+		if f.Level == handover.Blocker {
 			return errSilent
 		}
 	}
@@ -90,8 +90,8 @@ func printFindings(w io.Writer, findings []handover.Finding) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range findings {
 		fmt.Fprintf(tw, "%s\t%s\t%s\n", f.Level, f.Check, sanitize(f.Found))
-		if f.ToDo != "" {
-			fmt.Fprintf(tw, "\t\t→ %s\n", sanitize(f.ToDo))
+		if f.Advice != "" {
+			fmt.Fprintf(tw, "\t\t→ %s\n", sanitize(f.Advice))
 		}
 	}
 	return tw.Flush()

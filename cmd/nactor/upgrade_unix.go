@@ -112,8 +112,8 @@ var replaceEnv = &replace.Env{
 	CanJoin:       node.Check,
 	OperatorKey:   operatorKey,
 
-	ServedBy:  runningServer,
-	AddressOf: serverAddress,
+	RunningServer: runningServer,
+	ServerAddress: serverAddress,
 	Ready: func(ctx context.Context, dir string) error {
 		return waitReady(ctx, func() (string, error) { return serverAddress(dir) }, 0)
 	},
@@ -126,7 +126,7 @@ var replaceEnv = &replace.Env{
 	SavedToken: tokenFor,
 	Explain:    func(c *api.Client, err error) error { return (&client{c, c.Name()}).withLoginHint(err) },
 	CopyUsers: func(ctx context.Context, from *api.Client, to string, token func() string) error {
-		m := copier{all: backup.Kinds, server: target{to}, rules: api.Rules{Overwrite: true}, token: token}
+		m := copier{all: backup.Kinds, server: target{to}, rules: api.PutOptions{Overwrite: true}, token: token}
 		return m.copyAll(ctx, []backup.Kind{backup.Users, backup.Permissions}, from.Contents, &report{out: io.Discard, rules: m.rules})
 	},
 	PrintFindings: printFindings,
@@ -142,7 +142,7 @@ func operatorKey(cfg *settings.Config) (auth.Secret, error) {
 
 func removeMember(ctx context.Context, via *api.Client, member string) (retry bool, err error) {
 	_, err = via.Post(ctx, leavePath, []string{member})
-	rejected, ok := errors.AsType[*api.Refusal](err)
+	rejected, ok := errors.AsType[*api.StatusError](err)
 	if ok && strings.Contains(rejected.Reason, voters.NoMember) {
 		return false, nil
 	}

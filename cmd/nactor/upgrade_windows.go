@@ -11,7 +11,7 @@ import (
 
 // errUnsupported is returned on Windows: replacing a Java node requires inspecting and signaling
 // its process.
-var errUnsupported = errors.New("this command is supported on Linux only; on Windows, stop Nacos and start this server in its home, as docs/upgrade.md describes")
+var errUnsupported = errors.New("this command is supported on Linux only; on Windows, stop Nacos and start this server in its home, as docs/upgrade-1x-to-2.md describes")
 
 func upgradeReplaceCommand() *cobra.Command {
 	return unsupportedCommand("replace", "Replace a Java Nacos node with Nactor (Linux only)")

@@ -86,7 +86,7 @@ func createUser(ctx context.Context, server target, home, name, password string,
 			server.server = dialable(addr)
 		}
 		if admin {
-			code, err := os.ReadFile(filepath.Join(dir, node.FirstCodeFile))
+			code, err := os.ReadFile(filepath.Join(dir, node.SetupCodeFile))
 			if err == nil {
 				_, err = newClient(server.address()).form(ctx, http.MethodPost, "/v1/auth/users/admin",
 					url.Values{"username": {name}, "password": {password}, "code": {strings.TrimSpace(string(code))}})

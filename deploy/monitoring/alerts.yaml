@@ -1,4 +1,4 @@
-# Prometheus alerting rules. Each description says what to do. The rules expect the job name "nactor", as in docs/metrics.md.
+# Prometheus alerting rules. Each description says what to do. The rules expect the job name "nactor", as in docs/monitoring.md.
 groups:
   - name: nactor
     rules:

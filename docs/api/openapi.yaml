@@ -13,7 +13,7 @@ info:
     While in 1.X mode some responses use the v1 data model, and a 1.X node
     (`--as-version 1.4.2`) responds like Nacos 1.4.2: those forms are among the schemas.
 
-    A request without permission gets 403, with the reason in `message`. `docs/security.md` describes authentication and permissions.
+    A request without permission gets 403, with the reason in `message`. `docs/authentication.md` describes authentication and permissions.
     A token goes into the header `Authorization: Bearer …` or the parameter `accessToken`.
 servers:
 - url: http://localhost:8848/nacos
@@ -1377,7 +1377,7 @@ paths:
       operationId: createServiceIn
       tags: [upgrade]
       summary: Creates a service.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
@@ -1405,7 +1405,7 @@ paths:
       operationId: removeServiceIn
       tags: [upgrade]
       summary: Deletes a service without instances.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
@@ -1430,7 +1430,7 @@ paths:
       operationId: updateServiceIn
       tags: [upgrade]
       summary: Replaces threshold, metadata and selector of a service.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1453,7 +1453,7 @@ paths:
       operationId: showServiceIn
       tags: [upgrade]
       summary: Returns a service.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1473,7 +1473,7 @@ paths:
       operationId: listServicesIn
       tags: [upgrade]
       summary: Lists the services of a group.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/pageNo'}
@@ -1494,7 +1494,7 @@ paths:
       operationId: searchServicesIn
       tags: [upgrade]
       summary: Searches services by name. The v1 data model returns names without groups.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: namespaceId
@@ -1517,7 +1517,7 @@ paths:
       operationId: registerInstanceIn
       tags: [upgrade]
       summary: Registers an instance.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1545,7 +1545,7 @@ paths:
       operationId: deregisterInstanceIn
       tags: [upgrade]
       summary: Removes an instance.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1569,7 +1569,7 @@ paths:
       operationId: updateInstanceIn
       tags: [upgrade]
       summary: Changes weight, enabled and metadata of an instance.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1597,7 +1597,7 @@ paths:
       operationId: showInstanceIn
       tags: [upgrade]
       summary: Returns an instance.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1620,7 +1620,7 @@ paths:
       operationId: listInstancesIn
       tags: [upgrade]
       summary: Lists the instances of a service.
-      description: Acts on the data model that `ver` selects; see docs/compatibility.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -3337,7 +3337,7 @@ paths:
       operationId: showBridge
       tags: [core]
       summary: Returns the status of the bridge to another Nacos server.
-      description: A bridge keeps this server and a remote one in sync; see docs/moving-in.md. One node leads it and knows whether it is connected.
+      description: A bridge keeps this server and a remote one in sync; see docs/migration.md. One node leads it and knows whether it is connected.
       responses:
         '200':
           description: Success.

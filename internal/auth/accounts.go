@@ -126,7 +126,7 @@ func (a *Accounts) Allows(user string, action Action, r Resource) bool {
 }
 
 // CanAccessNamespace reports whether a user has any permission in a namespace.
-func (a *Accounts) Sees(user, namespace string) bool {
+func (a *Accounts) CanAccessNamespace(user, namespace string) bool {
 	m := a.members[user]
 	if m == nil {
 		return false

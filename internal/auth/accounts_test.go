@@ -67,7 +67,7 @@ func TestAllows(t *testing.T) {
 			t.Errorf("%s %q %c %s:%s:%s: %t %s", tt.user, tt.permission, tt.action, tt.ns, tt.group, tt.name, got, tt.about)
 		}
 	}
-	if !a.Sees("reader", "public") || a.Sees("reader", "ns1") || !a.Sees("writer", "ns2") || a.Sees("plain", "public") || !a.Sees("nacos", "x") {
+	if !a.CanAccessNamespace("reader", "public") || a.CanAccessNamespace("reader", "ns1") || !a.CanAccessNamespace("writer", "ns2") || a.CanAccessNamespace("plain", "public") || !a.CanAccessNamespace("nacos", "x") {
 		t.Error("wrong namespace access")
 	}
 }

@@ -80,9 +80,9 @@ func (c MakeAdmin) apply(t *Tables) error {
 var ErrHasAdmin = naming.Invalid("an administrator already exists and can create more users")
 
 // ReplaceAll replaces all accounts with those of another server.
-type Adopt struct{ Tables }
+type ReplaceAll struct{ Tables }
 
-func (c Adopt) apply(t *Tables) error {
+func (c ReplaceAll) apply(t *Tables) error {
 	*t = c.Tables
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 // Throttle slows down password guessing with exponential backoff, per user and address, and per
 // address across users. It counts only distinct guesses, so an application that keeps sending the
 // same outdated password locks nobody out. It is not safe for concurrent use.
-type Throttle struct{ failures map[Guesser]*failureState }
+type Throttle struct{ failures map[ThrottleKey]*failureState }
 
 // ThrottleKey identifies who is throttled. An empty User stands for all users at the address.
-type Guesser struct{ User, Address string }
+type ThrottleKey struct{ User, Address string }
 
 // failureState holds the failed logins of one key.
 type failureState struct {
@@ -33,9 +33,9 @@ const (
 )
 
 // Wait returns how long login attempts are still blocked for a key, or 0 if they are not.
-func (t *Throttle) Wait(key Guesser, now time.Time) time.Duration {
+func (t *Throttle) Wait(key ThrottleKey, now time.Time) time.Duration {
 	var wait time.Duration
-	for _, g := range []Guesser{key, {Address: key.Address}} {
+	for _, g := range []ThrottleKey{key, {Address: key.Address}} {
 		if f := t.failures[g]; f != nil {
 			wait = max(wait, f.until.Sub(now))
 		}
@@ -44,21 +44,21 @@ func (t *Throttle) Wait(key Guesser, now time.Time) time.Duration {
 }
 
 // KnownWrong reports whether a password has just failed, and so need not be checked again.
-func (t *Throttle) Known(key Guesser, guess Digest, now time.Time) bool {
+func (t *Throttle) KnownWrong(key ThrottleKey, guess Digest, now time.Time) bool {
 	f := t.failures[key]
 	return f != nil && now.Before(f.expires) && slices.Contains(f.last[:min(f.guesses, len(f.last))], guess)
 }
 
 // Failed records a wrong password.
-func (t *Throttle) Failed(key Guesser, guess Digest, now time.Time) {
+func (t *Throttle) Failed(key ThrottleKey, guess Digest, now time.Time) {
 	if t.failures == nil {
-		t.failures = map[Guesser]*failureState{}
+		t.failures = map[ThrottleKey]*failureState{}
 	}
 	t.failed(key, guess, now, freeGuesses)
-	t.failed(Guesser{Address: key.Address}, guess, now, freeGuessesAddress)
+	t.failed(ThrottleKey{Address: key.Address}, guess, now, freeGuessesAddress)
 }
 
-func (t *Throttle) failed(key Guesser, guess Digest, now time.Time, free int) {
+func (t *Throttle) failed(key ThrottleKey, guess Digest, now time.Time, free int) {
 	f := t.failures[key]
 	if f == nil || now.After(f.expires) {
 		if f == nil && len(t.failures) >= maxThrottleKeys {
@@ -94,4 +94,4 @@ func (t *Throttle) sweep(now time.Time) {
 }
 
 // Succeeded clears the failures of a key.
-func (t *Throttle) Succeeded(key Guesser) { delete(t.failures, key) }
+func (t *Throttle) Succeeded(key ThrottleKey) { delete(t.failures, key) }

@@ -12,16 +12,16 @@ import (
 
 // DeniedError is the reason for rejecting a request. It uses Nacos's exact wording, which its
 // console and clients match on.
-type Refusal string
+type DeniedError string
 
-func (r Refusal) Error() string { return string(r) }
+func (r DeniedError) Error() string { return string(r) }
 
 // The reasons for rejecting a request.
 const (
-	ErrUnknownUser  Refusal = "unknown user!"
-	ErrTokenExpired Refusal = "token expired!"
-	ErrTokenInvalid Refusal = "token invalid!"
-	ErrNotAllowed   Refusal = "authorization failed!"
+	ErrUnknownUser  DeniedError = "unknown user!"
+	ErrTokenExpired DeniedError = "token expired!"
+	ErrTokenInvalid DeniedError = "token invalid!"
+	ErrNotAllowed   DeniedError = "authorization failed!"
 )
 
 // Secret is the key that signs tokens. All nodes of a cluster share it.
@@ -30,7 +30,7 @@ type Secret []byte
 const minSecretLen = 32 // bytes, for HS256
 
 // DefaultNacosSecret is the default key of Nacos 1.4, as written in its settings.
-const ShippedSecret = "SecretKey012345678901234567890123456789012345678901234567890123456789"
+const DefaultNacosSecret = "SecretKey012345678901234567890123456789012345678901234567890123456789"
 
 // publicSecrets are fragments of well-known keys: Nacos's default and those in its examples.
 var publicSecrets = []string{"SecretKey0123456789", "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkw", "ThisIsMyCustomSecretKey"}

@@ -116,7 +116,7 @@ func TestThrottle(t *testing.T) {
 	var th Throttle
 	now := time.Unix(1e9, 0)
 	guess := func(n int) (d Digest) { d[0], d[1] = byte(n), byte(n>>8); d[2] = 1; return d }
-	ann := Guesser{"ann", "10.0.0.1"}
+	ann := ThrottleKey{"ann", "10.0.0.1"}
 	// The first guesses are free; after that the backoff doubles with each.
 	for n, want := range []time.Duration{0, 0, 0, 0, time.Second, 2 * time.Second, 4 * time.Second} {
 		th.Failed(ann, guess(n), now)
@@ -124,10 +124,10 @@ func TestThrottle(t *testing.T) {
 			t.Errorf("after %d guesses: %v, want %v", n+1, got, want)
 		}
 	}
-	if th.Wait(Guesser{"ann", "10.0.0.2"}, now) != 0 || th.Wait(Guesser{"bob", "10.0.0.1"}, now) != 0 {
+	if th.Wait(ThrottleKey{"ann", "10.0.0.2"}, now) != 0 || th.Wait(ThrottleKey{"bob", "10.0.0.1"}, now) != 0 {
 		t.Error("others wait too")
 	}
-	if !th.Known(ann, guess(6), now) || !th.Known(ann, guess(5), now) || th.Known(ann, guess(0), now) || th.Known(Guesser{"bob", "10.0.0.1"}, guess(6), now) {
+	if !th.KnownWrong(ann, guess(6), now) || !th.KnownWrong(ann, guess(5), now) || th.KnownWrong(ann, guess(0), now) || th.KnownWrong(ThrottleKey{"bob", "10.0.0.1"}, guess(6), now) {
 		t.Error("which wrong passwords are known")
 	}
 	if th.Wait(ann, now.Add(4*time.Second)) > 0 {
@@ -139,14 +139,14 @@ func TestThrottle(t *testing.T) {
 	}
 	// An address that tries many users is throttled as a whole.
 	for n := range 60 {
-		th.Failed(Guesser{string(rune('a' + n)), "10.0.0.9"}, guess(n), now)
+		th.Failed(ThrottleKey{string(rune('a' + n)), "10.0.0.9"}, guess(n), now)
 	}
-	if got := th.Wait(Guesser{"fresh", "10.0.0.9"}, now); got != maxBackoff {
+	if got := th.Wait(ThrottleKey{"fresh", "10.0.0.9"}, now); got != maxBackoff {
 		t.Errorf("after 60 users: %v", got)
 	}
 	// Memory is bounded.
 	for n := range 3 * maxThrottleKeys {
-		th.Failed(Guesser{"ann", base64.StdEncoding.EncodeToString([]byte{byte(n), byte(n >> 8), byte(n >> 16)})}, guess(n), now)
+		th.Failed(ThrottleKey{"ann", base64.StdEncoding.EncodeToString([]byte{byte(n), byte(n >> 8), byte(n >> 16)})}, guess(n), now)
 	}
 	if len(th.failures) > maxThrottleKeys+1 {
 		t.Errorf("%d keys are retained", len(th.failures))

@@ -7,7 +7,7 @@ import (
 
 // FindDifference compares the full config listings of two servers. It returns the ID of a config
 // that is missing from one or whose content differs, or "" if they match.
-func Difference(one, other iter.Seq2[*Object, error]) (id string, err error) {
+func FindDifference(one, other iter.Seq2[*Object, error]) (id string, err error) {
 	contents := map[string]string{}
 	for o, err := range one {
 		if err != nil {
@@ -16,7 +16,7 @@ func Difference(one, other iter.Seq2[*Object, error]) (id string, err error) {
 		contents[o.ID()] = o.Config.Content
 	}
 	for o, err := range other {
-		if errors.As(err, new(*Untold)) {
+		if errors.As(err, new(*OmittedError)) {
 			continue
 		}
 		if err != nil {

@@ -31,16 +31,16 @@ type Header struct {
 const version = 1
 
 // Trailer is the last line of a backup.
-type End struct {
+type Trailer struct {
 	Objects int      `json:"objects"`
-	Lacks   []string `json:"lacks,omitempty"` // data that could not be read from the server
+	Omitted []string `json:"lacks,omitempty"` // data that could not be read from the server
 	SHA256  string   `json:"sha256"`          // of all preceding lines
 }
 
 type line struct {
 	Header *Header `json:"nactorBackup,omitempty"`
 	*Object
-	End *End `json:"end,omitempty"`
+	Trailer *Trailer `json:"end,omitempty"`
 }
 
 // Writer writes a backup.
@@ -48,7 +48,7 @@ type Writer struct {
 	zip     *gzip.Writer
 	out     io.Writer
 	sum     hash.Hash
-	trailer End
+	trailer Trailer
 }
 
 // NewWriter starts a backup of a server and writes its header.
@@ -81,12 +81,12 @@ func (b *Writer) Add(o *Object) error {
 }
 
 // NoteOmitted records data that exists on the server but is missing from the backup.
-func (b *Writer) Lack(what string) { b.trailer.Lacks = append(b.trailer.Lacks, what) }
+func (b *Writer) NoteOmitted(what string) { b.trailer.Omitted = append(b.trailer.Omitted, what) }
 
 // Close writes the trailer, without which the backup is invalid.
 func (b *Writer) Close() error {
 	b.trailer.SHA256 = hex.EncodeToString(b.sum.Sum(nil))
-	if err := b.write(line{End: &b.trailer}); err != nil {
+	if err := b.write(line{Trailer: &b.trailer}); err != nil {
 		return err
 	}
 	return b.zip.Close()
@@ -129,9 +129,9 @@ func Read(r io.Reader) iter.Seq2[*Object, error] {
 			case lineNo == 1 && l.Header.Version > version:
 				yield(nil, fmt.Errorf("written by a newer release; restore it with that one: the backup has format version %d, and this release supports %d", l.Header.Version, version))
 				return
-			case l.End != nil:
+			case l.Trailer != nil:
 				switch {
-				case l.End.SHA256 != hex.EncodeToString(sum.Sum(nil)) || l.End.Objects != objects:
+				case l.Trailer.SHA256 != hex.EncodeToString(sum.Sum(nil)) || l.Trailer.Objects != objects:
 					yield(nil, errors.New("the backup is corrupt or was modified: checksum mismatch"))
 				case hasTrailingData(lines):
 					yield(nil, errors.New("the backup is corrupt: unexpected data after the trailer"))

@@ -35,7 +35,7 @@ func sampleBackup(t *testing.T) (objects []*Object, file []byte) {
 			t.Fatal(err)
 		}
 	}
-	w.Lack("something")
+	w.NoteOmitted("something")
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}

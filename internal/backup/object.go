@@ -25,9 +25,9 @@ type Object struct {
 }
 
 // OmittedError reports data that a server has but does not expose. Iteration continues after it.
-type Untold struct{ What string }
+type OmittedError struct{ What string }
 
-func (e *Untold) Error() string { return e.What }
+func (e *OmittedError) Error() string { return e.What }
 
 // Pages iterates over a paginated listing. It calls page with the last ID seen until it gets an
 // empty page.
@@ -57,19 +57,19 @@ type Kind string
 
 // The object kinds.
 const (
-	Namespaces     Kind = "namespaces"
-	Users          Kind = "users"
-	Permissions    Kind = "permissions"
-	Switches       Kind = "switches"
-	Configurations Kind = "configurations"
-	AllLimits      Kind = "limits"
-	Services       Kind = "services"
-	Histories      Kind = "history"
+	Namespaces  Kind = "namespaces"
+	Users       Kind = "users"
+	Permissions Kind = "permissions"
+	Switches    Kind = "switches"
+	Configs     Kind = "configurations"
+	AllLimits   Kind = "limits"
+	Services    Kind = "services"
+	Histories   Kind = "history"
 )
 
 // Kinds lists all kinds except the history, in restore order: a permission needs a user with its
 // role, and limits would reject configs that predate them.
-var Kinds = []Kind{Namespaces, Users, Permissions, Switches, Configurations, AllLimits, Services}
+var Kinds = []Kind{Namespaces, Users, Permissions, Switches, Configs, AllLimits, Services}
 
 // BackupKinds are the kinds in a backup.
 var BackupKinds = slices.Concat(Kinds, []Kind{Histories})
@@ -86,7 +86,7 @@ func (o *Object) Kind() Kind {
 	case o.Switch != nil:
 		return Switches
 	case o.Config != nil:
-		return Configurations
+		return Configs
 	case o.Limits != nil:
 		return AllLimits
 	case o.Service != nil:
@@ -108,7 +108,7 @@ func (o *Object) ID() string {
 		return o.Permission.Role + " " + o.Permission.Action + " " + o.Permission.Resource
 	case Switches:
 		return o.Switch.Entry
-	case Configurations:
+	case Configs:
 		return ConfigID(o.Config.Name())
 	case AllLimits:
 		return LimitsID(o.Limits.Scope())
@@ -150,19 +150,19 @@ func UsersOf(t auth.Tables) []*User {
 
 // Config is a config or one of its gray releases (beta or tag).
 type Config struct {
-	Namespace string   `json:"namespace,omitempty"` // empty for the public namespace
-	Group     string   `json:"group"`
-	DataID    string   `json:"dataId"`
-	Release   string   `json:"release,omitempty"` // "beta" or "tag/<tag>"; empty for the config itself
-	BetaIPs   []string `json:"betaIps,omitempty"`
-	Type      string   `json:"type,omitempty"`
-	AppName   string   `json:"appName,omitempty"`
-	Tags      []string `json:"tags,omitempty"` // search tags, unrelated to gray releases
-	Desc      string   `json:"desc,omitempty"`
-	Use       string   `json:"use,omitempty"`
-	Effect    string   `json:"effect,omitempty"`
-	Schema    string   `json:"schema,omitempty"`
-	Content   string   `json:"content"`
+	Namespace   string   `json:"namespace,omitempty"` // empty for the public namespace
+	Group       string   `json:"group"`
+	DataID      string   `json:"dataId"`
+	GrayRelease string   `json:"release,omitempty"` // "beta" or "tag/<tag>"; empty for the config itself
+	BetaIPs     []string `json:"betaIps,omitempty"`
+	Type        string   `json:"type,omitempty"`
+	AppName     string   `json:"appName,omitempty"`
+	Tags        []string `json:"tags,omitempty"` // search tags, unrelated to gray releases
+	Desc        string   `json:"desc,omitempty"`
+	Use         string   `json:"use,omitempty"`
+	Effect      string   `json:"effect,omitempty"`
+	Schema      string   `json:"schema,omitempty"`
+	Content     string   `json:"content"`
 	// EncryptedDataKey is the key that clients need to decrypt the content.
 	EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
 }
@@ -170,14 +170,14 @@ type Config struct {
 // ConfigOf converts a config to its backup form.
 func ConfigOf(c *configs.Config) *Config {
 	return &Config{
-		Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, Release: string(c.Variant), BetaIPs: c.IPs, Type: c.Type, AppName: c.AppName,
+		Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, GrayRelease: string(c.Variant), BetaIPs: c.IPs, Type: c.Type, AppName: c.AppName,
 		Tags: c.Tags, Desc: c.Desc, Use: c.Use, Effect: c.Effect, Schema: c.Schema, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey,
 	}
 }
 
 // Name returns the config's key and variant.
 func (c *Config) Name() configs.Name {
-	return configs.Name{Key: configs.NewKey(c.Namespace, c.Group, c.DataID), Variant: configs.Variant(c.Release)}
+	return configs.Name{Key: configs.NewKey(c.Namespace, c.Group, c.DataID), Variant: configs.Variant(c.GrayRelease)}
 }
 
 // Publish returns the request that publishes the config.
@@ -293,7 +293,7 @@ func ServiceOf(key naming.Key, meta naming.ServiceMeta, instances []*naming.Inst
 }
 
 // AddOverrides adds the overrides of the ephemeral instances in instances.
-func (s *Service) Override(instances []*naming.Instance, overrides map[naming.Addr]*naming.Overlay) {
+func (s *Service) AddOverrides(instances []*naming.Instance, overrides map[naming.Addr]*naming.Override) {
 	for _, in := range instances {
 		if o := overrides[in.Addr()]; o != nil && in.Ephemeral {
 			s.Overrides = append(s.Overrides, Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: o.Weight, Enabled: o.Enabled, Metadata: metadataMap(o.Metadata)})
@@ -303,7 +303,7 @@ func (s *Service) Override(instances []*naming.Instance, overrides map[naming.Ad
 }
 
 // AddAbsentOverrides adds the overrides for addresses that have no instance in instances.
-func (s *Service) OverrideAbsent(instances []*naming.Instance, overrides map[naming.Addr]*naming.Overlay) {
+func (s *Service) AddAbsentOverrides(instances []*naming.Instance, overrides map[naming.Addr]*naming.Override) {
 	absent := maps.Clone(overrides)
 	for _, in := range instances {
 		delete(absent, in.Addr())
@@ -312,7 +312,7 @@ func (s *Service) OverrideAbsent(instances []*naming.Instance, overrides map[nam
 	for a := range absent {
 		list = append(list, &naming.Instance{IP: a.IP, Port: a.Port, Cluster: a.Cluster, Ephemeral: true})
 	}
-	s.Override(list, absent)
+	s.AddOverrides(list, absent)
 }
 
 func (i Instance) compare(o Instance) int {

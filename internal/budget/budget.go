@@ -16,10 +16,10 @@ func New(size int64) *Budget { return &Budget{size: size} }
 
 // TryAcquire reserves n bytes, or returns false if they do not fit. A request larger than the whole
 // budget succeeds if nothing else is reserved.
-func (b *Budget) Take(n int64) bool { return b.TakeMore(0, n) }
+func (b *Budget) TryAcquire(n int64) bool { return b.TryGrow(0, n) }
 
 // TryGrow reserves n more bytes for a request that already holds some.
-func (b *Budget) TakeMore(held, n int64) bool {
+func (b *Budget) TryGrow(held, n int64) bool {
 	if b == nil {
 		return true
 	}
@@ -36,7 +36,7 @@ func (b *Budget) TakeMore(held, n int64) bool {
 }
 
 // Release returns n reserved bytes to the budget.
-func (b *Budget) Give(n int64) {
+func (b *Budget) Release(n int64) {
 	if b != nil {
 		b.used.Add(-n)
 	}
@@ -46,4 +46,4 @@ func (b *Budget) Give(n int64) {
 func (b *Budget) Used() int64 { return b.used.Load() }
 
 // Rejected returns the number of failed reservations.
-func (b *Budget) Refused() int64 { return b.rejected.Load() }
+func (b *Budget) Rejected() int64 { return b.rejected.Load() }

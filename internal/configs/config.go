@@ -20,7 +20,7 @@ const (
 )
 
 // TagVariant returns the variant of the gray release for clients with a tag.
-func TagRelease(tag string) Variant { return Variant(tagPrefix + tag) }
+func TagVariant(tag string) Variant { return Variant(tagPrefix + tag) }
 
 // Tag returns the tag of a tag release, or "" for other variants.
 func (v Variant) Tag() string {
@@ -72,9 +72,9 @@ func MD5(content string) string {
 
 // Entry has the summaries of all variants under one key. Immutable.
 type Entry struct {
-	Main *Summary // nil if not published
-	Beta *Summary
-	Tags map[string]*Summary // tag releases
+	Main  *Summary // nil if not published
+	Beta  *Summary
+	ByTag map[string]*Summary // tag releases
 }
 
 // Published yields the variants of the entry, whose key is k, starting with [Main]. e may be nil.
@@ -85,8 +85,8 @@ func (e *Entry) Published(k Key) iter.Seq2[Name, *Summary] {
 			e.Beta != nil && !yield(Name{Key: k, Variant: Beta}, e.Beta) {
 			return
 		}
-		for tag, summary := range e.Tags {
-			if !yield(Name{Key: k, Variant: TagRelease(tag)}, summary) {
+		for tag, summary := range e.ByTag {
+			if !yield(Name{Key: k, Variant: TagVariant(tag)}, summary) {
 				return
 			}
 		}
@@ -95,13 +95,13 @@ func (e *Entry) Published(k Key) iter.Seq2[Name, *Summary] {
 
 // Caller is a client that requests a config.
 type Caller struct {
-	IP    string
-	Tag   string // the requested tag release; no fallback
-	Label string // the client's own tag; falls back to [Main]
+	IP        string
+	Tag       string // the requested tag release; no fallback
+	ClientTag string // the client's own tag; falls back to [Main]
 }
 
 // HasGrayRelease reports whether the entry has a beta or tag release. e may be nil.
-func (e *Entry) Released() bool { return e != nil && (e.Beta != nil || len(e.Tags) > 0) }
+func (e *Entry) HasGrayRelease() bool { return e != nil && (e.Beta != nil || len(e.ByTag) > 0) }
 
 // Choose returns the variant that a caller gets. The summary is nil if that does not exist. e may
 // be nil.
@@ -112,9 +112,9 @@ func (e *Entry) Choose(c Caller) (Variant, *Summary) {
 	case e.Beta != nil && slices.Contains(e.Beta.IPs, c.IP):
 		return Beta, e.Beta
 	case c.Tag != "":
-		return TagRelease(c.Tag), e.Tags[c.Tag]
-	case c.Label != "" && e.Tags[c.Label] != nil:
-		return TagRelease(c.Label), e.Tags[c.Label]
+		return TagVariant(c.Tag), e.ByTag[c.Tag]
+	case c.ClientTag != "" && e.ByTag[c.ClientTag] != nil:
+		return TagVariant(c.ClientTag), e.ByTag[c.ClientTag]
 	}
 	return Main, e.Main
 }
@@ -140,16 +140,16 @@ func (e *Entry) Set(v Variant, s *Summary) *Entry {
 	case v == Beta:
 		next.Beta = s
 	default:
-		tags := make(map[string]*Summary, len(next.Tags)+1)
-		for t, old := range next.Tags {
+		tags := make(map[string]*Summary, len(next.ByTag)+1)
+		for t, old := range next.ByTag {
 			tags[t] = old
 		}
 		if tags[tag] = s; s == nil {
 			delete(tags, tag)
 		}
-		next.Tags = tags
+		next.ByTag = tags
 	}
-	if next.Main == nil && next.Beta == nil && len(next.Tags) == 0 {
+	if next.Main == nil && next.Beta == nil && len(next.ByTag) == 0 {
 		return nil
 	}
 	return &next

@@ -48,7 +48,7 @@ func TestKey(t *testing.T) {
 func TestChoose(t *testing.T) {
 	main, beta, blue := &Summary{MD5: "main"}, &Summary{MD5: "beta", IPs: []string{"1.1.1.1"}}, &Summary{MD5: "blue"}
 	var none *Entry
-	all := none.Set(Main, main).Set(Beta, beta).Set(TagRelease("blue"), blue)
+	all := none.Set(Main, main).Set(Beta, beta).Set(TagVariant("blue"), blue)
 	for _, tt := range []struct {
 		about  string
 		entry  *Entry
@@ -60,8 +60,8 @@ func TestChoose(t *testing.T) {
 		{"a listed address that asks for a tag", all, Caller{IP: "1.1.1.1", Tag: "blue"}, "beta"},
 		{"a tag", all, Caller{Tag: "blue"}, "blue"},
 		{"a tag without a release", all, Caller{Tag: "red"}, ""},
-		{"a client tag", all, Caller{Label: "blue"}, "blue"},
-		{"a client tag without a release", all, Caller{Label: "red"}, "main"},
+		{"a client tag", all, Caller{ClientTag: "blue"}, "blue"},
+		{"a client tag without a release", all, Caller{ClientTag: "red"}, "main"},
 		{"nothing is there", nil, Caller{}, ""},
 		{"only a beta release is there", none.Set(Beta, beta), Caller{IP: "2.2.2.2"}, ""},
 		{"the beta release has ended", all.Set(Beta, nil), Caller{IP: "1.1.1.1"}, "main"},
@@ -70,7 +70,7 @@ func TestChoose(t *testing.T) {
 			t.Errorf("%s: %q, want %q", tt.about, got, tt.want)
 		}
 	}
-	if e := all.Set(Main, nil).Set(Beta, nil).Set(TagRelease("blue"), nil); e != nil {
+	if e := all.Set(Main, nil).Set(Beta, nil).Set(TagVariant("blue"), nil); e != nil {
 		t.Errorf("nothing is left, and yet %+v", e)
 	}
 }
@@ -81,18 +81,18 @@ func TestPublishKeepsUnsetAttributes(t *testing.T) {
 	yaml, about, tags := "yaml", "about", []string{"t"}
 	first := Publish{Name: name, Content: "1", Type: &yaml, Desc: &about, AppName: &about, Tags: &tags}
 	c, err := first.Apply(nil, 1)
-	if err != nil || len(c.Write) != 1 || len(c.Past) != 1 || c.Past[0].Op != Inserted || c.Past[0].Content != "1" {
+	if err != nil || len(c.Write) != 1 || len(c.History) != 1 || c.History[0].Op != Inserted || c.History[0].Content != "1" {
 		t.Fatalf("%+v, %v", c, err)
 	}
 	current := c.Write[0]
 	c, err = (&Publish{Name: name, Content: "2", By: Author{User: "u"}}).Apply(current, 2)
-	if err != nil || len(c.Write) != 1 || len(c.Past) != 1 {
+	if err != nil || len(c.Write) != 1 || len(c.History) != 1 {
 		t.Fatalf("%+v, %v", c, err)
 	}
 	if got := c.Write[0]; got.Type != yaml || got.Desc != about || !reflect.DeepEqual(got.Tags, tags) || got.Created != 1 || got.Modified != 2 || got.MD5 != MD5("2") {
 		t.Errorf("%+v", got)
 	}
-	if p := c.Past[0]; p.Op != Updated || p.Content != "1" || p.By.User != "u" || p.Modified != 2 {
+	if p := c.History[0]; p.Op != Updated || p.Content != "1" || p.By.User != "u" || p.Modified != 2 {
 		t.Errorf("%+v", p)
 	}
 	if c, err = (&Publish{Name: name, Content: "1", Type: &yaml}).Apply(current, 3); err != nil || !c.Empty() {
@@ -100,10 +100,10 @@ func TestPublishKeepsUnsetAttributes(t *testing.T) {
 	}
 	encrypted := *current
 	encrypted.EncryptedDataKey = "key"
-	if c, err = (&Publish{Name: name, Content: "1", Desc: &yaml}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "key" || c.Past[0].EncryptedDataKey != "key" {
+	if c, err = (&Publish{Name: name, Content: "1", Desc: &yaml}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "key" || c.History[0].EncryptedDataKey != "key" {
 		t.Errorf("unchanged content lost its key: %+v, %v", c, err)
 	}
-	if c, err = (&Publish{Name: name, Content: "plain"}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "" || c.Past[0].EncryptedDataKey != "key" {
+	if c, err = (&Publish{Name: name, Content: "plain"}).Apply(&encrypted, 3); err != nil || c.Write[0].EncryptedDataKey != "" || c.History[0].EncryptedDataKey != "key" {
 		t.Errorf("new content kept the old key: %+v, %v", c, err)
 	}
 	if _, err = (&Publish{Name: name, Content: "3", CAS: "other"}).Apply(current, 3); err == nil {
@@ -118,7 +118,7 @@ func TestPublishKeepsUnsetAttributes(t *testing.T) {
 func TestChangeBetaIPs(t *testing.T) {
 	name := Name{Key: Key{Group: "G", DataID: "a"}, Variant: Beta}
 	c, err := (&Publish{Name: name, Content: "1", IPs: []string{"1.1.1.1"}}).Apply(nil, 1)
-	if err != nil || len(c.Past) > 0 {
+	if err != nil || len(c.History) > 0 {
 		t.Fatalf("%+v, %v", c, err)
 	}
 	if c, err = (&Publish{Name: name, Content: "1", IPs: []string{"2.2.2.2"}}).Apply(c.Write[0], 1); err != nil || len(c.Write) != 1 || c.Write[0].IPs[0] != "2.2.2.2" {
@@ -145,8 +145,8 @@ func TestPublishCheck(t *testing.T) {
 		{func(p *Publish) { p.Schema = text(32769) }, "too long schema, over 32768"},
 		{func(p *Publish) { p.Tags = tags("1", "2", "3", "4", "5", "6") }, "too much config_tags, over 5"},
 		{func(p *Publish) { p.Tags = tags(*text(65)) }, "too long tag, over 64"},
-		{func(p *Publish) { p.Variant = TagRelease(strings.Repeat("x", 17)) }, "too long tag, over 16"},
-		{func(p *Publish) { p.Variant = TagRelease("x y") }, "invalid tag : x y"},
+		{func(p *Publish) { p.Variant = TagVariant(strings.Repeat("x", 17)) }, "too long tag, over 16"},
+		{func(p *Publish) { p.Variant = TagVariant("x y") }, "invalid tag : x y"},
 		{func(p *Publish) { p.Variant = Beta }, "a beta release needs at least one IP address: betaIps is empty"},
 	} {
 		p := &Publish{Name: Name{Key: Key{Group: "G", DataID: "a"}}, Content: "x"}

@@ -12,7 +12,7 @@ const (
 
 // HistoryEntry records one operation on a config. An insert has the new content; an update or
 // delete has the previous content.
-type Past struct {
+type HistoryEntry struct {
 	ID       int64 // increasing; assigned by the store, which may keep a restored entry's ID
 	ConfigID int64
 	Key
@@ -27,6 +27,6 @@ type Past struct {
 	By               Author
 }
 
-func newHistoryEntry(c *Config, op Op, at int64, by Author) *Past {
-	return &Past{ConfigID: c.ID, Key: c.Key, Op: op, AppName: c.AppName, MD5: c.MD5, Type: c.Type, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Modified: at, By: by}
+func newHistoryEntry(c *Config, op Op, at int64, by Author) *HistoryEntry {
+	return &HistoryEntry{ConfigID: c.ID, Key: c.Key, Op: op, AppName: c.AppName, MD5: c.MD5, Type: c.Type, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Modified: at, By: by}
 }

@@ -24,10 +24,10 @@ func ParsePolicy(s string) (Policy, bool) {
 }
 
 // ImportResult is the outcome of an import.
-type Merged struct {
-	Done    int
-	Failed  []Key // the existing config that aborted the import
-	Skipped []Key
+type ImportResult struct {
+	Imported int
+	Failed   []Key // the existing config that aborted the import
+	Skipped  []Key
 }
 
 // maxImportBytes limits what one import writes: the new contents, plus the replaced ones for the
@@ -36,12 +36,12 @@ const maxImportBytes = 5 << 20
 
 // PlanImport returns the store changes for importing list at time at. current[i] is the existing
 // config with the name of list[i], or nil.
-func Merge(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, m Merged, err error) {
+func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, m ImportResult, err error) {
 	size := 0
 	for i, p := range list {
 		if current[i] != nil && policy != Overwrite {
 			if policy == Abort {
-				m = Merged{Failed: []Key{p.Key}}
+				m = ImportResult{Failed: []Key{p.Key}}
 				for j, other := range list {
 					if j != i {
 						m.Skipped = append(m.Skipped, other.Key)
@@ -54,21 +54,21 @@ func Merge(list []*Publish, current []*Config, policy Policy, at int64) (c Chang
 		}
 		one, err := p.Apply(current[i], at)
 		if err != nil {
-			return Changes{}, Merged{}, err
+			return Changes{}, ImportResult{}, err
 		}
 		for _, w := range one.Write {
 			size += len(w.Content)
 		}
-		for _, h := range one.Past {
+		for _, h := range one.History {
 			if h.Op != Inserted { // an insert repeats the new content
 				size += len(h.Content)
 			}
 		}
-		c.Write, c.Past = append(c.Write, one.Write...), append(c.Past, one.Past...)
-		m.Done++
+		c.Write, c.History = append(c.Write, one.Write...), append(c.History, one.History...)
+		m.Imported++
 	}
 	if size > maxImportBytes {
-		return Changes{}, Merged{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxImportBytes)
+		return Changes{}, ImportResult{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxImportBytes)
 	}
 	return c, m, nil
 }

@@ -21,16 +21,16 @@ func TestPlanImport(t *testing.T) {
 		policy                       Policy
 		writes, done, fails, skipped int
 	}{{Abort, 0, 0, 1, 2}, {Skip, 2, 2, 0, 1}, {Overwrite, 3, 3, 0, 0}} {
-		c, m, err := Merge(list, current, tt.policy, 2)
-		if err != nil || len(c.Write) != tt.writes || m.Done != tt.done || len(m.Failed) != tt.fails || len(m.Skipped) != tt.skipped {
+		c, m, err := PlanImport(list, current, tt.policy, 2)
+		if err != nil || len(c.Write) != tt.writes || m.Imported != tt.done || len(m.Failed) != tt.fails || len(m.Skipped) != tt.skipped {
 			t.Errorf("%s: %d written, %+v, %v", tt.policy, len(c.Write), m, err)
 		}
 	}
 	large := strings.Repeat("x", MaxContent)
-	if c, _, err := Merge([]*Publish{item("a", large), item("b", large)}, make([]*Config, 2), Abort, 2); err != nil || len(c.Write) != 2 {
+	if c, _, err := PlanImport([]*Publish{item("a", large), item("b", large)}, make([]*Config, 2), Abort, 2); err != nil || len(c.Write) != 2 {
 		t.Errorf("content that fits is counted twice: %v", err)
 	}
-	if c, _, err := Merge([]*Publish{item("a", large), item("b", large), item("c", large)}, make([]*Config, 3), Abort, 2); naming.KindOf(err) != naming.KindRejected || !c.Empty() {
+	if c, _, err := PlanImport([]*Publish{item("a", large), item("b", large), item("c", large)}, make([]*Config, 3), Abort, 2); naming.KindOf(err) != naming.KindRejected || !c.Empty() {
 		t.Errorf("too much for one write: %v", err)
 	}
 }

@@ -176,9 +176,9 @@ func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 	switch {
 	case p.Variant != Main, current == nil && p.Restored:
 	case current == nil:
-		c.Past = []*Past{newHistoryEntry(&next, Inserted, at, p.By)}
+		c.History = []*HistoryEntry{newHistoryEntry(&next, Inserted, at, p.By)}
 	default:
-		c.Past = []*Past{newHistoryEntry(current, Updated, at, p.By)}
+		c.History = []*HistoryEntry{newHistoryEntry(current, Updated, at, p.By)}
 	}
 	return c, nil
 }
@@ -200,7 +200,7 @@ func same(a, b *Config) bool {
 func Remove(name Name, current *Config, at int64, by Author) Changes {
 	c := Changes{Remove: []Name{name}}
 	if name.Variant == Main && current != nil {
-		c.Past = []*Past{newHistoryEntry(current, Deleted, at, by)}
+		c.History = []*HistoryEntry{newHistoryEntry(current, Deleted, at, by)}
 	}
 	return c
 }

@@ -12,7 +12,7 @@ type Changes struct {
 	// Remove deletes variants. Removing [Main] removes all variants of the key.
 	Remove []Name
 	// History is appended to the history.
-	Past []*Past
+	History []*HistoryEntry
 	// Limits are the capacities that the changes were checked against. If the stored ones differ,
 	// the store changes nothing and returns [ErrLimitsChanged].
 	Limits map[Scope]Capacity
@@ -22,7 +22,7 @@ type Changes struct {
 var ErrLimitsChanged = errors.New("the capacity limits have changed")
 
 // Empty reports whether there is nothing to do.
-func (c Changes) Empty() bool { return len(c.Write)+len(c.Remove)+len(c.Past) == 0 }
+func (c Changes) Empty() bool { return len(c.Write)+len(c.Remove)+len(c.History) == 0 }
 
 // Store persists configs. It is safe for concurrent use. Callers must not modify what it returns.
 //
@@ -55,23 +55,23 @@ type Store interface {
 
 	// History returns a page of a config's history, newest first and without content, and the total
 	// number of entries.
-	History(key Key, skip, limit int) (list []*Past, total int, err error)
+	History(key Key, skip, limit int) (list []*HistoryEntry, total int, err error)
 	// HistoryKeys returns the configs that have a history, deleted ones too, in any order.
 	HistoryKeys() ([]Key, error)
 	// HistoryEntry returns a history entry of a config in any namespace, or nil if there is none.
-	Past(group, dataID string, id int64) (*Past, error)
+	HistoryEntry(group, dataID string, id int64) (*HistoryEntry, error)
 	// Previous returns the latest update or delete entry of the config with this ID, or nil if
 	// there is none.
-	Previous(group, dataID string, configID int64) (*Past, error)
+	Previous(group, dataID string, configID int64) (*HistoryEntry, error)
 	// Capacity returns the limits of each scope, which are zero if none were set.
 	Capacity(...Scope) (map[Scope]Capacity, error)
 	// UpdateCapacity edits the current limits of a scope. Retries and errors are as for Change.
 	UpdateCapacity(ctx context.Context, s Scope, edit func(*Capacity)) error
-	Limited
+	ScopeLister
 
 	// PruneHistory removes history entries older than before (Unix ms).
-	Forget(ctx context.Context, before int64) error
+	PruneHistory(ctx context.Context, before int64) error
 }
 
 // ScopeLister lists the scopes that have limits set, in any order.
-type Limited interface{ Scopes() ([]Scope, error) }
+type ScopeLister interface{ Scopes() ([]Scope, error) }

@@ -29,7 +29,7 @@ type Store interface {
 
 // Watch calls apply with the current version of a document and with each later one. It returns the
 // error of the initial call; later errors go to onError.
-func Follow(s Store, name string, apply func(value []byte, version uint64) error, onError func(error)) error {
+func Watch(s Store, name string, apply func(value []byte, version uint64) error, onError func(error)) error {
 	s.OnDocument(func(changed string, value []byte, version uint64) {
 		if changed != name {
 			return
@@ -46,7 +46,7 @@ func Follow(s Store, name string, apply func(value []byte, version uint64) error
 }
 
 // Latest holds the newest version of a document that this node has seen.
-type Watched[T any] struct{ current atomic.Pointer[versioned[T]] }
+type Latest[T any] struct{ current atomic.Pointer[versioned[T]] }
 
 type versioned[T any] struct {
 	value   T
@@ -54,7 +54,7 @@ type versioned[T any] struct {
 }
 
 // Update stores value if its version is newer than the current one, and reports whether it did.
-func (w *Watched[T]) Note(value T, version uint64) (updated bool) {
+func (w *Latest[T]) Update(value T, version uint64) (updated bool) {
 	next := &versioned[T]{value, version}
 	for {
 		old := w.current.Load()
@@ -68,7 +68,7 @@ func (w *Watched[T]) Note(value T, version uint64) (updated bool) {
 }
 
 // Load returns the latest value and its version, or zero values if there is none yet.
-func (w *Watched[T]) Newest() (value T, version uint64) {
+func (w *Latest[T]) Load() (value T, version uint64) {
 	if v := w.current.Load(); v != nil {
 		return v.value, v.version
 	}

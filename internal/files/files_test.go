@@ -13,15 +13,15 @@ func TestWrite(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a")
 	for _, text := range []string{"first", "second"} {
-		if err := files.Write(path, []byte(text), 0o600); err != nil {
+		if err := files.WriteAtomic(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p, err := files.Begin(path, 0o600)
+		p, err := files.CreatePending(path, 0o600)
 		if err != nil {
 			t.Fatal(err)
 		}
 		p.WriteString("half of it")
-		p.Drop()
+		p.Discard()
 		if got, err := os.ReadFile(path); string(got) != text || err != nil {
 			t.Errorf("%q %v", got, err)
 		}

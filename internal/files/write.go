@@ -13,12 +13,12 @@ import (
 
 // WriteAtomic creates or replaces a file atomically. Readers see either the old or the new content,
 // even after a power failure.
-func Write(path string, data []byte, mode fs.FileMode) error {
-	p, err := Begin(path, mode)
+func WriteAtomic(path string, data []byte, mode fs.FileMode) error {
+	p, err := CreatePending(path, mode)
 	if err != nil {
 		return err
 	}
-	defer p.Drop()
+	defer p.Discard()
 	if _, err := p.Write(data); err != nil {
 		return err
 	}
@@ -32,14 +32,14 @@ type Pending struct {
 }
 
 // CreatePending creates a temporary file that will replace path. Always call Discard when done.
-func Begin(path string, mode fs.FileMode) (*Pending, error) {
+func CreatePending(path string, mode fs.FileMode) (*Pending, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
 	if err != nil {
 		return nil, fmt.Errorf("write %s: %w", path, err)
 	}
 	p := &Pending{f, path}
 	if err := os.Chmod(f.Name(), mode); err != nil {
-		p.Drop()
+		p.Discard()
 		return nil, fmt.Errorf("write %s: %w", path, err)
 	}
 	return p, nil
@@ -61,7 +61,7 @@ func (p *Pending) Commit() error {
 }
 
 // Discard removes the temporary file unless it was committed.
-func (p *Pending) Drop() {
+func (p *Pending) Discard() {
 	// Errors do not matter: the file was either committed or is no longer needed.
 	_ = p.Close()
 	_ = os.Remove(p.Name())

@@ -53,12 +53,12 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 	}
 	if n := len(in.GetBody().GetValue()); n > freeInboundBytes {
 		cost := int64(n) * messageCost
-		if !s.cfg.Memory.Take(cost) {
+		if !s.cfg.Memory.TryAcquire(cost) {
 			return nil, status.Error(codes.ResourceExhausted, "not enough memory for large requests on this server: retry later, or use another node")
 		}
-		defer s.cfg.Memory.Give(cost)
+		defer s.cfg.Memory.Release(cost)
 	}
-	if s.cfg.Answered == nil {
+	if s.cfg.OnRequest == nil {
 		return s.accept(ctx, in), nil
 	}
 	start := time.Now()
@@ -67,7 +67,7 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 	if _, known := handlers[kind]; !known && kind != typeServerCheck {
 		kind = ""
 	}
-	s.cfg.Answered(kind, time.Since(start))
+	s.cfg.OnRequest(kind, time.Since(start))
 	return out, nil
 }
 
@@ -111,7 +111,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Pa
 			return reply(h.responseType, response{ErrorCode: code, Message: err.Error(), RequestID: req.RequestID})
 		}
 	}
-	if h.action != 0 && !h.isConfig && s.cfg.By1X() {
+	if h.action != 0 && !h.isConfig && s.cfg.In1XMode() {
 		c.rejected1X.Store(true)
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}

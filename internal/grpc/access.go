@@ -25,7 +25,7 @@ func (c *client) authorize(ctx context.Context, action auth.Action, in *grpcpb.P
 	} else if cred.Token = []byte(strings.TrimSpace(h["accessToken"])); len(cred.Token) == 0 {
 		cred.User, cred.Password = h["username"], h["password"]
 	}
-	caller, err := control.Who(ctx, cred)
+	caller, err := control.Authenticate(ctx, cred)
 	if err == nil && !caller.Admin() {
 		var objects []auth.Resource
 		objects, err = r.resources(in.GetMetadata().GetType())
@@ -36,7 +36,7 @@ func (c *client) authorize(ctx context.Context, action auth.Action, in *grpcpb.P
 		}
 	}
 	if err != nil {
-		control.Refused(caller.Name, cred.From, in.GetMetadata().GetType(), err)
+		control.AuditDenial(caller.Name, cred.From, in.GetMetadata().GetType(), err)
 		return err
 	}
 	r.user = caller.Name

@@ -48,7 +48,7 @@ const tagLabel = "Vipserver-Tag"
 
 // caller returns the client attributes that select a gray release of a config.
 func (c *client) caller() configs.Caller {
-	return configs.Caller{IP: c.transport.remote.Addr().String(), Label: c.labels[tagLabel]}
+	return configs.Caller{IP: c.transport.remote.Addr().String(), ClientTag: c.labels[tagLabel]}
 }
 
 // codeNoConfig is Nacos's error code for a config that does not exist.
@@ -57,7 +57,7 @@ const codeNoConfig = 300
 func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 	key, caller := r.configName.key(), c.caller()
 	header, _ := r.Headers[tagLabel].(string)
-	caller.Tag, caller.Label = r.Tag, cmp.Or(r.label, header, caller.Label)
+	caller.Tag, caller.ClientTag = r.Tag, cmp.Or(r.label, header, caller.ClientTag)
 	if err := key.Check(); err != nil {
 		return response{}, err
 	}
@@ -78,19 +78,19 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 // addition returns an entry of the request's additionMap, or nil if it is missing or empty. SDKs
 // send empty strings for unset values.
 func (r *request) addition(name string) *string {
-	if s := r.More[name]; s != "" {
+	if s := r.Additions[name]; s != "" {
 		return &s
 	}
 	return nil
 }
 
 func (c *client) author(r *request) configs.Author {
-	return configs.Author{User: cmp.Or(r.user, truncate(r.More["src_user"])), IP: c.transport.remote.Addr().String()}
+	return configs.Author{User: cmp.Or(r.user, truncate(r.Additions["src_user"])), IP: c.transport.remote.Addr().String()}
 }
 
 func (c *client) publishConfig(ctx context.Context, r *request) (response, error) {
 	p := configs.Publish{
-		Name: configs.Name{Key: r.configName.key()}, Content: r.Content, EncryptedDataKey: r.More["encryptedDataKey"], CAS: r.CAS, By: c.author(r),
+		Name: configs.Name{Key: r.configName.key()}, Content: r.Content, EncryptedDataKey: r.Additions["encryptedDataKey"], CAS: r.CAS, By: c.author(r),
 		AppName: r.addition("appName"), Desc: r.addition("desc"), Use: r.addition("use"), Effect: r.addition("effect"), Schema: r.addition("schema"),
 	}
 	if t := r.addition("type"); t != nil {
@@ -101,10 +101,10 @@ func (c *client) publishConfig(ctx context.Context, r *request) (response, error
 		list := configs.SplitList(*tags)
 		p.Tags = &list
 	}
-	if ips := strings.TrimSpace(r.More["betaIps"]); ips != "" {
+	if ips := strings.TrimSpace(r.Additions["betaIps"]); ips != "" {
 		p.Variant, p.IPs = configs.Beta, configs.SplitAddresses(ips)
-	} else if tag := r.More["tag"]; tag != "" {
-		p.Variant = configs.TagRelease(tag)
+	} else if tag := r.Additions["tag"]; tag != "" {
+		p.Variant = configs.TagVariant(tag)
 	}
 	return response{}, c.server.cfg.Configs.Publish(ctx, &p)
 }
@@ -112,7 +112,7 @@ func (c *client) publishConfig(ctx context.Context, r *request) (response, error
 func (c *client) removeConfig(ctx context.Context, r *request) (response, error) {
 	n := configs.Name{Key: r.configName.key()}
 	if r.Tag != "" {
-		n.Variant = configs.TagRelease(r.Tag)
+		n.Variant = configs.TagVariant(r.Tag)
 	}
 	return response{}, c.server.cfg.Configs.Remove(ctx, n, c.author(r))
 }

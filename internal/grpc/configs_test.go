@@ -105,7 +105,7 @@ func TestConfigPush(t *testing.T) {
 			p.send("ConfigChangeNotifyResponse", `{"requestId":"`+body["requestId"].(string)+`","resultCode":200}`)
 		}
 		p.call(typeConfigListen, `{"listen":false,"configListenContexts":[{`+name+`}]}`)
-		if n := r.server.cfg.Configs.Listened(); n != 0 {
+		if n := r.server.cfg.Configs.ListenCount(); n != 0 {
 			t.Errorf("%d are listened to", n)
 		}
 	})
@@ -117,7 +117,7 @@ func TestDisconnectRemovesConfigListeners(t *testing.T) {
 	p.setup()
 	p.call(typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"a","group":"G","md5":""}]}`)
 	p.conn.Close()
-	eventually(t, "no listeners are left", func() bool { return r.server.cfg.Configs.Listened() == 0 })
+	eventually(t, "no listeners are left", func() bool { return r.server.cfg.Configs.ListenCount() == 0 })
 }
 
 // A client that acks a notification but does not report the new MD5 is notified again, because SDKs

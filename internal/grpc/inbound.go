@@ -193,7 +193,7 @@ func (in *inboundTracker) release(m *partialMessage) {
 		defer in.mu.Unlock()
 		if !in.closed {
 			in.reserved -= m.cost
-			in.memory.Give(m.cost)
+			in.memory.Release(m.cost)
 		}
 	}
 }
@@ -208,7 +208,7 @@ func (in *inboundTracker) reserve(m *partialMessage) bool {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if cost := int64(m.remaining) * messageCost; !in.closed && in.memory.Take(cost) {
+	if cost := int64(m.remaining) * messageCost; !in.closed && in.memory.TryAcquire(cost) {
 		in.reserved += cost
 		m.cost = cost
 		return true
@@ -222,7 +222,7 @@ func (in *inboundTracker) close() {
 	defer in.mu.Unlock()
 	if !in.closed {
 		in.closed = true
-		in.memory.Give(in.reserved)
+		in.memory.Release(in.reserved)
 	}
 }
 

@@ -90,12 +90,12 @@ func TestIncompleteMessages(t *testing.T) {
 	memory := budget.New(200 << 20)
 	r := newRig(t, func(cfg *Config) { cfg.Memory = memory })
 	w := r.newCanary()
-	conn, err := grpctest.Unfinish(r.addr, 100, 10<<20)
+	conn, err := grpctest.SendPartial(r.addr, 100, 10<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if n := conn.Refused(); n != 98 { // a message of 10 MB takes 80 of the 200
+	if n := conn.Rejected(); n != 98 { // a message of 10 MB takes 80 of the 200
 		t.Errorf("%d of 100 are rejected", n)
 	}
 	w.assertServed()

@@ -211,7 +211,7 @@ func TestNeverAcknowledges(t *testing.T) {
 			c.mu.Unlock()
 		}
 		eventually(t, "all acknowledgements are counted", func() bool { return r.server.Pushes().Acked == states })
-		if s := r.server.Pushes(); s.Sent != states+1 || s.Failed != 0 || s.MaxCost <= 0 || s.Costs < s.MaxCost {
+		if s := r.server.Pushes(); s.Sent != states+1 || s.Failed != 0 || s.MaxLatency <= 0 || s.TotalLatency < s.MaxLatency {
 			t.Errorf("counted %+v", s)
 		}
 	})

@@ -101,12 +101,12 @@ type request struct {
 	Clusters    string `json:"clusters"`
 
 	configName
-	Tag     string            `json:"tag"`
-	Content string            `json:"content"`
-	CAS     string            `json:"casMd5"`
-	More    map[string]string `json:"additionMap"`
-	Listen  bool              `json:"listen"`
-	Listens []struct {
+	Tag       string            `json:"tag"`
+	Content   string            `json:"content"`
+	CAS       string            `json:"casMd5"`
+	Additions map[string]string `json:"additionMap"`
+	Listen    bool              `json:"listen"`
+	Listens   []struct {
 		configName
 		MD5 *string `json:"md5"`
 	} `json:"configListenContexts"`

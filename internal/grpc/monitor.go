@@ -36,7 +36,7 @@ func (s *Server) monitor() {
 		case <-s.quit:
 			return
 		}
-		by1X, wasPushing := s.cfg.By1X(), pushing
+		by1X, wasPushing := s.cfg.In1XMode(), pushing
 		pushing = s.cfg.Switches().PushEnabled
 		now := time.Now()
 		for _, c := range s.allClients() {

@@ -75,7 +75,7 @@ func (c *client) close() {
 		close(c.quit)
 		c.closeListener()
 		if c.resetAt.Load() != 0 {
-			c.connection.Leave()
+			c.connection.Detach()
 		} else {
 			c.connection.Close()
 		}
@@ -257,7 +257,7 @@ func (c *client) firstDue(a *pushQueue, now time.Time) (*subscription, time.Dura
 		if wait := next.dueAt().Sub(now); wait > 0 {
 			return nil, wait
 		}
-		if next.pendingID == "" && next.config != nil && !next.dirty && !c.listener.Behind(next.config.name.key()) {
+		if next.pendingID == "" && next.config != nil && !next.dirty && !c.listener.Stale(next.config.name.key()) {
 			next.forceAt, next.backoff = time.Time{}, 0
 			a.update(next)
 			continue
@@ -293,8 +293,8 @@ func (p *pushStats) ack(latency time.Duration) {
 
 // PushStats holds cumulative push counters, for metrics.
 type PushStats struct {
-	Sent, Failed, Acked int64         // Failed counts ack timeouts
-	Costs, MaxCost      time.Duration // from send to ack
+	Sent, Failed, Acked      int64         // Failed counts ack timeouts
+	TotalLatency, MaxLatency time.Duration // from send to ack
 }
 
 // Pushes returns the current counters.
@@ -302,6 +302,6 @@ func (s *Server) Pushes() PushStats {
 	p := &s.stats
 	return PushStats{
 		Sent: p.sent.Load(), Failed: p.failed.Load(), Acked: p.acked.Load(),
-		Costs: time.Duration(p.totalLatency.Load()), MaxCost: time.Duration(p.maxLatency.Load()),
+		TotalLatency: time.Duration(p.totalLatency.Load()), MaxLatency: time.Duration(p.maxLatency.Load()),
 	}
 }

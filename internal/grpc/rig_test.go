@@ -87,7 +87,7 @@ func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 	r := &rig{Oracle: namingtest.NewOracle(namingtest.V2), t: t, conns: map[string]*fakeConnection{}}
 	r.switches.Store(naming.DefaultSwitches())
 	cfg := Config{Logger: slog.New(slog.DiscardHandler), Registry: r.Oracle, Reader: r.Oracle, Connections: r,
-		Switches: r.switches.Load, Starting: r.starting.Load, By1X: r.in1XMode.Load,
+		Switches: r.switches.Load, Starting: r.starting.Load, In1XMode: r.in1XMode.Load,
 		Access: access.New(access.Config{Store: authtest.New(t)})}
 	configService, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
@@ -187,7 +187,7 @@ func (c *fakeConnection) Unsubscribe(key naming.Key) {
 	delete(c.subs, key)
 }
 
-func (c *fakeConnection) Leave() {
+func (c *fakeConnection) Detach() {
 	c.r.mu.Lock()
 	defer c.r.mu.Unlock()
 	delete(c.r.conns, c.info.ID)
@@ -205,7 +205,7 @@ func (c *fakeConnection) Close() {
 			}
 		}
 	}
-	c.Leave()
+	c.Detach()
 }
 
 // peer is a raw gRPC client, without any SDK logic.

@@ -33,11 +33,11 @@ type Config struct {
 	// Starting reports whether the node is not ready to serve yet. In1XMode reports whether the
 	// cluster is in 1.X mode, in which naming requests are rejected.
 	Starting func() bool
-	By1X     func() bool
+	In1XMode func() bool
 
 	// OnRequest, if not nil, is called with the type and latency of each request. kind is empty for
 	// an unknown type.
-	Answered func(kind string, took time.Duration)
+	OnRequest func(kind string, took time.Duration)
 
 	Memory     *budget.Budget // for large messages; nil means no limit
 	MaxMessage int            // in bytes; default 10 MiB, as in Nacos

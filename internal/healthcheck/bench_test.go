@@ -70,7 +70,7 @@ func BenchmarkNetwork(b *testing.B) {
 			c.Close()
 		}
 	}()
-	p := New(Config{ThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
+	p := New(Config{AllowThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	defer p.Stop()
 	a := addrOf(l.Addr())
 	b.ReportAllocs()

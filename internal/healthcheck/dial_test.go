@@ -21,7 +21,7 @@ import (
 
 // networkProber returns a prober that uses the real network. Tests run its checks directly.
 func networkProber(t *testing.T) *Prober {
-	p := New(Config{ThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
+	p := New(Config{AllowThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	t.Cleanup(p.Stop)
 	return p
 }
@@ -345,7 +345,7 @@ func TestNetwork(t *testing.T) {
 	}))
 	defer srv.Close()
 	reports := make(chan naming.SetHealth, 100)
-	p := New(Config{ThisHost: true, Switches: naming.DefaultSwitches, Report: func(_ context.Context, _ naming.Key, c naming.SetHealth) error {
+	p := New(Config{AllowThisHost: true, Switches: naming.DefaultSwitches, Report: func(_ context.Context, _ naming.Key, c naming.SetHealth) error {
 		reports <- c
 		return nil
 	}})

@@ -13,7 +13,7 @@ import (
 	"unicode"
 )
 
-// Timeouts, as in Nacos's MySQL processor. connectTimeout and responseTimeout apply as well.
+// Timeouts, as in Nacos's MySQLConcurrency processor. connectTimeout and responseTimeout apply as well.
 const (
 	loginTimeout = time.Second
 	queryTimeout = time.Second
@@ -109,7 +109,7 @@ func firstWord(s string) string {
 		s = strings.TrimLeft(s, " \t\r\n(")
 		end := ""
 		switch {
-		case strings.HasPrefix(s, "/*!"): // a version comment, which MySQL executes
+		case strings.HasPrefix(s, "/*!"): // a version comment, which MySQLConcurrency executes
 			s = strings.TrimLeft(s[3:], "0123456789")
 			continue
 		case strings.HasPrefix(s, "/*"):

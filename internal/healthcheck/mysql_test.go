@@ -46,7 +46,7 @@ func TestMySQL(t *testing.T) {
 	results["many"] = mysqltest.Result{Columns: []string{"a", "b"}, Rows: slices.Repeat([][]string{{"NULL", strings.Repeat("x", 1<<10)}}, 2<<10)}
 	results["wide"] = mysqltest.Result{Columns: slices.Repeat([]string{"a"}, 200), Rows: [][]string{slices.Repeat([]string{"v"}, 200)}}
 	results["delete from t"] = mysqltest.Result{}
-	good := mysqltest.Server{User: "u", Password: "p", Answers: results}
+	good := mysqltest.Server{User: "u", Password: "p", Results: results}
 	for _, c := range []struct {
 		name                    string
 		change                  func(*mysqltest.Server)
@@ -55,13 +55,13 @@ func TestMySQL(t *testing.T) {
 		err                     string
 	}{
 		{"master", nil, "u", "p", readOnlyCommand, passed, ""},
-		{"slave", func(s *mysqltest.Server) { s.Answers = mysqltest.ReadOnly("ON") }, "u", "p", readOnlyCommand, failed, "the server is read-only"},
-		{"role unknown", func(s *mysqltest.Server) { s.Answers = mysqltest.ReadOnly("NULL") }, "u", "p", readOnlyCommand, passed, ""},
+		{"slave", func(s *mysqltest.Server) { s.Results = mysqltest.ReadOnly("ON") }, "u", "p", readOnlyCommand, failed, "the server is read-only"},
+		{"role unknown", func(s *mysqltest.Server) { s.Results = mysqltest.ReadOnly("NULL") }, "u", "p", readOnlyCommand, passed, ""},
 		{"no role", func(s *mysqltest.Server) {
-			s.Answers = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a", "b"}}}
+			s.Results = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a", "b"}}}
 		}, "u", "p", readOnlyCommand, failedImmediately, "the result has no rows"},
 		{"narrow role", func(s *mysqltest.Server) {
-			s.Answers = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a"}, Rows: [][]string{{"ON"}}}}
+			s.Results = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a"}, Rows: [][]string{{"ON"}}}}
 		}, "u", "p", readOnlyCommand, failedImmediately, "run the command: the result has too few columns"},
 		{"row", nil, "u", "p", "select 1", passed, ""},
 		{"no row", nil, "u", "p", "select 2", passed, ""},
@@ -82,16 +82,16 @@ func TestMySQL(t *testing.T) {
 		{"unknown login", func(s *mysqltest.Server) { s.Plugin = "dialog" }, "u", "p", "select 1", failedImmediately, "log in: unsupported authentication plugin dialog"},
 		{"sha2", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
 		{"sha2, bad password", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "q", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
-		{"sha2, long", func(s *mysqltest.Server) { s.Plugin, s.Forgetful = mysqltest.Caching, true }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
-		{"sha2, long, TLS", func(s *mysqltest.Server) { s.Plugin, s.Forgetful, s.TLS = mysqltest.Caching, true, secured }, "u", "p", "select 1", passed, ""},
+		{"sha2, long", func(s *mysqltest.Server) { s.Plugin, s.ColdCache = mysqltest.Caching, true }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
+		{"sha2, long, TLS", func(s *mysqltest.Server) { s.Plugin, s.ColdCache, s.TLS = mysqltest.Caching, true, secured }, "u", "p", "select 1", passed, ""},
 		{"sha256", func(s *mysqltest.Server) { s.Plugin = mysqltest.SHA256 }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
 		{"sha256, TLS", func(s *mysqltest.Server) { s.Plugin, s.TLS = mysqltest.SHA256, secured }, "u", "p", "select 1", passed, ""},
-		{"TLS", func(s *mysqltest.Server) { s.TLS, s.NeedTLS = secured, true }, "u", "p", "select 1", passed, ""},
-		{"old TLS", func(s *mysqltest.Server) { s.TLS, s.NeedTLS = old, true }, "u", "p", "select 1", passed, ""},
-		{"needs TLS, has none", func(s *mysqltest.Server) { s.NeedTLS = true }, "u", "p", "select 1", failedImmediately, "log in: 3159 Connections using insecure transport are prohibited while --require_secure_transport=ON."},
+		{"TLS", func(s *mysqltest.Server) { s.TLS, s.RequireTLS = secured, true }, "u", "p", "select 1", passed, ""},
+		{"old TLS", func(s *mysqltest.Server) { s.TLS, s.RequireTLS = old, true }, "u", "p", "select 1", passed, ""},
+		{"needs TLS, has none", func(s *mysqltest.Server) { s.RequireTLS = true }, "u", "p", "select 1", failedImmediately, "log in: 3159 Connections using insecure transport are prohibited while --require_secure_transport=ON."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := mysqltest.Server{User: good.User, Password: good.Password, Answers: good.Answers}
+			s := mysqltest.Server{User: good.User, Password: good.Password, Results: good.Results}
 			if c.change != nil {
 				c.change(&s)
 			}
@@ -112,7 +112,7 @@ func TestMySQL(t *testing.T) {
 	if out := p.probeRetrying(mysqlPlan("u", "p", "select 1"), closedAddr(t)); out.result != failedImmediately || out.String()[:6] != "mysql:" {
 		t.Errorf("closed port: %+v", out)
 	}
-	s := mysqltest.Server{User: "u", Password: "p", Answers: results}
+	s := mysqltest.Server{User: "u", Password: "p", Results: results}
 	p.probeRetrying(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
 	proctest.Eventually(t, time.Minute, "the client quits, or the server counts it as aborted", func() bool { _, quits := s.Connections(); return quits > 0 })
 }
@@ -120,7 +120,7 @@ func TestMySQL(t *testing.T) {
 // The fake server also works with a real driver.
 func TestFakeMySQL(t *testing.T) {
 	for _, plugin := range []string{mysqltest.Native, mysqltest.Caching, mysqltest.SHA256} {
-		s := mysqltest.Server{User: "u", Password: "p", Plugin: plugin, TLS: mysqltest.Certificate(t), Answers: mysqltest.ReadOnly("OFF")}
+		s := mysqltest.Server{User: "u", Password: "p", Plugin: plugin, TLS: mysqltest.Certificate(t), Results: mysqltest.ReadOnly("OFF")}
 		cfg := mysql.NewConfig()
 		cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.TLSConfig = "u", "p", "tcp", s.Listen(t).String(), "preferred"
 		connector, err := mysql.NewConnector(cfg)
@@ -174,7 +174,7 @@ func packet(seq byte, b string) []byte {
 func TestMySQLFaults(t *testing.T) {
 	served := func(respond func(net.Conn)) func(context.Context, string) (net.Conn, error) {
 		return pipeTo(func(conn net.Conn) {
-			s := mysqltest.Server{User: "u", Password: "p", Answers: map[string]mysqltest.Result{"select 1": {Columns: []string{"a"}, Before: respond}}}
+			s := mysqltest.Server{User: "u", Password: "p", Results: map[string]mysqltest.Result{"select 1": {Columns: []string{"a"}, Before: respond}}}
 			s.Serve(conn)
 		})
 	}
@@ -252,10 +252,10 @@ func TestMySQLStop(t *testing.T) {
 	})
 }
 
-// Checks of hanging MySQL servers are limited, so that other checks continue.
+// Checks of hanging MySQLConcurrency servers are limited, so that other checks continue.
 func TestMySQLConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := start(t, Config{Concurrency: 8, MySQL: 3})
+		w := start(t, Config{Concurrency: 8, MySQLConcurrency: 3})
 		var now, peak, tcp atomic.Int64
 		w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
 			if strings.HasSuffix(a, ":80") {
@@ -317,7 +317,7 @@ func TestCheckCommand(t *testing.T) {
 // Whatever a server sends, a check terminates and uses little memory.
 func FuzzMySQLServer(f *testing.F) {
 	var log []byte
-	s := mysqltest.Server{User: "u", Password: "p", Answers: mysqltest.ReadOnly("ON")}
+	s := mysqltest.Server{User: "u", Password: "p", Results: mysqltest.ReadOnly("ON")}
 	client, server := net.Pipe()
 	go s.Serve(server)
 	runMySQL(recorder{client, &log}, mysqlPlan("u", "p", readOnlyCommand))
@@ -365,7 +365,7 @@ func (r recorder) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Runs against a real MySQL server, if one is installed.
+// Runs against a real MySQLConcurrency server, if one is installed.
 func TestRealMySQL(t *testing.T) {
 	addr := realMySQL(t)
 	p := networkProber(t)
@@ -496,7 +496,7 @@ func TestMySQLHealth(t *testing.T) {
 				w := start(t, Config{})
 				results := mysqltest.ReadOnly("OFF")
 				w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
-					s := mysqltest.Server{User: "u", Password: "p", Answers: results}
+					s := mysqltest.Server{User: "u", Password: "p", Results: results}
 					return pipeTo(func(conn net.Conn) { s.Serve(conn) })(ctx, a)
 				}
 				w.publish(view(withChecker(naming.HealthChecker{Type: "MYSQL", User: "u", Password: "p", Command: readOnlyCommand}), persistent("10.0.0.1", true)))

@@ -26,12 +26,12 @@ type Config struct {
 	// the resulting view has not reached Watch yet. Report is called concurrently.
 	Report func(context.Context, naming.Key, naming.SetHealth) error
 
-	Concurrency int // concurrent checks; default 64 per core
-	MySQL       int // how many of those may be MYSQL checks, which can hang longer; default 1/4
-	Rate        int // checks per second above which intervals grow; default 1000 per core
+	Concurrency      int // concurrent checks; default 64 per core
+	MySQLConcurrency int // how many of those may be MYSQL checks, which can hang longer; default 1/4
+	Rate             int // checks per second above which intervals grow; default 1000 per core
 
 	// AllowThisHost allows checking instances on this server's own machine.
-	ThisHost bool
+	AllowThisHost bool
 	// Dial opens connections. The default dials the network and rejects forbidden addresses.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -99,14 +99,14 @@ func New(cfg Config) *Prober {
 	if cfg.Concurrency <= 0 {
 		cfg.Concurrency = 64 * runtime.GOMAXPROCS(0)
 	}
-	if cfg.MySQL <= 0 {
-		cfg.MySQL = max(cfg.Concurrency/4, 1)
+	if cfg.MySQLConcurrency <= 0 {
+		cfg.MySQLConcurrency = max(cfg.Concurrency/4, 1)
 	}
 	if cfg.Rate <= 0 {
 		cfg.Rate = 1000 * runtime.GOMAXPROCS(0)
 	}
 	if cfg.Dial == nil {
-		cfg.Dial = dialer(cfg.ThisHost)
+		cfg.Dial = dialer(cfg.AllowThisHost)
 	}
 	p := &Prober{
 		cfg: cfg, started: time.Now(),

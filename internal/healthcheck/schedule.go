@@ -75,7 +75,7 @@ func (p *Prober) next() (_ *target, isMySQL bool, wait time.Duration) {
 		isMySQL := t.plan.kind == kindMySQL
 		switch {
 		case !enabled(switches, t.key):
-		case isMySQL && p.mysqlRunning >= p.cfg.MySQL:
+		case isMySQL && p.mysqlRunning >= p.cfg.MySQLConcurrency:
 			p.mysqlWaiting = append(p.mysqlWaiting, t)
 			continue
 		case isMySQL:

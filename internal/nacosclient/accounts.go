@@ -47,7 +47,7 @@ func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, perm
 	}
 	if result.Code != http.StatusOK {
 		reason := result.Message[strings.LastIndex(result.Message, "]; ")+1:] // drop the statements: they contain password hashes
-		return &Refusal{Server: c.name, Path: statementsPath, Status: result.Code, Reason: reason}
+		return &StatusError{Server: c.name, Path: statementsPath, Status: result.Code, Reason: reason}
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ type Options struct {
 	Token func() string
 	// OnDenied, if set, is called when the server rejects a request as unauthorized or forbidden.
 	// It must not block.
-	Denied func()
+	OnDenied func()
 	// Header is added to every request, for example the server identity or a User-Agent.
 	Header http.Header
 	// Timeout is an idle timeout: how long to wait for the next bytes of a response. The default is
@@ -34,7 +34,7 @@ type Options struct {
 	Timeout time.Duration
 	// RetryTimeout is how long a request is retried after a transport error or a 503, provided that
 	// the server has responded before. If it is set, all requests must be idempotent.
-	Patience time.Duration
+	RetryTimeout time.Duration
 	// Stale allows a node that is not ready to return its data, which may be out of date.
 	Stale bool
 	// HTTP sends the requests, so that short-lived clients can share connections. The default is a
@@ -80,7 +80,7 @@ func New(server string, o Options) *Client {
 }
 
 // WithHeader returns a client that sends one more header. It shares c's connections.
-func (c *Client) With(name, value string) *Client {
+func (c *Client) WithHeader(name, value string) *Client {
 	o := c.options
 	o.Header = http.Header{name: {value}}
 	maps.Copy(o.Header, c.options.Header)
@@ -92,7 +92,7 @@ func (c *Client) Name() string { return c.name }
 
 // ClockOffset returns how far the server's clock is ahead of the local one, estimated from the Date
 // headers of its responses. It returns 0 for a difference of less than two seconds.
-func (c *Client) Ahead() time.Duration {
+func (c *Client) ClockOffset() time.Duration {
 	offset := time.Duration(c.offset.Load())
 	if offset.Abs() < 2*time.Second {
 		return 0
@@ -150,7 +150,7 @@ const retryInterval = 250 * time.Millisecond
 // Do sends a request to a path below /nacos and returns the body of a 200 response. Any other
 // status is a [StatusError], and a failure to get a response is a [TransportError].
 func (c *Client) Do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
-	deadline := time.Now().Add(c.options.Patience)
+	deadline := time.Now().Add(c.options.RetryTimeout)
 	for {
 		respBody, err := c.doOnce(ctx, method, path, query, contentType, body)
 		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(deadline) {
@@ -166,10 +166,10 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 
 // temporary reports whether a retry may succeed.
 func temporary(err error) bool {
-	if statusErr, ok := errors.AsType[*Refusal](err); ok {
+	if statusErr, ok := errors.AsType[*StatusError](err); ok {
 		return statusErr.Status == http.StatusServiceUnavailable
 	}
-	_, ok := errors.AsType[*NoAnswer](err)
+	_, ok := errors.AsType[*TransportError](err)
 	return ok
 }
 
@@ -216,7 +216,7 @@ func (c *Client) doOnce(ctx context.Context, method, path string, query url.Valu
 		c.denied()
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &Refusal{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(respBody), Header: resp.Header}
+		return nil, &StatusError{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(respBody), Header: resp.Header}
 	}
 	return respBody, nil
 }
@@ -229,8 +229,8 @@ func (c *Client) token() string {
 }
 
 func (c *Client) denied() {
-	if c.options.Denied != nil {
-		c.options.Denied()
+	if c.options.OnDenied != nil {
+		c.options.OnDenied()
 	}
 }
 
@@ -278,7 +278,7 @@ func (c *Client) decode(path string, body []byte, v any) error {
 }
 
 // TransportError means that no complete response was received from a server.
-type NoAnswer struct {
+type TransportError struct {
 	Server string
 	err    error
 }
@@ -290,30 +290,30 @@ func (c *Client) transportError(err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		err = fmt.Errorf("%w; set SSL_CERT_FILE to the file with its CA certificate", err)
 	}
-	return &NoAnswer{c.name, err}
+	return &TransportError{c.name, err}
 }
 
-func (e *NoAnswer) Error() string {
+func (e *TransportError) Error() string {
 	return "no response from the server at " + e.Server + ": " + e.err.Error()
 }
-func (e *NoAnswer) Unwrap() error { return e.err }
+func (e *TransportError) Unwrap() error { return e.err }
 
 // StatusError is an error response from a server.
-type Refusal struct {
+type StatusError struct {
 	Server, Path string
 	Status       int
 	Reason       string
 	Header       http.Header
 }
 
-func (e *Refusal) Error() string {
+func (e *StatusError) Error() string {
 	return fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
 }
 
 // saysNotFound reports whether a server rejected a request because its subject does not exist.
 // Nacos versions use different status codes for that, but the same words.
 func saysNotFound(err error) bool {
-	statusErr, ok := errors.AsType[*Refusal](err)
+	statusErr, ok := errors.AsType[*StatusError](err)
 	return ok && strings.Contains(statusErr.Reason, "not found")
 }
 

@@ -18,7 +18,7 @@ func TestClockOffset(t *testing.T) {
 			if _, err := c.Get(t.Context(), "/", nil); err != nil {
 				t.Fatal(err)
 			}
-			if off := (c.Ahead() + behind).Abs(); off > step && time.Since(begin) > time.Second {
+			if off := (c.ClockOffset() + behind).Abs(); off > step && time.Since(begin) > time.Second {
 				t.Fatalf("after %v it is %v off", time.Since(begin), off)
 			}
 		}

@@ -17,7 +17,7 @@ import (
 const contentsPath = "/v1/core/ops/contents"
 
 // Contents yields a server's objects of one kind, in a stable order. It stops at the first error
-// that is not a [backup.Untold]. With authentication enabled, it requires an administrator.
+// that is not a [backup.OmittedError]. With authentication enabled, it requires an administrator.
 func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		read := c.fromNactor
@@ -35,7 +35,7 @@ func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*back
 			return
 		}
 		for o, err := range read(ctx, kind) {
-			if err != nil && !errors.As(err, new(*backup.Untold)) {
+			if err != nil && !errors.As(err, new(*backup.OmittedError)) {
 				yield(nil, fmt.Errorf("read the %s of %s: %w", kind, c.name, err))
 				return
 			}
@@ -49,7 +49,7 @@ func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*back
 // detectAPI returns the API that a Nacos server supports.
 func (c *Client) detectAPI(ctx context.Context) (exportAPI, error) {
 	_, err := c.Get(ctx, statePath3, nil)
-	if _, rejected := errors.AsType[*Refusal](err); rejected {
+	if _, rejected := errors.AsType[*StatusError](err); rejected {
 		return c, nil
 	}
 	return nacos3{c}, err
@@ -57,7 +57,7 @@ func (c *Client) detectAPI(ctx context.Context) (exportAPI, error) {
 
 // isNotFound reports whether err is a 404 response.
 func isNotFound(err error) bool {
-	statusErr, ok := errors.AsType[*Refusal](err)
+	statusErr, ok := errors.AsType[*StatusError](err)
 	return ok && statusErr.Status == http.StatusNotFound
 }
 
@@ -77,7 +77,7 @@ func (c *Client) page(ctx context.Context, kind backup.Kind, after string) ([]*b
 func (c *Client) Age(ctx context.Context) (backup.Age, error) {
 	var resp struct{ Data backup.Age }
 	err := c.getJSON(ctx, contentsPath+"/age", nil, &resp)
-	if _, rejected := errors.AsType[*Refusal](err); rejected { // reading the contents reports any other problem
+	if _, rejected := errors.AsType[*StatusError](err); rejected { // reading the contents reports any other problem
 		err = nil
 	}
 	return resp.Data, err
@@ -86,10 +86,10 @@ func (c *Client) Age(ctx context.Context) (backup.Age, error) {
 func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return backup.Pages(func(after string) ([]*backup.Object, error) {
 		page, err := c.page(ctx, kind, after)
-		if statusErr, ok := errors.AsType[*Refusal](err); ok && statusErr.Status == http.StatusBadRequest {
+		if statusErr, ok := errors.AsType[*StatusError](err); ok && statusErr.Status == http.StatusBadRequest {
 			switch kind {
 			case backup.AllLimits:
-				return nil, &backup.Untold{What: "config limits: this release of the server does not export them"}
+				return nil, &backup.OmittedError{What: "config limits: this release of the server does not export them"}
 			case backup.Histories: // an older release, whose backups never included history
 				return nil, nil
 			}
@@ -99,7 +99,7 @@ func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*ba
 }
 
 // PutOptions control how [Client.Put] treats existing objects.
-type Rules struct {
+type PutOptions struct {
 	Overwrite bool // replace objects that differ instead of keeping them
 	DryRun    bool // write nothing
 	// WithHistory means that the history is imported too, so creating a config must not add an
@@ -108,20 +108,20 @@ type Rules struct {
 }
 
 // PutResult is the outcome of importing one object.
-type Done struct {
+type PutResult struct {
 	*backup.Object
 	backup.Result
-	Refused error // why the server rejected the object
+	Err error // why the server rejected the object
 }
 
 // Put imports objects into a Nactor server concurrently and yields their results in order. It stops
 // at the first error that is not specific to one object. It is idempotent.
-func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts Rules) iter.Seq2[*Done, error] {
+func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts PutOptions) iter.Seq2[*PutResult, error] {
 	query := url.Values{"overwrite": {strconv.FormatBool(opts.Overwrite)}, "dryRun": {strconv.FormatBool(opts.DryRun)}}
 	if opts.WithHistory {
 		query.Set("withHistory", "true")
 	}
-	return inOrder(ctx, writeConcurrency, objects, func(ctx context.Context, o *backup.Object) (*Done, error) {
+	return inOrder(ctx, writeConcurrency, objects, func(ctx context.Context, o *backup.Object) (*PutResult, error) {
 		body, err := json.Marshal(o)
 		if err != nil {
 			return nil, err
@@ -130,8 +130,8 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 		if isNotFound(err) {
 			return nil, fmt.Errorf("the server at %s is not Nactor, or is too old to import data: %w", c.name, err)
 		}
-		if statusErr, ok := errors.AsType[*Refusal](err); ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {
-			return &Done{Object: o, Refused: errors.New(statusErr.Reason)}, nil
+		if statusErr, ok := errors.AsType[*StatusError](err); ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {
+			return &PutResult{Object: o, Err: errors.New(statusErr.Reason)}, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("write %s of the %s: %w", o.ID(), o.Kind(), err)
@@ -140,6 +140,6 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 		if err := c.decode(contentsPath, resp, &result); err != nil {
 			return nil, err
 		}
-		return &Done{Object: o, Result: result.Data}, nil
+		return &PutResult{Object: o, Result: result.Data}, nil
 	})
 }

@@ -24,7 +24,7 @@ func TestContentsOfNacos(t *testing.T) {
 `,
 		backup.Switches: `{"switch":{"entry":"clientBeatInterval","value":"6000"}}
 `,
-		backup.Configurations: `{"configuration":{"group":"DEFAULT_GROUP","dataId":"app.properties","type":"properties","appName":"shop","tags":["t1","t2"],"desc":"the app","use":"u","effect":"e","schema":"s","content":"a=1\nb=ü\n"}}
+		backup.Configs: `{"configuration":{"group":"DEFAULT_GROUP","dataId":"app.properties","type":"properties","appName":"shop","tags":["t1","t2"],"desc":"the app","use":"u","effect":"e","schema":"s","content":"a=1\nb=ü\n"}}
 {"configuration":{"namespace":"dev","group":"G","dataId":"app.json","type":"json","content":"{\"a\":1}"}}
 {"configuration":{"namespace":"dev","group":"G","dataId":"app.json","release":"beta","betaIps":["10.9.9.9","10.9.9.8"],"type":"json","content":"{\"a\":2}"}}
 `,
@@ -35,7 +35,7 @@ func TestContentsOfNacos(t *testing.T) {
 	for _, file := range []string{"nacos-1.4.2.json", "nacos-2.0.3.json"} {
 		c := recorded(t, file)
 		for kind, want := range want {
-			if kind == backup.Configurations && file == "nacos-2.0.3.json" {
+			if kind == backup.Configs && file == "nacos-2.0.3.json" {
 				want += byTag
 			}
 			if got := contentsOf(t, c, kind); got != want {
@@ -56,7 +56,7 @@ func TestContentsOfLaterNacos(t *testing.T) {
 		for _, kind := range backup.Kinds {
 			got += contentsOf(t, c, kind)
 		}
-		for _, err := range c.Contents(t.Context(), backup.Configurations) {
+		for _, err := range c.Contents(t.Context(), backup.Configs) {
 			if err != nil {
 				got += "untold: " + err.Error() + "\n"
 			}
@@ -131,7 +131,7 @@ func contentsOf(t *testing.T, c *Client, kind backup.Kind) string {
 	t.Helper()
 	var out strings.Builder
 	for o, err := range c.Contents(t.Context(), kind) {
-		if errors.As(err, new(*backup.Untold)) {
+		if errors.As(err, new(*backup.OmittedError)) {
 			continue
 		}
 		if err != nil {
@@ -180,8 +180,8 @@ func TestUnexportableData(t *testing.T) {
 		w.Write([]byte(resp))
 	})
 	var got, skipped []string
-	for o, err := range c.Contents(t.Context(), backup.Configurations) {
-		var lack *backup.Untold
+	for o, err := range c.Contents(t.Context(), backup.Configs) {
+		var lack *backup.OmittedError
 		switch {
 		case errors.As(err, &lack):
 			skipped = append(skipped, lack.What)
@@ -207,7 +207,7 @@ func TestRetry(t *testing.T) {
 			http.Error(w, "no leader", http.StatusServiceUnavailable)
 		}
 	})
-	c.options.Patience = 1 << 40
+	c.options.RetryTimeout = 1 << 40
 	for range 2 {
 		if _, err := c.Get(t.Context(), "/x", nil); err != nil {
 			t.Error(err)
@@ -216,7 +216,7 @@ func TestRetry(t *testing.T) {
 	if requests != 3 {
 		t.Errorf("got %d requests", requests)
 	}
-	if _, err := New("127.0.0.1:1", Options{Patience: 1 << 40}).Get(t.Context(), "/x", nil); !errors.As(err, new(*NoAnswer)) {
+	if _, err := New("127.0.0.1:1", Options{RetryTimeout: 1 << 40}).Get(t.Context(), "/x", nil); !errors.As(err, new(*TransportError)) {
 		t.Error(err)
 	}
 }

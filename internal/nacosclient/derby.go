@@ -34,14 +34,14 @@ type row struct {
 
 	BetaIPs string `json:"BETA_IPS"`
 	Tag     string `json:"TAG_ID"`
-	Label   string `json:"TAG_NAME"`
+	TagName string `json:"TAG_NAME"`
 }
 
 func (r *row) name() configName { return configName{r.Tenant, r.Group, r.DataID} }
 
 func (r *row) config(variant configs.Variant) *backup.Config {
 	key := r.name().key()
-	return &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(variant), BetaIPs: configs.SplitList(r.BetaIPs),
+	return &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(variant), BetaIPs: configs.SplitList(r.BetaIPs),
 		Type: r.Type, AppName: r.AppName, Desc: r.Desc, Use: r.Use, Effect: r.Effect, Schema: r.Schema, Content: r.Content}
 }
 
@@ -56,7 +56,7 @@ func query[Rows any](ctx context.Context, c *Client, sql string) (rows Rows, err
 		return rows, err
 	}
 	if resp.Code != 200 {
-		return rows, &Refusal{Server: c.name, Path: derbyPath, Status: resp.Code, Reason: resp.Message}
+		return rows, &StatusError{Server: c.name, Path: derbyPath, Status: resp.Code, Reason: resp.Message}
 	}
 	return resp.Data, nil
 }
@@ -80,7 +80,7 @@ func (c *Client) Revision(ctx context.Context) (string, error) {
 // tablesUnavailable reports whether the server rejects SQL queries, and why.
 func (c *Client) tablesUnavailable(ctx context.Context) (reason string, unavailable bool) {
 	_, err := query[[]*row](ctx, c, "SELECT id FROM config_info ORDER BY id OFFSET 0 ROWS FETCH NEXT 1 ROWS ONLY")
-	if statusErr, ok := errors.AsType[*Refusal](err); ok {
+	if statusErr, ok := errors.AsType[*StatusError](err); ok {
 		return strings.TrimSpace(statusErr.Reason), true
 	}
 	return "", false // any other error recurs in the next query and is reported there
@@ -126,7 +126,7 @@ func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known te
 			yield(nil, err)
 			return
 		}
-		tags[r.ID] = append(tags[r.ID], r.Label)
+		tags[r.ID] = append(tags[r.ID], r.TagName)
 	}
 	types := map[configs.Key]string{}
 	for r, err := range c.rows(ctx, "config_info", byNamespace) {
@@ -161,7 +161,7 @@ func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known te
 			}
 			variant := configs.Beta
 			if r.Tag != "" {
-				variant = configs.TagRelease(r.Tag)
+				variant = configs.TagVariant(r.Tag)
 			}
 			r.Type = types[r.name().key()]
 			if !yield(&backup.Object{Config: r.config(variant)}, nil) {

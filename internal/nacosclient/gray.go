@@ -40,7 +40,7 @@ func entriesForTags(tags []string) (out []historyEntry) {
 
 // GrayReleases returns the gray releases of a config: the beta release, and the tag releases that
 // are named in tags or in the history. The bool reports whether all known releases could be read.
-func (c *Client) Releases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
+func (c *Client) GrayReleases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
 	name := nameOf(k)
 	export, err := c.config(ctx, name)
 	if err != nil || len(export.variants) == 0 {
@@ -86,7 +86,7 @@ func (c *Client) addTagReleases(ctx context.Context, name configName, export *co
 			export.skipped = append(export.skipped, fmt.Sprintf("the gray release of config %s for tag %s: it is encrypted, and the server does not return its key", name.key(), tag))
 			continue
 		}
-		export.variants = append(export.variants, &backup.Config{Namespace: main.Namespace, Group: main.Group, DataID: main.DataID, Release: string(configs.TagRelease(tag)),
+		export.variants = append(export.variants, &backup.Config{Namespace: main.Namespace, Group: main.Group, DataID: main.DataID, GrayRelease: string(configs.TagVariant(tag)),
 			Type: main.Type, AppName: main.AppName, Content: string(content)})
 	}
 	return nil

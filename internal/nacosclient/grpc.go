@@ -57,7 +57,7 @@ type DialOptions struct {
 	TLS           bool
 	ClientVersion string // shown in the server's list of connections
 	// OnPush, if set, receives the server's pushes one at a time. It must not block.
-	Pushed func(kind string, body []byte)
+	OnPush func(kind string, body []byte)
 }
 
 // Conn is a gRPC connection of a 2.x naming client. It does not reconnect.
@@ -86,7 +86,7 @@ func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{client: c, cc: cc, onPush: o.Pushed}
+	conn := &Conn{client: c, cc: cc, onPush: o.OnPush}
 	conn.ctx, conn.cancel = context.WithCancelCause(ctx)
 	if err := conn.setup(o.ClientVersion); err != nil {
 		conn.Close()

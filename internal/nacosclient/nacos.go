@@ -57,7 +57,7 @@ func fromNacos(ctx context.Context, api exportAPI, kind backup.Kind) iter.Seq2[*
 			}
 			return out, err
 		})
-	case backup.Configurations:
+	case backup.Configs:
 		return func(yield func(*backup.Object, error) bool) { api.yieldConfigs(ctx, yield) }
 	case backup.Services:
 		return func(yield func(*backup.Object, error) bool) {
@@ -206,14 +206,14 @@ func (c *Client) yieldConfigs(ctx context.Context, yield func(*backup.Object, er
 	}
 	if c.hasGrayHistory(ctx) {
 		if yieldEachConfig(ctx, tenants, known, c.listConfigs, c.configWithTags, yield) {
-			yield(nil, &backup.Untold{What: expiredTagsNote})
+			yield(nil, &backup.OmittedError{What: expiredTagsNote})
 		}
 		return
 	}
 	if !yieldEachConfig(ctx, tenants, known, c.listConfigs, c.config, yield) {
 		return
 	}
-	yield(nil, &backup.Untold{What: "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"})
+	yield(nil, &backup.OmittedError{What: "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"})
 }
 
 // yieldEachConfig yields the configs of the given namespaces, reading each one separately. It
@@ -245,7 +245,7 @@ func yieldEachConfig(ctx context.Context, tenants []string, known tenantIndex, l
 				}
 			}
 			for _, what := range export.skipped {
-				if !yield(nil, &backup.Untold{What: what}) {
+				if !yield(nil, &backup.OmittedError{What: what}) {
 					return false
 				}
 			}
@@ -268,7 +268,7 @@ type tenantIndex map[configs.Key]string
 // the same name.
 func (t tenantIndex) add(n configName) error {
 	if other, dup := t[n.key()]; dup && other != n.Tenant {
-		return &backup.Untold{What: fmt.Sprintf("config %s of the namespace named %q: Nactor merges that namespace with the default one, which has a config of the same name", n.key(), n.Tenant)}
+		return &backup.OmittedError{What: fmt.Sprintf("config %s of the namespace named %q: Nactor merges that namespace with the default one, which has a config of the same name", n.key(), n.Tenant)}
 	}
 	t[n.key()] = n.Tenant
 	return nil
@@ -343,7 +343,7 @@ func (c *Client) config(ctx context.Context, name configName) (export configExpo
 		return export, err
 	}
 	if b := beta.Data; b != nil {
-		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
+		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(configs.Beta),
 			BetaIPs: configs.SplitList(b.BetaIPs), Type: main.Type, AppName: b.AppName, Content: b.Content, EncryptedDataKey: b.EncryptedDataKey})
 	}
 	return export, nil

@@ -48,7 +48,7 @@ func (n nacos3) unwrap(path string, body []byte, data any) error {
 		return err
 	}
 	if resp.Code != 0 {
-		return &Refusal{Server: n.name, Path: path, Status: resp.Code, Reason: resp.Message}
+		return &StatusError{Server: n.name, Path: path, Status: resp.Code, Reason: resp.Message}
 	}
 	return n.decode(path, resp.Data, data)
 }
@@ -221,8 +221,8 @@ func (n nacos3) yieldConfigs(ctx context.Context, yield func(*backup.Object, err
 		return
 	}
 	if yieldEachConfig(ctx, tenants, tenantIndex{}, n.listConfigs, n.config, yield) {
-		yield(nil, &backup.Untold{What: "the fields use, effect and schema of configs, and any configs in namespaces that were never created"})
-		yield(nil, &backup.Untold{What: expiredTagsNote})
+		yield(nil, &backup.OmittedError{What: "the fields use, effect and schema of configs, and any configs in namespaces that were never created"})
+		yield(nil, &backup.OmittedError{What: expiredTagsNote})
 	}
 }
 
@@ -232,7 +232,7 @@ func (n nacos3) config(ctx context.Context, name configName) (configExport, erro
 }
 
 // GrayReleases implements [SyncAPI].
-func (n nacos3) Releases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
+func (n nacos3) GrayReleases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
 	export, err := n.configWithGrays(ctx, nameOf(k), tags)
 	return export.grays(err)
 }
@@ -257,7 +257,7 @@ func (n nacos3) configWithGrays(ctx context.Context, name configName, tags []str
 		if err := json.Unmarshal([]byte(beta.GrayRule), &rule); err != nil {
 			return export, fmt.Errorf("read the beta IPs of config %s: %w", key, err)
 		}
-		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, Release: string(configs.Beta),
+		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(configs.Beta),
 			BetaIPs: configs.SplitList(rule.Expr), Type: main.Type, AppName: beta.AppName, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey})
 	}
 	history, err := readAllPages[historyEntry](ctx, n, historyPath3+"/list", query, historyPageSize)

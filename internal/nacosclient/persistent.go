@@ -10,14 +10,14 @@ import (
 
 // PersistentInstances returns the persistent instances in one cluster of a service, including
 // disabled ones.
-func (c *Client) Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+func (c *Client) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
 	s := &Service{Key: key}
 	err := c.instances(ctx, s, cluster)
 	return s.Instances, err
 }
 
 // PersistentInstances implements [SyncAPI].
-func (n nacos3) Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+func (n nacos3) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
 	s := &Service{Key: key}
 	err := n.instances(ctx, s, cluster)
 	return s.Instances, err
@@ -40,7 +40,7 @@ func (n nacos3) instances(ctx context.Context, s *Service, cluster string) error
 // LastModified returns the server's timestamp of the last registration or deregistration of a
 // persistent instance at an address, in any service, or 0 if the address has none. It needs Nacos
 // 2.2 or later, and reflects a change sooner than lists do.
-func (c *Client) Recorded(ctx context.Context, addr naming.Addr) (int64, error) {
+func (c *Client) LastModified(ctx context.Context, addr naming.Addr) (int64, error) {
 	var resp struct {
 		Data struct{ LastUpdatedTime int64 }
 	}
@@ -49,7 +49,7 @@ func (c *Client) Recorded(ctx context.Context, addr naming.Addr) (int64, error) 
 }
 
 // LastModified implements [SyncAPI].
-func (n nacos3) Recorded(ctx context.Context, addr naming.Addr) (int64, error) {
+func (n nacos3) LastModified(ctx context.Context, addr naming.Addr) (int64, error) {
 	var resp struct{ LastUpdatedTime int64 }
 	err := n.getJSON(ctx, "/v3/admin/ns/client", clientIDParams(addr), &resp)
 	return resp.LastUpdatedTime, ignoreNotFound(err)

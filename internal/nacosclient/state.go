@@ -23,18 +23,18 @@ func (c *Client) State(ctx context.Context) (State, error) {
 		Bridge         string
 	}
 	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
-	if statusErr, ok := errors.AsType[*Refusal](err); ok && (statusErr.Status == http.StatusGone || statusErr.Status == http.StatusNotFound) {
+	if statusErr, ok := errors.AsType[*StatusError](err); ok && (statusErr.Status == http.StatusGone || statusErr.Status == http.StatusNotFound) {
 		err = nacos3{c}.getJSON(ctx, statePath3, nil, &resp)
 	}
 	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge}, err
 }
 
 // Totals counts a server's data across all namespaces.
-type Tally struct{ Services, Instances, Configurations int }
+type Totals struct{ Services, Instances, Configurations int }
 
 // Totals counts the data of a Nacos server. With authentication enabled, it requires an
 // administrator.
-func (c *Client) Tally(ctx context.Context) (t Tally, err error) {
+func (c *Client) Totals(ctx context.Context) (t Totals, err error) {
 	api, err := c.detectAPI(ctx)
 	if err != nil {
 		return t, err

@@ -17,24 +17,24 @@ import (
 
 // SyncAPI is the API needed to keep a server in sync with another. [Client] implements it for
 // Nactor and for Nacos 1.4 to 2.5; [Client.SyncAPI3] returns it for Nacos 3.
-type Live interface {
+type SyncAPI interface {
 	Keys(context.Context) ([]naming.Key, error)
-	Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error)
+	Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error)
 	Config(context.Context, configs.Key) (config *backup.Config, modified int64, err error)
 	PutConfig(ctx context.Context, x *backup.Config, sum string) error
 	RemoveConfig(context.Context, configs.Name) error
-	RemovedConfig(context.Context, configs.Key) (bool, error)
-	Releases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, complete bool, err error)
+	WasDeleted(context.Context, configs.Key) (bool, error)
+	GrayReleases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, complete bool, err error)
 	CreateNamespace(context.Context, naming.Namespace) error
 
-	Persistent(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
-	Recorded(context.Context, naming.Addr) (int64, error)
+	PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
+	LastModified(context.Context, naming.Addr) (int64, error)
 }
 
 // Checksums returns the checksums of the configs in the created namespaces, which it also returns,
 // and in the used ones. Clients may use a namespace without creating it, and no server lists those.
 // It takes one request per namespace and hundred configs.
-func (c *Client) Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
+func (c *Client) Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
 	var list struct {
 		Data []struct {
 			Namespace, NamespaceShowName string
@@ -116,10 +116,10 @@ func (c *Client) PutConfig(ctx context.Context, x *backup.Config, sum string) er
 // withPublishHeaders returns a client that sends the headers of a publish request.
 func (c *Client) withPublishHeaders(x *backup.Config, sum string) *Client {
 	if sum != "" {
-		c = c.With("casMd5", sum)
+		c = c.WithHeader("casMd5", sum)
 	}
 	if len(x.BetaIPs) > 0 {
-		c = c.With("betaIps", strings.Join(x.BetaIPs, ","))
+		c = c.WithHeader("betaIps", strings.Join(x.BetaIPs, ","))
 	}
 	return c
 }
@@ -152,7 +152,7 @@ func (c *Client) RemoveConfig(ctx context.Context, name configs.Name) error {
 	}
 	query.Set("tag", tag)
 	err := remove()
-	if _, rejected := errors.AsType[*Refusal](err); rejected {
+	if _, rejected := errors.AsType[*StatusError](err); rejected {
 		query.Set("tag", tagPrefix+tag) // since 2.5, this endpoint alone expects the gray name
 		err = remove()
 	}
@@ -160,7 +160,7 @@ func (c *Client) RemoveConfig(ctx context.Context, name configs.Name) error {
 }
 
 // WasDeleted reports whether the latest history entry of a config is a deletion.
-func (c *Client) RemovedConfig(ctx context.Context, k configs.Key) (bool, error) {
+func (c *Client) WasDeleted(ctx context.Context, k configs.Key) (bool, error) {
 	query := nameOf(k).query("search", "accurate")
 	query.Set("pageNo", "1")
 	query.Set("pageSize", "1")

@@ -15,7 +15,7 @@ import (
 
 // SyncAPI3 returns the [SyncAPI] for Nacos 3. It requires an administrator unless the server's
 // admin API is open to everyone.
-func (c *Client) Live3() Live { return nacos3{c} }
+func (c *Client) SyncAPI3() SyncAPI { return nacos3{c} }
 
 // Keys implements [SyncAPI]. It covers only explicitly created namespaces: finding the others would
 // take one request per client of the server.
@@ -29,7 +29,7 @@ func (n nacos3) Keys(ctx context.Context) ([]naming.Key, error) {
 }
 
 // Checksums implements [SyncAPI].
-func (n nacos3) Sums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
+func (n nacos3) Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
 	list, err := n.namespaces(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -92,7 +92,7 @@ func (n nacos3) RemoveConfig(ctx context.Context, name configs.Name) error {
 }
 
 // WasDeleted implements [SyncAPI].
-func (n nacos3) RemovedConfig(ctx context.Context, k configs.Key) (bool, error) {
+func (n nacos3) WasDeleted(ctx context.Context, k configs.Key) (bool, error) {
 	query := keyParams3(k.Namespace, k.Group, "dataId", k.DataID)
 	query.Set("pageNo", "1")
 	query.Set("pageSize", "1")

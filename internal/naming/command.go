@@ -33,7 +33,7 @@ type Beat struct {
 type Update struct {
 	Addr
 	Ephemeral bool
-	Overlay   Overlay
+	Override  Override
 }
 
 // Patch changes some fields of an instance's override (PATCH /instance); nil fields are left
@@ -99,14 +99,14 @@ type Env struct {
 	Rules *Rules
 	// Version is the command's version, assigned by the node that received it. If it is zero, the
 	// step calls NewVersion when it needs one.
-	Version Version
-	Draw    func() Version
+	Version    Version
+	NewVersion func() Version
 	// ProcessAlive reports whether a process that holds client connections is in the cluster. If it
 	// is nil, all processes count as alive.
-	Present func(process string) bool
+	ProcessAlive func(process string) bool
 	// LastUnreachable is when a cluster member was last seen to be unreachable, or 0 if never.
 	// Instances that seem to be gone may still be alive on that member.
-	Away Instant
+	LastUnreachable Instant
 	// DoubleWrite allows inspecting and repairing the data model that is not serving.
 	DoubleWrite bool
 	// Events is an optional buffer for the events of the step.
@@ -115,29 +115,29 @@ type Env struct {
 
 // StepVersion returns the version for whatever the step registers or removes, assigning one on
 // first use.
-func (e *Env) Next() Version {
-	if e.Version == (Version{}) && e.Draw != nil {
-		e.Version = e.Draw()
+func (e *Env) StepVersion() Version {
+	if e.Version == (Version{}) && e.NewVersion != nil {
+		e.Version = e.NewVersion()
 	}
 	return e.Version
 }
 
 // NewHealthTime returns the timestamp for a health change: a cluster time later than any that the
 // owner has seen.
-func (e *Env) Date() uint64 {
-	if e.Draw != nil {
-		return e.Draw().Time
+func (e *Env) NewHealthTime() uint64 {
+	if e.NewVersion != nil {
+		return e.NewVersion().Time
 	}
 	return e.Version.Time
 }
 
 // Result is the response to a command.
 type Result struct {
-	Known    bool          // Beat: the instance is registered, possibly by this beat
-	Interval time.Duration // Beat: the instance's own heartbeat interval; 0 means the responding node's switch
-	Updated  []*Instance   // EditMetadata: the affected instances
-	Shown    *View         // Inspect: the service in the requested data model
-	Unstored bool          // forwarded commands: nothing was persisted
+	Known      bool          // Beat: the instance is registered, possibly by this beat
+	Interval   time.Duration // Beat: the instance's own heartbeat interval; 0 means the responding node's switch
+	Updated    []*Instance   // EditMetadata: the affected instances
+	View       *View         // Inspect: the service in the requested data model
+	MemoryOnly bool          // forwarded commands: nothing was persisted
 }
 
 // Effects is the outcome of a step: the response, the records to persist, and the events in order.
@@ -188,9 +188,9 @@ func (e Event) Registration() (Registration, bool) {
 	case in == nil, !in.Ephemeral && e.Kind != HealthChanged:
 		return Registration{}, false
 	case e.Kind == InstanceDeregistered:
-		return Registration{Addr: in.Addr(), Ephemeral: true, Version: e.Version, Judged: e.Version.Time, Health: Expired}, true
+		return Registration{Addr: in.Addr(), Ephemeral: true, Version: e.Version, HealthTime: e.Version.Time, Health: Expired}, true
 	case e.Kind == InstanceExpired:
-		return Registration{Addr: in.Addr(), Ephemeral: true, Version: in.Version, Judged: e.Version.Time, Health: Expired}, true
+		return Registration{Addr: in.Addr(), Ephemeral: true, Version: in.Version, HealthTime: e.Version.Time, Health: Expired}, true
 	}
 	return in.Registration(), true
 }

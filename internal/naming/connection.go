@@ -26,24 +26,24 @@ const (
 
 // CheckAlive records a heartbeat on clock if the connection's process is alive. It reports whether
 // the grace period has run out, and when to check again.
-func (c *Client) Judge(clock *BeatClock, env Env) (gone bool, next Instant) {
-	if env.Present == nil || env.Present(c.Node) {
-		clock.Hear(env.Now)
+func (c *Client) CheckAlive(clock *BeatClock, env Env) (gone bool, next Instant) {
+	if env.ProcessAlive == nil || env.ProcessAlive(c.Node) {
+		clock.RecordBeat(env.Now)
 	}
-	if clock.Last().Add(ConnectionGrace) <= env.Now {
+	if clock.TimeoutStart().Add(ConnectionGrace) <= env.Now {
 		return true, env.Now.Add(ConnectionCheck)
 	}
-	return false, c.Look(env.Now, clock.Last())
+	return false, c.NextCheck(env.Now, clock.TimeoutStart())
 }
 
 // NextCheck returns when to check an instance whose process was last seen alive at last.
-func (c *Client) Look(now, last Instant) Instant {
+func (c *Client) NextCheck(now, last Instant) Instant {
 	return min(now.Add(ConnectionCheck), last.Add(ConnectionGrace))
 }
 
 // Matches reports whether a request for connection id applies to an instance of c. An empty id
 // matches any client.
-func (c *Client) Is(id string) bool { return id == "" || c != nil && c.ID == id }
+func (c *Client) Matches(id string) bool { return id == "" || c != nil && c.ID == id }
 
 // Same reports whether both are the same connection, or both are nil.
 func (c *Client) Same(o *Client) bool {
@@ -55,11 +55,11 @@ const mirrorPrefix = "bridge_"
 
 // MirrorClient returns the client under which the bridge in the given process registers the
 // instances that it mirrors from another registry.
-func StandIn(process string) *Client { return &Client{ID: mirrorPrefix + process, Node: process} }
+func MirrorClient(process string) *Client { return &Client{ID: mirrorPrefix + process, Node: process} }
 
 // IsMirror reports whether c belongs to mirrored instances. A mirrored instance is listed only
 // while its address has no local registration, and takes over as soon as that registration ends.
-func (c *Client) StandsIn() bool { return c != nil && strings.HasPrefix(c.ID, mirrorPrefix) }
+func (c *Client) IsMirror() bool { return c != nil && strings.HasPrefix(c.ID, mirrorPrefix) }
 
 // Connections is how a server with long-lived client connections reports them to the registry.
 type Connections interface {
@@ -94,5 +94,5 @@ type Connection interface {
 	Close()
 	// Detach is Close for a client that was asked to reconnect. Its instances stay for
 	// [ConnectionGrace], or until it registers them over the new connection.
-	Leave()
+	Detach()
 }

@@ -6,15 +6,15 @@ import (
 )
 
 // DataModel is one of the two ways in which Nacos represents a service.
-type Structure uint8
+type DataModel uint8
 
 // The data models of Nacos 1.x and 2.0.
 const (
-	V1 Structure = 1
-	V2 Structure = 2
+	V1 DataModel = 1
+	V2 DataModel = 2
 )
 
-func (s Structure) String() string {
+func (s DataModel) String() string {
 	if s == V1 {
 		return "v1"
 	}
@@ -22,13 +22,13 @@ func (s Structure) String() string {
 }
 
 // Other returns V2 for V1 and V1 for V2.
-func (s Structure) Other() Structure { return V1 + V2 - s }
+func (s DataModel) Other() DataModel { return V1 + V2 - s }
 
 // Fit returns the instances of a sorted list that the data model can represent. V1 keeps them all.
 // V2 keeps one ephemeral and one persistent instance per ip:port: the most recently registered
 // ephemeral one and the first persistent one. surplus has the addresses of the persistent instances
 // left out.
-func (s Structure) Hold(all []*Instance) (kept []*Instance, surplus []Addr) {
+func (s DataModel) Fit(all []*Instance) (kept []*Instance, surplus []Addr) {
 	conflict := false
 	for i := 1; i < len(all) && !conflict; i++ {
 		conflict = all[i].Cluster != all[i-1].Cluster && all[i].CompareHost(all[i-1]) == 0
@@ -55,28 +55,28 @@ func (s Structure) Hold(all []*Instance) (kept []*Instance, surplus []Addr) {
 
 // As converts a view to another data model; nothing else is needed for a conversion. Instances that
 // V2 cannot represent are left out, see [DataModel.Fit]. The result shares its instances with v.
-func (v *View) As(s Structure) *View {
-	if v == nil || v.Structure == s {
+func (v *View) As(s DataModel) *View {
+	if v == nil || v.DataModel == s {
 		return v
 	}
-	out := &View{Key: v.Key, Revision: v.Revision, Structure: s, Meta: v.Meta, Overlays: v.Overlays}
+	out := &View{Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides}
 	var surplus []Addr
-	out.Instances, surplus = s.Hold(v.Instances)
+	out.Instances, surplus = s.Fit(v.Instances)
 	out.Surplus = append(slices.Clip(v.Surplus), surplus...)
 	return out
 }
 
 // Layout says which data models a node maintains.
 type Layout struct {
-	Serves      Structure // executes commands and serves reads; 0 means V2
+	Serves      DataModel // executes commands and serves reads; 0 means V2
 	DoubleWrite bool      // the other data model is available too, and can be inspected
 }
 
 // Has reports whether a data model is available.
-func (l Layout) Keeps(s Structure) bool { return l.DoubleWrite || l.Serving() == s }
+func (l Layout) Has(s DataModel) bool { return l.DoubleWrite || l.Serving() == s }
 
 // Serving returns the data model that serves reads and writes.
-func (l Layout) Serving() Structure {
+func (l Layout) Serving() DataModel {
 	if l.Serves == V1 {
 		return V1
 	}
@@ -87,25 +87,25 @@ func (l Layout) Serving() Structure {
 // For the serving model this is the same as the plain command. A change to the other model is
 // neither persisted nor visible to clients, and lasts for some seconds or until the service
 // changes. It fails with [KindInvalid] if the data model is not available.
-type InStructure struct {
-	Structure Structure
+type InDataModel struct {
+	DataModel DataModel
 	Command   Command
 }
 
 // Inspect reads a service in a specific data model, without changing it. Result.View is nil if the
 // model does not have the service.
-type Show struct{ Structure Structure }
+type Inspect struct{ DataModel DataModel }
 
-func (InStructure) isCommand() {}
-func (Show) isCommand()        {}
+func (InDataModel) isCommand() {}
+func (Inspect) isCommand()     {}
 
 // DataModelReader reads a specific data model, whichever is serving. Its methods fail with
 // [KindUnavailable] if a remote node does not respond before ctx ends.
-type Structures interface {
+type DataModelReader interface {
 	// ViewIn returns a service in a data model, or nil if the model does not have it or is not
 	// available.
-	ViewIn(ctx context.Context, key Key, s Structure) (*View, error)
+	ViewIn(ctx context.Context, key Key, s DataModel) (*View, error)
 	// ServicesIn returns the sorted services that a data model has in a namespace, or in all
 	// namespaces if it is "".
-	ServicesIn(ctx context.Context, namespace string, s Structure) ([]Key, error)
+	ServicesIn(ctx context.Context, namespace string, s DataModel) ([]Key, error)
 }

@@ -41,7 +41,7 @@ func TestFit(t *testing.T) {
 			return strings.Join(out, " ")
 		}
 		before := slices.Clone(all)
-		kept, addrs := V2.Hold(all)
+		kept, addrs := V2.Fit(all)
 		var surplus []string
 		for _, a := range addrs {
 			surplus = append(surplus, a.IP+a.Cluster)
@@ -49,7 +49,7 @@ func TestFit(t *testing.T) {
 		if format(kept) != tt.kept || strings.Join(surplus, " ") != tt.surplus {
 			t.Errorf("%s: 2.0 holds %q without %q, want %q without %q", tt.name, format(kept), surplus, tt.kept, tt.surplus)
 		}
-		if kept, surplus := V1.Hold(all); format(kept) != tt.all || surplus != nil {
+		if kept, surplus := V1.Fit(all); format(kept) != tt.all || surplus != nil {
 			t.Errorf("%s: 1.x holds %q without %v", tt.name, format(kept), surplus)
 		}
 		if !slices.Equal(all, before) {

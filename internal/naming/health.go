@@ -24,7 +24,7 @@ type BeatClock struct {
 }
 
 // RecordBeat records a heartbeat or a registration. One that arrives out of order is ignored.
-func (c *BeatClock) Hear(at Instant) {
+func (c *BeatClock) RecordBeat(at Instant) {
 	for {
 		last := c.lastBeat.Load()
 		if last >= int64(at) || c.lastBeat.CompareAndSwap(last, int64(at)) {
@@ -34,17 +34,17 @@ func (c *BeatClock) Hear(at Instant) {
 }
 
 // ResetTimeout gives the instance a full timeout from now.
-func (c *BeatClock) Grant(now Instant) { c.reset.Store(int64(now)) }
+func (c *BeatClock) ResetTimeout(now Instant) { c.reset.Store(int64(now)) }
 
 // LastBeat returns the time of the last heartbeat that this owner received, or 0 if there was none.
-func (c *BeatClock) Heard() Instant { return Instant(c.lastBeat.Load()) }
+func (c *BeatClock) LastBeat() Instant { return Instant(c.lastBeat.Load()) }
 
 // TimeoutStart returns the later of the last heartbeat and the last reset.
-func (c *BeatClock) Last() Instant { return Instant(max(c.lastBeat.Load(), c.reset.Load())) }
+func (c *BeatClock) TimeoutStart() Instant { return Instant(max(c.lastBeat.Load(), c.reset.Load())) }
 
 // Merge advances c with the times of another clock of the same instance.
-func (c *BeatClock) Join(o *BeatClock) {
-	c.Hear(o.Heard())
+func (c *BeatClock) Merge(o *BeatClock) {
+	c.RecordBeat(o.LastBeat())
 	c.reset.Store(max(c.reset.Load(), o.reset.Load()))
 }
 
@@ -112,12 +112,12 @@ func beatSetting(md Metadata, key string, def, minimum time.Duration) time.Durat
 
 // Rules are the settings that govern a service, derived from switches and properties. Immutable.
 type Rules struct {
-	HealthCheck  bool          // if false, missed heartbeats have no effect
-	Since        Instant       // no timeout starts earlier: another node received the heartbeats until then
-	Expire       bool          // if false, unhealthy instances are kept (nacos.naming.expireInstance)
-	EmptyService time.Duration // how long an empty service without metadata is kept
-	Remember     time.Duration // how long the override of a removed instance is kept
-	MaxInstances int           // per service, or 0 for no limit; existing instances are never evicted
+	HealthCheck     bool          // if false, missed heartbeats have no effect
+	CheckSince      Instant       // no timeout starts earlier: another node received the heartbeats until then
+	Expire          bool          // if false, unhealthy instances are kept (nacos.naming.expireInstance)
+	EmptyServiceTTL time.Duration // how long an empty service without metadata is kept
+	OverrideTTL     time.Duration // how long the override of a removed instance is kept
+	MaxInstances    int           // per service, or 0 for no limit; existing instances are never evicted
 }
 
 // Admit returns a [KindRejected] error if a service with n instances has no room for another.
@@ -131,9 +131,9 @@ func (r *Rules) Admit(key Key, n int) error {
 // DefaultRules returns Nacos's defaults.
 func DefaultRules() Rules {
 	return Rules{
-		HealthCheck:  true,
-		Expire:       true,
-		EmptyService: 60 * time.Second,
-		Remember:     60 * time.Second,
+		HealthCheck:     true,
+		Expire:          true,
+		EmptyServiceTTL: 60 * time.Second,
+		OverrideTTL:     60 * time.Second,
 	}
 }

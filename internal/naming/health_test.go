@@ -17,11 +17,11 @@ func TestRecordBeat(t *testing.T) {
 		{"out of order", 100, 90, 80, 100, 90},
 	} {
 		var c BeatClock
-		c.Grant(tt.reset)
-		c.Hear(tt.lastBeat)
-		c.Hear(tt.at)
-		if c.Last() != tt.wantLast || c.Heard() != tt.want {
-			t.Errorf("%s: timeout start %v, last beat %v, want %v and %v", tt.name, c.Last(), c.Heard(), tt.wantLast, tt.want)
+		c.ResetTimeout(tt.reset)
+		c.RecordBeat(tt.lastBeat)
+		c.RecordBeat(tt.at)
+		if c.TimeoutStart() != tt.wantLast || c.LastBeat() != tt.want {
+			t.Errorf("%s: timeout start %v, last beat %v, want %v and %v", tt.name, c.TimeoutStart(), c.LastBeat(), tt.wantLast, tt.want)
 		}
 	}
 }
@@ -34,8 +34,8 @@ func TestConcurrentHeartbeats(t *testing.T) {
 	for first := range Instant(2) {
 		wg.Go(func() {
 			for at := first; at < 2_000_000; at += 2 {
-				if c.Hear(at); c.Heard() < at {
-					t.Errorf("recorded %d, but the last beat is %d", at, c.Heard())
+				if c.RecordBeat(at); c.LastBeat() < at {
+					t.Errorf("recorded %d, but the last beat is %d", at, c.LastBeat())
 					return
 				}
 			}

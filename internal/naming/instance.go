@@ -40,8 +40,8 @@ type Instance struct {
 	// Version is the version of an ephemeral instance's registration. HealthTime is the cluster
 	// time at which the owner last set the health of the instance, ephemeral or not. Clients see
 	// neither.
-	Version Version
-	Judged  uint64
+	Version    Version
+	HealthTime uint64
 }
 
 // Addr returns the instance's address.
@@ -58,14 +58,14 @@ func (i *Instance) Base() *Instance {
 // Override is an operator's change to one instance (PUT and PATCH /instance, metadata/batch). Like
 // Nacos 2.0's InstanceMetadata, it leaves the registration untouched and survives a
 // re-registration. Immutable.
-type Overlay struct {
+type Override struct {
 	Weight   float64
 	Enabled  bool
 	Metadata Metadata
 }
 
 // Apply returns a copy of base with o applied, or base itself if o is nil.
-func (o *Overlay) Cover(base *Instance) *Instance {
+func (o *Override) Apply(base *Instance) *Instance {
 	if o == nil {
 		return base
 	}

@@ -101,10 +101,10 @@ func TestBeatSettings(t *testing.T) {
 
 func TestOverrideApply(t *testing.T) {
 	base := &Instance{IP: "1.1.1.1", Weight: 1, Enabled: true, Healthy: true, Metadata: MetadataOf(map[string]string{"a": "1", "b": "1"})}
-	if got := (*Overlay)(nil).Cover(base); got != base || got.Base() != base {
+	if got := (*Override)(nil).Apply(base); got != base || got.Base() != base {
 		t.Errorf("without an override: %+v", got)
 	}
-	got := (&Overlay{Weight: 2, Metadata: MetadataOf(map[string]string{"b": "2"})}).Cover(base)
+	got := (&Override{Weight: 2, Metadata: MetadataOf(map[string]string{"b": "2"})}).Apply(base)
 	if got.Weight != 2 || got.Enabled || !got.Healthy || !got.Metadata.Equal(MetadataOf(map[string]string{"a": "1", "b": "2"})) || got.Base() != base {
 		t.Errorf("with an override: %+v", got)
 	}

@@ -9,7 +9,7 @@ import (
 // strings without escapes. With encoding/json, parsing takes a tenth of a registration's time. It
 // returns false for any other input, valid or not. The pairs share memory with s.
 func plainObject(s string) ([]Pair, bool) {
-	rest, ok := After(s, '{')
+	rest, ok := ConsumeByte(s, '{')
 	if !ok || !utf8.ValidString(s) {
 		return nil, false
 	}
@@ -19,19 +19,19 @@ func plainObject(s string) ([]Pair, bool) {
 		if p.Key, rest, ok = PlainString(rest); !ok {
 			return nil, false
 		}
-		if rest, ok = After(rest, ':'); !ok {
+		if rest, ok = ConsumeByte(rest, ':'); !ok {
 			return nil, false
 		}
 		if p.Value, rest, ok = PlainString(rest); !ok {
 			return nil, false
 		}
 		pairs = append(pairs, p)
-		if next, more := After(rest, ','); more {
+		if next, more := ConsumeByte(rest, ','); more {
 			rest = next
 			continue
 		}
-		rest, ok = After(rest, '}')
-		return pairs, ok && SkipBlanks(rest) == ""
+		rest, ok = ConsumeByte(rest, '}')
+		return pairs, ok && SkipSpace(rest) == ""
 	}
 }
 
@@ -40,7 +40,7 @@ type text interface{ string | []byte }
 
 // PlainString scans a JSON string without escapes, and returns its value and the remaining input.
 func PlainString[T text](s T) (value, rest T, ok bool) {
-	if s, ok = After(s, '"'); !ok {
+	if s, ok = ConsumeByte(s, '"'); !ok {
 		return value, rest, false
 	}
 	for i := range len(s) {
@@ -56,15 +56,15 @@ func PlainString[T text](s T) (value, rest T, ok bool) {
 
 // ConsumeByte skips white space and the byte want, and returns the remaining input. It returns
 // false if another byte comes next.
-func After[T text](s T, want byte) (rest T, ok bool) {
-	if s = SkipBlanks(s); len(s) == 0 || s[0] != want {
+func ConsumeByte[T text](s T, want byte) (rest T, ok bool) {
+	if s = SkipSpace(s); len(s) == 0 || s[0] != want {
 		return rest, false
 	}
 	return s[1:], true
 }
 
 // SkipSpace returns s without leading JSON white space.
-func SkipBlanks[T text](s T) T {
+func SkipSpace[T text](s T) T {
 	for len(s) > 0 && (s[0] == ' ' || s[0] == '\t' || s[0] == '\n' || s[0] == '\r') {
 		s = s[1:]
 	}

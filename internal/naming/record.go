@@ -10,19 +10,19 @@ type Record struct {
 	Addr   Addr // of an instance or override
 	Delete bool
 
-	Service  *ServiceMeta // RecordService
-	Instance *Instance    // RecordInstance: a persistent instance as registered, with its health
-	Overlay  *Overlay     // RecordOverride
-	Revision *Revision    // RecordRevision, which is the last record of its batch
-	Basis    *Basis       // RecordRevision, when writing: the batch applies only if this holds
+	Service      *ServiceMeta  // RecordService
+	Instance     *Instance     // RecordInstance: a persistent instance as registered, with its health
+	Override     *Override     // RecordOverride
+	Revision     *Revision     // RecordRevision, which is the last record of its batch
+	Precondition *Precondition // RecordRevision, when writing: the batch applies only if this holds
 }
 
 // Precondition is the stored state that a batch of records was computed from.
-type Basis struct {
+type Precondition struct {
 	Revision Version
 	// ReadSet has the addresses that the commands touched. Nodes of the previous release write
 	// without changing the revision, so the records at these addresses are compared too.
-	Read []Addr
+	ReadSet []Addr
 }
 
 // RecordKind is the type of a [Record].
@@ -31,7 +31,7 @@ type RecordKind uint8
 const (
 	RecordService RecordKind = iota + 1
 	RecordInstance
-	RecordOverlay
+	RecordOverride
 	RecordRevision
 )
 
@@ -40,19 +40,19 @@ type Saved struct {
 	Key       Key
 	Meta      *ServiceMeta
 	Instances []*Instance // as registered
-	Overlays  map[Addr]*Overlay
+	Overrides map[Addr]*Override
 }
 
 // View returns the view of a service that has only its durable state.
-func (s Saved) View(model Structure) *View {
-	v := &View{Key: s.Key, Structure: model, Meta: s.Meta, Instances: make([]*Instance, 0, len(s.Instances))}
-	if len(s.Overlays) > 0 {
-		v.Overlays = s.Overlays
+func (s Saved) View(model DataModel) *View {
+	v := &View{Key: s.Key, DataModel: model, Meta: s.Meta, Instances: make([]*Instance, 0, len(s.Instances))}
+	if len(s.Overrides) > 0 {
+		v.Overrides = s.Overrides
 	}
 	for _, in := range s.Instances {
-		v.Instances = append(v.Instances, s.Overlays[in.Addr()].Cover(in))
+		v.Instances = append(v.Instances, s.Overrides[in.Addr()].Apply(in))
 	}
 	slices.SortFunc(v.Instances, (*Instance).Compare)
-	v.Instances, v.Surplus = model.Hold(v.Instances)
+	v.Instances, v.Surplus = model.Fit(v.Instances)
 	return v
 }

@@ -68,7 +68,7 @@ type Subscription struct {
 }
 
 // SubscriberFinder looks up subscribers, like Nacos's SubscribeManager.
-type Audience interface {
+type SubscriberFinder interface {
 	// SubscribersLike returns the subscriptions to services whose key matches like (see
 	// [Key.Like]), which need not exist. It queries all nodes that respond if clusterWide is set,
 	// and only this node otherwise. The result is unordered and may contain duplicates.

@@ -60,7 +60,7 @@ func (r *Revision) Receipt(command Version) (Receipt, bool) {
 }
 
 // MayHaveDropped reports whether a command is old enough for its receipt to have been dropped.
-func (r *Revision) Forgot(command Version) bool { return r != nil && command.Time <= r.Floor }
+func (r *Revision) MayHaveDropped(command Version) bool { return r != nil && command.Time <= r.Floor }
 
 // Next returns the revision that follows r after a write to a service, with more receipts.
 func (r *Revision) Next(key Key, id Version, added []Receipt) *Revision {

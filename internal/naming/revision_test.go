@@ -17,14 +17,14 @@ func TestReceipts(t *testing.T) {
 		r = r.Next(key, at(commands), []naming.Receipt{{Command: at(i ^ 1), OK: true}}) // slightly out of order
 	}
 	for i := range time.Duration(commands) {
-		if _, found := r.Receipt(at(i)); found == r.Forgot(at(i)) {
-			t.Fatalf("command %d: receipt %v, dropped %v", i, found, r.Forgot(at(i)))
+		if _, found := r.Receipt(at(i)); found == r.MayHaveDropped(at(i)) {
+			t.Fatalf("command %d: receipt %v, dropped %v", i, found, r.MayHaveDropped(at(i)))
 		}
 	}
-	if n := len(r.Receipts); n == 0 || n > commands/4 || r.Forgot(at(commands)) {
+	if n := len(r.Receipts); n == 0 || n > commands/4 || r.MayHaveDropped(at(commands)) {
 		t.Errorf("%d receipts, floor %d", n, r.Floor)
 	}
-	if r = r.Next(key, at(time.Minute), nil); len(r.Receipts) > 0 || !r.Forgot(at(commands-1)) {
+	if r = r.Next(key, at(time.Minute), nil); len(r.Receipts) > 0 || !r.MayHaveDropped(at(commands-1)) {
 		t.Errorf("a minute later: %d receipts, floor %d", len(r.Receipts), r.Floor)
 	}
 }

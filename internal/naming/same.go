@@ -15,7 +15,7 @@ func (i *Instance) sameFields(o *Instance) bool {
 }
 
 // Same reports whether two overrides are equal. Either may be nil.
-func (o *Overlay) Same(p *Overlay) bool {
+func (o *Override) Same(p *Override) bool {
 	if o == nil || p == nil {
 		return o == p
 	}

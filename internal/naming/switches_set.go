@@ -35,7 +35,7 @@ func (s *Switches) Set(entry, value string) (*Switches, error) {
 }
 
 // Masks reports whether setting entry would overwrite a field that changed between s and now.
-func (s *Switches) Hides(now *Switches, entry, value string) (bool, error) {
+func (s *Switches) Masks(now *Switches, entry, value string) (bool, error) {
 	if s == nil || s == now {
 		return false, nil
 	}

@@ -211,14 +211,14 @@ func TestMasks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := before.Hides(after, c.setting[0], c.setting[1]); got != c.want || err != nil {
+		if got, err := before.Masks(after, c.setting[0], c.setting[1]); got != c.want || err != nil {
 			t.Errorf("%v over %v: %v %v", c.setting, c.changed, got, err)
 		}
 	}
-	if _, err := DefaultSwitches().Hides(DefaultSwitches(), "healthCheckTimes", "x"); err == nil {
+	if _, err := DefaultSwitches().Masks(DefaultSwitches(), "healthCheckTimes", "x"); err == nil {
 		t.Error("no error for an invalid value")
 	}
-	if got, err := (*Switches)(nil).Hides(DefaultSwitches(), "check", "x"); got || err != nil {
+	if got, err := (*Switches)(nil).Masks(DefaultSwitches(), "check", "x"); got || err != nil {
 		t.Error("nil switches have no change to mask")
 	}
 }

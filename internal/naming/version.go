@@ -29,21 +29,23 @@ const (
 // greater Version wins; if the versions are equal, the later HealthTime wins.
 type Registration struct {
 	Addr
-	Ephemeral bool
-	Version   Version   // of the registration or deregistration; zero if persistent
-	Instance  *Instance // as registered; nil if removed or persistent
-	Health    Health
-	Judged    uint64  // cluster time at which Health was set
-	Ended     Instant // when the local node learned of the removal
+	Ephemeral  bool
+	Version    Version   // of the registration or deregistration; zero if persistent
+	Instance   *Instance // as registered; nil if removed or persistent
+	Health     Health
+	HealthTime uint64  // cluster time at which Health was set
+	RemovedAt  Instant // when the local node learned of the removal
 }
 
 // Deregistered reports whether the instance was removed explicitly rather than by a timeout.
-func (r Registration) Deregistered() bool { return r.Health == Expired && r.Judged == r.Version.Time }
+func (r Registration) Deregistered() bool {
+	return r.Health == Expired && r.HealthTime == r.Version.Time
+}
 
 // Registration returns the state to replicate for a listed instance. For a persistent instance that
 // is only its health; the rest is in the store.
 func (i *Instance) Registration() Registration {
-	r := Registration{Addr: i.Addr(), Ephemeral: i.Ephemeral, Version: i.Version, Judged: i.Judged}
+	r := Registration{Addr: i.Addr(), Ephemeral: i.Ephemeral, Version: i.Version, HealthTime: i.HealthTime}
 	if !i.Healthy {
 		r.Health = Unhealthy
 	}
@@ -55,6 +57,6 @@ func (i *Instance) Registration() Registration {
 
 // SameInstance reports whether two addresses identify the same ephemeral instance. In 1.x each
 // cluster of a service can have its own instance at an ip:port; in 2.0 there is one per service.
-func (s Structure) SameInstance(a, b Addr) bool {
+func (s DataModel) SameInstance(a, b Addr) bool {
 	return a.IP == b.IP && a.Port == b.Port && (s != V1 || a.Cluster == b.Cluster)
 }

@@ -6,8 +6,8 @@ import "testing"
 // except for their health.
 func TestEventRegistration(t *testing.T) {
 	addr, registered, now := Addr{"1", 80, "a"}, Version{3, 1}, Version{9, 2}
-	in := &Instance{IP: "1", Port: 80, Cluster: "a", Healthy: true, Ephemeral: true, Version: registered, Judged: 5}
-	unhealthy, edited, stored := *in, *in, Instance{IP: "1", Port: 80, Cluster: "a", Judged: 5}
+	in := &Instance{IP: "1", Port: 80, Cluster: "a", Healthy: true, Ephemeral: true, Version: registered, HealthTime: 5}
+	unhealthy, edited, stored := *in, *in, Instance{IP: "1", Port: 80, Cluster: "a", HealthTime: 5}
 	unhealthy.Healthy = false
 	edited.Weight, edited.Registered = 7, in
 	for _, tt := range []struct {

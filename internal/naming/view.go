@@ -11,11 +11,11 @@ import (
 // that a new owner needs to take the service over.
 type View struct {
 	Key       Key
-	Revision  uint64            // increases with each change visible on this node
-	Structure Structure         // 0 means V2
-	Meta      *ServiceMeta      // nil unless the service was explicitly created or updated
-	Instances []*Instance       // sorted by address
-	Overlays  map[Addr]*Overlay // including those of removed instances
+	Revision  uint64             // increases with each change visible on this node
+	DataModel DataModel          // 0 means V2
+	Meta      *ServiceMeta       // nil unless the service was explicitly created or updated
+	Instances []*Instance        // sorted by address
+	Overrides map[Addr]*Override // including those of removed instances
 
 	// Surplus lists stored persistent instances that V2 cannot represent, because V1 has the same
 	// ip:port in a second cluster. They are to be deleted from the store.
@@ -50,7 +50,7 @@ func (v *View) Rendering(n int) []byte {
 
 // CacheRendering caches a serialized form of the whole view in slot n (0 to 4), so that it is built
 // once per revision rather than once per read. Package wire assigns the slots.
-func (v *View) KeepRendering(n int, b []byte) {
+func (v *View) CacheRendering(n int, b []byte) {
 	if v.renderings.Load() == nil {
 		v.renderings.CompareAndSwap(nil, &renderings{})
 	}
@@ -58,7 +58,7 @@ func (v *View) KeepRendering(n int, b []byte) {
 }
 
 // ShareRenderings reuses the cache of another view that looks the same to readers.
-func (v *View) KeepRenderings(of *View) { v.renderings.Store(of.renderings.Load()) }
+func (v *View) ShareRenderings(of *View) { v.renderings.Store(of.renderings.Load()) }
 
 // Selection is the result of a list query.
 type Selection struct {
@@ -110,8 +110,8 @@ func (v *View) shadowed(i int) bool {
 	switch {
 	case other == nil:
 		return false
-	case in.Client.StandsIn() || other.Client.StandsIn():
-		return in.Client.StandsIn()
+	case in.Client.IsMirror() || other.Client.IsMirror():
+		return in.Client.IsMirror()
 	}
 	return other.Enabled && (other.Healthy && !in.Healthy || other.Healthy == in.Healthy && other.Ephemeral)
 }
@@ -134,7 +134,7 @@ func (v *View) twin(i int) *Instance {
 // Registered returns the instances that operators see: all except mirrored ones that have a
 // persistent twin. See [Client.IsMirror].
 func (v *View) Registered() []*Instance {
-	hidden := func(i int) bool { return v.Instances[i].Client.StandsIn() && v.twin(i) != nil }
+	hidden := func(i int) bool { return v.Instances[i].Client.IsMirror() && v.twin(i) != nil }
 	for i := range v.Instances {
 		if !hidden(i) {
 			continue
@@ -156,7 +156,7 @@ func (v *View) Protects(healthy, total int) bool {
 	threshold := float32(0)
 	if v.Meta != nil {
 		threshold = max(threshold, float32(v.Meta.ProtectThreshold))
-	} else if v.Structure != V1 {
+	} else if v.DataModel != V1 {
 		return false
 	}
 	return total > 0 && float32(healthy)/float32(total) <= threshold
@@ -208,12 +208,12 @@ func (v *View) FindClient(ip string, port int, ephemeral bool) *Instance {
 
 // BeatTarget returns the healthy instance that a heartbeat for a refers to. If it returns nil, the
 // service's owner must process the heartbeat.
-func (v *View) Beating(a Addr) *Instance {
+func (v *View) BeatTarget(a Addr) *Instance {
 	if v == nil {
 		return nil
 	}
 	for _, in := range AtHost(v.Instances, a.IP, a.Port) {
-		if in.Ephemeral && v.Structure.SameInstance(in.Addr(), a) {
+		if in.Ephemeral && v.DataModel.SameInstance(in.Addr(), a) {
 			if in.Healthy && in.Client == nil {
 				return in
 			}

@@ -78,12 +78,12 @@ func TestSelectListsAnAddressOnce(t *testing.T) {
 		{"-", "-", nil, "ephemeral"},
 		{"-", "+", nil, "persistent"},
 		{"+!", "+", nil, "persistent"},
-		{"+", "-", StandIn("bridge"), "persistent"},
-		{"+", "+!", StandIn("bridge"), ""},
+		{"+", "-", MirrorClient("bridge"), "persistent"},
+		{"+", "+!", MirrorClient("bridge"), ""},
 	} {
 		both := view("a"+tt.ephemeral+" a"+tt.persistent, nil)
 		both.Instances[0].IP, both.Instances[0].Ephemeral, both.Instances[0].Client = "1", true, tt.client
-		if all := len(both.Registered()); all == 2 == tt.client.StandsIn() {
+		if all := len(both.Registered()); all == 2 == tt.client.IsMirror() {
 			t.Errorf("%+v: operators see %d", tt, all)
 		}
 		for range 2 { // in either order
@@ -132,7 +132,7 @@ func TestViewAccessors(t *testing.T) {
 	if v.Rendering(1) != nil {
 		t.Error("the cache is not empty at first")
 	}
-	v.KeepRendering(1, []byte("[]"))
+	v.CacheRendering(1, []byte("[]"))
 	if string(v.Rendering(1)) != "[]" || v.Rendering(0) != nil {
 		t.Error("the cached rendering is lost or in the wrong slot")
 	}

@@ -38,14 +38,14 @@ type Config struct {
 	Mode Mode
 	// ClusterHint explains why a server that was started without a mode runs in cluster mode
 	// instead of standalone. It is "" if a mode was given or the server is standalone.
-	ClusterSign string
+	ClusterHint string
 	Storage     Storage
 	// Database is zero with [Embedded] storage, and has no servers when none are configured.
 	Database Database
 
-	Functions    string        // "naming" or "config" to serve only that; "" for both
-	KeepHistory  time.Duration // of config history
-	LimitConfigs bool          // enforce the capacity limits on configs
+	Functions        string        // "naming" or "config" to serve only that; "" for both
+	HistoryRetention time.Duration // of config history
+	LimitConfigs     bool          // enforce the capacity limits on configs
 
 	IP          string // advertised address: an IP address or a host name
 	BindAddress string // listen address; empty for all addresses
@@ -57,27 +57,27 @@ type Config struct {
 	ClusterKey string // secret that the nodes share; may be empty
 	GossipKey  []byte // for gossip only; if nil, derived from ClusterKey
 
-	Access         Access
-	HTTP, GRPC     TLS    // of the client ports
-	AsVersion      string // Nacos version that this node reports
-	MinAcks        int    // other replicas that must acknowledge a registration
-	ExpireInstance bool
-	EmptyService   time.Duration
-	MaxInstances   int // per service; 0 for no limit
-	PushDelay      time.Duration
-	StoreMinFree   int64         // bytes
-	DeadServer     time.Duration // after this, a dead node is removed from the store's members
-	GRPCMaxMessage int           // bytes
-	GRPCMaxClients int           // 0 for no limit
-	GRPCMaxPerIP   int           // 0 for no limit
-	CheckThisHost  bool
-	PushTrusted    []netip.Prefix
-	HTTPMaxConns   int
-	HTTPMaxPerIP   int
-	StoreSnapshot  uint64 // log entries between two snapshots of the store
+	Access            Access
+	HTTP, GRPC        TLS    // of the client ports
+	AsVersion         string // Nacos version that this node reports
+	MinAcks           int    // other replicas that must acknowledge a registration
+	ExpireInstance    bool
+	EmptyServiceTTL   time.Duration
+	MaxInstances      int // per service; 0 for no limit
+	PushDelay         time.Duration
+	StoreMinFree      int64         // bytes
+	DeadServerTimeout time.Duration // after this, a dead node is removed from the store's members
+	GRPCMaxMessage    int           // bytes
+	GRPCMaxClients    int           // 0 for no limit
+	GRPCMaxPerIP      int           // 0 for no limit
+	CheckThisHost     bool
+	PushTrusted       []netip.Prefix
+	HTTPMaxConns      int
+	HTTPMaxPerIP      int
+	SnapshotThreshold uint64 // log entries between two snapshots of the store
 
-	UpgradeFrom1X bool // if false on all nodes, a new cluster starts permanently in 2.0 mode
-	UpgradeCheck  time.Duration
+	UpgradeFrom1X        bool // if false on all nodes, a new cluster starts permanently in 2.0 mode
+	UpgradeCheckInterval time.Duration
 
 	Logging logging.Options
 

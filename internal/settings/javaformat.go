@@ -15,7 +15,7 @@ const javaBlanks = " \t\f"
 // Java, it trims unescaped trailing white space from values, which is never intended.
 func parseProperties(text string) (map[string]string, error) {
 	m := map[string]string{}
-	text = textfile.Lines(text)
+	text = textfile.NormalizeNewlines(text)
 	for text != "" {
 		var line string
 		line, text, _ = strings.Cut(text, "\n")

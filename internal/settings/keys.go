@@ -2,9 +2,9 @@ package settings
 
 // Key is a property that this version reads.
 type Key struct {
-	Name    string
-	Default string
-	About   string // Markdown, as in docs/settings.md
+	Name        string
+	Default     string
+	Description string // Markdown, as in docs/settings.md
 }
 
 // The property keys. Settings that Nacos has keep its keys. Those that Nacos takes as Java system
@@ -121,7 +121,7 @@ var keys = []Key{
 	{keyFunctions, "all", "`naming` or `config`: serve only service discovery or only configuration management. Same as `-f`."},
 	{keyRetention, "30", "Retention of the config history, in days."},
 	{keyLimits, "", "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforced with embedded storage, but not with a database, where Nacos has written limits that it never enforced."},
-	{keyAuth, "false", "true: require authentication. See the [security guide](security.md)."},
+	{keyAuth, "false", "true: require authentication. See the [security guide](authentication.md)."},
 	{keyAuthType, "nacos", "Authentication plugin. Cannot be changed."},
 	{keyTokenSecret, "", "Key that signs tokens: base64 of at least 32 bytes, the same on all nodes. `nactor secret` generates one."},
 	{keyTokenSecret20, "", "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's Java nodes."},
@@ -148,7 +148,7 @@ var keys = []Key{
 	{keyEmptyService, "60000", "Services without instances and metadata are removed after this time, in ms."},
 	{keyMaxInstances, "10000", "Maximum instances per service. Further registrations are rejected. 0: no limit."},
 	{keyPushDelay, "500", "Minimum interval between pushes of a service, in ms. Changes within it are batched."},
-	{keyAsVersion, NacosVersion, "`1.4.2`: run as a Nacos 1.4.2 node. See the [upgrade guide](upgrade.md)."},
+	{keyAsVersion, NacosVersion, "`1.4.2`: run as a Nacos 1.4.2 node. See the [upgrade guide](upgrade-1x-to-2.md)."},
 	{keyMinAcks, "1", "Other nodes that must acknowledge a registration before the client gets a response. The response is sent anyway after 3 s, or if there are fewer nodes."},
 	{keyClusterKey, "", "Shared secret that authenticates nodes to each other, at least 16 characters. Required unless all nodes are on loopback addresses."},
 	{keyEncryptKey, "", "Separate gossip encryption key, base64 of 16, 24 or 32 bytes. Empty: derived from `nactor.cluster.key`."},

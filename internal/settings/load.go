@@ -46,7 +46,7 @@ func Load(o Options) (*Config, error) {
 	c.Mode = r.mode(o)
 	platform := r.platform()
 	if c.Mode == Cluster && o.Mode != string(Cluster) && o.Storage == string(Embedded) && platform == "" {
-		if c.ClusterSign = r.clusterHint(o); c.ClusterSign == "" { // so that the first command of the Nacos 2.0 guide works
+		if c.ClusterHint = r.clusterHint(o); c.ClusterHint == "" { // so that the first command of the Nacos 2.0 guide works
 			c.Mode = Standalone
 			c.Warnings = append(c.Warnings, "-p embedded is given and no cluster is configured: this server runs standalone, as with -m standalone")
 		}
@@ -68,15 +68,15 @@ func Load(o Options) (*Config, error) {
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
 	c.AsVersion = r.version(o.AsVersion)
 	c.Functions = r.functions()
-	c.KeepHistory = time.Duration(r.int(keyRetention, 30, 1, 36_500)) * 24 * time.Hour
+	c.HistoryRetention = time.Duration(r.int(keyRetention, 30, 1, 36_500)) * 24 * time.Hour
 	c.LimitConfigs = r.bool(keyLimits, c.Storage == Embedded)
 	c.MinAcks = r.int(keyMinAcks, 1, 0, 100)
 	c.ExpireInstance = r.bool(keyExpireInstance, true)
-	c.EmptyService = r.millis(keyEmptyService, 60*time.Second)
+	c.EmptyServiceTTL = r.millis(keyEmptyService, 60*time.Second)
 	c.MaxInstances = r.int(keyMaxInstances, 10_000, 0, 1<<30)
 	c.PushDelay = r.millis(keyPushDelay, 500*time.Millisecond)
 	c.StoreMinFree = r.bytes(keyStoreMinFree, 16<<20)
-	c.DeadServer = r.millis(keyDeadServer, 10*time.Minute)
+	c.DeadServerTimeout = r.millis(keyDeadServer, 10*time.Minute)
 	c.GRPCMaxMessage = r.int(keyGRPCMaxMessage, 10<<20, 1<<10, 1<<30)
 	c.GRPCMaxClients = r.int(keyGRPCMaxClients, 50_000, 0, 1<<30)
 	c.GRPCMaxPerIP = r.int(keyGRPCMaxPerIP, 0, 0, 1<<30)
@@ -84,9 +84,9 @@ func Load(o Options) (*Config, error) {
 	c.PushTrusted = r.networks(keyPushTrusted)
 	c.HTTPMaxConns = r.int(keyHTTPMaxConns, 20_000, 1, 1<<30)
 	c.HTTPMaxPerIP = r.int(keyHTTPMaxPerIP, 5000, 1, 1<<30)
-	c.StoreSnapshot = uint64(r.int(keyStoreSnapshot, 8192, 1, 1<<30))
+	c.SnapshotThreshold = uint64(r.int(keyStoreSnapshot, 8192, 1, 1<<30))
 	c.UpgradeFrom1X = r.bool(keyUpgradeFrom1X, true)
-	if c.UpgradeCheck = r.millis(keyUpgradeCheck, 5*time.Second); c.UpgradeCheck < minUpgradeCheck {
+	if c.UpgradeCheckInterval = r.millis(keyUpgradeCheck, 5*time.Second); c.UpgradeCheckInterval < minUpgradeCheck {
 		r.problem(keyUpgradeCheck, fmt.Sprintf("is too short: use at least %d", minUpgradeCheck.Milliseconds()))
 	}
 	if r.millis(keyDoubleWrite, time.Second) != time.Second {

@@ -50,7 +50,7 @@ func TestDefaults(t *testing.T) {
 	dir := t.TempDir()
 	c := mustLoad(t, Options{Home: dir})
 	if c.Home != dir || c.Mode != Cluster || c.Storage != External || c.Port != 8848 || c.AsVersion != "2.0.3" ||
-		!c.ExpireInstance || c.EmptyService != time.Minute || c.MaxInstances != 10_000 || c.PushDelay != 500*time.Millisecond ||
+		!c.ExpireInstance || c.EmptyServiceTTL != time.Minute || c.MaxInstances != 10_000 || c.PushDelay != 500*time.Millisecond ||
 		c.StoreMinFree != 16<<20 || c.MinAcks != 1 || c.BindAddress != "" || c.Peers != nil || c.IP == "" ||
 		c.ContextPath != "/nacos" || c.Logging.Level != slog.LevelInfo || c.Logging.MaxFiles != 10 || c.Logging.MaxSizeMB != 50 {
 		t.Errorf("defaults: %+v", c)
@@ -240,12 +240,12 @@ func TestJavaNodeTokenSecret(t *testing.T) {
 	load := func(lines string) (*Config, error) {
 		return Load(Options{Home: homeWithProperties(t, "nacos.core.auth.enabled=true\n"+lines), Environ: []string{}})
 	}
-	_, err := load("nacos.core.auth.default.token.secret.key=" + auth.ShippedSecret)
+	_, err := load("nacos.core.auth.default.token.secret.key=" + auth.DefaultNacosSecret)
 	if err == nil || !strings.Contains(err.Error(), "add the new one as nacos.core.auth.plugin.nacos.token.secret.key") {
 		t.Errorf("the shipped key alone: %v", err)
 	}
-	c, err := load("nacos.core.auth.default.token.secret.key=" + auth.ShippedSecret + "\nnacos.core.auth.plugin.nacos.token.secret.key=" + own)
-	if err != nil || !slices.Equal(c.Access.Secret, auth.DecodeSecret(own)) || !slices.Equal(c.Access.JavaSecret, auth.DecodeSecret(auth.ShippedSecret)) {
+	c, err := load("nacos.core.auth.default.token.secret.key=" + auth.DefaultNacosSecret + "\nnacos.core.auth.plugin.nacos.token.secret.key=" + own)
+	if err != nil || !slices.Equal(c.Access.Secret, auth.DecodeSecret(own)) || !slices.Equal(c.Access.JavaSecret, auth.DecodeSecret(auth.DefaultNacosSecret)) {
 		t.Errorf("both keys: %v", err)
 	}
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "publicly known") {

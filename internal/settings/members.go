@@ -33,7 +33,7 @@ func parseMembers(text, name string, defaultPort int) ([]Peer, error) {
 	var peers []Peer
 	var errs []error
 	text = width.Fold.String(text) // Chinese input methods produce full-width ：and ，
-	for i, line := range strings.Split(textfile.Lines(text), "\n") {
+	for i, line := range strings.Split(textfile.NormalizeNewlines(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		for field := range strings.SplitSeq(line, ",") {
 			if field = strings.TrimSpace(field); field == "" {

@@ -12,7 +12,7 @@ import (
 
 // DefaultMode is the mode that startup.sh passes if the user gave none. As in Nacos,
 // nacos.standalone is then ignored.
-const ByDefault Mode = "default"
+const DefaultMode Mode = "default"
 
 func (r *reader) mode(o Options) Mode {
 	switch Mode(o.Mode) {
@@ -22,7 +22,7 @@ func (r *reader) mode(o Options) Mode {
 		if r.bool(keyStandalone, false) {
 			return Standalone
 		}
-	case ByDefault:
+	case DefaultMode:
 	default:
 		r.addError(&Error{Key: "-m", Value: o.Mode, Problem: "is not a mode: standalone or cluster"})
 	}

@@ -29,7 +29,7 @@ func readFile(t *testing.T, name string) string {
 func TestDocumentedKeys(t *testing.T) {
 	page := readFile(t, settingsPage)
 	for _, k := range Keys() {
-		if row := "| `" + k.Name + "` | " + k.Default + " | " + k.About + " |\n"; !strings.Contains(page, row) {
+		if row := "| `" + k.Name + "` | " + k.Default + " | " + k.Description + " |\n"; !strings.Contains(page, row) {
 			t.Errorf("docs/settings.md lacks the row %s", row)
 		}
 	}

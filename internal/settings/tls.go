@@ -9,15 +9,15 @@ import (
 
 // TLS configures the encryption of a client port.
 type TLS struct {
-	Enabled bool
-	Plain   bool // also accept plaintext connections
-	Local   bool // always accept plaintext from this machine, for probes and scripts
+	Enabled         bool
+	AllowPlain      bool // also accept plaintext connections
+	AllowLocalPlain bool // always accept plaintext from this machine, for probes and scripts
 	tlsport.Files
 }
 
 // httpTLS reads Spring's server.ssl settings, which Nacos uses.
 func (r *reader) httpTLS() TLS {
-	t := TLS{Enabled: r.bool(keySSL, false), Plain: r.bool(keySSLPlain, false), Local: true, Files: tlsport.Files{
+	t := TLS{Enabled: r.bool(keySSL, false), AllowPlain: r.bool(keySSLPlain, false), AllowLocalPlain: true, Files: tlsport.Files{
 		Cert: r.file(keySSLCert), Key: r.file(keySSLKey), KeyStore: r.file(keySSLStore), KeyStorePassword: r.string(keySSLStorePassword, ""),
 	}}
 	if t.Enabled && t.KeyStore == "" && (t.Cert == "" || t.Key == "") {
@@ -28,7 +28,7 @@ func (r *reader) httpTLS() TLS {
 
 // grpcTLS reads the settings of Nacos 2.2 and later.
 func (r *reader) grpcTLS() TLS {
-	t := TLS{Enabled: r.bool(keyTLS, false), Plain: r.bool(keyTLSPlain, true), Files: tlsport.Files{
+	t := TLS{Enabled: r.bool(keyTLS, false), AllowPlain: r.bool(keyTLSPlain, true), Files: tlsport.Files{
 		Cert: r.file(keyTLSCert), Key: r.file(keyTLSKey), NextProtos: []string{"h2"},
 	}}
 	if r.bool(keyTLSMutual, false) {

@@ -55,6 +55,6 @@ func DecodeJava(b []byte) (string, error) {
 }
 
 // NormalizeNewlines converts CRLF and CR line endings to LF.
-func Lines(text string) string { return lineEnds.Replace(text) }
+func NormalizeNewlines(text string) string { return lineEnds.Replace(text) }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")

@@ -145,7 +145,7 @@ func readPEM(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a PEM file: convert it with openssl x509 or openssl pkey, using -inform DER", name)
 	}
-	return []byte(textfile.Lines(text)), nil
+	return []byte(textfile.NormalizeNewlines(text)), nil
 }
 
 // fromKeyStore reads a Java key store, which is PKCS#12 since Java 9.

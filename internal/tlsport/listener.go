@@ -12,8 +12,8 @@ import (
 // approves.
 type Listener struct {
 	net.Listener
-	Config *tls.Config
-	Plain  func(remote net.Addr) bool // must not block
+	Config     *tls.Config
+	AllowPlain func(remote net.Addr) bool // must not block
 }
 
 // Accept implements [net.Listener]. It does not wait for the client's first byte.
@@ -29,7 +29,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 const recordTypeHandshake = 0x16
 
 // ErrPlaintext means that a client did not use TLS on a port that requires it.
-var ErrPlain = errors.New("plaintext connection to a TLS port")
+var ErrPlaintext = errors.New("plaintext connection to a TLS port")
 
 // conn detects TLS on first use. In all supported protocols the client sends first, so Write can
 // wait for that too.
@@ -51,10 +51,10 @@ func (c *conn) detect() (net.Conn, error) {
 		switch {
 		case first[0] == recordTypeHandshake:
 			inner = tls.Server(inner, c.listener.Config)
-		case !c.listener.Plain(c.RemoteAddr()):
+		case !c.listener.AllowPlain(c.RemoteAddr()):
 			// Explain the failure to HTTP/1 clients.
 			_, _ = c.Conn.Write([]byte("HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\nThis port requires TLS: use https://\n"))
-			c.err = ErrPlain
+			c.err = ErrPlaintext
 			return
 		}
 		c.inner.Store(&inner)

@@ -34,7 +34,7 @@ func echo(t *testing.T, f Files, plain bool) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &Listener{Listener: inner, Config: config, Plain: func(net.Addr) bool { return plain }}
+	l := &Listener{Listener: inner, Config: config, AllowPlain: func(net.Addr) bool { return plain }}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

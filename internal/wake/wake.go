@@ -22,13 +22,13 @@ func (s Signal) Send() {
 }
 
 // Broadcast wakes all goroutines that wait for a change. The zero value is ready to use.
-type Change struct {
+type Broadcast struct {
 	mu   sync.Mutex
 	next chan struct{} // nil if nobody is waiting
 }
 
 // Next returns a channel that is closed by the next Notify. Call it before checking the condition.
-func (c *Change) Next() <-chan struct{} {
+func (c *Broadcast) Next() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.next == nil {
@@ -38,7 +38,7 @@ func (c *Change) Next() <-chan struct{} {
 }
 
 // WaitUntil blocks until ok returns true or ctx ends. It calls ok at once and after each Notify.
-func (c *Change) Await(ctx context.Context, ok func() bool) error {
+func (c *Broadcast) WaitUntil(ctx context.Context, ok func() bool) error {
 	for {
 		next := c.Next()
 		if ok() {
@@ -53,7 +53,7 @@ func (c *Change) Await(ctx context.Context, ok func() bool) error {
 }
 
 // Notify wakes all waiters.
-func (c *Change) Tell() {
+func (c *Broadcast) Notify() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.next != nil {

@@ -22,7 +22,7 @@ func (c configStore) Capacity(scopes ...configs.Scope) (map[configs.Scope]config
 	return out, nil
 }
 
-// Scopes implements [configs.Limited].
+// Scopes implements [configs.ScopeLister].
 func (c configStore) Scopes() (scopes []configs.Scope, err error) {
 	for _, limited := range c.store.lists.Load().Capacities {
 		scopes = append(scopes, limited.Scope)

@@ -132,7 +132,7 @@ func (q session) apply(changes configs.Changes, current map[configs.Name]*config
 			return err
 		}
 	}
-	for _, p := range changes.Past {
+	for _, p := range changes.History {
 		subject := current[configs.Name{Key: p.Key}]
 		for _, w := range changes.Write {
 			if p.Op == configs.Inserted && w.Name == (configs.Name{Key: p.Key}) {
@@ -151,7 +151,7 @@ func (q session) apply(changes configs.Changes, current map[configs.Name]*config
 }
 
 // insertHistory adds a history entry.
-func (q session) insertHistory(p *configs.Past, more ...field) error {
+func (q session) insertHistory(p *configs.HistoryEntry, more ...field) error {
 	at, namespace := q.encodeTime(p.Modified), p.Namespace
 	if namespace == "" {
 		namespace = q.publicTenant

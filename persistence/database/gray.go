@@ -134,7 +134,7 @@ func (q session) insertGrayHistory(op configs.Op, c *configs.Config, at int64, b
 	if err != nil {
 		return err
 	}
-	p := configs.Past{Key: c.Key, Op: op, AppName: c.AppName, MD5: c.MD5, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Modified: at, By: by}
+	p := configs.HistoryEntry{Key: c.Key, Op: op, AppName: c.AppName, MD5: c.MD5, Content: c.Content, EncryptedDataKey: c.EncryptedDataKey, Modified: at, By: by}
 	if op != configs.Inserted {
 		p.ConfigID = c.ID
 	}

@@ -40,9 +40,9 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	s, stop := open(t, o)
 	defer stop()
 	store, a := s.Configurations(), name("a")
-	beta, blue := configs.Name{Key: a.Key, Variant: configs.Beta}, configs.Name{Key: a.Key, Variant: configs.TagRelease("blue")}
+	beta, blue := configs.Name{Key: a.Key, Variant: configs.Beta}, configs.Name{Key: a.Key, Variant: configs.TagVariant("blue")}
 	e, err := store.Entry(a.Key)
-	if err != nil || e.Main == nil || e.Beta == nil || !slices.Equal(e.Beta.IPs, []string{"10.0.0.1", "10.0.0.2"}) || len(e.Tags) != 1 || e.Tags["blue"] == nil {
+	if err != nil || e.Main == nil || e.Beta == nil || !slices.Equal(e.Beta.IPs, []string{"10.0.0.1", "10.0.0.2"}) || len(e.ByTag) != 1 || e.ByTag["blue"] == nil {
 		t.Fatalf("%+v, %v", e, err)
 	}
 	if c, err := store.Get(beta); err != nil || c.EncryptedDataKey != "key" || time.Since(time.UnixMilli(c.Modified)).Abs() > time.Hour {
@@ -52,7 +52,7 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%d releases are in the history of the configuration, %v", total, err)
 	}
 
-	for _, p := range []configs.Publish{{Name: a, Content: "two", Tags: &[]string{"label"}}, {Name: name("b"), Content: "new", Tags: &[]string{"label"}}, {Name: beta, Content: "for another", IPs: []string{"10.0.0.3"}}, {Name: configs.Name{Key: a.Key, Variant: configs.TagRelease("red")}, Content: "red"}} {
+	for _, p := range []configs.Publish{{Name: a, Content: "two", Tags: &[]string{"label"}}, {Name: name("b"), Content: "new", Tags: &[]string{"label"}}, {Name: beta, Content: "for another", IPs: []string{"10.0.0.3"}}, {Name: configs.Name{Key: a.Key, Variant: configs.TagVariant("red")}, Content: "red"}} {
 		change(t, s, p.Name, func(now *configs.Config) (configs.Changes, error) { return p.Apply(now, time.Now().UnixMilli()) })
 	}
 	change(t, s, blue, func(now *configs.Config) (configs.Changes, error) {
@@ -75,7 +75,7 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		"SELECT content FROM his_config_info WHERE op_type = 'U' AND publish_type = 'formal' AND tenant_id = 'public'":                                      "one",
 		"SELECT COUNT(*) FROM information_schema.tables WHERE table_name IN ('config_info_beta', 'config_info_tag') AND table_schema IN ('gray', 'public')": "0",
 	} {
-		if got := d.Text(t, query); got != want {
+		if got := d.QueryString(t, query); got != want {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}
@@ -99,7 +99,7 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	if c, err := s.Configurations().Get(beta); err != nil || c.Content != "newer" {
 		t.Errorf("%+v, %v", c, err)
 	}
-	if got := d.Text(t, "SELECT CONCAT(g.content, b.encrypted_data_key) FROM config_info_gray g, config_info_beta b WHERE g.gray_name = 'beta' AND g.gmt_modified >= b.gmt_modified AND g.gmt_modified < '"+latest+"'"); got != "newer" {
+	if got := d.QueryString(t, "SELECT CONCAT(g.content, b.encrypted_data_key) FROM config_info_gray g, config_info_beta b WHERE g.gray_name = 'beta' AND g.gmt_modified >= b.gmt_modified AND g.gmt_modified < '"+latest+"'"); got != "newer" {
 		t.Errorf("config_info_gray has %q", got)
 	}
 
@@ -107,7 +107,7 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	// come back.
 	d.Exec(t, "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, content, md5, op_type, publish_type, gray_name) SELECT id, data_id, group_id, tenant_id, content, md5, 'D', 'gray', gray_name FROM config_info_gray WHERE gray_name = 'beta'",
 		"DELETE FROM config_info_gray WHERE gray_name = 'beta'")
-	proctest.Eventually(t, time.Minute, "it is deleted from the legacy table", func() bool { return d.Text(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
+	proctest.Eventually(t, time.Minute, "it is deleted from the legacy table", func() bool { return d.QueryString(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
 	if c, err := s.Configurations().Get(beta); c != nil || err != nil {
 		t.Errorf("a beta release that was ended: %+v, %v", c, err)
 	}
@@ -119,10 +119,10 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	change(t, s, a, func(now *configs.Config) (configs.Changes, error) {
 		return configs.Remove(a, now, 1, configs.Author{}), nil
 	})
-	if got := d.Text(t, "SELECT COUNT(*) FROM config_info_gray WHERE data_id = 'a' AND content <> 'x'"); got != "0" {
+	if got := d.QueryString(t, "SELECT COUNT(*) FROM config_info_gray WHERE data_id = 'a' AND content <> 'x'"); got != "0" {
 		t.Errorf("%s releases of a removed configuration are left", got)
 	}
-	if mysql && d.Text(t, "SELECT data_id FROM config_info_gray") != "A" {
+	if mysql && d.QueryString(t, "SELECT data_id FROM config_info_gray") != "A" {
 		t.Error("a gray release was deleted with a config whose name differs in case")
 	}
 }
@@ -148,7 +148,7 @@ func testClock(t *testing.T, server *databasetest.Server) {
 		}
 		publish(t, s, "a", text)
 		stop()
-		if ahead := d.Text(t, "SELECT COUNT(*) FROM config_info WHERE ABS(TIMESTAMPDIFF(MINUTE, gmt_modified, NOW())) > 60"); ahead != "0" {
+		if ahead := d.QueryString(t, "SELECT COUNT(*) FROM config_info WHERE ABS(TIMESTAMPDIFF(MINUTE, gmt_modified, NOW())) > 60"); ahead != "0" {
 			t.Error("a timestamp is not by the database's clock")
 		}
 	}

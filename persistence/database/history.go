@@ -15,7 +15,7 @@ import (
 )
 
 // History implements [configs.Store].
-func (c configStore) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
+func (c configStore) History(key configs.Key, skip, limit int) (list []*configs.HistoryEntry, total int, err error) {
 	where, args := whereKey(key)
 	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
 		where := where + " AND " + q.formalFilter
@@ -47,17 +47,17 @@ func (c configStore) HistoryKeys() ([]configs.Key, error) {
 	return slices.Collect(maps.Keys(keys)), historyError(err)
 }
 
-// Past implements [configs.Store].
-func (c configStore) Past(group, dataID string, id int64) (*configs.Past, error) {
+// HistoryEntry implements [configs.Store].
+func (c configStore) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
 	return c.historyEntry("nid = ? AND data_id = ? AND group_id = ?", id, dataID, group)
 }
 
 // Previous implements [configs.Store].
-func (c configStore) Previous(group, dataID string, configID int64) (*configs.Past, error) {
+func (c configStore) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
 	return c.historyEntry("id = ? AND data_id = ? AND group_id = ? AND op_type <> 'I' ORDER BY nid DESC LIMIT 1", configID, dataID, group)
 }
 
-func (c configStore) historyEntry(where string, args ...any) (p *configs.Past, err error) {
+func (c configStore) historyEntry(where string, args ...any) (p *configs.HistoryEntry, err error) {
 	err = c.store.query(context.Background(), c.store.opt.QueryTimeout, func(q session) error {
 		list, err := q.queryHistory("content", q.formalFilter+" AND "+where, args...)
 		if len(list) > 0 {
@@ -75,13 +75,13 @@ func historyError(err error) error {
 	return naming.Unavailable("cannot read the history: %w", classify(err))
 }
 
-func (q session) queryHistory(content, where string, args ...any) (list []*configs.Past, err error) {
+func (q session) queryHistory(content, where string, args ...any) (list []*configs.HistoryEntry, err error) {
 	dataKey := "''"
 	if _, hasColumn := q.columns[column{historyTable, dataKeyColumn}]; hasColumn {
 		dataKey = dataKeyColumn
 	}
 	err = q.each(func(rows *sql.Rows) error {
-		p := &configs.Past{}
+		p := &configs.HistoryEntry{}
 		var group, tenant, app, md5, user, ip, op sql.NullString
 		var modified time.Time
 		if err := rows.Scan(&p.ID, &p.ConfigID, &p.DataID, &group, &tenant, &app, &md5, &modified, &user, &ip, &op, &p.EncryptedDataKey, &p.Content); err != nil {
@@ -96,9 +96,9 @@ func (q session) queryHistory(content, where string, args ...any) (list []*confi
 	return list, err
 }
 
-// Forget implements [configs.Store]. It deletes in batches, because a large transaction would block
+// PruneHistory implements [configs.Store]. It deletes in batches, because a large transaction would block
 // others.
-func (c configStore) Forget(ctx context.Context, before int64) error {
+func (c configStore) PruneHistory(ctx context.Context, before int64) error {
 	for {
 		var deleted int64
 		err := c.store.transact(ctx, c.store.opt.QueryTimeout, sql.LevelReadCommitted, func(q session) (err error) {

@@ -110,9 +110,9 @@ func (t *configTable) variantOf(grayName string) (v configs.Variant, known bool)
 	case t == betaTable, t == grayTable && grayName == string(configs.Beta):
 		return configs.Beta, true
 	case t == tagTable:
-		return configs.TagRelease(grayName), true
+		return configs.TagVariant(grayName), true
 	}
-	return configs.TagRelease(tag), isTag && tag != ""
+	return configs.TagVariant(tag), isTag && tag != ""
 }
 
 // grayRule is Nacos 2.5's JSON for which clients get a gray release.

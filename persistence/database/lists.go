@@ -73,7 +73,7 @@ func (s *Store) updateLists(l *lists) error {
 	}
 	data, err := json.Marshal(l)
 	if err == nil {
-		err = files.Write(s.listsFile(), data, 0o600) // it contains password hashes
+		err = files.WriteAtomic(s.listsFile(), data, 0o600) // it contains password hashes
 	}
 	if err != nil {
 		return fmt.Errorf("write the local copy of users and namespaces: %w", err)
@@ -107,7 +107,7 @@ func (l *lists) setPasswordTimes(old []auth.User) {
 func (s *Store) publishLists(l *lists) {
 	l.accounts = auth.NewAccounts(l.Accounts)
 	s.lists.Store(l)
-	s.changed.Tell()
+	s.changed.Notify()
 }
 
 func (s *Store) listsFile() string { return filepath.Join(s.opt.CopyDir, "lists.json") }

@@ -14,14 +14,14 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/naming"
 	"nactor/persistence"
-	"nactor/persistence/alone"
+	"nactor/persistence/standalone"
 )
 
 // openCopy opens the local copy of the database. A damaged copy is rebuilt, since the database has
 // all the data.
 func (s *Store) openCopy(ctx context.Context) error {
-	o := alone.Options{Dir: filepath.Join(s.opt.CopyDir, "configurations"), Logger: s.opt.Logger, Fatal: s.opt.Fatal}
-	bolt, err := alone.Open(o)
+	o := standalone.Options{Dir: filepath.Join(s.opt.CopyDir, "configurations"), Logger: s.opt.Logger, Fatal: s.opt.Fatal}
+	bolt, err := standalone.Open(o)
 	if err == nil {
 		if err = s.readLists(); err != nil {
 			err = errors.Join(err, bolt.Close())
@@ -37,7 +37,7 @@ func (s *Store) openCopy(ctx context.Context) error {
 		if err := errors.Join(os.RemoveAll(s.listsFile()), os.RemoveAll(o.Dir)); err != nil {
 			return err
 		}
-		bolt, err = alone.Open(o)
+		bolt, err = standalone.Open(o)
 	}
 	if err != nil {
 		return fmt.Errorf("open the local copy of the database: %w", err)

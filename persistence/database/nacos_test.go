@@ -61,7 +61,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	}
 	store := s.Configurations()
 	e, err := store.Entry(app.Key)
-	if err != nil || e.Beta == nil || !slices.Equal(e.Beta.IPs, []string{"10.0.0.1", "10.0.0.2"}) || e.Beta.MD5 != configs.MD5("a: beta") || e.Beta.Type != "yaml" || e.Tags["blue"] == nil {
+	if err != nil || e.Beta == nil || !slices.Equal(e.Beta.IPs, []string{"10.0.0.1", "10.0.0.2"}) || e.Beta.MD5 != configs.MD5("a: beta") || e.Beta.Type != "yaml" || e.ByTag["blue"] == nil {
 		t.Errorf("releases: %+v, %v", e, err)
 	}
 	if list, total, err := store.History(app.Key, 0, 10); err != nil || total != 2 || list[0].Op != configs.Updated || list[0].Modified != want.Modified {
@@ -74,7 +74,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	if err := store.UpdateCapacity(t.Context(), configs.Scope{Namespace: "dev"}, func(c *configs.Capacity) { *c = configs.Capacity{Quota: 7} }); err != nil {
 		t.Error(err)
 	}
-	blue := configs.Publish{Name: configs.Name{Key: app.Key, Variant: configs.TagRelease("blue")}, Content: "x", EncryptedDataKey: "key"}
+	blue := configs.Publish{Name: configs.Name{Key: app.Key, Variant: configs.TagVariant("blue")}, Content: "x", EncryptedDataKey: "key"}
 	err = store.Change(t.Context(), []configs.Name{blue.Name}, func(now []*configs.Config) (configs.Changes, error) { return blue.Apply(now[0], 1) })
 	if naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "ALTER TABLE config_info_tag ADD encrypted_data_key") {
 		t.Errorf("a key for which there is no column: %v", err)
@@ -92,7 +92,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%+v, %+v", both, only)
 	}
 	publish(t, s, "only", "changed")
-	if tenant := d.Text(t, "SELECT tenant_id FROM config_info WHERE data_id = 'only'"); tenant != "public" {
+	if tenant := d.QueryString(t, "SELECT tenant_id FROM config_info WHERE data_id = 'only'"); tenant != "public" {
 		t.Errorf("the row moved to namespace %q", tenant)
 	}
 	if err := store.Change(t.Context(), []configs.Name{name("both")}, func(now []*configs.Config) (configs.Changes, error) {
@@ -118,7 +118,7 @@ func testMySQLNames(t *testing.T, d databasetest.Database, s *database.Store) {
 	}
 	d.Exec(t, "INSERT INTO config_info (data_id, group_id, content, encrypted_data_key) VALUES ('blank ', 'DEFAULT_GROUP', '1', '')")
 	publish(t, s, "blank", "2")
-	if got := d.Text(t, "SELECT GROUP_CONCAT(content) FROM config_info WHERE data_id = 'blank'"); got != "2" || get(t, s, "blank") == nil {
+	if got := d.QueryString(t, "SELECT GROUP_CONCAT(content) FROM config_info WHERE data_id = 'blank'"); got != "2" || get(t, s, "blank") == nil {
 		t.Errorf("a name with a blank at its end: %s, %v", got, get(t, s, "blank"))
 	}
 	d.Exec(t, "ALTER TABLE config_info CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci")

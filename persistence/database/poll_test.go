@@ -99,7 +99,7 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 	if err := writer.Accounts().Change(t.Context(), auth.RemoveUser{Name: "ann"}); err != nil {
 		t.Fatal(err)
 	}
-	if left := d.Text(t, "SELECT COUNT(*) FROM roles WHERE username = 'ann'"); left != "0" {
+	if left := d.QueryString(t, "SELECT COUNT(*) FROM roles WHERE username = 'ann'"); left != "0" {
 		t.Errorf("%s roles of a removed user are left", left)
 	}
 }
@@ -110,7 +110,7 @@ func testLateEntry(t *testing.T, server *databasetest.Server) {
 	s, stop := open(t, options(t, d))
 	defer stop()
 	publish(t, s, "late", "before")
-	id := d.Text(t, "SELECT id FROM config_info")
+	id := d.QueryString(t, "SELECT id FROM config_info")
 	slow := d.Begin(t)
 	slow.Exec(t, "UPDATE config_info SET content = 'after' WHERE id = "+id, "INSERT INTO his_config_info (id, data_id, group_id, content, tenant_id, op_type) VALUES (1, 'late', 'DEFAULT_GROUP', 'before', '', 'U')")
 	other, stopOther := open(t, options(t, d))

@@ -86,13 +86,13 @@ func load(t *testing.T, name string) (tables, rows []string) {
 func contents(t *testing.T, d databasetest.Database, table string) string {
 	t.Helper()
 	info := strings.ReplaceAll("CONCAT_WS(',', JSON_VALUE(ext_info, '$.type'), JSON_VALUE(ext_info, '$.config_tags'), JSON_VALUE(ext_info, '$.c_desc'))", "'", "''")
-	columns := d.Text(t, fmt.Sprintf(`SELECT GROUP_CONCAT('COALESCE(', IF(column_name = 'ext_info', '%s', column_name), ', '''')' ORDER BY column_name SEPARATOR ', ')
+	columns := d.QueryString(t, fmt.Sprintf(`SELECT GROUP_CONCAT('COALESCE(', IF(column_name = 'ext_info', '%s', column_name), ', '''')' ORDER BY column_name SEPARATOR ', ')
 		FROM information_schema.columns WHERE table_schema = '%s' AND table_name = '%s'
 		AND column_name NOT IN ('id', 'nid', 'gmt_create', 'gmt_modified', 'src_ip', 'src_user', 'password', 'usage')`, info, d.Name, table))
 	if columns == "" {
 		return "no table"
 	}
-	return d.Text(t, fmt.Sprintf(`SELECT GROUP_CONCAT(entry ORDER BY entry SEPARATOR '\n')
+	return d.QueryString(t, fmt.Sprintf(`SELECT GROUP_CONCAT(entry ORDER BY entry SEPARATOR '\n')
 		FROM (SELECT CONVERT(CONCAT_WS(' | ', %s) USING utf8mb4) COLLATE utf8mb4_bin AS entry FROM %s) AS entries`, columns, table))
 }
 
@@ -109,8 +109,8 @@ func makeChanges(t *testing.T, s *database.Store, keys bool) {
 		{Name: configs.Name{Key: key("dev", "new-here")}, Content: "new 新", Type: &text},
 		{Name: configs.Name{Key: key("", "app.yaml"), Variant: configs.Beta}, Content: "a: beta 2", IPs: []string{"10.0.0.7"}},
 		{Name: configs.Name{Key: key("dev", "new-here"), Variant: configs.Beta}, Content: "beta of new", IPs: []string{"10.0.0.8"}},
-		{Name: configs.Name{Key: key("", "app.yaml"), Variant: configs.TagRelease("blue")}, Content: "a: blue 2"},
-		{Name: configs.Name{Key: key("", "other"), Variant: configs.TagRelease("red")}, Content: "red"},
+		{Name: configs.Name{Key: key("", "app.yaml"), Variant: configs.TagVariant("blue")}, Content: "a: blue 2"},
+		{Name: configs.Name{Key: key("", "other"), Variant: configs.TagVariant("red")}, Content: "red"},
 	}
 	if keys {
 		publications = append(publications,

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/wake"
-	"nactor/persistence/alone"
+	"nactor/persistence/standalone"
 )
 
 // Platform is a kind of database, as spring.datasource.platform names it.
@@ -73,14 +73,14 @@ type Store struct {
 	failures atomic.Int64            // see Failures
 	feed     feed
 
-	bolt       *alone.Store  // holds the local copy of the configs
-	copy       configs.Store // the config store in bolt
-	refreshing chan struct{} // semaphore held by the running refresh
+	bolt       *standalone.Store // holds the local copy of the configs
+	copy       configs.Store     // the config store in bolt
+	refreshing chan struct{}     // semaphore held by the running refresh
 
 	lists         atomic.Pointer[lists]
 	refreshWanted wake.Signal // the next round has work for Run
 
-	changed wake.Change // fires when the lists change
+	changed wake.Broadcast // fires when the lists change
 
 	syncWanted wake.Signal // a caller is waiting for sync
 

@@ -22,7 +22,7 @@ func encode(o Origin, batches ...file.Batch) []byte {
 }
 
 func TestCommandRoundTrip(t *testing.T) {
-	changes, err := records.Plan([]naming.Record{storetest.Instance(storetest.Key, 1), storetest.Service(storetest.Key, 2), {Kind: naming.RecordOverlay, Key: storetest.Key, Addr: storetest.Overlay(storetest.Key, 3).Addr, Delete: true}})
+	changes, err := records.Plan([]naming.Record{storetest.Instance(storetest.Key, 1), storetest.Service(storetest.Key, 2), {Kind: naming.RecordOverride, Key: storetest.Key, Addr: storetest.Override(storetest.Key, 3).Addr, Delete: true}})
 	if err != nil {
 		t.Fatal(err)
 	}

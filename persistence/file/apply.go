@@ -121,7 +121,7 @@ func (l *Ledger) Close() error {
 }
 
 // Subtract removes the record under key, if any, from the count and the sum. It does not delete it.
-func (l *Ledger) Forget(bucket, key []byte) {
+func (l *Ledger) Subtract(bucket, key []byte) {
 	if old := l.Tx.Bucket(bucket).Get(key); old != nil {
 		l.Count--
 		l.Sum -= Hash(bucket, key, old)
@@ -129,7 +129,7 @@ func (l *Ledger) Forget(bucket, key []byte) {
 }
 
 func (l *Ledger) Put(bucket, key, payload []byte) error {
-	l.Forget(bucket, key)
+	l.Subtract(bucket, key)
 	value := Seal(bucket, key, payload)
 	l.Count++
 	l.Sum += Hash(bucket, key, value)
@@ -137,7 +137,7 @@ func (l *Ledger) Put(bucket, key, payload []byte) error {
 }
 
 func (l *Ledger) Delete(bucket, key []byte) error {
-	l.Forget(bucket, key)
+	l.Subtract(bucket, key)
 	return l.Tx.Bucket(bucket).Delete(key)
 }
 

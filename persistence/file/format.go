@@ -17,11 +17,11 @@ var (
 	BucketMeta       = []byte("meta")
 	BucketServices   = []byte("services")
 	BucketInstances  = []byte("instances")
-	BucketOverlays   = []byte("overlays")
+	BucketOverrides  = []byte("overlays")
 	BucketSettings   = []byte("settings")
 	BucketNamespaces = []byte("namespaces")
 
-	Buckets = [][]byte{BucketServices, BucketInstances, BucketOverlays, BucketSettings, BucketNamespaces}
+	Buckets = [][]byte{BucketServices, BucketInstances, BucketOverrides, BucketSettings, BucketNamespaces}
 
 	keySchema   = []byte("schema")
 	keyStore    = []byte("store")

@@ -57,7 +57,7 @@ func (id *Identity) Write(dir string) error {
 	if old, err := os.ReadFile(path); err == nil {
 		b = WithUnknown(old, b, &Identity{})
 	}
-	err = files.Write(path, append(b, '\n'), 0o600)
+	err = files.WriteAtomic(path, append(b, '\n'), 0o600)
 	if err != nil {
 		return fmt.Errorf("write the store's identity: %w", err)
 	}

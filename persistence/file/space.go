@@ -13,7 +13,7 @@ import (
 const MinFree = 16 << 20
 
 // CheckSpace returns an error if dir has fewer than need bytes free or its database was deleted.
-func Room(dir string, free func(dir string) (int64, error), need int64) error {
+func CheckSpace(dir string, free func(dir string) (int64, error), need int64) error {
 	if _, err := os.Stat(filepath.Join(dir, DatabaseFile)); errors.Is(err, fs.ErrNotExist) {
 		// The OS keeps a deleted file until it is closed: writes would seem to succeed, and be lost
 		// on restart.

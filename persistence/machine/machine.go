@@ -116,7 +116,7 @@ func (m *Machine) openDatabase(path string) (*bbolt.DB, error) {
 }
 
 // LastOutcome returns the outcome of a node's last command.
-func (m *Machine) LastOf(node string) (o Outcome, err error) {
+func (m *Machine) LastOutcome(node string) (o Outcome, err error) {
 	err = m.View(func(tx *bbolt.Tx) (err error) { o, err = readOutcome(tx, node); return err })
 	return o, err
 }
@@ -400,7 +400,7 @@ func (m *Machine) restore(from io.Reader) error {
 	}
 	slices.SortFunc(applied.Services, naming.Key.Compare)
 	if err := m.View(func(tx *bbolt.Tx) error {
-		return records.EachWith(tx.Bucket(file.BucketSettings), []byte(records.DocumentPrefix), func(k, _ []byte) error {
+		return records.ForEachWithPrefix(tx.Bucket(file.BucketSettings), []byte(records.DocumentPrefix), func(k, _ []byte) error {
 			applied.Documents = append(applied.Documents, string(k[len(records.DocumentPrefix):]))
 			return nil
 		})
@@ -413,7 +413,7 @@ func (m *Machine) restore(from io.Reader) error {
 
 // collectKeys adds the keys of all stored services to into.
 func collectKeys(tx *bbolt.Tx, into map[naming.Key]bool) error {
-	for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverlays} {
+	for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverrides} {
 		if err := tx.Bucket(bucket).ForEach(func(k, _ []byte) error {
 			key, _, err := records.ServiceOf(bucket, k)
 			into[key] = true

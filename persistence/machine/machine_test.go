@@ -94,7 +94,7 @@ func encodeCommand(o entries.Origin, batches ...file.Batch) []byte {
 // Machines reach the same state for any sequence of commands, even if entries are duplicated,
 // replayed or batched differently, or a snapshot is restored along the way.
 func TestMachineIsDeterministic(t *testing.T) {
-	kinds := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}
+	kinds := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Override}
 	randtest.Check(t, func(rt *rapid.T) {
 		one, two, three := newMachine(t, t.TempDir()), newMachine(t, t.TempDir()), newMachine(t, t.TempDir())
 		var log []*raft.Log
@@ -251,7 +251,7 @@ func TestReadDuringRestore(t *testing.T) {
 }
 
 func FuzzRaftCommand(f *testing.F) {
-	changes, err := records.Plan([]naming.Record{storetest.Instance(storetest.Key, 1), storetest.Service(storetest.Key, 2), storetest.Overlay(storetest.Key, 3)})
+	changes, err := records.Plan([]naming.Record{storetest.Instance(storetest.Key, 1), storetest.Service(storetest.Key, 2), storetest.Override(storetest.Key, 3)})
 	if err != nil {
 		f.Fatal(err)
 	}

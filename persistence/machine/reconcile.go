@@ -84,7 +84,7 @@ func (m *Machine) ExpectShortLog() { m.allowShortLog = true }
 // Reconcile checks that database, log and snapshots are consistent, and repairs what it can. Each
 // is synced separately, so a crash may leave one behind another. It reports whether raft must
 // restore the newest snapshot.
-func (m *Machine) Settle(logs raft.LogStore, snapshots raft.SnapshotStore, peers raft.Transport) (restore bool, err error) {
+func (m *Machine) Reconcile(logs raft.LogStore, snapshots raft.SnapshotStore, peers raft.Transport) (restore bool, err error) {
 	first, err := logs.FirstIndex()
 	if err != nil {
 		return false, err

@@ -33,7 +33,7 @@ func (c *testCluster) follower() *testNode {
 // crash stops a node without notifying the others.
 func (n *testNode) crash(t testing.TB) {
 	t.Helper()
-	n.transport.Cut()
+	n.transport.Disconnect()
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestLeaderDies(t *testing.T) {
 func TestMinorityRejectsWrites(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
-		c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
+		c := newTestCluster(t, 3, func(o *Options) { o.Timeout = 2 * time.Second })
 		last := c.leader()
 		for _, n := range c.nodes {
 			if n != last {
@@ -125,7 +125,7 @@ func TestAllRestart(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		c.leader()
 		for i := range 20 {
-			storetest.MustCommit(t, c.nodes[i%3], storetest.Instance(storetest.Key, i), storetest.Overlay(storetest.Key, i))
+			storetest.MustCommit(t, c.nodes[i%3], storetest.Instance(storetest.Key, i), storetest.Override(storetest.Key, i))
 		}
 		want := storetest.ServicesOf(t, c.leader())
 		c.awaitState(want)
@@ -164,14 +164,14 @@ func TestClusterStartsOnceAQuorumHasBootstrapped(t *testing.T) {
 		if err := c.nodes[0].Bootstrap(servers); err != nil {
 			t.Fatal(err)
 		}
-		if n := c.nodes[0]; !n.HasState() || n.Begun() {
-			t.Errorf("one of three has bootstrapped: has state %v, had a leader %v", n.HasState(), n.Begun())
+		if n := c.nodes[0]; !n.HasState() || n.EverHadLeader() {
+			t.Errorf("one of three has bootstrapped: has state %v, had a leader %v", n.HasState(), n.EverHadLeader())
 		}
 		if err := c.nodes[1].Bootstrap(servers); err != nil {
 			t.Fatal(err)
 		}
 		for _, n := range c.nodes { // the third learns it from the leader
-			proctest.Eventually(t, waitTimeout, "the cluster has a leader", n.Begun)
+			proctest.Eventually(t, waitTimeout, "the cluster has a leader", n.EverHadLeader)
 		}
 	})
 }
@@ -431,7 +431,7 @@ func TestLeaderIsRemoved(t *testing.T) {
 		t.Run(by, func(t *testing.T) {
 			t.Parallel()
 			inVirtualTime(t, func(t *testing.T) {
-				c := newTestCluster(t, 3, func(o *Options) { o.Patience = 2 * time.Second })
+				c := newTestCluster(t, 3, func(o *Options) { o.Timeout = 2 * time.Second })
 				leader, asked := c.leader(), c.follower()
 				if by == "itself" {
 					asked = leader

@@ -22,7 +22,7 @@ func TestBeforeThereIsACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := emptyCluster(t)
-		n := c.add(t.TempDir(), func(o *Options) { o.Patience = 100 * time.Millisecond })
+		n := c.add(t.TempDir(), func(o *Options) { o.Timeout = 100 * time.Millisecond })
 		if err := storetest.Commit(n, storetest.Instance(storetest.Key, 1)); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "not a member of a cluster yet") {
 			t.Error(err)
 		}

@@ -82,7 +82,7 @@ func TestLargestImportOfACluster(t *testing.T) {
 			list, names = append(list, p), append(names, p.Name)
 		}
 		if err := s.Change(t.Context(), names, func(now []*configs.Config) (configs.Changes, error) {
-			changes, _, err := configs.Merge(list, now, configs.Abort, 1)
+			changes, _, err := configs.PlanImport(list, now, configs.Abort, 1)
 			return changes, err
 		}); err != nil {
 			t.Fatal(err)
@@ -95,7 +95,7 @@ func TestLargestImportOfACluster(t *testing.T) {
 			if err != nil || len(past) != 1 {
 				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(past), err)
 			}
-			if first, err := s.Past("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
+			if first, err := s.HistoryEntry("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
 				t.Errorf("the history of %s lacks its content: %v", p.DataID, err)
 			}
 		}
@@ -151,6 +151,6 @@ func TestAccountsOfACluster(t *testing.T) {
 func TestUnknownFieldsSurviveInACluster(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
-		storetest.KeepsUnknown(t, newTestCluster(t, 1, nil).leader())
+		storetest.CheckKeepsUnknown(t, newTestCluster(t, 1, nil).leader())
 	})
 }

@@ -25,7 +25,7 @@ func TestCrashedLeaderIsNotWaitedFor(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var started campaigns
 		c := newTestCluster(t, 3, func(o *Options) {
-			o.Heartbeat, o.Patience, o.Logger = 2*time.Second, time.Minute, slog.New(slog.NewTextHandler(&started, nil))
+			o.Heartbeat, o.Timeout, o.Logger = 2*time.Second, time.Minute, slog.New(slog.NewTextHandler(&started, nil))
 		})
 		for _, n := range c.nodes {
 			storetest.MustCommit(t, n, storetest.Service(storetest.Key, 1))

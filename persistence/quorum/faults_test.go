@@ -17,11 +17,11 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/persistence"
-	"nactor/persistence/alone"
 	"nactor/persistence/file"
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"
+	"nactor/persistence/standalone"
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
 	"nactor/test/randtest"
@@ -77,7 +77,7 @@ func contentsOf(t testing.TB, dir string) map[string]string {
 
 func TestDamagedLogIsDetected(t *testing.T) {
 	t.Parallel()
-	longTimeout := func(o *Options) { o.Patience = waitTimeout } // subtests cannot share virtual time
+	longTimeout := func(o *Options) { o.Timeout = waitTimeout } // subtests cannot share virtual time
 	c, n, want := raftSample(t, longTimeout)
 	path := filepath.Join(n.dir, raftlog.File)
 	intact, err := os.ReadFile(path)
@@ -295,7 +295,7 @@ func TestModesDoNotMix(t *testing.T) {
 			n := &testNode{dir: t.TempDir()}
 			commitStandalone := func(r naming.Record) {
 				t.Helper()
-				b, err := alone.Open(alone.Options{Dir: n.dir})
+				b, err := standalone.Open(standalone.Options{Dir: n.dir})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -317,7 +317,7 @@ func TestModesDoNotMix(t *testing.T) {
 		t.Parallel()
 		inVirtualTime(t, func(t *testing.T) {
 			_, n, _ := raftSample(t, nil)
-			if _, err := alone.Open(alone.Options{Dir: n.dir}); !errors.Is(err, persistence.ErrMode) {
+			if _, err := standalone.Open(standalone.Options{Dir: n.dir}); !errors.Is(err, persistence.ErrMode) {
 				t.Error(err)
 			}
 		})

@@ -28,8 +28,8 @@ type leadership struct {
 	ready    atomic.Pointer[raft.Raft] // nil until raft has been created
 	lastSeen sync.Map                  // id → *atomic.Int64, Unix nanoseconds
 
-	leader  wake.Change // fires when the leader or raft's state changes
-	members wake.Change // fires when a membership change is applied locally
+	leader  wake.Broadcast // fires when the leader or raft's state changes
+	members wake.Broadcast // fires when a membership change is applied locally
 }
 
 // recordContact records a request or response from a member.
@@ -72,7 +72,7 @@ func (r *Store) observe() {
 		}
 		select {
 		case <-seen:
-			r.leader.Tell()
+			r.leader.Notify()
 		case <-r.ctx.Done():
 			return
 		}
@@ -185,7 +185,7 @@ func (r *Store) HasState() bool { return len(r.configuration().Servers) > 0 || r
 
 // EverHadLeader reports whether this node's cluster has ever had a leader, that is, whether its log
 // has more than the bootstrap entry. Until then other nodes may still bootstrap the same cluster.
-func (r *Store) Begun() bool { return r.raft.LastIndex() > 1 }
+func (r *Store) EverHadLeader() bool { return r.raft.LastIndex() > 1 }
 
 // Bootstrap creates a new cluster of the given servers, which must include this node. Call it on
 // one of them, or on several with the same servers. It fails if the node already has state, or with
@@ -224,7 +224,7 @@ func (r *Store) AddVoter(ctx context.Context, id, addr string) error {
 
 // changeMember sends a membership change to the leader, and retries until it is done or times out.
 func (r *Store) changeMember(ctx context.Context, body []byte, local func(context.Context, []byte) error, done func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, r.opt.Patience)
+	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout)
 	defer cancel()
 	stop := context.AfterFunc(r.ctx, cancel)
 	defer stop()
@@ -288,7 +288,7 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 			return err
 		}
 	}
-	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Patience) },
+	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout) },
 		func() bool { return r.hasVoter(id, addr) })
 }
 
@@ -303,14 +303,14 @@ func (r *Store) correctOwnAddress(ctx context.Context) error {
 	if !known || correct() {
 		return nil
 	}
-	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(now), 0, r.opt.Patience) }, correct)
+	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(now), 0, r.opt.Timeout) }, correct)
 }
 
 // awaitMembers starts a membership change and waits until it is applied locally. It does not use
 // raft's future, which may never complete if raft shuts down while it is pending.
 func (r *Store) awaitMembers(ctx context.Context, change func(), done func() bool) error {
 	members, changed := r.members.Next(), r.leader.Next()
-	timeout := time.NewTimer(r.opt.Patience)
+	timeout := time.NewTimer(r.opt.Timeout)
 	defer timeout.Stop()
 	change()
 	for {
@@ -326,7 +326,7 @@ func (r *Store) awaitMembers(ctx context.Context, change func(), done func() boo
 				return errNotLeader
 			}
 		case <-timeout.C:
-			return naming.Unavailable("no quorum committed the membership change within %v", r.opt.Patience)
+			return naming.Unavailable("no quorum committed the membership change within %v", r.opt.Timeout)
 		case <-r.failed:
 			return *r.failure.Load()
 		case <-ctx.Done():
@@ -338,7 +338,7 @@ func (r *Store) awaitMembers(ctx context.Context, change func(), done func() boo
 // transferLeadership makes another member the leader, if this node is the leader and there are
 // others.
 func (r *Store) transferLeadership() {
-	if r.raft.State() != raft.Leader || len(r.Peers()) < 2 || r.transport.IsCut() {
+	if r.raft.State() != raft.Leader || len(r.Peers()) < 2 || r.transport.Disconnected() {
 		return
 	}
 	if err := r.await(r.raft.LeadershipTransfer()); err != nil {

@@ -68,7 +68,7 @@ func (r *Store) notifyWatchers() {
 			}
 		}
 		for _, n := range names {
-			if err := r.DocumentLog.TellOfDocument(n); err != nil && r.ctx.Err() == nil {
+			if err := r.DocumentLog.NotifyDocument(n); err != nil && r.ctx.Err() == nil {
 				r.opt.Logger.Error("cannot reload a document", "err", err)
 			}
 		}

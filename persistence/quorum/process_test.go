@@ -53,7 +53,7 @@ func writeAsCluster(dir string) {
 		go func() {
 			for {
 				n := int(next.Add(1))
-				if storetest.Commit(c.nodes[i%3], storetest.Instance(storetest.Key, n), storetest.Overlay(storetest.Key, n)) == nil {
+				if storetest.Commit(c.nodes[i%3], storetest.Instance(storetest.Key, n), storetest.Override(storetest.Key, n)) == nil {
 					fmt.Println(n)
 				}
 			}
@@ -106,12 +106,12 @@ func TestKillAllMembers(t *testing.T) {
 				present[in.Addr()] = true
 			}
 			for n := range acknowledged {
-				if addr := storetest.Instance(storetest.Key, n).Addr; !present[addr] || saved.Overlays[addr] == nil {
+				if addr := storetest.Instance(storetest.Key, n).Addr; !present[addr] || saved.Overrides[addr] == nil {
 					t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, n, len(acknowledged))
 				}
 			}
-			if len(saved.Instances) != len(saved.Overlays) {
-				t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overlays))
+			if len(saved.Instances) != len(saved.Overrides) {
+				t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
 			}
 			for _, n := range c.nodes {
 				n.crash(t)

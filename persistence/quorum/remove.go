@@ -36,7 +36,7 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 		r.transferLeadership()
 		return errNotLeader
 	}
-	return r.awaitMembers(ctx, func() { r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Patience) },
+	return r.awaitMembers(ctx, func() { r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Timeout) },
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
 
@@ -55,7 +55,7 @@ func (r *Store) checkQuorumWithout(ctx context.Context, id string) error {
 // CheckRemovable returns an error if a supposedly dead member should not be removed, because it
 // responds or too few of the others do. It changes nothing. Errors have kind [naming.KindInvalid]
 // or [naming.KindUnavailable].
-func (r *Store) Spare(ctx context.Context, id string) error {
+func (r *Store) CheckRemovable(ctx context.Context, id string) error {
 	for _, m := range r.Peers() {
 		if m.ID == id && r.ping(ctx, m) == nil {
 			return naming.Invalid("cannot remove node %s: it responds at %s; stop it first", id, m.Addr)
@@ -72,7 +72,7 @@ func (r *Store) ping(ctx context.Context, s Server) error {
 	if now, ok := r.opt.AddressOf(s.ID); ok {
 		s.Addr = now
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.opt.Patience/3)
+	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()
 	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID))
 	if err != nil {

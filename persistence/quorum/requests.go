@@ -52,7 +52,7 @@ func encodeResponse(err error) []byte {
 	default:
 		status, msg = statusUnavailable, err.Error()
 	}
-	return append([]byte{forwardVersion, status}, msg[:min(len(msg), transport.MaxAnswer-2)]...)
+	return append([]byte{forwardVersion, status}, msg[:min(len(msg), transport.MaxResponse-2)]...)
 }
 
 // decodeResponse is the inverse of encodeResponse. It returns errNotLeader, or the remote node's

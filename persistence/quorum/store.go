@@ -48,7 +48,7 @@ type Options struct {
 	AddressOf func(id string) (string, bool)
 	// CheckPeer, if set, returns an error if this node must not communicate with another one. It
 	// must not block.
-	Apart func(id string) error
+	CheckPeer func(id string) error
 
 	// OnApply is called with the service records of each command, in log order, after this node has
 	// applied the command and before its callbacks run. unsolicited is true if no caller on this
@@ -71,7 +71,7 @@ type Options struct {
 	// election, even with a full disk.
 	Heartbeat, Lease time.Duration
 	// Timeout is how long a write waits for a leader and a quorum (default 3 s).
-	Patience time.Duration
+	Timeout time.Duration
 	// A snapshot is taken when the log reaches SnapshotEntries (default 8192) or SnapshotBytes
 	// (default 32 MiB). TrailingEntries (default 1024) are then kept for lagging members, or fewer
 	// if they take more than a third of SnapshotBytes.
@@ -113,8 +113,8 @@ func (o *Options) setDefaults() {
 	if o.AddressOf == nil {
 		o.AddressOf = func(string) (string, bool) { return "", false }
 	}
-	if o.Apart == nil {
-		o.Apart = func(string) error { return nil }
+	if o.CheckPeer == nil {
+		o.CheckPeer = func(string) error { return nil }
 	}
 	if o.OnApply == nil {
 		o.OnApply = func([]naming.Record, bool) {}
@@ -130,7 +130,7 @@ func (o *Options) setDefaults() {
 	}
 	setDefault(&o.Heartbeat, time.Second)
 	setDefault(&o.Lease, o.Heartbeat/2)
-	setDefault(&o.Patience, 3*time.Second)
+	setDefault(&o.Timeout, 3*time.Second)
 	setDefault(&o.SnapshotEntries, 8192)
 	setDefault(&o.TrailingEntries, 1024)
 	setDefault(&o.SnapshotBytes, 32<<20)
@@ -175,7 +175,7 @@ type Store struct {
 
 	*records.DocumentLog
 	watchers watchers
-	records.ConfigFollowers
+	records.ConfigWatchers
 	catchUp        catchUp
 	lag            lagTracker
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
@@ -278,7 +278,7 @@ func (r *Store) open() (err error) {
 	if err != nil {
 		return err
 	}
-	restore, err := r.machine.Settle(r.logs, snapshots, r.transport)
+	restore, err := r.machine.Reconcile(r.logs, snapshots, r.transport)
 	if err != nil {
 		return wrap(filepath.Join(dir, raftlog.File), err)
 	}
@@ -295,12 +295,12 @@ const snapshotInterval = 20 * time.Second
 // transportNode returns the callbacks that the transport needs.
 func (r *Store) transportNode(logger *raftLogger) transport.Node {
 	return transport.Node{
-		Member: r.acceptsMessagesFrom, Term: r.term, Leads: r.leads, Space: r.checkSpace, Contact: r.recordLeaderCommit, Missed: r.recordMissed, Heard: r.recordContact, Warn: logger.warn,
-		Votes:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
+		Member: r.acceptsMessagesFrom, Term: r.term, Leads: r.leads, CheckSpace: r.checkSpace, OnCommit: r.recordLeaderCommit, OnMissed: r.recordMissed, OnContact: r.recordContact, Warn: logger.warn,
+		IsVoter:   func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
 		Abstains:  r.Abstains,
 		AddressOf: func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
-		Apart:     func(id raft.ServerID) error { return r.opt.Apart(string(id)) },
-		Answer:    func(request []byte) []byte { return r.Serve(r.ctx, request) },
+		CheckPeer: func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
+		Serve:     func(request []byte) []byte { return r.Serve(r.ctx, request) },
 	}
 }
 
@@ -368,7 +368,7 @@ func (r *Store) fail(err error) {
 		return
 	}
 	if r.transport != nil {
-		r.transport.Cut()
+		r.transport.Disconnect()
 	}
 	close(r.failed)
 	r.opt.Logger.Error("the store failed and accepts no more writes", "err", err)
@@ -409,7 +409,7 @@ func (r *Store) View(f func(*bbolt.Tx) error) error { return r.machine.View(f) }
 
 // checkSpace returns an error if the disk has no room for need more bytes.
 func (r *Store) checkSpace(need int64) error {
-	return file.Room(r.opt.Dir, r.opt.FreeSpace, max(need, 0)+r.opt.MinFree)
+	return file.CheckSpace(r.opt.Dir, r.opt.FreeSpace, max(need, 0)+r.opt.MinFree)
 }
 
 // Writable implements [persistence.Store].
@@ -430,7 +430,7 @@ func (r *Store) Close() error {
 		return nil
 	}
 	defer close(r.stopped)
-	deadline := time.AfterFunc(r.opt.Patience, r.cancel)
+	deadline := time.AfterFunc(r.opt.Timeout, r.cancel)
 	<-r.writerDone
 	deadline.Stop()
 	r.transferLeadership()
@@ -444,7 +444,7 @@ func (r *Store) Close() error {
 func (r *Store) closeFiles() error {
 	var errs []error
 	if r.log != nil {
-		r.log.LetGo()
+		r.log.Release()
 	}
 	if r.raft != nil {
 		errs = append(errs, r.raft.Shutdown().Error())
@@ -468,4 +468,4 @@ func (r *Store) closeFiles() error {
 }
 
 // Configurations returns the config store.
-func (r *Store) Configurations() configs.Store { return records.NewConfigurations(r) }
+func (r *Store) Configurations() configs.Store { return records.NewConfigStore(r) }

@@ -41,7 +41,7 @@ func TestTornLogAbstainsUntilRepaired(t *testing.T) {
 		torn := c.follower()
 		storetest.MustCommit(t, torn, storetest.Instance(storetest.Key, 2))
 		want := storetest.ServicesOf(t, torn)
-		leader.transport.Cut()
+		leader.transport.Disconnect()
 		torn.crash(t)
 		leader.crash(t)
 		torn.tear(t)

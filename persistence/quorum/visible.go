@@ -11,15 +11,15 @@ import (
 // for a moment after each transaction.
 type visible struct {
 	index    atomic.Uint64
-	advanced wake.Change
+	advanced wake.Broadcast
 }
 
 func (v *visible) advance(index uint64) {
 	v.index.Store(index)
-	v.advanced.Tell()
+	v.advanced.Notify()
 }
 
 // AwaitIndex waits until a log entry is visible to readers of services on this node, or ctx ends.
 func (r *Store) AwaitIndex(ctx context.Context, index uint64) error {
-	return r.visible.advanced.Await(ctx, func() bool { return r.visible.index.Load() >= index })
+	return r.visible.advanced.WaitUntil(ctx, func() bool { return r.visible.index.Load() >= index })
 }

@@ -225,7 +225,7 @@ func (r *Store) replicate(group []raftJob, cost int64) ([]error, error) {
 	}
 	body := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: r.id.Store, Start: r.start, Number: r.seq}, encoded)
 	results := r.waiter.expect(r.seq)
-	ctx, cancel := context.WithTimeout(r.ctx, r.opt.Patience)
+	ctx, cancel := context.WithTimeout(r.ctx, r.opt.Timeout)
 	defer cancel()
 
 	var last error
@@ -322,12 +322,12 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	if done, err := r.isApplied(c.Origin); done || err != nil {
 		return err
 	}
-	changed, timeout := r.leader.Next(), time.NewTimer(r.opt.Patience)
+	changed, timeout := r.leader.Next(), time.NewTimer(r.opt.Timeout)
 	defer timeout.Stop()
 	if term := r.raft.CurrentTerm(); r.commits.shouldAppend(c.Origin, term) {
 		start := time.Now()
-		r.raft.Apply(data, r.opt.Patience)
-		if time.Since(start) >= r.opt.Patience { // raft did not accept it, so let a retry append it
+		r.raft.Apply(data, r.opt.Timeout)
+		if time.Since(start) >= r.opt.Timeout { // raft did not accept it, so let a retry append it
 			r.commits.shouldAppend(c.Origin, 0)
 		}
 	}
@@ -341,7 +341,7 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 		case <-changed:
 			changed = r.leader.Next()
 		case <-timeout.C:
-			return naming.Unavailable("no quorum of the cluster responded within %v", r.opt.Patience)
+			return naming.Unavailable("no quorum of the cluster responded within %v", r.opt.Timeout)
 		case <-r.failed:
 			return *r.failure.Load()
 		case <-ctx.Done():
@@ -352,7 +352,7 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 
 // isApplied reports whether this node has already applied a command.
 func (r *Store) isApplied(c entries.Origin) (bool, error) {
-	last, err := r.machine.LastOf(c.Node)
+	last, err := r.machine.LastOutcome(c.Node)
 	return err == nil && !c.After(last.Origin), err
 }
 
@@ -378,16 +378,16 @@ func (r *Store) timeoutError(last error) error {
 		return naming.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s", seen, len(members), len(members)/2+1, advice)
 	}
 	if last == nil {
-		return naming.Unavailable("the write was not applied within %v; %s", r.opt.Patience, advice)
+		return naming.Unavailable("the write was not applied within %v; %s", r.opt.Timeout, advice)
 	}
-	return naming.Unavailable("no leader accepted the write within %v: %w; %s", r.opt.Patience, last, advice)
+	return naming.Unavailable("no leader accepted the write within %v: %w; %s", r.opt.Timeout, last, advice)
 }
 
 // onApplied runs on the state machine's goroutine after each transaction. It notifies this node's
 // readers first, and then the writer that is waiting.
 func (r *Store) onApplied(applied machine.Applied) {
 	if applied.Restored || len(applied.Configs) > 0 {
-		r.TellOfConfigs(applied.Configs) // no keys means that any config may have changed
+		r.NotifyConfigs(applied.Configs) // no keys means that any config may have changed
 	}
 	var own *machine.Outcome
 	for i, c := range applied.Commands {
@@ -409,7 +409,7 @@ func (r *Store) onApplied(applied machine.Applied) {
 		r.deliverRestored()
 	}
 	if applied.Restored || applied.Members {
-		r.members.Tell()
+		r.members.Notify()
 	}
 	if applied.Settings || len(applied.Documents) > 0 {
 		r.watchers.markChanged(applied.Settings, applied.Documents)
@@ -422,7 +422,7 @@ func (r *Store) onApplied(applied machine.Applied) {
 
 // deliverRestored delivers the results of a pending command that arrived as part of a snapshot.
 func (r *Store) deliverRestored() {
-	o, err := r.machine.LastOf(r.id.Store)
+	o, err := r.machine.LastOutcome(r.id.Store)
 	if err != nil {
 		r.fail(err)
 		return

@@ -371,10 +371,10 @@ func (l *Log) halt() {
 func (l *Log) Written() int64 { return l.written.Load() }
 
 // Release ends the goroutines that are halted after a failure.
-func (l *Log) LetGo() { l.releaseOnce.Do(func() { close(l.released) }) }
+func (l *Log) Release() { l.releaseOnce.Do(func() { close(l.released) }) }
 
 func (l *Log) Close() error {
-	l.LetGo()
+	l.Release()
 	if err := l.db.Close(); err != nil {
 		return fmt.Errorf("close the log %s: %w", l.path, err)
 	}

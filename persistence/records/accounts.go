@@ -16,15 +16,15 @@ import (
 // administrators. It implements [auth.Store].
 type Accounts struct {
 	documents Documents
-	current   document.Watched[*auth.Accounts]
-	changed   wake.Change
+	current   document.Latest[*auth.Accounts]
+	changed   wake.Broadcast
 }
 
 // Documents is a store with a [DocumentLog].
 type Documents interface {
 	document.Store
 	UpdateDocument(ctx context.Context, name string, compute func(value []byte, version uint64) ([]byte, error)) error
-	TellOfDocument(name string) error
+	NotifyDocument(name string) error
 }
 
 var _ auth.Store = (*Accounts)(nil)
@@ -35,7 +35,7 @@ const accountsDocument = "accounts"
 func OpenAccounts(d Documents) (*Accounts, error) {
 	a := &Accounts{documents: d}
 	// If a later version cannot be decoded, the current accounts stay in effect.
-	if err := document.Follow(d, accountsDocument, a.install, func(error) {}); err != nil {
+	if err := document.Watch(d, accountsDocument, a.install, func(error) {}); err != nil {
 		return nil, fmt.Errorf("read the users: %w", err)
 	}
 	return a, nil
@@ -44,10 +44,10 @@ func OpenAccounts(d Documents) (*Accounts, error) {
 // install makes a version current, unless a newer one already is.
 func (a *Accounts) install(value []byte, version uint64) error {
 	t, err := decodeAccounts(value, version)
-	if err != nil || !a.current.Note(auth.NewAccounts(t), version) {
+	if err != nil || !a.current.Update(auth.NewAccounts(t), version) {
 		return err
 	}
-	a.changed.Tell()
+	a.changed.Notify()
 	return nil
 }
 
@@ -63,7 +63,7 @@ func decodeAccounts(value []byte, version uint64) (t auth.Tables, err error) {
 
 // Accounts implements [auth.Store].
 func (a *Accounts) Accounts() *auth.Accounts {
-	now, _ := a.current.Newest()
+	now, _ := a.current.Load()
 	return now
 }
 
@@ -90,4 +90,4 @@ func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
 }
 
 // Reload makes the accounts in this node's database current.
-func (a *Accounts) Reload() error { return a.documents.TellOfDocument(accountsDocument) }
+func (a *Accounts) Reload() error { return a.documents.NotifyDocument(accountsDocument) }

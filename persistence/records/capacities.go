@@ -26,7 +26,7 @@ func readCapacity(settings *bbolt.Bucket, s configs.Scope) (limits configs.Capac
 }
 
 // Capacity implements [configs.Store].
-func (c *Configurations) Capacity(scopes ...configs.Scope) (map[configs.Scope]configs.Capacity, error) {
+func (c *ConfigStore) Capacity(scopes ...configs.Scope) (map[configs.Scope]configs.Capacity, error) {
 	out := make(map[configs.Scope]configs.Capacity, len(scopes))
 	err := c.log.View(func(tx *bbolt.Tx) (err error) {
 		settings := tx.Bucket(file.BucketSettings)
@@ -46,10 +46,10 @@ func (c *Configurations) Capacity(scopes ...configs.Scope) (map[configs.Scope]co
 	return out, nil
 }
 
-// Scopes implements [configs.Limited].
-func (c *Configurations) Scopes() (scopes []configs.Scope, err error) {
+// Scopes implements [configs.ScopeLister].
+func (c *ConfigStore) Scopes() (scopes []configs.Scope, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
-		return EachWith(tx.Bucket(file.BucketSettings), []byte(capacityPrefix), func(k, _ []byte) error {
+		return ForEachWithPrefix(tx.Bucket(file.BucketSettings), []byte(capacityPrefix), func(k, _ []byte) error {
 			group, namespace, _ := strings.Cut(string(k[len(capacityPrefix):]), "\x00")
 			scopes = append(scopes, configs.Scope{Group: group, Namespace: namespace})
 			return nil
@@ -62,7 +62,7 @@ func (c *Configurations) Scopes() (scopes []configs.Scope, err error) {
 }
 
 // UpdateCapacity implements [configs.Store].
-func (c *Configurations) UpdateCapacity(ctx context.Context, s configs.Scope, edit func(*configs.Capacity)) error {
+func (c *ConfigStore) UpdateCapacity(ctx context.Context, s configs.Scope, edit func(*configs.Capacity)) error {
 	key := capacityKey(s)
 	if len(key) > bbolt.MaxKeySize {
 		return naming.Invalid("limits cannot be stored for a name of %d bytes", len(s.Group)+len(s.Namespace))

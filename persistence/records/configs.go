@@ -20,7 +20,7 @@ import (
 )
 
 // ConfigStore stores configs and their history in a [Log]. It implements [configs.Store].
-type Configurations struct {
+type ConfigStore struct {
 	log configLog
 
 	mu     sync.Mutex
@@ -33,24 +33,24 @@ type configLog interface {
 	watchConfigs(func([]configs.Key))
 }
 
-var _ configs.Store = (*Configurations)(nil)
+var _ configs.Store = (*ConfigStore)(nil)
 
 // NewConfigStore returns a config store on top of log.
-func NewConfigurations(log configLog) *Configurations { return &Configurations{log: log} }
+func NewConfigStore(log configLog) *ConfigStore { return &ConfigStore{log: log} }
 
 // ConfigWatchers is a list of callbacks that are notified of changed configs.
-type ConfigFollowers struct {
+type ConfigWatchers struct {
 	mu  sync.Mutex
 	all []func([]configs.Key)
 }
 
-func (f *ConfigFollowers) watchConfigs(g func([]configs.Key)) {
+func (f *ConfigWatchers) watchConfigs(g func([]configs.Key)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.all = append(f.all, g)
 }
 
-func (f *ConfigFollowers) TellOfConfigs(keys []configs.Key) {
+func (f *ConfigWatchers) NotifyConfigs(keys []configs.Key) {
 	f.mu.Lock()
 	all := slices.Clone(f.all)
 	f.mu.Unlock()
@@ -173,9 +173,9 @@ func decodeConfig(n configs.Name, key, value []byte) (*configs.Config, error) {
 }
 
 // eachSummary visits the variants whose keys begin with prefix.
-func (c *Configurations) eachSummary(prefix []byte, visit func(configs.Key, configs.Variant, *configs.Summary)) error {
+func (c *ConfigStore) eachSummary(prefix []byte, visit func(configs.Key, configs.Variant, *configs.Summary)) error {
 	return c.log.View(func(tx *bbolt.Tx) error {
-		return EachWith(tx.Bucket(file.BucketSettings), prefix, func(k, v []byte) error {
+		return ForEachWithPrefix(tx.Bucket(file.BucketSettings), prefix, func(k, v []byte) error {
 			key, variant, err := parseConfigKey(k, configPrefix)
 			if err != nil {
 				return err
@@ -191,7 +191,7 @@ func (c *Configurations) eachSummary(prefix []byte, visit func(configs.Key, conf
 }
 
 // Load implements [configs.Store].
-func (c *Configurations) Load() (map[configs.Key]*configs.Entry, error) {
+func (c *ConfigStore) Load() (map[configs.Key]*configs.Entry, error) {
 	all := map[configs.Key]*configs.Entry{}
 	err := c.eachSummary([]byte(configPrefix), func(k configs.Key, v configs.Variant, s *configs.Summary) { all[k] = all[k].Set(v, s) })
 	if err != nil {
@@ -201,7 +201,7 @@ func (c *Configurations) Load() (map[configs.Key]*configs.Entry, error) {
 }
 
 // Entry implements [configs.Store].
-func (c *Configurations) Entry(key configs.Key) (e *configs.Entry, err error) {
+func (c *ConfigStore) Entry(key configs.Key) (e *configs.Entry, err error) {
 	err = c.eachSummary(configKeyPrefix(configPrefix, key), func(_ configs.Key, v configs.Variant, s *configs.Summary) { e = e.Set(v, s) })
 	if err != nil {
 		return nil, fmt.Errorf("read config %s: %w", key, err)
@@ -210,7 +210,7 @@ func (c *Configurations) Entry(key configs.Key) (e *configs.Entry, err error) {
 }
 
 // Get implements [configs.Store].
-func (c *Configurations) Get(n configs.Name) (found *configs.Config, err error) {
+func (c *ConfigStore) Get(n configs.Name) (found *configs.Config, err error) {
 	key := configKey(n)
 	if err = c.log.View(func(tx *bbolt.Tx) (err error) {
 		found, err = decodeConfig(n, key, tx.Bucket(file.BucketSettings).Get(key))
@@ -222,10 +222,10 @@ func (c *Configurations) Get(n configs.Name) (found *configs.Config, err error) 
 }
 
 // OnChange implements [configs.Store].
-func (c *Configurations) OnChange(f func([]configs.Key)) { c.log.watchConfigs(f) }
+func (c *ConfigStore) OnChange(f func([]configs.Key)) { c.log.watchConfigs(f) }
 
 // Change implements [configs.Store].
-func (c *Configurations) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
+func (c *ConfigStore) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
 	var rest file.Batch
 	err := update(ctx, ctx, c.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
 		b, rest, err = c.compute(tx, names, compute)
@@ -241,7 +241,7 @@ func (c *Configurations) Change(ctx context.Context, names []configs.Name, compu
 }
 
 // Sync implements [configs.Store].
-func (c *Configurations) Sync(ctx context.Context) error { return Barrier(ctx, c.log) }
+func (c *ConfigStore) Sync(ctx context.Context) error { return Barrier(ctx, c.log) }
 
 // configRevisions is the number of revision slots that all configs share. It is part of the storage
 // format.
@@ -263,7 +263,7 @@ const maxBatchContent = 5 << 20
 // compute builds a batch that applies only if nothing that it read has changed. The history entry
 // of a new config repeats its content. If both do not fit into one batch, the history is returned
 // as rest, to be written afterwards.
-func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
+func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
 	settings := tx.Bucket(file.BucketSettings)
 	now := make([]*configs.Config, len(names))
 	size := 0
@@ -291,7 +291,7 @@ func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute fun
 		}
 		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
 	}
-	if rest.Changes, err = c.plan(settings, configs.Changes{Past: splitHistory(&changes)}); err != nil {
+	if rest.Changes, err = c.plan(settings, configs.Changes{History: splitHistory(&changes)}); err != nil {
 		return b, rest, err
 	}
 	if b.Changes, err = c.plan(settings, changes); err != nil {
@@ -307,18 +307,18 @@ func (c *Configurations) compute(tx *bbolt.Tx, names []configs.Name, compute fun
 
 // splitHistory removes and returns the history entries of new configs if the changes are too large
 // for one batch.
-func splitHistory(changes *configs.Changes) (rest []*configs.Past) {
+func splitHistory(changes *configs.Changes) (rest []*configs.HistoryEntry) {
 	size := 0
 	for _, w := range changes.Write {
 		size += len(w.Content)
 	}
-	for _, p := range changes.Past {
+	for _, p := range changes.History {
 		size += len(p.Content)
 	}
 	if size <= maxBatchContent {
 		return nil
 	}
-	changes.Past = slices.DeleteFunc(changes.Past, func(p *configs.Past) bool {
+	changes.History = slices.DeleteFunc(changes.History, func(p *configs.HistoryEntry) bool {
 		if p.Op == configs.Inserted {
 			rest = append(rest, p)
 		}
@@ -328,7 +328,7 @@ func splitHistory(changes *configs.Changes) (rest []*configs.Past) {
 }
 
 // plan converts config changes to record changes.
-func (c *Configurations) plan(settings *bbolt.Bucket, changes configs.Changes) (out []file.Change, err error) {
+func (c *ConfigStore) plan(settings *bbolt.Bucket, changes configs.Changes) (out []file.Change, err error) {
 	for _, n := range changes.Remove {
 		key := configKey(n) // the main variant's key is a prefix of all variants' keys
 		if n.Variant != configs.Main {
@@ -337,7 +337,7 @@ func (c *Configurations) plan(settings *bbolt.Bucket, changes configs.Changes) (
 			}
 			continue
 		}
-		if err := EachWith(settings, key, func(k, _ []byte) error {
+		if err := ForEachWithPrefix(settings, key, func(k, _ []byte) error {
 			out = append(out, file.Change{Bucket: file.BucketSettings, Key: bytes.Clone(k)})
 			return nil
 		}); err != nil {
@@ -358,7 +358,7 @@ func (c *Configurations) plan(settings *bbolt.Bucket, changes configs.Changes) (
 		}
 		out = append(out, file.Change{Bucket: file.BucketSettings, Key: configKey(w.Name), Payload: payload})
 	}
-	for _, p := range changes.Past {
+	for _, p := range changes.History {
 		past, err := c.addHistory(settings, p)
 		if err != nil {
 			return nil, err
@@ -376,7 +376,7 @@ const maxHistory = 100
 const trimEvery = 16
 
 // addHistory returns the changes that add an entry to a config's history.
-func (c *Configurations) addHistory(settings *bbolt.Bucket, p *configs.Past) ([]file.Change, error) {
+func (c *ConfigStore) addHistory(settings *bbolt.Bucket, p *configs.HistoryEntry) ([]file.Change, error) {
 	prefix := configKeyPrefix(HistoryPrefix, p.Key)
 	newest, err := newestHistoryID(settings, prefix)
 	if err != nil {
@@ -435,7 +435,7 @@ func newestHistoryID(settings *bbolt.Bucket, prefix []byte) (id int64, err error
 // nextID returns an id that is greater than all that this node generated before, and greater than
 // after, which may come from a node whose clock is ahead. Nodes do not coordinate, so the low bits
 // are random.
-func (c *Configurations) nextID(after int64) int64 {
+func (c *ConfigStore) nextID(after int64) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lastID = max(c.lastID+1, after+1, time.Now().UnixMilli()<<idBits|rand.Int64N(1<<idBits))
@@ -446,7 +446,7 @@ func (c *Configurations) nextID(after int64) int64 {
 // bits.
 const idBits = 21
 
-func decodeHistory(key, value []byte, loadContent bool) (*configs.Past, error) {
+func decodeHistory(key, value []byte, loadContent bool) (*configs.HistoryEntry, error) {
 	k, rest, err := parseConfigKey(key, HistoryPrefix)
 	if err != nil {
 		return nil, err
@@ -460,7 +460,7 @@ func decodeHistory(key, value []byte, loadContent bool) (*configs.Past, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &configs.Past{
+	p := &configs.HistoryEntry{
 		ID: id, ConfigID: r.ConfigID, Key: k, Op: configs.Op(r.Op), AppName: r.AppName, MD5: r.MD5, Type: r.Type, Modified: r.Modified,
 		By: configs.Author{User: r.User, IP: r.IP}, EncryptedDataKey: r.EncryptedDataKey,
 	}
@@ -471,7 +471,7 @@ func decodeHistory(key, value []byte, loadContent bool) (*configs.Past, error) {
 }
 
 // History implements [configs.Store].
-func (c *Configurations) History(key configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
+func (c *ConfigStore) History(key configs.Key, skip, limit int) (list []*configs.HistoryEntry, total int, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		settings := tx.Bucket(file.BucketSettings)
 		keys := historyEntryKeys(settings, configKeyPrefix(HistoryPrefix, key))
@@ -496,9 +496,9 @@ func (c *Configurations) History(key configs.Key, skip, limit int) (list []*conf
 
 // findHistory returns the newest matching history entry of a config, in any namespace. It decodes
 // only entries whose keys end with suffix.
-func (c *Configurations) findHistory(group, dataID string, suffix []byte, wanted func(*configs.Past) bool) (found *configs.Past, err error) {
+func (c *ConfigStore) findHistory(group, dataID string, suffix []byte, wanted func(*configs.HistoryEntry) bool) (found *configs.HistoryEntry, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
-		return EachWith(tx.Bucket(file.BucketSettings), []byte(HistoryPrefix+dataID+"\x00"+group+"\x00"), func(k, v []byte) error {
+		return ForEachWithPrefix(tx.Bucket(file.BucketSettings), []byte(HistoryPrefix+dataID+"\x00"+group+"\x00"), func(k, v []byte) error {
 			if !bytes.HasSuffix(k, suffix) {
 				return nil
 			}
@@ -516,21 +516,21 @@ func (c *Configurations) findHistory(group, dataID string, suffix []byte, wanted
 	return found, nil
 }
 
-// Past implements [configs.Store].
-func (c *Configurations) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return c.findHistory(group, dataID, historyKey(nil, id), func(p *configs.Past) bool { return p.ID == id })
+// HistoryEntry implements [configs.Store].
+func (c *ConfigStore) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
+	return c.findHistory(group, dataID, historyKey(nil, id), func(p *configs.HistoryEntry) bool { return p.ID == id })
 }
 
 // Previous implements [configs.Store].
-func (c *Configurations) Previous(group, dataID string, configID int64) (*configs.Past, error) {
-	return c.findHistory(group, dataID, nil, func(p *configs.Past) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
+func (c *ConfigStore) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
+	return c.findHistory(group, dataID, nil, func(p *configs.HistoryEntry) bool { return p.ConfigID == configID && p.Op != configs.Inserted })
 }
 
 // maxDeleteBatch is how many history entries are deleted in one batch.
 const maxDeleteBatch = 1000
 
-// Forget implements [configs.Store]. It reads an entry's creation time from its id.
-func (c *Configurations) Forget(ctx context.Context, before int64) error {
+// PruneHistory implements [configs.Store]. It reads an entry's creation time from its id.
+func (c *ConfigStore) PruneHistory(ctx context.Context, before int64) error {
 	for ctx.Err() == nil {
 		var b file.Batch
 		err := c.log.View(func(tx *bbolt.Tx) error {

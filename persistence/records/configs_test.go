@@ -15,7 +15,7 @@ func TestConfigStore(t *testing.T) {
 	dir := t.TempDir()
 	configstest.TestStore(t, func() (configs.Store, func()) {
 		b := open(t, dir)
-		return NewConfigurations(b), func() { closeLog(t, b) }
+		return NewConfigStore(b), func() { closeLog(t, b) }
 	})
 }
 
@@ -23,7 +23,7 @@ func TestConfigStore(t *testing.T) {
 // entries.
 func TestHistoryIsBounded(t *testing.T) {
 	log := open(t, t.TempDir())
-	s := NewConfigurations(log)
+	s := NewConfigStore(log)
 	n := configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}}
 	stored := func() (count int) {
 		if err := log.View(func(tx *bbolt.Tx) error {
@@ -48,7 +48,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	if err != nil || total != maxHistory {
 		t.Fatalf("%d entries, %v", total, err)
 	}
-	if p, err := s.Past("G", "busy", list[0].ID); err != nil || p.Content != fmt.Sprint(changes-2) {
+	if p, err := s.HistoryEntry("G", "busy", list[0].ID); err != nil || p.Content != fmt.Sprint(changes-2) {
 		t.Errorf("the newest is %+v, %v", p, err)
 	}
 }

@@ -73,7 +73,7 @@ func (d *DocumentLog) OnDocument(f func(name string, value []byte, version uint6
 }
 
 // NotifyDocument sends a document's current version to the watchers, unless they already have it.
-func (d *DocumentLog) TellOfDocument(name string) error {
+func (d *DocumentLog) NotifyDocument(name string) error {
 	d.notifyLock <- struct{}{}
 	defer func() { <-d.notifyLock }()
 	r, err := d.read(name)
@@ -130,6 +130,6 @@ func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute f
 			b.Changes = []file.Change{{Bucket: file.BucketSettings, Key: key, Payload: payload}}
 			return b, err
 		})
-		return cmp.Or(err, d.TellOfDocument(name))
+		return cmp.Or(err, d.NotifyDocument(name))
 	})
 }

@@ -23,7 +23,7 @@ func TestPayloadsAreFrozen(t *testing.T) {
 				`{"name":"d","checker":{"type":"MYSQL","user":"u","password":"p","command":"select 1"}}]}`},
 		{naming.Record{Kind: naming.RecordService, Key: storetest.Key, Service: &naming.ServiceMeta{}}, "public@@DEFAULT_GROUP@@s", `{}`},
 		{storetest.Instance(storetest.Key, 3), "public@@DEFAULT_GROUP@@s\x00c\x0010.0.0.3\x0083", `{"weight":1.5,"enabled":true,"healthy":false,"metadata":{"k":"ü","n":"3"}}`},
-		{storetest.Overlay(storetest.Key, 3), "public@@DEFAULT_GROUP@@s\x00c\x0010.0.0.3\x0083", `{"weight":3,"enabled":false,"metadata":{"k":"ü","n":"3"}}`},
+		{storetest.Override(storetest.Key, 3), "public@@DEFAULT_GROUP@@s\x00c\x0010.0.0.3\x0083", `{"weight":3,"enabled":false,"metadata":{"k":"ü","n":"3"}}`},
 	} {
 		changes, err := Plan([]naming.Record{c.record})
 		if err != nil {
@@ -70,7 +70,7 @@ func TestStoredSwitches(t *testing.T) {
 
 // Any bytes either decode or cause an error. A decoded value survives another round trip.
 func FuzzRecord(f *testing.F) {
-	for _, r := range []naming.Record{storetest.Instance(storetest.Key, 1), storetest.Overlay(storetest.Key, 1), storetest.Service(storetest.Key, 1)} {
+	for _, r := range []naming.Record{storetest.Instance(storetest.Key, 1), storetest.Override(storetest.Key, 1), storetest.Service(storetest.Key, 1)} {
 		changes, err := Plan([]naming.Record{r})
 		if err != nil {
 			f.Fatal(err)
@@ -79,7 +79,7 @@ func FuzzRecord(f *testing.F) {
 		f.Add(string(changes[0].Key), changes[0].Payload)
 	}
 	f.Fuzz(func(t *testing.T, key string, value []byte) {
-		for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverlays} {
+		for _, bucket := range [][]byte{file.BucketServices, file.BucketInstances, file.BucketOverrides} {
 			_, _ = read(bucket, []byte(key), value) // unsealed: usually a wrong checksum
 			r, err := read(bucket, []byte(key), file.Seal(bucket, []byte(key), value))
 			if err != nil {
@@ -106,7 +106,7 @@ func read(bucket, key, value []byte) (naming.Record, error) {
 		err = by.service(key, value)
 	case string(file.BucketInstances):
 		err = by.instance(key, value)
-	case string(file.BucketOverlays):
+	case string(file.BucketOverrides):
 		err = by.override(key, value)
 	}
 	for _, s := range by {
@@ -116,8 +116,8 @@ func read(bucket, key, value []byte) (naming.Record, error) {
 		case len(s.Instances) == 1:
 			return naming.Record{Kind: naming.RecordInstance, Key: s.Key, Addr: s.Instances[0].Addr(), Instance: s.Instances[0]}, err
 		}
-		for addr, o := range s.Overlays {
-			return naming.Record{Kind: naming.RecordOverlay, Key: s.Key, Addr: addr, Overlay: o}, err
+		for addr, o := range s.Overrides {
+			return naming.Record{Kind: naming.RecordOverride, Key: s.Key, Addr: addr, Override: o}, err
 		}
 	}
 	return naming.Record{}, err

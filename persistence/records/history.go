@@ -12,7 +12,7 @@ import (
 )
 
 // HistoryKeys implements [configs.Store].
-func (c *Configurations) HistoryKeys() (keys []configs.Key, err error) {
+func (c *ConfigStore) HistoryKeys() (keys []configs.Key, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		cursor := tx.Bucket(file.BucketSettings).Cursor()
 		for k, _ := cursor.Seek([]byte(HistoryPrefix)); bytes.HasPrefix(k, []byte(HistoryPrefix)); {
@@ -34,7 +34,7 @@ func (c *Configurations) HistoryKeys() (keys []configs.Key, err error) {
 // restoredID returns the id for a history entry from a backup. Ordering and expiry use the
 // timestamp in an id, so a row number from an external database gets the entry's time as its high
 // bits.
-func restoredID(p *configs.Past) int64 {
+func restoredID(p *configs.HistoryEntry) int64 {
 	if (time.Duration(p.ID>>idBits-p.Modified) * time.Millisecond).Abs() < time.Hour {
 		return p.ID
 	}

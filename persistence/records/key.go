@@ -19,8 +19,8 @@ func locate(r naming.Record) (bucket, key []byte, err error) {
 		bucket, key = file.BucketServices, []byte(identity)
 	case naming.RecordInstance:
 		bucket, key = file.BucketInstances, addrKey(identity, r.Addr)
-	case naming.RecordOverlay:
-		bucket, key = file.BucketOverlays, addrKey(identity, r.Addr)
+	case naming.RecordOverride:
+		bucket, key = file.BucketOverrides, addrKey(identity, r.Addr)
 	default:
 		return nil, nil, naming.Invalid("service %s: a record of unknown kind %d cannot be stored", identity, r.Kind)
 	}
@@ -65,7 +65,7 @@ func ServiceOf(bucket, key []byte) (k naming.Key, ok bool, err error) {
 	switch string(bucket) {
 	case string(file.BucketServices):
 		k, err = ParseKey(key)
-	case string(file.BucketInstances), string(file.BucketOverlays):
+	case string(file.BucketInstances), string(file.BucketOverrides):
 		k, _, err = ParseAddrKey(key)
 	default:
 		return k, false, nil

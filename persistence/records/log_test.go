@@ -16,7 +16,7 @@ import (
 
 // testLog is a [Log] backed by one database file.
 type testLog struct {
-	ConfigFollowers
+	ConfigWatchers
 	*DocumentLog
 	db      *bbolt.DB
 	writeMu sync.Mutex // held during a write
@@ -71,7 +71,7 @@ func (l *testLog) Submit(b file.Batch, done func(error)) {
 			keys = append(keys, k)
 		}
 	}
-	l.TellOfConfigs(keys)
+	l.NotifyConfigs(keys)
 	done(err)
 }
 

@@ -64,8 +64,8 @@ func encode(r naming.Record) ([]byte, error) {
 		v = fromMeta(r.Service)
 	case r.Kind == naming.RecordInstance && r.Instance != nil:
 		v = instanceRecord{r.Instance.Weight, r.Instance.Enabled, r.Instance.Healthy, fromMetadata(r.Instance.Metadata)}
-	case r.Kind == naming.RecordOverlay && r.Overlay != nil:
-		v = overrideRecord{r.Overlay.Weight, r.Overlay.Enabled, fromMetadata(r.Overlay.Metadata)}
+	case r.Kind == naming.RecordOverride && r.Override != nil:
+		v = overrideRecord{r.Override.Weight, r.Override.Enabled, fromMetadata(r.Override.Metadata)}
 	default:
 		return nil, naming.Invalid("service %s: a record of kind %d without a value cannot be stored", r.Key, r.Kind)
 	}
@@ -163,8 +163,8 @@ func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 	}
 }
 
-func (r overrideRecord) override() *naming.Overlay {
-	return &naming.Overlay{Weight: r.Weight, Enabled: r.Enabled, Metadata: naming.MetadataOf(r.Metadata)}
+func (r overrideRecord) override() *naming.Override {
+	return &naming.Override{Weight: r.Weight, Enabled: r.Enabled, Metadata: naming.MetadataOf(r.Metadata)}
 }
 
 // decode unseals a value and decodes its JSON payload into v. Errors: [persistence.ErrCorrupt].

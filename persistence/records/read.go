@@ -38,7 +38,7 @@ func readServices(view viewer) ([]*naming.Saved, error) {
 		if err := tx.Bucket(file.BucketInstances).ForEach(by.instance); err != nil {
 			return err
 		}
-		return tx.Bucket(file.BucketOverlays).ForEach(by.override)
+		return tx.Bucket(file.BucketOverrides).ForEach(by.override)
 	})
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ type savedByKey map[naming.Key]*naming.Saved
 func (by savedByKey) of(k naming.Key) *naming.Saved {
 	s := by[k]
 	if s == nil {
-		s = &naming.Saved{Key: k, Overlays: map[naming.Addr]*naming.Overlay{}}
+		s = &naming.Saved{Key: k, Overrides: map[naming.Addr]*naming.Override{}}
 		by[k] = s
 	}
 	return s
@@ -96,9 +96,9 @@ func (by savedByKey) override(k, v []byte) error {
 		return err
 	}
 	var r overrideRecord
-	if err := decode(file.BucketOverlays, k, v, &r); err != nil {
+	if err := decode(file.BucketOverrides, k, v, &r); err != nil {
 		return err
 	}
-	by.of(key).Overlays[addr] = r.override()
+	by.of(key).Overrides[addr] = r.override()
 	return nil
 }

@@ -56,12 +56,12 @@ func RecordOf(c file.Change) (r naming.Record, ok bool, err error) {
 		if read(&v); !r.Delete {
 			r.Instance = v.instance(r.Addr)
 		}
-	case string(file.BucketOverlays):
+	case string(file.BucketOverrides):
 		var v overrideRecord
-		r.Kind = naming.RecordOverlay
+		r.Kind = naming.RecordOverride
 		r.Key, r.Addr, err = ParseAddrKey(c.Key)
 		if read(&v); !r.Delete {
-			r.Overlay = v.override()
+			r.Override = v.override()
 		}
 	default:
 		if !isRevision(c) {

@@ -89,7 +89,7 @@ func readRevision(key, value []byte) (*naming.Revision, error) {
 // Revisions returns the revisions of all services.
 func Revisions(view viewer) (all []naming.Record, err error) {
 	err = view(func(tx *bbolt.Tx) error {
-		return EachWith(tx.Bucket(file.BucketSettings), []byte(serviceRevisionPrefix), func(k, v []byte) error {
+		return ForEachWithPrefix(tx.Bucket(file.BucketSettings), []byte(serviceRevisionPrefix), func(k, v []byte) error {
 			r, err := readRevision(k, v)
 			all = append(all, naming.Record{Kind: naming.RecordRevision, Revision: r})
 			return err
@@ -101,9 +101,9 @@ func Revisions(view viewer) (all []naming.Record, err error) {
 	return all, nil
 }
 
-// Expectations returns the preconditions of a batch whose last record has a [naming.Basis].
+// Expectations returns the preconditions of a batch whose last record has a [naming.Precondition].
 func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
-	if len(batch) == 0 || batch[len(batch)-1].Basis == nil {
+	if len(batch) == 0 || batch[len(batch)-1].Precondition == nil {
 		return nil, nil
 	}
 	last := batch[len(batch)-1]
@@ -114,7 +114,7 @@ func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 		return nil, err
 	}
 	expects := []file.Expect{file.ExpectationOf(file.BucketSettings, key, value)}
-	if stored.Version() != last.Basis.Revision {
+	if stored.Version() != last.Precondition.Revision {
 		// The basis is already stale. Submit the batch anyway, with a precondition that fails: by
 		// the time the log rejects it this node is up to date, so the retry cannot spin.
 		expects[0].Sum = ^expects[0].Sum
@@ -127,9 +127,9 @@ func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 		}
 	}
 	expect(naming.RecordService, naming.Addr{})
-	for _, addr := range last.Basis.Read {
+	for _, addr := range last.Precondition.ReadSet {
 		expect(naming.RecordInstance, addr)
-		expect(naming.RecordOverlay, addr)
+		expect(naming.RecordOverride, addr)
 	}
 	return expects, nil
 }

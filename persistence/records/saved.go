@@ -20,10 +20,10 @@ func ReadSaved(view viewer, key naming.Key) (naming.Saved, bool, error) {
 			}
 		}
 		prefix := append(identity, 0)
-		if err := EachWith(tx.Bucket(file.BucketInstances), prefix, by.instance); err != nil {
+		if err := ForEachWithPrefix(tx.Bucket(file.BucketInstances), prefix, by.instance); err != nil {
 			return err
 		}
-		return EachWith(tx.Bucket(file.BucketOverlays), prefix, by.override)
+		return ForEachWithPrefix(tx.Bucket(file.BucketOverrides), prefix, by.override)
 	})
 	if s := by[key]; s != nil && err == nil {
 		return *s, true, nil
@@ -32,7 +32,7 @@ func ReadSaved(view viewer, key naming.Key) (naming.Saved, bool, error) {
 }
 
 // ForEachWithPrefix visits the records whose keys begin with prefix.
-func EachWith(b *bbolt.Bucket, prefix []byte, visit func(k, v []byte) error) error {
+func ForEachWithPrefix(b *bbolt.Bucket, prefix []byte, visit func(k, v []byte) error) error {
 	c := b.Cursor()
 	for k, v := c.Seek(prefix); bytes.HasPrefix(k, prefix); k, v = c.Next() {
 		if err := visit(k, v); err != nil {

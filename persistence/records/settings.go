@@ -70,7 +70,7 @@ func (s *Settings) load(force bool) error {
 	before := s.stored
 	s.sum, s.stored = sum, switches
 	s.debug = slices.DeleteFunc(s.debug, func(d [2]string) bool {
-		hides, err := before.Hides(switches, d[0], d[1])
+		hides, err := before.Masks(switches, d[0], d[1])
 		return hides || err != nil
 	})
 	for _, d := range s.debug {

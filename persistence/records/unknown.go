@@ -21,7 +21,7 @@ func shapeOf(bucket, key []byte) any {
 		return &serviceRecord{}
 	case string(file.BucketInstances):
 		return &instanceRecord{}
-	case string(file.BucketOverlays):
+	case string(file.BucketOverrides):
 		return &overrideRecord{}
 	case string(file.BucketNamespaces):
 		return &namespaceRecord{}

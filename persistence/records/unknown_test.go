@@ -18,7 +18,7 @@ import (
 // Fields that a later release added to a record survive a rewrite by this release.
 func TestUnknownFieldsSurvive(t *testing.T) {
 	log := open(t, t.TempDir())
-	settings, store := settings(t, log), NewConfigurations(log)
+	settings, store := settings(t, log), NewConfigStore(log)
 	accounts, err := OpenAccounts(log)
 	if err != nil {
 		t.Fatal(err)
@@ -27,7 +27,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	ctx := t.Context()
 	write := func(i int) {
 		t.Helper()
-		changes, err := Plan([]naming.Record{storetest.Service(storetest.Key, i), storetest.Instance(storetest.Key, 1), storetest.Overlay(storetest.Key, 1)})
+		changes, err := Plan([]naming.Record{storetest.Service(storetest.Key, i), storetest.Instance(storetest.Key, 1), storetest.Override(storetest.Key, 1)})
 		if err == nil {
 			err = submit(t.Context(), log, file.Batch{Changes: changes})
 		}
@@ -58,7 +58,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	// Add fields as a later release would.
 	rewrite(t, log, file.BucketServices, []byte(storetest.Key.String()), `"threshold"`, `"later":{"a":1},"threshold"`, `"name":"d"`, `"later":12345678901234567890,"name":"d"`, `"type":"HTTP"`, `"later":true,"type":"HTTP"`)
 	addr := addrKey(storetest.Key.String(), storetest.Instance(storetest.Key, 1).Addr)
-	for _, bucket := range [][]byte{file.BucketInstances, file.BucketOverlays} {
+	for _, bucket := range [][]byte{file.BucketInstances, file.BucketOverrides} {
 		rewrite(t, log, bucket, addr, `"weight"`, `"later":"x","weight"`)
 	}
 	rewrite(t, log, file.BucketNamespaces, []byte("dev"), `{`, `{"later":1,`)
@@ -93,7 +93,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	}
 	want("the service", payloadOf(t, log, file.BucketServices, []byte(storetest.Key.String())), `"later":{"a":1}`, `"later":12345678901234567890`, `"later":true`, `"a":"2"`)
 	want("the instance", payloadOf(t, log, file.BucketInstances, addr), `"later":"x"`)
-	want("the overlay", payloadOf(t, log, file.BucketOverlays, addr), `"later":"x"`)
+	want("the overlay", payloadOf(t, log, file.BucketOverrides, addr), `"later":"x"`)
 	want("the namespace", payloadOf(t, log, file.BucketNamespaces, []byte("dev")), `"later":1`, `"name":"2"`)
 	want("the switches", payloadOf(t, log, file.BucketSettings, file.KeySwitches), `"later":1`, `"checkTimes":2`)
 	want("the limits", payloadOf(t, log, file.BucketSettings, capacityKey(configs.Scope{Group: "G"})), `"later":1`, `"quota":2`)

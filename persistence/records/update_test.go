@@ -14,7 +14,7 @@ import (
 type writer struct {
 	t        *testing.T
 	ctx      context.Context
-	configs  *Configurations
+	configs  *ConfigStore
 	settings *Settings
 	accounts *Accounts
 }
@@ -25,12 +25,12 @@ func newWriter(t *testing.T, l *testLog) *writer {
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	return &writer{t, t.Context(), NewConfigurations(l), settings, accounts}
+	return &writer{t, t.Context(), NewConfigStore(l), settings, accounts}
 }
 
 var (
 	app = configs.Name{Key: configs.Key{Group: "G", DataID: "app"}}
-	tag = configs.Name{Key: app.Key, Variant: configs.TagRelease("blue")}
+	tag = configs.Name{Key: app.Key, Variant: configs.TagVariant("blue")}
 )
 
 type write func(*writer) error

@@ -13,9 +13,9 @@ import (
 
 	"nactor/internal/document"
 	"nactor/internal/files"
-	"nactor/persistence/alone"
 	"nactor/persistence/file"
 	"nactor/persistence/raftlog"
+	"nactor/persistence/standalone"
 )
 
 // The new cluster starts this far ahead of the old one, which may have continued without the
@@ -83,7 +83,7 @@ func stage(dir string, o Options) error {
 	if err != nil {
 		return err
 	}
-	store, err := alone.Open(alone.Options{Dir: next})
+	store, err := standalone.Open(standalone.Options{Dir: next})
 	if err != nil {
 		return err
 	}

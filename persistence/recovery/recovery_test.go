@@ -14,12 +14,12 @@ import (
 
 	"nactor/internal/document"
 	"nactor/internal/naming"
-	"nactor/persistence/alone"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
 	"nactor/persistence/raftlog"
 	"nactor/persistence/records"
+	"nactor/persistence/standalone"
 	"nactor/persistence/storetest"
 )
 
@@ -37,7 +37,7 @@ var lastWrite = time.Unix(1_700_000_000, 0)
 func survivor(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := alone.Open(alone.Options{Dir: dir})
+	store, err := standalone.Open(standalone.Options{Dir: dir})
 	must(t, err)
 	storetest.MustCommit(t, store, storetest.Instance(storetest.Key, 0))
 	must(t, store.Close())
@@ -85,7 +85,7 @@ func export(t *testing.T, dir string) (*Found, int, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	store, err := alone.Open(alone.Options{Dir: to})
+	store, err := standalone.Open(standalone.Options{Dir: to})
 	must(t, err)
 	saved, _ := store.Saved(storetest.Key)
 	must(t, store.Close())

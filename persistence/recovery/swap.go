@@ -40,7 +40,7 @@ func commit(dir string) error {
 	if ok, err := exists(dir, file.DatabaseFile); err != nil {
 		return err
 	} else if !ok { // it was lost, and rebuilt from the log
-		return files.Write(filepath.Join(work, file.DatabaseFile), nil, 0o600)
+		return files.WriteAtomic(filepath.Join(work, file.DatabaseFile), nil, 0o600)
 	}
 	return move(dir, work, file.DatabaseFile)
 }

@@ -24,9 +24,9 @@ func Instance(key naming.Key, i int) naming.Record {
 }
 
 // Override returns a record of an operator's override of the i-th sample instance.
-func Overlay(key naming.Key, i int) naming.Record {
+func Override(key naming.Key, i int) naming.Record {
 	r := Instance(key, i)
-	return naming.Record{Kind: naming.RecordOverlay, Key: key, Addr: r.Addr, Overlay: &naming.Overlay{Weight: float64(i), Metadata: r.Instance.Metadata}}
+	return naming.Record{Kind: naming.RecordOverride, Key: key, Addr: r.Addr, Override: &naming.Override{Weight: float64(i), Metadata: r.Instance.Metadata}}
 }
 
 // Service returns a service record with every field set.
@@ -93,7 +93,7 @@ type rawStore interface {
 }
 
 // CheckKeepsUnknown checks that a field that a later release added to a record survives a rewrite.
-func KeepsUnknown(t *testing.T, s rawStore) {
+func CheckKeepsUnknown(t *testing.T, s rawStore) {
 	t.Helper()
 	key, added := []byte(Key.String()), []byte(`{"later":1}`)
 	written := make(chan error, 1)

@@ -26,7 +26,7 @@ import (
 const (
 	frameHeader        = 8
 	maxRequest         = entries.MaxSize + 4096
-	MaxAnswer          = 4096
+	MaxResponse        = 4096
 	forwardIdleTimeout = time.Minute
 )
 
@@ -103,7 +103,7 @@ func (s *streamForwarder) exchange(ctx context.Context, c net.Conn, address stri
 		_ = c.SetDeadline(deadline) // AfterFunc aborts the connection anyway
 	}
 	if err = writeFrame(c, body); err == nil {
-		out, err = readFrame(c, MaxAnswer)
+		out, err = readFrame(c, MaxResponse)
 	}
 	if !stop() || err != nil {
 		abort(c)

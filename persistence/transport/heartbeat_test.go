@@ -24,8 +24,8 @@ func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 			_, inmem := raft.NewInmemTransport("")
 			inner := &fastPath{InmemTransport: inmem}
 			tr, err := Wrap(inner, nil, Node{
-				Member: func(raft.ServerID) bool { return true }, Apart: func(raft.ServerID) error { return nil },
-				Term: func() uint64 { return current }, Heard: func(raft.ServerID) {},
+				Member: func(raft.ServerID) bool { return true }, CheckPeer: func(raft.ServerID) error { return nil },
+				Term: func() uint64 { return current }, OnContact: func(raft.ServerID) {},
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -10,14 +10,14 @@ import (
 )
 
 // responses wakes the goroutines that wait for a peer to respond.
-type responses struct{ byPeer sync.Map } // raft.ServerID → *wake.Change
+type responses struct{ byPeer sync.Map } // raft.ServerID → *wake.Broadcast
 
-func (r *responses) of(id raft.ServerID) *wake.Change {
+func (r *responses) of(id raft.ServerID) *wake.Broadcast {
 	c, ok := r.byPeer.Load(id)
 	if !ok {
-		c, _ = r.byPeer.LoadOrStore(id, new(wake.Change))
+		c, _ = r.byPeer.LoadOrStore(id, new(wake.Broadcast))
 	}
-	return c.(*wake.Change)
+	return c.(*wake.Broadcast)
 }
 
 // recheckEvery is how often awaitPeer checks that this node is still the leader.

@@ -56,19 +56,19 @@ type Transport struct {
 // Node has the callbacks through which a [Transport] queries and notifies its node. They must not
 // block.
 type Node struct {
-	Member    func(raft.ServerID) bool // whether to accept its messages
-	Votes     func() bool              // whether this node is a member itself
-	Abstains  func() bool              // optional: this node must neither vote nor campaign
-	Term      func() uint64
-	Leads     func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
-	Space     func(need int64) error                         // fails if the disk has no room for need bytes
-	Contact   func(commit uint64)                            // a leader reported its commit index
-	Missed    func(index uint64)                             // there was no space for the entries up to index
-	Heard     func(raft.ServerID)
-	AddressOf func(raft.ServerID) (string, bool)
-	Apart     func(raft.ServerID) error // fails if this node must not communicate with it
-	Answer    func(request []byte) []byte
-	Warn      func(message string, args ...any) // for events that any peer can trigger
+	Member     func(raft.ServerID) bool // whether to accept its messages
+	IsVoter    func() bool              // whether this node is a member itself
+	Abstains   func() bool              // optional: this node must neither vote nor campaign
+	Term       func() uint64
+	Leads      func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
+	CheckSpace func(need int64) error                         // fails if the disk has no room for need bytes
+	OnCommit   func(commit uint64)                            // a leader reported its commit index
+	OnMissed   func(index uint64)                             // there was no space for the entries up to index
+	OnContact  func(raft.ServerID)
+	AddressOf  func(raft.ServerID) (string, bool)
+	CheckPeer  func(raft.ServerID) error // fails if this node must not communicate with it
+	Serve      func(request []byte) []byte
+	Warn       func(message string, args ...any) // for events that any peer can trigger
 }
 
 var (
@@ -82,7 +82,7 @@ const rpcTimeout = 5 * time.Second
 
 // Open returns a transport over stream. It accepts connections after [Transport.Start].
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
-	m := newMux(stream, n.Answer, n.Warn)
+	m := newMux(stream, n.Serve, n.Warn)
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: m, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
 	}), &streamForwarder{m: m}, n)
@@ -105,10 +105,10 @@ func Wrap(inner raft.Transport, f Forwarder, n Node) (*Transport, error) {
 }
 
 // Disconnect blocks all further traffic. It is called when this node has failed.
-func (t *Transport) Cut() { t.disconnected.Store(true) }
+func (t *Transport) Disconnect() { t.disconnected.Store(true) }
 
 // Disconnected reports whether [Transport.Disconnect] was called.
-func (t *Transport) IsCut() bool { return t.disconnected.Load() }
+func (t *Transport) Disconnected() bool { return t.disconnected.Load() }
 
 // Start begins to pass incoming messages to raft, until Close.
 func (t *Transport) Start() {
@@ -196,9 +196,9 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		return from, kind, errors.New("the sender is not a member of the cluster")
 	case err != nil:
 		return from, kind, err
-	case t.node.Apart(from) != nil:
-		return from, kind, t.node.Apart(from)
-	case strings.HasSuffix(kind, "Vote") && !t.node.Votes():
+	case t.node.CheckPeer(from) != nil:
+		return from, kind, t.node.CheckPeer(from)
+	case strings.HasSuffix(kind, "Vote") && !t.node.IsVoter():
 		// An empty node at a dead member's address would vote on that member's behalf, and could
 		// elect a leader that lacks acknowledged writes.
 		return from, kind, errors.New("this node is not a member of the cluster")
@@ -208,13 +208,13 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 	if err := t.checkTerm(term); err != nil {
 		return from, kind, err
 	}
-	t.node.Heard(from)
+	t.node.OnContact(from)
 	if commit > 0 {
-		t.node.Contact(commit)
+		t.node.OnCommit(commit)
 	}
 	if need > 0 { // check before raft deletes the entries that it will replace
-		if err = t.node.Space(need); err != nil {
-			t.node.Missed(last)
+		if err = t.node.CheckSpace(need); err != nil {
+			t.node.OnMissed(last)
 		}
 	}
 	return from, kind, err
@@ -302,7 +302,7 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 	if t.disconnected.Load() {
 		return errors.New("this node has failed")
 	}
-	if err := t.node.Apart(id); err != nil {
+	if err := t.node.CheckPeer(id); err != nil {
 		return err
 	}
 	if !t.begin() {
@@ -315,8 +315,8 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 	if err := call(at); err != nil {
 		return err
 	}
-	t.node.Heard(id)
-	t.responses.of(id).Tell()
+	t.node.OnContact(id)
+	t.responses.of(id).Notify()
 	if term == nil {
 		return nil
 	}

@@ -18,8 +18,8 @@ import (
 // address.
 func TestImplausibleResponseTerm(t *testing.T) {
 	g := &Transport{node: Node{
-		Term: func() uint64 { return 7 }, AddressOf: func(raft.ServerID) (string, bool) { return "", false }, Apart: func(raft.ServerID) error { return nil },
-		Heard: func(raft.ServerID) {}, Warn: func(string, ...any) {},
+		Term: func() uint64 { return 7 }, AddressOf: func(raft.ServerID) (string, bool) { return "", false }, CheckPeer: func(raft.ServerID) error { return nil },
+		OnContact: func(raft.ServerID) {}, Warn: func(string, ...any) {},
 	}}
 	for term, ok := range map[uint64]bool{3: true, 8: true, 7 + maxTermJump: true, 8 + maxTermJump: false, math.MaxUint64: false} {
 		if err := g.send("a", "b", &term, func(raft.ServerAddress) error { return nil }); (err == nil) != ok {

@@ -18,11 +18,11 @@ type Voter struct {
 // Node is a node as the gossip membership sees it.
 type Node struct {
 	Voter
-	Address string // the address that operators know it by
-	Status  string // gossip status: alive, suspect, left, …
-	Leaving bool   // it is shutting down gracefully
-	Settled bool   // it has been in a raft cluster that had a leader
-	Barred  bool   // it must not become a voter
+	Address     string // the address that operators know it by
+	Status      string // gossip status: alive, suspect, left, …
+	Leaving     bool   // it is shutting down gracefully
+	Established bool   // it has been in a raft cluster that had a leader
+	Excluded    bool   // it must not become a voter
 }
 
 func (n *Node) up() bool { return n.Status == "alive" }
@@ -32,14 +32,14 @@ func (n *Node) mayBeAlive() bool { return n.up() || n.Status == "suspect" }
 
 // Cluster is the raft leader's view of the cluster.
 type Cluster struct {
-	Nodes    []Node
-	Voters   []Voter
-	Listed   func(address string) bool // whether it is in this node's member list
-	HasList  bool                      // false for a node that only has --join
-	Removed  func(id string) bool      // whether an operator permanently removed it
-	Address  func(store string) string // maps a raft address to Node.Address
-	Patience time.Duration             // how long to wait for a dead voter
-	Started  time.Time                 // when this node started
+	Nodes       []Node
+	Voters      []Voter
+	Listed      func(address string) bool // whether it is in this node's member list
+	HasList     bool                      // false for a node that only has --join
+	Removed     func(id string) bool      // whether an operator permanently removed it
+	Address     func(store string) string // maps a raft address to Node.Address
+	GracePeriod time.Duration             // how long to wait for a dead voter
+	Started     time.Time                 // when this node started
 }
 
 func (c *Cluster) node(id string) *Node {
@@ -57,12 +57,12 @@ func (c *Cluster) isVoter(id string) bool {
 // them are alive and none was in a cluster before. Every listed node computes the same result. A
 // node that has just bootstrapped still counts as new until a quorum has done the same and elected
 // a leader. Initial returns nil if it is too early or this node is not listed.
-func First(list []string, nodes []Node, self string) []Voter {
+func Initial(list []string, nodes []Node, self string) []Voter {
 	var out []Voter
 	hasSelf := false
 	for _, address := range list {
 		i := slices.IndexFunc(nodes, func(n Node) bool { return n.Address == address && n.up() })
-		if i < 0 || nodes[i].Settled {
+		if i < 0 || nodes[i].Established {
 			return nil
 		}
 		hasSelf = hasSelf || nodes[i].ID == self
@@ -77,7 +77,7 @@ func First(list []string, nodes []Node, self string) []Voter {
 // Missing returns the nodes that should become voters, or whose raft address has changed.
 func (c *Cluster) Missing() (out []Node) {
 	for _, n := range c.Nodes {
-		if n.up() && !n.Leaving && !n.Barred && !slices.Contains(c.Voters, n.Voter) {
+		if n.up() && !n.Leaving && !n.Excluded && !slices.Contains(c.Voters, n.Voter) {
 			out = append(out, n)
 		}
 	}
@@ -85,13 +85,13 @@ func (c *Cluster) Missing() (out []Node) {
 }
 
 // Tracker records how long voters have been down.
-type Watch struct{ downSince map[string]time.Time }
+type Tracker struct{ downSince map[string]time.Time }
 
 // Obsolete returns a voter that should be removed, and why. The reason is empty if there is none.
 // It returns one at a time, because each removal changes how many are left.
-func (w *Watch) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
+func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	for _, v := range c.Voters {
-		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.Patience); reason != "" {
+		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.GracePeriod); reason != "" {
 			return v, reason
 		}
 	}
@@ -112,7 +112,7 @@ type memberState struct {
 	hasList  bool          // this node has a member list
 }
 
-func (w *Watch) observe(c *Cluster, v Voter, now time.Time) memberState {
+func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 	n := c.node(v.ID)
 	out := memberState{removed: c.Removed(v.ID), hasList: c.HasList}
 	if n == nil {

@@ -82,7 +82,7 @@ func aNode(id, status string) Node {
 func aCluster(nodes ...Node) *Cluster {
 	c := &Cluster{
 		Nodes: nodes, Listed: func(string) bool { return true }, HasList: true, Removed: func(string) bool { return false },
-		Address: func(store string) string { return strings.TrimPrefix(store, "store-") + ":1" }, Patience: time.Minute,
+		Address: func(store string) string { return strings.TrimPrefix(store, "store-") + ":1" }, GracePeriod: time.Minute,
 	}
 	for _, n := range nodes {
 		c.Voters = append(c.Voters, n.Voter)
@@ -95,7 +95,7 @@ func TestInitial(t *testing.T) {
 	list := []string{"a:1", "b:1"}
 	a, b := aNode("a", "alive"), aNode("b", "alive")
 	settled := b
-	settled.Settled = true
+	settled.Established = true
 	for _, c := range []struct {
 		what  string
 		nodes []Node
@@ -108,7 +108,7 @@ func TestInitial(t *testing.T) {
 		{"one comes from a cluster", []Node{a, settled}, "a", 0},
 		{"this one is not listed", []Node{a, b, aNode("c", "alive")}, "c", 0},
 	} {
-		if got := First(list, c.nodes, c.self); len(got) != c.want {
+		if got := Initial(list, c.nodes, c.self); len(got) != c.want {
 			t.Errorf("%s: %v", c.what, got)
 		}
 	}
@@ -118,7 +118,7 @@ func TestMissing(t *testing.T) {
 	c := aCluster(aNode("a", "alive"), aNode("moved", "alive"))
 	c.Nodes[1].Addr = "elsewhere"
 	leaving, barred := aNode("leaving", "alive"), aNode("barred", "alive")
-	leaving.Leaving, barred.Barred = true, true
+	leaving.Leaving, barred.Excluded = true, true
 	c.Nodes = append(c.Nodes, aNode("new", "alive"), aNode("dead", "failed"), leaving, barred)
 	var got []string
 	for _, n := range c.Missing() {
@@ -131,7 +131,7 @@ func TestMissing(t *testing.T) {
 
 // One dead voter of four is removed after the grace period, which restarts if it comes back.
 func TestObsoleteAfterGracePeriod(t *testing.T) {
-	var w Watch
+	var w Tracker
 	at := time.Unix(0, 0)
 	for _, step := range []struct {
 		after  time.Duration

@@ -26,7 +26,7 @@ func TestConfigsInADatabase(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	d := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
-	useConfigs(t, addrs{proctest.Start(t, t.TempDir(), d.Settings()...).Addr})
+	useConfigs(t, addrs{proctest.Start(t, t.TempDir(), d.ServerArgs()...).Addr})
 }
 
 func useConfigs(t *testing.T, at addrs) {

@@ -151,7 +151,7 @@ func (s *simulator) serve(process net.Conn) {
 	if text, err := os.ReadFile(filepath.Join(home, switchesFile)); err == nil && json.Unmarshal(text, &saved) != nil {
 		s.t.Errorf("the switches of %s are no JSON: %s", home, text)
 	}
-	node := distrotest.Start(s.t, address, list, distrotest.Options{Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Ended: ended, Own: saved.Value})
+	node := distrotest.Start(s.t, address, list, distrotest.Options{Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value})
 	defer node.Stop()
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()

@@ -110,7 +110,7 @@ func (c *cluster) goOn(nodes ...*javatest.Node) {
 	for range 3 {
 		failed := false
 		for _, n := range nodes {
-			if java, _ := javahome.Find(n.Home); java == nil || javahome.IsReturning(n.Home) {
+			if java, _ := javahome.Find(n.Home); java == nil || javahome.InRollback(n.Home) {
 				failed = upgrade(c.t, n, "return") != nil || failed
 			}
 		}

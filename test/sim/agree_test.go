@@ -18,9 +18,9 @@ func (w *world) disagreement(keys []naming.Key) string {
 		return "no node serves"
 	}
 	for p := range naming.Partitions {
-		want := nodes[0].views.Sum(p)
+		want := nodes[0].views.Checksum(p)
 		for _, n := range nodes[1:] {
-			if n.views.Sum(p) != want {
+			if n.views.Checksum(p) != want {
 				return fmt.Sprintf("partition %d: %s", p, w.differ(nodes[0], n, p))
 			}
 		}
@@ -66,7 +66,7 @@ func (n *node) describe(key naming.Key) string {
 	}
 	text += "shows"
 	for _, in := range v.Instances {
-		text += fmt.Sprintf(" %s/%v@%d.%d", in.IP, in.Healthy, in.Version.Time/1e6%1e7, in.Judged/1e6%1e7)
+		text += fmt.Sprintf(" %s/%v@%d.%d", in.IP, in.Healthy, in.Version.Time/1e6%1e7, in.HealthTime/1e6%1e7)
 	}
 	return text
 }

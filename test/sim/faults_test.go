@@ -84,7 +84,7 @@ func (w *world) splitOff() string {
 // hold draws what becomes of the messages that the next cut stops.
 func (w *world) hold() bool {
 	holds := w.rand.IntN(2) == 0
-	w.net.Hold(holds)
+	w.net.BufferDuringCuts(holds)
 	return holds
 }
 
@@ -97,7 +97,7 @@ func (w *world) flap() string {
 	for range times {
 		w.net.Cut(a, b)
 		time.Sleep(w.span(200*time.Millisecond, 6*time.Second))
-		w.net.Mend(a, b)
+		w.net.Restore(a, b)
 		time.Sleep(w.span(200*time.Millisecond, 3*time.Second))
 	}
 	w.trace("link %s-%s is steady", a, b)

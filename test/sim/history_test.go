@@ -116,7 +116,7 @@ func instanceCommand(key historytest.Key, r historytest.Request) naming.Command 
 	case historytest.Delete:
 		return naming.Deregister{Addr: in.Addr()}
 	case historytest.Override:
-		return naming.Update{Addr: in.Addr(), Overlay: naming.Overlay{Weight: weight, Enabled: enabled}}
+		return naming.Update{Addr: in.Addr(), Override: naming.Override{Weight: weight, Enabled: enabled}}
 	case historytest.PatchWeight:
 		return naming.Patch{Addr: in.Addr(), Weight: &weight}
 	case historytest.PatchEnabled:

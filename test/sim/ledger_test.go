@@ -85,7 +85,7 @@ func (s store) append(batch []naming.Record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := batch[len(batch)-1]
-	if last.Basis.Revision != s.stored[last.Revision.Slot].Version() {
+	if last.Precondition.Revision != s.stored[last.Revision.Slot].Version() {
 		return naming.ErrStale
 	}
 	s.stored[last.Revision.Slot] = last.Revision
@@ -230,7 +230,7 @@ func (s store) saved(key naming.Key) (naming.Saved, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sv := s.disk().state.Saved(key)
-	return sv, sv.Meta != nil || len(sv.Instances) > 0 || len(sv.Overlays) > 0
+	return sv, sv.Meta != nil || len(sv.Instances) > 0 || len(sv.Overrides) > 0
 }
 
 // written lists the persistent instances of a service on the node's disk.

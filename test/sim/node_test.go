@@ -68,10 +68,10 @@ func (w *world) boot(name string) *node {
 	rules := naming.DefaultRules()
 	config := actors.Config{
 		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
-		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, Silent: n.doubt,
+		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.doubt,
 	}
 	if w.upgrades {
-		n.upgrade, config.Begin = upgrade.New(), n.beginning()
+		n.upgrade, config.InitialLayout = upgrade.New(), n.beginning()
 	}
 	if w.raft != nil {
 		n.openRaft(&config)
@@ -84,7 +84,7 @@ func (w *world) boot(name string) *node {
 		maps.Copy(inboxes, n.upgrade.Inboxes())
 	}
 	n.place = newPlace(kinds, n.owns, w.quiet())
-	n.services.Host.Place(n.place.System())
+	n.services.Host.SetSystem(n.place.System())
 	for inbox, receive := range inboxes {
 		n.host.Open(inbox, receive)
 	}
@@ -178,7 +178,7 @@ func (n *node) owns(identity string) bool {
 // doubt tells the membership what the links have noticed.
 func (n *node) doubt(id string, silent bool) {
 	if m := n.membership.Load(); m != nil {
-		m.Doubt(id, silent)
+		m.SetUnresponsive(id, silent)
 	}
 }
 
@@ -187,7 +187,7 @@ func (n *node) connectionLost(id string) {
 	if m := n.membership.Load(); m != nil {
 		m.Suspect(id)
 	}
-	n.services.Router.Lost(id)
+	n.services.Router.ConnectionLost(id)
 }
 
 // changed acts on a new state of the membership.
@@ -199,11 +199,11 @@ func (n *node) changed(ms *cluster.Members) {
 			t.Process = m.Process
 		}
 		if m.ID != n.name && (m.Up() || m.Status == cluster.Suspect) {
-			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Doubted: !m.Up()})
+			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Suspect: !m.Up()})
 		}
 	}
 	n.w.trace("%s sees ring %x of %v", n.name, ring.ID()>>48, ring.Owners())
-	n.services.Follow(t)
+	n.services.SetTopology(t)
 	if n.upgrade != nil {
 		n.upgrade.Changed()
 	}
@@ -241,7 +241,7 @@ func (n *node) becomeReady() error {
 		}
 	}
 	n.announce(cluster.Ready)
-	if err := n.services.AwaitOpen(n.life); err != nil {
+	if err := n.services.AwaitOwnership(n.life); err != nil {
 		return err
 	}
 	n.serving.Store(true)

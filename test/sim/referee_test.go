@@ -276,11 +276,11 @@ func (r *referee) unsettled(keys []naming.Key) string {
 		if got, want := n.services.Host.Layout(), r.layout(n, last.State); got != want {
 			return fmt.Sprintf("the services of %s go by %v, not %v", n.name, got, want)
 		}
-		if c := n.services.Census(); last.Closed() && c.One.Services != 0 {
-			return fmt.Sprintf("%s: after the close the 1.x structure holds %+v", n.name, c.One)
+		if c := n.services.Census(); last.Closed() && c.V1.Services != 0 {
+			return fmt.Sprintf("%s: after the close the 1.x structure holds %+v", n.name, c.V1)
 		}
 		m := r.w.all()[0].members().Find(n.name)
-		if want := old == 0; !n.old() && (m == nil || m.Ready == nil || *m.Ready != want) {
+		if want := old == 0; !n.old() && (m == nil || m.ReadyToUpgrade == nil || *m.ReadyToUpgrade != want) {
 			return fmt.Sprintf("%s does not say readyToUpgrade=%v", n.name, want)
 		}
 	}

@@ -341,8 +341,8 @@ func TestSlowPeer(t *testing.T) {
 			w.register(w.node("a"), key, "10.1.0.1")
 		}
 		for _, name := range []string{"a", "b"} {
-			w.net.Silence("c", name)
-			w.net.Silence(name, "c")
+			w.net.Blackhole("c", name)
+			w.net.Blackhole(name, "c")
 		}
 		w.ring("a", "a", "b")
 		const changes = 2000

@@ -19,7 +19,7 @@ const (
 	newVersion = "2.0.4"
 )
 
-func (n *node) old() bool { return switchover.Old(n.version) }
+func (n *node) old() bool { return switchover.Is1X(n.version) }
 
 // beginning is what services go by before the store has told what was decided.
 func (n *node) beginning() naming.Layout {
@@ -32,10 +32,10 @@ func (n *node) beginning() naming.Layout {
 func (n *node) configureUpgrade() {
 	n.upgrade.Configure(upgrade.Config{
 		Logger: n.w.log(n.name), Clock: n.clock, Self: n.name, Process: n.membership.Load().Self().Process, Version: n.version,
-		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Place: n.place,
-		Topology: n.upgradeTopology, Lacks: n.lacks, Reached: n.reached,
+		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Placement: n.place,
+		Topology: n.upgradeTopology, Blockers: n.lacks, FaultPoint: n.reached,
 		Announce: func(ready *bool, closed bool) {
-			n.membership.Load().Announce(func(self *cluster.Member) { self.Ready, self.Closed = ready, closed })
+			n.membership.Load().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
 		},
 	})
 }
@@ -52,7 +52,7 @@ func (n *node) upgradeTopology() *upgrade.Topology {
 			continue
 		}
 		member.Process, member.Version, member.Status, member.Up = m.Process, m.Version, string(m.Status), m.Up()
-		t.Members = append(t.Members, upgrade.Member{Ready: m.Ready, Member: member})
+		t.Members = append(t.Members, upgrade.Member{Ready: m.ReadyToUpgrade, Member: member})
 	}
 	return t
 }
@@ -62,7 +62,7 @@ func (n *node) lacks() []string {
 	if waits := n.storeReady(); waits != "" {
 		out = append(out, waits)
 	}
-	if !n.services.Settled() {
+	if !n.services.Synced() {
 		out = append(out, "a service handoff is in progress")
 	}
 	return out
@@ -81,7 +81,7 @@ func (n *node) storeReady() string {
 
 // goAlong takes up what was decided. A 1.X node waits until the cluster has gone back for it.
 func (n *node) goAlong() error {
-	if err := n.upgrade.Begin(n.life); err != nil {
+	if err := n.upgrade.Start(n.life); err != nil {
 		return err
 	}
 	n.begun.Store(true)
@@ -109,7 +109,7 @@ func (n *node) tooLate() error {
 		return fmt.Errorf("refused: double write is closed")
 	}
 	for _, m := range n.members().All() {
-		if m.Up() && m.Closed {
+		if m.Up() && m.DoubleWriteClosed {
 			return fmt.Errorf("refused: %s says that double write is closed", m.ID)
 		}
 	}

@@ -40,7 +40,7 @@ func TestAccessOfACluster(t *testing.T) {
 	t.Parallel()
 	t.Run("embedded", func(t *testing.T) { accessOfACluster(t) })
 	t.Run("database", func(t *testing.T) {
-		accessOfACluster(t, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").Settings()...)
+		accessOfACluster(t, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
 	})
 }
 

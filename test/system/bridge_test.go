@@ -257,7 +257,7 @@ func (s *sides) persistent() {
 		}
 		return true
 	})
-	s.there.Keep(service, in)
+	s.there.RegisterPersistent(service, in)
 	here("DELETE")
 	time.Sleep(4 * nacostest.Lag) // what was wrong would be seen by then
 	both(1)
@@ -270,16 +270,16 @@ func (s *sides) persistent() {
 		}
 		return true
 	})
-	s.there.Drop(service, in)
+	s.there.DeregisterPersistent(service, in)
 	time.Sleep(4 * nacostest.Lag)
 	misses()
 	both(1)
 	end()
 	here("DELETE")
 	both(0)
-	s.there.Keep(service, in)
+	s.there.RegisterPersistent(service, in)
 	both(1)
-	s.there.Drop(service, in)
+	s.there.DeregisterPersistent(service, in)
 	both(0)
 	here("POST")
 	both(1)
@@ -448,25 +448,25 @@ func (s *sides) releases() {
 	both := func(name, there, want string) {
 		s.Helper()
 		proctest.Eventually(s, proctest.Timeout, name+" to be "+want+" on both sides", func() error {
-			if ours, theirs := here("new", name), s.there.Release("new", there); ours != want || theirs != want {
+			if ours, theirs := here("new", name), s.there.Gray("new", there); ours != want || theirs != want {
 				return fmt.Errorf("here %q, there %q", ours, theirs)
 			}
 			return nil
 		})
 	}
 	main := s.there.Config("new").Content
-	s.there.PutRelease("new", "beta", "theirs", "127.0.0.7")
+	s.there.PutGray("new", "beta", "theirs", "127.0.0.7")
 	both("beta", "beta", "theirs 127.0.0.7")
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"ours"}, "tag": {"blue"}})
 	both("tag/blue", "tag_blue", "ours")
-	s.there.PutRelease("new", "tag_blue", "their own", "")
+	s.there.PutGray("new", "tag_blue", "their own", "")
 	both("tag/blue", "tag_blue", "their own")
 	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "tag": {"blue"}})
 	both("tag/blue", "tag_blue", "")
 	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "beta": {"true"}})
 	both("beta", "beta", "")
 	s.both("new", main)
-	s.there.PutRelease("new", "beta", "theirs", "127.0.0.7")
+	s.there.PutGray("new", "beta", "theirs", "127.0.0.7")
 	both("beta", "beta", "theirs 127.0.0.7")
 	s.there.RemoveConfig("new", true)
 	s.both("new", main)
@@ -526,7 +526,7 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	}
 	release := url.Values{"dataId": {"c"}, "group": {"g"}, "content": {"first"}, "tag": {"blue"}}
 	s.here.must("POST", "/nacos/v1/cs/configs", release)
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Release("c", "tag_blue") == "first" })
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Gray("c", "tag_blue") == "first" })
 	s.there.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
 	s.both("a", "2")
 
@@ -535,7 +535,7 @@ func TestBridgeTellsConflicts(t *testing.T) {
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"ours"}})
 	s.there.PutConfig("b", "theirs")
 	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"b"}, "group": {"g"}})
-	s.there.PutRelease("c", "tag_blue", "theirs", "")
+	s.there.PutGray("c", "tag_blue", "theirs", "")
 	release.Set("content", "ours")
 	s.here.must("POST", "/nacos/v1/cs/configs", release)
 	s.there.Restart()
@@ -557,10 +557,10 @@ func TestBridgeRemovesReleasesWithConfiguration(t *testing.T) {
 	s.start()
 	s.both("a", "1")
 	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Release("a", "tag_blue") == "2" })
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Gray("a", "tag_blue") == "2" })
 	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
 	s.both("a", "")
-	if left := s.there.Release("a", "tag_blue"); left != "" {
+	if left := s.there.Gray("a", "tag_blue"); left != "" {
 		t.Errorf("the release is still there: %q", left)
 	}
 }

@@ -64,7 +64,7 @@ func TestDatabaseOfOne(t *testing.T) {
 	for _, platform := range []string{databasetest.MySQL, databasetest.PostgreSQL} {
 		t.Run(platform, func(t *testing.T) {
 			d := databasetest.Start(t, platform).Create(t, "nacos")
-			s := proctest.Start(t, t.TempDir(), d.Settings()...)
+			s := proctest.Start(t, t.TempDir(), d.ServerArgs()...)
 			c := newClient(t, s.Addr)
 			c.must(http.MethodPost, configs, config("a", "one"))
 			c.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
@@ -78,7 +78,7 @@ func TestDatabaseOfOne(t *testing.T) {
 			s.Stop(proctest.Timeout)
 
 			// All of it is in the database.
-			c = newClient(t, proctest.Start(t, t.TempDir(), d.Settings()...).Addr)
+			c = newClient(t, proctest.Start(t, t.TempDir(), d.ServerArgs()...).Addr)
 			if got, list := c.read("a"), c.must(http.MethodGet, namespaces, nil); got != "one" || !strings.Contains(list, "Development") {
 				t.Errorf("another server reads %q and %s", got, list)
 			}
@@ -92,7 +92,7 @@ func TestDatabaseOfACluster(t *testing.T) {
 	t.Parallel()
 	server := databasetest.Start(t, databasetest.MySQL)
 	d := server.Create(t, "nacos")
-	c := startTrio(t, d.Settings()...)
+	c := startTrio(t, d.ServerArgs()...)
 	here, there := c.clients[0], c.clients[2]
 
 	// Nodes also poll the history. With the name hidden there, only a notification can help.
@@ -149,13 +149,13 @@ func TestDatabaseBesideJava(t *testing.T) {
 	t.Parallel()
 	a := amongJava(t, 2)
 	a.stopJava(1)
-	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").Settings()...)
+	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
 	c := newClient(t, a.start(1).Addr)
 	const main, release = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
 	told := func(what string, times int) {
 		t.Helper()
 		proctest.Eventually(t, proctest.Timeout, "the Java node is told of "+what, func() bool {
-			return strings.Count(strings.Join(a.java[0].Reread(), " ")+" ", what+" ") == times
+			return strings.Count(strings.Join(a.java[0].DataChanges(), " ")+" ", what+" ") == times
 		})
 	}
 	c.must(http.MethodPost, configs, config("a", "one"))

@@ -92,9 +92,9 @@ func TestHealthCheckers(t *testing.T) {
 		}
 	}))
 	t.Cleanup(web.Close)
-	master := (&mysqltest.Server{User: "u", Password: "p", Answers: mysqltest.ReadOnly("OFF")}).Listen(t).Port
-	slave := (&mysqltest.Server{User: "u", Password: "p", Answers: mysqltest.ReadOnly("ON")}).Listen(t).Port
-	secret := (&mysqltest.Server{User: "u", Password: "other", Answers: mysqltest.ReadOnly("OFF")}).Listen(t).Port
+	master := (&mysqltest.Server{User: "u", Password: "p", Results: mysqltest.ReadOnly("OFF")}).Listen(t).Port
+	slave := (&mysqltest.Server{User: "u", Password: "p", Results: mysqltest.ReadOnly("ON")}).Listen(t).Port
+	secret := (&mysqltest.Server{User: "u", Password: "other", Results: mysqltest.ReadOnly("OFF")}).Listen(t).Port
 
 	const (
 		demanding = `{"type":"HTTP","path":"/check?a=b","headers":"X-Key:k|Host:h.example","expectedResponseCode":204}`

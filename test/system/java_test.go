@@ -28,7 +28,7 @@ type among struct {
 	specs   []proctest.Spec
 	members []string
 	raft    *distrotest.Raft
-	signIn  *distrotest.SignIn
+	signIn  *distrotest.Auth
 	java    map[int]*distrotest.Node
 	ours    map[int]*proctest.Server
 }
@@ -42,7 +42,7 @@ var real = func() distrotest.Timing {
 
 func amongJava(t testing.TB, n int) *among { return amongJavaWith(t, n, nil) }
 
-func amongJavaWith(t testing.TB, n int, signIn *distrotest.SignIn) *among {
+func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *among {
 	proctest.Binary(t) // to build it takes long
 	a := &among{t: t, specs: proctest.Cluster(t, n), raft: distrotest.NewRaft(), signIn: signIn, java: map[int]*distrotest.Node{}, ours: map[int]*proctest.Server{}}
 	for _, s := range a.specs {
@@ -63,7 +63,7 @@ func amongJavaWith(t testing.TB, n int, signIn *distrotest.SignIn) *among {
 }
 
 func (a *among) startJava(i int) {
-	a.java[i] = distrotest.Start(a.t, a.members[i], a.members, distrotest.Options{Raft: a.raft, Timing: real, SignIn: a.signIn})
+	a.java[i] = distrotest.Start(a.t, a.members[i], a.members, distrotest.Options{Raft: a.raft, Timing: real, Auth: a.signIn})
 }
 
 // stopJava stops a Java node. The others learn first that all instances are alive, as by nactor upgrade
@@ -388,13 +388,13 @@ func (a *among) all(i, services, instances int) error {
 // key that they were shipped with, which a node of ours does not take for its own.
 func TestTakesOverSignedIn(t *testing.T) {
 	t.Parallel()
-	key := auth.DecodeSecret(auth.ShippedSecret)
+	key := auth.DecodeSecret(auth.DefaultNacosSecret)
 	control, _ := accesstest.Control(t, func(c *access.Config) { c.Secret = func() (auth.Secret, error) { return key, nil } })
-	a := amongJavaWith(t, 2, &distrotest.SignIn{Control: control, IdentityKey: "Who-Am-I", IdentityValue: "one of you"})
+	a := amongJavaWith(t, 2, &distrotest.Auth{Control: control, IdentityKey: "Who-Am-I", IdentityValue: "one of you"})
 	for i := range a.specs {
 		for _, set := range []string{
 			"enabled=true", "server.identity.key=Who-Am-I", "server.identity.value=one of you",
-			"default.token.secret.key=" + auth.ShippedSecret, "plugin.nacos.token.secret.key=Kx7Qm2ZtR9vLp4WcJ8nBf3HsYd6GaUe1TiOrVwXqNyM",
+			"default.token.secret.key=" + auth.DefaultNacosSecret, "plugin.nacos.token.secret.key=Kx7Qm2ZtR9vLp4WcJ8nBf3HsYd6GaUe1TiOrVwXqNyM",
 		} {
 			a.specs[i].Args = append(a.specs[i].Args, "--set", "nacos.core.auth."+set)
 		}
@@ -421,7 +421,7 @@ func TestTakesOverSignedIn(t *testing.T) {
 			t.Errorf("%s: nobody has to sign in", when)
 		}
 	}
-	proctest.Eventually(t, proctest.Timeout, "the Java nodes trust each other", func() bool { return a.java[0].Judged() && a.java[1].Judged() })
+	proctest.Eventually(t, proctest.Timeout, "the Java nodes trust each other", func() bool { return a.java[0].PersistentReady() && a.java[1].PersistentReady() })
 	check("among Java nodes")
 	a.stopJava(1)
 	a.start(1)

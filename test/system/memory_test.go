@@ -85,12 +85,12 @@ func unfinishedMessages(t *testing.T, addr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	conn, err := grpctest.Unfinish(net.JoinHostPort(host, strconv.Itoa(n+1000)), 40, 10<<20)
+	conn, err := grpctest.SendPartial(net.JoinHostPort(host, strconv.Itoa(n+1000)), 40, 10<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	conn.Close()
-	if n := conn.Refused(); n < 39 {
+	if n := conn.Rejected(); n < 39 {
 		t.Errorf("%d of 40 unfinished messages of 10 MB are refused", n)
 	}
 }

@@ -17,12 +17,12 @@ type Finding = handover.Finding
 // The levels of a finding. Wrong means that something is broken, or soon will be.
 const (
 	OK    = handover.OK
-	Note  = handover.Note
+	Note  = handover.Warning
 	Wrong = handover.Level("wrong")
 )
 
 func finding(check string, level handover.Level, found, advice string) Finding {
-	return Finding{Check: check, Level: level, Found: found, ToDo: advice}
+	return Finding{Check: check, Level: level, Found: found, Advice: advice}
 }
 
 // The clock skew at which a finding gets each level. Nodes tolerate up to a minute.
@@ -99,7 +99,7 @@ func checkViews(all []member) (out []Finding) {
 
 func checkPorts(all []member) (out []Finding) {
 	for _, m := range all {
-		if m.unreachable == nil && m.grpcErr != nil && !(m.version != "" && switchover.Old(m.version)) {
+		if m.unreachable == nil && m.grpcErr != nil && !(m.version != "" && switchover.Is1X(m.version)) {
 			out = append(out, finding("ports", Wrong, fmt.Sprintf("2.x clients cannot reach %s: %v", grpcAddress(m.address), m.grpcErr),
 				"open this gRPC port (always the HTTP port + 1000) in firewalls, containers and load balancers"))
 		}
@@ -143,7 +143,7 @@ func checkReleases(all []member) []Finding {
 func checkSettings(all []member) []Finding {
 	const same = "make conf/application.properties the same on all nodes, and restart them one by one"
 	return slices.Concat(
-		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.core.auth.enabled=" + m.SignIn }),
+		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.core.auth.enabled=" + m.AuthEnabled }),
 		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.functionMode=" + or(m.Functions, "all") }),
 		reportMismatch(all, "settings", Note, "finish the upgrade: nactor upgrade status shows what is left", func(m member) string { return "Nacos " + m.version }),
 		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: give all nodes the same nacos.core.auth.plugin.nacos.token.secret.key",
@@ -203,12 +203,12 @@ func checkLimits(all []member) (out []Finding) {
 
 // checkAuth checks authentication. It takes the settings from the first member that reports them.
 func checkAuth(all []member) (out []Finding) {
-	i := max(0, slices.IndexFunc(all, func(m member) bool { return m.SignIn != "" }))
+	i := max(0, slices.IndexFunc(all, func(m member) bool { return m.AuthEnabled != "" }))
 	first := all[i]
-	if first.SignIn == "false" {
+	if first.AuthEnabled == "false" {
 		out = append(out, finding("sign-in", Note, "authentication is off: anyone who can reach the server can read and change configs and services", "set nacos.core.auth.enabled=true unless the network is trusted"))
 	}
-	if first.WantsAdmin == "true" {
+	if first.NeedsAdmin == "true" {
 		out = append(out, finding("sign-in", Wrong, "there is no administrator", "run nactor user create nacos --admin on one of the nodes"))
 	}
 	for _, m := range all {
@@ -220,7 +220,7 @@ func checkAuth(all []member) (out []Finding) {
 				"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
 		}
 	}
-	if len(out) == 0 && first.SignIn == "true" {
+	if len(out) == 0 && first.AuthEnabled == "true" {
 		out = append(out, finding("sign-in", OK, "authentication is on and no default credentials are in use", ""))
 	}
 	return out

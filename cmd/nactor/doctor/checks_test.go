@@ -19,7 +19,7 @@ func healthy(count int) []member {
 	for i := range all {
 		all[i] = member{
 			address: fmt.Sprintf("10.0.0.%d:8848", i+1), listed: true, version: "2.0.3", state: "UP", peerStates: sees, release: "1.0 (abc)",
-			metrics: map[string]float64{"process_max_fds": 500_000, "process_open_fds": 100, "nactor_database_up": 1}, serverState: serverState{SignIn: "true"},
+			metrics: map[string]float64{"process_max_fds": 500_000, "process_open_fds": 100, "nactor_database_up": 1}, serverState: serverState{AuthEnabled: "true"},
 		}
 	}
 	return all
@@ -48,7 +48,7 @@ func TestRunChecks(t *testing.T) {
 		{"a clock that is behind", 3, func(all []member) { all[1].clockOffset = -5 * time.Second }, "note clocks the clock of 10.0.0.1:8848 is 5s ahead of 10.0.0.2:8848"},
 		{"a clock that is far ahead", 3, func(all []member) { all[1].clockOffset = time.Hour }, "wrong clocks the clock of 10.0.0.2:8848 is 1h0m0s"},
 		{"an unfinished rolling upgrade", 3, func(all []member) { all[1].release = "1.1 (def)" }, "note release 1.0 (abc) on 10.0.0.1:8848, 10.0.0.3:8848; 1.1 (def) on 10.0.0.2:8848"},
-		{"authentication on some nodes only", 3, func(all []member) { all[1].SignIn = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
+		{"authentication on some nodes only", 3, func(all []member) { all[1].AuthEnabled = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
 		{"a different token key", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
 		{"not logged in", 1, func(all []member) { all[0].denied, all[0].listed = true, false }, "note members only administrators can list the members"},
 		{"another server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
@@ -60,8 +60,8 @@ func TestRunChecks(t *testing.T) {
 		}, "wrong open files 10.0.0.2:8848 has 1000"},
 		{"no memory", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_request_memory_refused_total": 7} }, "note memory 10.0.0.2:8848 has rejected 7 large requests"},
 		{"no database", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_database_up": 0} }, "wrong database 10.0.0.2:8848 cannot reach its database"},
-		{"authentication off", 1, func(all []member) { all[0].SignIn = "false" }, "note sign-in authentication is off"},
-		{"no administrator", 1, func(all []member) { all[0].WantsAdmin = "true" }, "wrong sign-in there is no administrator"},
+		{"authentication off", 1, func(all []member) { all[0].AuthEnabled = "false" }, "note sign-in authentication is off"},
+		{"no administrator", 1, func(all []member) { all[0].NeedsAdmin = "true" }, "wrong sign-in there is no administrator"},
 		{"nacos/nacos", 3, func(all []member) { all[0].defaultPassword = true }, "wrong sign-in the user nacos has the Nacos default password"},
 		{"SecretKey0123", 3, func(all []member) { all[0].defaultKey = true }, "wrong sign-in anyone can forge tokens"},
 	} {
@@ -71,7 +71,7 @@ func TestRunChecks(t *testing.T) {
 		got := ""
 		for _, f := range bad {
 			got += fmt.Sprintf("%s %s %s\n", f.Level, f.Check, f.Found)
-			if f.ToDo == "" {
+			if f.Advice == "" {
 				t.Errorf("%s: the finding has no advice", tt.name)
 			}
 		}

@@ -45,8 +45,8 @@ type member struct {
 // serverState holds the settings that a node reveals without authentication.
 type serverState struct {
 	Functions       string `json:"function_mode"`
-	SignIn          string `json:"auth_enabled"`
-	WantsAdmin      string `json:"auth_admin_request"`
+	AuthEnabled     string `json:"auth_enabled"`
+	NeedsAdmin      string `json:"auth_admin_request"`
 	defaultKey      bool   // it accepts tokens signed with Nacos's default key
 	defaultPassword bool   // the user nacos has the password nacos
 }
@@ -106,7 +106,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	defer c.Close()
 	m := member{address: c.Name()}
 	_, err := c.Get(ctx, "/v1/console/health/readiness", nil)
-	if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok {
+	if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok {
 		m.notReady = statusErr.Reason
 	} else if err != nil {
 		m.unreachable = err
@@ -122,7 +122,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	sent := time.Now()
 	list, err := listNodes(ctx, server, o)
 	midpoint := sent.Add(time.Since(sent) / 2)
-	statusErr, ok := errors.AsType[*nacosclient.Refusal](err)
+	statusErr, ok := errors.AsType[*nacosclient.StatusError](err)
 	m.denied = ok && statusErr.Status == http.StatusForbidden
 	m.peerStates = map[string]string{}
 	for _, n := range list {
@@ -178,10 +178,10 @@ func (m *member) checkDefaultCredentials(ctx context.Context, server string) {
 	anonymous := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout})
 	defer anonymous.Close()
 	m.defaultPassword = anonymous.HasDefaultPassword(ctx)
-	if m.SignIn != "true" {
+	if m.AuthEnabled != "true" {
 		return
 	}
-	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
+	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
 	forger := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
 	defer forger.Close()
 	_, err := forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})

@@ -54,7 +54,7 @@ func checkDisk(cfg *settings.Config) []Finding {
 
 // Connectivity checks that a node with these settings can connect to its database and to the other
 // nodes, given by their HTTP addresses.
-func Between(ctx context.Context, cfg *settings.Config, others []string) (out []Finding) {
+func Connectivity(ctx context.Context, cfg *settings.Config, others []string) (out []Finding) {
 	if err := node.Check(ctx, cfg, nil); err != nil {
 		return []Finding{finding("settings", Wrong, err.Error(), "")}
 	}

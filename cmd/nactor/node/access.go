@@ -24,17 +24,17 @@ import (
 func (p *platform) openAccess() {
 	secret := &sharedSecret{documents: p.storage.store}
 	cfg := access.Config{
-		Required: p.cfg.Access.Required, Trusted: p.cfg.Access.Trusted, Store: p.data.Accounts(), Secret: secret.get, Cluster: p.key.TokenKey(),
+		Required: p.cfg.Access.Required, Trusted: p.cfg.Access.Trusted, Store: p.data.Accounts(), Secret: secret.get, ClusterKey: p.key.TokenKey(),
 		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit,
 	}
 	if p.cfg.Access.Secret != nil {
 		cfg.Secret = func() (auth.Secret, error) { return p.cfg.Access.Secret, nil }
 	}
 	if p.cfg.Access.JavaSecret != nil {
-		cfg.Java = p.javaSecret
+		cfg.JavaKey = p.javaSecret
 	}
 	if clustered(p.cfg) {
-		cfg.Settle = replicationWait
+		cfg.ReplicationWait = replicationWait
 	}
 	p.access = access.New(cfg)
 }
@@ -43,7 +43,7 @@ func (p *platform) openAccess() {
 // rollback to Java is possible, this cluster also signs with it, because clients keep a token for
 // hours and every node must accept it.
 func (p *platform) javaSecret() (key auth.Secret, sign bool) {
-	if p.migration.java == nil || len(p.migration.java.Java()) == 0 && !p.migration.java.Observer.Lead().Decided() {
+	if p.migration.java == nil || len(p.migration.java.JavaNodes()) == 0 && !p.migration.java.Observer.Lead().Decided() {
 		return nil, false // this cluster has never had Java nodes
 	}
 	state := p.migration.upgrade.Stored()
@@ -96,7 +96,7 @@ func (s *sharedSecret) get() (auth.Secret, error) {
 // server to create the first administrator.
 const (
 	NewAdminFile  = "new-admin.json"
-	FirstCodeFile = "first-admin.code"
+	SetupCodeFile = "first-admin.code"
 )
 
 // bootstrapAdmin creates the administrator requested by NewAdminFile or the settings. It runs
@@ -166,7 +166,7 @@ func (p *platform) awaitAdmin() {
 
 // removeAdminFiles removes NewAdminFile and SetupCodeFile.
 func (p *platform) removeAdminFiles() {
-	for _, name := range []string{NewAdminFile, FirstCodeFile} {
+	for _, name := range []string{NewAdminFile, SetupCodeFile} {
 		if err := os.Remove(filepath.Join(p.cfg.DataDir(), name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			p.logs.Main.Warn("cannot remove an obsolete administrator setup file", "err", err)
 		}
@@ -199,8 +199,8 @@ func (p *platform) pendingAdmin() (auth.Change, error) {
 }
 
 func (p *platform) writeSetupCode() {
-	code := p.access.OfferCode()
-	path := filepath.Join(p.cfg.DataDir(), FirstCodeFile)
+	code := p.access.NewSetupCode()
+	path := filepath.Join(p.cfg.DataDir(), SetupCodeFile)
 	if err := os.WriteFile(path, []byte(code+"\n"), 0o600); err != nil {
 		p.logs.Main.Warn("cannot write the setup code for the first administrator", "err", err)
 	}

@@ -15,7 +15,7 @@ var _ http.Bridge = (*migration)(nil)
 // openBridge creates this node's part of a bridge to another registry.
 func (mg *migration) openBridge() {
 	mg.bridge = bridge.New(bridge.Config{
-		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, Process: mg.registry.services.Table.Process, Turn: mg.bridgeRole, Alone: !clustered(mg.cfg),
+		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, ProcessID: mg.registry.services.Table.Process, Role: mg.bridgeRole, Standalone: !clustered(mg.cfg),
 	})
 	mg.registry.views.Watch(mg.bridge.Changed)
 }
@@ -25,7 +25,7 @@ func (mg *migration) openBridge() {
 func (mg *migration) bridgeNodes() (ids []string) {
 	members := mg.membership.gossip().Members()
 	for _, id := range members.Ring().Owners() {
-		if m := members.Find(id); m != nil && m.Speaks.Has(protocol.Bridges) && len(ids) < 2 {
+		if m := members.Find(id); m != nil && m.Protocols.Has(protocol.Bridges) && len(ids) < 2 {
 			ids = append(ids, id)
 		}
 	}
@@ -33,19 +33,19 @@ func (mg *migration) bridgeNodes() (ids []string) {
 }
 
 // bridgeRole returns this node's role in the bridge.
-func (mg *migration) bridgeRole() bridge.Turn {
+func (mg *migration) bridgeRole() bridge.Role {
 	if mg.readiness.Status().State != "UP" || mg.java.Lead() {
-		return bridge.Rests
+		return bridge.RoleIdle
 	}
 	if !clustered(mg.cfg) {
-		return bridge.Leads
+		return bridge.RoleLeader
 	}
 	for i, id := range mg.bridgeNodes() {
 		if id == mg.storage.id() {
-			return []bridge.Turn{bridge.Leads, bridge.Helps}[i]
+			return []bridge.Role{bridge.RoleLeader, bridge.RoleHelper}[i]
 		}
 	}
-	return bridge.Rests
+	return bridge.RoleIdle
 }
 
 // BridgeID implements http.Bridge.

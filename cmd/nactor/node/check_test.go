@@ -53,7 +53,7 @@ func TestCheck(t *testing.T) {
 	if err := Check(t.Context(), cfg, []string{fakePeer(t, key, "")}); err != nil {
 		t.Error(err)
 	}
-	if err := Check(t.Context(), cfg, []string{fakePeer(t, "0123456789-another-key", "")}); !errors.Is(err, guard.ErrKeyDiffers) {
+	if err := Check(t.Context(), cfg, []string{fakePeer(t, "0123456789-another-key", "")}); !errors.Is(err, guard.ErrKeyMismatch) {
 		t.Errorf("another key: %v", err)
 	}
 	for _, closed := range []string{"actors", "gossip"} {

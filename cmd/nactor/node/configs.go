@@ -15,9 +15,9 @@ import (
 
 // openConfigs loads the configs and watches for changes by other nodes until the node stops.
 func (p *platform) openConfigs() (err error) {
-	cfg := service.Config{Store: p.data.Configurations(), Logger: p.logs.Main, KeepHistory: p.cfg.KeepHistory, Unlimited: !p.cfg.LimitConfigs}
+	cfg := service.Config{Store: p.data.Configurations(), Logger: p.logs.Main, HistoryRetention: p.cfg.HistoryRetention, Unlimited: !p.cfg.LimitConfigs}
 	if p.storage.raft != nil {
-		cfg.Cleans = p.storage.raft.IsLeader
+		cfg.PrunesHistory = p.storage.raft.IsLeader
 	}
 	if p.storage.raft != nil && p.cfg.Storage == settings.Embedded { // an external database is shared with the Java nodes
 		cfg.Store = guardedConfigs{cfg.Store, p}
@@ -52,13 +52,13 @@ func (s guardedConfigs) Change(ctx context.Context, names []configs.Name, change
 // configListeners lists the config listeners of all nodes. It implements [http.ConfigListeners].
 type configListeners struct {
 	local *service.Service
-	asker *query.Asker
+	asker *query.Querier
 }
 
 // configListeners also registers the handler for other nodes' listener queries.
 func (p *platform) configListeners() configListeners {
-	l := configListeners{p.configs, p.registry.services.Asker}
-	l.asker.AnswerConfigs(func(filter *actorpb.ConfigListener) (out []*actorpb.ConfigListener) {
+	l := configListeners{p.configs, p.registry.services.Querier}
+	l.asker.HandleConfigs(func(filter *actorpb.ConfigListener) (out []*actorpb.ConfigListener) {
 		if filter.GetIp() != "" {
 			for k, md5 := range l.local.ListenedBy(filter.Ip) {
 				out = append(out, &actorpb.ConfigListener{Ip: filter.Ip, Namespace: k.Namespace, Group: k.Group, DataId: k.DataID, Md5: md5})

@@ -92,13 +92,13 @@ func (rd *readiness) watchStore() {
 			if leaderless && !rd.migration.java.Lead() {
 				withLeader = rd.membership.withLeader()
 			}
-			rd.isolated.Store(contact.update(time.Now(), withLeader, m.Responds))
+			rd.isolated.Store(contact.update(time.Now(), withLeader, m.Ping))
 			behind := replication.update(time.Now(), rd.storage.raft.Behind(), leaderless, full != nil)
 			if leaderless != m.Self().Leaderless {
 				rd.logContact(leaderless)
 			}
 			setHealth := func(self *cluster.Member) { self.Full, self.Behind, self.Leaderless = full != nil, behind, leaderless }
-			if behind || contact.isolated || m.Members().Apart(rd.storage.id()) != "" || full != nil && time.Since(store.since) > unwritableGrace {
+			if behind || contact.isolated || m.Members().Incompatibility(rd.storage.id()) != "" || full != nil && time.Since(store.since) > unwritableGrace {
 				rd.becomeUnready(setHealth)
 			}
 			m.Announce(setHealth)
@@ -123,7 +123,7 @@ func (rd *readiness) logContact(leaderless bool) {
 // unreadyReason returns this node's problem if a healthier node is available, and "" otherwise.
 func (rd *readiness) unreadyReason(self *cluster.Member) string {
 	ms := rd.membership.gossip().Members()
-	if rd.migration.java.Lead() || !rd.isolated.Load() && ms.Apart(self.ID) == "" && ms.Fitter(self) == nil { // while Java nodes lead, they handle all writes
+	if rd.migration.java.Lead() || !rd.isolated.Load() && ms.Incompatibility(self.ID) == "" && ms.Healthier(self) == nil { // while Java nodes lead, they handle all writes
 		return ""
 	}
 	return rd.membership.problem(ms, self)
@@ -144,7 +144,7 @@ func (rd *readiness) becomeUnready(setHealth func(*cluster.Member)) {
 	rd.logs.Main.Warn("this node is not ready: a healthier node is available", "reason", reason)
 	rd.tasks.Go(func() {
 		defer rd.degraded.Store(false)
-		rd.listeners.httpServer.SendAway()
+		rd.listeners.httpServer.ReleaseLongPolls()
 		if f := rd.listeners.grpcServer.Load(); f != nil {
 			f.Shrink(0, "")
 		}

@@ -38,7 +38,7 @@ func (in *inspector) Actors(ctx context.Context, q http.ActorQuery) (page []http
 		all []query.Actor
 	)
 	for kind, list := range map[string]func(context.Context, query.Filter) (int, []query.Actor){
-		service.Kind:           in.registry.services.Asker.Actors,
+		service.Kind:           in.registry.services.Querier.Actors,
 		connections.ClientKind: in.registry.clients.Actors,
 		upgrade.Kind:           in.upgrade.Actors,
 	} {
@@ -96,7 +96,7 @@ func (in *inspector) Actor(ctx context.Context, identity string) (http.ActorDeta
 }
 
 func (in *inspector) service(ctx context.Context, identity string) (http.ActorDetail, error) {
-	s, err := in.registry.services.Asker.Inspect(ctx, identity)
+	s, err := in.registry.services.Querier.Inspect(ctx, identity)
 	if err != nil {
 		return http.ActorDetail{}, err
 	}
@@ -126,7 +126,7 @@ func serviceState(v *naming.View, serves bool) *http.ServiceState {
 		s.Instances[i] = http.ActorInstance{
 			IP: x.IP, Port: x.Port, Cluster: x.Cluster, Weight: x.Weight, Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral,
 		}
-		if x.Client != nil && !x.Client.StandsIn() { // a mirrored instance has no actor
+		if x.Client != nil && !x.Client.IsMirror() { // a mirrored instance has no actor
 			s.Instances[i].Client = x.Client.ID
 		}
 	}

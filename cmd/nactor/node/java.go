@@ -37,10 +37,10 @@ func (mg *migration) openJavaNodes() error {
 	j.resolve()
 	client := &nethttp.Client{Transport: &nethttp.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	o, err := observer.New(observer.Config{
-		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Listed: j.memberList, Others: j.others,
+		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Members: j.memberList, Others: j.others,
 		Client: &distro.Client{HTTP: client, IdentityKey: mg.cfg.Access.Identity.Header, IdentityValue: mg.cfg.Access.Identity.Value}, HTTP: client,
-		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, Decides: mg.storage.raft.IsLeader, New: j.isNew, Served: j.anyReady,
-		MayFollow: j.checkHandover, Follow: func(observer.Lead) { j.onLeadChange() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
+		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, IsLeader: mg.storage.raft.IsLeader, IsNew: j.isNew, AnyReady: j.anyReady,
+		CheckHandover: j.checkHandover, OnLeadChange: func(observer.Lead) { j.onLeadChange() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
 		Owns: func(key naming.Key) bool { return mg.registry.services.Owner(key) == mg.storage.id() },
 	})
 	j.Observer, mg.java = o, j
@@ -68,7 +68,7 @@ const accountsInterval = 10 * time.Second
 // copyAccounts copies the users from the Java nodes' embedded storage. Only the raft leader does
 // this.
 func (j *javaNodes) copyAccounts(ctx context.Context) {
-	if !j.KeepAccounts() || !j.Decides() {
+	if !j.StoreAccounts() || !j.IsLeader() {
 		return
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, accountsInterval)
@@ -86,12 +86,12 @@ const (
 
 // copyConfigs is like copyAccounts, for configs and namespaces.
 func (j *javaNodes) copyConfigs(ctx context.Context) {
-	if !j.KeepConfigurations() || !j.Decides() {
+	if !j.StoreConfigs() || !j.IsLeader() {
 		return
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	if err := j.CopyConfigurations(copyCtx, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
+	if err := j.CopyConfigs(copyCtx, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
 		j.mg.logs.Main.Warn("cannot sync the configs from the Java nodes; will retry", "err", err)
 	}
 }
@@ -170,18 +170,18 @@ func (j *javaNodes) anyReady() bool {
 // Lead implements http.JavaNodes.
 func (j *javaNodes) Lead() bool { return j != nil && j.Observer.Lead().Java }
 
-// Substitute implements http.JavaNodes. Until the first probe, it assumes that Java nodes may
+// CanServe implements http.JavaNodes. Until the first probe, it assumes that Java nodes may
 // exist.
-func (j *javaNodes) Substitute() bool {
-	if j == nil || j.Seats() != nil && len(j.Java()) == 0 {
+func (j *javaNodes) CanServe() bool {
+	if j == nil || j.Peers() != nil && len(j.JavaNodes()) == 0 {
 		return false
 	}
 	lead := j.Observer.Lead()
 	return lead.Java || !lead.Decided()
 }
 
-// KeepConfigurations implements http.JavaNodes.
-func (j *javaNodes) KeepConfigurations() bool {
+// StoreConfigs implements http.JavaNodes.
+func (j *javaNodes) StoreConfigs() bool {
 	return j.Lead() && j.mg.cfg.Storage == settings.Embedded
 }
 
@@ -200,10 +200,10 @@ func (j *javaNodes) awaited() string {
 	return ""
 }
 
-// KeepAccounts implements http.JavaNodes. With authentication off, only operators need users, so
+// StoreAccounts implements http.JavaNodes. With authentication off, only operators need users, so
 // Java and Nactor nodes each keep their own.
-func (j *javaNodes) KeepAccounts() bool {
-	return (j.Lead() || j.Substitute()) && j.mg.cfg.Storage == settings.Embedded && j.mg.cfg.Access.Required
+func (j *javaNodes) StoreAccounts() bool {
+	return (j.Lead() || j.CanServe()) && j.mg.cfg.Storage == settings.Embedded && j.mg.cfg.Access.Required
 }
 
 // onLeadChange turns this node's health checks on or off, depending on whether the Java nodes lead.
@@ -225,14 +225,14 @@ func (j *javaNodes) checkHandover(ctx context.Context) error {
 		return nil
 	}
 	if j.mg.cfg.Access.Required {
-		if err := j.KnowAccounts(ctx, j.mg.platform.access.Accounts()); err != nil {
+		if err := j.VerifyAccounts(ctx, j.mg.platform.access.Accounts()); err != nil {
 			return err
 		}
 	}
 	if len(j.Observer.Lead().Awaited) > 0 {
 		return nil // configs have been read-only since the Java nodes last led
 	}
-	return j.KnowConfigurations(ctx, j.contents())
+	return j.VerifyConfigs(ctx, j.contents())
 }
 
 // contents gives access to the namespaces and configs of this cluster.
@@ -247,7 +247,7 @@ func (j *javaNodes) Store() string { return string(j.StoreState()) }
 func (mg *migration) reconcile(ctx context.Context) error {
 	for {
 		err := mg.java.Reconcile(ctx)
-		if err == nil && mg.java.KeepAccounts() && !mg.platform.access.Accounts().HasAdmin() {
+		if err == nil && mg.java.StoreAccounts() && !mg.platform.access.Accounts().HasAdmin() {
 			err = mg.java.CopyAccounts(ctx, mg.platform.data.Accounts())
 		}
 		if err == nil || ctx.Err() != nil {
@@ -263,9 +263,9 @@ func (mg *migration) reconcile(ctx context.Context) error {
 
 // at returns the Java node at address, or nil if there is none. While the Java nodes lead, one that
 // has stopped responding still counts.
-func (j *javaNodes) at(address string) *observer.Seat {
-	for _, s := range j.Seats() {
-		if s.Address == address && (s.Kind == observer.Java || j.Lead() && !s.Seen.IsZero() && s.Kind != observer.Ours) {
+func (j *javaNodes) at(address string) *observer.Peer {
+	for _, s := range j.Peers() {
+		if s.Address == address && (s.Kind == observer.Java || j.Lead() && !s.LastSeen.IsZero() && s.Kind != observer.Nactor) {
 			return &s
 		}
 	}
@@ -273,19 +273,19 @@ func (j *javaNodes) at(address string) *observer.Seat {
 }
 
 // member converts a Java node to an entry of the member list.
-func (j *javaNodes) member(s *observer.Seat) http.Member {
+func (j *javaNodes) member(s *observer.Peer) http.Member {
 	host, port, _ := net.SplitHostPort(s.Address)
 	p, _ := strconv.Atoi(port)
-	m := http.Member{IP: host, Port: p, State: "DOWN", Version: s.Version, RaftPort: p - 1000, LastRefresh: s.Seen}
+	m := http.Member{IP: host, Port: p, State: "DOWN", Version: s.Version, RaftPort: p - 1000, LastRefresh: s.LastSeen}
 	switch s.Kind {
 	case observer.Java:
 		m.State = "UP"
-	case observer.Silent:
+	case observer.Unresponsive:
 		m.State = "SUSPICIOUS"
 	}
 	for _, reported := range s.Members {
-		if reported.Address == s.Address && reported.Extend.Raft != nil {
-			for name, g := range reported.Extend.Raft.Groups {
+		if reported.Address == s.Address && reported.ExtendInfo.Raft != nil {
+			for name, g := range reported.ExtendInfo.Raft.Groups {
 				m.RaftGroups = append(m.RaftGroups, http.RaftGroup{Name: name, Leader: g.Leader, Members: g.Members, Term: g.Term})
 			}
 		}

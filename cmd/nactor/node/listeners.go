@@ -53,8 +53,8 @@ func (l *listeners) open(context.Context) (err error) {
 
 func (l *listeners) start(context.Context) error {
 	l.httpServer = http.New(l.httpConfig())
-	l.httpServer.NoteFigures()
-	l.tasks.Go(func() { l.every(http.FiguresEvery, l.httpServer.NoteFigures) })
+	l.httpServer.RecordSample()
+	l.tasks.Go(func() { l.every(http.SampleInterval, l.httpServer.RecordSample) })
 	l.tasks.Go(func() {
 		if err := l.httpServer.Serve(l.httpListener); err != nil {
 			l.fail(err)
@@ -85,27 +85,27 @@ func (l *listeners) httpConfig() http.Config {
 		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
 
 		Registry: r.services.Router, Reader: r.views, Subscriptions: r.views,
-		Structures: r.services.Asker, Audience: r.services.Asker, Pushes: l.pushStats, Checks: r.checkStats,
+		DataModels: r.services.Querier, Audience: r.services.Querier, Pushes: l.pushStats, Checks: r.checkStats,
 		Configs: p.configs, Listeners: p.configListeners(), SyncConfigs: p.sync,
 		Settings: p.data.Settings(mg.upgradeSettings()),
 		Database: l.storage.store.Writable, SyncStore: l.storage.syncStore, Age: l.readiness.age,
 
 		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner,
-		Upgrade: mg, Bridge: mg, By1X: mg.in1XMode,
+		Upgrade: mg, Bridge: mg, In1XMode: mg.in1XMode,
 		Inspector: &inspector{l.env, l.membership, r, mg.upgrade}, Loader: loader{l},
 	}
 	if mg.java != nil {
 		c.JavaNodes = mg.java
 	}
 	if p.database != nil {
-		c.Database, c.Reread = p.database.Health, p.database.Reread
+		c.Database, c.ReloadConfigs = p.database.Health, p.database.Reread
 	}
 	return c
 }
 
 // listenGRPC binds the port for 2.x clients. A node running as 1.x has none.
 func (l *listeners) listenGRPC() (err error) {
-	if switchover.Old(l.cfg.AsVersion) {
+	if switchover.Is1X(l.cfg.AsVersion) {
 		return nil
 	}
 	l.grpcListener, err = l.listen("2.x clients (gRPC)", l.cfg.GRPCPort(), l.cfg.GRPC)
@@ -124,7 +124,7 @@ func (l *listeners) listen(what string, port int, t settings.TLS) (net.Listener,
 	ln, err := net.Listen("tcp", net.JoinHostPort(l.cfg.BindAddress, strconv.Itoa(port)))
 	switch {
 	case err == nil && tlsConfig != nil:
-		return &tlsport.Listener{Listener: ln, Config: tlsConfig, Plain: func(from net.Addr) bool { return t.Plain || t.Local && l.isLocal(from) }}, nil
+		return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && l.isLocal(from) }}, nil
 	case err == nil:
 		return ln, nil
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -150,13 +150,13 @@ func (l *listeners) serveGRPC() {
 	l.limitRule = newLimitRule(l.cfg, l.logs.Main)
 	l.tasks.Go(func() { l.every(limitRuleInterval, l.limitRule.reload) })
 	server := grpc.New(grpc.Config{
-		Answered: func(kind string, took time.Duration) { l.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
-		Logger:   l.logs.Main, Registry: l.registry.services.Router, Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
-		Starting: func() bool { return l.readiness.Status().State != "UP" }, By1X: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
+		OnRequest: func(kind string, took time.Duration) { l.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
+		Logger:    l.logs.Main, Registry: l.registry.services.Router, Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
+		Starting: func() bool { return l.readiness.Status().State != "UP" }, In1XMode: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
 		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.limits, Memory: l.memory,
 	})
 	l.grpcServer.Store(server)
-	l.registry.clients.Announce(localConnections{l})
+	l.registry.clients.SetServer(localConnections{l})
 	l.tasks.Go(func() {
 		if err := server.Serve(l.grpcListener); err != nil {
 			l.fail(err)
@@ -167,7 +167,7 @@ func (l *listeners) serveGRPC() {
 // drainGRPC sends 2.x clients to other nodes and stops accepting new ones.
 func (l *listeners) drainGRPC(ctx context.Context) {
 	if l.registry.clients != nil {
-		l.registry.clients.Leave()
+		l.registry.clients.DetachAll()
 	}
 	if f := l.grpcServer.Load(); f != nil {
 		_ = f.Shutdown(ctx)

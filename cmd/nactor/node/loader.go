@@ -14,8 +14,8 @@ import (
 type loader struct{ listeners *listeners }
 
 var (
-	_ http.Loader       = loader{}
-	_ connections.Front = localConnections{}
+	_ http.Loader        = loader{}
+	_ connections.Server = localConnections{}
 )
 
 // Clients implements http.Loader.
@@ -38,7 +38,7 @@ func (l loader) Clients() []http.Client {
 func (l loader) Loads(ctx context.Context) []http.ClientLoad {
 	var out []http.ClientLoad
 	for _, x := range l.listeners.registry.clients.Loads(ctx) {
-		if x.Serves {
+		if x.Serving {
 			out = append(out, http.ClientLoad{Address: l.listeners.membership.addrOf(x.Node), All: x.All, SDK: x.SDK, Limits: x.Limits, Load: x.Load, Release: x.Release, DiskFree: x.DiskFree})
 		}
 	}
@@ -63,11 +63,11 @@ func (l loader) Shrink(ctx context.Context, address string, keep int, redirect s
 	return l.listeners.registry.clients.Shrink(ctx, id, keep, redirect)
 }
 
-// localConnections implements connections.Front, through which other nodes query and shed this
+// localConnections implements connections.Server, through which other nodes query and shed this
 // node's client connections.
 type localConnections struct{ listeners *listeners }
 
-// Load implements connections.Front.
+// Load implements connections.Server.
 func (f localConnections) Load() connections.Load {
 	out := connections.Load{Load: http.HostLoad(), Limits: f.listeners.limitRule.limits().String(), Release: f.listeners.release["version"]}
 	out.DiskFree, _ = files.Free(f.listeners.cfg.DataDir()) // zero if unknown
@@ -77,7 +77,7 @@ func (f localConnections) Load() connections.Load {
 	return out
 }
 
-// Shrink implements connections.Front.
+// Shrink implements connections.Server.
 func (f localConnections) Shrink(keep int, redirect string) {
 	if s := f.listeners.grpcServer.Load(); s != nil {
 		s.Shrink(keep, grpc.Redirect(redirect))

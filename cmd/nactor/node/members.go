@@ -33,16 +33,16 @@ func (mb *membership) Self() http.Member {
 	}
 	return http.Member{
 		IP: mb.cfg.IP, Port: port, State: "UP", Version: mb.cfg.AsVersion, RaftPort: port - 1000, LastRefresh: time.Now(),
-		GRPC: !switchover.Old(mb.cfg.AsVersion), Problem: problem, Release: mb.release["version"],
+		GRPC: !switchover.Is1X(mb.cfg.AsVersion), Problem: problem, Release: mb.release["version"],
 	}
 }
 
 // problem describes what is wrong with a member: why it is incompatible, or why its store is
 // degraded.
 func (mb *membership) problem(ms *cluster.Members, m *cluster.Member) string {
-	text := cmp.Or(ms.Apart(m.ID), m.Problem())
+	text := cmp.Or(ms.Incompatibility(m.ID), m.Problem())
 	if err := mb.storage.store.Writable(); m.ID == mb.storage.id() && err != nil {
-		text = cmp.Or(ms.Apart(m.ID), m.Addr()+": "+err.Error())
+		text = cmp.Or(ms.Incompatibility(m.ID), m.Addr()+": "+err.Error())
 	}
 	return text
 }
@@ -128,20 +128,20 @@ func toHTTPMember(m *cluster.Member) http.Member {
 	switch {
 	case m.Status == cluster.Suspect:
 		state = "SUSPICIOUS"
-	case m.Status == cluster.Apart:
+	case m.Status == cluster.Incompatible:
 		state = "ISOLATION"
 	case m.Status == cluster.Alive && m.State == cluster.Joining:
 		state = "STARTING"
 	case m.Status == cluster.Alive:
 		state = "UP"
 	}
-	seen := m.Seen
-	if m.Up() || m.Status == cluster.Apart {
+	seen := m.LastSeen
+	if m.Up() || m.Status == cluster.Incompatible {
 		seen = time.Now() // gossip probes continuously and would have reported a failure
 	}
 	return http.Member{
-		IP: m.Host, Port: m.HTTPPort, State: state, Version: m.Version, RaftPort: m.RaftPort, LastRefresh: seen, ReadyToUpgrade: m.Ready,
-		GRPC: !switchover.Old(m.Version), Release: cmp.Or(m.Release, unreportedRelease),
+		IP: m.Host, Port: m.HTTPPort, State: state, Version: m.Version, RaftPort: m.RaftPort, LastRefresh: seen, ReadyToUpgrade: m.ReadyToUpgrade,
+		GRPC: !switchover.Is1X(m.Version), Release: cmp.Or(m.Release, unreportedRelease),
 	}
 }
 

@@ -40,7 +40,7 @@ func (mb *membership) start(context.Context) error {
 	if err := mb.cluster.StartStandalone(cluster.Config{Logger: mb.logs.Main, Hosts: []cluster.Host{mb.registry.services.Host}}); err != nil {
 		return err
 	}
-	mb.registry.services.Host.Place(mb.cluster.System())
+	mb.registry.services.Host.SetSystem(mb.cluster.System())
 	return nil
 }
 
@@ -51,10 +51,10 @@ func (mb *membership) self() cluster.Member {
 	return cluster.Member{
 		ID: mb.storage.id(), Host: mb.cfg.IP, HTTPPort: mb.listeners.httpListener.Addr().(*net.TCPAddr).Port,
 		RemotePort: mb.cfg.RemotePort(), RaftPort: mb.cfg.RaftPort(), SerfPort: mb.cfg.SerfPort(), Version: mb.cfg.AsVersion,
-		Release: mb.release["version"],
-		Full:    mb.storage.store.Writable() != nil,
-		Cluster: mb.storage.clusterID(),
-		Settled: mb.storage.raft.Begun(), // in the first message, or a new node could bootstrap a second cluster with restarting ones
+		Release:      mb.release["version"],
+		Full:         mb.storage.store.Writable() != nil,
+		Cluster:      mb.storage.clusterID(),
+		Bootstrapped: mb.storage.raft.EverHadLeader(), // in the first message, or a new node could bootstrap a second cluster with restarting ones
 	}
 }
 
@@ -90,7 +90,7 @@ func (mb *membership) join() error {
 	self := mb.self()
 	var err error
 	mb.remote, err = guard.NewRemote(mb.key, guard.Policy{
-		Self: self.RemoteAddr(), Types: actorpb.Wire(), MaxBytes: 64 << 20,
+		Self: self.RemoteAddr(), Types: actorpb.MessageNames(), MaxBytes: 64 << 20,
 		Target: func(id string) bool { return strings.HasPrefix(id, cluster.InboxPrefix) },
 		Filter: guard.Filter{Logger: mb.logs.Main},
 	})
@@ -118,8 +118,8 @@ func (mb *membership) join() error {
 	if err := checkReachable(self.RemoteAddr()); err != nil {
 		return err
 	}
-	mb.registry.services.Host.Place(mb.cluster.System())
-	mb.cluster.OnLost(mb.registry.services.Router.Lost)
+	mb.registry.services.Host.SetSystem(mb.cluster.System())
+	mb.cluster.OnLost(mb.registry.services.Router.ConnectionLost)
 	return nil
 }
 
@@ -148,7 +148,7 @@ func (mb *membership) seeds() []string {
 
 // membersChanged applies a new membership view.
 func (mb *membership) membersChanged(ms *cluster.Members) {
-	if ms.Rival() != nil {
+	if ms.Duplicate() != nil {
 		return // becomeReady waits to see if it is a previous incarnation; a copy must not act as this node
 	}
 	id := mb.storage.id()
@@ -159,10 +159,10 @@ func (mb *membership) membersChanged(ms *cluster.Members) {
 			t.Process = m.Process
 		}
 		if m.ID != id && (m.Up() || m.Status == cluster.Suspect) {
-			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Doubted: !m.Up()})
+			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Suspect: !m.Up()})
 		}
 	}
-	mb.registry.services.Follow(t)
+	mb.registry.services.SetTopology(t)
 	mb.migration.upgrade.Changed()
 	mb.migration.bridge.OwnersChanged()
 	mb.peers.wake.Send()

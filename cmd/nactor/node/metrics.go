@@ -28,9 +28,9 @@ func (l *listeners) pushStats() http.PushStats {
 	out := http.PushStats{Sent: udp.Sent, Failed: udp.Failed, Acked: udp.Acked, AvgCost: udp.AvgCost, MaxCost: udp.MaxCost}
 	if f := l.grpcServer.Load(); f != nil {
 		s := f.Pushes()
-		out.Sent, out.Failed, out.MaxCost = out.Sent+s.Sent, out.Failed+s.Failed, max(out.MaxCost, s.MaxCost)
+		out.Sent, out.Failed, out.MaxCost = out.Sent+s.Sent, out.Failed+s.Failed, max(out.MaxCost, s.MaxLatency)
 		if out.Acked += s.Acked; out.Acked > 0 {
-			out.AvgCost = (udp.AvgCost*time.Duration(udp.Acked) + s.Costs) / time.Duration(out.Acked)
+			out.AvgCost = (udp.AvgCost*time.Duration(udp.Acked) + s.TotalLatency) / time.Duration(out.Acked)
 		}
 	}
 	return out
@@ -60,7 +60,7 @@ func (l *listeners) registerMetrics(r *prometheus.Registry) {
 	r.MustRegister(l.grpcRequests)
 	if l.memory != nil {
 		gauge("nactor_request_memory_bytes", "Memory reserved by large requests.", func() float64 { return float64(l.memory.Used()) })
-		counter("nactor_request_memory_refused_total", "Large requests rejected because the memory budget was exhausted.", func() float64 { return float64(l.memory.Refused()) })
+		counter("nactor_request_memory_refused_total", "Large requests rejected because the memory budget was exhausted.", func() float64 { return float64(l.memory.Rejected()) })
 	}
 	gauge("nactor_grains", "Service grains on this node, active or passivated.", func() float64 { return float64(l.registry.services.Stats().Grains) })
 	gauge("nactor_grains_active", "Active service grains on this node.", func() float64 { return float64(l.registry.services.Stats().Activations) })
@@ -96,7 +96,7 @@ func (l *listeners) registerMetrics(r *prometheus.Registry) {
 	if l.membership.remote != nil {
 		counter("nactor_unknown_messages_total", "Messages of unknown type, received from nodes of a newer release.", func() float64 { return float64(l.membership.remote.Rejected()[guard.ReasonUnknown]) })
 	}
-	counter("nactor_replication_alone_total", "Changes acknowledged with fewer replicas than nactor.replication.min-acks.", func() float64 { return float64(l.registry.services.Stats().Alone) })
+	counter("nactor_replication_alone_total", "Changes acknowledged with fewer replicas than nactor.replication.min-acks.", func() float64 { return float64(l.registry.services.Stats().UnderReplicated) })
 	counter("nactor_beats_dropped_total", "Heartbeats not forwarded to other nodes because a queue was full.", func() float64 { return float64(l.registry.services.Stats().BeatsDropped) })
 	pushes := func() (s grpc.PushStats) {
 		if f := l.grpcServer.Load(); f != nil {

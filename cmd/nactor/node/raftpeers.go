@@ -23,8 +23,8 @@ type raftPeers struct {
 	migration  *migration
 	tasks      *tasks
 
-	wake         wake.Signal  // the configuration may have to change
-	absence      voters.Watch // used only by run
+	wake         wake.Signal    // the configuration may have to change
+	absence      voters.Tracker // used only by run
 	started      time.Time
 	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
 }
@@ -44,7 +44,7 @@ func (rp *raftPeers) stop(context.Context) error {
 // maybeBootstrap bootstraps the raft cluster if it is this node's turn. The first Nactor node among
 // Java nodes bootstraps a single-node cluster.
 func (rp *raftPeers) maybeBootstrap(ctx context.Context) {
-	if !rp.migration.java.First(ctx) {
+	if !rp.migration.java.ShouldBootstrap(ctx) {
 		rp.bootstrap()
 		return
 	}
@@ -75,7 +75,7 @@ func (rp *raftPeers) run(ctx context.Context) {
 			rp.adjustVoters(ctx)
 		}
 		rp.membership.gossip().Announce(func(self *cluster.Member) {
-			self.Settled, self.Removed = self.Settled || rp.storage.raft.Begun(), rp.nextRemoved(self.Removed)
+			self.Bootstrapped, self.Removed = self.Bootstrapped || rp.storage.raft.EverHadLeader(), rp.nextRemoved(self.Removed)
 			self.Cluster = cmp.Or(rp.storage.clusterID(), self.Cluster)
 		})
 		select {
@@ -93,7 +93,7 @@ func (rp *raftPeers) bootstrap() {
 	for _, p := range rp.cfg.Peers {
 		list = append(list, p.String())
 	}
-	first := voters.First(list, rp.clusterState().Nodes, rp.storage.id())
+	first := voters.Initial(list, rp.clusterState().Nodes, rp.storage.id())
 	if first == nil {
 		return
 	}
@@ -132,12 +132,12 @@ func (rp *raftPeers) adjustVoters(ctx context.Context) {
 // clusterState returns the input for decisions about the raft configuration.
 func (rp *raftPeers) clusterState() *voters.Cluster {
 	c := &voters.Cluster{
-		Listed: rp.inMemberList, HasList: len(rp.cfg.Peers) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, Patience: rp.cfg.DeadServer, Started: rp.started,
+		Listed: rp.inMemberList, HasList: len(rp.cfg.Peers) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, GracePeriod: rp.cfg.DeadServerTimeout, Started: rp.started,
 	}
 	for _, m := range rp.membership.gossip().Members().All() {
 		c.Nodes = append(c.Nodes, voters.Node{
 			Voter: voters.Voter{ID: m.ID, Addr: m.RaftAddr()}, Address: m.Addr(), Status: string(m.Status),
-			Leaving: m.State == cluster.Leaving, Settled: m.Settled, Barred: rp.excludes(m),
+			Leaving: m.State == cluster.Leaving, Established: m.Bootstrapped, Excluded: rp.excludes(m),
 		})
 	}
 	for _, v := range rp.storage.raft.Peers() {
@@ -149,5 +149,5 @@ func (rp *raftPeers) clusterState() *voters.Cluster {
 // excludes reports whether a node must not become a voter: it runs as 1.x after double write was
 // closed, or it was removed permanently.
 func (rp *raftPeers) excludes(m *cluster.Member) bool {
-	return rp.migration.upgrade.Stored().Closed() && switchover.Old(m.Version) || rp.storage.isRemoved(m.ID)
+	return rp.migration.upgrade.Stored().Closed() && switchover.Is1X(m.Version) || rp.storage.isRemoved(m.ID)
 }

@@ -97,7 +97,7 @@ func (rd *readiness) startServing(ctx context.Context) error {
 			self.State = cluster.Ready
 		}
 	})
-	if err := rd.registry.services.AwaitOpen(ctx); err != nil {
+	if err := rd.registry.services.AwaitOwnership(ctx); err != nil {
 		return err
 	}
 	if err := rd.migration.reconcile(ctx); err != nil {
@@ -143,14 +143,14 @@ func mustRejoin(s cluster.State, noPeers bool) (rejoin, serving bool) {
 // awaitSync waits until this node has synced with the others. The error says what it is still
 // waiting for.
 func (rd *readiness) awaitSync(ctx context.Context) error {
-	if reason := rd.membership.gossip().Members().Apart(rd.storage.id()); reason != "" {
+	if reason := rd.membership.gossip().Members().Incompatibility(rd.storage.id()); reason != "" {
 		<-ctx.Done()
 		return errors.New(reason)
 	}
 	err := rd.registry.services.AwaitSync(ctx, func() ([]string, bool) {
 		return rd.membership.owners(), !rd.membership.noLivePeers() || len(rd.membership.missing()) == 0 || rd.migration.java.Lead() || len(rd.storage.raft.Peers()) == 1
 	})
-	switch reason := cmp.Or(rd.storage.notReadyReason(), rd.migration.java.Waits()); {
+	switch reason := cmp.Or(rd.storage.notReadyReason(), rd.migration.java.NotReadyReason()); {
 	case reason != "":
 		<-ctx.Done()
 		return errors.New(reason)

@@ -48,7 +48,7 @@ func (r *registry) open(context.Context) error {
 	})
 	rules := r.rules(r.storage.settings.Switches())
 	r.prober = healthcheck.New(healthcheck.Config{
-		Logger: r.logs.Naming, Switches: r.checkSwitches, ThisHost: r.cfg.CheckThisHost,
+		Logger: r.logs.Naming, Switches: r.checkSwitches, AllowThisHost: r.cfg.CheckThisHost,
 		Report: func(ctx context.Context, key naming.Key, cmd naming.SetHealth) error {
 			_, err := r.services.Router.Do(ctx, key, cmd)
 			return err
@@ -56,12 +56,12 @@ func (r *registry) open(context.Context) error {
 	})
 	services := actors.Config{
 		Logger: r.logs.Naming, Clock: r.clock, Store: r.storage.store, Views: r.views, Rules: &rules,
-		Self: r.storage.id(), Health: r.prober, Begin: r.migration.initialLayout(), Saved: r.storage.store.Saved,
+		Self: r.storage.id(), Health: r.prober, InitialLayout: r.migration.initialLayout(), Saved: r.storage.store.Saved,
 	}
 	if clustered(r.cfg) {
 		services.Log, services.Members = r.storage.raft, r.storage.voterIDs
-		services.Peers, services.Silent = r.membership.cluster, r.membership.cluster.Doubt
-		services.MinAcks, services.Stood = r.cfg.MinAcks, r.readiness.onStall
+		services.Peers, services.OnUnresponsive = r.membership.cluster, r.membership.cluster.SetUnresponsive
+		services.MinAcks, services.OnStall = r.cfg.MinAcks, r.readiness.onStall
 	}
 	r.services = actors.NewServices(services)
 	return nil
@@ -99,7 +99,7 @@ func (r *registry) startClients(context.Context) (err error) {
 	}
 	r.clients = connections.New(connections.Config{
 		Self: r.storage.id(), System: system, Registry: r.services.Router, Views: r.views, Clock: r.clock,
-		Asker: r.services.Asker, Process: r.services.Table.Process, Present: r.services.Table.Present,
+		Querier: r.services.Querier, Process: r.services.Table.Process, ProcessAlive: r.services.Table.ProcessAlive,
 	})
 	r.tasks.run(r.clients.Run)
 	r.tasks.Go(func() {
@@ -132,10 +132,10 @@ func (r *registry) rules(sw *naming.Switches) naming.Rules {
 	rules := naming.DefaultRules()
 	rules.HealthCheck = sw.HealthCheckEnabled && !r.migration.java.Lead()
 	if r.migration.java != nil {
-		rules.Since = naming.Instant(r.migration.java.checkSince.Load())
+		rules.CheckSince = naming.Instant(r.migration.java.checkSince.Load())
 	}
 	rules.Expire = r.cfg.ExpireInstance
-	rules.EmptyService = r.cfg.EmptyService
+	rules.EmptyServiceTTL = r.cfg.EmptyServiceTTL
 	rules.MaxInstances = r.cfg.MaxInstances
 	return rules
 }

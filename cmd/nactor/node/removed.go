@@ -19,9 +19,9 @@ import (
 
 // watchRemoved loads the list of removed nodes and watches it for changes.
 func (s *storage) watchRemoved() error {
-	return document.Follow(s.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
+	return document.Watch(s.raft, voters.RemovedDocument, func(value []byte, version uint64) error {
 		next, err := voters.DecodeRemoved(value, version)
-		if err == nil && s.removed.Note(next, version) {
+		if err == nil && s.removed.Update(next, version) {
 			s.peers.wake.Send()
 		}
 		return err
@@ -30,7 +30,7 @@ func (s *storage) watchRemoved() error {
 
 // removedNodes returns the nodes that were removed permanently.
 func (s *storage) removedNodes() *voters.RemovedNodes {
-	current, _ := s.removed.Newest()
+	current, _ := s.removed.Load()
 	return current
 }
 
@@ -84,7 +84,7 @@ func removedError(source string) error {
 const removedFile = "removed"
 
 func (s *storage) persistRemoved() error {
-	return files.Write(filepath.Join(s.cfg.DataDir(), removedFile), []byte(s.id()), 0o600)
+	return files.WriteAtomic(filepath.Join(s.cfg.DataDir(), removedFile), []byte(s.id()), 0o600)
 }
 
 // checkRemovedFile returns an error if this node learned of its removal in an earlier run.
@@ -110,7 +110,7 @@ func (rp *raftPeers) RemoveMembers(ctx context.Context, names []string) error {
 		rp.selfRemovals.Add(1)
 		defer rp.selfRemovals.Add(-1)
 	}
-	checkRemovable := func(id string) error { return rp.storage.raft.Spare(ctx, id) }
+	checkRemovable := func(id string) error { return rp.storage.raft.CheckRemovable(ctx, id) }
 	var removing []voters.Removed
 	for _, name := range names {
 		found, err := state.Removable(name, rp.storage.id(), allowSelf, checkRemovable, rp.storage.removedNodes(), time.Now())

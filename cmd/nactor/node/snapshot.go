@@ -91,7 +91,7 @@ func (i *instanceFile) flush() error {
 	if i.file == nil || i.size > 2*i.baseSize+maxAppended {
 		return i.rewrite()
 	}
-	size, err := appendTo(i.file, i.services.RememberChanges)
+	size, err := appendTo(i.file, i.services.WriteChanges)
 	if err != nil {
 		return err
 	}
@@ -107,12 +107,12 @@ func (i *instanceFile) flush() error {
 // rewrite atomically replaces the file with a snapshot of all instances.
 func (i *instanceFile) rewrite() error {
 	i.close()
-	p, err := files.Begin(i.path, 0o600)
+	p, err := files.CreatePending(i.path, 0o600)
 	if err != nil {
 		return err
 	}
-	defer p.Drop()
-	if i.baseSize, err = appendTo(p.File, i.services.Remember); err != nil {
+	defer p.Discard()
+	if i.baseSize, err = appendTo(p.File, i.services.WriteSnapshot); err != nil {
 		return err
 	}
 	if err := p.Commit(); err != nil {
@@ -201,7 +201,7 @@ func (sn *snapshot) restoreFrom(path string) {
 		defer f.Close()
 		var info fs.FileInfo
 		if info, err = f.Stat(); err == nil && time.Since(info.ModTime()) < naming.DefaultDeleteTimeout {
-			_, err = sn.registry.services.Recall(f)
+			_, err = sn.registry.services.ReadSnapshot(f)
 		}
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {

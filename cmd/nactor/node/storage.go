@@ -17,9 +17,9 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/wake"
 	"nactor/persistence"
-	"nactor/persistence/alone"
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
+	"nactor/persistence/standalone"
 	"nactor/persistence/voters"
 )
 
@@ -33,7 +33,7 @@ type storage struct {
 	store    store
 	raft     *quorum.Store // same as store; nil if standalone
 	settings *records.Settings
-	removed  document.Watched[*voters.RemovedNodes]
+	removed  document.Latest[*voters.RemovedNodes]
 	missed   wake.Signal // the store lacked the disk space for a write
 }
 
@@ -78,7 +78,7 @@ type store interface {
 // openStore opens the standalone store or this node's raft replica.
 func (s *storage) openStore() error {
 	if !clustered(s.cfg) {
-		bolt, err := alone.Open(alone.Options{
+		bolt, err := standalone.Open(standalone.Options{
 			Dir: s.cfg.DataDir(), Logger: s.logs.Raft, MinFree: s.cfg.StoreMinFree, Fatal: s.diskFailed,
 			OnApply: func(records []naming.Record) { s.onApply(records, false) },
 		})
@@ -98,8 +98,8 @@ func (s *storage) openStore() error {
 	}
 	s.raft, err = quorum.Open(quorum.Options{
 		Dir: s.cfg.DataDir(), Logger: s.logs.Raft, MinFree: s.cfg.StoreMinFree, Fatal: s.diskFailed, Stream: stream,
-		SnapshotEntries: s.cfg.StoreSnapshot, TrailingEntries: min(s.cfg.StoreSnapshot, trailingEntries),
-		AddressOf: s.raftAddress, Apart: s.checkPeer, Heartbeat: raftHeartbeatTimeout, Lease: raftHeartbeatTimeout,
+		SnapshotEntries: s.cfg.SnapshotThreshold, TrailingEntries: min(s.cfg.SnapshotThreshold, trailingEntries),
+		AddressOf: s.raftAddress, CheckPeer: s.checkPeer, Heartbeat: raftHeartbeatTimeout, Lease: raftHeartbeatTimeout,
 		OnApply: s.onApply,
 		OnRestore: func(keys []naming.Key) {
 			if live := s.registry.live.Load(); live != nil {
@@ -129,7 +129,7 @@ func (s *storage) onApply(records []naming.Record, unsolicited bool) {
 
 // clusterID returns the ID of the cluster whose data this node holds, or "" if it has none yet.
 func (s *storage) clusterID() string {
-	if !s.raft.Begun() {
+	if !s.raft.EverHadLeader() {
 		return ""
 	}
 	id, _, err := s.raft.Document(voters.ClusterDocument)
@@ -170,10 +170,10 @@ func (s *storage) checkPeer(id string) error {
 		return nil
 	}
 	ms := m.Members()
-	if other := ms.Find(id); other == nil || other.Status != cluster.Apart {
+	if other := ms.Find(id); other == nil || other.Status != cluster.Incompatible {
 		return nil
 	}
-	return errors.New(cmp.Or(ms.Apart(id), ms.Apart(s.id())))
+	return errors.New(cmp.Or(ms.Incompatibility(id), ms.Incompatibility(s.id())))
 }
 
 // trailingEntries is the number of log entries kept after a snapshot, for lagging followers.

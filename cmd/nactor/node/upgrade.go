@@ -22,7 +22,7 @@ var _ http.Upgrade = (*migration)(nil)
 // from the store.
 func (mg *migration) initialLayout() naming.Layout {
 	switch {
-	case switchover.Old(mg.cfg.AsVersion):
+	case switchover.Is1X(mg.cfg.AsVersion):
 		return naming.Layout{Serves: naming.V1}
 	case !clustered(mg.cfg):
 		return naming.Layout{}
@@ -33,13 +33,13 @@ func (mg *migration) initialLayout() naming.Layout {
 // configureUpgrade configures the upgrade actors, which are already running, for this node.
 func (mg *migration) configureUpgrade() {
 	rules := switchover.DefaultRules()
-	rules.Check = mg.cfg.UpgradeCheck
+	rules.Check = mg.cfg.UpgradeCheckInterval
 	mg.upgrade.Configure(upgrade.Config{
 		Logger: mg.logs.Naming, Clock: mg.registry.clock, Self: mg.storage.id(), Process: mg.membership.gossip().Self().Process, Version: mg.cfg.AsVersion,
-		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.membership.cluster, Place: mg.membership.cluster,
-		Topology: mg.upgradeTopology, Lacks: mg.upgradeBlockers, Reached: faultPoint,
+		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.membership.cluster, Placement: mg.membership.cluster,
+		Topology: mg.upgradeTopology, Blockers: mg.upgradeBlockers, FaultPoint: faultPoint,
 		Announce: func(ready *bool, closed bool) {
-			mg.membership.gossip().Announce(func(self *cluster.Member) { self.Ready, self.Closed = ready, closed })
+			mg.membership.gossip().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
 		},
 	})
 }
@@ -61,7 +61,7 @@ func (mg *migration) upgradeTopology() *upgrade.Topology {
 		if !expected {
 			continue
 		}
-		t.Members = append(t.Members, upgrade.Member{Ready: m.Ready, Member: switchover.Member{
+		t.Members = append(t.Members, upgrade.Member{Ready: m.ReadyToUpgrade, Member: switchover.Member{
 			ID: m.ID, Address: m.Addr(), Process: m.Process, Version: m.Version, Status: string(m.Status), Up: m.Up(),
 		}})
 	}
@@ -85,7 +85,7 @@ func (mg *migration) upgradeBlockers() []string {
 	if reason := mg.storage.notReadyReason(); reason != "" {
 		out = append(out, reason)
 	}
-	if !mg.registry.services.Settled() {
+	if !mg.registry.services.Synced() {
 		out = append(out, "a service handoff is in progress")
 	}
 	return out
@@ -94,10 +94,10 @@ func (mg *migration) upgradeBlockers() []string {
 // adoptClusterMode applies the cluster's upgrade decision. A 1.x node then waits until the cluster
 // has downgraded for it.
 func (mg *migration) adoptClusterMode(ctx context.Context) error {
-	if err := mg.upgrade.Begin(ctx); err != nil {
+	if err := mg.upgrade.Start(ctx); err != nil {
 		return fmt.Errorf("apply the cluster's upgrade decision: %w", err)
 	}
-	if !switchover.Old(mg.cfg.AsVersion) {
+	if !switchover.Is1X(mg.cfg.AsVersion) {
 		return nil
 	}
 	t := time.NewTicker(readyPollInterval)
@@ -153,19 +153,19 @@ func (mg *migration) switchWaitReason(ctx context.Context) string {
 
 // has1X reports whether the cluster has a 1.x member, and so must run in 1.x mode.
 func (mg *migration) has1X() bool {
-	return mg.java.Lead() || slices.ContainsFunc(mg.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Old(m.Version) })
+	return mg.java.Lead() || slices.ContainsFunc(mg.upgradeTopology().Members, func(m upgrade.Member) bool { return switchover.Is1X(m.Version) })
 }
 
 // checkCanJoinAs1X returns an error if this node runs as 1.x and the cluster has closed double
 // write.
 func (mg *migration) checkCanJoinAs1X() error {
-	if !switchover.Old(mg.cfg.AsVersion) {
+	if !switchover.Is1X(mg.cfg.AsVersion) {
 		return nil
 	}
 	closed := mg.upgrade.Stored().Closed()
 	by := ""
 	for _, m := range mg.membership.gossip().Members().All() {
-		if m.Up() && m.Closed {
+		if m.Up() && m.DoubleWriteClosed {
 			closed, by = true, " (reported by "+m.Addr()+")"
 		}
 	}
@@ -183,7 +183,7 @@ func (mg *migration) mode() switchover.Mode {
 	switch {
 	case clustered(mg.cfg):
 		return mg.upgrade.State().Mode
-	case switchover.Old(mg.cfg.AsVersion):
+	case switchover.Is1X(mg.cfg.AsVersion):
 		return switchover.V1
 	}
 	return switchover.V2
@@ -295,23 +295,23 @@ func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation
 // UpgradeMetrics implements http.Upgrade.
 func (mg *migration) UpgradeMetrics() http.UpgradeMetrics {
 	state := switchover.State{Mode: mg.mode()}
-	all20 := !switchover.Old(mg.cfg.AsVersion)
+	all20 := !switchover.Is1X(mg.cfg.AsVersion)
 	if clustered(mg.cfg) {
 		state = mg.upgrade.State()
 		for _, m := range mg.upgradeTopology().Members {
-			all20 = all20 && !switchover.Old(m.Version)
+			all20 = all20 && !switchover.Is1X(m.Version)
 		}
 	}
 	c := mg.registry.services.Census()
 	repaired, _ := mg.registry.services.Host.Differing()
 	return http.UpgradeMetrics{
 		Upgraded: state.Mode == switchover.V2, All20X: all20, DoubleWrite: state.DoubleWrite, DelayTasks: repaired,
-		Services1: c.One.Services, Instances1: c.One.Ephemeral + c.One.Persistent,
-		Services2: c.Two.Services, Instances2: c.Two.Ephemeral + c.Two.Persistent,
+		Services1: c.V1.Services, Instances1: c.V1.Ephemeral + c.V1.Persistent,
+		Services2: c.V2.Services, Instances2: c.V2.Ephemeral + c.V2.Persistent,
 		Subscribers2: mg.registry.views.Counts().Subscribers,
-		OwnServices1: c.Own1.Services, OwnInstances1: c.Own1.Ephemeral + c.Own1.Persistent,
-		Ephemeral2: c.Ephemeral2, Persistent2: c.Persistent2, EphemeralInst2: c.Two.Ephemeral, PersistentInst2: c.Two.Persistent,
-		Only1: c.Only1, Only2: c.Only2,
+		OwnServices1: c.OwnedV1.Services, OwnInstances1: c.OwnedV1.Ephemeral + c.OwnedV1.Persistent,
+		Ephemeral2: c.EphemeralV2, Persistent2: c.PersistentV2, EphemeralInst2: c.V2.Ephemeral, PersistentInst2: c.V2.Persistent,
+		Only1: c.OnlyV1, Only2: c.OnlyV2,
 	}
 }
 

@@ -23,21 +23,21 @@ type Config struct {
 
 	// ClusterKey, if set, signs the tokens of administrators without an account: operators who can
 	// read a node's settings.
-	Cluster auth.Secret
+	ClusterKey auth.Secret
 
 	Store  auth.Store
 	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
 	// JavaKey returns the key of the Java nodes in a mixed cluster while their tokens are accepted,
 	// and nil afterwards. If sign is true, new tokens are signed with it, so that the Java nodes
 	// accept them. JavaKey is nil if there are no Java nodes or they use the same key.
-	Java func() (key auth.Secret, sign bool)
-	TTL  time.Duration // of tokens; default five hours, as in Nacos
+	JavaKey func() (key auth.Secret, sign bool)
+	TTL     time.Duration // of tokens; default five hours, as in Nacos
 	// ReplicationWait is how long a failed authentication waits for account changes from other
 	// nodes, so that a new user can log in on any node at once.
-	Settle time.Duration
-	Cost   int              // default 10, as in Nacos
-	Audit  *slog.Logger     // nil disables the audit log
-	Now    func() time.Time // default time.Now
+	ReplicationWait time.Duration
+	BcryptCost      int              // default 10, as in Nacos
+	Audit           *slog.Logger     // nil disables the audit log
+	Now             func() time.Time // default time.Now
 }
 
 // Control authenticates and authorizes requests. Create it with New.
@@ -60,10 +60,10 @@ func New(cfg Config) *Control {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Cost == 0 {
-		cfg.Cost = defaultCost
+	if cfg.BcryptCost == 0 {
+		cfg.BcryptCost = defaultCost
 	}
-	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.Cost)}
+	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.BcryptCost)}
 }
 
 // Required reports whether clients must authenticate.
@@ -95,8 +95,8 @@ func (c Caller) Allows(action auth.Action, r auth.Resource) bool {
 }
 
 // CanAccessNamespace reports whether the caller has any permission in a namespace.
-func (c Caller) Sees(namespace string) bool {
-	return c.trusted != "" || c.accounts != nil && c.accounts.Sees(c.Name, namespace)
+func (c Caller) CanAccessNamespace(namespace string) bool {
+	return c.trusted != "" || c.accounts != nil && c.accounts.CanAccessNamespace(c.Name, namespace)
 }
 
 func (c Caller) String() string {
@@ -111,7 +111,7 @@ func (c Caller) String() string {
 
 // Localhost is the default of [Config.Trusted]. It is not all of 127.0.0.0/8, because some proxies
 // forward external traffic from other addresses in that range.
-var ThisMachine = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128")}
+var Localhost = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128")}
 
 // Trusted returns an administrator, and whether the address alone entitles the caller to be one.
 func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
@@ -120,7 +120,7 @@ func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
 
 // Authenticate returns the caller that the credentials identify. It returns the errors of package
 // auth, or [ThrottledError].
-func (c *Control) Who(ctx context.Context, cred Credentials) (Caller, error) {
+func (c *Control) Authenticate(ctx context.Context, cred Credentials) (Caller, error) {
 	if len(cred.Token) > 0 {
 		return c.byToken(ctx, cred.Token)
 	}
@@ -132,13 +132,13 @@ func (c *Control) Who(ctx context.Context, cred Credentials) (Caller, error) {
 
 func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
 	claims, err := c.tokens.verify(token, c.cfg.Now(), c.cfg.Secret)
-	if err == auth.ErrTokenInvalid && c.cfg.Java != nil {
-		if key, _ := c.cfg.Java(); key != nil {
+	if err == auth.ErrTokenInvalid && c.cfg.JavaKey != nil {
+		if key, _ := c.cfg.JavaKey(); key != nil {
 			claims, err = key.Verify(string(token), c.cfg.Now()) // not cached: it will soon be invalid
 		}
 	}
-	if err != nil && c.cfg.Cluster != nil {
-		if _, err := c.cfg.Cluster.Verify(string(token), c.cfg.Now()); err == nil {
+	if err != nil && c.cfg.ClusterKey != nil {
+		if _, err := c.cfg.ClusterKey.Verify(string(token), c.cfg.Now()); err == nil {
 			return Caller{trusted: "by cluster key"}, nil
 		}
 	}
@@ -179,10 +179,10 @@ func (c *Control) findUser(ctx context.Context, name string) (*auth.Accounts, au
 func (c *Control) retryOnChange(ctx context.Context, try func() error) error {
 	changed := c.cfg.Store.Changed()
 	err := try()
-	if err == nil || c.cfg.Settle == 0 {
+	if err == nil || c.cfg.ReplicationWait == 0 {
 		return err
 	}
-	timeout := time.NewTimer(c.cfg.Settle)
+	timeout := time.NewTimer(c.cfg.ReplicationWait)
 	defer timeout.Stop()
 	for {
 		select {
@@ -208,7 +208,7 @@ type Session struct {
 }
 
 // Login checks a password and issues a token.
-func (c *Control) SignIn(ctx context.Context, cred Credentials) (Session, error) {
+func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) {
 	caller, err := c.byPassword(ctx, cred)
 	if err != nil {
 		return Session{}, err
@@ -217,8 +217,8 @@ func (c *Control) SignIn(ctx context.Context, cred Credentials) (Session, error)
 	if err != nil {
 		return Session{}, err
 	}
-	if c.cfg.Java != nil {
-		if key, sign := c.cfg.Java(); sign {
+	if c.cfg.JavaKey != nil {
+		if key, sign := c.cfg.JavaKey(); sign {
 			secret = key
 		}
 	}
@@ -240,7 +240,7 @@ func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Call
 		return nil
 	})
 	if err != nil {
-		c.Refused(cred.User, cred.From, "sign in", err)
+		c.AuditDenial(cred.User, cred.From, "sign in", err)
 	}
 	if errors.Is(err, auth.ErrUnknownUser) && !c.Accounts().HasAdmin() {
 		err = errNoAdmin // Nacos users will try nacos/nacos
@@ -258,23 +258,23 @@ func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) 
 	if err := auth.CheckPassword(name, password, admin); err != nil {
 		return auth.User{}, err
 	}
-	hash, err := hash(password, c.cfg.Cost)
+	hash, err := hash(password, c.cfg.BcryptCost)
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}, err
 }
 
 // NewUserWithHash returns a user with a password hash from another server.
-func (c *Control) WithHash(name, hash string) auth.User {
+func (c *Control) NewUserWithHash(name, hash string) auth.User {
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}
 }
 
 // AuditChange writes an administrative change to the audit log.
-func (c *Control) Done(by Caller, from netip.Addr, what string, status int) {
+func (c *Control) AuditChange(by Caller, from netip.Addr, what string, status int) {
 	c.cfg.Audit.Info("change", "user", by.String(), "from", from, "what", what, "status", status)
 }
 
 // AuditDenial writes a rejected request to the audit log, at most once a minute per user, address
 // and reason.
-func (c *Control) Refused(user string, from netip.Addr, what string, reason error) {
+func (c *Control) AuditDenial(user string, from netip.Addr, what string, reason error) {
 	if c.denials.record(denialKey{user, from, reason.Error()}, what, c.cfg.Now()) {
 		c.cfg.Audit.Warn("refused", "user", user, "from", from, "what", what, "reason", reason)
 	}

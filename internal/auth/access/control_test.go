@@ -34,7 +34,7 @@ func start(t *testing.T, change ...func(*Config)) *fixture {
 	secret := make(auth.Secret, 32)
 	rand.Read(secret)
 	cfg := Config{
-		Required: true, Cost: bcrypt.MinCost, Store: r.store, Secret: func() (auth.Secret, error) { return secret, nil },
+		Required: true, BcryptCost: bcrypt.MinCost, Store: r.store, Secret: func() (auth.Secret, error) { return secret, nil },
 		Audit: slog.New(slog.NewTextHandler(r.audit, nil)), Now: func() time.Time { return r.now },
 	}
 	for _, c := range change {
@@ -63,7 +63,7 @@ func (r *fixture) change(t *testing.T, changes ...auth.Change) {
 }
 
 func (r *fixture) login(user, password string) (Session, error) {
-	return r.SignIn(context.Background(), Credentials{From: clientAddr, User: user, Password: password})
+	return r.Login(context.Background(), Credentials{From: clientAddr, User: user, Password: password})
 }
 
 func (r *fixture) token(t *testing.T, user, password string) []byte {
@@ -76,7 +76,7 @@ func (r *fixture) token(t *testing.T, user, password string) []byte {
 }
 
 func (r *fixture) authenticate(token []byte) (Caller, error) {
-	return r.Who(context.Background(), Credentials{From: clientAddr, Token: token})
+	return r.Authenticate(context.Background(), Credentials{From: clientAddr, Token: token})
 }
 
 func TestLogin(t *testing.T) {
@@ -93,7 +93,7 @@ func TestLogin(t *testing.T) {
 			t.Errorf("%+v: %v", tt, err)
 		}
 	}
-	if c, err := r.Who(t.Context(), Credentials{From: clientAddr, User: "ann", Password: "battery"}); err != nil || c.Name != "ann" || c.Admin() {
+	if c, err := r.Authenticate(t.Context(), Credentials{From: clientAddr, User: "ann", Password: "battery"}); err != nil || c.Name != "ann" || c.Admin() {
 		t.Errorf("%+v %v", c, err)
 	}
 	log := r.audit.String()
@@ -107,8 +107,8 @@ func TestLogin(t *testing.T) {
 
 func TestLoginWithoutUsers(t *testing.T) {
 	r := start(t)
-	empty := New(Config{Required: true, Cost: bcrypt.MinCost, Store: authtest.New(t), Secret: r.cfg.Secret, Audit: r.cfg.Audit, Now: time.Now})
-	_, err := empty.SignIn(t.Context(), Credentials{From: clientAddr, User: "nacos", Password: "nacos"})
+	empty := New(Config{Required: true, BcryptCost: bcrypt.MinCost, Store: authtest.New(t), Secret: r.cfg.Secret, Audit: r.cfg.Audit, Now: time.Now})
+	_, err := empty.Login(t.Context(), Credentials{From: clientAddr, User: "nacos", Password: "nacos"})
 	if !errors.Is(err, auth.ErrUnknownUser) || !strings.Contains(err.Error(), "nactor user create nacos --admin") {
 		t.Error(err)
 	}
@@ -148,7 +148,7 @@ func TestTokenExpiry(t *testing.T) {
 func TestClusterKey(t *testing.T) {
 	key := make(auth.Secret, 32)
 	rand.Read(key)
-	r := start(t, func(c *Config) { c.Cluster = key })
+	r := start(t, func(c *Config) { c.ClusterKey = key })
 	token := key.Sign(auth.Claims{User: "operator", Expires: r.now.Add(time.Minute)})
 	if caller, err := r.authenticate([]byte(token)); err != nil || !caller.Admin() {
 		t.Errorf("%v, %v", caller, err)
@@ -167,10 +167,10 @@ func TestClusterKey(t *testing.T) {
 // Java nodes may have a different key. Its tokens are accepted for a time, and it signs this
 // server's tokens for as long as the Java nodes must accept them.
 func TestJavaKey(t *testing.T) {
-	java := auth.DecodeSecret(auth.ShippedSecret)
+	java := auth.DecodeSecret(auth.DefaultNacosSecret)
 	good, sign := true, true
 	r := start(t, func(c *Config) {
-		c.Java = func() (auth.Secret, bool) {
+		c.JavaKey = func() (auth.Secret, bool) {
 			if good {
 				return java, sign
 			}
@@ -211,7 +211,7 @@ func TestPasswordThrottling(t *testing.T) {
 			_, err := r.login("ann", strings.Repeat("x", i+1))
 			mu.Lock()
 			defer mu.Unlock()
-			if errors.As(err, new(TooMany)) {
+			if errors.As(err, new(ThrottledError)) {
 				throttled++
 			} else {
 				tried++
@@ -222,7 +222,7 @@ func TestPasswordThrottling(t *testing.T) {
 	if tried != 5 || throttled != 7 {
 		t.Errorf("%d guesses were tried, %d not", tried, throttled)
 	}
-	if _, err := r.login("ann", "battery"); !errors.As(err, new(TooMany)) {
+	if _, err := r.login("ann", "battery"); !errors.As(err, new(ThrottledError)) {
 		t.Errorf("the correct password bypasses the throttle: %v", err)
 	}
 	if _, err := r.login("nacos", "correct horse"); err != nil {
@@ -252,7 +252,7 @@ func TestSamePasswordAgain(t *testing.T) {
 
 // A user who was just created on another node can log in on this one.
 func TestLoginWaitsForReplication(t *testing.T) {
-	r := start(t, func(c *Config) { c.Settle = 10 * time.Second })
+	r := start(t, func(c *Config) { c.ReplicationWait = 10 * time.Second })
 	late := r.user(t, "late", "p")
 	result := make(chan error, 1)
 	go func() {
@@ -267,14 +267,14 @@ func TestLoginWaitsForReplication(t *testing.T) {
 
 func TestFirstAdmin(t *testing.T) {
 	r := &fixture{store: authtest.New(t), audit: &bytes.Buffer{}}
-	r.Control = New(Config{Required: true, Cost: bcrypt.MinCost, Store: r.store})
+	r.Control = New(Config{Required: true, BcryptCost: bcrypt.MinCost, Store: r.store})
 	first := func(code, password string) error {
 		return r.FirstAdmin(t.Context(), Credentials{From: clientAddr, User: "nacos", Password: password}, code)
 	}
 	if err := first("", "correct horse"); err == nil {
 		t.Error("accepted before a code was issued")
 	}
-	code := r.OfferCode()
+	code := r.NewSetupCode()
 	if first("x"+code, "correct horse") == nil || first("", "correct horse") == nil || first(code, "nacos") == nil || first(code, "short") == nil {
 		t.Error("accepted a wrong code or a weak password")
 	}

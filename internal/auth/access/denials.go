@@ -14,7 +14,7 @@ type denialKey struct {
 }
 
 // Denial aggregates the rejected requests of one user, address and reason.
-type Refusal struct {
+type Denial struct {
 	User   string // "" if not logged in
 	From   netip.Addr
 	What   string // the latest request
@@ -28,7 +28,7 @@ type denialLog struct {
 	mu     sync.Mutex
 	since  time.Time
 	recent map[denialKey]bool
-	latest []Refusal // newest last
+	latest []Denial // newest last
 }
 
 const (
@@ -41,8 +41,8 @@ const (
 func (r *denialLog) record(key denialKey, what string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	next := Refusal{User: key.user, From: key.from, What: what, Reason: key.reason, Count: 1, Last: now}
-	if i := slices.IndexFunc(r.latest, func(o Refusal) bool { return denialKey{o.User, o.From, o.Reason} == key }); i >= 0 {
+	next := Denial{User: key.user, From: key.from, What: what, Reason: key.reason, Count: 1, Last: now}
+	if i := slices.IndexFunc(r.latest, func(o Denial) bool { return denialKey{o.User, o.From, o.Reason} == key }); i >= 0 {
 		next.Count += r.latest[i].Count
 		r.latest = slices.Delete(r.latest, i, i+1)
 	}
@@ -58,10 +58,10 @@ func (r *denialLog) record(key denialKey, what string, now time.Time) bool {
 }
 
 // Denials returns up to 100 denials of the last ten minutes, newest first.
-func (c *Control) Refusals() []Refusal {
+func (c *Control) Denials() []Denial {
 	c.denials.mu.Lock()
 	defer c.denials.mu.Unlock()
-	var out []Refusal
+	var out []Denial
 	for _, r := range slices.Backward(c.denials.latest) {
 		if c.cfg.Now().Sub(r.Last) < latestTTL {
 			out = append(out, r)

@@ -10,7 +10,7 @@ import (
 )
 
 // NewSetupCode returns a new one-time code for creating the first administrator on this node.
-func (c *Control) OfferCode() string {
+func (c *Control) NewSetupCode() string {
 	code := rand.Text()
 	c.setupCode.Store(&code)
 	return code
@@ -23,7 +23,7 @@ func (c *Control) FirstAdmin(ctx context.Context, cred Credentials, code string)
 	}
 	want := c.setupCode.Load()
 	if want == nil || subtle.ConstantTimeCompare([]byte(code), []byte(*want)) != 1 {
-		c.Refused(cred.User, cred.From, "make the first administrator", errWrongCode)
+		c.AuditDenial(cred.User, cred.From, "make the first administrator", errWrongCode)
 		return errWrongCode
 	}
 	user, err := c.NewUser(cred.User, cred.Password, true)

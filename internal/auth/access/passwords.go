@@ -16,9 +16,9 @@ import (
 )
 
 // ThrottledError means that a user or an address has had too many failed logins.
-type TooMany struct{ Wait time.Duration }
+type ThrottledError struct{ Wait time.Duration }
 
-func (e TooMany) Error() string {
+func (e ThrottledError) Error() string {
 	return fmt.Sprintf("too many wrong passwords: try again in %v", max(e.Wait.Round(time.Second), time.Second))
 }
 
@@ -47,7 +47,7 @@ func IsHash(s string) bool {
 const hashLength = 60
 
 // MatchesHash reports whether a password matches a hash.
-func HasPassword(hash, password string) bool {
+func MatchesHash(hash, password string) bool {
 	return bcrypt.CompareHashAndPassword([]byte(hash), truncatePassword(password)) == nil
 }
 
@@ -85,21 +85,21 @@ func newPasswordChecker(cost int) *passwordChecker {
 
 // check returns nil if the password is correct. A user with an empty name does not exist.
 func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time) error {
-	key := auth.Guesser{User: cred.User, Address: throttleAddress(cred.From)}
+	key := auth.ThrottleKey{User: cred.User, Address: throttleAddress(cred.From)}
 	lock := &p.locks[maphash.Comparable(p.seed, key)%uint64(len(p.locks))]
 	lock.Lock()
 	defer lock.Unlock()
 
 	digest := p.digest(user.Hash, cred.Password)
 	p.mu.Lock()
-	wait, wrong := p.throttle.Wait(key, now), p.throttle.Known(key, digest, now)
+	wait, wrong := p.throttle.Wait(key, now), p.throttle.KnownWrong(key, digest, now)
 	known, ok := p.verified[user.Name]
 	p.mu.Unlock()
 	switch {
 	case wrong:
 		return auth.ErrUnknownUser
 	case wait > 0:
-		return TooMany{wait}
+		return ThrottledError{wait}
 	case ok && known == digest:
 		return nil
 	}
@@ -122,7 +122,7 @@ func (p *passwordChecker) compare(user auth.User, password string) bool {
 	if user.Name == "" {
 		stored = p.decoy()
 	}
-	return HasPassword(stored, password) && user.Name != ""
+	return MatchesHash(stored, password) && user.Name != ""
 }
 
 // digest returns the cache key for a password and the hash it is compared with.

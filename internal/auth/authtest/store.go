@@ -16,7 +16,7 @@ import (
 type Store struct {
 	mu       sync.Mutex
 	accounts *auth.Accounts
-	changed  wake.Change
+	changed  wake.Broadcast
 	Err      error // if set, Change fails with it
 }
 
@@ -54,7 +54,7 @@ func (s *Store) Change(_ context.Context, c auth.Change) error {
 		return err
 	}
 	s.accounts = next
-	s.changed.Tell()
+	s.changed.Notify()
 	return nil
 }
 

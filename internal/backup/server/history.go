@@ -34,7 +34,7 @@ func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
 			if backup.HistoryID(key, p.ID) <= after {
 				continue
 			}
-			if p, err = s.Configs.Past(key.Group, key.DataID, p.ID); err != nil {
+			if p, err = s.Configs.HistoryEntry(key.Group, key.DataID, p.ID); err != nil {
 				return nil, err
 			}
 			if p == nil { // expired meanwhile
@@ -71,13 +71,13 @@ func (p *restorer) history(h *backup.History) error {
 		return err
 	}
 	have = slices.Clone(have)
-	var missing []*configs.Past
+	var missing []*configs.HistoryEntry
 	for _, e := range h.Entries {
 		want, err := p.toEntry(key, e)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(have, func(h *configs.Past) bool { return sameEntry(h, want) }); i >= 0 {
+		if i := slices.IndexFunc(have, func(h *configs.HistoryEntry) bool { return sameEntry(h, want) }); i >= 0 {
 			have = slices.Delete(have, i, i+1)
 		} else {
 			missing = append(missing, want)
@@ -89,14 +89,14 @@ func (p *restorer) history(h *backup.History) error {
 	return p.write(backup.Created, func() error { return p.Configs.AddHistory(p.ctx, key, missing) })
 }
 
-func (p *restorer) toEntry(key configs.Key, e *backup.HistoryEntry) (*configs.Past, error) {
+func (p *restorer) toEntry(key configs.Key, e *backup.HistoryEntry) (*configs.HistoryEntry, error) {
 	if e == nil || !slices.Contains([]configs.Op{configs.Inserted, configs.Updated, configs.Deleted}, configs.Op(e.Op)) {
 		return nil, naming.Invalid("an entry's op is not I, U or D")
 	}
 	if e.ID <= 0 || e.Modified <= 0 || e.Modified > time.Now().Add(24*time.Hour).UnixMilli() {
 		return nil, naming.Invalid("entry %d has no id or time, or its time is in the future", e.ID)
 	}
-	entry := &configs.Past{
+	entry := &configs.HistoryEntry{
 		ID: e.ID, Key: key, Op: configs.Op(e.Op), AppName: e.AppName, MD5: configs.MD5(e.Content), Type: e.Type, Content: e.Content,
 		EncryptedDataKey: e.EncryptedDataKey, Modified: e.Modified, By: configs.Author{User: e.User, IP: e.IP},
 	}
@@ -108,7 +108,7 @@ func (p *restorer) toEntry(key configs.Key, e *backup.HistoryEntry) (*configs.Pa
 
 // sameEntry compares entries without their IDs, because a database assigns its own. It also allows
 // for a database rounding times to seconds.
-func sameEntry(have, want *configs.Past) bool {
+func sameEntry(have, want *configs.HistoryEntry) bool {
 	diff := max(have.Modified-want.Modified, want.Modified-have.Modified)
 	rounded := have.Modified%1000 == 0 || want.Modified%1000 == 0
 	return have.Op == want.Op && have.MD5 == want.MD5 && (diff == 0 || rounded && diff < 1000)

@@ -10,12 +10,12 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/configs/service"
 	"nactor/internal/naming"
-	"nactor/persistence/alone"
+	"nactor/persistence/standalone"
 )
 
 func withConfigs(t *testing.T) *Server {
 	t.Helper()
-	store, err := alone.Open(alone.Options{Dir: t.TempDir()})
+	store, err := standalone.Open(standalone.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func withConfigs(t *testing.T) *Server {
 
 func listAll(t *testing.T, s *Server) (all []*backup.Object) {
 	t.Helper()
-	for _, kind := range []backup.Kind{backup.Configurations, backup.Histories} {
+	for _, kind := range []backup.Kind{backup.Configs, backup.Histories} {
 		for o, err := range s.Contents(kind) {
 			if err != nil {
 				t.Fatal(err)
@@ -63,7 +63,7 @@ func TestHistoryIsRestored(t *testing.T) {
 	}
 	for _, outcome := range []backup.Outcome{backup.Created, ""} {
 		for _, o := range want {
-			if result, err := to.Put(t.Context(), o, Rules{WithHistory: true}); err != nil || result.Outcome != outcome {
+			if result, err := to.Put(t.Context(), o, PutOptions{WithHistory: true}); err != nil || result.Outcome != outcome {
 				t.Fatalf("%s: %+v, %v", o.ID(), result, err)
 			}
 		}
@@ -80,7 +80,7 @@ func TestBadHistoryIsRejected(t *testing.T) {
 	s := withConfigs(t)
 	for _, e := range []*backup.HistoryEntry{nil, {ID: 1, Op: "X", Modified: 1}, {Op: "I", Modified: 1}, {ID: 1, Op: "I", Modified: 1 << 60}} {
 		o := &backup.Object{History: &backup.History{Group: "G", DataID: "a", Entries: []*backup.HistoryEntry{e}}}
-		if _, err := s.Put(t.Context(), o, Rules{}); naming.KindOf(err) != naming.KindInvalid {
+		if _, err := s.Put(t.Context(), o, PutOptions{}); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("%s %+v: %v", o.ID(), e, err)
 		}
 	}

@@ -31,9 +31,9 @@ func (s *Server) Mirror(ctx context.Context, from Source) (revision string, skip
 	}
 	complete := true
 	inSource := map[string]bool{} // namespace and config IDs; they cannot collide, as only the latter have slashes
-	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configurations} {
+	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
 		for o, err := range from.Contents(ctx, kind) {
-			if errors.As(err, new(*backup.Untold)) {
+			if errors.As(err, new(*backup.OmittedError)) {
 				skipped, complete = append(skipped, err), false
 				continue
 			}
@@ -41,7 +41,7 @@ func (s *Server) Mirror(ctx context.Context, from Source) (revision string, skip
 				return "", skipped, err
 			}
 			inSource[o.ID()] = true
-			_, err = s.Put(ctx, o, Rules{Overwrite: true})
+			_, err = s.Put(ctx, o, PutOptions{Overwrite: true})
 			if k := naming.KindOf(err); err != nil && k != naming.KindInvalid && k != naming.KindRejected {
 				return "", skipped, fmt.Errorf("copy %s: %w", o.ID(), err)
 			}

@@ -14,7 +14,7 @@ import (
 )
 
 // PutOptions control how [Server.Put] restores an object.
-type Rules struct {
+type PutOptions struct {
 	Overwrite bool // replace an existing object that differs; by default it is kept
 	DryRun    bool // write nothing
 	// WithHistory means that the history will be restored too, so creating a config must not add a
@@ -26,8 +26,8 @@ type Rules struct {
 // Put restores an object. It is idempotent, so a retry completes an interrupted call, and it never
 // removes anything. An error of kind [naming.KindInvalid] or [naming.KindRejected] is permanent;
 // one of kind [naming.KindUnavailable] may be retried.
-func (s *Server) Put(ctx context.Context, o *backup.Object, opts Rules) (backup.Result, error) {
-	p := restorer{Server: s, ctx: ctx, Rules: opts}
+func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (backup.Result, error) {
+	p := restorer{Server: s, ctx: ctx, PutOptions: opts}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -38,7 +38,7 @@ func (s *Server) Put(ctx context.Context, o *backup.Object, opts Rules) (backup.
 		err = p.permission(*o.Permission)
 	case backup.Switches:
 		err = p.setSwitch(o.Switch)
-	case backup.Configurations:
+	case backup.Configs:
 		err = p.config(o.Config)
 	case backup.AllLimits:
 		err = p.limits(o.Limits)
@@ -56,7 +56,7 @@ func (s *Server) Put(ctx context.Context, o *backup.Object, opts Rules) (backup.
 type restorer struct {
 	*Server
 	ctx context.Context
-	Rules
+	PutOptions
 	result backup.Result
 }
 
@@ -113,23 +113,27 @@ func (p *restorer) user(u *backup.User) error {
 	case found && have.Hash == u.Hash: // the same user, but roles may be missing
 	case found && !p.conflict("the password differs, and the roles may too"):
 		return nil
-	case isAdmin && access.HasPassword(u.Hash, u.Name):
+	case isAdmin && access.MatchesHash(u.Hash, u.Name):
 		return naming.Rejected("the password is the same as the user name: change it on the source server, or create this administrator on the target with nactor user create %s --admin", u.Name)
 	case found:
-		err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, auth.SetPassword{User: p.Access.WithHash(u.Name, u.Hash)}) })
+		err := p.write(backup.Updated, func() error {
+			return p.Access.Change(p.ctx, auth.SetPassword{User: p.Access.NewUserWithHash(u.Name, u.Hash)})
+		})
 		if err != nil {
 			return err
 		}
 	default:
 		err := p.write(backup.Created, func() error {
-			return p.Access.Change(p.ctx, auth.CreateUser{User: p.Access.WithHash(u.Name, u.Hash), Admin: isAdmin})
+			return p.Access.Change(p.ctx, auth.CreateUser{User: p.Access.NewUserWithHash(u.Name, u.Hash), Admin: isAdmin})
 		})
 		if err != nil {
 			return err
 		}
 	}
 	if found && isAdmin && !accounts.Admin(u.Name) {
-		if err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, auth.MakeAdmin{User: p.Access.WithHash(u.Name, u.Hash)}) }); err != nil {
+		if err := p.write(backup.Updated, func() error {
+			return p.Access.Change(p.ctx, auth.MakeAdmin{User: p.Access.NewUserWithHash(u.Name, u.Hash)})
+		}); err != nil {
 			return err
 		}
 	}
@@ -269,14 +273,14 @@ func (p *restorer) service(s *backup.Service) error {
 func (p *restorer) overrides(v *naming.View, list []backup.Instance, outcome backup.Outcome, do func(backup.Outcome, naming.Command) error) error {
 	for _, o := range list {
 		in := o.Instance()
-		want, addr := &naming.Overlay{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}, in.Addr()
+		want, addr := &naming.Override{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}, in.Addr()
 		if v != nil {
-			have := v.Overlays[addr]
+			have := v.Overrides[addr]
 			if have.Same(want) || have != nil && !p.conflict("ephemeral instance %s:%d has a different override", in.IP, in.Port) {
 				continue
 			}
 		}
-		err := do(outcome, naming.Update{Addr: addr, Ephemeral: true, Overlay: *want})
+		err := do(outcome, naming.Update{Addr: addr, Ephemeral: true, Override: *want})
 		if naming.KindOf(err) == naming.KindNotFound { // in 1.X mode an override needs a registered instance
 			p.result.Differs = append(p.result.Differs, fmt.Sprintf("ephemeral instance %s:%d is not registered: try again when it is", in.IP, in.Port))
 			continue
@@ -328,7 +332,7 @@ func find(v *naming.View, want *naming.Instance) (have *naming.Instance, otherCl
 		case in.Ephemeral || in.IP != want.IP || in.Port != want.Port:
 		case in.Cluster == want.Cluster:
 			return in, false
-		case v.Structure != naming.V1:
+		case v.DataModel != naming.V1:
 			have, otherCluster = in, true
 		}
 	}

@@ -21,20 +21,20 @@ func TestPutUser(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		user    backup.User
-		opts    Rules
+		opts    PutOptions
 		kind    naming.Kind // 0 for no error
 		outcome backup.Outcome
 		differs bool
 		roles   []string // afterwards; the reader starts with R
 	}{
-		{"no hash", backup.User{Name: "new", Hash: "secret"}, Rules{}, naming.KindInvalid, "", false, nil},
-		{"dry run", backup.User{Name: "new", Hash: hash("p")}, Rules{DryRun: true}, 0, backup.Created, false, nil},
-		{"new", backup.User{Name: "new", Hash: hash("p"), Roles: []string{"W"}}, Rules{}, 0, backup.Created, false, []string{"W"}},
-		{"the same, with an extra role", backup.User{Name: accesstest.Reader, Hash: existing.Hash, Roles: []string{"R", "W"}}, Rules{}, 0, backup.Updated, false, []string{"R", "W"}},
-		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{}, 0, "", true, []string{"R", "W"}},
-		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, Rules{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
-		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, Rules{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
-		{"an administrator whose password is its name", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, Rules{}, naming.KindRejected, "", false, nil},
+		{"no hash", backup.User{Name: "new", Hash: "secret"}, PutOptions{}, naming.KindInvalid, "", false, nil},
+		{"dry run", backup.User{Name: "new", Hash: hash("p")}, PutOptions{DryRun: true}, 0, backup.Created, false, nil},
+		{"new", backup.User{Name: "new", Hash: hash("p"), Roles: []string{"W"}}, PutOptions{}, 0, backup.Created, false, []string{"W"}},
+		{"the same, with an extra role", backup.User{Name: accesstest.Reader, Hash: existing.Hash, Roles: []string{"R", "W"}}, PutOptions{}, 0, backup.Updated, false, []string{"R", "W"}},
+		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{}, 0, "", true, []string{"R", "W"}},
+		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
+		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, PutOptions{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
+		{"an administrator whose password is its name", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, PutOptions{}, naming.KindRejected, "", false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := &Server{Access: control}

@@ -36,7 +36,7 @@ const (
 // is empty only if there are no more. Each object is a consistent snapshot, but the page is not.
 func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) {
 	switch kind {
-	case backup.Configurations:
+	case backup.Configs:
 		return s.listConfigs(after)
 	case backup.Services:
 		return s.listServices(after), nil
@@ -46,7 +46,7 @@ func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) 
 	var out []*backup.Object
 	switch kind {
 	case backup.AllLimits:
-		scopes, err := s.Configs.Limited()
+		scopes, err := s.Configs.LimitedScopes()
 		if err != nil {
 			return nil, err
 		}
@@ -168,9 +168,9 @@ func (s *Server) listServices(after string) (out []*backup.Object) {
 			meta = *v.Meta
 		}
 		service := backup.ServiceOf(v.Key, meta, v.Instances)
-		service.Override(v.Instances, v.Overlays)
+		service.AddOverrides(v.Instances, v.Overrides)
 		if s.NoClients {
-			service.OverrideAbsent(v.Instances, v.Overlays)
+			service.AddAbsentOverrides(v.Instances, v.Overrides)
 		}
 		out = append(out, &backup.Object{Service: service})
 		if instances += len(v.Instances); instances > 10*maxObjects || len(out) == maxObjects {

@@ -205,7 +205,7 @@ func (u *unpacker) readLegacy(f *file) error {
 		return ErrBadMetadata
 	}
 	apps, last := map[string]string{}, ""
-	for line := range strings.Lines(textfile.Lines(f.content)) {
+	for line := range strings.Lines(textfile.NormalizeNewlines(f.content)) {
 		line = strings.TrimSpace(line)
 		m := legacyLine.FindStringSubmatch(line)
 		switch {

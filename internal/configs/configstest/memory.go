@@ -14,14 +14,14 @@ type Memory struct {
 	mu        sync.Mutex
 	id        int64
 	byName    map[configs.Name]*configs.Config
-	history   []*configs.Past
+	history   []*configs.HistoryEntry
 	limits    map[configs.Scope]configs.Capacity
 	callbacks []func([]configs.Key)
 	writeErr  error
 }
 
 // FailWrites makes all writes fail with err. Pass nil to stop.
-func (m *Memory) Refuse(err error) {
+func (m *Memory) FailWrites(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.writeErr = err
@@ -106,7 +106,7 @@ func (m *Memory) change(names []configs.Name, change func([]*configs.Config) (co
 		m.byName[c.Name] = &c
 		keys = append(keys, c.Key)
 	}
-	for _, p := range changes.Past {
+	for _, p := range changes.History {
 		m.id++
 		entry := *p
 		entry.ID = m.id
@@ -123,7 +123,7 @@ func (m *Memory) OnChange(f func([]configs.Key)) {
 }
 
 // find returns the matching history entries, newest first.
-func (m *Memory) find(wanted func(*configs.Past) bool) (out []*configs.Past) {
+func (m *Memory) find(wanted func(*configs.HistoryEntry) bool) (out []*configs.HistoryEntry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range slices.Backward(m.history) {
@@ -135,8 +135,8 @@ func (m *Memory) find(wanted func(*configs.Past) bool) (out []*configs.Past) {
 }
 
 // History implements [configs.Store].
-func (m *Memory) History(k configs.Key, skip, limit int) (list []*configs.Past, total int, err error) {
-	all := m.find(func(p *configs.Past) bool { return p.Key == k })
+func (m *Memory) History(k configs.Key, skip, limit int) (list []*configs.HistoryEntry, total int, err error) {
+	all := m.find(func(p *configs.HistoryEntry) bool { return p.Key == k })
 	for _, p := range all[min(skip, len(all)):min(skip+limit, len(all))] {
 		short := *p
 		short.Content = ""
@@ -147,7 +147,7 @@ func (m *Memory) History(k configs.Key, skip, limit int) (list []*configs.Past, 
 
 // HistoryKeys implements [configs.Store].
 func (m *Memory) HistoryKeys() (keys []configs.Key, err error) {
-	for _, p := range m.find(func(*configs.Past) bool { return true }) {
+	for _, p := range m.find(func(*configs.HistoryEntry) bool { return true }) {
 		if !slices.Contains(keys, p.Key) {
 			keys = append(keys, p.Key)
 		}
@@ -155,7 +155,7 @@ func (m *Memory) HistoryKeys() (keys []configs.Key, err error) {
 	return keys, nil
 }
 
-func first(list []*configs.Past) *configs.Past {
+func first(list []*configs.HistoryEntry) *configs.HistoryEntry {
 	if len(list) == 0 {
 		return nil
 	}
@@ -163,22 +163,22 @@ func first(list []*configs.Past) *configs.Past {
 }
 
 // HistoryEntry implements [configs.Store].
-func (m *Memory) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return first(m.find(func(p *configs.Past) bool { return p.ID == id && p.Group == group && p.DataID == dataID })), nil
+func (m *Memory) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
+	return first(m.find(func(p *configs.HistoryEntry) bool { return p.ID == id && p.Group == group && p.DataID == dataID })), nil
 }
 
 // Previous implements [configs.Store].
-func (m *Memory) Previous(group, dataID string, configID int64) (*configs.Past, error) {
-	return first(m.find(func(p *configs.Past) bool {
+func (m *Memory) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
+	return first(m.find(func(p *configs.HistoryEntry) bool {
 		return p.ConfigID == configID && p.Op != configs.Inserted && p.Group == group && p.DataID == dataID
 	})), nil
 }
 
 // PruneHistory implements [configs.Store].
-func (m *Memory) Forget(_ context.Context, before int64) error {
+func (m *Memory) PruneHistory(_ context.Context, before int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.history = slices.DeleteFunc(m.history, func(p *configs.Past) bool { return p.Modified < before })
+	m.history = slices.DeleteFunc(m.history, func(p *configs.HistoryEntry) bool { return p.Modified < before })
 	return nil
 }
 

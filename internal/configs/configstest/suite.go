@@ -58,7 +58,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	s, closeStore := open()
 	key := configs.Key{Namespace: "dev", Group: "G", DataID: "app.yaml"}
 	main := configs.Name{Key: key}
-	beta, blue := configs.Name{Key: key, Variant: configs.Beta}, configs.Name{Key: key, Variant: configs.TagRelease("blue")}
+	beta, blue := configs.Name{Key: key, Variant: configs.Beta}, configs.Name{Key: key, Variant: configs.TagVariant("blue")}
 	changed := &changeRecorder{}
 	s.OnChange(changed.record)
 	if e, err := s.Entry(key); e != nil || err != nil {
@@ -98,7 +98,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	}
 	publish(t, s, configs.Publish{Name: main, Content: "second"}, now+3*second)
 	e, err := s.Entry(key)
-	if err != nil || e == nil || e.Main == nil || e.Beta == nil || e.Tags["blue"] == nil || e.Main.ID != got.ID || e.Main.MD5 != configs.MD5("second") || e.Beta.IPs[0] != "1.1.1.1" {
+	if err != nil || e == nil || e.Main == nil || e.Beta == nil || e.ByTag["blue"] == nil || e.Main.ID != got.ID || e.Main.MD5 != configs.MD5("second") || e.Beta.IPs[0] != "1.1.1.1" {
 		t.Fatalf("%+v, %v", e, err)
 	}
 	// Keys that share a prefix are distinct.
@@ -161,7 +161,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if e, _ := s.Entry(key); e == nil || e.Main == nil || e.Beta == nil || len(e.Tags) > 0 {
+	if e, _ := s.Entry(key); e == nil || e.Main == nil || e.Beta == nil || len(e.ByTag) > 0 {
 		t.Errorf("after removing the tag release: %+v", e)
 	}
 	if err := change(t.Context(), s, main, func(now *configs.Config) (configs.Changes, error) {
@@ -178,7 +178,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	if keys, err := s.HistoryKeys(); err != nil || !slices.Contains(keys, key) || len(slices.Compact(slices.SortedFunc(slices.Values(keys), configs.Key.Compare))) != len(keys) {
 		t.Errorf("configs with a history: %+v, %v", keys, err)
 	}
-	if err := s.Forget(t.Context(), now+time.Hour.Milliseconds()); err != nil {
+	if err := s.PruneHistory(t.Context(), now+time.Hour.Milliseconds()); err != nil {
 		t.Fatal(err)
 	}
 	if _, total, err := s.History(key, 0, 1); err != nil || total != 0 {
@@ -197,11 +197,11 @@ func checkHistory(t *testing.T, s configs.Store, key configs.Key, id, at int64) 
 	if page, total, err := s.History(key, 1, 10); err != nil || total != 2 || len(page) != 1 || page[0].ID != list[1].ID {
 		t.Errorf("the second page: %+v, %d, %v", page, total, err)
 	}
-	p, err := s.Past(key.Group, key.DataID, list[0].ID)
+	p, err := s.HistoryEntry(key.Group, key.DataID, list[0].ID)
 	if err != nil || p == nil || !strings.HasPrefix(p.Content, "line\r\n") || p.Key != key || p.MD5 != configs.MD5(p.Content) || p.EncryptedDataKey != "key=" {
 		t.Errorf("an entry: %+v, %v", p, err)
 	}
-	if other, err := s.Past("other", key.DataID, list[0].ID); other != nil || err != nil {
+	if other, err := s.HistoryEntry("other", key.DataID, list[0].ID); other != nil || err != nil {
 		t.Errorf("by another name: %+v, %v", other, err)
 	}
 	if q, err := s.Previous(key.Group, key.DataID, id); err != nil || !reflect.DeepEqual(q, p) {

@@ -68,7 +68,7 @@ func TestRequestFormat(t *testing.T) {
 		{configs.Name{Key: key}, "dataId=a.b&group=G"},
 		{configs.Name{Key: configs.Key{Namespace: "dev", Group: "G", DataID: "数"}}, "dataId=%E6%95%B0&group=G&tenant=dev"},
 		{configs.Name{Key: key, Variant: configs.Beta}, "dataId=a.b&group=G beta"},
-		{configs.Name{Key: key, Variant: configs.TagRelease("t")}, "dataId=a.b&group=G&tag=t"},
+		{configs.Name{Key: key, Variant: configs.TagVariant("t")}, "dataId=a.b&group=G&tag=t"},
 	} {
 		n.Changed(tt.name)
 		if got := next(t, requests); got != path+tt.want {

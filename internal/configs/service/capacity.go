@@ -15,7 +15,7 @@ func (s *Service) Capacity(scope configs.Scope) (limits configs.Capacity, used i
 }
 
 // LimitedScopes returns the scopes that have limits set.
-func (s *Service) Limited() ([]configs.Scope, error) {
+func (s *Service) LimitedScopes() ([]configs.Scope, error) {
 	return s.cfg.Store.Scopes()
 }
 

@@ -71,7 +71,7 @@ func (l *Listener) Add(k configs.Key, md5 string) (differs bool, err error) {
 		current = unknownMD5
 	}
 	if _, listening := t.md5s[l]; !listening {
-		if s.listens >= s.cfg.MaxListened {
+		if s.listens >= s.cfg.MaxListens {
 			return differs, naming.Unavailable("this server has reached its limit of config listeners: use another server, or try again later")
 		}
 		s.listens++
@@ -83,7 +83,7 @@ func (l *Listener) Add(k configs.Key, md5 string) (differs bool, err error) {
 }
 
 // Stale reports whether the client has yet to confirm that it has the current content.
-func (l *Listener) Behind(k configs.Key) bool {
+func (l *Listener) Stale(k configs.Key) bool {
 	s := l.service
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -126,7 +126,7 @@ func (l *Listener) unsubscribe(t *topic) {
 }
 
 // ListenCount returns the number of (listener, config) pairs.
-func (s *Service) Listened() int {
+func (s *Service) ListenCount() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.listens

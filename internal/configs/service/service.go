@@ -21,14 +21,14 @@ type Config struct {
 	Logger *slog.Logger
 	// PrunesHistory reports whether this node removes old history, which one node per cluster must
 	// do. If it is nil, this node does.
-	Cleans func() bool
+	PrunesHistory func() bool
 	// HistoryRetention is how long history is kept. The default is 30 days, as in Nacos.
-	KeepHistory time.Duration
+	HistoryRetention time.Duration
 	// Unlimited disables the operator's capacity limits. They can still be set and read.
 	Unlimited bool
 	// MaxListens limits the number of (listener, config) pairs on this node. The default is
 	// 2,000,000, which takes about 200 MiB.
-	MaxListened int
+	MaxListens int
 }
 
 // Service is the configuration service of a node. Safe for concurrent use.
@@ -63,14 +63,14 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	if cfg.Cleans == nil {
-		cfg.Cleans = func() bool { return true }
+	if cfg.PrunesHistory == nil {
+		cfg.PrunesHistory = func() bool { return true }
 	}
-	if cfg.KeepHistory == 0 {
-		cfg.KeepHistory = 30 * 24 * time.Hour
+	if cfg.HistoryRetention == 0 {
+		cfg.HistoryRetention = 30 * 24 * time.Hour
 	}
-	if cfg.MaxListened == 0 {
-		cfg.MaxListened = 2_000_000
+	if cfg.MaxListens == 0 {
+		cfg.MaxListens = 2_000_000
 	}
 	s := &Service{
 		cfg: cfg, entries: map[configs.Key]*configs.Entry{}, byID: map[int64]configs.Key{}, counts: map[string]int{}, topics: map[configs.Key]*topic{},
@@ -230,10 +230,10 @@ func (s *Service) reloadDirty(failed *dirtySet) {
 }
 
 func (s *Service) pruneHistory(ctx context.Context) {
-	if !s.cfg.Cleans() {
+	if !s.cfg.PrunesHistory() {
 		return
 	}
-	if err := s.cfg.Store.Forget(ctx, time.Now().Add(-s.cfg.KeepHistory).UnixMilli()); err != nil && ctx.Err() == nil {
+	if err := s.cfg.Store.PruneHistory(ctx, time.Now().Add(-s.cfg.HistoryRetention).UnixMilli()); err != nil && ctx.Err() == nil {
 		s.cfg.Logger.Warn("failed to prune the config history; will retry", "err", err)
 	}
 }
@@ -331,7 +331,9 @@ func (s *Service) Total() int {
 }
 
 // RequestCounts returns the number of read and publish requests that this node has received.
-func (s *Service) Served() (reads, publications int64) { return s.reads.Load(), s.publications.Load() }
+func (s *Service) RequestCounts() (reads, publications int64) {
+	return s.reads.Load(), s.publications.Load()
+}
 
 // Get returns the variant that a caller gets, or nil if there is none.
 func (s *Service) Get(k configs.Key, c configs.Caller) (*configs.Config, error) {
@@ -395,8 +397,8 @@ func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author)
 }
 
 // Import publishes configs atomically. One invalid config fails the whole import.
-func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.Merged, error) {
-	var m configs.Merged
+func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.ImportResult, error) {
+	var m configs.ImportResult
 	names := make([]configs.Name, len(list))
 	for i, p := range list {
 		if err := p.Check(); err != nil {
@@ -408,13 +410,13 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 	defer cancel()
 	err := s.admit(ctx, list, func(limits map[configs.Scope]configs.Capacity) error {
 		return s.cfg.Store.Change(ctx, names, func(current []*configs.Config) (c configs.Changes, err error) {
-			c, m, err = configs.Merge(list, current, policy, time.Now().UnixMilli())
+			c, m, err = configs.PlanImport(list, current, policy, time.Now().UnixMilli())
 			c.Limits = limits
 			return c, err
 		})
 	})
 	if err != nil {
-		return configs.Merged{}, err
+		return configs.ImportResult{}, err
 	}
 	for _, n := range names {
 		if err := s.reload(n.Key); err != nil {
@@ -426,22 +428,22 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 }
 
 // SearchResult is a config that matches a search.
-type Found struct {
+type SearchResult struct {
 	configs.Key
 	*configs.Summary
 }
 
 // Search returns the matching configs, sorted by key.
-func (s *Service) Search(q configs.Search) []Found {
-	var out []Found
+func (s *Service) Search(q configs.Search) []SearchResult {
+	var out []SearchResult
 	s.mu.RLock()
 	for k, e := range s.entries {
 		if e.Main != nil && q.Matches(k, e.Main) {
-			out = append(out, Found{k, e.Main})
+			out = append(out, SearchResult{k, e.Main})
 		}
 	}
 	s.mu.RUnlock()
-	slices.SortFunc(out, func(a, b Found) int { return a.Key.Compare(b.Key) })
+	slices.SortFunc(out, func(a, b SearchResult) int { return a.Key.Compare(b.Key) })
 	return out
 }
 
@@ -454,7 +456,7 @@ func (s *Service) ByID(id int64) (configs.Key, bool) {
 }
 
 // History returns a page of a config's history; see [configs.Store].
-func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.Past, int, error) {
+func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.HistoryEntry, int, error) {
 	return s.cfg.Store.History(k, skip, limit)
 }
 
@@ -462,21 +464,21 @@ func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.Past, int,
 func (s *Service) HistoryKeys() ([]configs.Key, error) { return s.cfg.Store.HistoryKeys() }
 
 // AddHistory adds entries from a backup to the history of a config, the oldest first.
-func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*configs.Past) error {
+func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*configs.HistoryEntry) error {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	return s.change(ctx, []configs.Name{{Key: k}}, func([]*configs.Config, int64) (configs.Changes, error) {
-		return configs.Changes{Past: entries}, nil
+		return configs.Changes{History: entries}, nil
 	})
 }
 
 // HistoryEntry returns a history entry of a config in any namespace, or nil if there is none.
-func (s *Service) Past(group, dataID string, id int64) (*configs.Past, error) {
-	return s.cfg.Store.Past(group, dataID, id)
+func (s *Service) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
+	return s.cfg.Store.HistoryEntry(group, dataID, id)
 }
 
 // Previous returns a config as it was before its last change, or nil if there is no such entry.
-func (s *Service) Previous(group, dataID string, configID int64) (*configs.Past, error) {
+func (s *Service) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
 	return s.cfg.Store.Previous(group, dataID, configID)
 }
 

@@ -82,7 +82,7 @@ func TestGrayReleaseInheritsType(t *testing.T) {
 		t.Fatal(err)
 	}
 	publish(t, s, configs.Beta, `{"a":1}`, "1.1.1.1")
-	publish(t, s, configs.TagRelease("blue"), `{"a":2}`)
+	publish(t, s, configs.TagVariant("blue"), `{"a":2}`)
 	for _, caller := range []configs.Caller{{}, {IP: "1.1.1.1"}, {Tag: "blue"}} {
 		if c, err := s.Get(key, caller); err != nil || c.Type != json {
 			t.Errorf("%+v is given %+v, %v", caller, c, err)
@@ -125,7 +125,7 @@ func TestListeners(t *testing.T) {
 	<-tester.notified
 	everybody.Remove(key)
 	tester.Close()
-	if n := remote.Listened(); n != 0 || len(remote.topics) != 0 {
+	if n := remote.ListenCount(); n != 0 || len(remote.topics) != 0 {
 		t.Errorf("%d listens are left", n)
 	}
 }
@@ -225,7 +225,7 @@ func (d *mutedStore) OnChange(f func([]configs.Key)) { d.f = f }
 
 // Listeners over the limit are rejected; existing ones stay.
 func TestTooManyListeners(t *testing.T) {
-	s := start(t, &configstest.Memory{}, func(c *Config) { c.MaxListened = 1 })
+	s := start(t, &configstest.Memory{}, func(c *Config) { c.MaxListens = 1 })
 	first, second := listen(s, configs.Caller{}), listen(s, configs.Caller{})
 	first.add(t, "", false)
 	first.add(t, "", false)
@@ -241,7 +241,7 @@ func TestWriteFailure(t *testing.T) {
 	store := &configstest.Memory{}
 	s := start(t, store)
 	publish(t, s, configs.Main, "one")
-	store.Refuse(naming.Unavailable("disk is full"))
+	store.FailWrites(naming.Unavailable("disk is full"))
 	err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "two"})
 	if naming.KindOf(err) != naming.KindUnavailable {
 		t.Errorf("written to a full disk: %v", err)

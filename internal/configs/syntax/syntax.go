@@ -18,7 +18,7 @@ import (
 )
 
 // Problem is a syntax error and its position.
-type Fault struct {
+type Problem struct {
 	Line   int // 1-based; 0 if unknown
 	Reason string
 }
@@ -28,9 +28,9 @@ const maxDepth = 1000
 
 // Check returns the first syntax error in text, or nil if there is none. kind is a Nacos config
 // type; types without a syntax always pass.
-func Check(kind, text string) *Fault {
+func Check(kind, text string) *Problem {
 	text = strings.TrimPrefix(text, "\ufeff")
-	check := map[string]func(string) *Fault{"yaml": checkYAML, "json": checkJSON, "xml": checkXML, "properties": checkProperties, "toml": checkTOML}[kind]
+	check := map[string]func(string) *Problem{"yaml": checkYAML, "json": checkJSON, "xml": checkXML, "properties": checkProperties, "toml": checkTOML}[kind]
 	if check == nil {
 		return nil
 	}
@@ -53,15 +53,15 @@ func Format(kind, text string) (string, bool) {
 // linePrefix matches the line number at the start of a parser's error.
 var linePrefix = regexp.MustCompile(`(?i)^(?:yaml: |properties: )?line (\d+): (.*)`)
 
-func problemOf(err error) *Fault {
+func problemOf(err error) *Problem {
 	if m := linePrefix.FindStringSubmatch(err.Error()); m != nil {
 		line, _ := strconv.Atoi(m[1])
-		return &Fault{line, m[2]}
+		return &Problem{line, m[2]}
 	}
-	return &Fault{0, strings.TrimPrefix(err.Error(), "yaml: ")}
+	return &Problem{0, strings.TrimPrefix(err.Error(), "yaml: ")}
 }
 
-func checkYAML(text string) *Fault {
+func checkYAML(text string) *Problem {
 	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
 		var document yaml.Node // a Node does not expand aliases, which could be of any size
 		switch err := d.Decode(&document); {
@@ -81,7 +81,7 @@ var indentedByTab = regexp.MustCompile(`(?m)^ *\t`)
 
 // fixLine corrects the line number where the parser reports the previous line, or none for the
 // first line.
-func fixLine(f *Fault, text string) *Fault {
+func fixLine(f *Problem, text string) *Problem {
 	f.Line = max(f.Line, 1)
 	if at := indentedByTab.FindStringIndex(text); at != nil && strings.Contains(f.Reason, "tab character") {
 		f.Line = lineAt(text, at[0])
@@ -90,12 +90,12 @@ func fixLine(f *Fault, text string) *Fault {
 }
 
 // duplicateKey finds a key that occurs twice in one mapping, which Java's parser rejects.
-func duplicateKey(n *yaml.Node) *Fault {
+func duplicateKey(n *yaml.Node) *Problem {
 	lines := map[string]int{}
 	for i, child := range n.Content {
 		if n.Kind == yaml.MappingNode && i%2 == 0 && child.Kind == yaml.ScalarNode && child.Value != "<<" {
 			if lines[child.Value] > 0 {
-				return &Fault{child.Line, fmt.Sprintf("duplicate key %s, first defined at line %d", child.Value, lines[child.Value])}
+				return &Problem{child.Line, fmt.Sprintf("duplicate key %s, first defined at line %d", child.Value, lines[child.Value])}
 			}
 			lines[child.Value] = child.Line
 		}
@@ -106,12 +106,12 @@ func duplicateKey(n *yaml.Node) *Fault {
 	return nil
 }
 
-func checkJSON(text string) *Fault {
+func checkJSON(text string) *Problem {
 	var raw json.RawMessage
 	err := json.Unmarshal([]byte(text), &raw)
 	var bad *json.SyntaxError
 	if errors.As(err, &bad) {
-		return &Fault{lineAt(text, int(bad.Offset)-1), bad.Error()}
+		return &Problem{lineAt(text, int(bad.Offset)-1), bad.Error()}
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func lineAt(text string, at int) int {
 	return 1 + strings.Count(text[:min(max(at, 0), len(text))], "\n")
 }
 
-func checkXML(text string) *Fault {
+func checkXML(text string) *Problem {
 	d := xml.NewDecoder(strings.NewReader(text))
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // always UTF-8, whatever it declares
 	d.Strict = !strings.Contains(text, "<!ENTITY")                                     // the decoder does not know custom entities
@@ -131,11 +131,11 @@ func checkXML(text string) *Fault {
 		var bad *xml.SyntaxError
 		switch {
 		case err == io.EOF && elements == 0:
-			return &Fault{1, "no root element"}
+			return &Problem{1, "no root element"}
 		case err == io.EOF:
 			return nil
 		case errors.As(err, &bad):
-			return &Fault{bad.Line, bad.Msg}
+			return &Problem{bad.Line, bad.Msg}
 		case err != nil:
 			return problemOf(err)
 		}
@@ -143,7 +143,7 @@ func checkXML(text string) *Fault {
 		case xml.StartElement:
 			if elements++; depth == 0 && elements > 1 {
 				line, _ := d.InputPos()
-				return &Fault{line, "more than one root element"}
+				return &Problem{line, "more than one root element"}
 			}
 			depth++
 		case xml.EndElement:
@@ -152,7 +152,7 @@ func checkXML(text string) *Fault {
 	}
 }
 
-func checkProperties(text string) *Fault {
+func checkProperties(text string) *Problem {
 	l := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true} // applications expand ${…} themselves
 	if _, err := l.LoadBytes([]byte(text)); err != nil {
 		return problemOf(err)
@@ -160,7 +160,7 @@ func checkProperties(text string) *Fault {
 	return nil
 }
 
-func checkTOML(text string) *Fault {
+func checkTOML(text string) *Problem {
 	depth := 0
 	for _, c := range []byte(text) {
 		switch c {
@@ -170,14 +170,14 @@ func checkTOML(text string) *Fault {
 			depth = max(0, depth-1) // brackets in comments may be unbalanced
 		}
 		if depth > maxDepth {
-			return &Fault{0, fmt.Sprintf("nested more than %d levels deep", maxDepth)}
+			return &Problem{0, fmt.Sprintf("nested more than %d levels deep", maxDepth)}
 		}
 	}
 	var all map[string]any
 	_, err := toml.Decode(text, &all)
 	var bad toml.ParseError
 	if errors.As(err, &bad) {
-		return &Fault{bad.Position.Line, bad.Message}
+		return &Problem{bad.Position.Line, bad.Message}
 	}
 	if err != nil {
 		return problemOf(err)

@@ -18,7 +18,7 @@ import (
 )
 
 // PartialConn is a connection whose messages are all missing their last byte.
-type Unfinished struct {
+type PartialConn struct {
 	net.Conn
 
 	mu       sync.Mutex // guards the fields below and writes to the connection
@@ -37,12 +37,12 @@ const frameSize = 16 << 10
 
 // SendPartial connects to a server and starts n concurrent messages of size bytes. It returns once
 // each has been rejected or sent except for its last byte.
-func Unfinish(addr string, n, size int) (*Unfinished, error) {
+func SendPartial(addr string, n, size int) (*PartialConn, error) {
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	u := &Unfinished{Conn: conn, framer: http2.NewFramer(conn, conn), window: 65_535, initial: 65_535, streams: map[uint32]*stream{}, changed: make(chan struct{}, 1)}
+	u := &PartialConn{Conn: conn, framer: http2.NewFramer(conn, conn), window: 65_535, initial: 65_535, streams: map[uint32]*stream{}, changed: make(chan struct{}, 1)}
 	u.framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
 	_, err = io.WriteString(conn, http2.ClientPreface)
 	if err == nil {
@@ -75,13 +75,13 @@ func Unfinish(addr string, n, size int) (*Unfinished, error) {
 }
 
 // Rejected returns how many messages were rejected with RESOURCE_EXHAUSTED.
-func (u *Unfinished) Refused() int {
+func (u *PartialConn) Rejected() int {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.rejected
 }
 
-func (u *Unfinished) begin(id uint32, size int) error {
+func (u *PartialConn) begin(id uint32, size int) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	var block bytes.Buffer
@@ -102,7 +102,7 @@ func (u *Unfinished) begin(id uint32, size int) error {
 
 // send sends one frame of each message that flow control allows. It reports whether it sent any,
 // and whether nothing is left to send.
-func (u *Unfinished) send() (more, done bool, err error) {
+func (u *PartialConn) send() (more, done bool, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	done = true
@@ -119,7 +119,7 @@ func (u *Unfinished) send() (more, done bool, err error) {
 }
 
 // read processes the server's frames until the connection ends.
-func (u *Unfinished) read() {
+func (u *PartialConn) read() {
 	for {
 		frame, err := u.framer.ReadFrame()
 		if err != nil {

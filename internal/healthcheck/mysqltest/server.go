@@ -40,11 +40,11 @@ type Server struct {
 	Plugin         string      // the user's auth plugin; default Native
 	Default        string      // the plugin named in the greeting; default Plugin
 	TLS            *tls.Config // nil disables TLS
-	NeedTLS        bool        // reject logins without TLS
-	Forgetful      bool        // force full authentication for Caching
+	RequireTLS     bool        // reject logins without TLS
+	ColdCache      bool        // force full authentication for Caching
 
 	// Results maps commands to their results. Any other command gets a syntax error.
-	Answers map[string]Result
+	Results map[string]Result
 
 	mu      sync.Mutex
 	queries []string
@@ -274,7 +274,7 @@ func (c *session) login() error {
 	}
 	_, encrypted := c.conn.(*tls.Conn)
 	switch {
-	case c.s.NeedTLS && !encrypted:
+	case c.s.RequireTLS && !encrypted:
 		return errors.Join(errLoginRejected, c.fail(3159, "08004", "Connections using insecure transport are prohibited while --require_secure_transport=ON."))
 	case user != c.s.User || !known:
 		return errors.Join(errLoginRejected, c.fail(1045, "28000", "Access denied for user '"+user+"'@'127.0.0.1' (using password: YES)"))
@@ -300,7 +300,7 @@ func (c *session) check(plugin string, proof, nonce []byte) (bool, error) {
 		subtle.XORBytes(mask[:], mask[:], proof)
 		return sha1.Sum(mask[:]) == stored, nil
 	case Caching:
-		if !c.s.Forgetful {
+		if !c.s.ColdCache {
 			once := sha256.Sum256(password)
 			stored := sha256.Sum256(once[:])
 			mask := sha256.Sum256(slices.Concat(stored[:], nonce))
@@ -331,7 +331,7 @@ func (c *session) query(command string) error {
 	c.s.mu.Lock()
 	c.s.queries = append(c.s.queries, command)
 	c.s.mu.Unlock()
-	r, known := c.s.Answers[command]
+	r, known := c.s.Results[command]
 	if r.Before != nil {
 		r.Before(c.conn)
 	}

@@ -13,25 +13,25 @@ import (
 
 // Config holds the bridge's dependencies on its node.
 type Config struct {
-	Logger    *slog.Logger
-	Clock     interface{ Now() naming.Instant }
-	Registry  naming.Registry
-	Views     naming.Reader
-	Contents  *server.Server // configs and namespaces
-	Documents Documents
-	Process   func() string // identifies this run of this node
-	Turn      func() Turn   // this node's current role
-	Alone     bool          // there are no other nodes
+	Logger     *slog.Logger
+	Clock      interface{ Now() naming.Instant }
+	Registry   naming.Registry
+	Views      naming.Reader
+	Contents   *server.Server // configs and namespaces
+	Documents  Documents
+	ProcessID  func() string // identifies this run of this node
+	Role       func() Role   // this node's current role
+	Standalone bool          // there are no other nodes
 }
 
 // Role is a node's role in the bridge.
-type Turn int
+type Role int
 
 // The roles.
 const (
-	Rests Turn = iota // other nodes run the bridge
-	Helps             // registers local instances on the remote
-	Leads             // also mirrors remote instances and syncs configs
+	RoleIdle   Role = iota // other nodes run the bridge
+	RoleHelper             // registers local instances on the remote
+	RoleLeader             // also mirrors remote instances and syncs configs
 )
 
 // Bridge runs one node's share of the bridge.
@@ -86,7 +86,7 @@ func (b *Bridge) Run(ctx context.Context) {
 	defer t.Stop()
 	stop := func(bool) {}
 	defer func() {
-		if b.cfg.Alone {
+		if b.cfg.Standalone {
 			b.park()
 		}
 		stop(false)
@@ -98,11 +98,11 @@ func (b *Bridge) Run(ctx context.Context) {
 	mirrored := false                // this node may have registered mirrored instances
 	serverIndex := 0                 // selects one of the remote servers
 	for {
-		role := b.cfg.Turn()
-		if role != Rests {
+		role := b.cfg.Role()
+		if role != RoleIdle {
 			lastActive = time.Now()
 		}
-		active := role != Rests || time.Since(lastActive) < handoverTime
+		active := role != RoleIdle || time.Since(lastActive) < handoverTime
 		wanted, err := b.Settings()
 		loaded = loaded || err == nil
 		if changed := !reflect.DeepEqual(current, wanted); err == nil && (changed || active != (b.current() != nil) && wanted.On()) {
@@ -120,12 +120,12 @@ func (b *Bridge) Run(ctx context.Context) {
 			stop = b.startSession(ctx, current, serverIndex, active)
 		}
 		if s := b.current(); s != nil {
-			s.setLeader(role == Leads)
+			s.setLeader(role == RoleLeader)
 		}
-		if role == Leads && !wasLeader {
+		if role == RoleLeader && !wasLeader {
 			clean = false
 		}
-		if wasLeader = role == Leads; (wasLeader || mirrored) && loaded && !clean {
+		if wasLeader = role == RoleLeader; (wasLeader || mirrored) && loaded && !clean {
 			clean = b.removeStaleMirrors(ctx, current, mirrored)
 		}
 		if current.On() {
@@ -199,7 +199,7 @@ func (b *Bridge) startSession(ctx context.Context, settings Settings, serverInde
 // deregisters.
 func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirrored bool) bool {
 	clean := true
-	own := naming.StandIn(b.cfg.Process())
+	own := naming.MirrorClient(b.cfg.ProcessID())
 	sem := make(chan struct{}, maxInFlight)
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
@@ -208,7 +208,7 @@ func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirro
 		}
 		var commands []naming.Command
 		for _, in := range view.Instances {
-			if in.Client.StandsIn() {
+			if in.Client.IsMirror() {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
 			} else if mirrored && in.Ephemeral {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: own.ID})

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/backup/server"
 	"nactor/internal/configs"
-	"nactor/internal/migrate/bridge/texts"
+	"nactor/internal/migrate/bridge/configrules"
 	"nactor/internal/naming"
 )
 
@@ -38,9 +38,9 @@ var bridgeAuthor = configs.Author{User: "bridge"}
 // checksums that both sides last agreed on.
 type configSyncer struct {
 	*session
-	baseline texts.Sums
+	baseline configrules.Sums
 	// inherited is the part of the baseline left by an earlier bridge to the same remote.
-	inherited texts.Sums
+	inherited configrules.Sums
 	// missingDecision is the operator's decision on a mass disappearance of remote configs:
 	// [MissingRemoved], [MissingLost] or "".
 	missingDecision string
@@ -54,7 +54,7 @@ type configSyncer struct {
 	// differs from that of the content it returns.
 	encrypted map[configs.Key]encryptedSums
 	// metaBaseline is the baseline of config metadata, as far as this node has seen it.
-	metaBaseline map[configs.Key]texts.Details
+	metaBaseline map[configs.Key]configrules.Metadata
 
 	mu         sync.Mutex
 	localCount int
@@ -75,7 +75,7 @@ func shardOf(k configs.Key) int {
 
 // baselineShard is one shard of the baseline in memory.
 type baselineShard struct {
-	sums  texts.Sums
+	sums  configrules.Sums
 	grays map[configs.Name]string
 }
 
@@ -92,11 +92,11 @@ type baselineEntry struct {
 
 // loadBaseline reads the baseline from the store.
 func (c *configSyncer) loadBaseline() error {
-	c.baseline, c.inherited, c.metaChecked = texts.Sums{}, texts.Sums{}, map[configs.Key]int64{}
-	c.encrypted, c.metaBaseline = map[configs.Key]encryptedSums{}, map[configs.Key]texts.Details{}
+	c.baseline, c.inherited, c.metaChecked = configrules.Sums{}, configrules.Sums{}, map[configs.Key]int64{}
+	c.encrypted, c.metaBaseline = map[configs.Key]encryptedSums{}, map[configs.Key]configrules.Metadata{}
 	c.grayBaseline, c.grayPushedAt = map[configs.Name]string{}, map[configs.Name]time.Time{}
 	for i := range c.saved {
-		c.saved[i] = baselineShard{texts.Sums{}, map[configs.Name]string{}}
+		c.saved[i] = baselineShard{configrules.Sums{}, map[configs.Name]string{}}
 		document, _, err := c.cfg.Documents.Document(shardDocument(i))
 		if err != nil {
 			return err
@@ -129,7 +129,7 @@ func (c *configSyncer) loadBaseline() error {
 // pruneInherited prepares to resume from the baseline of a stopped bridge. Changes made since then
 // are synced, but deletions are not: a config deleted while no bridge ran was meant to be deleted
 // on that side only.
-func (c *configSyncer) pruneInherited(local, remote texts.Sums) {
+func (c *configSyncer) pruneInherited(local, remote configrules.Sums) {
 	for k := range c.inherited {
 		if local[k] == "" || remote[k] == "" {
 			delete(c.baseline, k)
@@ -150,7 +150,7 @@ type baselineDocument struct {
 func (c *configSyncer) saveBaseline(ctx context.Context) error {
 	var now [baselineShards]baselineShard
 	for i := range now {
-		now[i] = baselineShard{texts.Sums{}, map[configs.Name]string{}}
+		now[i] = baselineShard{configrules.Sums{}, map[configs.Name]string{}}
 	}
 	for k, sum := range c.baseline {
 		now[shardOf(k)].sums[k] = sum
@@ -223,7 +223,7 @@ func (c *configSyncer) syncOnce(ctx context.Context) error {
 		used[k.Namespace] = true
 	}
 	begun := time.Now()
-	sums, created, err := c.server.Live.Sums(ctx, used)
+	sums, created, err := c.server.API.Checksums(ctx, used)
 	if err != nil {
 		return err
 	}
@@ -233,11 +233,11 @@ func (c *configSyncer) syncOnce(ctx context.Context) error {
 	c.usePlaintextSums(remote)
 	c.pruneInherited(local, remote)
 	maps.DeleteFunc(c.baseline, func(k configs.Key, _ string) bool { return !c.settings.selectsConfig(k) })
-	steps := texts.Compare(c.baseline, local, remote)
+	steps := configrules.Compare(c.baseline, local, remote)
 	undecided := 0
-	if c.missingDecision = c.readMissingDecision(); c.missingDecision == "" && texts.TooMany(steps, c.baseline) {
+	if c.missingDecision = c.readMissingDecision(); c.missingDecision == "" && configrules.TooManyMissing(steps, c.baseline) {
 		before := len(steps)
-		steps = slices.DeleteFunc(steps, func(s texts.Step) bool { return s.Action == texts.RemovedThere })
+		steps = slices.DeleteFunc(steps, func(s configrules.Step) bool { return s.Action == configrules.MissingRemote })
 		undecided = before - len(steps)
 	}
 	c.mu.Lock()
@@ -297,7 +297,7 @@ const (
 
 // usePlaintextSums replaces the listed checksums of encrypted configs with those of their
 // plaintext, and forgets the pairs that are out of date.
-func (c *configSyncer) usePlaintextSums(remote texts.Sums) {
+func (c *configSyncer) usePlaintextSums(remote configrules.Sums) {
 	for k, sums := range c.encrypted {
 		if remote[k] == sums.listed {
 			remote[k] = sums.content
@@ -331,21 +331,21 @@ func firstError(errs []error) error {
 
 // applyStep applies one sync step and returns the checksum that both sides have afterwards, or ""
 // if neither has the config.
-func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, remoteSum string) (string, error) {
+func (c *configSyncer) applyStep(ctx context.Context, s configrules.Step, localSum, remoteSum string) (string, error) {
 	if c.localSum(s.Key) != localSum { // earlier steps may have taken a while
 		return "", errors.New("changed locally during the comparison")
 	}
 	switch s.Action {
-	case texts.Remember:
+	case configrules.InSync:
 		return localSum, nil
-	case texts.Bring:
+	case configrules.Pull:
 		return c.pull(ctx, s.Key, remoteSum)
-	case texts.Send:
+	case configrules.Push:
 		return c.push(ctx, s.Key, remoteSum)
-	case texts.RemovedThere:
+	case configrules.MissingRemote:
 		removed, err := c.missingDecision == MissingRemoved, error(nil)
 		if c.missingDecision == "" {
-			removed, err = c.server.Live.RemovedConfig(ctx, s.Key)
+			removed, err = c.server.API.WasDeleted(ctx, s.Key)
 		}
 		if err != nil {
 			return "", err
@@ -354,7 +354,7 @@ func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, re
 			return c.push(ctx, s.Key, "")
 		}
 		return "", c.cfg.Contents.Configs.Remove(ctx, configs.Name{Key: s.Key}, bridgeAuthor)
-	case texts.RemovedHere:
+	case configrules.MissingLocal:
 		removed, err := c.removedLocally(s.Key)
 		if err != nil {
 			return "", err
@@ -362,14 +362,14 @@ func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, re
 		if !removed {
 			return c.pull(ctx, s.Key, remoteSum)
 		}
-		if config, _, err := c.server.Live.Config(ctx, s.Key); err != nil || config != nil && configs.MD5(config.Content) != remoteSum {
+		if config, _, err := c.server.API.Config(ctx, s.Key); err != nil || config != nil && configs.MD5(config.Content) != remoteSum {
 			return "", cmp.Or(err, errors.New("changed remotely during the comparison"))
 		}
 		if err := c.removeRemoteGrays(ctx, s.Key); err != nil {
 			return "", err
 		}
-		return "", c.server.Live.RemoveConfig(ctx, configs.Name{Key: s.Key})
-	case texts.Decide:
+		return "", c.server.API.RemoveConfig(ctx, configs.Name{Key: s.Key})
+	case configrules.Conflict:
 		return c.resolveConflict(ctx, s.Key, remoteSum)
 	}
 	return "", nil // Forget
@@ -377,7 +377,7 @@ func (c *configSyncer) applyStep(ctx context.Context, s texts.Step, localSum, re
 
 // pull copies a config from the remote. remoteSum is its checksum as the remote lists it.
 func (c *configSyncer) pull(ctx context.Context, k configs.Key, remoteSum string) (string, error) {
-	config, _, err := c.server.Live.Config(ctx, k)
+	config, _, err := c.server.API.Config(ctx, k)
 	if err != nil {
 		return "", err
 	}
@@ -397,7 +397,7 @@ func (c *configSyncer) pull(ctx context.Context, k configs.Key, remoteSum string
 		c.encrypted[k] = encryptedSums{remoteSum, sum}
 		c.mu.Unlock()
 	}
-	if _, err := c.cfg.Contents.Put(ctx, &backup.Object{Config: config}, server.Rules{Overwrite: true, By: bridgeAuthor}); err != nil {
+	if _, err := c.cfg.Contents.Put(ctx, &backup.Object{Config: config}, server.PutOptions{Overwrite: true, By: bridgeAuthor}); err != nil {
 		return "", err
 	}
 	c.setMetaBaseline(k, config)
@@ -419,7 +419,7 @@ func (c *configSyncer) push(ctx context.Context, k configs.Key, remoteSum string
 	}
 	c.mu.Unlock()
 	sent := backup.ConfigOf(config)
-	if err := c.server.Live.PutConfig(ctx, sent, remoteSum); err != nil {
+	if err := c.server.API.PutConfig(ctx, sent, remoteSum); err != nil {
 		return "", err
 	}
 	c.setMetaBaseline(k, sent)
@@ -435,7 +435,7 @@ func (c *configSyncer) removedLocally(k configs.Key) (bool, error) {
 // resolveConflict resolves a conflict by last-writer-wins. The losing content stays in the history
 // of its side.
 func (c *configSyncer) resolveConflict(ctx context.Context, k configs.Key, remoteSum string) (string, error) {
-	config, modified, err := c.server.Live.Config(ctx, k)
+	config, modified, err := c.server.API.Config(ctx, k)
 	if err != nil {
 		return "", err
 	}
@@ -488,7 +488,7 @@ func (c *configSyncer) syncNamespaces(ctx context.Context, remote []naming.Names
 	}
 	for _, ns := range local {
 		if lacks(remote, ns) {
-			if err := c.server.Live.CreateNamespace(ctx, ns); err != nil {
+			if err := c.server.API.CreateNamespace(ctx, ns); err != nil {
 				errs = append(errs, fmt.Errorf("create remote namespace %s: %w", ns.ID, err))
 			}
 		}

@@ -2,9 +2,9 @@
 // applications migrate from one to the other. An operator starts it. Its settings are a document in
 // the store, so it survives the failure of any node.
 //
-//	services  sync rules for services
-//	texts     sync rules for configs
-//	nacos     client of the remote
+//	services     sync rules for services
+//	configrules  sync rules for configs
+//	nacos        client of the remote
 //
 // A local instance that the bridge registers on the remote is a copy. A remote instance that it
 // registers locally is a mirrored instance. Two nodes at a time register the copies, so that none

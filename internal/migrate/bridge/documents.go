@@ -24,8 +24,8 @@ func putDocument(ctx context.Context, documents Documents, name string, data []b
 
 // timedValue is a document that expires.
 type timedValue struct {
-	Says string    `json:"says,omitempty"`
-	At   time.Time `json:"at"`
+	Value string    `json:"says,omitempty"`
+	At    time.Time `json:"at"`
 }
 
 func putTimed(ctx context.Context, documents Documents, name, value string) error {
@@ -44,5 +44,5 @@ func readTimed(documents Documents, name string, maxAge time.Duration) (value st
 	if err != nil || len(document) == 0 || json.Unmarshal(document, &n) != nil || time.Since(n.At) > maxAge {
 		return "", false
 	}
-	return n.Says, true
+	return n.Value, true
 }

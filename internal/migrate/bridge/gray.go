@@ -12,7 +12,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/backup/server"
 	"nactor/internal/configs"
-	"nactor/internal/migrate/bridge/texts"
+	"nactor/internal/migrate/bridge/configrules"
 	"nactor/internal/nacosclient"
 )
 
@@ -24,7 +24,7 @@ const grayVisibilityDelay = 15 * time.Second
 
 // syncGrays syncs the gray releases that have changed locally, and those of the config next. It
 // skips configs whose main content differs between the sides.
-func (c *configSyncer) syncGrays(ctx context.Context, local, remote texts.Sums, next configs.Key) error {
+func (c *configSyncer) syncGrays(ctx context.Context, local, remote configrules.Sums, next configs.Key) error {
 	localSums := map[configs.Name]string{}
 	due := map[configs.Key]bool{next: true}
 	for _, name := range c.cfg.Contents.Configs.Names() {
@@ -76,7 +76,7 @@ func (c *configSyncer) syncGraysOf(ctx context.Context, k configs.Key, localSums
 			}
 		}
 	}
-	list, complete, err := c.server.Live.Releases(ctx, k, tags)
+	list, complete, err := c.server.API.GrayReleases(ctx, k, tags)
 	if err != nil {
 		return err
 	}
@@ -111,16 +111,16 @@ func (c *configSyncer) syncGray(ctx context.Context, name configs.Name, localSum
 		if remote == nil {
 			err = c.cfg.Contents.Configs.Remove(ctx, name, bridgeAuthor)
 		} else {
-			_, err = c.cfg.Contents.Put(ctx, &backup.Object{Config: remote}, server.Rules{Overwrite: true, By: bridgeAuthor})
+			_, err = c.cfg.Contents.Put(ctx, &backup.Object{Config: remote}, server.PutOptions{Overwrite: true, By: bridgeAuthor})
 		}
 	case localSum == "":
-		sum, err = "", c.server.Live.RemoveConfig(ctx, name)
+		sum, err = "", c.server.API.RemoveConfig(ctx, name)
 	default:
 		config, readErr := c.cfg.Contents.Configs.Read(name)
 		if readErr != nil || config == nil {
 			return readErr // or it has just been deleted
 		}
-		sum, err = graySum(config.MD5, config.IPs), c.server.Live.PutConfig(ctx, backup.ConfigOf(config), "")
+		sum, err = graySum(config.MD5, config.IPs), c.server.API.PutConfig(ctx, backup.ConfigOf(config), "")
 		c.grayPushedAt[name] = time.Now()
 	}
 	if err != nil {
@@ -146,8 +146,8 @@ func (c *configSyncer) removeRemoteGrays(ctx context.Context, k configs.Key) err
 		if name.Key != k {
 			continue
 		}
-		err := c.server.Live.RemoveConfig(ctx, name)
-		if _, rejected := errors.AsType[*nacosclient.Refusal](err); err != nil && !rejected { // Nacos rejects deleting one that is already gone
+		err := c.server.API.RemoveConfig(ctx, name)
+		if _, rejected := errors.AsType[*nacosclient.StatusError](err); err != nil && !rejected { // Nacos rejects deleting one that is already gone
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
-	"nactor/internal/migrate/bridge/texts"
+	"nactor/internal/migrate/bridge/configrules"
 )
 
 // A config's metadata (type, description, tags) can change while its content does not, and listings
@@ -17,8 +17,8 @@ import (
 
 // syncMetadataAndGray syncs the metadata of the next config, and the gray releases that are due.
 // local and remote hold the checksums of all configs.
-func (c *configSyncer) syncMetadataAndGray(ctx context.Context, local, remote texts.Sums) error {
-	maps.DeleteFunc(c.metaBaseline, func(k configs.Key, _ texts.Details) bool { return c.baseline[k] == "" })
+func (c *configSyncer) syncMetadataAndGray(ctx context.Context, local, remote configrules.Sums) error {
+	maps.DeleteFunc(c.metaBaseline, func(k configs.Key, _ configrules.Metadata) bool { return c.baseline[k] == "" })
 	k, ok := c.nextToCheck(local, remote)
 	errs := []error{c.syncGrays(ctx, local, remote, k)}
 	if ok {
@@ -28,7 +28,7 @@ func (c *configSyncer) syncMetadataAndGray(ctx context.Context, local, remote te
 }
 
 func (c *configSyncer) syncMetadata(ctx context.Context, k configs.Key) error {
-	remoteConfig, modified, err := c.server.Live.Config(ctx, k)
+	remoteConfig, modified, err := c.server.API.Config(ctx, k)
 	if err != nil || remoteConfig == nil {
 		return err
 	}
@@ -37,18 +37,18 @@ func (c *configSyncer) syncMetadata(ctx context.Context, k configs.Key) error {
 		return err // the next comparison handles different content
 	}
 	last := c.metaBaseline[k]
-	action := texts.CompareDetails(last, metadataOf(backup.ConfigOf(localConfig)), metadataOf(remoteConfig))
+	action := configrules.CompareMetadata(last, metadataOf(backup.ConfigOf(localConfig)), metadataOf(remoteConfig))
 	winner := localWins
 	switch {
-	case action == texts.Remember:
+	case action == configrules.InSync:
 		c.setMetaBaseline(k, remoteConfig)
-	case action == texts.Bring, action == texts.Decide && c.remoteIsNewer(modified, localConfig):
+	case action == configrules.Pull, action == configrules.Conflict && c.remoteIsNewer(modified, localConfig):
 		winner = remoteWins
 		_, err = c.pull(ctx, k, localConfig.MD5)
 	default:
 		_, err = c.push(ctx, k, localConfig.MD5)
 	}
-	if err == nil && action == texts.Decide && last != "" {
+	if err == nil && action == configrules.Conflict && last != "" {
 		c.reportConflict(k.String()+", type, description or tags", winner)
 	}
 	return err
@@ -63,7 +63,7 @@ func (c *configSyncer) setMetaBaseline(k configs.Key, config *backup.Config) {
 
 // nextToCheck returns the most recently modified config among those whose metadata has not been
 // checked since their last local change.
-func (c *configSyncer) nextToCheck(local, remote texts.Sums) (next configs.Key, ok bool) {
+func (c *configSyncer) nextToCheck(local, remote configrules.Sums) (next configs.Key, ok bool) {
 	newest := int64(0)
 	for k, sum := range local {
 		if e := c.cfg.Contents.Configs.Entry(k); remote[k] == sum && e != nil && e.Main != nil && e.Main.Modified != c.metaChecked[k] && e.Main.Modified > newest {
@@ -78,12 +78,12 @@ func (c *configSyncer) nextToCheck(local, remote texts.Sums) (next configs.Key, 
 	return next, true
 }
 
-func metadataOf(c *backup.Config) texts.Details {
-	return texts.Details(fmt.Sprintf("%q %q %q", configs.TypeOf(c.Type), c.Desc, slices.Sorted(slices.Values(c.Tags))))
+func metadataOf(c *backup.Config) configrules.Metadata {
+	return configrules.Metadata(fmt.Sprintf("%q %q %q", configs.TypeOf(c.Type), c.Desc, slices.Sorted(slices.Values(c.Tags))))
 }
 
 // remoteIsNewer reports whether a remote change, timestamped by the remote's clock, is later than
 // the local one.
 func (c *configSyncer) remoteIsNewer(modified int64, localConfig *configs.Config) bool {
-	return modified-c.server.Ahead().Milliseconds() > localConfig.Modified
+	return modified-c.server.ClockOffset().Milliseconds() > localConfig.Modified
 }

@@ -40,7 +40,7 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 		if n.recordErr != nil {
 			svc.rules.Failed()
 			pause := retryInterval
-			if _, rejected := errors.AsType[*nacosclient.Refusal](n.recordErr); rejected {
+			if _, rejected := errors.AsType[*nacosclient.StatusError](n.recordErr); rejected {
 				pause = rejectedRetryDelay
 			}
 			r.retryAt = s.cfg.Clock.Now().Add(pause)
@@ -51,7 +51,7 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 	}
 	var changes []recordChange
 	for _, r := range svc.rules.Records(view) {
-		if !r.Gone {
+		if !r.Delete {
 			r.Instance = svc.rules.Marked(r.Instance)
 		}
 		if r.Shared {
@@ -73,7 +73,7 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 		defer s.mu.Unlock()
 		n := s.enqueue(key)
 		n.recordsDone, n.recordErr = true, err
-		if delete(s.rejected, key); err != nil && !errors.Is(err, nacos.ErrChanging) {
+		if delete(s.rejected, key); err != nil && !errors.Is(err, nacos.ErrConcurrentChange) {
 			s.rejected[key] = err
 		}
 	})
@@ -90,7 +90,7 @@ func (s *session) takeOver(ctx context.Context, key naming.Key, in *naming.Insta
 	}
 	s.wg.Go(func() {
 		defer func() { <-s.takeoverSem }()
-		s.server.Relieve(ctx, key, in, func() bool {
+		s.server.TakeOver(ctx, key, in, func() bool {
 			view := s.cfg.Views.View(key)
 			return view != nil && view.FindClient(in.IP, in.Port, false) != nil
 		})
@@ -111,7 +111,7 @@ func (s *session) applyRecordChanges(ctx context.Context, list []recordChange) e
 		s.recordSem <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-s.recordSem }()
-			errs[i] = s.server.Record(ctx, c.Key, c.Instance, c.Gone, func(m naming.Metadata) bool { return services.Made(m, s.mark) })
+			errs[i] = s.server.WriteRecord(ctx, c.Key, c.Instance, c.Delete, func(m naming.Metadata) bool { return services.HasMark(m, s.mark) })
 		})
 	}
 	wg.Wait()
@@ -120,7 +120,7 @@ func (s *session) applyRecordChanges(ctx context.Context, list []recordChange) e
 
 // withdrawRecords deregisters the records that this cluster has created in the selected services.
 func (s *session) withdrawRecords(ctx context.Context, selected func(naming.Key) bool) error {
-	keys, err := s.server.Live.Keys(ctx)
+	keys, err := s.server.API.Keys(ctx)
 	if err != nil {
 		return err
 	}
@@ -137,9 +137,9 @@ func (s *session) withdrawRecords(ctx context.Context, selected func(naming.Key)
 		}
 		for key, list := range all {
 			for _, in := range list {
-				if selected(key) && services.Made(in.Metadata, s.mark) {
+				if selected(key) && services.HasMark(in.Metadata, s.mark) {
 					in.Ephemeral = false
-					made = append(made, recordChange{key, services.Record{Instance: in, Gone: true}})
+					made = append(made, recordChange{key, services.Record{Instance: in, Delete: true}})
 				}
 			}
 		}
@@ -156,11 +156,11 @@ func (s *session) withdrawAllRecords() {
 	if !leader || s.mark == "" {
 		return
 	}
-	time.Sleep(nacos.ShowsLate) // so that the latest registrations are listed
+	time.Sleep(nacos.ListLag) // so that the latest registrations are listed
 	ctx, cancel := context.WithTimeout(context.Background(), withdrawRecordsTimeout)
 	defer cancel()
-	err := nacos.ErrChanging
-	for errors.Is(err, nacos.ErrChanging) { // a remote health check also counts as a change
+	err := nacos.ErrConcurrentChange
+	for errors.Is(err, nacos.ErrConcurrentChange) { // a remote health check also counts as a change
 		err = s.withdrawRecords(ctx, func(naming.Key) bool { return true })
 	}
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"nactor/internal/configs"
+	"nactor/internal/migrate/bridge/configrules"
 	"nactor/internal/migrate/bridge/services"
-	"nactor/internal/migrate/bridge/texts"
 	"nactor/internal/naming"
 )
 
@@ -17,23 +17,23 @@ import (
 type Preview struct {
 	Version string `json:"version"` // of the remote
 	// Services that would gain instances on each side, with the number of instances.
-	ServicesHere  Previewed `json:"servicesHere"`
-	ServicesThere Previewed `json:"servicesThere"`
+	ServicesLocal  PreviewList `json:"servicesHere"`
+	ServicesRemote PreviewList `json:"servicesThere"`
 	// Configs that would be created on each side, and those whose local content would be replaced.
-	ConfigurationsHere     Previewed `json:"configurationsHere"`
-	ConfigurationsThere    Previewed `json:"configurationsThere"`
-	ConfigurationsReplaced Previewed `json:"configurationsReplaced"`
+	ConfigsLocal    PreviewList `json:"configurationsHere"`
+	ConfigsRemote   PreviewList `json:"configurationsThere"`
+	ConfigsReplaced PreviewList `json:"configurationsReplaced"`
 }
 
 // PreviewList is a list of names that may be truncated.
-type Previewed struct {
+type PreviewList struct {
 	Count int      `json:"count"`
 	Names []string `json:"names,omitempty"`
 }
 
 const maxPreviewNames = 1000
 
-func (p *Previewed) add(name string) {
+func (p *PreviewList) add(name string) {
 	if p.Count++; len(p.Names) < maxPreviewNames {
 		p.Names = append(p.Names, name)
 	}
@@ -50,7 +50,7 @@ func (b *Bridge) Preview(ctx context.Context, body []byte) (out Preview, err err
 	if err := s.previewServices(ctx, &out); err != nil {
 		return out, naming.Unavailable("list the services of the remote server: %w", err)
 	}
-	remote, _, err := s.server.Live.Sums(ctx, s.localNamespaces())
+	remote, _, err := s.server.API.Checksums(ctx, s.localNamespaces())
 	if err != nil {
 		return out, naming.Unavailable("list the configs of the remote server: %w", err)
 	}
@@ -60,22 +60,22 @@ func (b *Bridge) Preview(ctx context.Context, body []byte) (out Preview, err err
 		return out, err
 	}
 	c.pruneInherited(local, remote)
-	for _, step := range texts.Compare(c.baseline, local, remote) {
+	for _, step := range configrules.Compare(c.baseline, local, remote) {
 		_, exists := local[step.Key]
 		switch {
-		case step.Action == texts.Send:
-			out.ConfigurationsThere.add(step.Key.String())
-		case step.Action == texts.Bring && exists, step.Action == texts.Decide:
-			out.ConfigurationsReplaced.add(step.Key.String())
-		case step.Action == texts.Bring:
-			out.ConfigurationsHere.add(step.Key.String())
+		case step.Action == configrules.Push:
+			out.ConfigsRemote.add(step.Key.String())
+		case step.Action == configrules.Pull && exists, step.Action == configrules.Conflict:
+			out.ConfigsReplaced.add(step.Key.String())
+		case step.Action == configrules.Pull:
+			out.ConfigsLocal.add(step.Key.String())
 		}
 	}
 	return out, nil
 }
 
 func (s *session) previewServices(ctx context.Context, out *Preview) error {
-	keys, err := s.server.Live.Keys(ctx)
+	keys, err := s.server.API.Keys(ctx)
 	if err != nil {
 		return err
 	}
@@ -110,10 +110,10 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 			return n
 		}
 		if n := countMissing(localInstances, remoteInstances); n > 0 {
-			out.ServicesHere.add(fmt.Sprintf("%s: %d", key, n))
+			out.ServicesLocal.add(fmt.Sprintf("%s: %d", key, n))
 		}
 		if n := countMissing(remoteInstances, localInstances); n > 0 {
-			out.ServicesThere.add(fmt.Sprintf("%s: %d", key, n))
+			out.ServicesRemote.add(fmt.Sprintf("%s: %d", key, n))
 		}
 	}
 	return nil
@@ -121,8 +121,8 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 
 // selectedSums returns the checksums of the selected configs on both sides. It filters all, the
 // remote's checksums, in place.
-func (s *session) selectedSums(all texts.Sums) (local, remote texts.Sums) {
-	local = texts.Sums{}
+func (s *session) selectedSums(all configrules.Sums) (local, remote configrules.Sums) {
+	local = configrules.Sums{}
 	for _, name := range s.cfg.Contents.Configs.Names() {
 		if sum := s.localSum(name.Key); sum != "" && name.Variant == configs.Main && s.settings.selectsConfig(name.Key) {
 			local[name.Key] = sum

@@ -88,7 +88,7 @@ var errConnecting = errors.New("connecting to the remote server")
 // newSession returns a session with the remote server at serverIndex.
 func newSession(cfg Config, settings Settings, serverIndex int) (*session, error) {
 	server, err := nacos.New(settings.serverOptions(serverIndex))
-	return &session{cfg: cfg, settings: settings, server: server, mirrorClient: naming.StandIn(cfg.Process()), sem: make(chan struct{}, maxInFlight), recordSem: make(chan struct{}, maxInFlight), takeoverSem: make(chan struct{}, maxTakeovers), rejected: map[naming.Key]error{}, connErr: errConnecting, discoverErr: errConnecting, failoverAt: time.Now().Add(connectTimeout),
+	return &session{cfg: cfg, settings: settings, server: server, mirrorClient: naming.MirrorClient(cfg.ProcessID()), sem: make(chan struct{}, maxInFlight), recordSem: make(chan struct{}, maxInFlight), takeoverSem: make(chan struct{}, maxTakeovers), rejected: map[naming.Key]error{}, connErr: errConnecting, discoverErr: errConnecting, failoverAt: time.Now().Add(connectTimeout),
 		pending: map[naming.Key]*serviceUpdate{}, namespaces: map[string]namespaceState{}, wake: wake.New()}, err
 }
 
@@ -277,7 +277,7 @@ func (s *session) park() {
 // ctx is done first.
 func (s *session) connect(ctx context.Context) bool {
 	for {
-		err := s.server.Begin(ctx)
+		err := s.server.Handshake(ctx)
 		if err == nil {
 			err = s.checkNoRemoteBridge(ctx)
 		}
@@ -311,7 +311,7 @@ func (s *session) checkNoRemoteBridge(ctx context.Context) error {
 
 // startPublisher starts registering local instances on the remote.
 func (s *session) startPublisher(ctx context.Context) {
-	_, parked := readTimed(s.cfg.Documents, parkedDocument, nacos.Forgotten)
+	_, parked := readTimed(s.cfg.Documents, parkedDocument, nacos.ParkedExpiry)
 	publisher := s.server.NewPublisher(ctx, parked, s.setConnErr)
 	s.mu.Lock()
 	s.publisher = publisher
@@ -404,7 +404,7 @@ func (s *session) syncService(ctx context.Context, key naming.Key, n *serviceUpd
 	}
 	if n.failed || ownerEpoch != svc.ownerEpoch {
 		svc.ownerEpoch = ownerEpoch
-		svc.rules.Moved()
+		svc.rules.OwnerChanged()
 	}
 	if n.done {
 		svc.busy = false
@@ -418,10 +418,10 @@ func (s *session) syncService(ctx context.Context, key naming.Key, n *serviceUpd
 		return // it is synced again when the commands finish
 	}
 	plan := svc.rules.Step(s.cfg.Clock.Now(), view, s.mirrorClient)
-	svc.nextSync = plan.Again
-	if len(plan.Here) > 0 {
+	svc.nextSync = plan.Next
+	if len(plan.Local) > 0 {
 		svc.busy = true
-		s.wg.Go(func() { s.executePlan(ctx, key, plan.Here) })
+		s.wg.Go(func() { s.executePlan(ctx, key, plan.Local) })
 		return
 	}
 	s.mu.Lock()
@@ -481,7 +481,7 @@ func (s *session) discoverServices(ctx context.Context, watcher nacos.Watcher) {
 	t := time.NewTicker(discoverInterval)
 	defer t.Stop()
 	for {
-		keys, err := s.server.Live.Keys(ctx)
+		keys, err := s.server.API.Keys(ctx)
 		s.mu.Lock()
 		s.discoverErr = err
 		s.mu.Unlock()
@@ -516,7 +516,7 @@ func (s *session) discoverServices(ctx context.Context, watcher nacos.Watcher) {
 // refreshToken logs in again before the token expires, or when the remote rejects it.
 func (s *session) refreshToken(ctx context.Context) {
 	for {
-		pause, err := s.server.SignIn(ctx)
+		pause, err := s.server.Authenticate(ctx)
 		if err != nil {
 			pause = 10 * time.Second
 			if ctx.Err() == nil {

@@ -29,13 +29,13 @@ type Status struct {
 	Version string `json:"version,omitempty"` // of the remote
 	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
 
-	Here   int      `json:"here"`             // instances that applications have registered locally
-	There  int      `json:"there"`            // mirrored instances: registered on the remote only
-	Remain []string `json:"remain,omitempty"` // services with mirrored instances, truncated
+	Local     int      `json:"here"`             // instances that applications have registered locally
+	Remote    int      `json:"there"`            // mirrored instances: registered on the remote only
+	Remaining []string `json:"remain,omitempty"` // services with mirrored instances, truncated
 
-	Configurations int      `json:"configurations"`
-	Conflicts      []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
-	Missing        int      `json:"missing,omitempty"`   // configs gone from the remote that await a decision
+	Configs   int      `json:"configurations"`
+	Conflicts []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
+	Missing   int      `json:"missing,omitempty"`   // configs gone from the remote that await a decision
 }
 
 // maxRemaining limits the length of [Status.Remaining].
@@ -56,13 +56,13 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		mirrored := 0
 		all := view.Registered()
 		for _, in := range all {
-			if in.Client.StandsIn() {
+			if in.Client.IsMirror() {
 				mirrored++
 			}
 		}
-		out.Here, out.There = out.Here+len(all)-mirrored, out.There+mirrored
-		if mirrored > 0 && len(out.Remain) < maxRemaining {
-			out.Remain = append(out.Remain, key.String())
+		out.Local, out.Remote = out.Local+len(all)-mirrored, out.Remote+mirrored
+		if mirrored > 0 && len(out.Remaining) < maxRemaining {
+			out.Remaining = append(out.Remaining, key.String())
 		}
 	}
 	if s := b.current(); s != nil {
@@ -83,7 +83,7 @@ func (b *Bridge) Status(leader string) (Status, error) {
 func (c *configSyncer) fillStatus(out *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	out.Configurations, out.Conflicts, out.Missing = c.localCount, slices.Clone(c.conflicts), c.undecided
+	out.Configs, out.Conflicts, out.Missing = c.localCount, slices.Clone(c.conflicts), c.undecided
 	if c.problem != nil && out.Problem == "" {
 		out.Problem = c.problem.Error()
 	}
@@ -153,11 +153,11 @@ func (b *Bridge) probe(ctx context.Context, body []byte) (*session, error) {
 		if err != nil {
 			return nil, naming.Invalid("%v", err)
 		}
-		err = s.server.Begin(ctx)
+		err = s.server.Handshake(ctx)
 		if err == nil {
-			_, err = s.server.Live.Keys(ctx)
+			_, err = s.server.API.Keys(ctx)
 		}
-		if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok && statusErr.Status == http.StatusForbidden && settings.User == "" {
+		if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok && statusErr.Status == http.StatusForbidden && settings.User == "" {
 			err = fmt.Errorf("the remote server requires authentication; specify one of its administrators with --user: %w", err)
 		}
 		if err == nil {

@@ -64,12 +64,12 @@ type Node struct {
 // OpenAPIPath is where every Nactor node serves its OpenAPI document, without authentication and
 // even during startup. Java nodes do not have this path. It is how nodes of all releases are
 // distinguished from Java nodes, so it must not change.
-const DescriptionPath = "/v1/openapi.yaml"
+const OpenAPIPath = "/v1/openapi.yaml"
 
 // IsNactor reports whether the node is a Nactor node, of any release, rather than a Java node.
 func (n *Node) IsNactor(ctx context.Context) (bool, error) {
-	_, err := n.call(ctx, http.MethodGet, DescriptionPath, nil, nil)
-	if statusErr, ok := errors.AsType[*nacosclient.Refusal](err); ok && statusErr.Status != http.StatusServiceUnavailable {
+	_, err := n.call(ctx, http.MethodGet, OpenAPIPath, nil, nil)
+	if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok && statusErr.Status != http.StatusServiceUnavailable {
 		return false, nil
 	}
 	return err == nil, err
@@ -86,12 +86,12 @@ const datumsPath = "/v1/ns/distro/datums"
 
 // Datums returns all ephemeral instances that the node holds.
 func (n *Node) Datums(ctx context.Context) (Datums, error) {
-	return n.LastDatums(ctx, func() error { return nil })
+	return n.DatumsThenStop(ctx, func() error { return nil })
 }
 
 // DatumsThenStop is like [Node.Datums], but calls stop as soon as the response has arrived, before
 // it is parsed.
-func (n *Node) LastDatums(ctx context.Context, stop func() error) (Datums, error) {
+func (n *Node) DatumsThenStop(ctx context.Context, stop func() error) (Datums, error) {
 	b, err := n.call(ctx, http.MethodGet, datumsPath, nil, nil)
 	if err == nil {
 		err = stop()
@@ -178,7 +178,7 @@ func (n *Node) Statuses(ctx context.Context, k naming.Key) (map[string]bool, err
 
 // CheckUp returns an error unless the node's status is UP. A node that is up may still reject
 // clients because of its switches; see [Node.CheckServing].
-func (n *Node) Up(ctx context.Context) error {
+func (n *Node) CheckUp(ctx context.Context) error {
 	const path = "/v1/ns/operator/metrics"
 	b, err := n.call(ctx, http.MethodGet, path, nil, nil)
 	if err != nil {
@@ -195,8 +195,8 @@ func (n *Node) Up(ctx context.Context) error {
 }
 
 // CheckServing returns an error unless the node serves client queries.
-func (n *Node) Serves(ctx context.Context) error {
-	err := n.Up(ctx)
+func (n *Node) CheckServing(ctx context.Context) error {
+	err := n.CheckUp(ctx)
 	if err == nil { // a node that is up may still reject queries
 		_, err = n.call(ctx, http.MethodGet, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}}, nil)
 	}
@@ -215,7 +215,7 @@ func (n *Node) Report(ctx context.Context, address string) (listed bool, err err
 	if m.Port == 0 {
 		return false, fmt.Errorf("report to %s: %q is not ip:port", n.Address, address)
 	}
-	m.Extend.Version = Version
+	m.ExtendInfo.Version = Version
 	var resp string
 	err = n.callCore(ctx, http.MethodPost, "/v1/core/cluster/report", m, &resp)
 	return resp == "true", err
@@ -236,7 +236,7 @@ func (n *Node) callCore(ctx context.Context, method, path string, body, resp any
 		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
 	}
 	if wrapped.Code != 200 && wrapped.Code != 0 {
-		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.Refusal{Server: n.Address, Path: path, Status: wrapped.Code, Reason: wrapped.Message})
+		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.StatusError{Server: n.Address, Path: path, Status: wrapped.Code, Reason: wrapped.Message})
 	}
 	if resp == nil {
 		return nil

@@ -19,7 +19,7 @@ func TestUnresponsiveNode(t *testing.T) {
 	defer close(end)
 	c := &distro.Client{Timeout: 10 * time.Millisecond}
 	_, err := c.Node(s.Listener.Addr().String()).Datums(t.Context())
-	if _, ok := errors.AsType[*nacosclient.NoAnswer](err); !ok {
+	if _, ok := errors.AsType[*nacosclient.TransportError](err); !ok {
 		t.Errorf("got %v, want a timeout", err)
 	}
 }

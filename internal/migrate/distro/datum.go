@@ -38,7 +38,7 @@ type Instance struct {
 }
 
 // ToNaming converts the instance to the registry's type. The result has no version.
-func (in *Instance) Naming() *naming.Instance {
+func (in *Instance) ToNaming() *naming.Instance {
 	return &naming.Instance{
 		IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: in.Weight, Enabled: in.Enabled,
 		Healthy: in.Healthy, Ephemeral: in.Ephemeral, Metadata: naming.MetadataOf(in.Metadata),

@@ -67,7 +67,7 @@ func TestDatumsRoundTrip(t *testing.T) {
 		}
 		var got []*naming.Instance
 		for i := range d[v.Key] {
-			got = append(got, d[v.Key][i].Naming())
+			got = append(got, d[v.Key][i].ToNaming())
 		}
 		if len(got) != len(want) {
 			t.Fatalf("%d instances came back as %d", len(want), len(got))

@@ -15,12 +15,12 @@ const (
 
 // Member is an entry in a Java node's member list, and also the body of a member report.
 type Member struct {
-	IP      string `json:"ip"`
-	Port    int    `json:"port"`
-	State   string `json:"state"`
-	Extend  Extend `json:"extendInfo"`
-	Address string `json:"address"` // ip:port, exactly as in cluster.conf
-	Failed  int    `json:"failAccessCnt"`
+	IP         string     `json:"ip"`
+	Port       int        `json:"port"`
+	State      string     `json:"state"`
+	ExtendInfo ExtendInfo `json:"extendInfo"`
+	Address    string     `json:"address"` // ip:port, exactly as in cluster.conf
+	FailCount  int        `json:"failAccessCnt"`
 }
 
 // MemberAt returns a member in state UP for an address as written in cluster.conf (ip:port). The
@@ -36,12 +36,12 @@ func MemberAt(address string) Member {
 	if m.IP == "" || m.Port < 0 || m.Port > 65535 {
 		m.Port = 0
 	}
-	m.Extend.RaftPort = strconv.Itoa(m.Port - 1000)
+	m.ExtendInfo.RaftPort = strconv.Itoa(m.Port - 1000)
 	return m
 }
 
 // ExtendInfo holds a member's additional attributes.
-type Extend struct {
+type ExtendInfo struct {
 	Raft     *RaftState `json:"raftMetaData,omitempty"`
 	RaftPort string     `json:"raftPort,omitempty"`
 	Version  string     `json:"version,omitempty"`        // empty until the member has reported
@@ -62,7 +62,7 @@ type RaftGroup struct {
 
 // RaftAddress returns the ip:port of the member's raft server.
 func (m Member) RaftAddress() string {
-	port := m.Extend.RaftPort
+	port := m.ExtendInfo.RaftPort
 	if port == "" {
 		port = strconv.Itoa(m.Port - 1000)
 	}
@@ -73,7 +73,7 @@ func (m Member) RaftAddress() string {
 // responding node out of the Java node's ring. Java decodes the error body with the charset named
 // in the header, and so fails with "Connection refused", the only error that marks a member DOWN
 // immediately. Any other error first marks it SUSPICIOUS, and a suspicious member owns services.
-var Refusal = struct {
+var ReportRejection = struct {
 	Status        int
 	Header, Value string
 	Body          string

@@ -50,7 +50,7 @@ func listsOf(d Datums) map[naming.Key]list {
 	for k, in := range d {
 		l := list{make([]*naming.Instance, len(in)), Checksum(in)}
 		for i := range in {
-			l.ephemeral[i] = in[i].Naming()
+			l.ephemeral[i] = in[i].ToNaming()
 		}
 		slices.SortFunc(l.ephemeral, (*naming.Instance).Compare)
 		all[k] = l
@@ -189,7 +189,7 @@ func (m *Mirror) View(k naming.Key) *naming.View {
 	if s == nil || s.empty() {
 		return nil
 	}
-	v := &naming.View{Key: k, Structure: naming.V1, Meta: s.meta, Instances: slices.Concat(s.ephemeral, s.persistent)}
+	v := &naming.View{Key: k, DataModel: naming.V1, Meta: s.meta, Instances: slices.Concat(s.ephemeral, s.persistent)}
 	slices.SortFunc(v.Instances, (*naming.Instance).Compare)
 	return v
 }
@@ -244,7 +244,7 @@ func (m *Mirror) TakeChanges() []naming.Key {
 
 // CheckComplete returns an error that says what has not been loaded yet, or nil. A node must never
 // take over with an incomplete mirror, because it would serve empty lists.
-func (m *Mirror) Incomplete() error {
+func (m *Mirror) CheckComplete() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {

@@ -49,7 +49,7 @@ func TestStaleResponses(t *testing.T) {
 	m.loadEphemeral(early, nil)
 	m.loadPersistent(early, nil)
 	check("stale full load", 2, 1)
-	if err := m.Incomplete(); err != nil {
+	if err := m.CheckComplete(); err != nil {
 		t.Errorf("everything was loaded, but %v", err)
 	}
 	m.applyFetched(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))

@@ -18,7 +18,7 @@ func TestRaft(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := members[1].Extend.Raft.Groups[distro.PersistentGroup].Leader; got != first {
+	if got := members[1].ExtendInfo.Raft.Groups[distro.PersistentGroup].Leader; got != first {
 		t.Fatalf("the leader is %s, want %s", got, first)
 	}
 	if err := distro.TransferRaftLeader(t.Context(), first, distro.PersistentGroup, second); err != nil {

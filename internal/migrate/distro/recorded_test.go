@@ -42,7 +42,7 @@ func TestRecordedLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := d[keyOf("svc-05")][0].Naming()
+	in := d[keyOf("svc-05")][0].ToNaming()
 	zone, _ := in.Metadata.Get("zone")
 	if len(d[keyOf("svc-05")]) != 3 || in.IP != "10.1.5.0" || in.Port != 8080 || !in.Healthy || !in.Enabled || !in.Ephemeral || in.Weight != 1 || zone != "a" {
 		t.Errorf("read %+v", d)
@@ -106,8 +106,8 @@ func TestRecordedStatus(t *testing.T) {
 
 func TestRecordedReport(t *testing.T) {
 	m, err := ParseReport([]byte(recording(t)["report"].Body))
-	if err != nil || m.Address != "127.0.0.1:28858" || m.State != StateUp || m.Extend.Version != "1.4.2" || m.RaftAddress() != "127.0.0.1:27858" ||
-		m.Extend.Raft.Groups[PersistentGroup].Leader != "127.0.0.1:27848" {
+	if err != nil || m.Address != "127.0.0.1:28858" || m.State != StateUp || m.ExtendInfo.Version != "1.4.2" || m.RaftAddress() != "127.0.0.1:27858" ||
+		m.ExtendInfo.Raft.Groups[PersistentGroup].Leader != "127.0.0.1:27848" {
 		t.Errorf("read %+v, %v", m, err)
 	}
 }

@@ -49,7 +49,7 @@ func (n *Node) setSwitch(ctx context.Context, entry, value string, localOnly boo
 }
 
 // BroadcastSwitches makes the node's switches those of the whole cluster.
-func (n *Node) ShareSwitches(ctx context.Context) error {
+func (n *Node) BroadcastSwitches(ctx context.Context) error {
 	value, err := n.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (n *Node) ShareSwitches(ctx context.Context) error {
 
 // CopySwitchesFrom copies another node's switches to this node only. A node that has just started
 // does not know its cluster's switches.
-func (n *Node) TakeSwitches(ctx context.Context, from *Node) error {
+func (n *Node) CopySwitchesFrom(ctx context.Context, from *Node) error {
 	value, err := from.call(ctx, http.MethodGet, switchesPath, nil, nil)
 	if err != nil {
 		return err
@@ -71,9 +71,9 @@ func (n *Node) TakeSwitches(ctx context.Context, from *Node) error {
 // by prefix, so the paths are truncated on purpose: an operator who limits the same paths writes
 // them in full, and those entries survive a resume.
 const (
-	RefuseNothing   = ""
-	RefuseQueries   = "/v1/ns/instance/lis"
-	RefuseInstances = "/v1/ns/instanc" // queries, heartbeats and writes
+	RejectNothing   = ""
+	RejectQueries   = "/v1/ns/instance/lis"
+	RejectInstances = "/v1/ns/instanc" // queries, heartbeats and writes
 )
 
 // antiEntropyPaths are where nodes exchange list checksums and instance health every 5 s. During a
@@ -95,8 +95,8 @@ func Paused(s *naming.Switches) bool { return s.LimitedURLMap[pausedMarker] != 0
 
 // pauseSwitches are the switches that pausing a node changes.
 type pauseSwitches struct {
-	Check   bool           `json:"healthCheckEnabled"`
-	Limited map[string]int `json:"limitedUrlMap"`
+	HealthCheck bool           `json:"healthCheckEnabled"`
+	Limited     map[string]int `json:"limitedUrlMap"`
 }
 
 func (p *pauseSwitches) pause(rejected string) {
@@ -105,14 +105,14 @@ func (p *pauseSwitches) pause(rejected string) {
 		p.Limited = map[string]int{}
 	}
 	p.Limited[pausedMarker] = healthCheckWasOff
-	if p.Check {
+	if p.HealthCheck {
 		p.Limited[pausedMarker] = healthCheckWasOn
 	}
-	p.Check = false
+	p.HealthCheck = false
 	for _, path := range antiEntropyPaths {
 		p.Limited[contextPath+path] = http.StatusNotFound
 	}
-	if rejected != RefuseNothing {
+	if rejected != RejectNothing {
 		p.Limited[contextPath+rejected] = http.StatusServiceUnavailable
 	}
 }
@@ -121,9 +121,9 @@ func (p *pauseSwitches) resume() {
 	if p.Limited[pausedMarker] == 0 {
 		return
 	}
-	p.Check = p.Limited[pausedMarker] == healthCheckWasOn
+	p.HealthCheck = p.Limited[pausedMarker] == healthCheckWasOn
 	delete(p.Limited, pausedMarker)
-	for _, path := range append([]string{RefuseQueries, RefuseInstances}, antiEntropyPaths...) {
+	for _, path := range append([]string{RejectQueries, RejectInstances}, antiEntropyPaths...) {
 		delete(p.Limited, contextPath+path)
 	}
 }
@@ -173,8 +173,8 @@ func (n *Node) updateSwitches(ctx context.Context, update func(*pauseSwitches)) 
 
 // PausedSwitches returns switches that make a node start paused, with [RejectInstances].
 func (c *Client) PausedSwitches() []byte {
-	p := pauseSwitches{Check: true}
-	p.pause(RefuseInstances)
+	p := pauseSwitches{HealthCheck: true}
+	p.pause(RejectInstances)
 	body, _ := json.Marshal(p) // cannot fail
 	return body
 }

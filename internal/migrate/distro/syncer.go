@@ -15,7 +15,7 @@ import (
 
 // Syncer keeps a [Mirror] up to date. The Java nodes push their changes to it, and [Syncer.Run]
 // fetches whatever was missed. Its fields must not change while it runs.
-type Follower struct {
+type Syncer struct {
 	Mirror *Mirror
 	Client *Client
 	// Nodes returns the addresses (ip:port) of the Java nodes that are serving. Only these are
@@ -33,11 +33,11 @@ type Follower struct {
 type statusSource struct{ node, sum string }
 
 // ErrUnknownNode means that a request did not come from one of the mirrored Java nodes.
-var ErrStranger = errors.New("the sender is not a node of this cluster")
+var ErrUnknownNode = errors.New("the sender is not a node of this cluster")
 
 // HandleDatums handles PUT /v1/ns/distro/datum, which carries changed instance lists. Java responds
 // with "ok".
-func (f *Follower) TakeDatums(body []byte) error {
+func (f *Syncer) HandleDatums(body []byte) error {
 	d, err := ParseDatums(body)
 	if err != nil {
 		return err
@@ -48,9 +48,9 @@ func (f *Follower) TakeDatums(body []byte) error {
 // HandleChecksums handles PUT /v1/ns/distro/checksum?source=node, Distro's anti-entropy: the
 // checksums of all lists that source owns. Lists that differ locally are queued for fetching. Java
 // responds with "ok".
-func (f *Follower) TakeChecksums(source string, body []byte) error {
+func (f *Syncer) HandleChecksums(source string, body []byte) error {
 	if !f.isSource(source) {
-		return ErrStranger
+		return ErrUnknownNode
 	}
 	sums, err := ParseChecksums(body)
 	if err != nil {
@@ -68,13 +68,13 @@ func (f *Follower) TakeChecksums(source string, body []byte) error {
 // HandleStatus handles POST /v1/ns/service/status, which carries a checksum for each service that
 // the sender owns. A new checksum means that health or persistent instances have changed. Java
 // responds with "ok".
-func (f *Follower) TakeStatus(body []byte) error {
+func (f *Syncer) HandleStatus(body []byte) error {
 	source, sums, err := ParseStatus(body)
 	if err != nil {
 		return err
 	}
 	if !f.isSource(source) {
-		return ErrStranger
+		return ErrUnknownNode
 	}
 	f.enqueue(func() {
 		for k, sum := range sums {
@@ -86,10 +86,10 @@ func (f *Follower) TakeStatus(body []byte) error {
 	return nil
 }
 
-func (f *Follower) isSource(address string) bool { return slices.Contains(f.Nodes(), address) }
+func (f *Syncer) isSource(address string) bool { return slices.Contains(f.Nodes(), address) }
 
 // enqueue calls add under the lock to queue fetches, and wakes Run if there are any.
-func (f *Follower) enqueue(add func()) {
+func (f *Syncer) enqueue(add func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.init()
@@ -99,7 +99,7 @@ func (f *Follower) enqueue(add func()) {
 	}
 }
 
-func (f *Follower) init() {
+func (f *Syncer) init() {
 	if f.wake == nil {
 		f.wake = wake.New()
 		f.staleLists, f.staleStatuses, f.fetchedSums = map[naming.Key]string{}, map[naming.Key]statusSource{}, map[naming.Key]string{}
@@ -111,7 +111,7 @@ func (f *Follower) init() {
 const reloadInterval = time.Minute
 
 // Run reloads the mirror periodically and fetches missed changes until ctx is done.
-func (f *Follower) Run(ctx context.Context) {
+func (f *Syncer) Run(ctx context.Context) {
 	f.mu.Lock()
 	f.init()
 	f.mu.Unlock()
@@ -142,7 +142,7 @@ var errNoJavaNodes = errors.New("no Java node to sync from")
 
 // Load copies all data from the Java nodes. It fails if any of them does not respond, because the
 // data of the others may be incomplete.
-func (f *Follower) Load(ctx context.Context) error {
+func (f *Syncer) Load(ctx context.Context) error {
 	nodes := f.Nodes()
 	if len(nodes) == 0 {
 		return errNoJavaNodes
@@ -156,7 +156,7 @@ func (f *Follower) Load(ctx context.Context) error {
 
 // loadDatums copies the ephemeral instances. Every Java node has a possibly stale replica of all
 // services, so the owner's replica wins. It returns the datums of the first node.
-func (f *Follower) loadDatums(ctx context.Context, nodes []string) (Datums, error) {
+func (f *Syncer) loadDatums(ctx context.Context, nodes []string) (Datums, error) {
 	mark := f.Mirror.mark()
 	members, err := f.Client.Node(nodes[0]).Nodes(ctx)
 	if err != nil {
@@ -190,7 +190,7 @@ func (f *Follower) loadDatums(ctx context.Context, nodes []string) (Datums, erro
 //
 // It may miss a persistent instance that is registered while an ephemeral one is deregistered. The
 // next status checksum of the service reveals that.
-func (f *Follower) loadPersistent(ctx context.Context, nodes []string, ephemeral Datums) error {
+func (f *Syncer) loadPersistent(ctx context.Context, nodes []string, ephemeral Datums) error {
 	mark := f.Mirror.mark()
 	all := map[naming.Key]naming.Saved{}
 	seen := map[naming.Key]struct{}{}
@@ -245,7 +245,7 @@ func isDefaultMeta(m *naming.ServiceMeta) bool {
 
 // fetchStale fetches what [Syncer.HandleChecksums] and [Syncer.HandleStatus] have queued. Failed
 // fetches are queued again by the next round of checksums.
-func (f *Follower) fetchStale(ctx context.Context) {
+func (f *Syncer) fetchStale(ctx context.Context) {
 	f.mu.Lock()
 	lists, statuses := f.staleLists, f.staleStatuses
 	f.staleLists, f.staleStatuses = map[naming.Key]string{}, map[naming.Key]statusSource{}
@@ -277,7 +277,7 @@ func (f *Follower) fetchStale(ctx context.Context) {
 	}
 }
 
-func (f *Follower) fetch(ctx context.Context, node string, keys []naming.Key) error {
+func (f *Syncer) fetch(ctx context.Context, node string, keys []naming.Key) error {
 	mark := f.Mirror.mark()
 	d, err := f.Client.Node(node).Datum(ctx, keys...)
 	if err != nil {
@@ -290,7 +290,7 @@ func (f *Follower) fetch(ctx context.Context, node string, keys []naming.Key) er
 // instances than the mirror, it copies the whole service, because a Java node may push a changed
 // list late. If the checksum changed but health did not, it copies the persistent part, where
 // something else, such as a weight, may have changed.
-func (f *Follower) fetchStatus(ctx context.Context, node string, k naming.Key, changed bool) error {
+func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, changed bool) error {
 	mark := f.Mirror.mark()
 	health, err := f.Client.Node(node).Statuses(ctx, k)
 	if err != nil {
@@ -298,14 +298,14 @@ func (f *Follower) fetchStatus(ctx context.Context, node string, k naming.Key, c
 	}
 	switch same, unchanged := f.Mirror.applyHealth(mark, k, health); {
 	case !same:
-		return f.Copy(ctx, node, k)
+		return f.SyncService(ctx, node, k)
 	case unchanged && changed:
 		return f.fetchPersistent(ctx, node, k)
 	}
 	return nil
 }
 
-func (f *Follower) fetchPersistent(ctx context.Context, node string, k naming.Key) error {
+func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key) error {
 	mark := f.Mirror.mark()
 	c := f.Client.Catalog(node)
 	defer c.Close()
@@ -322,7 +322,7 @@ func (f *Follower) fetchPersistent(ctx context.Context, node string, k naming.Ke
 
 // SyncService copies one service from a Java node immediately, so that a client that wrote to that
 // node can read its write locally.
-func (f *Follower) Copy(ctx context.Context, node string, k naming.Key) error {
+func (f *Syncer) SyncService(ctx context.Context, node string, k naming.Key) error {
 	if err := f.fetch(ctx, node, []naming.Key{k}); err != nil {
 		return err
 	}

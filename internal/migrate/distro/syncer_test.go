@@ -51,9 +51,9 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 // startSyncer simulates a Nactor node at address: a syncer and the routes that it needs.
-func startSyncer(t *testing.T, address string, java ...string) *distro.Follower {
+func startSyncer(t *testing.T, address string, java ...string) *distro.Syncer {
 	t.Helper()
-	f := &distro.Follower{Mirror: &distro.Mirror{}, Client: &distro.Client{}, Logger: slog.New(slog.DiscardHandler), Nodes: func() []string { return java }}
+	f := &distro.Syncer{Mirror: &distro.Mirror{}, Client: &distro.Client{}, Logger: slog.New(slog.DiscardHandler), Nodes: func() []string { return java }}
 	mux := http.NewServeMux()
 	handle := func(pattern string, f func(r *http.Request, body []byte) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -67,15 +67,15 @@ func startSyncer(t *testing.T, address string, java ...string) *distro.Follower 
 			io.WriteString(w, "ok")
 		})
 	}
-	handle("PUT /nacos/v1/ns/distro/datum", func(_ *http.Request, body []byte) error { return f.TakeDatums(body) })
+	handle("PUT /nacos/v1/ns/distro/datum", func(_ *http.Request, body []byte) error { return f.HandleDatums(body) })
 	handle("PUT /nacos/v1/ns/distro/checksum", func(r *http.Request, body []byte) error {
-		return f.TakeChecksums(r.URL.Query().Get("source"), body)
+		return f.HandleChecksums(r.URL.Query().Get("source"), body)
 	})
-	handle("POST /nacos/v1/ns/service/status", func(_ *http.Request, body []byte) error { return f.TakeStatus(body) })
+	handle("POST /nacos/v1/ns/service/status", func(_ *http.Request, body []byte) error { return f.HandleStatus(body) })
 	mux.HandleFunc("POST /nacos/v1/core/cluster/report", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set(distro.Refusal.Header, distro.Refusal.Value)
-		w.WriteHeader(distro.Refusal.Status)
-		io.WriteString(w, distro.Refusal.Body)
+		w.Header().Set(distro.ReportRejection.Header, distro.ReportRejection.Value)
+		w.WriteHeader(distro.ReportRejection.Status)
+		io.WriteString(w, distro.ReportRejection.Body)
 	})
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
@@ -111,11 +111,11 @@ func hasInstances(m *distro.Mirror, k naming.Key, want ...string) bool {
 }
 
 func TestSyncer(t *testing.T) {
-	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.Patient})
+	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.NoExpiry})
 	a, b, c := java[0].Address, java[1].Address, java[2].Address
 	eventually(t, "all nodes accept persistent instances", func() bool {
 		for _, n := range java {
-			if !n.Judged() {
+			if !n.PersistentReady() {
 				return false
 			}
 		}
@@ -131,7 +131,7 @@ func TestSyncer(t *testing.T) {
 
 	java[2].Stop()
 	f := startSyncer(t, c, a, b)
-	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
+	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
 	if !hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") || !hasInstances(f.Mirror, key("per"), "2.2.2.2:80") {
 		t.Errorf("the mirror has %v", f.Mirror.Services())
 	}
@@ -164,15 +164,15 @@ func TestSyncer(t *testing.T) {
 
 // If a Java node is late to push a list, its status checksums reveal the change.
 func TestLateList(t *testing.T) {
-	late := distrotest.Patient
+	late := distrotest.NoExpiry
 	late.Push, late.Verify = time.Hour, time.Hour
 	java := distrotest.Cluster(t, 2, distrotest.Options{Timing: late})
 	a, b := java[0].Address, java[1].Address
 	java[1].Stop()
 	f := startSyncer(t, b, a)
-	eventually(t, "the mirror is complete", func() bool { return f.Mirror.Incomplete() == nil })
+	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
 	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
-	if err := f.TakeStatus(fmt.Appendf(nil, `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@eph\":\"1\"}}"}`, a)); err != nil {
+	if err := f.HandleStatus(fmt.Appendf(nil, `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@eph\":\"1\"}}"}`, a)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") })

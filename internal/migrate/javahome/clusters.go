@@ -70,11 +70,11 @@ func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, er
 }
 
 // MetadataImported reports whether [MarkMetadataImported] was called since the Java node last ran.
-func MetadataTaken(home string) bool { return exists(filepath.Join(home, importedMarker)) }
+func MetadataImported(home string) bool { return exists(filepath.Join(home, importedMarker)) }
 
 // MarkMetadataImported records that the cluster metadata was imported, so that a second import does
 // not overwrite later changes by operators.
-func TakeMetadata(home string) error {
+func MarkMetadataImported(home string) error {
 	err := os.WriteFile(filepath.Join(home, importedMarker), nil, 0o644)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // Java left no data
@@ -84,4 +84,4 @@ func TakeMetadata(home string) error {
 
 // ResetMetadataImported clears the mark, so that metadata that the Java node writes from now on is
 // imported.
-func KeepMetadata(home string) error { return remove(home, importedMarker) }
+func ResetMetadataImported(home string) error { return remove(home, importedMarker) }

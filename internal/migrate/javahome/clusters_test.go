@@ -36,9 +36,9 @@ func TestClusterMetadata(t *testing.T) {
 	for _, step := range []struct {
 		do       func(string) error
 		imported bool
-	}{{TakeMetadata, true}, {KeepMetadata, false}, {KeepMetadata, false}} {
-		if err := step.do(home); err != nil || MetadataTaken(home) != step.imported {
-			t.Errorf("imported: %t, want %t, %v", MetadataTaken(home), step.imported, err)
+	}{{MarkMetadataImported, true}, {ResetMetadataImported, false}, {ResetMetadataImported, false}} {
+		if err := step.do(home); err != nil || MetadataImported(home) != step.imported {
+			t.Errorf("imported: %t, want %t, %v", MetadataImported(home), step.imported, err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // A node with embedded storage that joins a cluster receives the configs and writes these files. It
 // then deletes all of them, and before Nacos 1.4.8 does not rewrite those whose content it already
 // knows. Clients would get "not found" for these configs.
-func KeepConfig(home string, c *backup.Config) error {
+func EnsureConfigFile(home string, c *backup.Config) error {
 	root, err := os.OpenRoot(filepath.Join(home, "data"))
 	if err != nil {
 		return err
@@ -41,11 +41,11 @@ func KeepConfig(home string, c *backup.Config) error {
 // configFile returns the path of a config's file, relative to the data directory.
 func configFile(c *backup.Config) string {
 	public, others := "config-data", "tenant-config-data"
-	tag, tagged := strings.CutPrefix(c.Release, "tag/")
+	tag, tagged := strings.CutPrefix(c.GrayRelease, "tag/")
 	switch {
 	case tagged:
 		public, others = "tag-data", "tag-beta-data" // sic: Nacos's name
-	case c.Release == string(configs.Beta):
+	case c.GrayRelease == string(configs.Beta):
 		public, others = "beta-data", "tenant-beta-data"
 	}
 	name := filepath.Join(others, c.Namespace, c.Group, c.DataID)

@@ -13,15 +13,15 @@ func TestEnsureConfigFile(t *testing.T) {
 	for name, c := range map[string]backup.Config{
 		"config-data/g/d":          {Group: "g", DataID: "d"},
 		"tenant-config-data/n/g/d": {Namespace: "n", Group: "g", DataID: "d"},
-		"beta-data/g/d":            {Group: "g", DataID: "d", Release: "beta"},
-		"tag-beta-data/n/g/d/x":    {Namespace: "n", Group: "g", DataID: "d", Release: "tag/x"},
+		"beta-data/g/d":            {Group: "g", DataID: "d", GrayRelease: "beta"},
+		"tag-beta-data/n/g/d/x":    {Namespace: "n", Group: "g", DataID: "d", GrayRelease: "tag/x"},
 	} {
 		if err := os.MkdirAll(filepath.Join(home, "data"), 0o755); err != nil {
 			t.Fatal(err)
 		}
 		for _, content := range []string{name, "another text"} { // the first write wins
 			c.Content = content
-			if err := KeepConfig(home, &c); err != nil {
+			if err := EnsureConfigFile(home, &c); err != nil {
 				t.Error(err)
 			}
 		}
@@ -29,7 +29,7 @@ func TestEnsureConfigFile(t *testing.T) {
 			t.Errorf("%s has %q, %v", name, content, err)
 		}
 	}
-	if KeepConfig(home, &backup.Config{Group: "../..", DataID: "d"}) == nil {
+	if EnsureConfigFile(home, &backup.Config{Group: "../..", DataID: "d"}) == nil {
 		t.Error("a file is written outside the home")
 	}
 }

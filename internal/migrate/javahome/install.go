@@ -48,18 +48,18 @@ func install(binary, home string) (string, error) {
 		}
 		summary += " and bin; Java's scripts are in " + javaScripts
 	}
-	if !Starts(home) {
+	if !StartsNactor(home) {
 		summary += "; bin/startup.sh still starts Java, because Nactor's scripts were not found next to this binary"
 	}
 	return summary, nil
 }
 
 // StartsNactor reports whether the home's bin/startup.sh starts Nactor.
-func Starts(home string) bool { return exists(filepath.Join(home, javaScripts)) }
+func StartsNactor(home string) bool { return exists(filepath.Join(home, javaScripts)) }
 
 // Uninstall restores Java's scripts.
 func Uninstall(home string) error {
-	if !Starts(home) {
+	if !StartsNactor(home) {
 		return nil
 	}
 	return swap(home, javaScripts, nactorScripts)
@@ -115,11 +115,11 @@ func copyFile(from, to string) error {
 		return err
 	}
 	defer in.Close()
-	out, err := files.Begin(to, 0o755)
+	out, err := files.CreatePending(to, 0o755)
 	if err != nil {
 		return err
 	}
-	defer out.Drop()
+	defer out.Discard()
 	if _, err := io.Copy(out, in); err != nil {
 		return fmt.Errorf("copy %s: %w", from, err)
 	}

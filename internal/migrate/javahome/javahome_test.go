@@ -47,17 +47,17 @@ func TestFind(t *testing.T) {
 	if err != nil || p == nil {
 		t.Fatalf("the node was not found: %v", err)
 	}
-	if c := p.Command; !c.Embedded() || c.Standalone() || c.Functions() != "naming" || len(c.Env) == 0 || c.Dir == "" {
+	if c := p.Command; !c.Embedded() || c.Standalone() || c.FunctionMode() != "naming" || len(c.Env) == 0 || c.Dir == "" {
 		t.Errorf("it was started as %+v", c)
 	}
 	if p, err := Find(other); p != nil || err != nil {
 		t.Errorf("in a home where nothing runs there is %+v, %v", p, err)
 	}
 
-	if err := p.Command.Remember(other); err != nil {
+	if err := p.Command.Save(other); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := Recall(other); err != nil || !slices.Equal(c.Args, p.Command.Args) {
+	if c, err := LoadCommand(other); err != nil || !slices.Equal(c.Args, p.Command.Args) {
 		t.Errorf("loaded %+v, %v", c, err)
 	}
 }
@@ -95,20 +95,20 @@ func TestMembers(t *testing.T) {
 			list      string
 			returning bool
 		}{
-			{func() error { return Returning(home, strings.Fields(self), strings.Fields(all)) }, self, true},
-			{func() error { return Together(home) }, all, true},
-			{func() error { return Returned(home) }, all, false},
+			{func() error { return BeginRollback(home, strings.Fields(self), strings.Fields(all)) }, self, true},
+			{func() error { return RestoreMembers(home) }, all, true},
+			{func() error { return EndRollback(home) }, all, false},
 		} {
 			for range 2 {
 				if err := step.do(); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if content, _ := os.ReadFile(name); string(content) != step.list || IsReturning(home) != step.returning {
-				t.Errorf("the list is %q, returning %v; want %q, %v", content, IsReturning(home), step.list, step.returning)
+			if content, _ := os.ReadFile(name); string(content) != step.list || InRollback(home) != step.returning {
+				t.Errorf("the list is %q, returning %v; want %q, %v", content, InRollback(home), step.list, step.returning)
 			}
-			if step.returning && Members(home) != all {
-				t.Errorf("the full list is %q", Members(home))
+			if step.returning && SavedMembers(home) != all {
+				t.Errorf("the full list is %q", SavedMembers(home))
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func TestInstall(t *testing.T) {
 		if _, err := install(binary, home); err != nil {
 			t.Fatal(err)
 		}
-		if content, _ := os.ReadFile(script); string(content) != "nactor" || !Starts(home) {
+		if content, _ := os.ReadFile(script); string(content) != "nactor" || !StartsNactor(home) {
 			t.Errorf("%s: bin/startup.sh is that of %q", binary, content)
 		}
 		if binary == inside {
@@ -148,7 +148,7 @@ func TestInstall(t *testing.T) {
 			if err := Uninstall(home); err != nil {
 				t.Fatal(err)
 			}
-			if content, _ := os.ReadFile(script); string(content) != "java" || Starts(home) {
+			if content, _ := os.ReadFile(script); string(content) != "java" || StartsNactor(home) {
 				t.Errorf("%s: back: bin/startup.sh is that of %q", binary, content)
 			}
 		}
@@ -158,16 +158,16 @@ func TestInstall(t *testing.T) {
 // A Java node that fails to start logs that, but may keep running.
 func TestStartFailed(t *testing.T) {
 	home := t.TempDir()
-	before := Printed(home)
+	before := OutputSize(home)
 	_, ended, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-ended
-	if !GaveUp(home, before) {
+	if !StartFailed(home, before) {
 		t.Error("it is not noticed")
 	}
-	if GaveUp(home, Printed(home)) {
+	if StartFailed(home, OutputSize(home)) {
 		t.Error("an earlier failure counts")
 	}
 }
@@ -175,7 +175,7 @@ func TestStartFailed(t *testing.T) {
 // Java reads its cluster's switches from a file with this name and format.
 func TestWriteSwitches(t *testing.T) {
 	home, paused := t.TempDir(), []byte(`{"healthCheckEnabled":false}`)
-	if err := KeepSwitches(home, paused); err != nil {
+	if err := WriteSwitches(home, paused); err != nil {
 		t.Fatal(err)
 	}
 	const key = "com.alibaba.nacos.naming.domains.meta.00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
@@ -190,7 +190,7 @@ func TestWriteSwitches(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := ForgetSwitches(home, paused)
+		err := RemoveSwitches(home, paused)
 		if _, e := os.Stat(name); err != nil || (e == nil) != (written == "by Java") {
 			t.Errorf("after %q was written, the file is there: %t, %v", written, e == nil, err)
 		}
@@ -204,7 +204,7 @@ func TestArchiveData(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(home, "data/naming/data"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := PutAside(home, now); err != nil {
+		if err := ArchiveData(home, now); err != nil {
 			t.Error(err)
 		}
 	}

@@ -35,7 +35,7 @@ func writeMembers(home string, content []byte) error {
 // node would treat Nactor nodes as owners and, if it is the first Java node, could not become the
 // leader of its raft groups. If the home has no cluster.conf, because the list is in a setting,
 // members is used as the backup.
-func Returning(home string, java, members []string) error {
+func BeginRollback(home string, java, members []string) error {
 	backup := filepath.Join(home, membersBackup)
 	if _, err := os.Stat(backup); errors.Is(err, fs.ErrNotExist) {
 		content, err := os.ReadFile(filepath.Join(home, membersFile))
@@ -65,7 +65,7 @@ func Returning(home string, java, members []string) error {
 
 // StartedFirst reports whether the Java node that is being rolled back started as the only Java
 // node, with raft groups of its own.
-func Alone(home string) bool { return exists(filepath.Join(home, firstNodeMarker)) }
+func StartedFirst(home string) bool { return exists(filepath.Join(home, firstNodeMarker)) }
 
 func remove(home, name string) error {
 	if err := os.Remove(filepath.Join(home, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -75,10 +75,10 @@ func remove(home, name string) error {
 }
 
 // InRollback reports whether a rollback of the home has begun and not ended.
-func IsReturning(home string) bool { return exists(filepath.Join(home, membersBackup)) }
+func InRollback(home string) bool { return exists(filepath.Join(home, membersBackup)) }
 
 // SavedMembers returns the full member list during a rollback, and "" otherwise.
-func Members(home string) string {
+func SavedMembers(home string) string {
 	content, _ := os.ReadFile(filepath.Join(home, membersBackup))
 	return string(content)
 }
@@ -86,7 +86,7 @@ func Members(home string) string {
 // RestoreMembers restores the full member list during a rollback. Java reloads it while running.
 // Every reload discards what the members have reported about themselves, so a list that already has
 // all members is left as Java wrote it.
-func Together(home string) error {
+func RestoreMembers(home string) error {
 	content, err := os.ReadFile(filepath.Join(home, membersBackup))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -116,8 +116,8 @@ func parseMembers(content []byte) []string {
 
 // EndRollback restores the member list and clears the rollback state, after a completed or
 // abandoned rollback.
-func Returned(home string) error {
-	if err := Together(home); err != nil {
+func EndRollback(home string) error {
+	if err := RestoreMembers(home); err != nil {
 		return err
 	}
 	return errors.Join(remove(home, firstNodeMarker), remove(home, membersBackup))
@@ -125,7 +125,7 @@ func Returned(home string) error {
 
 // ArchiveData moves a Java node's cluster data to a new directory. Otherwise the node would resume
 // from the stale state that it had when it was replaced.
-func PutAside(home string, now time.Time) error {
+func ArchiveData(home string, now time.Time) error {
 	data, archive := filepath.Join(home, "data"), ""
 	for _, name := range []string{"naming", "protocol", "derby-data"} {
 		from := filepath.Join(data, name)

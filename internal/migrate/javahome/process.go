@@ -129,7 +129,7 @@ func (c Command) Embedded() bool { return slices.Contains(c.Args, "-DembeddedSto
 func (c Command) Standalone() bool { return slices.Contains(c.Args, "-Dnacos.standalone=true") }
 
 // FunctionMode returns nacos.functionMode: "naming", "config", or "" for both.
-func (c Command) Functions() string {
+func (c Command) FunctionMode() string {
 	for _, arg := range c.Args {
 		if f, ok := strings.CutPrefix(arg, "-Dnacos.functionMode="); ok {
 			return f
@@ -148,7 +148,7 @@ func (c Command) With(properties ...string) Command {
 const commandFile = "data/java-node.json"
 
 // Save stores the command in home, for a rollback.
-func (c Command) Remember(home string) error {
+func (c Command) Save(home string) error {
 	data, err := json.MarshalIndent(c, "", "  ")
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (c Command) Remember(home string) error {
 
 // LoadCommand returns the command stored by [Command.Save]. The error matches [fs.ErrNotExist] if
 // none was stored.
-func Recall(home string) (c Command, err error) {
+func LoadCommand(home string) (c Command, err error) {
 	name := filepath.Join(home, commandFile)
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -179,7 +179,7 @@ func Recall(home string) (c Command, err error) {
 
 // DefaultCommand returns the command that Nacos's startup.sh would run, for a home without a stored
 // command.
-func Usual(home string, embedded bool) Command {
+func DefaultCommand(home string, embedded bool) Command {
 	java := "java"
 	if dir := os.Getenv("JAVA_HOME"); dir != "" {
 		java = filepath.Join(dir, "bin", "java")

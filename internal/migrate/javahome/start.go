@@ -46,7 +46,7 @@ func StartedBy(home string) (uid int, known bool) {
 }
 
 // OutputSize returns the size of the home's logs/start.out.
-func Printed(home string) int64 {
+func OutputSize(home string) int64 {
 	info, err := os.Stat(outputFile(home))
 	if err != nil {
 		return 0
@@ -56,7 +56,7 @@ func Printed(home string) int64 {
 
 // StartFailed reports whether a Java node has logged a startup failure in logs/start.out after
 // offset. Its process may keep running and fill the disk with logs.
-func GaveUp(home string, offset int64) bool {
+func StartFailed(home string, offset int64) bool {
 	f, err := os.Open(outputFile(home))
 	if err != nil {
 		return false

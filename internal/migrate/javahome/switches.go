@@ -17,7 +17,7 @@ const (
 // WriteSwitches makes the home's Java node start with the given switches. Call [RemoveSwitches] as
 // soon as the node listens, or it would merge the next switch update into them and replicate them
 // to the whole cluster.
-func KeepSwitches(home string, switches json.RawMessage) error {
+func WriteSwitches(home string, switches json.RawMessage) error {
 	datum, err := switchesDatum(switches)
 	if err != nil {
 		return err
@@ -35,7 +35,7 @@ func switchesDatum(switches json.RawMessage) ([]byte, error) {
 
 // RemoveSwitches removes the file written by [WriteSwitches], unless Java has overwritten it with
 // its cluster's switches.
-func ForgetSwitches(home string, switches json.RawMessage) error {
+func RemoveSwitches(home string, switches json.RawMessage) error {
 	datum, err := switchesDatum(switches)
 	if err != nil {
 		return err

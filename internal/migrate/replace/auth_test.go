@@ -24,7 +24,7 @@ func TestForeignKey(t *testing.T) {
 	}{
 		{own, ""},
 		{other, "different token secret key"},
-		{auth.DecodeSecret(auth.ShippedSecret), "built-in"},
+		{auth.DecodeSecret(auth.DefaultNacosSecret), "built-in"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := tt.java.Verify(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "), time.Now()); err != nil {

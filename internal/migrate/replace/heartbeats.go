@@ -47,7 +47,7 @@ func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string
 		if first == nil {
 			first = now
 		}
-		if n := handover.Silent(first, now); since.IsZero() || n < missing {
+		if n := handover.CountMissedHeartbeats(first, now); since.IsZero() || n < missing {
 			missing, since = n, time.Now()
 		}
 		if missing > 0 && time.Since(since) < heartbeatGrace {

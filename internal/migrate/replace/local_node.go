@@ -81,18 +81,18 @@ func (n *localNode) command() javahome.Command {
 	if n.javaProc != nil {
 		return n.javaProc.Command
 	}
-	c, _ := javahome.Recall(n.home) // without a saved command, the home's settings apply
+	c, _ := javahome.LoadCommand(n.home) // without a saved command, the home's settings apply
 	return c
 }
 
 // options returns the new server's options, derived from Java's command line.
 func (n *localNode) options() settings.Options {
-	o := settings.Options{Home: n.home, Mode: string(settings.Cluster), Storage: n.storage, Members: javahome.Members(n.home), Environ: n.environ()}
+	o := settings.Options{Home: n.home, Mode: string(settings.Cluster), Storage: n.storage, Members: javahome.SavedMembers(n.home), Environ: n.environ()}
 	c := n.command()
 	if c.Embedded() {
 		o.Storage = string(settings.Embedded)
 	}
-	if f := c.Functions(); f != "" {
+	if f := c.FunctionMode(); f != "" {
 		o.Set = append(o.Set, "nacos.functionMode="+f)
 	}
 	return o
@@ -130,7 +130,7 @@ func (n *localNode) stopServer(ctx context.Context, pid int) error {
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
 	return poll(wait, 20*time.Millisecond, func() error {
-		if now, _, err := n.env.ServedBy(n.cfg.DataDir()); err != nil || now == pid {
+		if now, _, err := n.env.RunningServer(n.cfg.DataDir()); err != nil || now == pid {
 			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
 		}
 		return nil
@@ -154,7 +154,7 @@ func (n *localNode) survey(ctx context.Context) error {
 			candidates = append(candidates, peer.String())
 		}
 	}
-	if javahome.IsReturning(n.home) {
+	if javahome.InRollback(n.home) {
 		candidates = candidates[1:] // during a rollback the Java node may list only itself
 	}
 	for _, address := range candidates {
@@ -175,5 +175,5 @@ func (n *localNode) address() string { return net.JoinHostPort(n.cfg.IP, strconv
 func (n *localNode) java() *distro.Node { return n.client.Node(n.self) }
 
 func (n *localNode) javaCluster() *handover.Cluster {
-	return &handover.Cluster{Client: n.client, Nodes: handover.Java(n.members)}
+	return &handover.Cluster{Client: n.client, Nodes: handover.JavaNodes(n.members)}
 }

@@ -33,9 +33,9 @@ type Env struct {
 	OperatorKey func(*settings.Config) (auth.Secret, error)
 
 	// RunningServer returns the PID and address of the Nactor server. pid is 0 if none is running.
-	ServedBy func(dir string) (pid int, address string, err error)
+	RunningServer func(dir string) (pid int, address string, err error)
 	// ServerAddress returns the server's address, or an error if it is not listening.
-	AddressOf func(dir string) (string, error)
+	ServerAddress func(dir string) (string, error)
 	// Ready returns an error while the server is not ready.
 	Ready func(ctx context.Context, dir string) error
 	// SettingsChanged reports whether the settings are newer than the running server.

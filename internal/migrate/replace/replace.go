@@ -40,7 +40,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	if err := r.prepare(); err != nil {
 		return err
 	}
-	if r.javaProc != nil && javahome.IsReturning(r.home) {
+	if r.javaProc != nil && javahome.InRollback(r.home) {
 		if err := r.abortRollback(ctx); err != nil {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
 		}
@@ -52,7 +52,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		return &UsageError{fmt.Errorf("systemd manages the Java node and would restart it: add --restart 'systemctl restart %s'", r.javaProc.Unit)}
 	}
 	if r.javaProc.Command.Standalone() {
-		return &UsageError{errors.New("the Java node runs standalone, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")}
+		return &UsageError{errors.New("the Java node runs standalone, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")}
 	}
 	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.javaProc.PID, r.home)
 	err = runSteps(ctx, r.out, []step{
@@ -80,7 +80,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 func (r *replacement) cleanUp(ctx context.Context) {
 	java, err := javahome.Find(r.home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
-	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
+	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
 		if err := r.stopServer(ctx, pid); err != nil {
 			fmt.Fprintln(r.out, err)
 		}
@@ -121,7 +121,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	findings := handover.Preflight(ctx, r.client, members)
-	if slices.ContainsFunc(findings, func(f handover.Finding) bool { return f.Level == handover.Stop }) {
+	if slices.ContainsFunc(findings, func(f handover.Finding) bool { return f.Level == handover.Blocker }) {
 		fmt.Fprintln(r.out)
 		if err := r.env.PrintFindings(r.out, findings); err != nil {
 			return "", err
@@ -130,14 +130,14 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	}
 	var nactor []string
 	for _, m := range members {
-		if m.Ours && m.Address != r.self {
+		if m.Nactor && m.Address != r.self {
 			nactor = append(nactor, m.Address)
 		}
 	}
 	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
 		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
-	java := len(handover.Java(members))
+	java := len(handover.JavaNodes(members))
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", java, len(members)-java), nil
 }
 
@@ -165,13 +165,13 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 	}
 	nactor := ""
 	for _, m := range r.members {
-		if m.Address != r.self && m.Problem == "" && m.Ours {
+		if m.Address != r.self && m.Problem == "" && m.Nactor {
 			nactor = m.Address
 		}
 	}
 	java := &handover.Cluster{Client: r.client, Nodes: append(r.others().Nodes, r.self)}
 	if len(java.Nodes) > 1 {
-		if java.Complete(ctx, r.self) == nil {
+		if java.CheckJoined(ctx, r.self) == nil {
 			return nil
 		}
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
@@ -187,7 +187,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if e.Lead != nil && e.Lead.By == "java" && javahome.Alone(r.home) {
+		if e.Lead != nil && e.Lead.By == "java" && javahome.StartedFirst(r.home) {
 			return nil
 		}
 	}
@@ -197,15 +197,15 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 // install installs this binary in the home. Java's files are kept.
 func (r *replacement) install(context.Context) (string, error) {
 	if r.javaProc != nil {
-		if err := errors.Join(r.javaProc.Command.Remember(r.home), javahome.KeepMetadata(r.home)); err != nil {
+		if err := errors.Join(r.javaProc.Command.Save(r.home), javahome.ResetMetadataImported(r.home)); err != nil {
 			return "", err
 		}
 	}
-	if err := javahome.Returned(r.home); err != nil { // after an interrupted nactor upgrade return
+	if err := javahome.EndRollback(r.home); err != nil { // after an interrupted nactor upgrade return
 		return "", err
 	}
 	result, err := javahome.Install(r.home)
-	if err == nil && r.restart != "" && !javahome.Starts(r.home) {
+	if err == nil && r.restart != "" && !javahome.StartsNactor(r.home) {
 		err = errors.New("bin/startup.sh of the home would start Java again: run the nactor binary from an unpacked release archive, which includes its own scripts")
 	}
 	return result, err
@@ -258,7 +258,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	if r.restart != "" && r.javaProc != nil {
 		return "left to " + r.restart, nil
 	}
-	old, _, err := r.env.ServedBy(r.cfg.DataDir())
+	old, _, err := r.env.RunningServer(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
@@ -290,7 +290,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	}
 	r.exited, r.exitErr = ended, nil
 	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
-		if now, _, err := r.env.ServedBy(r.cfg.DataDir()); err != nil || now != pid {
+		if now, _, err := r.env.RunningServer(r.cfg.DataDir()); err != nil || now != pid {
 			return errors.Join(err, errors.New("the new server has not started"))
 		}
 		return nil
@@ -338,11 +338,11 @@ func (r *replacement) leaveRaft(ctx context.Context) (string, error) {
 		return "other Java nodes lead them", r.javaCluster().LeaveRaft(ctx, r.self)
 	}
 	for _, m := range r.members {
-		if m.Ours {
+		if m.Nactor {
 			return "this is the last Java node", nil
 		}
 	}
-	return "", errors.New("this is the only node, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")
+	return "", errors.New("this is the only node, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
 }
 
 const (
@@ -373,7 +373,7 @@ func (r *replacement) replaceStopped(ctx context.Context) error {
 				return "", err
 			}
 			r.resumeOthers(ctx)
-			return fmt.Sprintf("%d Java nodes respond", len(handover.Java(r.members))), nil
+			return fmt.Sprintf("%d Java nodes respond", len(handover.JavaNodes(r.members))), nil
 		}},
 		{"install the binary", r.install},
 		{"start the new server", r.start},
@@ -402,7 +402,7 @@ func (r *replacement) printNextSteps(ctx context.Context) {
 		fmt.Fprintf(r.out, "\nDone. nactor upgrade status --server %s shows what is next.\n", r.self)
 		return
 	}
-	if left := handover.Java(r.members); len(left) > 0 {
+	if left := handover.JavaNodes(r.members); len(left) > 0 {
 		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(left, ", "))
 		return
 	}

@@ -24,8 +24,8 @@ func (r *replacement) copyEmbedded(ctx context.Context) (string, error) {
 	if len(r.javaCluster().Nodes) > 1 {
 		return "the other Java nodes serve them", nil
 	}
-	i := slices.IndexFunc(r.members, func(m handover.Member) bool { return m.Ours })
-	java := r.newClient(r.self, api.Options{Patience: retryTimeout, Token: r.token}).Client
+	i := slices.IndexFunc(r.members, func(m handover.Member) bool { return m.Nactor })
+	java := r.newClient(r.self, api.Options{RetryTimeout: retryTimeout, Token: r.token}).Client
 	defer java.Close()
 	err := r.awaitConfigs(ctx, java, r.adminClient(r.members[i].Address).Client)
 	if err != nil {
@@ -62,7 +62,7 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 	err := poll(ctx, 500*time.Millisecond, func() error {
 		var stale string
 		if r.copiedRevision, failed = java.Revision(ctx); failed == nil {
-			stale, failed = backup.Difference(nactor.Contents(ctx, backup.Configurations), java.Contents(ctx, backup.Configurations))
+			stale, failed = backup.FindDifference(nactor.Contents(ctx, backup.Configs), java.Contents(ctx, backup.Configs))
 		}
 		if stale == "" {
 			return nil

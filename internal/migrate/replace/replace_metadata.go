@@ -19,7 +19,7 @@ import (
 // importMetadata imports the metadata of service clusters, which is only available from the last
 // Java node's disk, and returns how many clusters it updated. Existing metadata is kept.
 func (r *replacement) importMetadata(ctx context.Context) (int, error) {
-	if javahome.MetadataTaken(r.home) || slices.ContainsFunc(r.members, func(m handover.Member) bool { return m.Address != r.self && !m.Ours && m.Problem == "" }) {
+	if javahome.MetadataImported(r.home) || slices.ContainsFunc(r.members, func(m handover.Member) bool { return m.Address != r.self && !m.Nactor && m.Problem == "" }) {
 		return 0, nil // already imported, or the remaining Java nodes have it too
 	}
 	all, err := javahome.ClusterMetadata(r.home)
@@ -60,7 +60,7 @@ func (r *replacement) importMetadata(ctx context.Context) (int, error) {
 	if err := group.Wait(); err != nil {
 		return int(imported.Load()), err
 	}
-	return int(imported.Load()), javahome.TakeMetadata(r.home)
+	return int(imported.Load()), javahome.MarkMetadataImported(r.home)
 }
 
 const metadataConcurrency = 16

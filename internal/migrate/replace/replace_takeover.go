@@ -30,7 +30,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	ring := distro.NewRing(cluster.Nodes...)
-	moved, err := cluster.Shield(ctx, ring, ring.Without(r.self))
+	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
 	if err != nil {
 		return "", err
 	}
@@ -39,7 +39,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 		if m.Address == r.self || m.Problem != "" {
 			continue
 		}
-		if others = append(others, m.Address); m.Ours {
+		if others = append(others, m.Address); m.Nactor {
 			nactor = append(nactor, m.Address)
 		}
 	}
@@ -59,7 +59,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
-	if err := cluster.Tell(ctx, owned, known); err != nil {
+	if err := cluster.SendChanged(ctx, owned, known); err != nil {
 		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
 	}
 	if err := r.announceDowngrade(ctx); err != nil {
@@ -71,7 +71,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 		}
 	}
 	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
-		address, err := r.env.AddressOf(r.cfg.DataDir())
+		address, err := r.env.ServerAddress(r.cfg.DataDir())
 		if err == nil {
 			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
@@ -87,7 +87,7 @@ func (r *replacement) announceDowngrade(ctx context.Context) error {
 	defer cancel()
 	var errs []error
 	for _, m := range r.members {
-		if m.Address != r.self && !m.Ours && strings.HasPrefix(m.Version, "2.") {
+		if m.Address != r.self && !m.Nactor && strings.HasPrefix(m.Version, "2.") {
 			_, err := r.client.Node(m.Address).Report(ctx, r.self)
 			errs = append(errs, err)
 		}
@@ -105,7 +105,7 @@ var errConfigsChanged = errors.New("clients keep publishing configs: pause them 
 // first.
 func (r *replacement) stopAndList(ctx context.Context, cluster *handover.Cluster, others []string) (owned distro.Datums, known map[string]distro.Datums, err error) {
 	for start := time.Now(); ; {
-		known = cluster.Known(ctx, others)
+		known = cluster.Snapshots(ctx, others)
 		owned, err = r.tryStop(ctx, cluster)
 		if !errors.Is(err, errConfigsChanged) || time.Since(start) > copyTimeout {
 			return owned, known, err
@@ -128,7 +128,7 @@ func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (o
 				err = errors.Join(err, resume(context.WithoutCancel(ctx), cluster))
 			}
 		}()
-		if err := r.java().Pause(ctx, distro.RefuseInstances); err != nil { // may fail if it has lost its quorum
+		if err := r.java().Pause(ctx, distro.RejectInstances); err != nil { // may fail if it has lost its quorum
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
@@ -151,7 +151,7 @@ func (r *replacement) awaitPersistent(ctx context.Context, cluster *handover.Clu
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // three sync intervals
 	defer cancel()
 	return poll(ctx, 100*time.Millisecond, func() error {
-		service, err := cluster.Behind(ctx, r.self, nactor)
+		service, err := cluster.FindStale(ctx, r.self, nactor)
 		if err == nil && service != "" {
 			err = fmt.Errorf("%s has not copied the service %s yet", nactor, service)
 		}

@@ -40,10 +40,10 @@ func (r *rollback) run(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
 	}
-	if r.javaProc != nil && !javahome.IsReturning(r.home) {
+	if r.javaProc != nil && !javahome.InRollback(r.home) {
 		return r.undoReplace(ctx)
 	}
-	if pid, _, err := r.env.ServedBy(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
+	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
 		if unit := javahome.Unit(pid); unit != "" {
 			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
 		}
@@ -59,7 +59,7 @@ func (r *rollback) run(ctx context.Context) error {
 		{"wait for heartbeats", r.monitored(r.awaitHeartbeats)},
 	})
 	if err == nil {
-		err = javahome.Returned(r.home)
+		err = javahome.EndRollback(r.home)
 	}
 	if err != nil {
 		r.cleanUp(ctx)
@@ -137,7 +137,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 		// In a cluster of two, the remaining Nactor node would lose its quorum, and no node could
 		// join it again. So this node is removed while it is still running. It exits either on
 		// learning of its removal or when it is stopped below.
-		pid, _, err := r.env.ServedBy(r.cfg.DataDir())
+		pid, _, err := r.env.RunningServer(r.cfg.DataDir())
 		if err != nil {
 			return "", err
 		}
@@ -146,7 +146,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 			at = r.nactor[0]
 		}
 		err = r.removeMember(ctx, at)
-		if _, noResponse := errors.AsType[*api.NoAnswer](err); err != nil && (pid == 0 || !noResponse) {
+		if _, noResponse := errors.AsType[*api.TransportError](err); err != nil && (pid == 0 || !noResponse) {
 			return "", fmt.Errorf("this node cannot be removed from the cluster; if it is not running, start Nactor here again and repeat the command: %w", err)
 		}
 	}
@@ -194,7 +194,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	pid, _, err := r.env.ServedBy(r.cfg.DataDir())
+	pid, _, err := r.env.RunningServer(r.cfg.DataDir())
 	if err != nil || pid == 0 {
 		return "not running", err
 	}

@@ -23,11 +23,11 @@ const settleTimeout = 5 * time.Second
 
 // check identifies the other members and verifies that a rollback is possible.
 func (r *rollback) check(ctx context.Context) (string, error) {
-	pid, _, err := r.env.ServedBy(r.cfg.DataDir())
+	pid, _, err := r.env.RunningServer(r.cfg.DataDir())
 	if err != nil {
 		return "", err
 	}
-	r.started = javahome.IsReturning(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
+	r.started = javahome.InRollback(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
@@ -50,17 +50,17 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	}
 	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.self })
 	r.others, r.nactor, r.unreachable = nil, nil, nil
-	java := &handover.Cluster{Client: r.client, Nodes: append(handover.Java(r.members), r.self)}
+	java := &handover.Cluster{Client: r.client, Nodes: append(handover.JavaNodes(r.members), r.self)}
 	incomplete, busy, hasLeader := "", error(nil), true
 	for _, m := range r.members {
 		switch {
 		case m.Problem != "":
 			r.unreachable = append(r.unreachable, m.Address)
-		case m.Ours:
+		case m.Nactor:
 			r.nactor = append(r.nactor, m.Address)
 		default:
 			busy = cmp.Or(busy, r.checkNotPaused(ctx, m.Address))
-			err := java.Complete(ctx, m.Address)
+			err := java.CheckJoined(ctx, m.Address)
 			if errors.Is(err, handover.ErrNoLeader) {
 				hasLeader = false
 			}
@@ -97,8 +97,8 @@ func (r *rollback) checkNotPaused(ctx context.Context, address string) error {
 // prepareJoin prepares the local node to join other Java nodes.
 func (r *rollback) prepareJoin(ctx context.Context) error {
 	if r.javaProc != nil {
-		r.javaServes = r.allNodes().Complete(ctx, r.self) == nil // true after an earlier run
-		if !r.javaServes && javahome.Alone(r.home) {
+		r.javaServes = r.allNodes().CheckJoined(ctx, r.self) == nil // true after an earlier run
+		if !r.javaServes && javahome.StartedFirst(r.home) {
 			if err := r.discardJava(ctx); err != nil { // it has raft groups of its own
 				return err
 			}
@@ -122,7 +122,7 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 	if e.Phase == switchover.Closed {
 		return errors.New("double write is closed: services are no longer stored in the 1.x data model, so a rollback is not possible")
 	}
-	if r.javaProc != nil && !javahome.Alone(r.home) {
+	if r.javaProc != nil && !javahome.StartedFirst(r.home) {
 		if err := r.discardJava(ctx); err != nil { // it is waiting for Java nodes that are gone
 			return err
 		}

@@ -26,13 +26,13 @@ const javaStartTimeout = 10 * time.Minute
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	pid, logOffset := 0, javahome.Printed(r.home)
+	pid, logOffset := 0, javahome.OutputSize(r.home)
 	if r.javaProc != nil {
 		pid = r.javaProc.PID
 	} else {
-		c, err := javahome.Recall(r.home)
+		c, err := javahome.LoadCommand(r.home)
 		if errors.Is(err, fs.ErrNotExist) {
-			c, err = javahome.Usual(r.home, r.cfg.Storage == settings.Embedded), nil
+			c, err = javahome.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
 		}
 		if err != nil {
 			return "", err
@@ -40,28 +40,28 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.Uninstall(r.home); err != nil {
 			return "", err
 		}
-		if err := javahome.PutAside(r.home, time.Now()); err != nil {
+		if err := javahome.ArchiveData(r.home, time.Now()); err != nil {
 			return "", err
 		}
 		var members []string
 		for _, peer := range r.cfg.Peers {
 			members = append(members, peer.String())
 		}
-		if err := javahome.Returning(r.home, r.allNodes().Nodes, members); err != nil {
+		if err := javahome.BeginRollback(r.home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
 		r.defaultAdmin = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
 		if len(r.others) > 0 {
 			// Start it paused. Otherwise it would serve clients before it has all data, and delete
 			// instances whose heartbeats it missed during startup.
-			if err := javahome.KeepSwitches(r.home, r.client.PausedSwitches()); err != nil {
+			if err := javahome.WriteSwitches(r.home, r.client.PausedSwitches()); err != nil {
 				return "", err
 			}
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
 		if pid, _, err = javahome.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8")); err != nil {
-			return "", errors.Join(err, javahome.ForgetSwitches(r.home, r.client.PausedSwitches()))
+			return "", errors.Join(err, javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
 		}
 	}
 	r.pid = pid
@@ -86,7 +86,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	err := poll(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
-			lastCheck, failed = time.Now(), javahome.GaveUp(r.home, logOffset)
+			lastCheck, failed = time.Now(), javahome.StartFailed(r.home, logOffset)
 			select {
 			case <-joinedAll:
 			default:
@@ -105,7 +105,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	cancelJoin()
 	joined.Wait()
 	if err == nil {
-		err = javahome.ForgetSwitches(r.home, r.client.PausedSwitches())
+		err = javahome.RemoveSwitches(r.home, r.client.PausedSwitches())
 	}
 	if failed || err != nil && ctx.Err() == nil {
 		err = cmp.Or(err, fmt.Errorf("the Java node has failed to start: see %s/logs/start.out", r.home))
@@ -130,7 +130,7 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 		}
 	}
 	_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited already
-	if err := javahome.ForgetSwitches(r.home, r.client.PausedSwitches()); err != nil {
+	if err := javahome.RemoveSwitches(r.home, r.client.PausedSwitches()); err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	return nil

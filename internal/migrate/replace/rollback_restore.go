@@ -55,7 +55,7 @@ func (r *rollback) restoreConfigs(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil
 	}
-	n, err := r.otherNodes().RestoreConfigurations(ctx, r.adminClient(r.nactor[0]).Client, r.self)
+	n, err := r.otherNodes().RestoreConfigs(ctx, r.adminClient(r.nactor[0]).Client, r.self)
 	if err == nil && n > 0 {
 		err = fmt.Errorf("%d configs still differed on the Java node", n)
 	}
@@ -78,7 +78,7 @@ func (r *rollback) handOver(ctx context.Context) (string, error) {
 func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error) {
 	single := &handover.Cluster{Client: r.client, Nodes: []string{r.self}}
 	if r.javaLeads {
-		if err := javahome.Together(r.home); err != nil {
+		if err := javahome.RestoreMembers(r.home); err != nil {
 			return "", err
 		}
 		return "Java already leads", r.serve(ctx)
@@ -100,7 +100,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	}
 	// It will be UP soon. Writes that it accepts before it leads would be lost, so make clients use
 	// other nodes.
-	if err := r.java().Pause(ctx, distro.RefuseInstances); err != nil {
+	if err := r.java().Pause(ctx, distro.RejectInstances); err != nil {
 		return "", err
 	}
 	requested := false
@@ -109,7 +109,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 			err = errors.Join(err, resume(context.WithoutCancel(ctx), single))
 		}
 	}()
-	if err := javahome.Together(r.home); err != nil {
+	if err := javahome.RestoreMembers(r.home); err != nil {
 		return "", err
 	}
 	// Setting the lead copies the ephemeral instances. A cluster in 2.0 mode fell back to 1.x when
@@ -121,13 +121,13 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 			}
 		}
 		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
-		if err := cmp.Or(single.Introduce(ctx, r.self, single.Nodes), r.java().Up(ctx)); err != nil {
+		if err := cmp.Or(single.Introduce(ctx, r.self, single.Nodes), r.java().CheckUp(ctx)); err != nil {
 			return err
 		}
 		if err := r.restoreServices(ctx, single, &written); err != nil { // it has lost some, and rejects writes while paused
 			_, e := r.java().Resume(ctx)
 			return errors.Join(errors.New("the Java node has lost persistent services"), e, r.restoreServices(ctx, single, &written),
-				r.java().Pause(ctx, distro.RefuseInstances))
+				r.java().Pause(ctx, distro.RejectInstances))
 		}
 		if err := r.restoreConfigs(ctx); err != nil { // in case some changed meanwhile
 			return err
@@ -143,7 +143,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 // restoreServices writes persistent services to the Java node. It returns an error unless there was
 // nothing to write, because a Java node can lose what it has just accepted.
 func (r *rollback) restoreServices(ctx context.Context, single *handover.Cluster, written *int) error {
-	n, err := single.Restore(ctx, r.nactor[0], r.self)
+	n, err := single.RestoreServices(ctx, r.nactor[0], r.self)
 	*written = max(*written, n)
 	if err == nil && n > 0 {
 		err = fmt.Errorf("the Java node lacked %d persistent services", n)
@@ -156,9 +156,9 @@ func (r *rollback) serve(ctx context.Context) error {
 	return poll(ctx, 100*time.Millisecond, func() error {
 		var err error
 		if len(r.others) > 0 {
-			err = r.java().TakeSwitches(ctx, r.client.Node(r.others[0])) // that node is paused too
+			err = r.java().CopySwitchesFrom(ctx, r.client.Node(r.others[0])) // that node is paused too
 		} else {
-			err = r.java().Pause(ctx, distro.RefuseNothing)
+			err = r.java().Pause(ctx, distro.RejectNothing)
 		}
 		if err == nil {
 			_, err = r.clientFor(r.address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
@@ -174,14 +174,14 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
-	for o, err := range r.clientFor(r.others[0]).Contents(ctx, backup.Configurations) {
-		if _, skip := errors.AsType[*backup.Untold](err); skip {
+	for o, err := range r.clientFor(r.others[0]).Contents(ctx, backup.Configs) {
+		if _, skip := errors.AsType[*backup.OmittedError](err); skip {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		if err := javahome.KeepConfig(r.home, o.Config); err != nil {
+		if err := javahome.EnsureConfigFile(r.home, o.Config); err != nil {
 			return err
 		}
 	}
@@ -207,7 +207,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if err := r.writeConfigFiles(ctx); err != nil {
 		return "", err
 	}
-	if err := javahome.Together(r.home); err != nil {
+	if err := javahome.RestoreMembers(r.home); err != nil {
 		return "", err
 	}
 	if err := poll(ctx, time.Second, func() error {
@@ -216,7 +216,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 			err = fmt.Errorf("%d persistent services are missing on some Java nodes", n)
 		}
 		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
-		return cmp.Or(err, all.Introduce(ctx, r.self, []string{r.self}), all.Settled(ctx))
+		return cmp.Or(err, all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx))
 	}); err != nil {
 		return "", err
 	}

@@ -87,7 +87,7 @@ var beatBehaviors = []behavior{
 	{name: "an operator's change does not count as a heartbeat", needsClock: true, run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(14 * time.Second)
-		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 2, Enabled: true}})
+		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Override: naming.Override{Weight: 2, Enabled: true}})
 		s.Advance(1100 * ms)
 		s.want("healthy", s.only().Healthy, false)
 	}},

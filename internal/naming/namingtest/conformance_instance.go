@@ -118,13 +118,13 @@ var instanceBehaviors = []behavior{
 	}},
 	{name: "a view never changes", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
-		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 2, Enabled: true}})
+		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Override: naming.Override{Weight: 2, Enabled: true}})
 		v := s.view()
-		in, overrides := v.Instances[0], len(v.Overlays)
-		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Overlay: naming.Overlay{Weight: 3, Enabled: true}})
+		in, overrides := v.Instances[0], len(v.Overrides)
+		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Override: naming.Override{Weight: 3, Enabled: true}})
 		s.do(naming.Register{Instance: ephemeral("0.0.0.0")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
-		if len(v.Instances) != 1 || v.Instances[0] != in || in.Weight != 2 || len(v.Overlays) != overrides {
+		if len(v.Instances) != 1 || v.Instances[0] != in || in.Weight != 2 || len(v.Overrides) != overrides {
 			s.Fatal("a view that was handed out was changed")
 		}
 	}},

@@ -11,7 +11,7 @@ var operatorBehaviors = []behavior{
 		in := ephemeral("1.1.1.1")
 		in.Metadata = md("k", "1")
 		s.do(naming.Register{Instance: in})
-		s.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 7, Enabled: false, Metadata: md("k", "2", "note", "x")}})
+		s.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Override: naming.Override{Weight: 7, Enabled: false, Metadata: md("k", "2", "note", "x")}})
 		got := s.only()
 		s.want("weight, enabled, metadata", []any{got.Weight, got.Enabled, got.Metadata}, []any{7.0, false, md("k", "2", "note", "x")})
 	}},
@@ -122,7 +122,7 @@ func (s *suite) putThenRegister() {
 	in := ephemeral("1.1.1.1")
 	in.Weight, in.Metadata = 2, md("k", "1")
 	s.do(naming.Register{Instance: in})
-	s.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 7, Enabled: true, Metadata: md("note", "x")}})
+	s.do(naming.Update{Addr: in.Addr(), Ephemeral: true, Override: naming.Override{Weight: 7, Enabled: true, Metadata: md("note", "x")}})
 	s.want("weight", s.only().Weight, 7)
 	again := *in
 	s.do(naming.Register{Instance: &again})

@@ -41,7 +41,7 @@ func TestDataModelsAgree(t *testing.T) {
 			readersAgree(t, v1.view(), v2.view())
 		}
 		both(naming.CreateService{Meta: Metas().Draw(t, "meta")})
-		randomRun(t, SettledAddrs(), func(cmd naming.Command) {
+		randomRun(t, FixedClusterAddrs(), func(cmd naming.Command) {
 			for _, cmd := range c.adapt(cmd) {
 				both(cmd)
 			}
@@ -140,7 +140,7 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 		if len(at) != 1 || at[0].Client != nil {
 			return nil
 		}
-		x.Overlay.Metadata = at[0].Metadata.Merge(x.Overlay.Metadata)
+		x.Override.Metadata = at[0].Metadata.Merge(x.Override.Metadata)
 		c.edited[x.Addr] = true
 		return []naming.Command{x}
 	case naming.Patch:

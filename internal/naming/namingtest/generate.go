@@ -48,7 +48,7 @@ func Addrs() *rapid.Generator[naming.Addr] {
 
 // FixedClusterAddrs generates addresses whose cluster is a function of ip and port, so that both
 // data models can represent all of them.
-func SettledAddrs() *rapid.Generator[naming.Addr] {
+func FixedClusterAddrs() *rapid.Generator[naming.Addr] {
 	return rapid.Map(Addrs(), withFixedCluster)
 }
 
@@ -152,7 +152,7 @@ func Commands(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[naming.Comma
 			return c
 		}),
 		command(func(t *rapid.T) naming.Command {
-			return naming.Update{Addr: addrs.Draw(t, "addr"), Ephemeral: rapid.Bool().Draw(t, "ephemeral"), Overlay: naming.Overlay{
+			return naming.Update{Addr: addrs.Draw(t, "addr"), Ephemeral: rapid.Bool().Draw(t, "ephemeral"), Override: naming.Override{
 				Weight: Weights().Draw(t, "weight"), Enabled: rapid.Bool().Draw(t, "enabled"), Metadata: OperatorMetadata().Draw(t, "metadata"),
 			}}
 		}),

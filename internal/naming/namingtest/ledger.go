@@ -13,7 +13,7 @@ type Ledger map[naming.Key]*ledgerService
 type ledgerService struct {
 	meta      *naming.ServiceMeta
 	instances map[naming.Addr]*naming.Instance
-	overrides map[naming.Addr]*naming.Overlay
+	overrides map[naming.Addr]*naming.Override
 }
 
 // Write applies records in order.
@@ -21,7 +21,7 @@ func (l Ledger) Write(records []naming.Record) {
 	for _, r := range records {
 		s := l[r.Key]
 		if s == nil {
-			s = &ledgerService{instances: map[naming.Addr]*naming.Instance{}, overrides: map[naming.Addr]*naming.Overlay{}}
+			s = &ledgerService{instances: map[naming.Addr]*naming.Instance{}, overrides: map[naming.Addr]*naming.Override{}}
 			l[r.Key] = s
 		}
 		switch {
@@ -33,17 +33,17 @@ func (l Ledger) Write(records []naming.Record) {
 			delete(s.instances, r.Addr)
 		case r.Kind == naming.RecordInstance:
 			s.instances[r.Addr] = r.Instance
-		case r.Kind == naming.RecordOverlay && r.Delete:
+		case r.Kind == naming.RecordOverride && r.Delete:
 			delete(s.overrides, r.Addr)
-		case r.Kind == naming.RecordOverlay:
-			s.overrides[r.Addr] = r.Overlay
+		case r.Kind == naming.RecordOverride:
+			s.overrides[r.Addr] = r.Override
 		}
 	}
 }
 
 // Saved returns the stored state of a service.
 func (l Ledger) Saved(key naming.Key) naming.Saved {
-	saved := naming.Saved{Key: key, Overlays: map[naming.Addr]*naming.Overlay{}}
+	saved := naming.Saved{Key: key, Overrides: map[naming.Addr]*naming.Override{}}
 	s := l[key]
 	if s == nil {
 		return saved
@@ -54,7 +54,7 @@ func (l Ledger) Saved(key naming.Key) naming.Saved {
 	}
 	slices.SortFunc(saved.Instances, func(a, b *naming.Instance) int { return compareAddrs(a.Addr(), b.Addr()) })
 	for addr, o := range s.overrides {
-		saved.Overlays[addr] = o
+		saved.Overrides[addr] = o
 	}
 	return saved
 }

@@ -15,7 +15,7 @@ type Machine interface {
 }
 
 // Model is one of the two data models.
-type Model = naming.Structure
+type Model = naming.DataModel
 
 // The data models of Nacos 1.x and 2.0.
 const (

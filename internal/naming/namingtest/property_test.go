@@ -49,7 +49,7 @@ func newWorld(m Model) *world {
 
 func (w *world) step(cmd naming.Command) naming.Effects {
 	clusterTime++
-	e := w.Step(naming.Env{Now: w.now, Rules: &w.rules, Version: naming.Version{Time: clusterTime}, Present: processAlive}, cmd)
+	e := w.Step(naming.Env{Now: w.now, Rules: &w.rules, Version: naming.Version{Time: clusterTime}, ProcessAlive: processAlive}, cmd)
 	w.replica.apply(w.model, e)
 	return e
 }
@@ -238,7 +238,7 @@ func TestBeatsInTime(t *testing.T) {
 				}
 			}
 		}
-		randomRun(t, SettledAddrs(), do, func(d time.Duration) {
+		randomRun(t, FixedClusterAddrs(), do, func(d time.Duration) {
 			w.advance(d, check)
 			v := w.view()
 			if v == nil {
@@ -285,17 +285,17 @@ func TestSync(t *testing.T) {
 				healthTime uint64
 			}
 			of := func(in *naming.Instance) registration {
-				return registration{in.Addr(), in.Ephemeral, in.Version, in.Judged}
+				return registration{in.Addr(), in.Ephemeral, in.Version, in.HealthTime}
 			}
 			last := map[registration]naming.Instant{}
 			for _, in := range synced.Instances() {
 				if in.Ephemeral {
-					last[of(in)] = in.Clock.Last()
+					last[of(in)] = in.Clock.TimeoutStart()
 				}
 			}
 			w.now++ // makes this reset distinguishable from earlier ones
 			want := withoutClocks(w.view())
-			synced.Follow(w.now, want)
+			synced.Sync(w.now, want)
 			if want == nil {
 				if synced.Exists() {
 					t.Fatal("the service still exists")
@@ -317,7 +317,7 @@ func TestSync(t *testing.T) {
 					reset = w.now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 				}
 				kept, known := last[of(in)]
-				if got := in.Clock.Last(); known && got != kept || !known && got != max(0, reset) {
+				if got := in.Clock.TimeoutStart(); known && got != kept || !known && got != max(0, reset) {
 					t.Fatalf("clock at %v of %+v, before %v, now it is %v", got, in, kept, w.now)
 				}
 			}
@@ -360,7 +360,7 @@ func TestEverythingExpires(t *testing.T) {
 				t.Fatalf("still there: %+v", in)
 			}
 		}
-		for addr := range v.Overlays {
+		for addr := range v.Overrides {
 			if !slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Addr() == addr }) {
 				t.Fatalf("orphaned override: %+v in %s", addr, describe(v))
 			}

@@ -18,7 +18,7 @@ type replica struct {
 }
 
 // apply applies the effects of a step.
-func (r *replica) apply(s naming.Structure, e naming.Effects) {
+func (r *replica) apply(s naming.DataModel, e naming.Effects) {
 	r.Write(e.Records)
 	r.registrations = slices.DeleteFunc(r.registrations, func(was naming.Registration) bool { // a record supersedes the replicated health
 		return !was.Ephemeral && slices.ContainsFunc(e.Records, func(r naming.Record) bool {
@@ -32,19 +32,19 @@ func (r *replica) apply(s naming.Structure, e naming.Effects) {
 	}
 }
 
-func (r *replica) merge(s naming.Structure, told naming.Registration) {
+func (r *replica) merge(s naming.DataModel, told naming.Registration) {
 	i := slices.IndexFunc(r.registrations, func(was naming.Registration) bool {
 		return was.Ephemeral == told.Ephemeral && (was.Addr == told.Addr || told.Ephemeral && s.SameInstance(was.Addr, told.Addr))
 	})
 	if i < 0 {
 		r.registrations = append(r.registrations, told)
-	} else if c := told.Version.Compare(r.registrations[i].Version); c > 0 || c == 0 && told.Judged > r.registrations[i].Judged {
+	} else if c := told.Version.Compare(r.registrations[i].Version); c > 0 || c == 0 && told.HealthTime > r.registrations[i].HealthTime {
 		r.registrations[i] = told
 	}
 }
 
 // view returns the other node's view.
-func (r *replica) view(s naming.Structure) *naming.View {
+func (r *replica) view(s naming.DataModel) *naming.View {
 	saved := r.Saved(testKey)
 	for _, told := range r.registrations {
 		i := slices.IndexFunc(saved.Instances, func(in *naming.Instance) bool { return !in.Ephemeral && in.Addr() == told.Addr })
@@ -56,7 +56,7 @@ func (r *replica) view(s naming.Structure) *naming.View {
 			saved.Instances = append(saved.Instances, told.Instance)
 		}
 		in := *saved.Instances[i]
-		in.Healthy, in.Version, in.Judged = told.Health == naming.Healthy, told.Version, told.Judged
+		in.Healthy, in.Version, in.HealthTime = told.Health == naming.Healthy, told.Version, told.HealthTime
 		saved.Instances[i] = &in
 	}
 	return saved.View(s)
@@ -67,7 +67,7 @@ func (w *world) checkReplicated(t *rapid.T) {
 	t.Helper()
 	want, got := w.view(), w.replica.view(w.model)
 	if want == nil {
-		if got.Meta != nil || len(got.Instances)+len(got.Overlays) > 0 {
+		if got.Meta != nil || len(got.Instances)+len(got.Overrides) > 0 {
 			t.Fatalf("the service is gone, but another node shows %s", describe(got))
 		}
 		return
@@ -76,7 +76,7 @@ func (w *world) checkReplicated(t *rapid.T) {
 		t.Fatalf("another node shows %s, want %s", describe(got), describe(want))
 	}
 	for i, in := range want.Instances {
-		if in.Ephemeral && (got.Instances[i].Version != in.Version || got.Instances[i].Judged != in.Judged) {
+		if in.Ephemeral && (got.Instances[i].Version != in.Version || got.Instances[i].HealthTime != in.HealthTime) {
 			t.Fatalf("another node has %+v, want %+v", got.Instances[i], in)
 		}
 	}

@@ -21,7 +21,7 @@ func sameView(a, b *naming.View) bool {
 		return a == b
 	}
 	return a.Key == b.Key && a.Meta.Same(b.Meta) && slices.EqualFunc(a.Instances, b.Instances, (*naming.Instance).Same) &&
-		maps.EqualFunc(a.Overlays, b.Overlays, (*naming.Overlay).Same)
+		maps.EqualFunc(a.Overrides, b.Overrides, (*naming.Override).Same)
 }
 
 func describe(v *naming.View) string {
@@ -29,7 +29,7 @@ func describe(v *naming.View) string {
 		return "no service"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "service in %v", v.Structure)
+	fmt.Fprintf(&b, "service in %v", v.DataModel)
 	if v.Meta != nil {
 		fmt.Fprintf(&b, " %+v", *v.Meta)
 	}
@@ -39,7 +39,7 @@ func describe(v *naming.View) string {
 			fmt.Fprintf(&b, "\n    over %+v", *in.Registered)
 		}
 	}
-	for addr, o := range v.Overlays {
+	for addr, o := range v.Overrides {
 		fmt.Fprintf(&b, "\n  override %+v: %+v", addr, *o)
 	}
 	return b.String()

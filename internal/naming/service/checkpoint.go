@@ -21,7 +21,7 @@ type private struct {
 // Checkpoint syncs the state with the replica's view, as [State.Sync] does, and returns what is
 // needed to restore it. The state must not be used afterwards.
 func (s *State) Checkpoint(now naming.Instant, view *naming.View) Checkpoint {
-	s.Follow(now, view)
+	s.Sync(now, view)
 	c := Checkpoint{view: view, touched: s.lastChange}
 	if len(s.overrides)+len(s.standbys)+len(s.deregistered) > 0 {
 		c.private = &private{s.overrides, s.standbys, s.deregistered}
@@ -60,7 +60,7 @@ func (c Checkpoint) Deadline(env naming.Env) (naming.Instant, bool) {
 func (c Checkpoint) state() State {
 	var s State
 	if v := c.view; v != nil {
-		s = State{key: v.Key, model: v.Structure, exists: true, meta: v.Meta, instances: v.Instances, lastChange: c.touched}
+		s = State{key: v.Key, model: v.DataModel, exists: true, meta: v.Meta, instances: v.Instances, lastChange: c.touched}
 	}
 	if p := c.private; p != nil {
 		s.overrides, s.standbys, s.deregistered = p.overlays, p.waiting, p.left

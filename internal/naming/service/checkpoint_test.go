@@ -18,10 +18,10 @@ func TestCheckpointIsInvisible(t *testing.T) {
 		model := rapid.SampledFrom(both).Draw(t, "model")
 		active, passivated := Service{State: *New(model, key)}, Checkpoint{}
 		rules, alive := naming.DefaultRules(), true
-		env := naming.Env{Now: naming.Instant(time.Hour), Rules: &rules, Present: func(string) bool { return alive }}
+		env := naming.Env{Now: naming.Instant(time.Hour), Rules: &rules, ProcessAlive: func(string) bool { return alive }}
 		stepPassivated := func(cmd naming.Command) {
 			s := passivated.Restore(key)
-			s.Follow(env.Now, model, passivated.View())
+			s.Sync(env.Now, model, passivated.View())
 			s.Step(env, cmd)
 			passivated = s.Checkpoint(env.Now, s.View())
 		}
@@ -30,7 +30,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 			stepPassivated(cmd())
 		}
 		ip := rapid.SampledFrom([]string{"1.1.1.1", "2.2.2.2"})
-		client := rapid.SampledFrom([]*naming.Client{nil, nil, {ID: "c", Node: "n"}, naming.StandIn("n")})
+		client := rapid.SampledFrom([]*naming.Client{nil, nil, {ID: "c", Node: "n"}, naming.MirrorClient("n")})
 		t.Repeat(map[string]func(*rapid.T){
 			"register": func(t *rapid.T) {
 				in := inst(ip.Draw(t, "ip"), rapid.IntRange(0, 9).Draw(t, "kind") > 0)
@@ -51,7 +51,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 				apply(func() naming.Command { return c })
 			},
 			"update": func(t *rapid.T) {
-				c := naming.Update{Addr: inst(ip.Draw(t, "ip"), true).Addr(), Ephemeral: true, Overlay: naming.Overlay{Weight: 2}}
+				c := naming.Update{Addr: inst(ip.Draw(t, "ip"), true).Addr(), Ephemeral: true, Override: naming.Override{Weight: 2}}
 				apply(func() naming.Command { return c })
 			},
 			"connections come or go": func(*rapid.T) { alive = !alive },
@@ -80,7 +80,7 @@ func describe(v *naming.View) string {
 	if v == nil {
 		return "no service"
 	}
-	text := fmt.Sprint(len(v.Overlays), " overrides")
+	text := fmt.Sprint(len(v.Overrides), " overrides")
 	for _, in := range v.Instances {
 		text += fmt.Sprint("; ", in.IP, in.Ephemeral, in.Healthy, in.Weight, in.Client)
 	}

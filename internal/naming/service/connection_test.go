@@ -24,7 +24,7 @@ func TestAddressWithSeveralClients(t *testing.T) {
 	beats := naming.Beat{Addr: addr}
 	second := &naming.Client{ID: "d", Node: "here"}
 	connectsToo, hangsUpToo := register(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
-	bridge := naming.StandIn("here")
+	bridge := naming.MirrorClient("here")
 	bridges, bridgeEnds, tick := register(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
 	for _, tt := range []struct {
 		name  string
@@ -89,7 +89,7 @@ func TestAddressOfALostConnection(t *testing.T) {
 			alive := true
 			do := func(d time.Duration, cmd naming.Command) {
 				env := at(d)
-				env.Present = func(string) bool { return alive }
+				env.ProcessAlive = func(string) bool { return alive }
 				if e := s.Step(env, cmd); e.Err != nil {
 					t.Fatal(e.Err)
 				}
@@ -121,7 +121,7 @@ func TestHeartbeatForMirroredInstance(t *testing.T) {
 	for _, model := range both {
 		s := New(model, key)
 		in := inst("1.1.1.1", true)
-		in.Client = naming.StandIn("here")
+		in.Client = naming.MirrorClient("here")
 		s.Step(at(0), naming.Register{Instance: in})
 		if e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr()}); e.Result.Known {
 			t.Errorf("%v: its heartbeats are known", model)
@@ -136,11 +136,11 @@ func TestHeartbeatForMirroredInstance(t *testing.T) {
 func TestRegistrationOlderThanMirror(t *testing.T) {
 	for _, model := range both {
 		s, version := New(model, key), uint64(10)
-		for i, client := range []*naming.Client{naming.StandIn("here"), nil} {
+		for i, client := range []*naming.Client{naming.MirrorClient("here"), nil} {
 			in := inst("1.1.1.1", true)
 			in.Client = client
 			env := at(0)
-			env.Version, env.Draw = naming.Version{Time: uint64(9 - i)}, func() naming.Version { version++; return naming.Version{Time: version} }
+			env.Version, env.NewVersion = naming.Version{Time: uint64(9 - i)}, func() naming.Version { version++; return naming.Version{Time: version} }
 			s.Step(env, naming.Register{Instance: in})
 		}
 		if in := s.Instances()[0]; in.Client != nil || in.Version.Time <= 9 {
@@ -151,7 +151,7 @@ func TestRegistrationOlderThanMirror(t *testing.T) {
 
 // The bridge's commands apply even if the application has registered locally again meanwhile.
 func TestMirrorOlderThanRegistration(t *testing.T) {
-	bridge, addr := naming.StandIn("here"), inst("1.1.1.1", true).Addr()
+	bridge, addr := naming.MirrorClient("here"), inst("1.1.1.1", true).Addr()
 	register := func(by *naming.Client) naming.Command {
 		in := inst("1.1.1.1", true)
 		in.Client = by
@@ -166,7 +166,7 @@ func TestMirrorOlderThanRegistration(t *testing.T) {
 		}
 		do(2, register(nil))
 		do(1, register(bridge))
-		if do(3, naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
+		if do(3, naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.IsMirror() {
 			t.Errorf("%v: the mirrored instance did not take over: %+v", model, s.Instances())
 		}
 		do(6, register(nil))
@@ -181,14 +181,14 @@ func TestMirrorOlderThanRegistration(t *testing.T) {
 // instance at that address.
 func TestSyncDropsStandbysOfRemovedInstance(t *testing.T) {
 	s := New(naming.V2, key)
-	for _, client := range []*naming.Client{nil, naming.StandIn("here")} {
+	for _, client := range []*naming.Client{nil, naming.MirrorClient("here")} {
 		in := inst("1.1.1.1", true)
 		in.Client = client
 		s.Step(at(0), naming.Register{Instance: in})
 	}
-	s.Follow(0, &naming.View{Key: key, Structure: naming.V2})
+	s.Sync(0, &naming.View{Key: key, DataModel: naming.V2})
 	addr := inst("1.1.1.1", true).Addr()
-	s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: naming.StandIn("here").ID})
+	s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: naming.MirrorClient("here").ID})
 	s.Step(at(time.Second), naming.Register{Instance: inst("1.1.1.1", true)})
 	if s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 0 {
 		t.Errorf("still listed: %+v", s.Instances()[0])
@@ -202,7 +202,7 @@ func TestStandbyUsesOverriddenTimeout(t *testing.T) {
 	connected.Client = &naming.Client{ID: "c", Node: "here"}
 	addr := connected.Addr()
 	s.Step(at(0), naming.Register{Instance: connected})
-	s.Step(at(0), naming.Update{Addr: addr, Ephemeral: true, Overlay: naming.Overlay{Weight: 1, Enabled: true, Metadata: md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")}})
+	s.Step(at(0), naming.Update{Addr: addr, Ephemeral: true, Override: naming.Override{Weight: 1, Enabled: true, Metadata: md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")}})
 	s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 	if s.Step(at(40*time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: "c"}); s.Len() != 1 {
 		t.Error("removed 40 s after its last heartbeat, but its timeout is 60 s")
@@ -214,7 +214,7 @@ func TestStandbyUsesOverriddenTimeout(t *testing.T) {
 func TestRetriedRegistrationAfterDeregistration(t *testing.T) {
 	for _, model := range both {
 		s, bridge := New(model, key), inst("1.1.1.1", true)
-		bridge.Client = naming.StandIn("here")
+		bridge.Client = naming.MirrorClient("here")
 		for _, step := range []struct {
 			version uint64
 			naming.Command
@@ -228,7 +228,7 @@ func TestRetriedRegistrationAfterDeregistration(t *testing.T) {
 			env.Version = naming.Version{Time: step.version}
 			s.Step(env, step.Command)
 		}
-		if s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
+		if s.Len() != 1 || !s.Instances()[0].Client.IsMirror() {
 			t.Errorf("%v: listed %+v", model, s.Instances())
 		}
 	}
@@ -239,7 +239,7 @@ func TestRetriedRegistrationAfterDeregistration(t *testing.T) {
 func TestPersistentTwinIsDeregistered(t *testing.T) {
 	s := New(naming.V2, key)
 	mirrored := inst("1.1.1.1", true)
-	mirrored.Client = naming.StandIn("here")
+	mirrored.Client = naming.MirrorClient("here")
 	for _, in := range []*naming.Instance{inst("1.1.1.1", false), inst("1.1.1.1", true), mirrored} {
 		s.Step(at(0), naming.Register{Instance: in})
 	}
@@ -247,7 +247,7 @@ func TestPersistentTwinIsDeregistered(t *testing.T) {
 	if len(e.Records) != 1 || !e.Records[0].Delete || s.Len() != 1 {
 		t.Errorf("records %+v, instances %v", e.Records, s.Instances())
 	}
-	if s.Step(at(0), naming.Deregister{Addr: mirrored.Addr(), Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.StandsIn() {
+	if s.Step(at(0), naming.Deregister{Addr: mirrored.Addr(), Ephemeral: true}); s.Len() != 1 || !s.Instances()[0].Client.IsMirror() {
 		t.Errorf("the mirrored instance does not take over: %v", s.Instances())
 	}
 }

@@ -22,13 +22,13 @@ func (t *step) update(c naming.Update) {
 		t.Err = naming.Rejected("service not found, namespace: %s, service: Service{namespace='%s', group='%s', name='%s', ephemeral=%t, revision=0}",
 			t.key.Namespace, t.key.Namespace, t.key.Group, t.key.Name, c.Ephemeral)
 	case !v1:
-		t.setOverride(c.Addr, c.Overlay)
+		t.setOverride(c.Addr, c.Override)
 	case len(t.at(c.Addr)) == 0:
 		t.Err = naming.Rejected("instance not exist: %s:%d:unknown:%s_%s_true_false_%s",
-			c.IP, c.Port, c.Cluster, javaDouble(c.Overlay.Weight), c.Cluster)
+			c.IP, c.Port, c.Cluster, javaDouble(c.Override.Weight), c.Cluster)
 	default:
 		for i, in := range t.at(c.Addr) {
-			t.edit(t.search(c.Addr)+i, c.Overlay, in.Healthy)
+			t.edit(t.search(c.Addr)+i, c.Override, in.Healthy)
 		}
 	}
 }
@@ -94,18 +94,18 @@ func (t *step) editMetadata(c naming.EditMetadata) {
 }
 
 // editBase returns the values that an operator's partial change starts from.
-func (t *step) editBase(in *naming.Instance) naming.Overlay {
+func (t *step) editBase(in *naming.Instance) naming.Override {
 	if t.model == naming.V1 {
-		return naming.Overlay{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}
+		return naming.Override{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}
 	}
 	if o, ok := t.overrides[in.Addr()]; ok {
-		return *o.Overlay
+		return *o.Override
 	}
-	return naming.Overlay{Weight: in.Weight, Enabled: in.Enabled}
+	return naming.Override{Weight: in.Weight, Enabled: in.Enabled}
 }
 
 // edit applies an operator's change to instance i. healthy is used only in 1.x.
-func (t *step) edit(i int, o naming.Overlay, healthy bool) {
+func (t *step) edit(i int, o naming.Override, healthy bool) {
 	old := t.instances[i]
 	if t.model != naming.V1 {
 		t.setOverride(old.Addr(), o)
@@ -114,7 +114,7 @@ func (t *step) edit(i int, o naming.Overlay, healthy bool) {
 	in := *old
 	in.Weight, in.Enabled, in.Metadata, in.Healthy, in.Registered = weight1X(o.Weight), o.Enabled, o.Metadata, healthy, nil
 	if healthy && in.Clock != nil && !old.Healthy {
-		in.Clock.Hear(t.env.Now) // or the next tick would mark it unhealthy again
+		in.Clock.RecordBeat(t.env.Now) // or the next tick would mark it unhealthy again
 	}
 	if old.Registered == nil && old.Same(&in) {
 		return
@@ -129,7 +129,7 @@ func (t *step) replace(i int, in *naming.Instance) {
 	t.setVersion(in)
 	t.instances[i] = in
 	if in.Ephemeral {
-		t.scheduleCheck(in, in.Clock.Last())
+		t.scheduleCheck(in, in.Clock.TimeoutStart())
 	}
 	t.persistInstance(in)
 }
@@ -153,7 +153,7 @@ func (t *step) flattenOverride(addr naming.Addr) {
 }
 
 // setOverride stores o for an address and applies it to the instances there.
-func (t *step) setOverride(addr naming.Addr, o naming.Overlay) {
+func (t *step) setOverride(addr naming.Addr, o naming.Override) {
 	if t.overrides[addr].Same(&o) {
 		return
 	}
@@ -161,19 +161,19 @@ func (t *step) setOverride(addr naming.Addr, o naming.Overlay) {
 	if t.overrides == nil {
 		t.overrides = map[naming.Addr]override{}
 	}
-	t.overrides[addr] = override{Overlay: &o, orphaned: len(at) == 0, since: t.env.Now}
+	t.overrides[addr] = override{Override: &o, orphaned: len(at) == 0, since: t.env.Now}
 	t.viewOverrides = nil
-	t.persist(naming.Record{Kind: naming.RecordOverlay, Addr: addr, Overlay: &o})
+	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Override: &o})
 	if len(at) == 0 {
-		t.scheduleTick(t.env.Now.Add(t.env.Rules.Remember))
+		t.scheduleTick(t.env.Now.Add(t.env.Rules.OverrideTTL))
 		t.emit(naming.InstanceMetadataChanged, nil)
 	}
 	for i, in := range at {
-		visible := o.Cover(in.Base())
-		visible.Healthy, visible.Judged, visible.Clock = in.Healthy, in.Judged, in.Clock
+		visible := o.Apply(in.Base())
+		visible.Healthy, visible.HealthTime, visible.Clock = in.Healthy, in.HealthTime, in.Clock
 		at[i] = visible
 		if in.Ephemeral {
-			t.scheduleCheck(visible, in.Clock.Last())
+			t.scheduleCheck(visible, in.Clock.TimeoutStart())
 		}
 		t.emit(naming.InstanceMetadataChanged, visible)
 	}
@@ -183,7 +183,7 @@ func (t *step) setOverride(addr naming.Addr, o naming.Overlay) {
 func (t *step) deleteOverride(addr naming.Addr) {
 	delete(t.overrides, addr)
 	t.viewOverrides = nil
-	t.persist(naming.Record{Kind: naming.RecordOverlay, Addr: addr, Delete: true})
+	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Delete: true})
 }
 
 // orphanOverride starts the TTL of a removed instance's override, unless the ephemeral or
@@ -192,7 +192,7 @@ func (t *step) orphanOverride(addr naming.Addr) {
 	if o, ok := t.overrides[addr]; ok && len(t.at(addr)) == 0 {
 		o.orphaned, o.since = true, t.env.Now
 		t.overrides[addr] = o
-		t.scheduleTick(t.env.Now.Add(t.env.Rules.Remember))
+		t.scheduleTick(t.env.Now.Add(t.env.Rules.OverrideTTL))
 	}
 }
 

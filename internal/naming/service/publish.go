@@ -11,7 +11,7 @@ func (t *step) register(in *naming.Instance) {
 	i := t.find(in.Addr(), in.Ephemeral)
 	if i >= 0 {
 		if old = t.instances[i]; t.stale(old) {
-			if old.Client.StandsIn() == in.Client.StandsIn() || t.deregistered[in.Addr()].Compare(t.env.Version) > 0 {
+			if old.Client.IsMirror() == in.Client.IsMirror() || t.deregistered[in.Addr()].Compare(t.env.Version) > 0 {
 				return
 			}
 			t.env.Version = naming.Version{} // order does not matter between a client and a bridge
@@ -32,7 +32,7 @@ func (t *step) register(in *naming.Instance) {
 	delete(t.deregistered, in.Addr())
 	visible := in
 	if t.model != naming.V1 {
-		visible = t.overrides[in.Addr()].Cover(in)
+		visible = t.overrides[in.Addr()].Apply(in)
 	}
 	t.scheduleCheck(visible, t.env.Now)
 	if old != nil && old.Same(visible) {
@@ -76,7 +76,7 @@ const (
 
 func rank(c *naming.Client) int {
 	switch {
-	case c.StandsIn():
+	case c.IsMirror():
 		return rankMirror
 	case c == nil:
 		return rankHeartbeat
@@ -95,7 +95,7 @@ func isStandbyFor(c, listed *naming.Client) bool {
 func (t *step) arbitrate(old, in *naming.Instance) (standby bool) {
 	switch {
 	case old == nil || rank(in.Client) >= rank(old.Client):
-	case in.Client.StandsIn(): // a bridge registers again if the instance is unhealthy locally but alive remotely
+	case in.Client.IsMirror(): // a bridge registers again if the instance is unhealthy locally but alive remotely
 		standby = old.Client != nil || old.Healthy || !in.Healthy
 	default:
 		standby = t.connected(old)
@@ -105,7 +105,7 @@ func (t *step) arbitrate(old, in *naming.Instance) (standby bool) {
 	} else {
 		in.Clock = &naming.BeatClock{}
 	}
-	in.Clock.Hear(t.env.Now)
+	in.Clock.RecordBeat(t.env.Now)
 	if standby {
 		t.addStandby(old.Addr(), in)
 	} else if old != nil && isStandbyFor(old.Client, in.Client) {
@@ -136,7 +136,7 @@ func (t *step) setStandby(addr naming.Addr, rank int, in *naming.Instance) {
 
 // connected reports whether an instance was registered over a connection whose process is alive.
 func (t *step) connected(in *naming.Instance) bool {
-	return in.Client != nil && (t.env.Present == nil || t.env.Present(in.Client.Node))
+	return in.Client != nil && (t.env.ProcessAlive == nil || t.env.ProcessAlive(in.Client.Node))
 }
 
 // promoteStandby replaces instance i with its highest-ranking live standby. It returns false if
@@ -164,20 +164,20 @@ func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 	in.Clock, in.Cluster, in.Healthy = next.Clock, addr.Cluster, next.Client == nil || next.Healthy
 	visible := &in
 	if t.model != naming.V1 {
-		visible = t.overrides[addr].Cover(visible)
+		visible = t.overrides[addr].Apply(visible)
 	}
 	if next.Client != nil && !t.connected(next) ||
-		next.Client == nil && t.env.Now.Since(in.Clock.Last()) >= min(naming.BeatTimeout(visible.Metadata), naming.DeleteTimeout(visible.Metadata)) {
+		next.Client == nil && t.env.Now.Since(in.Clock.TimeoutStart()) >= min(naming.BeatTimeout(visible.Metadata), naming.DeleteTimeout(visible.Metadata)) {
 		return false
 	}
 	if next.Client != nil { // its process is alive
 		in.Clock = &naming.BeatClock{}
-		in.Clock.Hear(t.env.Now)
+		in.Clock.RecordBeat(t.env.Now)
 	}
 	t.setVersion(&in)
-	visible.Version, visible.Judged = in.Version, in.Judged
+	visible.Version, visible.HealthTime = in.Version, in.HealthTime
 	t.instances[i] = visible
-	t.scheduleCheck(visible, in.Clock.Last())
+	t.scheduleCheck(visible, in.Clock.TimeoutStart())
 	t.emit(naming.InstanceRegistered, visible)
 	return true
 }
@@ -190,14 +190,14 @@ func (t *step) deregister(c naming.Deregister) {
 	}
 	in := t.instances[i]
 	if !in.Ephemeral { // standbys at this address belong to the ephemeral twin
-		if in.Client.Is(c.Client) && !t.stale(in) {
+		if in.Client.Matches(c.Client) && !t.stale(in) {
 			t.remove(i)
 			t.emit(naming.InstanceDeregistered, in)
 		}
 		return
 	}
 	for rank, next := range t.standbys[in.Addr()] {
-		if next != nil && !t.stale(next) && (next.Client == nil) == (c.Client == "") && next.Client.Is(c.Client) {
+		if next != nil && !t.stale(next) && (next.Client == nil) == (c.Client == "") && next.Client.Matches(c.Client) {
 			t.setStandby(in.Addr(), rank, nil)
 		}
 	}
@@ -205,11 +205,11 @@ func (t *step) deregister(c naming.Deregister) {
 		return
 	}
 	switch {
-	case !in.Client.Is(c.Client):
+	case !in.Client.Matches(c.Client):
 	case !t.promoteStandby(i):
 		t.remove(i)
 		t.emit(naming.InstanceDeregistered, in)
-	case t.instances[i].Client.StandsIn():
+	case t.instances[i].Client.IsMirror():
 		if t.deregistered == nil {
 			t.deregistered = map[naming.Addr]naming.Version{}
 		}
@@ -232,7 +232,7 @@ func (t *step) remove(i int) {
 // result is "unknown", which makes the client register again.
 func (t *step) beat(c naming.Beat) {
 	i := t.find(c.Addr, true)
-	if i >= 0 && t.instances[i].Client.StandsIn() {
+	if i >= 0 && t.instances[i].Client.IsMirror() {
 		i = -1 // the client must register locally
 	}
 	if i < 0 && (t.model == naming.V1 || c.Instance != nil && !c.Instance.Ephemeral) {
@@ -262,14 +262,14 @@ func (t *step) beat(c naming.Beat) {
 			t.addStandby(in.Addr(), next)
 		}
 		if next != nil {
-			next.Clock.Hear(at)
+			next.Clock.RecordBeat(at)
 		}
 		return
 	}
-	in.Clock.Hear(at)
+	in.Clock.RecordBeat(at)
 	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)
-		t.scheduleCheck(t.instances[i], in.Clock.Last())
+		t.scheduleCheck(t.instances[i], in.Clock.TimeoutStart())
 	}
 }
 
@@ -291,7 +291,7 @@ func (t *step) setHealth(c naming.SetHealth) {
 	switch in := t.instances[i]; {
 	case in.Healthy != c.Healthy:
 		t.toggleHealth(i)
-	case c.Probe || in.Judged == 0: // unchanged, unless the health came from a probe and was never stored
+	case c.Probe || in.HealthTime == 0: // unchanged, unless the health came from a probe and was never stored
 		return
 	}
 	if unchecked { // otherwise the next health check determines it again

@@ -24,13 +24,13 @@ const RepairTime = 20 * time.Second
 // non-serving data model does not count as a change to the service.
 func (s *Service) Step(env naming.Env, cmd naming.Command) naming.Effects {
 	switch c := cmd.(type) {
-	case naming.Show:
-		return naming.Effects{Result: naming.Result{Shown: s.ViewIn(c.Structure, env.DoubleWrite)}, Empty: !s.Exists()}
-	case naming.InStructure:
+	case naming.Inspect:
+		return naming.Effects{Result: naming.Result{View: s.ViewIn(c.DataModel, env.DoubleWrite)}, Empty: !s.Exists()}
+	case naming.InDataModel:
 		if err := s.checkRepair(env, c); err != nil {
 			return naming.Effects{Err: err, Empty: !s.Exists()}
 		}
-		if c.Structure != s.Structure() {
+		if c.DataModel != s.DataModel() {
 			return s.repair(env, c.Command)
 		}
 		cmd = c.Command
@@ -48,10 +48,10 @@ func (s *Service) Step(env naming.Env, cmd naming.Command) naming.Effects {
 
 // Sync replaces the service's state with view, converted to model, which serves from now on. A nil
 // view removes the service. See [State.Sync].
-func (s *Service) Follow(now naming.Instant, model naming.Structure, view *naming.View) {
+func (s *Service) Sync(now naming.Instant, model naming.DataModel, view *naming.View) {
 	s.endRepair()
 	s.model = model
-	s.State.Follow(now, view.As(model))
+	s.State.Sync(now, view.As(model))
 }
 
 // endRepair discards the repaired state.
@@ -69,9 +69,9 @@ func (s *Service) Deadline() (naming.Instant, bool) {
 
 // ViewIn returns the service in a data model, or nil if that model does not have it. The
 // non-serving model exists only while double write is on.
-func (s *Service) ViewIn(model naming.Structure, doubleWrite bool) *naming.View {
+func (s *Service) ViewIn(model naming.DataModel, doubleWrite bool) *naming.View {
 	switch {
-	case model == s.Structure():
+	case model == s.DataModel():
 		return s.View()
 	case !doubleWrite:
 		return nil
@@ -82,13 +82,13 @@ func (s *Service) ViewIn(model naming.Structure, doubleWrite bool) *naming.View 
 }
 
 // checkRepair returns an error if an operator cannot write to the requested data model.
-func (s *Service) checkRepair(env naming.Env, c naming.InStructure) error {
+func (s *Service) checkRepair(env naming.Env, c naming.InDataModel) error {
 	switch {
-	case c.Structure != s.Structure() && !env.DoubleWrite && c.Structure == naming.V1:
+	case c.DataModel != s.DataModel() && !env.DoubleWrite && c.DataModel == naming.V1:
 		return naming.Invalid("there is no v1 data model: double write is closed, or was never open; write with ver=v2")
-	case c.Structure != s.Structure() && !env.DoubleWrite:
+	case c.DataModel != s.DataModel() && !env.DoubleWrite:
 		return naming.Invalid("there is no v2 data model: the service is owned by a 1.X node; write with ver=v1, or upgrade that node to 2.X first")
-	case c.Structure != naming.V1 || s.ViewIn(naming.V1, env.DoubleWrite) != nil:
+	case c.DataModel != naming.V1 || s.ViewIn(naming.V1, env.DoubleWrite) != nil:
 		return nil
 	}
 	// These are Nacos 2.0.3's messages when its 1.x data model lacks the service. (Clients get
@@ -107,8 +107,8 @@ func (s *Service) checkRepair(env naming.Env, c naming.InStructure) error {
 func (s *Service) repair(env naming.Env, cmd naming.Command) naming.Effects {
 	other := s.repaired
 	if other == nil {
-		other = New(s.Structure().Other(), s.key)
-		other.Follow(env.Now, withoutClocks(s.View().As(other.model)))
+		other = New(s.DataModel().Other(), s.key)
+		other.Sync(env.Now, withoutClocks(s.View().As(other.model)))
 	}
 	e := other.Step(env, cmd)
 	if e.Changed {
@@ -133,7 +133,7 @@ func withoutClocks(v *naming.View) *naming.View {
 	if v == nil {
 		return nil
 	}
-	out := &naming.View{Key: v.Key, Structure: v.Structure, Meta: v.Meta, Overlays: v.Overlays}
+	out := &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides}
 	for _, in := range v.Instances {
 		copied := *in
 		copied.Clock = nil

@@ -9,7 +9,7 @@ import (
 )
 
 // newService returns an empty service with the given serving data model.
-func newService(serves naming.Structure) *Service {
+func newService(serves naming.DataModel) *Service {
 	s := Service{State: *New(serves, key)}
 	return &s
 }
@@ -24,16 +24,16 @@ func atDoubleWrite(d time.Duration) naming.Env {
 func register(ip string) naming.Command { return naming.Register{Instance: inst(ip, true)} }
 
 // wantInstances checks the instances in a data model.
-func wantInstances(t *testing.T, s *Service, model naming.Structure, want ...string) {
+func wantInstances(t *testing.T, s *Service, model naming.DataModel, want ...string) {
 	t.Helper()
 	var got []string
-	if v := s.Step(atDoubleWrite(0), naming.Show{Structure: model}).Result.Shown; v != nil {
+	if v := s.Step(atDoubleWrite(0), naming.Inspect{DataModel: model}).Result.View; v != nil {
 		for _, in := range v.Instances {
 			got = append(got, in.IP)
 		}
 	}
 	if !slices.Equal(got, want) {
-		t.Fatalf("%v serves: %v holds %q, want %q", s.Structure(), model, got, want)
+		t.Fatalf("%v serves: %v holds %q, want %q", s.DataModel(), model, got, want)
 	}
 }
 
@@ -43,7 +43,7 @@ func TestWriteToDataModel(t *testing.T) {
 			for _, open := range []bool{true, false} {
 				s, env := newService(serves), at(0)
 				env.DoubleWrite = open
-				e := s.Step(env, naming.InStructure{Structure: model, Command: register("1.1.1.1")})
+				e := s.Step(env, naming.InDataModel{DataModel: model, Command: register("1.1.1.1")})
 				if available := open || model == serves; (e.Err == nil) != available || e.Err != nil && naming.KindOf(e.Err) != naming.KindInvalid {
 					t.Errorf("%v serves, double write %v, a write to %v: %v", serves, open, model, e.Err)
 				}
@@ -61,12 +61,12 @@ func TestRepair(t *testing.T) {
 		s, other := newService(serves), serves.Other()
 		s.Step(atDoubleWrite(0), register("1.1.1.1"))
 		wantInstances(t, s, other, "1.1.1.1")
-		s.Step(atDoubleWrite(3*time.Second), naming.InStructure{Structure: other, Command: register("1.1.1.1")})
+		s.Step(atDoubleWrite(3*time.Second), naming.InDataModel{DataModel: other, Command: register("1.1.1.1")})
 		if s.Repairs() != 0 {
 			t.Errorf("a write that changes nothing is a repair: %q", s.Differences())
 		}
 		weight := 2.0
-		s.Step(atDoubleWrite(3*time.Second), naming.InStructure{Structure: other, Command: naming.Patch{Addr: inst("1.1.1.1", true).Addr(), Weight: &weight}})
+		s.Step(atDoubleWrite(3*time.Second), naming.InDataModel{DataModel: other, Command: naming.Patch{Addr: inst("1.1.1.1", true).Addr(), Weight: &weight}})
 		if d := s.Differences(); s.Repairs() != 1 || len(d) != 1 {
 			t.Errorf("%d repairs, differences %q", s.Repairs(), d)
 		}
@@ -79,10 +79,10 @@ func TestRepair(t *testing.T) {
 		if s.Repairs() != 0 {
 			t.Error("it outlives a change of the service")
 		}
-		s.Step(atDoubleWrite(16*time.Second), naming.InStructure{Structure: other, Command: register("2.2.2.2")})
+		s.Step(atDoubleWrite(16*time.Second), naming.InDataModel{DataModel: other, Command: register("2.2.2.2")})
 		wantInstances(t, s, other, "1.1.1.1", "2.2.2.2")
 		wantInstances(t, s, serves, "1.1.1.1")
-		s.Step(atDoubleWrite(16*time.Second), naming.InStructure{Structure: other, Command: naming.Deregister{Addr: inst("2.2.2.2", true).Addr(), Ephemeral: true}})
+		s.Step(atDoubleWrite(16*time.Second), naming.InDataModel{DataModel: other, Command: naming.Deregister{Addr: inst("2.2.2.2", true).Addr(), Ephemeral: true}})
 		if s.Repairs() != 0 {
 			t.Errorf("repaired, and yet there are differences: %q", s.Differences())
 		}
@@ -93,7 +93,7 @@ func TestRepair(t *testing.T) {
 // switch.
 func TestServiceOnlyInOtherModel(t *testing.T) {
 	s := newService(naming.V1)
-	create := naming.InStructure{Structure: naming.V2, Command: naming.CreateService{}}
+	create := naming.InDataModel{DataModel: naming.V2, Command: naming.CreateService{}}
 	s.Step(atDoubleWrite(0), create)
 	if s.Exists() || s.ViewIn(naming.V2, true) == nil || !slices.Equal(s.Differences(), []string{"service is missing in v1"}) {
 		t.Fatalf("the service should exist only in 2.0: %q", s.Differences())
@@ -103,7 +103,7 @@ func TestServiceOnlyInOtherModel(t *testing.T) {
 		t.Error("it lasts too long")
 	}
 	s.Step(atDoubleWrite(RepairTime), create)
-	s.Follow(0, naming.V2, nil)
+	s.Sync(0, naming.V2, nil)
 	if s.Exists() || s.Repairs() != 0 {
 		t.Error("a switch made it visible")
 	}

@@ -12,13 +12,13 @@ import (
 // State is one service in one data model. It is not safe for concurrent use.
 type State struct {
 	key           naming.Key
-	model         naming.Structure
+	model         naming.DataModel
 	exists        bool                // the service is visible to readers
 	hasDeadline   bool                // deadline is set
 	meta          *naming.ServiceMeta // nil unless set by an operator
 	instances     []*naming.Instance  // as readers see them, sorted by address
 	overrides     map[naming.Addr]override
-	viewOverrides map[naming.Addr]*naming.Overlay // cache for View; nil if stale
+	viewOverrides map[naming.Addr]*naming.Override // cache for View; nil if stale
 
 	// standbys are the unlisted registrations of listed addresses; see publish.go for the ranking.
 	// They are not replicated.
@@ -34,18 +34,18 @@ type State struct {
 // override is an operator's change to one address. It outlives its instance for a while, so that it
 // still applies after a quick re-registration.
 type override struct {
-	*naming.Overlay
+	*naming.Override
 	orphaned bool
 	since    naming.Instant // when it was orphaned
 }
 
 // New returns the state of a service that does not exist yet. Its first command may create it.
-func New(model naming.Structure, key naming.Key) *State {
+func New(model naming.DataModel, key naming.Key) *State {
 	return &State{key: key, model: model}
 }
 
 // DataModel returns the state's data model.
-func (s *State) Structure() naming.Structure { return s.model }
+func (s *State) DataModel() naming.DataModel { return s.model }
 
 // Exists reports whether the service is visible to readers.
 func (s *State) Exists() bool { return s.exists }
@@ -66,25 +66,25 @@ func (s *State) View() *naming.View {
 		return nil
 	}
 	if s.viewOverrides == nil && len(s.overrides) > 0 {
-		s.viewOverrides = make(map[naming.Addr]*naming.Overlay, len(s.overrides))
+		s.viewOverrides = make(map[naming.Addr]*naming.Override, len(s.overrides))
 		for addr, o := range s.overrides {
-			s.viewOverrides[addr] = o.Overlay
+			s.viewOverrides[addr] = o.Override
 		}
 	}
-	return &naming.View{Key: s.key, Structure: s.model, Meta: s.meta, Instances: slices.Clone(s.instances), Overlays: s.viewOverrides}
+	return &naming.View{Key: s.key, DataModel: s.model, Meta: s.meta, Instances: slices.Clone(s.instances), Overrides: s.viewOverrides}
 }
 
 // Sync replaces the state, including its data model, with that of view. A nil view removes the
 // service. An instance whose registration is unchanged keeps its clock; any other gets a full
 // timeout from now, or half of one if it is unhealthy. Nothing needs to be persisted.
-func (s *State) Follow(now naming.Instant, view *naming.View) {
+func (s *State) Sync(now naming.Instant, view *naming.View) {
 	old := *s
 	*s = State{key: s.key, model: s.model, standbys: s.standbys, deregistered: s.deregistered}
 	if view == nil {
 		s.standbys, s.deregistered = nil, nil
 		return
 	}
-	s.model, s.exists, s.meta, s.lastChange = view.Structure, true, view.Meta, now
+	s.model, s.exists, s.meta, s.lastChange = view.DataModel, true, view.Meta, now
 	if old.exists && len(old.instances)+len(view.Instances) == 0 {
 		s.lastChange = old.lastChange // an empty service keeps its age
 	}
@@ -102,15 +102,15 @@ func (s *State) Follow(now naming.Instant, view *naming.View) {
 			s.instances[i] = withClock(in, before, now)
 		}
 	}
-	for addr, o := range view.Overlays {
+	for addr, o := range view.Overrides {
 		since := now
 		if was, ok := old.overrides[addr]; ok && was.orphaned {
 			since = was.since
 		}
 		if s.overrides == nil {
-			s.overrides = make(map[naming.Addr]override, len(view.Overlays))
+			s.overrides = make(map[naming.Addr]override, len(view.Overrides))
 		}
-		s.overrides[addr] = override{Overlay: o, orphaned: len(s.at(addr)) == 0, since: since}
+		s.overrides[addr] = override{Override: o, orphaned: len(s.at(addr)) == 0, since: since}
 	}
 	maps.DeleteFunc(s.standbys, func(a naming.Addr, _ standbys) bool { return !s.Has(a) })
 	maps.DeleteFunc(s.deregistered, func(a naming.Addr, _ naming.Version) bool { return !s.Has(a) })
@@ -125,20 +125,20 @@ func withClock(in, before *naming.Instance, now naming.Instant) *naming.Instance
 		in = &own
 	}
 	// before has the later version if a standalone node did not publish a renewal.
-	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.Judged != in.Judged {
+	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.HealthTime != in.HealthTime {
 		if !in.Healthy && in.Client == nil { // long unresponsive; if alive, it beats several times in half the timeout
 			now = now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 		}
-		in.Clock.Grant(now)
+		in.Clock.ResetTimeout(now)
 	} else if before.Clock != in.Clock {
-		in.Clock.Join(before.Clock)
+		in.Clock.Merge(before.Clock)
 	}
 	return in
 }
 
 // MergeClocks merges the heartbeat clocks of the instances that are in both the state and view.
 // They can have separate clocks when two nodes changed the service concurrently.
-func (s *State) Listen(view *naming.View) {
+func (s *State) MergeClocks(view *naming.View) {
 	if view == nil {
 		return
 	}
@@ -151,8 +151,8 @@ func (s *State) Listen(view *naming.View) {
 			return
 		}
 		if o := listed[0]; o.Clock != in.Clock && o.Clock != nil && in.Clock != nil && o.Compare(in) == 0 && o.Client.Same(in.Client) {
-			in.Clock.Join(o.Clock)
-			o.Clock.Join(in.Clock)
+			in.Clock.Merge(o.Clock)
+			o.Clock.Merge(in.Clock)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 var key = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
-var both = []naming.Structure{naming.V1, naming.V2}
+var both = []naming.DataModel{naming.V1, naming.V2}
 
 func at(d time.Duration) naming.Env {
 	r := naming.DefaultRules()
@@ -137,7 +137,7 @@ func TestTimeoutStartsAtCheckSince(t *testing.T) {
 		s := New(model, key)
 		s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 		env := at(time.Hour)
-		env.Rules.Since = naming.Instant(time.Hour)
+		env.Rules.CheckSince = naming.Instant(time.Hour)
 		if e := s.Step(env, naming.Tick{}); e.Changed {
 			t.Fatalf("timed out while another node received the heartbeats: %v", e.Events)
 		}
@@ -157,7 +157,7 @@ func TestTimeoutAfterTakeover(t *testing.T) {
 	for healthy, want := range map[bool]time.Duration{true: 30 * time.Second, false: 15 * time.Second} {
 		s, in := New(naming.V2, key), inst("1.1.1.1", true)
 		in.Healthy = healthy
-		s.Follow(naming.Instant(moved), &naming.View{Key: key, Instances: []*naming.Instance{in}})
+		s.Sync(naming.Instant(moved), &naming.View{Key: key, Instances: []*naming.Instance{in}})
 		if s.Step(at(moved+want-1), naming.Tick{}); s.Len() != 1 {
 			t.Errorf("healthy %v: it has gone too early", healthy)
 		}
@@ -174,8 +174,8 @@ func TestMergeClocks(t *testing.T) {
 	s.Step(at(0), naming.Register{Instance: inst("2.2.2.2", true)})
 	listed := inst("2.2.2.2", true)
 	listed.Clock = &naming.BeatClock{}
-	listed.Clock.Hear(naming.Instant(10 * time.Second))
-	s.Listen(&naming.View{Instances: []*naming.Instance{inst("0.0.0.0", true), listed}})
+	listed.Clock.RecordBeat(naming.Instant(10 * time.Second))
+	s.MergeClocks(&naming.View{Instances: []*naming.Instance{inst("0.0.0.0", true), listed}})
 	s.Step(at(16*time.Second), naming.Tick{})
 	if all := s.Instances(); all[0].Healthy || !all[1].Healthy {
 		t.Errorf("healthy: %v, %v", all[0].Healthy, all[1].Healthy)

@@ -55,7 +55,7 @@ func (t *step) end() naming.Effects {
 		t.lastChange = t.env.Now
 		switch {
 		case t.exists && len(t.instances) == 0:
-			t.scheduleTick(t.env.Now.Add(t.env.Rules.EmptyService))
+			t.scheduleTick(t.env.Now.Add(t.env.Rules.EmptyServiceTTL))
 		case t.metaChanged:
 			t.scheduleTick(t.env.Now)
 		}
@@ -70,7 +70,7 @@ func (t *step) emit(kind naming.EventKind, in *naming.Instance) {
 	e := naming.Event{Kind: kind, Instance: in}
 	switch kind {
 	case naming.InstanceDeregistered, naming.InstanceExpired, naming.ServiceRemoved:
-		e.Version = t.env.Next()
+		e.Version = t.env.StepVersion()
 	}
 	t.Events = append(t.Events, e)
 }
@@ -83,8 +83,8 @@ func (t *step) emitRenewed(in *naming.Instance) {
 // setVersion gives an ephemeral instance the version of this step.
 func (t *step) setVersion(in *naming.Instance) {
 	if in.Ephemeral {
-		in.Version = t.env.Next()
-		in.Judged = in.Version.Time
+		in.Version = t.env.StepVersion()
+		in.HealthTime = in.Version.Time
 	}
 }
 
@@ -117,7 +117,7 @@ func (t *step) persistInstance(in *naming.Instance) {
 // toggleHealth inverts the health of instance i.
 func (t *step) toggleHealth(i int) {
 	in := *t.instances[i]
-	in.Healthy, in.Judged = !in.Healthy, t.env.Date()
+	in.Healthy, in.HealthTime = !in.Healthy, t.env.NewHealthTime()
 	t.instances[i] = &in
 	t.emit(naming.HealthChanged, &in)
 }

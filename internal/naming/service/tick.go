@@ -52,12 +52,12 @@ func (t *step) tickWouldChange() bool {
 
 // overrideExpired reports whether an orphaned override has reached its TTL.
 func (t *step) overrideExpired(o override) bool {
-	return o.orphaned && t.reached(max(o.since, t.env.Away).Add(t.env.Rules.Remember))
+	return o.orphaned && t.reached(max(o.since, t.env.LastUnreachable).Add(t.env.Rules.OverrideTTL))
 }
 
 // serviceExpired reports whether a service without metadata has been empty for long enough.
 func (t *step) serviceExpired() bool {
-	return t.exists && t.meta == nil && len(t.instances)+len(t.overrides) == 0 && t.reached(t.lastChange.Add(t.env.Rules.EmptyService))
+	return t.exists && t.meta == nil && len(t.instances)+len(t.overrides) == 0 && t.reached(t.lastChange.Add(t.env.Rules.EmptyServiceTTL))
 }
 
 // reached reports whether a deadline has passed. If not, it schedules a tick for it.
@@ -98,7 +98,7 @@ func (t *step) expire() {
 func (t *step) checkHealth(in *naming.Instance) healthAction {
 	now, rules := t.env.Now, t.env.Rules
 	if in.Client != nil {
-		gone, next := in.Client.Judge(in.Clock, t.env)
+		gone, next := in.Client.CheckAlive(in.Clock, t.env)
 		t.scheduleTick(next)
 		if gone && rules.Expire {
 			return evict
@@ -109,7 +109,7 @@ func (t *step) checkHealth(in *naming.Instance) healthAction {
 		t.scheduleTick(now.Add(recheckInterval))
 		return noChange
 	}
-	last := max(in.Clock.Last(), rules.Since)
+	last := max(in.Clock.TimeoutStart(), rules.CheckSince)
 	elapsed := now.Since(last)
 	if rules.Expire && elapsed >= naming.DeleteTimeout(in.Metadata) {
 		return evict
@@ -143,7 +143,7 @@ func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, health
 		return
 	}
 	if in.Client != nil {
-		t.scheduleTick(in.Client.Look(t.env.Now, from))
+		t.scheduleTick(in.Client.NextCheck(t.env.Now, from))
 		return
 	}
 	if healthy {

@@ -37,7 +37,7 @@ func TestIdentityIncludesTheCluster(t *testing.T) {
 func TestReRegistrationOverwrites(t *testing.T) {
 	s := New(naming.V1, key)
 	s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
-	s.Step(at(0), naming.Update{Addr: inst("1.1.1.1", true).Addr(), Overlay: naming.Overlay{Weight: 5, Metadata: md("a", "1")}})
+	s.Step(at(0), naming.Update{Addr: inst("1.1.1.1", true).Addr(), Override: naming.Override{Weight: 5, Metadata: md("a", "1")}})
 	s.Step(at(15*time.Second), naming.Tick{})
 	again := inst("1.1.1.1", true)
 	again.Weight = 0.001
@@ -88,7 +88,7 @@ func TestOperatorsEditTheRegistration(t *testing.T) {
 	if len(e.Result.Updated) != 1 || !s.View().Instances[0].Metadata.Equal(md("l", "1")) {
 		t.Fatalf("a registered key was not removed: %+v", e)
 	}
-	s.Step(at(0), naming.Update{Addr: a.Addr(), Overlay: naming.Overlay{Weight: 3, Metadata: md("m", "1")}})
+	s.Step(at(0), naming.Update{Addr: a.Addr(), Override: naming.Override{Weight: 3, Metadata: md("m", "1")}})
 	if got := s.View().Instances[0]; got.Weight != 3 || got.Enabled || !got.Metadata.Equal(md("m", "1")) || got.Registered != nil {
 		t.Fatalf("after PUT: %+v", got)
 	}
@@ -133,7 +133,7 @@ func TestErrors(t *testing.T) {
 		{New(naming.V1, key), naming.UpdateService{}, naming.KindRejected, "service DEFAULT_GROUP@@s not found!"},
 		{New(naming.V1, key), naming.UpdateCluster{}, naming.KindRejected, "service not found:DEFAULT_GROUP@@s"},
 		{New(naming.V1, key), naming.Update{}, naming.KindRejected, "service not found, namespace: public, service: DEFAULT_GROUP@@s"},
-		{known, naming.Update{Addr: other, Overlay: naming.Overlay{Weight: 1}}, naming.KindRejected, "instance not exist: 9.9.9.9:80:unknown:C_1.0_true_false_C"},
+		{known, naming.Update{Addr: other, Override: naming.Override{Weight: 1}}, naming.KindRejected, "instance not exist: 9.9.9.9:80:unknown:C_1.0_true_false_C"},
 		{known, naming.Patch{Addr: other}, naming.KindInvalid, "instance not found"},
 		{known, naming.SetHealth{Addr: other}, naming.KindInvalid, "health check is still working, service: DEFAULT_GROUP@@s"},
 		{New(naming.V1, naming.Key{Group: "g", Name: "ä"}), naming.Register{Instance: inst("1.1.1.1", true)}, naming.KindInvalid, "dom name can only have these characters: 0-9a-zA-Z-._:, current: g@@ä"},
@@ -191,39 +191,39 @@ func TestRemoveService(t *testing.T) {
 
 // 1.x keeps the overrides from the 2.0 data model until the instance is written to.
 func TestOverridesLeftFromV2(t *testing.T) {
-	base, o := inst("1.1.1.1", false), &naming.Overlay{Weight: 7, Enabled: true, Metadata: md("a", "2")}
+	base, o := inst("1.1.1.1", false), &naming.Override{Weight: 7, Enabled: true, Metadata: md("a", "2")}
 	twin := inst("1.1.1.1", true)
 	other := inst("2.2.2.2", false)
 	lost := naming.Addr{IP: "3.3.3.3", Port: 80, Cluster: "DEFAULT"}
 	view := naming.Saved{
 		Key: key, Instances: []*naming.Instance{base, twin, other},
-		Overlays: map[naming.Addr]*naming.Overlay{base.Addr(): o, other.Addr(): o, lost: o},
+		Overrides: map[naming.Addr]*naming.Override{base.Addr(): o, other.Addr(): o, lost: o},
 	}.View(naming.V1)
 
 	s, env := New(naming.V1, key), at(time.Second)
-	s.Follow(env.Now, view)
+	s.Sync(env.Now, view)
 	if e := s.Step(env, naming.Tick{}); e.Changed {
 		t.Fatalf("dropped at once, although the registration may still be in flight: %+v", e)
 	}
-	env.Rules.Remember = 0
+	env.Rules.OverrideTTL = 0
 	e := s.Step(env, naming.Tick{})
-	if len(e.Records) != 1 || e.Records[0].Addr != lost || !e.Records[0].Delete || len(s.View().Overlays) != 2 {
+	if len(e.Records) != 1 || e.Records[0].Addr != lost || !e.Records[0].Delete || len(s.View().Overrides) != 2 {
 		t.Fatalf("the override of an absent instance: %+v", e)
 	}
 	e = s.Step(env, naming.Register{Instance: twin})
 	got := s.View()
-	if len(got.Overlays) != 1 || got.Instances[0].Weight != 1 || got.Instances[1].Weight != 7 || got.Instances[1].Registered != nil {
+	if len(got.Overrides) != 1 || got.Instances[0].Weight != 1 || got.Instances[1].Weight != 7 || got.Instances[1].Registered != nil {
 		t.Fatalf("after a registration: %+v", got.Instances)
 	}
-	if len(e.Records) != 2 || e.Records[0].Kind != naming.RecordOverlay || !e.Records[0].Delete || e.Records[1].Instance.Weight != 7 {
+	if len(e.Records) != 2 || e.Records[0].Kind != naming.RecordOverride || !e.Records[0].Delete || e.Records[1].Instance.Weight != 7 {
 		t.Fatalf("the twin was not persisted: %+v", e.Records)
 	}
 	s.Step(env, naming.Deregister{Addr: other.Addr()})
 	e = s.Step(env, naming.Tick{})
-	if len(e.Records) != 1 || e.Records[0].Addr != other.Addr() || e.Records[0].Kind != naming.RecordOverlay || s.View().Overlays != nil {
+	if len(e.Records) != 1 || e.Records[0].Addr != other.Addr() || e.Records[0].Kind != naming.RecordOverride || s.View().Overrides != nil {
 		t.Fatalf("the override of a deregistered instance: %+v", e.Records)
 	}
-	if len(view.Overlays) != 3 {
+	if len(view.Overrides) != 3 {
 		t.Error("a view was changed")
 	}
 }

@@ -35,7 +35,7 @@ func TestOverrideSurvivesReRegistration(t *testing.T) {
 	in := inst("1.1.1.1", true)
 	in.Metadata = naming.MetadataOf(map[string]string{"a": "1", "b": "1"})
 	s.Step(at(0), naming.Register{Instance: in})
-	s.Step(at(0), naming.Update{Addr: in.Addr(), Overlay: naming.Overlay{Weight: 3, Enabled: false, Metadata: naming.MetadataOf(map[string]string{"b": "2"})}})
+	s.Step(at(0), naming.Update{Addr: in.Addr(), Override: naming.Override{Weight: 3, Enabled: false, Metadata: naming.MetadataOf(map[string]string{"b": "2"})}})
 	check := func(when string) {
 		t.Helper()
 		got := s.View().Instances[0]

@@ -25,9 +25,9 @@ const (
 
 // Actions are what the caller must do after a step.
 type Actions struct {
-	Ask     uint64 // if not 0, poll all members for readiness with this round number
+	Poll    uint64 // if not 0, poll all members for readiness with this round number
 	Commit  *State // write this state if the store has the preceding epoch
-	Follow  bool   // remind the members that have not applied the stored state
+	Remind  bool   // remind the members that have not applied the stored state
 	Settled *State // all members have applied this state
 	Took    time.Duration
 }
@@ -83,7 +83,7 @@ func (c *Coordinator) Members(now naming.Instant, list []Member) {
 		}
 		s.Member = m
 		switch {
-		case !m.Up || !Old(m.Version):
+		case !m.Up || !Is1X(m.Version):
 			s.up1X = false
 		case !s.up1X || gap:
 			s.up1X, s.up1XSince = true, now
@@ -156,7 +156,7 @@ func (c *Coordinator) Close(now naming.Instant, at time.Time) (*State, error) {
 	}
 	for _, s := range c.sorted() {
 		switch {
-		case Old(s.Version):
+		case Is1X(s.Version):
 			return nil, naming.Invalid("double write cannot be closed while %s runs %s (%s): replace it by 2.X first", s.Address, s.Version, s.status())
 		case s.Up && !versionKnown(s.Version):
 			return nil, naming.Unavailable("double write cannot be closed yet: %s %s; try again later", s.Address, noVersion)
@@ -196,7 +196,7 @@ func (c *Coordinator) Step(now naming.Instant, at time.Time) Actions {
 	case !c.confirming:
 		c.round++
 		c.confirming, c.polledAt = true, now
-		a.Ask = c.round
+		a.Poll = c.round
 	case now.Since(c.polledAt) > c.rules.Confirm:
 		c.confirming = false // timed out; the next step polls again
 	case c.confirmed():
@@ -256,7 +256,7 @@ func (c *Coordinator) trackApplied(now naming.Instant, a *Actions) {
 		return
 	}
 	if len(c.lagging()) > 0 {
-		a.Follow = true
+		a.Remind = true
 		return
 	}
 	for _, s := range c.members {
@@ -272,7 +272,7 @@ func (c *Coordinator) trackApplied(now naming.Instant, a *Actions) {
 func (c *Coordinator) lagging() []*memberState {
 	var out []*memberState
 	for _, s := range c.sorted() {
-		if s.Up && !Old(s.Version) && (s.report == nil || s.report.Applied.Epoch < c.state.Epoch) {
+		if s.Up && !Is1X(s.Version) && (s.report == nil || s.report.Applied.Epoch < c.state.Epoch) {
 			out = append(out, s)
 		}
 	}
@@ -341,7 +341,7 @@ func (c *Coordinator) blockers(now naming.Instant) []string {
 // blocker returns why a member blocks the switch, or "" if it does not.
 func (c *Coordinator) blocker(now naming.Instant, s *memberState) string {
 	switch {
-	case Old(s.Version):
+	case Is1X(s.Version):
 		return fmt.Sprintf("runs %s: run nactor upgrade replace there, or, if it is Nactor, remove nactor.as-version from its settings and restart it", s.Version)
 	case !s.Up:
 		return "is " + s.status() + ": start it, or a new node in its place, or remove it permanently (nactor members remove " + s.Address + ")"

@@ -34,7 +34,7 @@ func (n *node) member() switchover.Member {
 
 func (n *node) processID() string { return strconv.Itoa(n.process) }
 
-func (n *node) votes() bool { return n.up && !switchover.Old(n.version) }
+func (n *node) votes() bool { return n.up && !switchover.Is1X(n.version) }
 
 // coordinator is a Coordinator with its own view of the world.
 type coordinator struct {
@@ -187,7 +187,7 @@ func (w *world) step(c *coordinator) (ask uint64) {
 	}
 	behind := ""
 	for _, m := range c.log.members() {
-		if m.Up && !switchover.Old(m.Version) && !c.log.hasApplied(m, state.Epoch) {
+		if m.Up && !switchover.Is1X(m.Version) && !c.log.hasApplied(m, state.Epoch) {
 			behind = m.ID
 		}
 	}
@@ -196,14 +196,14 @@ func (w *world) step(c *coordinator) (ask uint64) {
 		w.t.Fatalf("epoch %d is settled, but %q has not applied it; settled before: %v", state.Epoch, behind, c.settled > state.Epoch)
 	case a.Settled != nil:
 		c.settled = state.Epoch + 1
-	case a.Follow && behind == "":
+	case a.Remind && behind == "":
 		w.t.Fatalf("reminder although all have applied epoch %d", state.Epoch)
 	}
-	if a.Ask != 0 {
-		c.log = append(c.log, entry{at: w.now, poll: a.Ask})
+	if a.Poll != 0 {
+		c.log = append(c.log, entry{at: w.now, poll: a.Poll})
 	}
 	w.decided(c, a.Commit, false)
-	return a.Ask
+	return a.Poll
 }
 
 // hasApplied reports whether a member's latest report says that it has applied a decision.
@@ -526,7 +526,7 @@ func (w *world) checkConverges() {
 	for i, n := range w.nodes {
 		switch {
 		case i == old:
-			if !n.up || !switchover.Old(n.version) {
+			if !n.up || !switchover.Is1X(n.version) {
 				w.start(n, "1.4.2", 0)
 			}
 		case !n.votes():

@@ -220,12 +220,12 @@ func (s *scenario) report(words []string, round uint64, ready bool) {
 // step prints the coordinator's actions and phase.
 func (s *scenario) step() {
 	a := s.c.Step(s.now, s.at())
-	if a.Ask != 0 {
-		s.round = a.Ask
-		fmt.Fprintln(&s.out, "poll", a.Ask)
+	if a.Poll != 0 {
+		s.round = a.Poll
+		fmt.Fprintln(&s.out, "poll", a.Poll)
 	}
 	s.commit(a.Commit)
-	if a.Follow {
+	if a.Remind {
 		fmt.Fprintln(&s.out, "remind lagging members")
 	}
 	if a.Settled != nil {

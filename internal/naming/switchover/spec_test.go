@@ -107,7 +107,7 @@ func (d eventLog) mayDecide(now naming.Instant, next switchover.State, operator 
 func (d eventLog) mayClose() string {
 	members := d.members()
 	for _, m := range members {
-		if switchover.Old(m.Version) || m.Up && m.Version == "" {
+		if switchover.Is1X(m.Version) || m.Up && m.Version == "" {
 			return fmt.Sprintf("%s runs %q", m.ID, m.Version)
 		}
 	}
@@ -122,7 +122,7 @@ func (d eventLog) mayClose() string {
 func (d eventLog) mayDowngrade() string {
 	steady := switchover.DefaultRules().Steady
 	for _, now := range d.members() {
-		if !now.Up || !switchover.Old(now.Version) {
+		if !now.Up || !switchover.Is1X(now.Version) {
 			continue
 		}
 		present, since, last := false, naming.Instant(0), naming.Instant(0)
@@ -150,7 +150,7 @@ func (d eventLog) mayDowngrade() string {
 func (d eventLog) maySwitch(now naming.Instant, first, closed bool) string {
 	members := d.members()
 	for _, m := range members {
-		if !m.Up || m.Version == "" || switchover.Old(m.Version) {
+		if !m.Up || m.Version == "" || switchover.Is1X(m.Version) {
 			return fmt.Sprintf("%s (%q, up %v) cannot take part", m.ID, m.Version, m.Up)
 		}
 		if why := d.isReady(now, m); why != "" {

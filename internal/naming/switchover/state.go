@@ -108,7 +108,7 @@ func Decode(b []byte) (State, error) {
 
 // Is1X reports whether a Nacos version is below 2.0. An unknown version is not. (Nacos treats it as
 // 1.X, and so downgrades whenever a member has not reported yet.)
-func Old(version string) bool { return naming.ParseNacosVersion(version).Before(2, 0) }
+func Is1X(version string) bool { return naming.ParseNacosVersion(version).Before(2, 0) }
 
 // versionKnown reports whether a version can be classified as 1.X or 2.X.
 func versionKnown(version string) bool { return naming.ParseNacosVersion(version).Known }

@@ -18,7 +18,7 @@ func TestIs1X(t *testing.T) {
 		"2.0.0": false, "2": false, "2.0.3-nactor": false, "3.1.0": false, "10.0.0": false,
 		"": false, "?": false, "unknown": false, "v1.4.2": false, "1-4": false,
 	} {
-		if got := switchover.Old(version); got != want {
+		if got := switchover.Is1X(version); got != want {
 			t.Errorf("Old(%q) = %v, want %v", version, got, want)
 		}
 	}

@@ -90,7 +90,7 @@ func appendSelected(dst []byte, v *naming.View, q Query) ([]byte, bool) {
 	begin := len(dst)
 	dst = appendHosts(dst, v.Key, sel.Instances, sel.Protected)
 	if !sel.Protected && (unfiltered || sel.All) {
-		v.KeepRendering(slotHosts, slices.Clone(dst[begin:]))
+		v.CacheRendering(slotHosts, slices.Clone(dst[begin:]))
 	}
 	return dst, sel.Protected
 }

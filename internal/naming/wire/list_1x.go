@@ -12,7 +12,7 @@ import (
 
 // AppendListV1 appends the response to GET /instance/list of Nacos 2.0.3 in 1.X mode: no groupName,
 // a checksum, and hosts in the format of the 1.x data model. v is nil for an unknown service.
-func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
+func AppendListV1(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = append(dst, `{"name":"`...)
 	dst = appendGrouped(dst, key)
 	dst = append(dst, '"')
@@ -37,7 +37,7 @@ func AppendListBy1X(dst []byte, key naming.Key, v *naming.View, q Query) []byte 
 			dst = appendCoreHosts(dst, key, sel.Instances)
 		}
 		if unfiltered && !protected {
-			v.KeepRendering(slotHostsV1, slices.Clone(dst[begin:]))
+			v.CacheRendering(slotHostsV1, slices.Clone(dst[begin:]))
 		}
 	}
 	dst = appendIntField(dst, `,"lastRefTime":`, q.Now.UnixMilli())
@@ -135,7 +135,7 @@ func append142Hosts(dst []byte, key naming.Key, v *naming.View, q Query142) []by
 	}
 	dst = append(dst, ']')
 	if unfiltered {
-		v.KeepRendering(slot, slices.Clone(dst[begin:]))
+		v.CacheRendering(slot, slices.Clone(dst[begin:]))
 	}
 	return dst
 }
@@ -164,6 +164,6 @@ func checksum(v *naming.View) []byte {
 	}
 	sum := md5.Sum(b)
 	digits := hex.AppendEncode(nil, sum[:])
-	v.KeepRendering(slotChecksum, digits)
+	v.CacheRendering(slotChecksum, digits)
 	return digits
 }

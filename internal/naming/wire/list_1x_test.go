@@ -10,14 +10,14 @@ import (
 )
 
 func TestListV1(t *testing.T) {
-	golden(t, "list_1x_unknown", AppendListBy1X(nil, key, nil, query("a,b")))
+	golden(t, "list_1x_unknown", AppendListV1(nil, key, nil, query("a,b")))
 	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Metadata{{Key: "app", Value: "shop"}}), instance("2.2.2.2", "other", false, nil))
 	v.Meta = &naming.ServiceMeta{}
-	golden(t, "list_1x", AppendListBy1X(nil, key, v, query("")))
+	golden(t, "list_1x", AppendListV1(nil, key, v, query("")))
 	q := query("other")
 	q.HealthyOnly = true
-	golden(t, "list_1x_protected", AppendListBy1X(nil, key, v, q))
-	golden(t, "list_1x_empty", AppendListBy1X(nil, key, v, query("none")))
+	golden(t, "list_1x_protected", AppendListV1(nil, key, v, q))
+	golden(t, "list_1x_empty", AppendListV1(nil, key, v, query("none")))
 }
 
 func TestList142(t *testing.T) {
@@ -67,7 +67,7 @@ func TestListCacheV1(t *testing.T) {
 						if got, want := AppendList142(nil, key, cached, q), AppendList142(nil, key, fresh, q); !bytes.Equal(got, want) || !json.Valid(got) {
 							t.Errorf("1.4.2, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
-						if got, want := AppendListBy1X(nil, key, cached, q.Query), AppendListBy1X(nil, key, fresh, q.Query); !bytes.Equal(got, want) || !json.Valid(got) {
+						if got, want := AppendListV1(nil, key, cached, q.Query), AppendListV1(nil, key, fresh, q.Query); !bytes.Equal(got, want) || !json.Valid(got) {
 							t.Errorf("by 1.X, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
 					}
@@ -144,7 +144,7 @@ func BenchmarkListV1(b *testing.B) {
 	b.Run("kept", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			dst = AppendListBy1X(dst[:0], key, v, query(""))
+			dst = AppendListV1(dst[:0], key, v, query(""))
 		}
 	})
 	b.Run("1.4.2", func(b *testing.B) {

@@ -4,7 +4,7 @@ import "nactor/internal/naming"
 
 // AppendOpsList appends the response to GET /upgrade/ops/instance/list: that of [AppendList], plus
 // the 1.0 fields that the documentation of these endpoints shows.
-func AppendListOfOps(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
+func AppendOpsList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = appendStringField(dst, `{"dom":`, key.Name)
 	dst = append(dst, `,"useSpecifiedURL":false,"env":"","name":"`...)
 	dst = appendGrouped(dst, key)

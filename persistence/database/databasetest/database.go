@@ -69,7 +69,7 @@ func (d Database) DSN() string {
 }
 
 // ServerArgs returns the arguments that make a Nactor server use the database.
-func (d Database) Settings() []string {
+func (d Database) ServerArgs() []string {
 	return []string{
 		"--set", "spring.datasource.platform=" + d.Platform, "--set", "db.url=jdbc:" + d.Platform + "://" + d.Addr + "/" + d.Name + "?connectTimeout=1000",
 		"--set", "db.user=" + d.User, "--set", "db.password=" + d.Password,
@@ -117,7 +117,7 @@ func (x Transaction) Commit(t testing.TB) {
 }
 
 // QueryString runs a query as the administrator and returns its single value.
-func (d Database) Text(t testing.TB, query string) string {
+func (d Database) QueryString(t testing.TB, query string) string {
 	t.Helper()
 	admin := d.server.admin(d.Name)
 	defer admin.Close()

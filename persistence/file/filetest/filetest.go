@@ -90,7 +90,7 @@ func UsedPages(t testing.TB, f []byte) []int {
 
 // BranchKey returns a key of a branch page, the first key of the leaf that it points to, and the
 // last key of the preceding leaf. All have the same length.
-func Signpost(t testing.TB, f []byte) (key, first, last []byte) {
+func BranchKey(t testing.TB, f []byte) (key, first, last []byte) {
 	t.Helper()
 	branch := f[UsedPage(t, f, BranchPage):][:PageSize]
 	count := int(u16(branch[10:]))
@@ -125,7 +125,7 @@ func NewerRecord(tx *bbolt.Tx, bucket, key []byte, version byte) error {
 	if err != nil {
 		return err
 	}
-	l.Forget(bucket, key)
+	l.Subtract(bucket, key)
 	value := append([]byte{version}, "of another make"...)
 	l.Count++
 	l.Sum += file.Hash(bucket, key, value)

@@ -32,7 +32,7 @@ func Control(t testing.TB, change func(*access.Config)) (c *access.Control, toke
 		auth.CreateUser{User: authtest.User(t, Writer, Password)}, auth.CreateUser{User: authtest.User(t, Plain, Password)},
 		auth.AddRole{Role: auth.Role{Name: "R", User: Reader}}, auth.AddPermission{Permission: auth.Permission{Role: "R", Resource: ":*:*", Action: "r"}},
 		auth.AddRole{Role: auth.Role{Name: "W", User: Writer}}, auth.AddPermission{Permission: auth.Permission{Role: "W", Resource: "public:*:*", Action: "rw"}})
-	cfg := access.Config{Required: true, Trusted: access.ThisMachine, Store: store, Secret: func() (auth.Secret, error) { return secret, nil }, Cost: bcrypt.MinCost}
+	cfg := access.Config{Required: true, Trusted: access.Localhost, Store: store, Secret: func() (auth.Secret, error) { return secret, nil }, BcryptCost: bcrypt.MinCost}
 	if change != nil {
 		change(&cfg)
 	}

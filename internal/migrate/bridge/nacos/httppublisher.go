@@ -104,7 +104,7 @@ func (b *httpPublisher) Withdraw(ctx context.Context) {
 // that rolls back registers on the remote just before it deregisters locally.
 func (c *instanceCopy) remove() {
 	if !c.removed {
-		c.removed, c.since, c.due = true, time.Now(), time.Now().Add(ShowsLate)
+		c.removed, c.since, c.due = true, time.Now(), time.Now().Add(ListLag)
 	}
 }
 
@@ -217,7 +217,7 @@ func (b *httpPublisher) finish(w copyTask, owned bool, err error) {
 		c.owned, c.dirty = owned, false
 		pause := beatInterval
 		if w.dirty && owned { // a change of health takes a second request
-			pause = ShowsLate
+			pause = ListLag
 		} else if !c.in.Healthy {
 			pause = unhealthyInterval
 		} else if !owned && now.Sub(c.since) < watchTime {
@@ -280,7 +280,7 @@ func (s *Server) syncCopy(ctx context.Context, w copyTask) (owned bool, err erro
 func (s *Server) lookupRecord(ctx context.Context, key naming.Key, in *naming.Instance) (found *naming.Instance, owned bool, err error) {
 	body, err := s.Get(ctx, "/v1/ns/catalog/instances", url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {in.Cluster},
 		"pageNo": {"1"}, "pageSize": {maxPageSize}})
-	if statusErr, ok := errors.AsType[*api.Refusal](err); ok && strings.Contains(statusErr.Reason, "not found") {
+	if statusErr, ok := errors.AsType[*api.StatusError](err); ok && strings.Contains(statusErr.Reason, "not found") {
 		return nil, false, nil
 	}
 	if err != nil {

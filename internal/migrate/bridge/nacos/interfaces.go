@@ -26,8 +26,8 @@ type Publisher interface {
 // Without heartbeats, a server lists an instance as healthy for ParkedHealthy, and has removed it
 // after ParkedExpiry.
 const (
-	Parked    = 15 * time.Second
-	Forgotten = 40 * time.Second
+	ParkedHealthy = 15 * time.Second
+	ParkedExpiry  = 40 * time.Second
 )
 
 // Watcher watches services on a remote server.
@@ -41,7 +41,7 @@ type Watcher interface {
 }
 
 // Listener receives the callbacks of a [Watcher]. Its methods must not block.
-type Told interface {
+type Listener interface {
 	// Connected reports that the lists of a namespace will arrive from now on.
 	Connected(namespace string)
 	// Disconnected reports that they no longer arrive, and why.
@@ -59,7 +59,7 @@ func (s *Server) NewPublisher(ctx context.Context, parked bool, onState func(err
 	}
 	p := &grpcPublisher{server: s, onState: onState, ctx: ctx, slots: map[naming.Key][]*naming.Instance{}}
 	if parked {
-		p.parkedUntil = time.Now().Add(Forgotten)
+		p.parkedUntil = time.Now().Add(ParkedExpiry)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +68,7 @@ func (s *Server) NewPublisher(ctx context.Context, parked bool, onState func(err
 }
 
 // NewWatcher returns a watcher that runs until ctx is done.
-func (s *Server) NewWatcher(ctx context.Context, listener Told) Watcher {
+func (s *Server) NewWatcher(ctx context.Context, listener Listener) Watcher {
 	if s.OverHTTP {
 		return newPoller(ctx, s, listener)
 	}

@@ -41,7 +41,7 @@ func (p *grpcPublisher) each(f func(naming.Key, *naming.Instance)) {
 		l.mu.Lock()
 		all := map[naming.Key][]*naming.Instance{}
 		for key, x := range l.entries {
-			all[key] = x.Fact
+			all[key] = x.Value
 		}
 		l.mu.Unlock()
 		for key, instances := range all {

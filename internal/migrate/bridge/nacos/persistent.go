@@ -16,26 +16,26 @@ import (
 
 // ListLag is the longest that a change takes to appear in a server's lists. Nacos 1.x lags this
 // much only under load.
-const ShowsLate = time.Second
+const ListLag = time.Second
 
 // ErrConcurrentChange means that someone else has just changed the record.
-var ErrChanging = errors.New("another client is registering it on the remote server")
+var ErrConcurrentChange = errors.New("another client is registering it on the remote server")
 
 // WriteRecord registers a persistent instance, or deregisters it if remove is set. It leaves an
 // existing record alone unless ours accepts its metadata.
-func (s *Server) Record(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, ours func(naming.Metadata) bool) error {
+func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, ours func(naming.Metadata) bool) error {
 	changed, err := s.lastModified(ctx, in)
 	if err != nil {
 		return err
 	}
 	if changed != 0 || !s.reportsModTime {
 		select {
-		case <-time.After(ShowsLate):
+		case <-time.After(ListLag):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	all, err := s.Live.Persistent(ctx, key, in.Cluster)
+	all, err := s.API.PersistentInstances(ctx, key, in.Cluster)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s *Server) Record(ctx context.Context, key naming.Key, in *naming.Instance
 		return err
 	}
 	if now != changed {
-		return ErrChanging
+		return ErrConcurrentChange
 	}
 	if remove {
 		_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", instanceParams(key, in))
@@ -67,7 +67,7 @@ const (
 // TakeOver waits for an application to deregister a persistent instance, then registers it again at
 // once. It gives up after takeoverTimeout, or when wanted returns false. It does nothing on Nacos
 // 2.0 and 2.1, which do not reveal the deregistration soon enough.
-func (s *Server) Relieve(ctx context.Context, key naming.Key, in *naming.Instance, wanted func() bool) {
+func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instance, wanted func() bool) {
 	if !s.reportsModTime && !s.OverHTTP {
 		return
 	}
@@ -89,10 +89,10 @@ func (s *Server) Relieve(ctx context.Context, key naming.Key, in *naming.Instanc
 
 func (s *Server) hasRecord(ctx context.Context, key naming.Key, in *naming.Instance) (bool, error) {
 	if s.reportsModTime {
-		changed, err := s.Live.Recorded(ctx, in.Addr())
+		changed, err := s.API.LastModified(ctx, in.Addr())
 		return changed != 0, err
 	}
-	all, err := s.Live.Persistent(ctx, key, in.Cluster)
+	all, err := s.API.PersistentInstances(ctx, key, in.Cluster)
 	return find(all, in) != nil, err
 }
 
@@ -110,5 +110,5 @@ func (s *Server) lastModified(ctx context.Context, in *naming.Instance) (int64, 
 	if !s.reportsModTime {
 		return 0, nil
 	}
-	return s.Live.Recorded(ctx, in.Addr())
+	return s.API.LastModified(ctx, in.Addr())
 }

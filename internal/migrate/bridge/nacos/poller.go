@@ -20,7 +20,7 @@ const (
 // poller watches services on Nacos 1.x. One request per namespace and second returns all instances.
 type poller struct {
 	server   *Server
-	listener Told
+	listener Listener
 	wg       sync.WaitGroup
 
 	mu sync.Mutex
@@ -29,7 +29,7 @@ type poller struct {
 	ctx        context.Context
 }
 
-func newPoller(ctx context.Context, s *Server, listener Told) *poller {
+func newPoller(ctx context.Context, s *Server, listener Listener) *poller {
 	return &poller{server: s, listener: listener, ctx: ctx, namespaces: map[string]map[naming.Key]bool{}}
 }
 

@@ -20,33 +20,33 @@ const (
 // redoConn is a gRPC connection that holds one value per service on the server: a registration or a
 // subscription. Like the redo service of the Nacos SDK, it reconnects and resends all values when
 // the connection is lost.
-type redoConn[Fact any] struct {
+type redoConn[Value any] struct {
 	dial func(context.Context) (*api.Conn, error)
-	send func(*api.Conn, naming.Key, Fact) error
+	send func(*api.Conn, naming.Key, Value) error
 	// onState is called with nil on connect, and with the cause on disconnect or a failed dial.
 	onState func(error)
 
 	mu      sync.Mutex
-	entries map[naming.Key]*redoEntry[Fact]
+	entries map[naming.Key]*redoEntry[Value]
 	dirty   map[naming.Key]bool
 	wake    wake.Signal
 }
 
-type redoEntry[Fact any] struct {
-	Fact    Fact
+type redoEntry[Value any] struct {
+	Value   Value
 	final   bool // the entry is deleted once it has been sent
 	version int
 	busy    bool
 	err     error
 }
 
-func newRedoConn[Fact any](dial func(context.Context) (*api.Conn, error), send func(*api.Conn, naming.Key, Fact) error, onState func(error)) *redoConn[Fact] {
-	return &redoConn[Fact]{dial: dial, send: send, onState: onState, entries: map[naming.Key]*redoEntry[Fact]{}, dirty: map[naming.Key]bool{}, wake: wake.New()}
+func newRedoConn[Value any](dial func(context.Context) (*api.Conn, error), send func(*api.Conn, naming.Key, Value) error, onState func(error)) *redoConn[Value] {
+	return &redoConn[Value]{dial: dial, send: send, onState: onState, entries: map[naming.Key]*redoEntry[Value]{}, dirty: map[naming.Key]bool{}, wake: wake.New()}
 }
 
 // set changes the value to send for a service. A final value cancels the previous one (it
 // deregisters or unsubscribes), and is not replayed.
-func (rc *redoConn[Fact]) set(key naming.Key, x Fact, final bool) {
+func (rc *redoConn[Value]) set(key naming.Key, x Value, final bool) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	e := rc.entries[key]
@@ -54,37 +54,37 @@ func (rc *redoConn[Fact]) set(key naming.Key, x Fact, final bool) {
 		if final {
 			return
 		}
-		e = &redoEntry[Fact]{}
+		e = &redoEntry[Value]{}
 		rc.entries[key] = e
 	}
-	e.Fact, e.final = x, final
+	e.Value, e.final = x, final
 	e.version++
 	rc.markDirty(key)
 }
 
 // markDirty schedules a service for sending. mu must be held.
-func (rc *redoConn[Fact]) markDirty(key naming.Key) {
+func (rc *redoConn[Value]) markDirty(key naming.Key) {
 	rc.dirty[key] = true
 	rc.wake.Send()
 }
 
 // take returns the next entry to send, with its value and version, or a nil entry.
-func (rc *redoConn[Fact]) take() (naming.Key, *redoEntry[Fact], Fact, int) {
+func (rc *redoConn[Value]) take() (naming.Key, *redoEntry[Value], Value, int) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	for key := range rc.dirty {
 		delete(rc.dirty, key)
 		if e := rc.entries[key]; e != nil && !e.busy {
 			e.busy = true
-			return key, e, e.Fact, e.version
+			return key, e, e.Value, e.version
 		}
 	}
-	var zero Fact
+	var zero Value
 	return naming.Key{}, nil, zero, 0
 }
 
 // finish records the result of sending a version of an entry.
-func (rc *redoConn[Fact]) finish(key naming.Key, e *redoEntry[Fact], version int, err error) {
+func (rc *redoConn[Value]) finish(key naming.Key, e *redoEntry[Value], version int, err error) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	e.busy, e.err = false, err
@@ -97,7 +97,7 @@ func (rc *redoConn[Fact]) finish(key naming.Key, e *redoEntry[Fact], version int
 }
 
 // retry schedules the entries that failed.
-func (rc *redoConn[Fact]) retry() {
+func (rc *redoConn[Value]) retry() {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	for key, e := range rc.entries {
@@ -108,7 +108,7 @@ func (rc *redoConn[Fact]) retry() {
 }
 
 // has reports whether a service has a value that is not final.
-func (rc *redoConn[Fact]) has(key naming.Key) bool {
+func (rc *redoConn[Value]) has(key naming.Key) bool {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	e := rc.entries[key]
@@ -116,7 +116,7 @@ func (rc *redoConn[Fact]) has(key naming.Key) bool {
 }
 
 // run keeps the connection open until ctx is done.
-func (rc *redoConn[Fact]) run(ctx context.Context) {
+func (rc *redoConn[Value]) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		c, err := rc.dial(ctx)
 		if err != nil {
@@ -145,7 +145,7 @@ func (rc *redoConn[Fact]) run(ctx context.Context) {
 }
 
 // sendLoop sends dirty entries until the connection closes.
-func (rc *redoConn[Fact]) sendLoop(c *api.Conn) {
+func (rc *redoConn[Value]) sendLoop(c *api.Conn) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	sem := make(chan struct{}, maxInFlight)
@@ -178,7 +178,7 @@ func (rc *redoConn[Fact]) sendLoop(c *api.Conn) {
 }
 
 // problem returns the error of a failed entry, or nil if there is none.
-func (rc *redoConn[Fact]) problem() error {
+func (rc *redoConn[Value]) problem() error {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	for _, e := range rc.entries {

@@ -37,7 +37,7 @@ type Server struct {
 	version atomic.Pointer[string]
 
 	// The remaining fields are set by Handshake.
-	Live           api.Live
+	API            api.SyncAPI
 	OverHTTP       bool // Nacos 1.x: no gRPC, and one record per address
 	supportsBatch  bool // accepts several instances of a service per connection
 	assignsIDs     bool // gives every instance an ID, however it is registered
@@ -67,7 +67,7 @@ func New(o Options) (*Server, error) {
 	}
 	s := &Server{options: o, grpcAddress: net.JoinHostPort(u.Hostname(), strconv.Itoa(port+grpcOffset)), Denied: wake.New(), baseOptions: api.Options{Timeout: requestTimeout, Header: http.Header{"User-Agent": {"Nactor-Bridge"}}}}
 	options := s.baseOptions
-	options.Token, options.Denied = s.currentToken, s.Denied.Send
+	options.Token, options.OnDenied = s.currentToken, s.Denied.Send
 	s.Client = api.New(o.URL, options)
 	return s, nil
 }
@@ -81,7 +81,7 @@ func (s *Server) currentToken() string {
 
 // dial opens a gRPC connection. onPush may be nil.
 func (s *Server) dial(ctx context.Context, onPush func(kind string, body []byte)) (*api.Conn, error) {
-	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", Pushed: onPush})
+	c, err := s.Dial(ctx, api.DialOptions{Address: s.grpcAddress, TLS: s.options.TLS, ClientVersion: "Nactor-Bridge:v1", OnPush: onPush})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the gRPC port of the remote server, %s: %w", s.grpcAddress, err)
 	}
@@ -90,7 +90,7 @@ func (s *Server) dial(ctx context.Context, onPush func(kind string, body []byte)
 
 // Authenticate logs in if a user is configured, and returns the time until the token should be
 // refreshed.
-func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
+func (s *Server) Authenticate(ctx context.Context) (time.Duration, error) {
 	if s.options.User == "" {
 		return time.Hour, nil
 	}
@@ -106,8 +106,8 @@ func (s *Server) SignIn(ctx context.Context) (time.Duration, error) {
 
 // Handshake logs in and detects the server's version and capabilities. It fails until the server is
 // ready.
-func (s *Server) Begin(ctx context.Context) error {
-	if _, err := s.SignIn(ctx); err != nil {
+func (s *Server) Handshake(ctx context.Context) error {
+	if _, err := s.Authenticate(ctx); err != nil {
 		return err
 	}
 	state, err := s.State(ctx)
@@ -116,8 +116,8 @@ func (s *Server) Begin(ctx context.Context) error {
 	}
 	s.version.Store(&state.Version)
 	version := naming.ParseNacosVersion(state.Version) // an unknown version counts as the latest
-	if s.Live = s.Client; !version.Before(3, 0) {
-		s.Live = s.Live3()
+	if s.API = s.Client; !version.Before(3, 0) {
+		s.API = s.SyncAPI3()
 	}
 	s.assignsIDs, s.reportsModTime = !version.Before(2, 3), !version.Before(2, 2)
 	if s.OverHTTP = version.Before(2, 0); s.OverHTTP {

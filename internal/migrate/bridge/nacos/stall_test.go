@@ -18,7 +18,7 @@ func TestServerStall(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if err := s.Begin(t.Context()); err != nil {
+	if err := s.Handshake(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	changes := make(chan error, 10)
@@ -30,7 +30,7 @@ func TestServerStall(t *testing.T) {
 		t.Fatal(err)
 	}
 	remote.AskToReconnect() // reconnecting would leave a gap
-	remote.StandStill(8500 * time.Millisecond)
+	remote.Stall(8500 * time.Millisecond)
 	select {
 	case err := <-changes:
 		t.Errorf("the connection was closed: %v", err)

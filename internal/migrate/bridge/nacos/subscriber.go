@@ -14,7 +14,7 @@ import (
 // subscriber watches services on Nacos 2.x and later through gRPC subscriptions.
 type subscriber struct {
 	server   *Server
-	listener Told
+	listener Listener
 	ctx      context.Context
 	wg       sync.WaitGroup
 

@@ -26,7 +26,7 @@ func TestTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Begin(t.Context()); (err == nil) != tls {
+		if err := s.Handshake(t.Context()); (err == nil) != tls {
 			t.Errorf("with TLS: %v; %v", tls, err)
 		}
 		s.Close()

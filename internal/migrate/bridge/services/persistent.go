@@ -28,14 +28,14 @@ func (s *Service) Marked(in *naming.Instance) *naming.Instance {
 }
 
 // HasMark reports whether metadata carries a bridge's mark.
-func Made(m naming.Metadata, mark string) bool {
+func HasMark(m naming.Metadata, mark string) bool {
 	by, ok := m.Get(naming.MetaBridge)
 	return ok && by == mark
 }
 
 // unmark returns an instance without this bridge's mark, and whether it had the mark.
 func (s *Service) unmark(in *naming.Instance) (*naming.Instance, bool) {
-	if !Made(in.Metadata, s.Mark) {
+	if !HasMark(in.Metadata, s.Mark) {
 		return in, false
 	}
 	out := *in
@@ -46,7 +46,7 @@ func (s *Service) unmark(in *naming.Instance) (*naming.Instance, bool) {
 // Record is a change to a persistent instance on the remote.
 type Record struct {
 	*naming.Instance
-	Gone bool // no application registers it locally any more
+	Delete bool // no application registers it locally any more
 	// Shared means that an application has registered the instance on the remote too, and may be
 	// migrating. When it deregisters there, the bridge must register the instance at once.
 	Shared bool
@@ -82,7 +82,7 @@ func (s *Service) Records(view *naming.View) (out []Record) {
 			s.setRequested(h, nil)
 			in := *r.Instance
 			in.Ephemeral = false // not every server reports this field
-			out = append(out, Record{Instance: &in, Gone: true})
+			out = append(out, Record{Instance: &in, Delete: true})
 		}
 	}
 	for h := range s.requested {

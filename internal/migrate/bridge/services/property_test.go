@@ -85,7 +85,7 @@ func (w *simulation) client(i int) *naming.Client {
 // do executes a local command.
 func (w *simulation) do(cmd naming.Command) {
 	rules := naming.DefaultRules()
-	env := naming.Env{Now: w.now, Rules: &rules, Draw: func() naming.Version { w.draws++; return naming.Version{Time: w.draws} }}
+	env := naming.Env{Now: w.now, Rules: &rules, NewVersion: func() naming.Version { w.draws++; return naming.Version{Time: w.draws} }}
 	e := w.local.Step(env, cmd)
 	if e.Err != nil {
 		w.t.Fatal(e.Err)
@@ -268,11 +268,11 @@ func (w *simulation) step() {
 		return
 	}
 	p := w.bridge.Step(w.now, w.local.View(), w.mirror)
-	w.nextStep = p.Again
-	if len(p.Here) > 0 {
+	w.nextStep = p.Next
+	if len(p.Local) > 0 {
 		w.nextStep = w.now // its own changes may need another step
 	}
-	for _, cmd := range p.Here {
+	for _, cmd := range p.Local {
 		w.commands++
 		w.do(cmd)
 	}
@@ -281,8 +281,8 @@ func (w *simulation) step() {
 			existing := w.remote[r.IP][0]
 			switch {
 			case r.Shared: // only an optimization
-			case existing != nil && !Made(existing.Metadata, w.bridge.Mark): // the application owns it
-			case r.Gone:
+			case existing != nil && !HasMark(existing.Metadata, w.bridge.Mark): // the application owns it
+			case r.Delete:
 				w.put(r.IP, 0, nil)
 			default:
 				w.put(r.IP, 0, w.bridge.Marked(r.Instance))
@@ -296,7 +296,7 @@ func (w *simulation) step() {
 				return
 			}
 			published := map[string]*naming.Instance{}
-			for _, in := range p.There {
+			for _, in := range p.Remote {
 				published[in.IP] = in
 			}
 			for i := range w.apps {
@@ -341,7 +341,7 @@ func (w *simulation) check() {
 		case alive && w.now.Since(a.alive) > settled && remote != 1 && steady &&
 			(remote > 1 || !a.persistent || a.remote || w.now.Since(a.lastRemote) > settled): // the record was deleted with the application and is being recreated
 			problem = fmt.Sprintf("a live application is listed %d times on the remote", remote)
-		case !alive && w.now.Since(a.dead) > settled && local+remote > 0 && w.connected && w.now.Since(w.since) > Patience+settled:
+		case !alive && w.now.Since(a.dead) > settled && local+remote > 0 && w.connected && w.now.Since(w.since) > ReconnectGrace+settled:
 			problem = "a stopped application is still listed"
 		case !alive && w.now.Since(a.dead) > settled && local > 0 && !w.connected && a.dead > w.lost.Add(settled) && a.lastRemote.Add(settled) < w.lost:
 			problem = "a stopped local-only application is still listed"
@@ -365,7 +365,7 @@ func TestBothSidesListTheSame(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &simulation{t: t, random: rand.New(rand.NewPCG(uint64(seed), 1)), local: service.New(naming.V2, naming.Key{Namespace: "public", Group: "g", Name: "s"}),
-				mirror: naming.StandIn("here"), remote: map[string][2]*naming.Instance{}}
+				mirror: naming.MirrorClient("here"), remote: map[string][2]*naming.Instance{}}
 			w.bridge.Disconnected()
 			w.disturb()
 			for w.now < naming.Instant(5*time.Minute) {

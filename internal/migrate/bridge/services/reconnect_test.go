@@ -17,11 +17,11 @@ func TestStalledServer(t *testing.T) {
 	}
 	healthy := func(after time.Duration) bool {
 		now = now.Add(after)
-		p := s.Step(now, nil, naming.StandIn("here"))
-		if len(p.Here) != 1 {
-			t.Fatalf("%v after the beginning there are %d commands", now, len(p.Here))
+		p := s.Step(now, nil, naming.MirrorClient("here"))
+		if len(p.Local) != 1 {
+			t.Fatalf("%v after the beginning there are %d commands", now, len(p.Local))
 		}
-		return p.Here[0].(naming.Register).Instance.Healthy
+		return p.Local[0].(naming.Register).Instance.Healthy
 	}
 	s.Connected(now)
 	list(true)
@@ -36,10 +36,10 @@ func TestStalledServer(t *testing.T) {
 	if list(false); !healthy(time.Second) {
 		t.Error("it is unhealthy although it was healthy a moment ago")
 	}
-	if list(false); healthy(Return) {
+	if list(false); healthy(HeartbeatGrace) {
 		t.Error("it is never unhealthy")
 	}
-	now = now.Add(Patience)
+	now = now.Add(ReconnectGrace)
 	list(true)
 	if list(false); healthy(0) {
 		t.Error("it stays healthy long after the server has come back")
@@ -49,15 +49,15 @@ func TestStalledServer(t *testing.T) {
 // A new bridge has no grace period: an instance that leaves the remote is removed locally at once.
 func TestFirstConnection(t *testing.T) {
 	var s Service
-	local, mirror := &naming.View{}, naming.StandIn("here")
+	local, mirror := &naming.View{}, naming.MirrorClient("here")
 	s.Disconnected()
 	s.Connected(0)
 	s.Listed(1, []*naming.Instance{{IP: "10.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}})
-	for _, cmd := range s.Step(1, local, mirror).Here {
+	for _, cmd := range s.Step(1, local, mirror).Local {
 		local.Instances = append(local.Instances, cmd.(naming.Register).Instance)
 	}
 	s.Listed(2, nil)
-	if p := s.Step(2, local, mirror); len(local.Instances) != 1 || len(p.Here) != 1 || p.Again != 0 {
+	if p := s.Step(2, local, mirror); len(local.Instances) != 1 || len(p.Local) != 1 || p.Next != 0 {
 		t.Errorf("%d instances, then %+v", len(local.Instances), p)
 	}
 }

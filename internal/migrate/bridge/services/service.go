@@ -29,11 +29,11 @@ import (
 // server that has stalled first considers its clients dead, so an instance that disappears or turns
 // unhealthy during this period is retained for [HeartbeatGrace].
 const (
-	Patience = 30 * time.Second
-	Return   = 7 * time.Second // clients send a heartbeat every 5 s
+	ReconnectGrace = 30 * time.Second
+	HeartbeatGrace = 7 * time.Second // clients send a heartbeat every 5 s
 	// HealthLag is the longest that the remote takes to list an unhealthy copy as unhealthy. If it
 	// still lists the address as healthy after that, the application is alive on the remote.
-	Told = 4 * time.Second
+	HealthLag = 4 * time.Second
 )
 
 // host identifies an instance within a service.
@@ -78,7 +78,7 @@ type remoteInstance struct {
 func (s *Service) Connected(since naming.Instant) {
 	s.disconnected, s.connectedAt, s.graceEnd = false, since, 0
 	if len(s.remote) > 0 {
-		s.graceEnd = since.Add(Patience)
+		s.graceEnd = since.Add(ReconnectGrace)
 	}
 }
 
@@ -93,7 +93,7 @@ func (s *Service) Disconnected() {
 
 // OwnerChanged records that the service may have a new owner, which does not know the standby
 // instances.
-func (s *Service) Moved() { s.standby = nil }
+func (s *Service) OwnerChanged() { s.standby = nil }
 
 // Listed applies a full list of the remote's instances.
 func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
@@ -110,7 +110,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		if was != nil {
 			r.copied = marked || was.copied && !was.marked
 			if was.Healthy && !in.Healthy && !was.copied && now < s.graceEnd {
-				r = &remoteInstance{Instance: was.Instance, retained: true, expires: now.Add(Return), unhealthy: in}
+				r = &remoteInstance{Instance: was.Instance, retained: true, expires: now.Add(HeartbeatGrace), unhealthy: in}
 				if was.unhealthy != nil {
 					r.expires = was.expires
 				}
@@ -125,7 +125,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 			r.unhealthy = nil
 			s.remote[h] = r
 		case !r.copied && now < s.graceEnd:
-			r.retained, r.expires = true, now.Add(Return)
+			r.retained, r.expires = true, now.Add(HeartbeatGrace)
 			s.remote[h] = r
 		}
 	}
@@ -134,9 +134,9 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 
 // Plan is what a service needs in order to be in sync.
 type Plan struct {
-	Here  []naming.Command   // to execute locally, in any order
-	There []*naming.Instance // all copies that must be registered on the remote
-	Again naming.Instant     // when to call Step again without an event; 0 for never
+	Local  []naming.Command   // to execute locally, in any order
+	Remote []*naming.Instance // all copies that must be registered on the remote
+	Next   naming.Instant     // when to call Step again without an event; 0 for never
 }
 
 // Step compares both sides and returns a plan. view is the local service, or nil if there is none.
@@ -146,9 +146,9 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		view = &naming.View{}
 	}
 	s.adopt(view)
-	p.There, s.hasLocal = Copies(view), len(Applications(view)) > 0
-	s.copies = make(map[host]*naming.Instance, len(p.There))
-	for _, in := range p.There {
+	p.Remote, s.hasLocal = Copies(view), len(Applications(view)) > 0
+	s.copies = make(map[host]*naming.Instance, len(p.Remote))
+	for _, in := range p.Remote {
 		s.copies[hostOf(in)] = in
 	}
 	for h, r := range s.remote {
@@ -167,34 +167,34 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 				*r = remoteInstance{Instance: r.unhealthy}
 			} else if expires <= now {
 				delete(s.remote, h)
-			} else if p.Again == 0 || expires < p.Again {
-				p.Again = expires
+			} else if p.Next == 0 || expires < p.Next {
+				p.Next = expires
 			}
 		}
 	}
 	for h, r := range s.remote {
 		if s.copies[h] != nil {
-			if s.aliveOnRemote(now, h, r, &p.Again) || !sameInstance(r.Instance, s.standby[h]) {
+			if s.aliveOnRemote(now, h, r, &p.Next) || !sameInstance(r.Instance, s.standby[h]) {
 				s.setStandby(h, r.Instance)
-				p.Here = append(p.Here, register(r.Instance, mirror))
+				p.Local = append(p.Local, register(r.Instance, mirror))
 			}
 			continue
 		}
 		delete(s.standby, h)
 		delete(s.unhealthySince, h)
 		if in := view.FindClient(h.ip, h.port, true); in == nil || !in.Client.Same(mirror) || !sameInstance(r.Instance, in.Base()) {
-			p.Here = append(p.Here, register(r.Instance, mirror))
+			p.Local = append(p.Local, register(r.Instance, mirror))
 		}
 	}
 	for h, in := range s.standby {
 		if s.remote[h] == nil {
 			delete(s.standby, h)
-			p.Here = append(p.Here, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: mirror.ID})
+			p.Local = append(p.Local, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: mirror.ID})
 		}
 	}
 	for _, in := range view.Instances {
-		if in.Client.StandsIn() && s.remote[hostOf(in)] == nil {
-			p.Here = append(p.Here, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
+		if in.Client.IsMirror() && s.remote[hostOf(in)] == nil {
+			p.Local = append(p.Local, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
 		}
 	}
 	return p
@@ -216,7 +216,7 @@ func (s *Service) aliveOnRemote(now naming.Instant, h host, r *remoteInstance, n
 		since = now
 		s.unhealthySince[h] = now
 	}
-	due := since.Add(Told)
+	due := since.Add(HealthLag)
 	if due <= now {
 		delete(s.unhealthySince, h)
 		return true
@@ -234,10 +234,10 @@ func (s *Service) adopt(view *naming.View) {
 	}
 	s.adopted = true
 	for _, in := range view.Instances {
-		if !in.Client.StandsIn() {
+		if !in.Client.IsMirror() {
 			continue
 		}
-		s.graceEnd = s.connectedAt.Add(Patience)
+		s.graceEnd = s.connectedAt.Add(ReconnectGrace)
 		if h := hostOf(in); s.remote[h] == nil {
 			if s.remote == nil {
 				s.remote = map[host]*remoteInstance{}
@@ -266,7 +266,7 @@ func Applications(view *naming.View) (out []*naming.Instance) {
 		return nil
 	}
 	for _, in := range view.Instances {
-		if !in.Client.StandsIn() {
+		if !in.Client.IsMirror() {
 			out = append(out, in)
 		}
 	}
@@ -281,7 +281,7 @@ func Copies(view *naming.View) []*naming.Instance {
 func register(in *naming.Instance, mirror *naming.Client) naming.Command {
 	own := *in           // the registry retains the pointer
 	own.Ephemeral = true // it lasts only while the remote lists it
-	own.Client, own.Clock, own.Registered, own.Version, own.Judged = mirror, nil, nil, naming.Version{}, 0
+	own.Client, own.Clock, own.Registered, own.Version, own.HealthTime = mirror, nil, nil, naming.Version{}, 0
 	return naming.Register{Instance: &own}
 }
 

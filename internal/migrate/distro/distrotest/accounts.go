@@ -9,7 +9,7 @@ import (
 )
 
 // Auth enables authentication on a node.
-type SignIn struct {
+type Auth struct {
 	Control *access.Control
 	// The server identity header, with which nodes authenticate to each other.
 	IdentityKey, IdentityValue string
@@ -24,7 +24,7 @@ var publicPaths = []string{
 
 // authenticate reports whether a request may proceed, and responds with 403 if not. Permissions are
 // not simulated.
-func (s *SignIn) authenticate(w http.ResponseWriter, r *http.Request) bool {
+func (s *Auth) authenticate(w http.ResponseWriter, r *http.Request) bool {
 	if s == nil || r.Header.Get(s.IdentityKey) == s.IdentityValue {
 		return true
 	}
@@ -37,15 +37,15 @@ func (s *SignIn) authenticate(w http.ResponseWriter, r *http.Request) bool {
 	if !ok {
 		token = r.URL.Query().Get("accessToken")
 	}
-	if _, err := s.Control.Who(r.Context(), access.Credentials{Token: []byte(token)}); err != nil {
+	if _, err := s.Control.Authenticate(r.Context(), access.Credentials{Token: []byte(token)}); err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return false
 	}
 	return true
 }
 
-func (s *SignIn) login(w http.ResponseWriter, r *http.Request) {
-	session, err := s.Control.SignIn(r.Context(), access.Credentials{User: r.FormValue("username"), Password: r.FormValue("password")})
+func (s *Auth) login(w http.ResponseWriter, r *http.Request) {
+	session, err := s.Control.Login(r.Context(), access.Credentials{User: r.FormValue("username"), Password: r.FormValue("password")})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
@@ -53,7 +53,7 @@ func (s *SignIn) login(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, map[string]any{"accessToken": session.Token, "tokenTtl": int(session.TTL.Seconds()), "globalAdmin": session.Admin})
 }
 
-func (s *SignIn) routes(handle func(pattern string, h http.HandlerFunc)) {
+func (s *Auth) routes(handle func(pattern string, h http.HandlerFunc)) {
 	tables := func() auth.Tables { return auth.Tables{} }
 	if s != nil {
 		handle("POST /auth/users/login", s.login)

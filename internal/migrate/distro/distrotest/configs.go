@@ -10,7 +10,7 @@ import (
 
 // DataChanges returns the query strings of the config change notifications that the node has
 // received.
-func (n *Node) Reread() []string {
+func (n *Node) DataChanges() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.dataChanges)

@@ -36,8 +36,8 @@ func wait(t *testing.T, what string, ok func() bool) {
 
 // A member's responses to reports determine whether it owns services.
 func TestMemberStates(t *testing.T) {
-	rejection := &nacosclient.Refusal{Status: distro.Refusal.Status, Header: http.Header{distro.Refusal.Header: {distro.Refusal.Value}}}
-	broken := &nacosclient.Refusal{Status: http.StatusInternalServerError}
+	rejection := &nacosclient.StatusError{Status: distro.ReportRejection.Status, Header: http.Header{distro.ReportRejection.Header: {distro.ReportRejection.Value}}}
+	broken := &nacosclient.StatusError{Status: http.StatusInternalServerError}
 	for _, c := range []struct {
 		name, before string
 		errs         []error
@@ -47,7 +47,7 @@ func TestMemberStates(t *testing.T) {
 		{"an error makes it responsible", distro.StateDown, []error{broken}, distro.StateSuspicious},
 		{"the fourth error in a row", distro.StateUp, []error{broken, broken, broken, broken}, distro.StateDown},
 		{"errors with a success between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
-		{"an old version stays what it was", distro.StateUp, []error{&nacosclient.Refusal{Status: http.StatusNotFound}}, distro.StateUp},
+		{"an old version stays what it was", distro.StateUp, []error{&nacosclient.StatusError{Status: http.StatusNotFound}}, distro.StateUp},
 		{"connection refused", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
 		{"an observer", distro.StateUp, []error{rejection}, distro.StateDown},
 	} {
@@ -80,7 +80,7 @@ func TestForwarded(t *testing.T) {
 
 func TestWithoutQuorum(t *testing.T) {
 	nodes := Cluster(t, 2, Options{})
-	wait(t, "persistent services work", func() bool { return nodes[0].Judged() && nodes[0].status() == distro.StateUp })
+	wait(t, "persistent services work", func() bool { return nodes[0].PersistentReady() && nodes[0].status() == distro.StateUp })
 	nodes[1].Stop()
 	wait(t, "the other node is responsible for all", func() bool { return len(nodes[0].ring()) == 1 })
 	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")

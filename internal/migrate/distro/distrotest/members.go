@@ -20,7 +20,7 @@ func (n *Node) handleReport(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	for i := range n.members {
 		if n.members[i].Address == m.Address {
-			m.State, m.Failed = distro.StateUp, 0
+			m.State, m.FailCount = distro.StateUp, 0
 			n.members[i], listed = m, "true"
 		}
 	}
@@ -55,18 +55,18 @@ func (n *Node) report() func() {
 
 // updateState updates a member's state from the result of a report, as Java does.
 func updateState(m *distro.Member, err error) {
-	status, responded := errors.AsType[*nacosclient.Refusal](err)
+	status, responded := errors.AsType[*nacosclient.StatusError](err)
 	switch {
 	case err == nil:
-		m.State, m.Failed = distro.StateUp, 0
+		m.State, m.FailCount = distro.StateUp, 0
 	case responded && (status.Status == http.StatusNotFound || status.Status == http.StatusNotImplemented):
 		// an old version: its state is unchanged
-	case errors.Is(err, syscall.ECONNREFUSED), responded && status.Header.Get(distro.Refusal.Header) == distro.Refusal.Value:
+	case errors.Is(err, syscall.ECONNREFUSED), responded && status.Header.Get(distro.ReportRejection.Header) == distro.ReportRejection.Value:
 		m.State = distro.StateDown
 	default:
-		m.Failed++
+		m.FailCount++
 		m.State = distro.StateSuspicious
-		if m.Failed > 3 {
+		if m.FailCount > 3 {
 			m.State = distro.StateDown
 		}
 	}
@@ -78,7 +78,7 @@ func (n *Node) checkVersions() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, m := range n.members {
-		if m.Extend.Version == "" {
+		if m.ExtendInfo.Version == "" {
 			return
 		}
 	}
@@ -91,8 +91,8 @@ func (n *Node) ring() distro.Ring { return distro.RingOf(n.Members()) }
 func (n *Node) withRaft() []distro.Member {
 	members := n.Members()
 	for i := range members {
-		if members[i].Extend.Version != "" && n.Raft.reportsGroup(members[i].Address) {
-			members[i].Extend.Raft = n.Raft.state()
+		if members[i].ExtendInfo.Version != "" && n.Raft.reportsGroup(members[i].Address) {
+			members[i].ExtendInfo.Raft = n.Raft.state()
 		}
 	}
 	return members
@@ -100,7 +100,7 @@ func (n *Node) withRaft() []distro.Member {
 
 // PersistentReady reports whether the node has found that all members run 1.4 or later, and so has
 // persistent services.
-func (n *Node) Judged() bool {
+func (n *Node) PersistentReady() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.persistentReady

@@ -39,7 +39,7 @@ var Fast = Timing{
 }
 
 // NoExpiry is like [Fast], but no instance expires during a test.
-var Patient = func() Timing {
+var NoExpiry = func() Timing {
 	t := Fast
 	t.Unhealthy, t.Delete = time.Hour, time.Hour
 	return t
@@ -52,11 +52,11 @@ type Options struct {
 	WarmUp bool   // respond to clients with 503 until the others' data is loaded
 	// Empty starts the node without data. It listens only once it is a member of the raft group,
 	// and does not list the persistent services that the group already has.
-	Empty  bool
-	Ended  <-chan struct{} // if closed, aborts a start that is still waiting to listen
-	Own    json.RawMessage // node-local switches in its home; defaults to the group's
-	SignIn *SignIn         // nil disables authentication
-	HTTP   http.RoundTripper
+	Empty         bool
+	Abort         <-chan struct{} // if closed, aborts a start that is still waiting to listen
+	LocalSwitches json.RawMessage // node-local switches in its home; defaults to the group's
+	Auth          *Auth           // nil disables authentication
+	HTTP          http.RoundTripper
 }
 
 // Node is a simulated Java node.
@@ -65,7 +65,7 @@ type Node struct {
 	Raft    *Raft
 
 	timing Timing
-	auth   *SignIn
+	auth   *Auth
 	client *distro.Client
 	server *http.Server
 	grpc   *grpc.Server
@@ -127,19 +127,19 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	ctx, cancel := context.WithCancel(context.Background())
 	transport := &http.Transport{MaxIdleConnsPerHost: 8}
 	n := &Node{
-		Address: address, Raft: o.Raft, timing: o.Timing, auth: o.SignIn, ctx: ctx, stop: cancel,
+		Address: address, Raft: o.Raft, timing: o.Timing, auth: o.Auth, ctx: ctx, stop: cancel,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
 	}
-	if s := o.SignIn; s != nil {
+	if s := o.Auth; s != nil {
 		n.client.IdentityKey, n.client.IdentityValue = s.IdentityKey, s.IdentityValue
 	}
 	raftLn, err := net.Listen("tcp", distro.MemberAt(address).RaftAddress())
 	if err != nil {
 		t.Fatalf("start raft of a simulated Java node: %v", err)
 	}
-	if o.Own != nil {
-		if err := json.Unmarshal(o.Own, &n.local); err != nil {
+	if o.LocalSwitches != nil {
+		if err := json.Unmarshal(o.LocalSwitches, &n.local); err != nil {
 			t.Fatalf("read the switches of a simulated Java node: %v", err)
 		}
 	}
@@ -154,7 +154,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	for !slices.Contains(n.Raft.Peers(), address) {
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-o.Ended:
+		case <-o.Abort:
 			n.Stop()
 			return n
 		}
@@ -200,9 +200,9 @@ func (n *Node) SetMembers(addresses []string) {
 			m.State = n.members[i].State // only the state survives
 		}
 		if a == n.Address {
-			m.State, m.Extend.Version = distro.StateUp, distro.Version
+			m.State, m.ExtendInfo.Version = distro.StateUp, distro.Version
 		} else {
-			m.Extend.Version = ""
+			m.ExtendInfo.Version = ""
 		}
 		list = append(list, m)
 	}

@@ -18,10 +18,10 @@ func TestPreflightWithAuth(t *testing.T) {
 	for _, defaultKey := range []bool{false, true} {
 		control, token := accesstest.Control(t, func(c *access.Config) {
 			if defaultKey {
-				c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.ShippedSecret), nil }
+				c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.DefaultNacosSecret), nil }
 			}
 		})
-		java := distrotest.Cluster(t, 1, distrotest.Options{SignIn: &distrotest.SignIn{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
+		java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
 		levels := func(c *distro.Client) map[string]handover.Level {
 			members, err := handover.Survey(context.Background(), c, java.Address)
 			if err != nil {
@@ -35,9 +35,9 @@ func TestPreflightWithAuth(t *testing.T) {
 		}
 		want := handover.OK
 		if defaultKey {
-			want = handover.Note
+			want = handover.Warning
 		}
-		if l := levels(&distro.Client{}); l["services"] != handover.Stop || l["sign-in"] != want {
+		if l := levels(&distro.Client{}); l["services"] != handover.Blocker || l["sign-in"] != want {
 			t.Errorf("default key %t, anonymous: %v", defaultKey, l)
 		}
 		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != handover.OK {

@@ -17,13 +17,13 @@ import (
 // RestoreConfigs makes a Java node's namespaces and configs match those of a Nactor node, and
 // returns how many configs differed. A Java node with embedded storage comes back empty, and its
 // clients would drop their configs.
-func (c *Cluster) RestoreConfigurations(ctx context.Context, from *nacosclient.Client, java string) (int, error) {
+func (c *Cluster) RestoreConfigs(ctx context.Context, from *nacosclient.Client, java string) (int, error) {
 	to := c.Client.Catalog(java)
 	defer to.Close()
 	existing := map[string]*backup.Object{}
-	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configurations} {
+	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
 		for o, err := range to.Contents(ctx, kind) {
-			if errors.As(err, new(*backup.Untold)) {
+			if errors.As(err, new(*backup.OmittedError)) {
 				continue
 			}
 			if err != nil {
@@ -48,7 +48,7 @@ func (c *Cluster) RestoreConfigurations(ctx context.Context, from *nacosclient.C
 	changed := 0
 	var group errgroup.Group // be quick: until then clients get "config not found"
 	group.SetLimit(publishConcurrency)
-	for o, err := range from.Contents(ctx, backup.Configurations) {
+	for o, err := range from.Contents(ctx, backup.Configs) {
 		if err != nil {
 			return changed, errors.Join(err, group.Wait())
 		}
@@ -99,7 +99,7 @@ func publish(ctx context.Context, to *nacosclient.Client, c *backup.Config) erro
 		}
 	}
 	if c.Name().Variant == configs.Beta {
-		to = to.With("betaIps", strings.Join(c.BetaIPs, ","))
+		to = to.WithHeader("betaIps", strings.Join(c.BetaIPs, ","))
 	}
 	_, err := to.Form(ctx, "POST", configsPath, values)
 	return err

@@ -164,7 +164,7 @@ func findMember(members []distro.Member, address string) (distro.Member, error) 
 // other nodes may not have them yet, because Java nodes batch changes for up to two seconds. Writes
 // that the node accepts after the read are lost, so it is stopped before the response is parsed.
 func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (distro.Datums, error) {
-	d, err := c.Client.Node(address).LastDatums(ctx, stop)
+	d, err := c.Client.Node(address).DatumsThenStop(ctx, stop)
 	ring := distro.NewRing(c.Nodes...)
 	maps.DeleteFunc(d, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) != address })
 	return d, err
@@ -172,7 +172,7 @@ func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (
 
 // Snapshots returns the lists of the given nodes, Java or Nactor, by address. A node that does not
 // respond has none.
-func (c *Cluster) Known(ctx context.Context, others []string) map[string]distro.Datums {
+func (c *Cluster) Snapshots(ctx context.Context, others []string) map[string]distro.Datums {
 	lists := make([]distro.Datums, len(others))
 	_ = parallel(others, func(i int, other string) (err error) { lists[i], err = c.Client.Node(other).Datums(ctx); return err })
 	known := map[string]distro.Datums{}
@@ -184,7 +184,7 @@ func (c *Cluster) Known(ctx context.Context, others []string) map[string]distro.
 
 // SendChanged sends each node in known the lists of d that differ from its own. known is a result
 // of [Cluster.Snapshots].
-func (c *Cluster) Tell(ctx context.Context, d distro.Datums, known map[string]distro.Datums) error {
+func (c *Cluster) SendChanged(ctx context.Context, d distro.Datums, known map[string]distro.Datums) error {
 	return parallel(slices.Collect(maps.Keys(known)), func(_ int, other string) error {
 		stale := distro.Datums{}
 		for k, list := range d {
@@ -199,7 +199,7 @@ func (c *Cluster) Tell(ctx context.Context, d distro.Datums, known map[string]di
 // FindStale returns the name of a persistent service that is missing or out of date on a Nactor
 // node compared with a Java node, or "" if there is none. Nactor nodes fetch changes every few
 // seconds.
-func (c *Cluster) Behind(ctx context.Context, java, nactor string) (string, error) {
+func (c *Cluster) FindStale(ctx context.Context, java, nactor string) (string, error) {
 	d, err := c.Client.Node(java).Datums(ctx)
 	if err != nil {
 		return "", err
@@ -224,7 +224,7 @@ func (c *Cluster) Behind(ctx context.Context, java, nactor string) (string, erro
 // RefreshMoving keeps instances alive whose service is about to change owners, by sending them to
 // the new owner with a fresh heartbeat time. The next ring must take effect within 10 s. It returns
 // the number of services that move.
-func (c *Cluster) Shield(ctx context.Context, now, next distro.Ring) (int, error) {
+func (c *Cluster) RefreshMoving(ctx context.Context, now, next distro.Ring) (int, error) {
 	all, err := c.lists(ctx, now)
 	if err != nil {
 		return 0, err

@@ -35,7 +35,7 @@ func clusterOf(t *testing.T, timing distrotest.Timing) ([]*distrotest.Node, *han
 	}
 	proctest.Eventually(t, time.Minute, "the nodes know each other", func() bool {
 		for _, n := range nodes {
-			if !n.Judged() || slices.ContainsFunc(n.Members(), func(m distro.Member) bool { return m.State != distro.StateUp }) {
+			if !n.PersistentReady() || slices.ContainsFunc(n.Members(), func(m distro.Member) bool { return m.State != distro.StateUp }) {
 				return false
 			}
 		}
@@ -60,7 +60,7 @@ func TestRepair(t *testing.T) {
 	for _, a := range c.Nodes {
 		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // separate raft groups
 	}
-	proctest.Eventually(t, time.Minute, "the nodes accept persistent services", func() bool { return nodes[0].Judged() && nodes[1].Judged() })
+	proctest.Eventually(t, time.Minute, "the nodes accept persistent services", func() bool { return nodes[0].PersistentReady() && nodes[1].PersistentReady() })
 	create := func(address, service string) {
 		t.Helper()
 		if err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/service?serviceName="+service, "")); err != nil {
@@ -82,7 +82,7 @@ func TestRepair(t *testing.T) {
 // The next owner of a service gets a fresh heartbeat time.
 func TestRefreshMoving(t *testing.T) {
 	t.Parallel()
-	nodes, c := clusterOf(t, distrotest.Patient)
+	nodes, c := clusterOf(t, distrotest.NoExpiry)
 	const services = 12
 	for i := range services {
 		register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
@@ -93,7 +93,7 @@ func TestRefreshMoving(t *testing.T) {
 	now := distro.NewRing(c.Nodes...)
 	next := now.Without(nodes[2].Address)
 	begun := time.Now().UnixMilli()
-	n, err := c.Shield(context.Background(), now, next)
+	n, err := c.RefreshMoving(context.Background(), now, next)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestRefreshMoving(t *testing.T) {
 // Changes that a node has not pushed yet survive its stop.
 func TestSendChanged(t *testing.T) {
 	t.Parallel()
-	noPush := distrotest.Patient
+	noPush := distrotest.NoExpiry
 	noPush.Push, noPush.Verify = time.Hour, time.Hour
 	nodes, c := clusterOf(t, noPush)
 	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
@@ -139,7 +139,7 @@ func TestSendChanged(t *testing.T) {
 	if err != nil || !stopped {
 		t.Fatal(stopped, err)
 	}
-	if err := c.Tell(t.Context(), last, c.Known(t.Context(), others)); err != nil {
+	if err := c.SendChanged(t.Context(), last, c.Snapshots(t.Context(), others)); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
@@ -182,7 +182,7 @@ func TestJoin(t *testing.T) {
 		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
 	}
 	for _, n := range nodes {
-		proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).Serves(t.Context()) })
+		proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).CheckServing(t.Context()) })
 	}
 	for i := range 2 {
 		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
@@ -253,7 +253,7 @@ func TestPause(t *testing.T) {
 		return a.Code
 	}
 	node := c.Client.Node(nodes[0].Address)
-	if err := node.Pause(t.Context(), distro.RefuseQueries); err != nil {
+	if err := node.Pause(t.Context(), distro.RejectQueries); err != nil {
 		t.Fatal(err)
 	}
 	spared, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
@@ -320,7 +320,7 @@ func TestCountMissedHeartbeats(t *testing.T) {
 		}
 		return distro.Datums{naming.Key{Name: "s"}: list}
 	}
-	if n := handover.Silent(lists(1, 1, 1, 1), lists(1, 1, 2, 1, 1)); n != 2 {
+	if n := handover.CountMissedHeartbeats(lists(1, 1, 1, 1), lists(1, 1, 2, 1, 1)); n != 2 {
 		t.Errorf("%d instances missed heartbeats, want 2: one is not healthy, one has sent a heartbeat, and one is new", n)
 	}
 }
@@ -344,12 +344,12 @@ func TestPreflight(t *testing.T) {
 		return out
 	}
 	for check, level := range levels() {
-		if level == handover.Stop {
+		if level == handover.Blocker {
 			t.Errorf("%s stops the replacement of a healthy cluster", check)
 		}
 	}
 	nodes[2].Stop()
-	if levels()["members"] != handover.Stop {
+	if levels()["members"] != handover.Blocker {
 		t.Error("an unreachable node is not a blocker")
 	}
 }
@@ -369,7 +369,7 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 		for _, f := range handover.Preflight(t.Context(), c, members) {
 			found[f.Check] = f
 		}
-		if f := found["version"]; f.Level != handover.Stop || !strings.Contains(f.Found, version) || !strings.Contains(f.ToDo, "nactor bridge start") {
+		if f := found["version"]; f.Level != handover.Blocker || !strings.Contains(f.Found, version) || !strings.Contains(f.Advice, "nactor bridge start") {
 			t.Errorf("%s: the version finding is %+v", version, f)
 		}
 		if f := found["contents"]; f.Level != handover.OK || f.Found != contents {
@@ -420,7 +420,7 @@ func TestRestoreAccounts(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("of the users %s the Java node has %v, want %v", c.users, got, c.want)
 		}
-		if c.own != (password != "") || c.own && !access.HasPassword(hash, password) {
+		if c.own != (password != "") || c.own && !access.MatchesHash(hash, password) {
 			t.Errorf("of the users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
 		}
 	}
@@ -432,11 +432,11 @@ func TestRestore(t *testing.T) {
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
 	back := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", back.Judged)
-	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
+	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", back.PersistentReady)
+	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
 		t.Fatalf("%d services were written: %v", n, err)
 	}
-	if n, err := c.Restore(t.Context(), nodes[0].Address, back.Address); n != 0 || err != nil {
+	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, back.Address); n != 0 || err != nil {
 		t.Errorf("%d services were written again: %v", n, err)
 	}
 }

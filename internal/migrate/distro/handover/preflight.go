@@ -22,26 +22,26 @@ type Level string
 
 // Severity levels.
 const (
-	OK   Level = "ok"
-	Note Level = "note" // something will be lost or needs attention later
-	Stop Level = "stop" // must be fixed before any node is replaced
+	OK      Level = "ok"
+	Warning Level = "note" // something will be lost or needs attention later
+	Blocker Level = "stop" // must be fixed before any node is replaced
 )
 
 // Finding is the result of one check.
 type Finding struct {
-	Check string `json:"check"`
-	Level Level  `json:"level"`
-	Found string `json:"found"`
-	ToDo  string `json:"toDo,omitempty"`
+	Check  string `json:"check"`
+	Level  Level  `json:"level"`
+	Found  string `json:"found"`
+	Advice string `json:"toDo,omitempty"`
 }
 
 // Preflight checks whether the Java nodes of a cluster can be replaced one by one, and what would
 // not be migrated. It changes nothing.
 func Preflight(ctx context.Context, c *distro.Client, members []Member) []Finding {
-	p := &preflight{ctx: ctx, client: c, members: members, java: Java(members)}
+	p := &preflight{ctx: ctx, client: c, members: members, java: JavaNodes(members)}
 	p.checkMembers()
 	if len(p.java) == 0 {
-		p.add("Java nodes", Stop, "none responds", "there is nothing to replace")
+		p.add("Java nodes", Blocker, "none responds", "there is nothing to replace")
 		return p.findings
 	}
 	p.catalog = c.Catalog(p.java[0])
@@ -82,13 +82,13 @@ func (p *preflight) checkMembers() {
 		}
 		if m.standalone {
 			p.standalone = true
-			p.add("members", Stop, m.Address+" runs standalone",
-				"no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/moving-in.md")
+			p.add("members", Blocker, m.Address+" runs standalone",
+				"no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
 			return
 		}
 	}
 	if len(unreachable) > 0 {
-		p.add("members", Stop, strings.Join(unreachable, ", ")+" does not respond or is not ready",
+		p.add("members", Blocker, strings.Join(unreachable, ", ")+" does not respond or is not ready",
 			"start it, wait for it, or remove it from conf/cluster.conf on all nodes: if another node stops now, the cluster loses its quorum")
 		return
 	}
@@ -97,9 +97,9 @@ func (p *preflight) checkMembers() {
 
 // checkContents reports what an import would migrate if the nodes cannot be replaced.
 func (p *preflight) checkContents() {
-	t, err := p.catalog.Tally(p.ctx)
+	t, err := p.catalog.Totals(p.ctx)
 	if err != nil {
-		p.add("contents", Stop, err.Error(), p.authAdvice(err))
+		p.add("contents", Blocker, err.Error(), p.authAdvice(err))
 		return
 	}
 	p.add("contents", OK, fmt.Sprintf("%d services with %d instances, and %d configurations", t.Services, t.Instances, t.Configurations),
@@ -108,7 +108,7 @@ func (p *preflight) checkContents() {
 
 // authAdvice returns how to fix err if it is a 403, and "" otherwise.
 func (p *preflight) authAdvice(err error) string {
-	if r, ok := errors.AsType[*nacosclient.Refusal](err); !ok || r.Status != http.StatusForbidden {
+	if r, ok := errors.AsType[*nacosclient.StatusError](err); !ok || r.Status != http.StatusForbidden {
 		return ""
 	}
 	return "log in as an administrator: nactor login --server " + p.java[0] + ". Or pass the server identity, " +
@@ -120,7 +120,7 @@ func (p *preflight) authAdvice(err error) string {
 func (p *preflight) checkVersions() bool {
 	versions := map[string]bool{}
 	for _, m := range p.members {
-		if m.Ours || m.Problem != "" {
+		if m.Nactor || m.Problem != "" {
 			continue
 		}
 		versions[m.Version] = true
@@ -128,12 +128,12 @@ func (p *preflight) checkVersions() bool {
 		case v.Major == 1 && v.Minor == 4:
 		case v.Major == 2 && v.Minor == 0 && !p.upgraded(m.Address):
 		case v.Major == 1:
-			p.add("version", Stop, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
+			p.add("version", Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
 			return false
 		default:
-			p.add("version", Stop, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
+			p.add("version", Blocker, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
 				"such nodes cannot be replaced one by one: start a Nactor cluster next to them, connect the two with nactor bridge start, "+
-					"and move the applications one by one; see docs/moving-in.md")
+					"and move the applications one by one; see docs/migration.md")
 			return false
 		}
 	}
@@ -165,20 +165,20 @@ func (p *preflight) checkViews() {
 	}
 	slices.Sort(want)
 	for _, m := range p.members {
-		if m.Ours || m.Problem != "" {
+		if m.Nactor || m.Problem != "" {
 			continue
 		}
 		var list []string
 		for _, seen := range m.view {
 			list = append(list, seen.Address)
 			if slices.Contains(p.java, seen.Address) && seen.State != distro.StateUp {
-				p.add("list of members", Stop, fmt.Sprintf("%s sees %s as %s", m.Address, seen.Address, seen.State),
+				p.add("list of members", Blocker, fmt.Sprintf("%s sees %s as %s", m.Address, seen.Address, seen.State),
 					"wait a few seconds; if this persists, check the network between them")
 				return
 			}
 		}
 		if slices.Sort(list); !slices.Equal(list, want) {
-			p.add("list of members", Stop, fmt.Sprintf("%s lists %s", m.Address, strings.Join(list, ", ")), "make conf/cluster.conf the same on all nodes")
+			p.add("list of members", Blocker, fmt.Sprintf("%s lists %s", m.Address, strings.Join(list, ", ")), "make conf/cluster.conf the same on all nodes")
 			return
 		}
 	}
@@ -187,9 +187,9 @@ func (p *preflight) checkViews() {
 
 func (p *preflight) checkRaft() {
 	groups, err := raftGroups(p.ctx, p.java)
-	level, advice := Stop, "start the Java nodes that have stopped; without a quorum these groups acknowledge writes but store nothing"
+	level, advice := Blocker, "start the Java nodes that have stopped; without a quorum these groups acknowledge writes but store nothing"
 	if len(p.java) == 1 {
-		level, advice = Note, "the last Java node has no quorum, so it loses writes: replace it soon"
+		level, advice = Warning, "the last Java node has no quorum, so it loses writes: replace it soon"
 	}
 	if err != nil {
 		if !errors.Is(err, ErrNoLeader) {
@@ -206,7 +206,7 @@ func (p *preflight) checkRaft() {
 			return
 		}
 		if len(peers) < len(p.java) {
-			p.add("raft", Note, fmt.Sprintf("group %s has %d members, for %d Java nodes", name, len(peers), len(p.java)),
+			p.add("raft", Warning, fmt.Sprintf("group %s has %d members, for %d Java nodes", name, len(peers), len(p.java)),
 				"this happens after an interrupted replacement: resume it, or restart the missing Java node")
 			return
 		}
@@ -219,16 +219,16 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 func (p *preflight) checkSwitches() {
 	var s struct{ DistroEnabled, DefaultInstanceEphemeral bool }
 	if err := getJSON(p.ctx, p.catalog, "/v1/ns/operator/switches", &s); err != nil {
-		p.add("switches", Stop, err.Error(), "")
+		p.add("switches", Blocker, err.Error(), "")
 		return
 	}
 	if !s.DistroEnabled {
-		p.add("switches", Stop, "distroEnabled is off: every node expires all instances", "set it to true")
+		p.add("switches", Blocker, "distroEnabled is off: every node expires all instances", "set it to true")
 		return
 	}
 	for _, address := range p.java {
 		if s, err := p.client.Node(address).Switches(p.ctx); err == nil && distro.Paused(s) {
-			p.add("switches", Note, address+" is paused and does not expire instances: another nactor upgrade command is running, or was killed",
+			p.add("switches", Warning, address+" is paused and does not expire instances: another nactor upgrade command is running, or was killed",
 				"wait for it, or run it again")
 			return
 		}
@@ -239,7 +239,7 @@ func (p *preflight) checkSwitches() {
 func (p *preflight) checkServices() {
 	counts, err := p.catalog.Counts(p.ctx)
 	if err != nil {
-		p.add("services", Stop, err.Error(), p.authAdvice(err))
+		p.add("services", Blocker, err.Error(), p.authAdvice(err))
 		return
 	}
 	instances := 0
@@ -250,9 +250,9 @@ func (p *preflight) checkServices() {
 	lost, err := (&Cluster{p.client, p.java}).findLost(p.ctx)
 	switch {
 	case err != nil:
-		p.add("services", Stop, err.Error(), "")
+		p.add("services", Blocker, err.Error(), "")
 	case len(lost) > 0:
-		p.add("services", Note, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)), "nactor upgrade replace repairs this")
+		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)), "nactor upgrade replace repairs this")
 	default:
 		p.add("services", OK, found, "")
 	}
@@ -261,15 +261,15 @@ func (p *preflight) checkServices() {
 // checkConfigs checks where configs and users are stored, and how authentication is set up.
 func (p *preflight) checkConfigs() {
 	count := "those"
-	if t, err := p.catalog.Tally(p.ctx); err == nil {
+	if t, err := p.catalog.Totals(p.ctx); err == nil {
 		count = fmt.Sprintf("%d configurations", t.Configurations)
 	}
 	if p.embedded {
-		p.add("configurations", Note, count+" and the users, in the embedded storage of the Java nodes",
+		p.add("configurations", Warning, count+" and the users, in the embedded storage of the Java nodes",
 			"the Java nodes serve them until the last one is replaced; Nactor copies them continuously")
 		for _, m := range p.members {
 			if v := naming.ParseNacosVersion(m.Version); v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
-				p.add("way back", Note, "Nacos "+m.Version+" does not start with empty embedded storage, as it has after a rollback",
+				p.add("way back", Warning, "Nacos "+m.Version+" does not start with empty embedded storage, as it has after a rollback",
 					"to roll back, put the nacos-server.jar of Nacos 1.4.5 into target/ first")
 				break
 			}
@@ -284,15 +284,15 @@ func (p *preflight) checkConfigs() {
 	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout}) // with a token, any password would be accepted
 	defer anonymous.Close()
 	if anonymous.HasDefaultPassword(p.ctx) {
-		p.add("administrator", Note, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
+		p.add("administrator", Warning, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
 	}
 	const found = "authentication is enabled"
-	token := auth.DecodeSecret(auth.ShippedSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
+	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
 	if reason := p.denialReason(token); reason != "" && !strings.Contains(reason, string(auth.ErrNotAllowed)) {
 		p.add("sign-in", OK, found+"; Nactor uses the same settings", "")
 		return
 	}
-	p.add("sign-in", Note, found+", but anyone can forge tokens: the secret key is Nacos's default",
+	p.add("sign-in", Warning, found+", but anyone can forge tokens: the secret key is Nacos's default",
 		"keep that key for the Java nodes, and set a new one for Nactor on all machines as nacos.core.auth.plugin.nacos.token.secret.key; nactor secret generates one. "+
 			"Since Nacos 1.4.5 the line with the old key is commented out, but the key is still used: uncomment that line")
 }
@@ -303,7 +303,7 @@ func (p *preflight) denialReason(token string) string {
 	c := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
 	defer c.Close()
 	_, err := c.Get(p.ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
-	if r, ok := errors.AsType[*nacosclient.Refusal](err); ok && r.Status == http.StatusForbidden {
+	if r, ok := errors.AsType[*nacosclient.StatusError](err); ok && r.Status == http.StatusForbidden {
 		return r.Reason
 	}
 	return ""

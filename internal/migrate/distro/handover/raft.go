@@ -121,7 +121,7 @@ func (g *raftGroup) ensurePeer(ctx context.Context, name, address string) ([]str
 
 // CheckJoined returns an error unless a node is a full member of the cluster: it lists all Java
 // nodes, serves clients, and belongs to its raft groups, all of which have leaders.
-func (c *Cluster) Complete(ctx context.Context, address string) error {
+func (c *Cluster) CheckJoined(ctx context.Context, address string) error {
 	node := c.Client.Node(address)
 	listed, err := node.Nodes(ctx)
 	if err != nil {
@@ -132,7 +132,7 @@ func (c *Cluster) Complete(ctx context.Context, address string) error {
 			return fmt.Errorf("it does not list %s", other)
 		}
 	}
-	if err := node.Serves(ctx); err != nil {
+	if err := node.CheckServing(ctx); err != nil {
 		return fmt.Errorf("it does not serve clients: %w", err)
 	}
 	groups, err := raftGroups(ctx, []string{address})

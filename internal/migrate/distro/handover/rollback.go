@@ -30,7 +30,7 @@ func (c *Cluster) Introduce(ctx context.Context, address string, members []strin
 
 // RestoreServices copies persistent services from a Nactor node to a Java node that lacks them, and
 // returns how many it wrote.
-func (c *Cluster) Restore(ctx context.Context, from, to string) (int, error) {
+func (c *Cluster) RestoreServices(ctx context.Context, from, to string) (int, error) {
 	nactor, java := c.Client.Catalog(from), c.Client.Catalog(to)
 	defer nactor.Close()
 	defer java.Close()
@@ -110,9 +110,9 @@ func (c *Cluster) RestoreSwitches(ctx context.Context, from *nacosclient.Client,
 // is slow. The new node also keeps rejecting queries, because it lists no persistent instances yet.
 func (c *Cluster) Join(ctx context.Context, address string) error {
 	if err := parallel(c.Nodes, func(_ int, a string) error { // some already forward writes to it, which it rejects
-		rejected := distro.RefuseNothing
+		rejected := distro.RejectNothing
 		if a == address {
-			rejected = distro.RefuseInstances
+			rejected = distro.RejectInstances
 		}
 		return c.Client.Node(a).Pause(ctx, rejected)
 	}); err != nil {
@@ -129,7 +129,7 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	}
 	// From here until the others learn of the new node, two nodes accept writes to the same service
 	// and can overwrite each other's changes.
-	if err := c.Client.Node(address).Pause(ctx, distro.RefuseQueries); err != nil {
+	if err := c.Client.Node(address).Pause(ctx, distro.RejectQueries); err != nil {
 		return err
 	}
 	if err := parallel(now, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
@@ -146,7 +146,7 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 		return err
 	}
 	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return next.Owner(k) == address })
-	return c.Tell(ctx, rest, c.Known(ctx, []string{address}))
+	return c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
 }
 
 // Java nodes retry a push to a node that was not listening after 5 s, with the list that they have
@@ -160,9 +160,9 @@ const (
 // have retried the pushes that it missed during startup. The node would push the changes itself,
 // but only after a second or two, and a retry in between would overwrite them with an older list.
 func (c *Cluster) relayChanges(ctx context.Context, address string, services []naming.Key) error {
-	known := c.Known(ctx, c.without(address))
+	known := c.Snapshots(ctx, c.without(address))
 	for end := time.Now().Add(retryWindow); len(services) > 0 && time.Now().Before(end); {
-		if now, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.Tell(ctx, now, known) == nil {
+		if now, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.SendChanged(ctx, now, known) == nil {
 			for other := range known {
 				known[other] = now
 			}
@@ -180,7 +180,7 @@ func (c *Cluster) relayChanges(ctx context.Context, address string, services []n
 // as the nodes see the new node up. The new owners have seen no heartbeats yet and would delete
 // live instances.
 func (c *Cluster) PauseOthers(ctx context.Context, address string) error {
-	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RefuseNothing) })
+	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RejectNothing) })
 }
 
 // sendLateChanges sends the new owners what clients have changed on the old owners since the
@@ -240,7 +240,7 @@ func (c *Cluster) Lists(ctx context.Context) (distro.Datums, error) {
 
 // CountMissedHeartbeats returns the number of healthy instances that sent no heartbeat between two
 // results of [Cluster.Lists].
-func Silent(before, now distro.Datums) int {
+func CountMissedHeartbeats(before, now distro.Datums) int {
 	count := 0
 	for k, list := range now {
 		last := map[string]int64{}
@@ -268,7 +268,7 @@ func (c *Cluster) Resume(ctx context.Context) error {
 		return err
 	}
 	for { // an operator may have set a switch meanwhile; see [distro.Node.Pause]
-		failed := c.Client.Node(c.Nodes[i]).ShareSwitches(ctx)
+		failed := c.Client.Node(c.Nodes[i]).BroadcastSwitches(ctx)
 		if failed == nil {
 			return err
 		}
@@ -281,7 +281,7 @@ func (c *Cluster) Resume(ctx context.Context) error {
 }
 
 // CheckSettled returns an error unless all nodes see each other as UP, and so agree on owners.
-func (c *Cluster) Settled(ctx context.Context) error {
+func (c *Cluster) CheckSettled(ctx context.Context) error {
 	for _, address := range c.Nodes {
 		members, err := c.Client.Node(address).Nodes(ctx)
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 // Member is the result of probing a cluster member.
 type Member struct {
 	Address string `json:"address"`
-	Ours    bool   `json:"nactor"`            // a Nactor node rather than a Java node
+	Nactor  bool   `json:"nactor"`            // a Nactor node rather than a Java node
 	Version string `json:"version,omitempty"` // Nacos version
 	Problem string `json:"problem,omitempty"` // why the probe failed; empty on success
 
@@ -32,7 +32,7 @@ func Survey(ctx context.Context, c *distro.Client, address string) ([]Member, er
 	listCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	listed, err := c.Node(address).Nodes(listCtx)
-	if _, rejected := errors.AsType[*nacosclient.Refusal](err); rejected {
+	if _, rejected := errors.AsType[*nacosclient.StatusError](err); rejected {
 		if m := probe(ctx, c, address); m.isNacos3() {
 			return []Member{m}, nil // Nacos 3 has removed this endpoint
 		}
@@ -59,11 +59,11 @@ func probe(ctx context.Context, c *distro.Client, address string) Member {
 	state, err := catalog.State(ctx)
 	if err == nil {
 		m.Version, m.standalone = state.Version, state.Standalone
-		m.Ours, err = c.Node(address).IsNactor(ctx)
+		m.Nactor, err = c.Node(address).IsNactor(ctx)
 	}
 	switch {
 	case err != nil || m.isNacos3():
-	case m.Ours:
+	case m.Nactor:
 		_, err = catalog.Get(ctx, "/v1/console/health/readiness", nil)
 	default:
 		m.view, err = c.Node(address).Nodes(ctx)
@@ -87,14 +87,14 @@ func getJSON(ctx context.Context, c *nacosclient.Client, path string, v any) err
 
 // isNacos3 reports whether m is a Java node of Nacos 3.0 or later.
 func (m Member) isNacos3() bool {
-	return m.Version != "" && !m.Ours && !naming.ParseNacosVersion(m.Version).Before(3, 0)
+	return m.Version != "" && !m.Nactor && !naming.ParseNacosVersion(m.Version).Before(3, 0)
 }
 
 // JavaNodes returns the addresses of the Java nodes that responded.
-func Java(members []Member) []string {
+func JavaNodes(members []Member) []string {
 	var out []string
 	for _, m := range members {
-		if !m.Ours && m.Problem == "" {
+		if !m.Nactor && m.Problem == "" {
 			out = append(out, m.Address)
 		}
 	}

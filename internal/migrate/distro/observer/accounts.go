@@ -15,13 +15,13 @@ import (
 // CopyAccounts replaces the local accounts with those in the Java nodes' embedded storage while the
 // Java nodes lead, so that clients can log in at any node.
 func (o *Observer) CopyAccounts(ctx context.Context, local auth.Store) error {
-	java := o.Java()
+	java := o.JavaNodes()
 	if !o.Lead().Java || len(java) == 0 {
 		return nil
 	}
 	remote, err := o.fetchAccounts(ctx, java[0])
 	if err == nil && !reflect.DeepEqual(remote, local.Accounts().Tables()) {
-		err = local.Change(ctx, auth.Adopt{Tables: remote})
+		err = local.Change(ctx, auth.ReplaceAll{Tables: remote})
 	}
 	if err != nil {
 		return fmt.Errorf("copy the users of the Java nodes: %w", err)
@@ -31,8 +31,8 @@ func (o *Observer) CopyAccounts(ctx context.Context, local auth.Store) error {
 
 // VerifyAccounts returns an error unless the Java nodes have every local user. Missing users would
 // be deleted as soon as the Java nodes lead.
-func (o *Observer) KnowAccounts(ctx context.Context, local *auth.Accounts) error {
-	java := o.Java()
+func (o *Observer) VerifyAccounts(ctx context.Context, local *auth.Accounts) error {
+	java := o.JavaNodes()
 	if len(java) == 0 {
 		return nil // SetLead reports this case
 	}

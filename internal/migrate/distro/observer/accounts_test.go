@@ -14,18 +14,18 @@ import (
 // local users.
 func TestAccounts(t *testing.T) {
 	control, _ := accesstest.Control(t, nil)
-	java := distrotest.Cluster(t, 1, distrotest.Options{SignIn: &distrotest.SignIn{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
+	java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
 	local := authtest.New(t, auth.CreateUser{User: auth.User{Name: "only here"}})
 	o := &Observer{Config: Config{Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
-	o.peers.Store(&[]Seat{{Address: java.Address, Kind: Java}})
-	o.lead.Note(Lead{}, 1)
-	if err := o.KnowAccounts(t.Context(), local.Accounts()); err == nil {
+	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
+	o.lead.Update(Lead{}, 1)
+	if err := o.VerifyAccounts(t.Context(), local.Accounts()); err == nil {
 		t.Error("a user would be lost")
 	}
 	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)
 	}
-	o.lead.Note(Lead{Java: true}, 2)
+	o.lead.Update(Lead{Java: true}, 2)
 	if err := o.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestAccounts(t *testing.T) {
 		t.Error("the same users are written again")
 	default:
 	}
-	if err := o.KnowAccounts(t.Context(), local.Accounts()); err != nil {
+	if err := o.VerifyAccounts(t.Context(), local.Accounts()); err != nil {
 		t.Error(err)
 	}
 }

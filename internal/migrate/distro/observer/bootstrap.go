@@ -11,17 +11,17 @@ import "context"
 func (o *Observer) StoreState() StoreState {
 	switch {
 	case o.HasStore():
-		return Made
+		return StoreCreated
 	case o.claimed.Load():
-		return Claimed
+		return StoreClaimed
 	}
-	return None
+	return StoreNone
 }
 
 // ShouldBootstrap reports whether this node should bootstrap a single-node store. The caller must
 // do so immediately or call ShouldBootstrap again. This node must already be listening, because
 // other nodes wait until it responds.
-func (o *Observer) First(ctx context.Context) bool {
+func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
 	others := o.Others()
 	if !o.claimed.Load() && !canClaim(o.Self, o.probeAll(ctx, others)) {
 		return false
@@ -33,7 +33,7 @@ func (o *Observer) First(ctx context.Context) bool {
 		return false
 	}
 	for _, s := range peers {
-		if s.store == Claimed {
+		if s.store == StoreClaimed {
 			return false // wait for it to withdraw its claim
 		}
 	}
@@ -43,13 +43,13 @@ func (o *Observer) First(ctx context.Context) bool {
 // canClaim reports whether self may claim the bootstrap: there is a Java node, no Nactor node has a
 // store or a claim with a lower address, and every peer responds. A peer that does not respond
 // might have a store.
-func canClaim(self string, peers []Seat) bool {
+func canClaim(self string, peers []Peer) bool {
 	java := false
 	for _, s := range peers {
 		switch {
 		case s.Kind == Java:
 			java = true
-		case s.Kind != Ours, s.store == Made, s.store == Claimed && s.Address < self:
+		case s.Kind != Nactor, s.store == StoreCreated, s.store == StoreClaimed && s.Address < self:
 			return false
 		}
 	}

@@ -69,7 +69,7 @@ func TestConcurrentBootstrap(t *testing.T) {
 					java[i].Stop()
 					s := startAt(t, members[i], members)
 					for begin := time.Now(); bootstrapped.Load() == 0; {
-						if s.First(context.Background()) {
+						if s.ShouldBootstrap(context.Background()) {
 							s.bootstrapped.Store(true)
 							bootstrapped.Add(1)
 						}
@@ -79,7 +79,7 @@ func TestConcurrentBootstrap(t *testing.T) {
 						}
 					}
 					for range 3 {
-						if !s.bootstrapped.Load() && s.First(context.Background()) {
+						if !s.bootstrapped.Load() && s.ShouldBootstrap(context.Background()) {
 							t.Error("two nodes bootstrap")
 						}
 					}
@@ -94,20 +94,20 @@ func TestConcurrentBootstrap(t *testing.T) {
 }
 
 func TestCanClaim(t *testing.T) {
-	java := Seat{Address: "b", Kind: Java}
+	java := Peer{Address: "b", Kind: Java}
 	for name, tt := range map[string]struct {
-		peers []Seat
+		peers []Peer
 		want  bool
 	}{
 		"no peers":                   {nil, false},
-		"only Nactor nodes":          {[]Seat{{Kind: Ours, store: None}}, false},
-		"Java nodes":                 {[]Seat{java, java}, true},
-		"a new node and a Java node": {[]Seat{java, {Address: "a", Kind: Ours, store: None}}, true},
-		"one with a better claim":    {[]Seat{java, {Address: "a", Kind: Ours, store: Claimed}}, false},
-		"one with a worse claim":     {[]Seat{java, {Address: "z", Kind: Ours, store: Claimed}}, true},
-		"one that has a store":       {[]Seat{java, {Address: "z", Kind: Ours, store: Made}}, false},
-		"one that is down":           {[]Seat{java, {Kind: Refused}}, false},
-		"an unresponsive one":        {[]Seat{java, {Kind: Silent}}, false},
+		"only Nactor nodes":          {[]Peer{{Kind: Nactor, store: StoreNone}}, false},
+		"Java nodes":                 {[]Peer{java, java}, true},
+		"a new node and a Java node": {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreNone}}, true},
+		"one with a better claim":    {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreClaimed}}, false},
+		"one with a worse claim":     {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreClaimed}}, true},
+		"one that has a store":       {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreCreated}}, false},
+		"one that is down":           {[]Peer{java, {Kind: Down}}, false},
+		"an unresponsive one":        {[]Peer{java, {Kind: Unresponsive}}, false},
 	} {
 		if got := canClaim("m", tt.peers); got != tt.want {
 			t.Errorf("%s: %t", name, got)

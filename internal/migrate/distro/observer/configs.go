@@ -29,9 +29,9 @@ const fullCompareInterval = time.Minute
 // CopyConfigs replaces the local namespaces and configs with those in the Java nodes' embedded
 // storage while the Java nodes lead, so that Nactor can serve them as soon as the last Java node
 // stops. One node does this for the whole cluster.
-func (o *Observer) CopyConfigurations(ctx context.Context, local *server.Server) error {
-	java := o.For(naming.Key{})
-	up := slices.IndexFunc(java, func(address string) bool { return o.Client.Node(address).Up(ctx) == nil })
+func (o *Observer) CopyConfigs(ctx context.Context, local *server.Server) error {
+	java := o.NodesFor(naming.Key{})
+	up := slices.IndexFunc(java, func(address string) bool { return o.Client.Node(address).CheckUp(ctx) == nil })
 	if !o.Lead().Java || up < 0 { // they may still be loading their storage
 		return nil
 	}
@@ -54,14 +54,14 @@ func (o *Observer) CopyConfigurations(ctx context.Context, local *server.Server)
 
 // VerifyConfigs returns an error unless the Java nodes have exactly the local configs. Any
 // difference would be overwritten as soon as the Java nodes lead.
-func (o *Observer) KnowConfigurations(ctx context.Context, local *server.Server) error {
-	java := o.Java()
+func (o *Observer) VerifyConfigs(ctx context.Context, local *server.Server) error {
+	java := o.JavaNodes()
 	if len(java) == 0 {
 		return nil // SetLead reports this case
 	}
 	c := o.Client.Catalog(java[0])
 	defer c.Close()
-	differs, err := backup.Difference(local.Contents(backup.Configurations), c.Contents(ctx, backup.Configurations))
+	differs, err := backup.FindDifference(local.Contents(backup.Configs), c.Contents(ctx, backup.Configs))
 	if err != nil {
 		return naming.Unavailable("list the configs of the Java nodes: %w; try again in a moment", err)
 	}

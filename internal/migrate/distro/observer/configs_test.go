@@ -13,13 +13,13 @@ import (
 func TestRestartedNodeIsLast(t *testing.T) {
 	now := time.Now()
 	o := &Observer{}
-	old := []Seat{{Address: "a", Kind: Refused}, {Address: "b", Kind: Java, upSince: now.Add(-time.Hour)}}
+	old := []Peer{{Address: "a", Kind: Down}, {Address: "b", Kind: Java, upSince: now.Add(-time.Hour)}}
 	o.peers.Store(&old)
-	o.lead.Note(Lead{Java: true}, 1)
+	o.lead.Update(Lead{Java: true}, 1)
 	o.wake = make(chan struct{}, 1)
 	o.Logger = slog.New(slog.DiscardHandler)
-	o.updatePeers([]Seat{{Address: "a", Kind: Java, upSince: now}, {Address: "b", Kind: Java, upSince: now.Add(time.Second)}})
-	if got := o.For(naming.Key{}); !slices.Equal(got, []string{"b", "a"}) {
+	o.updatePeers([]Peer{{Address: "a", Kind: Java, upSince: now}, {Address: "b", Kind: Java, upSince: now.Add(time.Second)}})
+	if got := o.NodesFor(naming.Key{}); !slices.Equal(got, []string{"b", "a"}) {
 		t.Errorf("the order is %v", got)
 	}
 }

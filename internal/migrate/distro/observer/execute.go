@@ -26,7 +26,7 @@ const (
 
 // Do implements [naming.Registry] for commands that a Java node has forwarded to this node.
 func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if _, beat := cmd.(naming.Beat); beat && o.Waits() != "" {
+	if _, beat := cmd.(naming.Beat); beat && o.NotReadyReason() != "" {
 		// The Java nodes either are not expiring instances, or the next owner will get a heartbeat
 		// soon. So there is nothing to do, but the response must be fast: each forwarded heartbeat
 		// blocks one of a Java node's 200 threads.
@@ -49,7 +49,7 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	rules := naming.DefaultRules()
 	now := naming.Instant(time.Now().UnixNano())
 	s := service.New(naming.V1, key)
-	s.Follow(now, f.Mirror.View(key).As(naming.V1))
+	s.Sync(now, f.Mirror.View(key).As(naming.V1))
 	e := s.Step(naming.Env{Now: now, Rules: &rules}, cmd)
 	switch {
 	case e.Err != nil, !e.Changed:
@@ -76,7 +76,7 @@ func (o *Observer) awaitReady(ctx context.Context) string {
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()
 	for {
-		missing := o.Waits()
+		missing := o.NotReadyReason()
 		if missing == "" {
 			return ""
 		}
@@ -90,11 +90,11 @@ func (o *Observer) awaitReady(ctx context.Context) string {
 
 // syncService copies a service from the Java node that owns it, falling back to the others. It
 // reports whether it succeeded.
-func (o *Observer) syncService(ctx context.Context, f *distro.Follower, key naming.Key) bool {
+func (o *Observer) syncService(ctx context.Context, f *distro.Syncer, key naming.Key) bool {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	for _, address := range o.For(key) {
-		err := f.Copy(ctx, address, key)
+	for _, address := range o.NodesFor(key) {
+		err := f.SyncService(ctx, address, key)
 		if err == nil {
 			return true
 		}
@@ -131,7 +131,7 @@ func (o *Observer) broadcast(ctx context.Context, d distro.Datums) {
 	ctx, cancel := context.WithTimeout(ctx, pushTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, address := range o.Listed() {
+	for _, address := range o.Members() {
 		if address == o.Self {
 			continue
 		}

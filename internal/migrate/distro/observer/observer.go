@@ -23,25 +23,25 @@ import (
 
 // Config holds the dependencies of an [Observer].
 type Config struct {
-	Logger *slog.Logger
-	Self   string          // this node's ip:port, as in the member list
-	Listed func() []string // addresses of all members, Java and Nactor
-	Others func() []string // members not known to be Nactor nodes
-	Client *distro.Client  // for Java nodes
-	HTTP   *http.Client    // for any node
+	Logger  *slog.Logger
+	Self    string          // this node's ip:port, as in the member list
+	Members func() []string // addresses of all members, Java and Nactor
+	Others  func() []string // members not known to be Nactor nodes
+	Client  *distro.Client  // for Java nodes
+	HTTP    *http.Client    // for any node
 
 	Store    document.Store
 	HasStore func() bool // whether the local store has joined a cluster
-	Decides  func() bool // whether this node is the raft leader, which decides the lead
+	IsLeader func() bool // whether this node is the raft leader, which decides the lead
 	// IsNew reports whether this cluster has never been used. If so, any Java nodes that it finds
 	// lead.
-	New func() bool
+	IsNew func() bool
 	// AnyReady reports whether some Nactor node is ready, and so has all data of the Java nodes.
-	Served func() bool
+	AnyReady func() bool
 	// CheckHandover returns an error if the lead cannot be handed back to Java nodes now.
-	MayFollow func(context.Context) error
+	CheckHandover func(context.Context) error
 	// OnLeadChange is called with each new [Lead]. It must not block.
-	Follow func(Lead)
+	OnLeadChange func(Lead)
 
 	Registry naming.Registry
 	Reader   naming.Reader
@@ -52,9 +52,9 @@ type Config struct {
 // registry.
 type Observer struct {
 	Config
-	lead           document.Watched[Lead]
+	lead           document.Latest[Lead]
 	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
-	peers          atomic.Pointer[[]Seat]      // nil before the first probe
+	peers          atomic.Pointer[[]Peer]      // nil before the first probe
 	rounds         atomic.Uint64               // completed rounds of probing and deciding
 	javaReturned   bool                        // a Java node started while Nactor leads; used only by Run
 	claimed        atomic.Bool
@@ -81,29 +81,29 @@ func New(cfg Config) (*Observer, error) {
 			o.applyFreeze(value)
 		}
 	})
-	return o, document.Follow(o.Store, leadDocument, o.applyLead, onError)
+	return o, document.Watch(o.Store, leadDocument, o.applyLead, onError)
 }
 
 // applyLead applies a new value of the lead document.
 func (o *Observer) applyLead(value []byte, version uint64) error {
 	next, err := decodeLead(value, version)
-	if err != nil || !o.lead.Note(next, version) || !next.Decided() {
+	if err != nil || !o.lead.Update(next, version) || !next.Decided() {
 		return err
 	}
-	o.Follow(next)
+	o.OnLeadChange(next)
 	o.wake.Send()
 	return nil
 }
 
 // Lead returns the latest lead known to this node.
 func (o *Observer) Lead() Lead {
-	lead, _ := o.lead.Newest()
+	lead, _ := o.lead.Load()
 	return lead
 }
 
 // Peers returns the last probe results for the members that are not known to be Nactor nodes. It
 // returns nil before the first probe.
-func (o *Observer) Seats() []Seat {
+func (o *Observer) Peers() []Peer {
 	if s := o.peers.Load(); s != nil {
 		return *s
 	}
@@ -111,9 +111,9 @@ func (o *Observer) Seats() []Seat {
 }
 
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
-func (o *Observer) Java() []string {
+func (o *Observer) JavaNodes() []string {
 	var out []string
-	for _, s := range o.Seats() {
+	for _, s := range o.Peers() {
 		if s.Kind == Java {
 			out = append(out, s.Address)
 		}
@@ -123,19 +123,19 @@ func (o *Observer) Java() []string {
 
 // NotReadyReason returns what this node is waiting for before it may own services, or "" if
 // nothing. The lead must be known and, if the Java nodes lead, their data must be fully mirrored.
-func (o *Observer) Waits() string {
+func (o *Observer) NotReadyReason() string {
 	lead := o.Lead()
 	switch {
-	case !lead.Decided() && o.peers.Load() == nil && o.New():
+	case !lead.Decided() && o.peers.Load() == nil && o.IsNew():
 		return "looking for Java nodes at the listed addresses"
-	case !lead.Decided() && len(o.Java()) > 0 && o.New():
+	case !lead.Decided() && len(o.JavaNodes()) > 0 && o.IsNew():
 		return "waiting for the decision that the Java nodes lead"
 	case lead.Java:
 		f := o.activeSyncer()
 		if f == nil {
 			return "about to sync from the Java nodes"
 		}
-		if err := f.Mirror.Incomplete(); err != nil {
+		if err := f.Mirror.CheckComplete(); err != nil {
 			return err.Error()
 		}
 	}
@@ -187,18 +187,18 @@ func (o *Observer) Run(ctx context.Context) {
 
 // updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
 // before.
-func (o *Observer) updatePeers(peers []Seat) {
+func (o *Observer) updatePeers(peers []Peer) {
 	for i, s := range peers {
-		for _, old := range o.Seats() {
+		for _, old := range o.Peers() {
 			if old.Address != s.Address {
 				continue
 			}
-			o.javaReturned = o.javaReturned || s.Kind == Java && old.Kind == Refused // an unresponsive node may never have stopped
+			o.javaReturned = o.javaReturned || s.Kind == Java && old.Kind == Down // an unresponsive node may never have stopped
 			if s.Kind != old.Kind && (s.Kind == Java || old.Kind == Java) {
 				o.Logger.Info("a Java node came up or went down", "address", s.Address, "found", s.Kind, "before", old.Kind)
 			}
-			if s.Kind == Silent || s.Kind == Refused {
-				peers[i].Seen = old.Seen
+			if s.Kind == Unresponsive || s.Kind == Down {
+				peers[i].LastSeen = old.LastSeen
 			}
 			if s.Kind == Java && old.Kind == Java {
 				peers[i].upSince = old.upSince
@@ -209,9 +209,9 @@ func (o *Observer) updatePeers(peers []Seat) {
 		}
 	}
 	o.javaReturned = o.javaReturned && !o.Lead().Java
-	before := len(o.Java())
+	before := len(o.JavaNodes())
 	o.peers.Store(&peers)
-	if now := o.Java(); len(now) != before {
+	if now := o.JavaNodes(); len(now) != before {
 		o.wake.Send()
 		if lead := o.Lead(); len(now) > 0 && lead.Decided() && !lead.Java {
 			o.Logger.Warn("Java nodes are running while Nactor leads, so Nactor does not see their clients' writes. "+
@@ -222,9 +222,9 @@ func (o *Observer) updatePeers(peers []Seat) {
 
 // allGone reports whether it is certain that no Java node is running. A node that times out may
 // still be serving clients.
-func allGone(peers []Seat) bool {
+func allGone(peers []Peer) bool {
 	for _, s := range peers {
-		if s.Kind == Java || s.Kind == Silent {
+		if s.Kind == Java || s.Kind == Unresponsive {
 			return false
 		}
 	}
@@ -235,14 +235,14 @@ func allGone(peers []Seat) bool {
 func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	lead := o.Lead()
 	var err error
-	switch java := o.Java(); {
-	case !o.Decides():
+	switch java := o.JavaNodes(); {
+	case !o.IsLeader():
 		return
-	case !lead.Decided() && len(java) > 0 && o.New():
+	case !lead.Decided() && len(java) > 0 && o.IsNew():
 		err = o.putLead(ctx, lead, Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
-	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Seats(), func(s Seat) bool { return slices.Contains(lead.Awaited, s.Address) }):
+	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Peers(), func(s Peer) bool { return slices.Contains(lead.Awaited, s.Address) }):
 		err = o.putLead(ctx, lead, Lead{Cause: "Nactor nodes have replaced the Java nodes"})
-	case lead.Java && absentRounds > 1 && o.Served():
+	case lead.Java && absentRounds > 1 && o.AnyReady():
 		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.formerJavaNodes()})
 	}
 	if err != nil {
@@ -254,7 +254,7 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	if o.seenVersion != lead.version { // an operator's decision overrides an earlier return of a Java node
 		o.seenVersion, o.javaReturned = lead.version, o.javaReturned && lead.Cause != causeOperator
 	}
-	java := o.Java()
+	java := o.JavaNodes()
 	returned := o.javaReturned || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
 	if !returned || len(java) == 0 || !lead.Decided() || lead.Java {
 		o.lastReturnErr = ""
@@ -273,7 +273,7 @@ func (o *Observer) leadToReturned(ctx context.Context, lead Lead, java []string)
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	for _, address := range java {
-		if err := o.Client.Node(address).Serves(ctx); err != nil {
+		if err := o.Client.Node(address).CheckServing(ctx); err != nil {
 			return err
 		}
 	}
@@ -307,7 +307,7 @@ func (o *Observer) sendLateChanges(ctx context.Context, sent distro.Datums) erro
 	maps.DeleteFunc(now, func(key naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(list) == distro.Checksum(sent[key])
 	})
-	nodes := o.Java()
+	nodes := o.JavaNodes()
 	if len(now) == 0 || len(nodes) == 0 {
 		return nil
 	}
@@ -323,7 +323,7 @@ func (o *Observer) sendLateChanges(ctx context.Context, sent distro.Datums) erro
 
 // sendToJava overwrites the given lists on all Java nodes.
 func (o *Observer) sendToJava(ctx context.Context, lists distro.Datums) error {
-	for _, address := range o.Java() {
+	for _, address := range o.JavaNodes() {
 		if err := o.Client.Node(address).Send(ctx, lists); err != nil {
 			return err
 		}
@@ -334,8 +334,8 @@ func (o *Observer) sendToJava(ctx context.Context, lists distro.Datums) error {
 // formerJavaNodes returns the addresses at which a Java node has been seen.
 func (o *Observer) formerJavaNodes() []string {
 	var out []string
-	for _, s := range o.Seats() {
-		if !s.Seen.IsZero() {
+	for _, s := range o.Peers() {
+		if !s.LastSeen.IsZero() {
 			out = append(out, s.Address)
 		}
 	}
@@ -404,22 +404,22 @@ const causeOperator = "an operator has decided"
 // handOver ensures that the Java nodes have all local data, since whatever they lack would be
 // deregistered once they lead. It returns the ephemeral instances that it sent them.
 func (o *Observer) handOver(ctx context.Context) (distro.Datums, error) {
-	if err := o.MayFollow(ctx); err != nil {
+	if err := o.CheckHandover(ctx); err != nil {
 		return nil, err
 	}
-	nodes, c := o.Java(), o.session.Load()
+	nodes, c := o.JavaNodes(), o.session.Load()
 	switch {
 	case len(nodes) == 0:
 		return nil, naming.Invalid("no Java node responds at the listed addresses: start one first")
 	case c == nil:
 		return nil, naming.Unavailable("a Java node has just started; try again in a moment")
 	}
-	if err := c.Mirror.Incomplete(); err != nil {
+	if err := c.Mirror.CheckComplete(); err != nil {
 		return nil, naming.Unavailable("still syncing from the Java nodes: %w; try again in a moment", err)
 	}
 	for key := range o.Reader.Services("") {
 		missing := missingPersistent(c.Mirror.View(key), o.Reader.View(key))
-		if missing != "" && o.syncService(ctx, c.Follower, key) { // it may just have been created there
+		if missing != "" && o.syncService(ctx, c.Syncer, key) { // it may just have been created there
 			missing = missingPersistent(c.Mirror.View(key), o.Reader.View(key))
 		}
 		if missing != "" {
@@ -439,7 +439,7 @@ func (o *Observer) handOver(ctx context.Context) (distro.Datums, error) {
 // handOverFrozen is the part of handOver that runs with configs frozen. It checks again that the
 // Java nodes have the latest changes, and sends them the ephemeral instances.
 func (o *Observer) handOverFrozen(ctx context.Context, m *distro.Mirror) (distro.Datums, error) {
-	if err := o.MayFollow(ctx); err != nil {
+	if err := o.CheckHandover(ctx); err != nil {
 		return nil, err
 	}
 	all := distro.DatumsOf(o.Reader)
@@ -474,20 +474,20 @@ func missingPersistent(java, local *naming.View) string {
 	return ""
 }
 
-// For returns the addresses of the responding Java nodes, with the owner of key first, which saves
+// NodesFor returns the addresses of the responding Java nodes, with the owner of key first, which saves
 // a hop. For the zero key they are ordered by uptime, longest first, because a node that has just
 // started may not have all configs and persistent services yet.
-func (o *Observer) For(key naming.Key) []string {
-	nodes := o.Java()
+func (o *Observer) NodesFor(key naming.Key) []string {
+	nodes := o.JavaNodes()
 	if key == (naming.Key{}) {
 		upSince := map[string]time.Time{}
-		for _, s := range o.Seats() {
+		for _, s := range o.Peers() {
 			upSince[s.Address] = s.upSince
 		}
 		slices.SortStableFunc(nodes, func(a, b string) int { return upSince[a].Compare(upSince[b]) })
 		return nodes
 	}
-	for _, s := range o.Seats() {
+	for _, s := range o.Peers() {
 		if s.Kind == Java && len(s.Members) > 0 {
 			if i := slices.Index(nodes, distro.RingOf(s.Members).Owner(key)); i > 0 {
 				nodes[0], nodes[i] = nodes[i], nodes[0]
@@ -519,7 +519,7 @@ const copyRetryDelay = time.Second
 // copyWritten fetches the services in written until ctx is done. If removed is set, it also removes
 // those that the Java nodes no longer have. Reconciliation would not: it keeps the persistent
 // instances of services that the Java nodes do not know (see [Plan]).
-func (o *Observer) copyWritten(ctx context.Context, f *distro.Follower, written *keySet, removed bool) {
+func (o *Observer) copyWritten(ctx context.Context, f *distro.Syncer, written *keySet, removed bool) {
 	for {
 		select {
 		case <-written.wake:

@@ -71,13 +71,13 @@ func startObserver(t *testing.T, members []string, self string, change func(*Con
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	cfg := Config{
 		Logger: slog.New(slog.DiscardHandler), Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, Store: &fakeStore{},
-		Listed: func() []string { return members },
+		Members: func() []string { return members },
 		Others: func() []string {
 			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
 		},
-		HasStore: func() bool { return true }, Decides: func() bool { return true }, New: func() bool { return true }, Served: func() bool { return true },
-		MayFollow: func(context.Context) error { return nil },
-		Follow:    func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
+		HasStore: func() bool { return true }, IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
+		CheckHandover: func(context.Context) error { return nil },
+		OnLeadChange:  func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
 	}
 	if change != nil {
 		change(&cfg)
@@ -125,10 +125,10 @@ func lists(r naming.Reader, service string, ips ...string) bool {
 func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	register(t, members[0], "s", "1.1.1.1")
 	o, registry := startObserver(t, members, members[1], nil)
-	eventually(t, "the Java node leads, and the sync is complete", func() bool { return o.Lead().Java && o.Waits() == "" && lists(registry, "s", "1.1.1.1") })
+	eventually(t, "the Java node leads, and the sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" && lists(registry, "s", "1.1.1.1") })
 
 	// While Java leads, an instance that exists only in the registry is removed.
 	in := &naming.Instance{IP: "9.9.9.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
@@ -182,10 +182,10 @@ func (f *flaky) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	var java flaky
 	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	in := &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
@@ -200,9 +200,9 @@ func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 func TestOperatorGivesLeadToNactor(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient}) // it does not push to this node
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry}) // it does not push to this node
 	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	register(t, members[0], "s", "1.1.1.1")
 	if err := o.SetLead(t.Context(), false); err != nil || o.Lead().Java {
 		t.Fatal(err)
@@ -222,16 +222,16 @@ func TestOperatorGivesLeadToNactor(t *testing.T) {
 func TestTheLastJavaNodeComesBack(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	o, registry := startObserver(t, members, members[1], nil)
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.Waits() == "" })
+	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	java.Stop()
 	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
 	}
-	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 	if len(java.Datums()[key("s")]) != 1 {
 		t.Error("it does not know what was registered meanwhile")
@@ -242,13 +242,13 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 func TestTheLastJavaNodeIsBack(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
 	if err != nil {
 		t.Fatal(err)
 	}
 	o, _ := startObserver(t, members, members[1], func(c *Config) {
-		c.Store, c.New = &fakeStore{value: decided, version: 1}, func() bool { return false }
+		c.Store, c.IsNew = &fakeStore{value: decided, version: 1}, func() bool { return false }
 	})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 }
@@ -257,8 +257,8 @@ func TestTheLastJavaNodeIsBack(t *testing.T) {
 func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
-	o, _ := startObserver(t, members, members[1], func(c *Config) { c.Served = func() bool { return false } })
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
+	o, _ := startObserver(t, members, members[1], func(c *Config) { c.AnyReady = func() bool { return false } })
 	eventually(t, "the Java node leads", func() bool { return o.Lead().Java })
 	java.Stop()
 	rounds := func() int { return int(o.rounds.Load()) }
@@ -275,10 +275,10 @@ func TestExecutesForwardedWrites(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 3)
 	for _, a := range members[:2] {
-		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.Patient})
+		distrotest.Start(t, a, members[:2], distrotest.Options{Timing: distrotest.NoExpiry})
 	}
 	o, registry := startObserver(t, members, members[2], nil)
-	eventually(t, "this node is ready", func() bool { return o.Lead().Java && o.Waits() == "" })
+	eventually(t, "this node is ready", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 	const others = 50 // sequential writes that overlap with the pushes
 	for port := 80; port <= 80+others; port++ {
@@ -313,8 +313,8 @@ func TestExecutesForwardedWrites(t *testing.T) {
 func TestForwardedWritesBeforeLeadIsKnown(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
-	o, _ := startObserver(t, members, members[1], func(c *Config) { c.Decides = func() bool { return false } })
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
+	o, _ := startObserver(t, members, members[1], func(c *Config) { c.IsLeader = func() bool { return false } })
 	in := naming.Instance{IP: "1.1.1.1", Port: 80}
 	if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
 		t.Errorf("a heartbeat: %+v, %v", r, err)
@@ -330,7 +330,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
 	o, registry := startObserver(t, members, members[1], func(c *Config) {
 		c.Store = &fakeStore{value: []byte(`{"java":false}`), version: 2}
-		c.Decides = func() bool { return false } // or it might hand over the lead before the operator does
+		c.IsLeader = func() bool { return false } // or it might hand over the lead before the operator does
 	})
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
@@ -339,10 +339,10 @@ func TestJavaLeadsAgain(t *testing.T) {
 	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindInvalid {
 		t.Errorf("without a Java node: %v", err)
 	}
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.Patient})
+	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "this node has copied what the Java node has", func() bool {
 		c := o.session.Load()
-		return c != nil && c.Mirror.Incomplete() == nil
+		return c != nil && c.Mirror.CheckComplete() == nil
 	})
 	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindUnavailable || o.Lead().Java || o.Frozen() {
 		t.Errorf("without the persistent instance: %v", err)
@@ -384,14 +384,14 @@ func TestJavaLeadsAgain(t *testing.T) {
 		t.Errorf("the Java node has %v, %v", d[key("s")], err)
 	}
 	eventually(t, "this node is in sync", func() bool {
-		return o.Waits() == "" && o.Reconcile(t.Context()) == nil && lists(registry, "p", "1.1.1.1")
+		return o.NotReadyReason() == "" && o.Reconcile(t.Context()) == nil && lists(registry, "p", "1.1.1.1")
 	})
 }
 
 // Datums come from this node's own mirror, not from what another Nactor node has synced.
 func TestDatums(t *testing.T) {
 	t.Parallel()
-	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.Patient})[0]
+	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.NoExpiry})[0]
 	register(t, java.Address, "s", "10.0.0.1")
 	o, registry := startObserver(t, []string{java.Address}, "", nil)
 	eventually(t, "the instance is mirrored", func() bool { return lists(registry, "s", "10.0.0.1") })

@@ -32,7 +32,7 @@ func TestPlanConverges(t *testing.T) {
 		}
 		java, local := draw("java"), draw("ours")
 		s := service.New(naming.V1, key)
-		s.Follow(env.Now, local)
+		s.Sync(env.Now, local)
 		for _, cmd := range Plan(java, local) {
 			if e := s.Step(env, cmd); e.Err != nil {
 				t.Fatalf("%T: %v", cmd, e.Err)

@@ -18,18 +18,18 @@ type Kind uint8
 
 // Probe results.
 const (
-	Silent  Kind = iota // timeout or unexpected response; a node may be running
-	Refused             // connection refused; no node is running
-	Java                // a Java node
-	Ours                // a Nactor node
+	Unresponsive Kind = iota // timeout or unexpected response; a node may be running
+	Down                     // connection refused; no node is running
+	Java                     // a Java node
+	Nactor                   // a Nactor node
 )
 
 // Peer is the result of probing a member's address.
-type Seat struct {
-	Address string
-	Kind    Kind
-	Seen    time.Time // last response of a Java node; zero if none since startup
-	upSince time.Time // since when a Java node has been responding
+type Peer struct {
+	Address  string
+	Kind     Kind
+	LastSeen time.Time // last response of a Java node; zero if none since startup
+	upSince  time.Time // since when a Java node has been responding
 
 	// As reported by a Java node:
 	Version string // empty if not reported
@@ -47,19 +47,19 @@ type StoreState string
 
 // Store states.
 const (
-	None    StoreState = "none"
-	Claimed StoreState = "claimed" // about to bootstrap one
-	Made    StoreState = "made"    // member of one
+	StoreNone    StoreState = "none"
+	StoreClaimed StoreState = "claimed" // about to bootstrap one
+	StoreCreated StoreState = "made"    // member of one
 )
 
 // probeTimeout limits one round of probes.
 const probeTimeout = 2 * time.Second
 
 // probeAll probes the addresses in parallel.
-func (o *Observer) probeAll(ctx context.Context, addresses []string) []Seat {
+func (o *Observer) probeAll(ctx context.Context, addresses []string) []Peer {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	peers := make([]Seat, len(addresses))
+	peers := make([]Peer, len(addresses))
 	var wg sync.WaitGroup
 	for i, address := range addresses {
 		wg.Go(func() { peers[i] = o.probe(ctx, address) })
@@ -68,39 +68,39 @@ func (o *Observer) probeAll(ctx context.Context, addresses []string) []Seat {
 	return peers
 }
 
-func (o *Observer) probe(ctx context.Context, address string) Seat {
-	s := Seat{Address: address}
+func (o *Observer) probe(ctx context.Context, address string) Peer {
+	s := Peer{Address: address}
 	store, err := o.fetchStoreState(ctx, address)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		s.Kind = Refused
+		s.Kind = Down
 		return s
 	case err != nil:
 		return s
 	case store != "":
-		s.Kind, s.store = Ours, store
+		s.Kind, s.store = Nactor, store
 		return s
 	}
 	switch isNactor, err := o.Client.Node(address).IsNactor(ctx); {
 	case err != nil:
 		return s
 	case isNactor:
-		s.Kind, s.store = Ours, Made // assume that it has a store
+		s.Kind, s.store = Nactor, StoreCreated // assume that it has a store
 		return s
 	}
 	members, err := o.Client.Node(address).Nodes(ctx)
-	var statusErr *nacosclient.Refusal
+	var statusErr *nacosclient.StatusError
 	switch {
 	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
 		s.Kind, s.Members = Java, members
-		s.Seen = time.Now()
-		s.upSince = s.Seen
+		s.LastSeen = time.Now()
+		s.upSince = s.LastSeen
 	case errors.Is(err, syscall.ECONNREFUSED):
-		s.Kind = Refused
+		s.Kind = Down
 	}
 	for _, m := range members {
 		if m.Address == address {
-			s.Version = m.Extend.Version
+			s.Version = m.ExtendInfo.Version
 		}
 	}
 	return s
@@ -109,7 +109,7 @@ func (o *Observer) probe(ctx context.Context, address string) Seat {
 // fetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
 func (o *Observer) fetchStoreState(ctx context.Context, address string) (StoreState, error) {
 	body, err := nacosclient.New(address, nacosclient.Options{HTTP: o.HTTP}).Get(ctx, StorePath, nil)
-	if _, unreachable := errors.AsType[*nacosclient.NoAnswer](err); unreachable {
+	if _, unreachable := errors.AsType[*nacosclient.TransportError](err); unreachable {
 		return "", err
 	}
 	var resp struct{ Data struct{ Store StoreState } }

@@ -16,7 +16,7 @@ import (
 func TestProbeDistinguishesNactorFromJava(t *testing.T) {
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
-		case "/nacos" + distro.DescriptionPath:
+		case "/nacos" + distro.OpenAPIPath:
 			io.WriteString(w, "openapi: 3.1.0\n")
 		case "/nacos/v1/core/cluster/nodes":
 			io.WriteString(w, `{"code":200,"data":[{"ip":"127.0.0.1","port":8848,"state":"UP"}]}`)
@@ -29,7 +29,7 @@ func TestProbeDistinguishesNactorFromJava(t *testing.T) {
 	distrotest.Start(t, java[0], java, distrotest.Options{})
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	o := &Observer{Config: Config{Client: &distro.Client{HTTP: client}, HTTP: client}}
-	for address, want := range map[string]Kind{older.Listener.Addr().String(): Ours, java[0]: Java} {
+	for address, want := range map[string]Kind{older.Listener.Addr().String(): Nactor, java[0]: Java} {
 		if got := o.probe(context.Background(), address); got.Kind != want {
 			t.Errorf("got %v, want %v", got.Kind, want)
 		}

@@ -26,17 +26,17 @@ const reconcileConcurrency = 64
 // syncSession mirrors the Java nodes for one version of the lead. Each change of lead starts a new
 // session, because the old mirror may lack what was sent to them during the handover.
 type syncSession struct {
-	*distro.Follower
+	*distro.Syncer
 	lead Lead
 }
 
 // activeSyncer returns the syncer for the current lead, or nil unless the Java nodes lead.
-func (o *Observer) activeSyncer() *distro.Follower {
+func (o *Observer) activeSyncer() *distro.Syncer {
 	c := o.session.Load()
 	if lead := o.Lead(); c == nil || !lead.Java || c.lead.version != lead.version {
 		return nil
 	}
-	return c.Follower
+	return c.Syncer
 }
 
 // syncLoop mirrors the Java nodes and reconciles the registry while they lead. It also mirrors Java
@@ -44,15 +44,15 @@ func (o *Observer) activeSyncer() *distro.Follower {
 func (o *Observer) syncLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		lead := o.Lead()
-		if !lead.Java && len(o.Java()) == 0 {
+		if !lead.Java && len(o.JavaNodes()) == 0 {
 			select {
 			case <-o.wake:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		oldest := func() []string { return o.For(naming.Key{}) } // the longest-running node is trusted most
-		f := &distro.Follower{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
+		oldest := func() []string { return o.NodesFor(naming.Key{}) } // the longest-running node is trusted most
+		f := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
 		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
 		for _, s := range []*keySet{&o.written, &o.removed, &o.unpushed} {
 			s.remove(s.all())
@@ -77,7 +77,7 @@ func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
 	t := time.NewTicker(initialSyncPoll)
 	defer t.Stop()
 	complete := false // the first full comparison has run
-	for o.Lead().version == lead.version && (lead.Java || len(o.Java()) > 0) {
+	for o.Lead().version == lead.version && (lead.Java || len(o.JavaNodes()) > 0) {
 		var err error
 		select {
 		case <-m.Changed():
@@ -86,7 +86,7 @@ func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
 			}
 		case <-t.C:
 			if !complete {
-				if m.Incomplete() != nil {
+				if m.CheckComplete() != nil {
 					continue
 				}
 				complete = true
@@ -132,7 +132,7 @@ func (o *Observer) ownedKeys(keys []naming.Key) []naming.Key {
 // reconcileKeys reconciles the given services. It does nothing while the mirror is incomplete,
 // because whatever is missing would be deregistered.
 func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []naming.Key) error {
-	if m.Incomplete() != nil {
+	if m.CheckComplete() != nil {
 		return nil
 	}
 	select {

@@ -9,26 +9,26 @@ import (
 // Handlers for the Distro requests of Java nodes. Unless the Java nodes lead, their data does not
 // reach the registry.
 
-// TakeDatums handles a push of changed instance lists.
-func (o *Observer) TakeDatums(body []byte) error {
+// ReceiveDatums handles a push of changed instance lists.
+func (o *Observer) ReceiveDatums(body []byte) error {
 	if f := o.session.Load(); f != nil {
-		return f.TakeDatums(body)
+		return f.HandleDatums(body)
 	}
 	return nil
 }
 
-// TakeChecksums handles the checksums of the lists that a Java node owns.
-func (o *Observer) TakeChecksums(source string, body []byte) error {
+// ReceiveChecksums handles the checksums of the lists that a Java node owns.
+func (o *Observer) ReceiveChecksums(source string, body []byte) error {
 	if f := o.session.Load(); f != nil {
-		return f.TakeChecksums(source, body)
+		return f.HandleChecksums(source, body)
 	}
 	return nil
 }
 
-// TakeStatus handles the status checksums of the services that a Java node owns.
-func (o *Observer) TakeStatus(body []byte) error {
+// ReceiveStatus handles the status checksums of the services that a Java node owns.
+func (o *Observer) ReceiveStatus(body []byte) error {
 	if f := o.session.Load(); f != nil {
-		return f.TakeStatus(body)
+		return f.HandleStatus(body)
 	}
 	return nil
 }
@@ -52,14 +52,14 @@ func (o *Observer) Datum(body []byte) ([]byte, error) {
 // they come from this node's mirror. The registry may be ahead of it, through another Nactor node's
 // sync, and would hide what this node has missed from a caller that wants to find out.
 func (o *Observer) Datums() ([]byte, error) {
-	if f := o.activeSyncer(); f != nil && f.Mirror.Incomplete() == nil {
+	if f := o.activeSyncer(); f != nil && f.Mirror.CheckComplete() == nil {
 		return json.Marshal(f.Mirror.Datums())
 	}
 	return json.Marshal(distro.DatumsOf(o.Reader))
 }
 
-// Refusal returns the response to member reports that keeps this node out of the Java nodes' ring.
-func (o *Observer) Refusal() (status int, header, value, body string) {
-	r := distro.Refusal
+// ReportRejection returns the response to member reports that keeps this node out of the Java nodes' ring.
+func (o *Observer) ReportRejection() (status int, header, value, body string) {
+	r := distro.ReportRejection
 	return r.Status, r.Header, r.Value, r.Body
 }

@@ -14,8 +14,8 @@ import (
 // does this for the whole cluster. Otherwise health checks that an operator has disabled would
 // start when the last Java node stops.
 func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) error {
-	java := o.For(naming.Key{})
-	if !o.Lead().Java || !o.Decides() || len(java) == 0 {
+	java := o.NodesFor(naming.Key{})
+	if !o.Lead().Java || !o.IsLeader() || len(java) == 0 {
 		return nil
 	}
 	remote, err := o.Client.Node(java[0]).Switches(ctx)

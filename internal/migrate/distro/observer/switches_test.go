@@ -16,9 +16,9 @@ func TestCopySwitches(t *testing.T) {
 	if err := local.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
 		t.Fatal(err)
 	}
-	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, Decides: func() bool { return true }}}
-	o.peers.Store(&[]Seat{{Address: java.Address, Kind: Java}})
-	o.lead.Note(Lead{}, 1)
+	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
+	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
+	o.lead.Update(Lead{}, 1)
 	check := func(who string, health, push bool) {
 		t.Helper()
 		if err := o.CopySwitches(t.Context(), local); err != nil {
@@ -29,11 +29,11 @@ func TestCopySwitches(t *testing.T) {
 		}
 	}
 	check("this cluster leads", true, false)
-	o.lead.Note(Lead{Java: true}, 2)
+	o.lead.Update(Lead{Java: true}, 2)
 	check("the Java nodes lead", false, true)
 	java.SetSwitch("healthCheckEnabled", true)
 	check("they check again", true, true)
-	if err := o.Client.Node(java.Address).Pause(t.Context(), distro.RefuseNothing); err != nil {
+	if err := o.Client.Node(java.Address).Pause(t.Context(), distro.RejectNothing); err != nil {
 		t.Fatal(err)
 	}
 	check("a Java node is paused", true, true)

@@ -21,12 +21,12 @@ const (
 )
 
 // PutGray publishes a gray release, as an operator would. Empty content deletes it.
-func (n *Nacos) PutRelease(dataID, name, content, ips string) {
+func (n *Nacos) PutGray(dataID, name, content, ips string) {
 	n.configs.putGray(configKey{"", "g", dataID}, name, content, ips)
 }
 
 // Gray returns the content and beta IPs of a gray release, or "" if it does not exist.
-func (n *Nacos) Release(dataID, name string) string {
+func (n *Nacos) Gray(dataID, name string) string {
 	r, _ := n.configs.gray(configKey{"", "g", dataID}, name)
 	return strings.TrimSpace(r.Content + " " + r.BetaIPs)
 }

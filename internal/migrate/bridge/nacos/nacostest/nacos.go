@@ -31,14 +31,14 @@ import (
 const Lag = 500 * time.Millisecond
 
 // ClockSkew is how far the server's clock is behind.
-const Slow = time.Minute
+const ClockSkew = time.Minute
 
 // dateLag is how far the Date header is behind the server's clock. The header has a resolution of
 // one second, so a bridge never knows the clock exactly. This much error makes a test fail if
 // timestamps decide anything but a real conflict.
 const dateLag = 3 * time.Second
 
-func clock() time.Time { return time.Now().Add(-Slow) }
+func clock() time.Time { return time.Now().Add(-ClockSkew) }
 
 // Instance is an instance as Nacos returns it.
 type Instance struct {
@@ -153,7 +153,7 @@ func (n *Nacos) Restart() {
 }
 
 // Stall blocks the server for d.
-func (n *Nacos) StandStill(d time.Duration) {
+func (n *Nacos) Stall(d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	time.Sleep(d)

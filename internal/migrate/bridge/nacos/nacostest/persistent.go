@@ -18,10 +18,10 @@ import (
 func clientOf(in Instance) string { return fmt.Sprintf("%s:%d#%t", in.IP, in.Port, in.Ephemeral) }
 
 // RegisterPersistent registers a persistent instance, as an application would.
-func (n *Nacos) Keep(s Service, in Instance) { n.setPersistent(s, in, []Instance{in}) }
+func (n *Nacos) RegisterPersistent(s Service, in Instance) { n.setPersistent(s, in, []Instance{in}) }
 
 // DeregisterPersistent deregisters a persistent instance.
-func (n *Nacos) Drop(s Service, in Instance) { n.setPersistent(s, in, nil) }
+func (n *Nacos) DeregisterPersistent(s Service, in Instance) { n.setPersistent(s, in, nil) }
 
 func (n *Nacos) setPersistent(s Service, in Instance, all []Instance) {
 	n.mu.Lock()

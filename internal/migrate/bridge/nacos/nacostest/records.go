@@ -23,11 +23,11 @@ type record struct {
 }
 
 // CatalogLag is how long after a registration the catalog still shows the previous record.
-const Behind = 300 * time.Millisecond
+const CatalogLag = 300 * time.Millisecond
 
 // visible returns the record that the catalog shows.
 func (r *record) visible() *record {
-	if r != nil && time.Since(r.created) < Behind {
+	if r != nil && time.Since(r.created) < CatalogLag {
 		return r.before
 	}
 	return r

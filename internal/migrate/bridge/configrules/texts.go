@@ -1,4 +1,4 @@
-// Package texts holds the rules for syncing configs between the local cluster and the remote. It is
+// Package configrules holds the rules for syncing configs between the local cluster and the remote. It is
 // pure: it takes the checksums of both sides and returns the steps to apply.
 //
 // The comparison is three-way. The baseline is the checksum that both sides last agreed on, and a
@@ -8,7 +8,7 @@
 // show a deletion. So a server that starts with an empty database gets its configs back.
 //
 // Imports: configs.
-package texts
+package configrules
 
 import (
 	"cmp"
@@ -26,18 +26,18 @@ type Action int
 // The actions.
 const (
 	// Pull copies the config from the remote, Push copies it to the remote.
-	Bring Action = iota
-	Send
+	Pull Action = iota
+	Push
 	// Conflict means that both sides have changed the config. The later change wins.
-	Decide
+	Conflict
 	// MissingRemote means that the remote no longer has the config. If it was deleted there, it is
 	// deleted locally; otherwise it is pushed again. MissingLocal is the reverse.
-	RemovedThere
-	RemovedHere
+	MissingRemote
+	MissingLocal
 	// Forget drops a config that neither side has from the baseline. InSync updates the baseline of
 	// one that is now the same on both sides.
 	Forget
-	Remember
+	InSync
 )
 
 // Step is an action on one config.
@@ -54,18 +54,18 @@ func Compare(baseline, local, remote Sums) (steps []Step) {
 		base, known := baseline[k]
 		switch {
 		case exists && localValue == remoteValue && base != localValue:
-			add(k, Remember)
+			add(k, InSync)
 		case exists && localValue == remoteValue:
 		case exists && (!known || localValue == base): // the remote wins the first sync: applications use it
-			add(k, Bring)
+			add(k, Pull)
 		case exists && remoteValue == base:
-			add(k, Send)
+			add(k, Push)
 		case exists:
-			add(k, Decide)
+			add(k, Conflict)
 		case known && localValue == base:
-			add(k, RemovedThere)
+			add(k, MissingRemote)
 		default:
-			add(k, Send)
+			add(k, Push)
 		}
 	}
 	for k, remoteValue := range remote {
@@ -73,9 +73,9 @@ func Compare(baseline, local, remote Sums) (steps []Step) {
 			continue
 		}
 		if base, known := baseline[k]; known && remoteValue == base {
-			add(k, RemovedHere)
+			add(k, MissingLocal)
 		} else {
-			add(k, Bring)
+			add(k, Pull)
 		}
 	}
 	for k := range baseline {
@@ -90,20 +90,20 @@ func Compare(baseline, local, remote Sums) (steps []Step) {
 }
 
 // Metadata is a config's type, description and tags in a comparable form.
-type Details string
+type Metadata string
 
 // CompareMetadata returns the action that syncs a config's metadata. base is the baseline; if it is
 // "" (unknown), only timestamps can decide which side has changed.
-func CompareDetails(base, localValue, remoteValue Details) Action {
+func CompareMetadata(base, localValue, remoteValue Metadata) Action {
 	switch {
 	case localValue == remoteValue:
-		return Remember
+		return InSync
 	case localValue == base:
-		return Bring
+		return Pull
 	case remoteValue == base:
-		return Send
+		return Push
 	}
-	return Decide
+	return Conflict
 }
 
 // minMissingLimit is how many configs may always disappear from the remote at once, however few
@@ -112,10 +112,10 @@ const minMissingLimit = 10
 
 // TooManyMissing reports whether so many configs have disappeared from the remote at once that an
 // operator must decide whether they were deleted or lost.
-func TooMany(steps []Step, baseline Sums) bool {
+func TooManyMissing(steps []Step, baseline Sums) bool {
 	missing := 0
 	for _, s := range steps {
-		if s.Action == RemovedThere {
+		if s.Action == MissingRemote {
 			missing++
 		}
 	}

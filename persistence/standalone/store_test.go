@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"encoding/json"
@@ -18,9 +18,9 @@ import (
 func TestRoundTrip(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "data")
 	b := open(t, dir)
-	service, in, over := storetest.Service(storetest.Key, 1), storetest.Instance(storetest.Key, 3), storetest.Overlay(storetest.Key, 3)
+	service, in, over := storetest.Service(storetest.Key, 1), storetest.Instance(storetest.Key, 3), storetest.Override(storetest.Key, 3)
 	other := naming.Key{Namespace: "dev", Group: "g", Name: "ü@x"}
-	storetest.MustCommit(t, b, service, in, over, storetest.Overlay(other, 7))
+	storetest.MustCommit(t, b, service, in, over, storetest.Override(other, 7))
 	id := b.NodeID()
 	closeStore(t, b)
 
@@ -29,14 +29,14 @@ func TestRoundTrip(t *testing.T) {
 		t.Errorf("id %q, was %q", b.NodeID(), id)
 	}
 	want := map[naming.Key]naming.Saved{
-		storetest.Key: {Key: storetest.Key, Meta: service.Service, Instances: []*naming.Instance{in.Instance}, Overlays: map[naming.Addr]*naming.Overlay{over.Addr: over.Overlay}},
-		other:         {Key: other, Overlays: map[naming.Addr]*naming.Overlay{storetest.Overlay(other, 7).Addr: storetest.Overlay(other, 7).Overlay}},
+		storetest.Key: {Key: storetest.Key, Meta: service.Service, Instances: []*naming.Instance{in.Instance}, Overrides: map[naming.Addr]*naming.Override{over.Addr: over.Override}},
+		other:         {Key: other, Overrides: map[naming.Addr]*naming.Override{storetest.Override(other, 7).Addr: storetest.Override(other, 7).Override}},
 	}
 	if got := storetest.ServicesOf(t, b); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	var batch []naming.Record
-	for _, r := range []naming.Record{service, in, over, storetest.Overlay(other, 7), storetest.Instance(other, 99)} {
+	for _, r := range []naming.Record{service, in, over, storetest.Override(other, 7), storetest.Instance(other, 99)} {
 		batch = append(batch, naming.Record{Kind: r.Kind, Key: r.Key, Addr: r.Addr, Delete: true})
 	}
 	storetest.MustCommit(t, b, batch...)
@@ -190,7 +190,7 @@ func TestSaved(t *testing.T) {
 	b := open(t, t.TempDir())
 	near := storetest.Key
 	near.Name += "!"
-	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2), storetest.Overlay(storetest.Key, 3), storetest.Instance(near, 4), storetest.Service(near, 1))
+	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2), storetest.Override(storetest.Key, 3), storetest.Instance(near, 4), storetest.Service(near, 1))
 	want := storetest.ServicesOf(t, b)
 	for _, k := range []naming.Key{storetest.Key, near} {
 		if got, ok := b.Saved(k); !ok || !reflect.DeepEqual(got, want[k]) {
@@ -206,4 +206,4 @@ func TestSaved(t *testing.T) {
 	}
 }
 
-func TestUnknownFieldsSurvive(t *testing.T) { storetest.KeepsUnknown(t, open(t, t.TempDir())) }
+func TestUnknownFieldsSurvive(t *testing.T) { storetest.CheckKeepsUnknown(t, open(t, t.TempDir())) }

@@ -1,5 +1,5 @@
 // Package standalone is the store of a standalone server: a single database file.
-package alone
+package standalone
 
 import (
 	"errors"
@@ -76,7 +76,7 @@ type Store struct {
 	failed error // only the committer uses it
 
 	*records.DocumentLog
-	records.ConfigFollowers
+	records.ConfigWatchers
 }
 
 var (
@@ -148,7 +148,7 @@ func (b *Store) Settings(onChange ...func(*naming.Switches)) (*records.Settings,
 }
 
 // Configurations returns the config store.
-func (b *Store) Configurations() configs.Store { return records.NewConfigurations(b) }
+func (b *Store) Configurations() configs.Store { return records.NewConfigStore(b) }
 
 // Services implements [persistence.Store]. It reads all services before yielding the first: a
 // transaction that stayed open while the caller works, and perhaps commits, could block the

@@ -1,4 +1,4 @@
-package texts
+package configrules
 
 import (
 	"fmt"
@@ -20,7 +20,7 @@ func sums(sum string) Sums {
 }
 
 func TestCompare(t *testing.T) {
-	names := map[Action]string{Bring: "pull", Send: "push", Decide: "conflict", RemovedThere: "missing remote", RemovedHere: "missing local", Forget: "forget", Remember: "in sync"}
+	names := map[Action]string{Pull: "pull", Push: "push", Conflict: "conflict", MissingRemote: "missing remote", MissingLocal: "missing local", Forget: "forget", InSync: "in sync"}
 	for _, tt := range []struct{ baseline, local, remote, want string }{
 		{"-", "-", "a", "pull"},
 		{"-", "a", "-", "push"},
@@ -58,7 +58,7 @@ func TestTooManyMissing(t *testing.T) {
 		for i := gone; i < 200; i++ {
 			remote[configs.NewKey("", "g", fmt.Sprint(i))] = "a"
 		}
-		if got := TooMany(Compare(baseline, local, remote), baseline); got != want {
+		if got := TooManyMissing(Compare(baseline, local, remote), baseline); got != want {
 			t.Errorf("%d of 200 are missing: %v", gone, got)
 		}
 	}
@@ -74,13 +74,13 @@ func TestSidesConverge(t *testing.T) {
 			steps := Compare(baseline, local, remote)
 			for _, s := range steps {
 				switch s.Action {
-				case Bring, Decide:
+				case Pull, Conflict:
 					local[s.Key] = remote[s.Key]
-				case Send:
+				case Push:
 					remote[s.Key] = local[s.Key]
-				case RemovedThere:
+				case MissingRemote:
 					delete(local, s.Key)
-				case RemovedHere:
+				case MissingLocal:
 					delete(remote, s.Key)
 				}
 				if v, ok := local[s.Key]; ok {
@@ -114,10 +114,10 @@ func TestSidesConverge(t *testing.T) {
 // Clocks agree to within a second at best, so they decide only when both sides may have changed.
 func TestCompareMetadata(t *testing.T) {
 	for _, tt := range []struct {
-		last, ours, theirs Details
+		last, ours, theirs Metadata
 		want               Action
-	}{{"a", "b", "b", Remember}, {"a", "a", "b", Bring}, {"a", "b", "a", Send}, {"a", "b", "c", Decide}, {"", "a", "b", Decide}} {
-		if got := CompareDetails(tt.last, tt.ours, tt.theirs); got != tt.want {
+	}{{"a", "b", "b", InSync}, {"a", "a", "b", Pull}, {"a", "b", "a", Push}, {"a", "b", "c", Conflict}, {"", "a", "b", Conflict}} {
+		if got := CompareMetadata(tt.last, tt.ours, tt.theirs); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
 	}

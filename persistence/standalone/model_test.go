@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"os"
@@ -15,7 +15,7 @@ import (
 // After random batches and restarts, the store has the same content as a map.
 func TestModel(t *testing.T) {
 	keys := []naming.Key{storetest.Key, {Namespace: "public", Group: "DEFAULT_GROUP", Name: "s!"}, {Namespace: "p", Group: "g", Name: "s"}}
-	make := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Overlay}
+	make := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Override}
 	randtest.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		if err != nil {
@@ -71,8 +71,8 @@ func TestModel(t *testing.T) {
 			for _, in := range s.Instances {
 				got[place{naming.RecordInstance, s.Key, in.Addr()}] = naming.Record{Kind: naming.RecordInstance, Key: s.Key, Addr: in.Addr(), Instance: in}
 			}
-			for addr, o := range s.Overlays {
-				got[place{naming.RecordOverlay, s.Key, addr}] = naming.Record{Kind: naming.RecordOverlay, Key: s.Key, Addr: addr, Overlay: o}
+			for addr, o := range s.Overrides {
+				got[place{naming.RecordOverride, s.Key, addr}] = naming.Record{Kind: naming.RecordOverride, Key: s.Key, Addr: addr, Override: o}
 			}
 		}
 		if !reflect.DeepEqual(got, model) {

@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"bytes"
@@ -37,7 +37,7 @@ func sample(t testing.TB, dir string) (whole, half []byte) {
 		for i := range 50 {
 			batch = append(batch, storetest.Instance(storetest.Key, part*50+i))
 		}
-		storetest.MustCommit(t, b, append(batch, storetest.Service(storetest.Key, part), storetest.Overlay(storetest.Key, part))...)
+		storetest.MustCommit(t, b, append(batch, storetest.Service(storetest.Key, part), storetest.Override(storetest.Key, part))...)
 		if part == 5 {
 			half = read()
 		}
@@ -85,13 +85,13 @@ func TestDamageIsDetected(t *testing.T) {
 			return f
 		},
 		"a branch key too high": func(t *testing.T, f []byte) []byte {
-			key, first, _ := filetest.Signpost(t, f)
+			key, first, _ := filetest.BranchKey(t, f)
 			copy(key, first)
 			key[len(key)-1]++ // searches for the first key of a page now go to the page before
 			return f
 		},
 		"a branch key too low": func(t *testing.T, f []byte) []byte {
-			key, _, last := filetest.Signpost(t, f)
+			key, _, last := filetest.BranchKey(t, f)
 			copy(key, last) // searches for the last key of a page now go to the page after
 			return f
 		},
@@ -328,7 +328,7 @@ func TestTamperedContentIsDetected(t *testing.T) {
 			k, _ := b.Cursor().First()
 			return b.Put(k, file.Seal(file.BucketInstances, k, []byte("{}")))
 		}, persistence.ErrCorrupt},
-		"bucket removed": {func(tx *bbolt.Tx) error { return tx.DeleteBucket(file.BucketOverlays) }, persistence.ErrCorrupt},
+		"bucket removed": {func(tx *bbolt.Tx) error { return tx.DeleteBucket(file.BucketOverrides) }, persistence.ErrCorrupt},
 		"bucket added": {func(tx *bbolt.Tx) error {
 			_, err := tx.CreateBucket([]byte("other"))
 			return err
@@ -341,7 +341,7 @@ func TestTamperedContentIsDetected(t *testing.T) {
 		"short sum":  {func(tx *bbolt.Tx) error { return filetest.PutMeta(tx, []byte("sum"), nil) }, persistence.ErrCorrupt},
 		"newer schema": {func(tx *bbolt.Tx) error {
 			// A newer schema may change everything else.
-			if err := tx.DeleteBucket(file.BucketOverlays); err != nil {
+			if err := tx.DeleteBucket(file.BucketOverrides); err != nil {
 				return err
 			}
 			return filetest.PutMeta(tx, []byte("schema"), binary.BigEndian.AppendUint64(nil, 99))

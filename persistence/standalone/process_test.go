@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"fmt"
@@ -53,7 +53,7 @@ func writeForever(dir string) {
 				i := next
 				next++
 				mu.Unlock()
-				if err := storetest.Commit(b, storetest.Instance(storetest.Key, i), storetest.Overlay(storetest.Key, i)); err != nil {
+				if err := storetest.Commit(b, storetest.Instance(storetest.Key, i), storetest.Override(storetest.Key, i)); err != nil {
 					fmt.Fprintln(os.Stderr, err)
 					os.Exit(1)
 				}
@@ -137,12 +137,12 @@ func TestKill(t *testing.T) {
 			present[in.Addr()] = true
 		}
 		for i := range acknowledged {
-			if addr := storetest.Instance(storetest.Key, i).Addr; !present[addr] || saved.Overlays[addr] == nil {
+			if addr := storetest.Instance(storetest.Key, i).Addr; !present[addr] || saved.Overrides[addr] == nil {
 				t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, i, len(acknowledged))
 			}
 		}
-		if len(saved.Instances) != len(saved.Overlays) {
-			t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overlays))
+		if len(saved.Instances) != len(saved.Overrides) {
+			t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
 		}
 		closeStore(t, b)
 		t.Logf("round %d: %d acknowledged, %d there", round, len(acknowledged), len(saved.Instances))

@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"errors"
@@ -106,7 +106,7 @@ func (b *Store) notifyApplied(j job) {
 		}
 	}
 	if len(keys) > 0 {
-		b.TellOfConfigs(keys)
+		b.NotifyConfigs(keys)
 	}
 }
 
@@ -165,7 +165,7 @@ func (b *Store) write(group []job, cost int64) (results []error, err error) {
 	if cost > maxGroup { // one very large batch
 		need += 2 * cost
 	}
-	if err := file.Room(b.opt.Dir, b.opt.FreeSpace, need); err != nil {
+	if err := file.CheckSpace(b.opt.Dir, b.opt.FreeSpace, need); err != nil {
 		return nil, err
 	}
 	batches := make([]file.Batch, len(group))
@@ -179,7 +179,7 @@ func (b *Store) write(group []job, cost int64) (results []error, err error) {
 }
 
 // Writable implements [persistence.Store].
-func (b *Store) Writable() error { return file.Room(b.opt.Dir, b.opt.FreeSpace, b.opt.MinFree) }
+func (b *Store) Writable() error { return file.CheckSpace(b.opt.Dir, b.opt.FreeSpace, b.opt.MinFree) }
 
 // update runs one transaction. A bbolt panic, which corruption can cause, is returned as an error.
 func (b *Store) update(batches []file.Batch) (results []error, err error) {

@@ -1,4 +1,4 @@
-package alone
+package standalone
 
 import (
 	"errors"
@@ -239,7 +239,7 @@ func TestUnstorableRecords(t *testing.T) {
 	for name, r := range map[string]naming.Record{
 		"no kind":              {Key: storetest.Key},
 		"no instance":          {Kind: naming.RecordInstance, Key: storetest.Key},
-		"no overlay":           {Kind: naming.RecordOverlay, Key: storetest.Key},
+		"no overlay":           {Kind: naming.RecordOverride, Key: storetest.Key},
 		"no service":           {Kind: naming.RecordService, Key: storetest.Key},
 		"zero byte in cluster": in(func(r *naming.Record) { r.Addr.Cluster = "a\x00b" }),
 		"zero byte in ip":      in(func(r *naming.Record) { r.Addr.IP = "\x00" }),
