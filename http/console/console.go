@@ -1,6 +1,6 @@
-// Package console holds the web console: the files that a browser loads from /nacos/. They are
-// plain HTML, CSS and JavaScript modules, served as they stand in ui/; nothing builds them. What
-// they show they ask of the public HTTP API, as any other client.
+// Package console embeds the web console, which browsers load from /nacos/. It is plain HTML, CSS
+// and JavaScript modules, served from ui/ without a build step. It gets its data from the public
+// HTTP API, like any other client.
 package console
 
 import (
@@ -14,41 +14,41 @@ import (
 	"sync"
 )
 
-// Policy is the Content-Security-Policy of the console: scripts and styles come from this server
-// alone, none stands in a page, and no text is ever taken for markup.
+// Policy is the console's Content-Security-Policy. It allows scripts and styles only from this
+// server, none inline, and forbids parsing strings as markup.
 const Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-// File is a file of the console as it is sent.
+// File is a console file, ready to be served.
 type File struct {
 	Type string // Content-Type
-	Tag  string // changes with the content
+	Tag  string // ETag
 	Body []byte
-	Gzip []byte // the same, compressed
+	Gzip []byte // Body, compressed
 }
 
 //go:embed ui
 var ui embed.FS
 
-// Find returns the file of a name such as "index.html", and nil when there is none.
+// Find returns the file with the given name, such as "index.html", or nil if there is none.
 func Find(name string) *File { return files()[name] }
 
-var types = map[string]string{
+var contentTypes = map[string]string{
 	".html": "text/html;charset=UTF-8",
 	".js":   "text/javascript;charset=UTF-8",
 	".css":  "text/css;charset=UTF-8",
 	".svg":  "image/svg+xml",
 }
 
-// files reads and compresses all files when the first is asked for: most servers are never
-// opened in a browser.
+// files reads and compresses all files on first use, because the console of most servers is never
+// opened.
 var files = sync.OnceValue(func() map[string]*File {
 	all := map[string]*File{}
 	root, err := fs.Sub(ui, "ui")
 	if err == nil {
 		err = fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
-			kind := types[path.Ext(name)]
-			if err != nil || entry.IsDir() || kind == "" {
+			contentType := contentTypes[path.Ext(name)]
+			if err != nil || entry.IsDir() || contentType == "" {
 				return err
 			}
 			body, err := fs.ReadFile(root, name)
@@ -56,20 +56,20 @@ var files = sync.OnceValue(func() map[string]*File {
 				return err
 			}
 			sum := sha256.Sum256(body)
-			all[name] = &File{Type: kind, Tag: `"` + hex.EncodeToString(sum[:8]) + `"`, Body: body, Gzip: compress(body)}
+			all[name] = &File{Type: contentType, Tag: `"` + hex.EncodeToString(sum[:8]) + `"`, Body: body, Gzip: compress(body)}
 			return nil
 		})
 	}
 	if err != nil {
-		panic("console: embedded files: " + err.Error()) // cannot be: they are part of the program
+		panic("console: embedded files: " + err.Error()) // unreachable: the files are in the binary
 	}
 	return all
 })
 
 func compress(b []byte) []byte {
 	var out bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // the level is a valid one
-	w.Write(b)                                              // a buffer takes everything
+	w, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // the level is valid
+	w.Write(b)                                              // writes to a buffer cannot fail
 	w.Close()
 	return out.Bytes()
 }

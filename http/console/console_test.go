@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// The console is small, loads nothing from elsewhere, and makes no markup of texts.
+// The console is small, loads nothing from other origins, and never parses strings as markup.
 func TestFiles(t *testing.T) {
 	size := 0
 	for name, f := range files() {
@@ -25,22 +25,23 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	if size > 300<<10 {
-		t.Errorf("%d bytes go over the wire, more than 300 KiB", size)
+		t.Errorf("the compressed size is %d bytes, want at most 300 KiB", size)
 	}
-	t.Logf("%d bytes go over the wire", size)
+	t.Logf("compressed size: %d bytes", size)
 }
 
-// Every text is there in Chinese, with the same values, and no text that is not used.
+// Every UI string has a Chinese translation with the same placeholders, and no translation is
+// unused.
 func TestChinese(t *testing.T) {
 	text := `'((?:[^'\\]|\\.)*)'`
-	used, said := map[string]bool{}, map[string]string{}
+	used, chinese := map[string]bool{}, map[string]string{}
 	for name, f := range files() {
-		if name == "server-texts.js" { // TestServerTexts
+		if name == "server-texts.js" { // see TestServerTexts
 			continue
 		}
 		if name == "zh.js" {
 			for _, m := range regexp.MustCompile(text+`: `+text).FindAllSubmatch(f.Body, -1) {
-				said[string(m[1])] = string(m[2])
+				chinese[string(m[1])] = string(m[2])
 			}
 		} else if !strings.HasPrefix(name, "vendor/") {
 			for _, m := range regexp.MustCompile(`\bt\(`+text).FindAllSubmatch(f.Body, -1) {
@@ -48,26 +49,26 @@ func TestChinese(t *testing.T) {
 			}
 		}
 	}
-	values := func(s string) []string {
+	placeholders := func(s string) []string {
 		all := regexp.MustCompile(`\{\w+\}`).FindAllString(s, -1)
 		slices.Sort(all)
 		return all
 	}
 	for english := range used {
-		if said[english] == "" {
+		if chinese[english] == "" {
 			t.Errorf("zh.js lacks '%s'", english)
-		} else if !slices.Equal(values(english), values(said[english])) {
-			t.Errorf("zh.js has other values for '%s'", english)
+		} else if !slices.Equal(placeholders(english), placeholders(chinese[english])) {
+			t.Errorf("zh.js has different placeholders for '%s'", english)
 		}
 	}
-	for english := range said {
+	for english := range chinese {
 		if !used[english] {
-			t.Errorf("zh.js has '%s', which no page says", english)
+			t.Errorf("zh.js has '%s', which no page uses", english)
 		}
 	}
 }
 
-// What the console has in another language is what the server says: each text stands in a source.
+// Every server message that the console translates still occurs in the Go sources.
 func TestServerTexts(t *testing.T) {
 	var sources []byte
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
@@ -83,11 +84,11 @@ func TestServerTexts(t *testing.T) {
 	}
 	texts := regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|"([^"]*)"): '.+',$`).FindAllSubmatch(Find("server-texts.js").Body, -1)
 	if len(texts) < 50 {
-		t.Fatalf("%d texts are found", len(texts))
+		t.Fatalf("found only %d messages", len(texts))
 	}
 	for _, m := range texts {
 		if text := slices.Concat(m[1], m[2]); !bytes.Contains(sources, text) {
-			t.Errorf("the server does not say %q any more", text)
+			t.Errorf("the server no longer has the message %q", text)
 		}
 	}
 }
