@@ -1,10 +1,10 @@
-// Package javatest runs clusters of real Java nodes of Nacos on loopback.
+// Package javatest runs clusters of real Nacos Java nodes on loopback.
 //
-// It needs an unpacked release of Nacos, which stays as it is: NACOS_1X_HOME names one of 1.4.x,
-// NACOS_20_HOME one of 2.0.x. Tests skip without. A node needs some 500 MB and takes up to two
-// minutes to start on a busy machine.
+// It needs an unpacked Nacos release, which it does not modify: NACOS_1X_HOME points to 1.4.x and
+// NACOS_20_HOME to 2.0.x. Tests are skipped if the variable is not set. A node needs about 500 MB
+// and takes up to two minutes to start on a busy machine.
 //
-// To have a cluster for trials by hand, until Ctrl-C or for an hour:
+// To keep a cluster running for manual testing, for an hour or until Ctrl-C:
 //
 //	NACOS_1X_HOME=/opt/nacos go test -count=1 -timeout 0 -v -run '^TestCluster$' \
 //	    ./test/javatest -args -hold 1h
@@ -30,15 +30,15 @@ import (
 	"nactor/test/proctest"
 )
 
-// The variables that name an unpacked release of Nacos.
+// Environment variables that point to an unpacked Nacos release.
 const (
 	Nacos1 = "NACOS_1X_HOME"
 	Nacos2 = "NACOS_20_HOME"
 )
 
-// Node is a Java node in a home of its own. It runs or it does not.
+// Node is a Java node with its own home directory. It may or may not be running.
 type Node struct {
-	Addr string // host:port of its HTTP front, which is its name in the cluster
+	Addr string // HTTP host:port, also its name in the cluster
 	Home string
 	Env  []string // for commands that start Java in the home
 	// Timeout detects a hang in the start of the node, or in a command that replaces or starts it.
@@ -46,12 +46,12 @@ type Node struct {
 
 	t    testing.TB
 	cmd  *exec.Cmd
-	done chan struct{} // closed when cmd has ended
+	done chan struct{} // closed when cmd has exited
 }
 
-// Cluster makes the homes of nodes with embedded storage, none of which is started, one from each release
-// that an environment variable names. It skips the test when one of them is not set. What runs in the
-// homes at the end of the test is ended, whoever has started it.
+// Cluster creates nodes with embedded storage without starting them. Each of releases is the
+// environment variable for one node; the test is skipped if one is not set. Servers still running
+// in the home directories when the test ends are killed, whoever started them.
 func Cluster(t testing.TB, releases ...string) []*Node {
 	t.Helper()
 	for _, release := range releases {
@@ -60,7 +60,7 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 		}
 	}
 	var addrs []string
-	for _, port := range ports(t, len(releases)) {
+	for _, port := range freePorts(t, len(releases)) {
 		addrs = append(addrs, net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	}
 	var nodes []*Node
@@ -70,10 +70,10 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 	return nodes
 }
 
-// newNode makes the home of a node from the release in a directory.
+// newNode creates a node's home directory from the release directory.
 func newNode(t testing.TB, release, addr string, members []string) *Node {
 	t.Helper()
-	node := &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), Env: environment(), Timeout: 15 * time.Minute, t: t}
+	node := &Node{Addr: addr, Home: filepath.Join(t.TempDir(), "nacos"), Env: javaEnv(), Timeout: 15 * time.Minute, t: t}
 	if err := install(release, node.Home, addr, strings.Join(members, "\n")+"\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -100,14 +100,14 @@ func start(t testing.TB, nodes []*Node) []*Node {
 	for _, node := range nodes {
 		node.WaitReady()
 	}
-	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return together(nodes) })
+	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return checkFormed(nodes) })
 	return nodes
 }
 
-// ports returns n ports with room for those that belong to them, of Java and of Nactor: each node
-// has port-1000, port, and port+1000 to port+1002.
-func ports(t testing.TB, n int) []int {
-	const first, last, step = 12000, 28000, 1100 // below the ports that the system gives to connections
+// freePorts returns n free HTTP ports whose derived ports, for Java and for Nactor, are free too. A
+// node uses port-1000, port, and port+1000 to port+1002.
+func freePorts(t testing.TB, n int) []int {
+	const first, last, step = 12000, 28000, 1100 // below the ephemeral port range
 	for try := range 200 {
 		base := first + (os.Getpid()*37+try*211)%(last-first-n*step)
 		list := make([]int, n)
@@ -135,7 +135,8 @@ func isFree(port int) bool {
 	return true
 }
 
-// install makes a home from a release: scripts and settings are copies, the program is a link.
+// install creates a home directory from a release. It copies the scripts and settings and symlinks
+// the jar.
 func install(from, home, addr, members string) error {
 	for _, dir := range []string{"bin", "conf"} {
 		if err := os.CopyFS(filepath.Join(home, dir), os.DirFS(filepath.Join(from, dir))); err != nil {
@@ -160,8 +161,8 @@ func install(from, home, addr, members string) error {
 	if err != nil {
 		return err
 	}
-	small := strings.Replace(string(text), "-Xms2g -Xmx2g -Xmn1g", strings.Join(heap, " "), 1)
-	if err := os.WriteFile(script, []byte(small), 0o755); err != nil {
+	patched := strings.Replace(string(text), "-Xms2g -Xmx2g -Xmn1g", strings.Join(jvmOptions, " "), 1)
+	if err := os.WriteFile(script, []byte(patched), 0o755); err != nil {
 		return err
 	}
 	host, port, err := net.SplitHostPort(addr)
@@ -173,16 +174,16 @@ func install(from, home, addr, members string) error {
 		return err
 	}
 	_, err = fmt.Fprintf(settings, "\nserver.port=%s\nserver.address=%s\nnacos.inetutils.ip-address=%[2]s\n"+
-		"db.pool.config.connectionTimeout=600000\n", port, host) // a busy machine makes its database in minutes
+		"db.pool.config.connectionTimeout=600000\n", port, host) // creating the database takes minutes on a busy machine
 	return errors.Join(err, settings.Close())
 }
 
-// heap is small, and the rest makes a start quick that shares two cores.
-var heap = []string{"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
+// jvmOptions keep the heap small and speed up the start on two shared cores.
+var jvmOptions = []string{"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
 
-// environment is what a start with bin/startup.sh needs so that a Nacos that was made for Java 8
-// runs on a later one.
-func environment() []string {
+// javaEnv returns the environment that lets Nacos, which was built for Java 8, start on a later
+// JDK.
+func javaEnv() []string {
 	var opens []string
 	for _, p := range []string{"java.lang", "java.lang.reflect", "java.io", "java.math", "java.net", "java.nio", "java.text", "java.util", "java.util.concurrent", "sun.nio.ch"} {
 		opens = append(opens, "--add-opens=java.base/"+p+"=ALL-UNNAMED")
@@ -190,20 +191,20 @@ func environment() []string {
 	return append(os.Environ(), "JDK_JAVA_OPTIONS="+strings.Join(opens, " "))
 }
 
-// Launch starts the node as bin/startup.sh does, with the same arguments and more of Java's, and
-// does not wait for it. The process does not outlive the test.
+// Launch starts the node with the arguments of bin/startup.sh plus the given JVM options, and does
+// not wait for it. The process does not outlive the test.
 func (n *Node) Launch(options ...string) {
 	n.t.Helper()
-	args := append(slices.Clone(heap), "-DembeddedStorage=true", "-Dnacos.member.list=", "-Dnacos.home="+n.Home, "-Dloader.path="+n.Home+"/plugins/health,"+n.Home+"/plugins/cmdb")
+	args := append(slices.Clone(jvmOptions), "-DembeddedStorage=true", "-Dnacos.member.list=", "-Dnacos.home="+n.Home, "-Dloader.path="+n.Home+"/plugins/health,"+n.Home+"/plugins/cmdb")
 	args = append(args, options...)
 	args = append(args, "-jar", n.Home+"/target/nacos-server.jar", "--spring.config.additional-location=file:"+n.Home+"/conf/",
 		"--logging.config="+n.Home+"/conf/nacos-logback.xml", "--server.max-http-header-size=524288", "nacos.nacos")
-	n.cmd = exec.Command("setsid", append([]string{"java"}, args...)...) // a session of its own, as servers have
-	n.cmd.Env, n.cmd.Dir = n.Env, n.Home                                 // it writes where it is
+	n.cmd = exec.Command("setsid", append([]string{"java"}, args...)...) // in its own session, like a daemon
+	n.cmd.Env, n.cmd.Dir = n.Env, n.Home                                 // Nacos writes to its working directory
 	if err := os.MkdirAll(filepath.Join(n.Home, "logs"), 0o755); err != nil {
 		n.t.Fatal(err)
 	}
-	out, err := os.Create(n.output())
+	out, err := os.Create(n.outputFile())
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -215,15 +216,15 @@ func (n *Node) Launch(options ...string) {
 	done := make(chan struct{})
 	n.done = done
 	go func() {
-		_ = n.cmd.Wait() // Java's exit code after a signal says nothing
+		_ = n.cmd.Wait() // the exit code after a signal is meaningless
 		close(done)
 	}()
 }
 
-func (n *Node) output() string { return filepath.Join(n.Home, "logs/start.out") }
+func (n *Node) outputFile() string { return filepath.Join(n.Home, "logs/start.out") }
 
 func (n *Node) tail() string {
-	text, err := os.ReadFile(n.output())
+	text, err := os.ReadFile(n.outputFile())
 	if err != nil {
 		return err.Error()
 	}
@@ -237,7 +238,7 @@ func (n *Node) WaitReady() {
 		if n.done != nil {
 			select {
 			case <-n.done:
-				n.t.Fatalf("the Java node on %s ended before it served:\n%s", n.Addr, n.tail())
+				n.t.Fatalf("the Java node on %s exited before it was ready:\n%s", n.Addr, n.tail())
 			default:
 			}
 		}
@@ -245,11 +246,11 @@ func (n *Node) WaitReady() {
 	})
 }
 
-// Terminate asks whatever runs in the home to end, and does not wait: a Java node gives its ports
-// back at once and lives on for some 20 s.
+// Terminate sends SIGTERM to the servers running in the home directory, and does not wait. A Java
+// node releases its ports immediately but keeps running for about 20 s.
 func (n *Node) Terminate() { n.signal(syscall.SIGTERM) }
 
-// Kill ends what runs in the home at once.
+// Kill sends SIGKILL to the servers running in the home directory.
 func (n *Node) Kill() {
 	n.signal(syscall.SIGKILL)
 	if n.done != nil {
@@ -274,7 +275,8 @@ func (n *Node) signal(s syscall.Signal) {
 	}
 }
 
-// Successor returns the server of ours that has taken the place of the Java node, 0 for none.
+// Successor returns the PID of the Nactor server that replaced the Java node, or 0 if there is
+// none.
 func (n *Node) Successor() int {
 	text, err := os.ReadFile(filepath.Join(n.Home, "data/nactor.pid"))
 	if err != nil {
@@ -286,19 +288,20 @@ func (n *Node) Successor() int {
 	}
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if err != nil || !strings.Contains(string(line), n.Home) {
-		return 0 // it has ended, and the number may belong to somebody else
+		return 0 // it has exited, and the PID may have been reused
 	}
 	return pid
 }
 
-// together is an error until all nodes see all others up and every node knows a leader of each raft group.
-func together(nodes []*Node) error {
+// checkFormed returns an error unless every node sees all members as up, each with a raft leader
+// for the persistent services.
+func checkFormed(nodes []*Node) error {
 	for _, n := range nodes {
 		a, err := proctest.Send(n.Addr, "Nacos-Server", http.MethodGet, "/nacos/v1/core/cluster/nodes", "")
 		if err := proctest.OK(a, err); err != nil {
 			return err
 		}
-		var answer struct {
+		var response struct {
 			Data []struct {
 				Address, State string
 				ExtendInfo     struct {
@@ -308,13 +311,13 @@ func together(nodes []*Node) error {
 				}
 			}
 		}
-		if err := json.Unmarshal([]byte(a.Body), &answer); err != nil {
+		if err := json.Unmarshal([]byte(a.Body), &response); err != nil {
 			return err
 		}
-		if len(answer.Data) != len(nodes) {
-			return fmt.Errorf("%s sees %d members", n.Addr, len(answer.Data))
+		if len(response.Data) != len(nodes) {
+			return fmt.Errorf("%s sees %d members", n.Addr, len(response.Data))
 		}
-		for _, m := range answer.Data {
+		for _, m := range response.Data {
 			if m.State != "UP" {
 				return fmt.Errorf("%s sees %s %s", n.Addr, m.Address, m.State)
 			}

@@ -19,8 +19,8 @@ var (
 	size = flag.Int("nodes", 3, "nodes of the cluster")
 )
 
-// TestCluster starts a cluster and proves that it is one: what is registered at the first node is
-// listed by the last.
+// TestCluster starts a cluster and checks that it replicates: an instance registered on the first
+// node is listed by the last.
 func TestCluster(t *testing.T) {
 	nodes := Start(t, slices.Repeat([]string{Nacos1}, *size)...)
 	first, last := nodes[0], nodes[len(nodes)-1]

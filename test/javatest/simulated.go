@@ -31,12 +31,13 @@ type simulator struct {
 	alive int
 }
 
-// The environment variable with the socket that the process of a simulated node connects to.
-const simulated = "SIMULATED_JAVA"
+// socketEnv is the environment variable with the socket that a simulated node's process connects
+// to.
+const socketEnv = "SIMULATED_JAVA"
 
-// Simulate starts a cluster of n simulated nodes of 1.x, which needs no release of Nacos. Each
-// has a home and a process called java, and serves as long as that lives. TestMain must begin
-// with [BeJava].
+// Simulate starts a cluster of n simulated 1.x nodes, which needs no Nacos release. Each node has a
+// home directory and a process named java, and serves as long as that process runs. TestMain must
+// call [BeJava] first.
 func Simulate(t testing.TB, n int) []*Node {
 	t.Helper()
 	dir := t.TempDir()
@@ -48,11 +49,11 @@ func Simulate(t testing.TB, n int) []*Node {
 			t.Fatal(err)
 		}
 	}
-	program, err := os.Executable()
+	executable, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(program, filepath.Join(dir, "java")); err != nil {
+	if err := os.Symlink(executable, filepath.Join(dir, "java")); err != nil {
 		t.Fatal(err)
 	}
 	l, err := net.Listen("unix", filepath.Join(dir, "socket"))
@@ -72,7 +73,7 @@ func Simulate(t testing.TB, n int) []*Node {
 	})
 	t.Cleanup(func() {
 		l.Close()
-		work.Wait() // the processes have ended: they belong to nodes, which came later
+		work.Wait() // the nodes' cleanups have already killed the processes
 	})
 	var addrs []string
 	for range n {
@@ -82,18 +83,19 @@ func Simulate(t testing.TB, n int) []*Node {
 	for _, addr := range addrs {
 		node := newNode(t, dir, addr, addrs)
 		node.Timeout = 3 * proctest.Timeout
-		node.Env = append(node.Env, simulated+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+		node.Env = append(node.Env, socketEnv+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
 	return start(t, nodes)
 }
 
-// BeJava is all that the process of a simulated node does. In any other process it does nothing.
+// BeJava runs the process of a simulated node and never returns in one. In any other process it
+// does nothing.
 func BeJava() {
 	if filepath.Base(os.Args[0]) != "java" {
 		return
 	}
-	test, err := net.Dial("unix", os.Getenv(simulated))
+	test, err := net.Dial("unix", os.Getenv(socketEnv))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -107,13 +109,13 @@ func BeJava() {
 	os.Exit(0)
 }
 
-// serve has a node serve until its process ends.
+// serve runs a simulated node until its process exits.
 func (s *simulator) serve(process net.Conn) {
 	defer process.Close()
 	in := bufio.NewReader(process)
 	home, warmUp := "", false
 	if _, err := fmt.Fscanln(in, &home, &warmUp); err != nil {
-		if !errors.Is(err, io.EOF) { // else the process was killed as it started
+		if !errors.Is(err, io.EOF) { // EOF: the process was killed during startup
 			s.t.Error(err)
 		}
 		return
@@ -124,10 +126,10 @@ func (s *simulator) serve(process net.Conn) {
 		return
 	}
 	address := net.JoinHostPort(settings.GetString("server.address", ""), settings.GetString("server.port", ""))
-	// A real process frees its ports as it exits; its simulation does a moment later.
-	held, _ := s.ports.LoadOrStore(address, new(sync.Mutex))
-	held.(*sync.Mutex).Lock()
-	defer held.(*sync.Mutex).Unlock()
+	// A real process frees its ports as it exits; a simulated node does so a moment later.
+	portLock, _ := s.ports.LoadOrStore(address, new(sync.Mutex))
+	portLock.(*sync.Mutex).Lock()
+	defer portLock.(*sync.Mutex).Unlock()
 	ended := make(chan struct{})
 	go func() {
 		_, _ = io.Copy(io.Discard, in)
@@ -140,16 +142,16 @@ func (s *simulator) serve(process net.Conn) {
 		s.t.Error(err)
 		return
 	}
-	read := changed(home) // first, so that no change is missed
-	list := members(home)
-	raft := s.begin(empty, list)
-	defer s.end()
+	modTime := membersModTime(home) // before reading the file, so that no change is missed
+	list := readMembers(home)
+	raft := s.join(empty, list)
+	defer s.leave()
 
-	timing := distrotest.Fast // but for clients
+	timing := distrotest.Fast // except for the timeouts that clients see
 	timing.Unhealthy, timing.Delete = 15*time.Second, 30*time.Second
 	var saved struct{ Value json.RawMessage }
 	if text, err := os.ReadFile(filepath.Join(home, switchesFile)); err == nil && json.Unmarshal(text, &saved) != nil {
-		s.t.Errorf("the switches of %s are no JSON: %s", home, text)
+		s.t.Errorf("the switches of %s are not valid JSON: %s", home, text)
 	}
 	node := distrotest.Start(s.t, address, list, distrotest.Options{Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value})
 	defer node.Stop()
@@ -172,14 +174,14 @@ func (s *simulator) serve(process net.Conn) {
 				s.t.Error(err)
 			}
 		}
-		if now := changed(home); now != read {
-			read = now
-			next := members(home)
+		if now := membersModTime(home); now != modTime {
+			modTime = now
+			next := readMembers(home)
 			if len(next) == 0 {
 				continue
 			}
 			node.SetMembers(next)
-			if !slices.Equal(next, list) { // Java writes down what it has read
+			if !slices.Equal(next, list) { // Nacos rewrites the file after reading it
 				list = next
 				text := "#" + time.Now().Format(time.RFC3339Nano) + "\n" + strings.Join(slices.Sorted(slices.Values(next)), "\n") + "\n"
 				if err := os.WriteFile(filepath.Join(home, membersFile), []byte(text), 0o644); err != nil {
@@ -190,8 +192,9 @@ func (s *simulator) serve(process net.Conn) {
 	}
 }
 
-// begin returns the raft group for one more node. One without data begins a new one if no other node lives.
-func (s *simulator) begin(empty bool, list []string) *distrotest.Raft {
+// join returns the raft group for a starting node. A node without data starts a new group if no
+// other node is running.
+func (s *simulator) join(empty bool, list []string) *distrotest.Raft {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.raft == nil || s.alive == 0 && empty {
@@ -201,7 +204,7 @@ func (s *simulator) begin(empty bool, list []string) *distrotest.Raft {
 	return s.raft
 }
 
-func (s *simulator) end() {
+func (s *simulator) leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.alive--
@@ -212,8 +215,8 @@ const (
 	switchesFile = "data/naming/data/com.alibaba.nacos.naming.domains.meta.00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
 )
 
-// changed returns when the list of a home was written.
-func changed(home string) time.Time {
+// membersModTime returns the modification time of cluster.conf.
+func membersModTime(home string) time.Time {
 	info, err := os.Stat(filepath.Join(home, membersFile))
 	if err != nil {
 		return time.Time{}
@@ -221,8 +224,8 @@ func changed(home string) time.Time {
 	return info.ModTime()
 }
 
-// members reads the list of a home.
-func members(home string) []string {
+// readMembers returns the sorted addresses in cluster.conf.
+func readMembers(home string) []string {
 	text, _ := os.ReadFile(filepath.Join(home, membersFile))
 	var list []string
 	for line := range strings.Lines(string(text)) {

@@ -25,20 +25,20 @@ func upgrade(t testing.TB, n *javatest.Node, args ...string) error {
 // command is a running nactor upgrade.
 type command struct {
 	*exec.Cmd
-	t     testing.TB
-	begun time.Time
+	t       testing.TB
+	started time.Time
 
-	ended chan struct{} // closed when err and hung are set
-	err   error
-	hung  bool
+	done chan struct{} // closed when err and hung are set
+	err  error
+	hung bool
 
 	mu      sync.Mutex
 	output  strings.Builder
 	written chan struct{} // signals new output
 }
 
-// launch starts nactor upgrade for a node. Its output is captured, unless stdout takes it. The
-// command ends with the test, or with a goroutine dump after the node's timeout.
+// launch starts nactor upgrade for a node and captures its output, unless stdout is set. When the
+// test ends or the node's timeout expires, the command is stopped with a goroutine dump.
 func launch(t testing.TB, n *javatest.Node, stdout io.Writer, args ...string) *command {
 	t.Helper()
 	target := []string{"--home", n.Home}
@@ -49,7 +49,7 @@ func launch(t testing.TB, n *javatest.Node, stdout io.Writer, args ...string) *c
 	ctx, cancel := context.WithTimeout(t.Context(), n.Timeout)
 	c := &command{
 		Cmd: exec.CommandContext(ctx, binary, slices.Concat([]string{"upgrade"}, args, target)...),
-		t:   t, begun: time.Now(), ended: make(chan struct{}), written: make(chan struct{}, 1),
+		t:   t, started: time.Now(), done: make(chan struct{}), written: make(chan struct{}, 1),
 	}
 	c.Env, c.Stdout, c.Stderr = n.Env, c, c
 	if stdout != nil {
@@ -65,9 +65,9 @@ func launch(t testing.TB, n *javatest.Node, stdout io.Writer, args ...string) *c
 		defer cancel()
 		c.err = c.Wait()
 		c.hung = errors.Is(ctx.Err(), context.DeadlineExceeded)
-		close(c.ended)
+		close(c.done)
 	}()
-	t.Cleanup(func() { <-c.ended })
+	t.Cleanup(func() { <-c.done })
 	return c
 }
 
@@ -87,25 +87,27 @@ func (c *command) printed() string {
 	return c.output.String()
 }
 
-// prints waits until the command has printed text, and reports false if it ends without.
-func (c *command) prints(text string) bool {
+// waitForOutput waits until the command has printed text. It returns false if the command exits
+// first.
+func (c *command) waitForOutput(text string) bool {
 	for !strings.Contains(c.printed(), text) {
 		select {
 		case <-c.written:
-		case <-c.ended:
+		case <-c.done:
 			return strings.Contains(c.printed(), text)
 		}
 	}
 	return true
 }
 
-// wait logs the output of the command and returns how it ended. A hang ends the test.
+// wait waits for the command, logs its output and returns its error. It fails the test if the
+// command hung.
 func (c *command) wait() error {
 	c.t.Helper()
-	<-c.ended
-	c.t.Logf("nactor %s, from %s: %v\n%s", strings.Join(c.Args[1:], " "), c.begun.Format("15:04:05.0"), c.err, c.printed())
+	<-c.done
+	c.t.Logf("nactor %s, from %s: %v\n%s", strings.Join(c.Args[1:], " "), c.started.Format("15:04:05.0"), c.err, c.printed())
 	if c.hung {
-		c.t.Fatalf("the command hung for %v", time.Since(c.begun).Round(time.Second))
+		c.t.Fatalf("the command hung for %v", time.Since(c.started).Round(time.Second))
 	}
 	return c.err
 }

@@ -15,15 +15,15 @@ import (
 	"nactor/test/proctest"
 )
 
-// cluster is Java nodes under a small load without official clients.
+// cluster is a cluster of Java nodes under a small load, without official clients.
 type cluster struct {
 	*load
 	t     *testing.T
 	saved int // persistent instances that the test has added
 }
 
-// small has no configs, which simulated nodes do not serve.
-var small = loadtest.Plan{
+// smallPlan has no configs, because simulated nodes do not serve them.
+var smallPlan = loadtest.Plan{
 	Services: 10, Lasting: 30, Beat: [2]loadtest.Seconds{1, 1}, Saved: 1, SavedIn: 1, Probed: true, Lists: 20,
 }
 
@@ -34,78 +34,79 @@ func startSimulated(t *testing.T) *cluster {
 }
 
 func start(t *testing.T, nodes []*javatest.Node) *cluster {
-	return &cluster{t: t, load: startLoad(t, nodes, small)}
+	return &cluster{t: t, load: startLoad(t, nodes, smallPlan)}
 }
 
-// save registers a persistent instance in a new service at a node.
-func (c *cluster) save(n *javatest.Node) {
+// registerPersistent registers a persistent instance of a new service through n.
+func (c *cluster) registerPersistent(n *javatest.Node) {
 	c.t.Helper()
-	in := c.history.NewInstance(small.AllServices()+c.saved, true)
+	in := c.history.NewInstance(smallPlan.AllServices()+c.saved, true)
 	c.saved++
 	proctest.Eventually(c.t, proctest.Timeout, "an instance is registered", func() error {
 		return c.Save(in, c.endpoints[slices.Index(c.nodes, n)])
 	})
 }
 
-// complete fails the test unless all nodes list everything.
-func (c *cluster) complete() {
+// awaitComplete waits until all nodes list all instances.
+func (c *cluster) awaitComplete() {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, "all nodes list everything", func() error { return c.Complete(c.endpoints...) })
 }
 
-// step runs nactor upgrade. Everything is at all nodes then.
+// step runs nactor upgrade and waits until all nodes list all instances.
 func (c *cluster) step(n *javatest.Node, args ...string) {
 	c.t.Helper()
-	c.change(n)
+	c.markChanging(n)
 	if err := upgrade(c.t, n, args...); err != nil {
 		c.t.Fatal(err)
 	}
-	c.complete()
+	c.awaitComplete()
 }
 
-// accident is what may happen while a Java node comes back.
-type accident string
+// fault is a failure injected while a node is rolled back to Java.
+type fault string
 
 const (
-	interrupted accident = "the command is interrupted"
-	killed      accident = "the command is killed"
-	javaKilled  accident = "the Java node dies"
-	otherKilled accident = "another Java node dies"
+	interrupted fault = "the command is interrupted"
+	killed      fault = "the command is killed"
+	javaKilled  fault = "the Java node dies"
+	otherKilled fault = "another Java node dies"
 )
 
-// returnSteps is how many steps nactor upgrade return has.
+// returnSteps is the number of steps of nactor upgrade return.
 const returnSteps = 7
 
-// strike begins to give a node back and lets an accident happen when a step begins.
-func (c *cluster) strike(back *javatest.Node, step int, what accident, other *javatest.Node) {
+// rollBackWithFault starts rolling back target and injects a fault when the given step begins.
+func (c *cluster) rollBackWithFault(target *javatest.Node, step int, kind fault, other *javatest.Node) {
 	c.t.Helper()
-	cmd := launch(c.t, back, nil, "return")
-	if !cmd.prints(fmt.Sprintf("[%d/%d]", step, returnSteps)) {
+	cmd := launch(c.t, target, nil, "return")
+	if !cmd.waitForOutput(fmt.Sprintf("[%d/%d]", step, returnSteps)) {
 		c.t.Fatalf("the command ended before step %d: %v", step, cmd.wait())
 	}
-	c.t.Logf("in step %d %s", step, what)
-	c.happen(cmd, back, what, other)
-	_ = cmd.wait() // it may fail or not
+	c.t.Logf("in step %d %s", step, kind)
+	c.inject(cmd, target, kind, other)
+	_ = cmd.wait() // may or may not fail
 }
 
-func (c *cluster) happen(cmd *command, back *javatest.Node, what accident, other *javatest.Node) {
-	switch what {
+func (c *cluster) inject(cmd *command, target *javatest.Node, kind fault, other *javatest.Node) {
+	switch kind {
 	case interrupted:
-		_ = cmd.Process.Signal(os.Interrupt) // it may just have ended
+		_ = cmd.Process.Signal(os.Interrupt) // it may have just exited
 	case killed:
 		_ = cmd.Process.Kill()
 	case otherKilled:
 		other.Kill()
 	case javaKilled:
 		proctest.Eventually(c.t, proctest.Timeout, "Java runs", func() bool {
-			java, _ := javahome.Find(back.Home)
+			java, _ := javahome.Find(target.Home)
 			return java != nil && syscall.Kill(java.PID, syscall.SIGKILL) == nil
 		})
 	}
 }
 
-// goOn does what an operator does after an accident: the same again, at each node whose return has not come to its end.
-func (c *cluster) goOn(nodes ...*javatest.Node) {
+// resume does what an operator does after a fault: it reruns the command on each node whose
+// rollback is incomplete.
+func (c *cluster) resume(nodes ...*javatest.Node) {
 	c.t.Helper()
 	for range 3 {
 		failed := false
@@ -115,74 +116,75 @@ func (c *cluster) goOn(nodes ...*javatest.Node) {
 			}
 		}
 		if !failed {
-			c.complete()
+			c.awaitComplete()
 			return
 		}
 	}
-	c.t.Fatal("there is no way out by repeating the command")
+	c.t.Fatal("rerunning the command does not complete the rollback")
 }
 
-// together fails the test unless the Java nodes are one cluster again: none is paused, and what is saved at one is at all.
-func (c *cluster) together() {
+// checkRejoined checks that the Java nodes form one cluster again: none is paused, and a persistent
+// instance registered on one reaches all.
+func (c *cluster) checkRejoined() {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		if s, err := (&distro.Client{}).Node(n.Addr).Switches(context.Background()); err != nil || distro.Paused(s) {
 			c.t.Errorf("%s is still paused, %v", n.Addr, err)
 		}
-		c.save(n)
+		c.registerPersistent(n)
 	}
-	c.complete()
+	c.awaitComplete()
 }
 
-// TestAccidentsOnTheWayBack lets each accident happen in each step, for the first, the second and the last Java node that
-// comes back. Run a part of it with -run '/the_Java_node_dies/step_5'.
-func TestAccidentsOnTheWayBack(t *testing.T) {
+// TestRollbackFaults injects each fault in each step of the rollback of the first, second and last
+// node. To run a subset, use -run '/the_Java_node_dies/step_5'.
+func TestRollbackFaults(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
-	for _, what := range []accident{interrupted, killed, javaKilled, otherKilled} {
-		t.Run(string(what), func(t *testing.T) {
+	for _, kind := range []fault{interrupted, killed, javaKilled, otherKilled} {
+		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			for step := 1; step <= returnSteps; step++ {
-				if what == javaKilled && step < 3 {
-					continue // it does not run yet
+				if kind == javaKilled && step < 3 {
+					continue // Java is not running yet
 				}
-				t.Run(fmt.Sprint("step ", step), func(t *testing.T) { accidentInStep(t, what, step) })
+				t.Run(fmt.Sprint("step ", step), func(t *testing.T) { testFaultInStep(t, kind, step) })
 			}
 		})
 	}
 }
 
-func accidentInStep(t *testing.T, what accident, step int) {
+func testFaultInStep(t *testing.T, kind fault, step int) {
 	c := startSimulated(t)
 	for _, n := range c.nodes {
 		c.step(n, "replace")
 	}
 	c.step(c.nodes[0], "status", "--wait", "v2")
 	for i, n := range c.nodes {
-		if what == otherKilled && i == 0 { // there is no other yet
+		if kind == otherKilled && i == 0 { // no other Java node is running yet
 			c.step(n, "return")
 			continue
 		}
-		c.strike(n, step, what, c.nodes[0])
-		c.goOn(c.nodes[:i+1]...)
+		c.rollBackWithFault(n, step, kind, c.nodes[0])
+		c.resume(c.nodes[:i+1]...)
 	}
-	c.together()
+	c.checkRejoined()
 }
 
-// TestAccidentsOfJava lets accidents happen to real Java nodes: in each lap some to the first, to the second and to the last
-// one that comes back.
-func TestAccidentsOfJava(t *testing.T) {
+// TestRollbackFaultsWithJava injects faults with real Java nodes. Each round has some for the
+// rollback of the first, second and last node.
+func TestRollbackFaultsWithJava(t *testing.T) {
 	proctest.Long(t)
-	type mishap struct {
+	type injection struct {
 		step int
-		what accident
+		kind fault
 	}
-	for i, lap := range [][3][]mishap{
+	for i, round := range [][3][]injection{
 		{{{3, killed}, {5, javaKilled}}, {{4, killed}, {5, interrupted}}, {{5, killed}, {6, otherKilled}}},
 		{{{2, interrupted}, {3, javaKilled}}, {{3, interrupted}, {6, killed}}, {{5, javaKilled}, {7, killed}}},
 		{{{2, killed}, {5, interrupted}}, {{3, otherKilled}, {5, javaKilled}}, {{3, killed}, {4, javaKilled}}},
 	} {
-		t.Run(fmt.Sprint("lap ", i+1), func(t *testing.T) {
+		t.Run(fmt.Sprint("round ", i+1), func(t *testing.T) {
 			proctest.Binary(t)
 			c := start(t, javatest.Start(t, javatest.Nacos1, javatest.Nacos1, javatest.Nacos1))
 			for _, n := range c.nodes {
@@ -190,18 +192,18 @@ func TestAccidentsOfJava(t *testing.T) {
 			}
 			c.step(c.nodes[0], "status", "--wait", "v2")
 			for i, n := range c.nodes {
-				for _, m := range lap[i] {
-					c.strike(n, m.step, m.what, c.nodes[0])
+				for _, m := range round[i] {
+					c.rollBackWithFault(n, m.step, m.kind, c.nodes[0])
 				}
-				c.goOn(c.nodes[:i+1]...)
+				c.resume(c.nodes[:i+1]...)
 			}
-			c.together()
+			c.checkRejoined()
 		})
 	}
 }
 
-// TestReplaceInstead has Nactor take a place again whose return was interrupted.
-func TestReplaceInstead(t *testing.T) {
+// TestReplaceAfterInterruptedRollback replaces a node again instead of completing its rollback.
+func TestReplaceAfterInterruptedRollback(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	for _, step := range []int{3, 4, 5, 6} {
@@ -211,13 +213,13 @@ func TestReplaceInstead(t *testing.T) {
 				c.step(n, "replace")
 			}
 			c.step(c.nodes[0], "status", "--wait", "v2")
-			c.strike(c.nodes[0], step, killed, nil)
+			c.rollBackWithFault(c.nodes[0], step, killed, nil)
 			c.step(c.nodes[0], "replace")
 			c.step(c.nodes[0], "return")
-			c.strike(c.nodes[1], step, killed, nil)
+			c.rollBackWithFault(c.nodes[1], step, killed, nil)
 			c.step(c.nodes[1], "replace")
-			c.save(c.nodes[0])
-			c.complete()
+			c.registerPersistent(c.nodes[0])
+			c.awaitComplete()
 		})
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// load is the shared load on a cluster with Java nodes.
+// load is a loadtest.Load that runs against a cluster with Java nodes.
 type load struct {
 	*loadtest.Load
 	t         testing.TB
@@ -42,8 +42,9 @@ func addresses(nodes []*javatest.Node) (all []string) {
 	return all
 }
 
-// repair returns nil if all nodes list everything, and restores what they have lost otherwise.
-// Slow Java nodes lose services, and acknowledge writes without storing them during an election.
+// repair returns nil if all nodes list all instances. Otherwise it restores the lost ones and
+// returns an error. Slow Java nodes lose services, and during an election they acknowledge writes
+// without storing them.
 func (l *load) repair() error {
 	incomplete := l.Complete(l.endpoints...)
 	if incomplete == nil {
@@ -70,10 +71,10 @@ func (l *load) repair() error {
 	return errors.Join(errs...)
 }
 
-// change lets a node fail reads until the next report.
-func (l *load) change(n *javatest.Node) { l.history.Leaves(slices.Index(l.nodes, n), false) }
+// markChanging allows reads from n to fail until the next report.
+func (l *load) markChanging(n *javatest.Node) { l.history.Leaves(slices.Index(l.nodes, n), false) }
 
-// report logs and returns what clients have noticed since the last report.
+// report logs and returns the violations that clients have observed since the last report.
 func (l *load) report(what string) *loadtest.Verdict {
 	l.t.Helper()
 	for i := range l.nodes {
@@ -84,12 +85,13 @@ func (l *load) report(what string) *loadtest.Verdict {
 	return v
 }
 
-// noNotice fails the test if clients have noticed anything but the allowed kinds.
-func (l *load) noNotice(what string, allowed ...loadtest.Kind) *loadtest.Verdict {
+// checkNoViolations fails the test if clients have observed violations other than the allowed
+// kinds.
+func (l *load) checkNoViolations(what string, allowed ...loadtest.Kind) *loadtest.Verdict {
 	l.t.Helper()
 	v := l.report(what)
 	if err := v.Err(allowed...); err != nil {
-		l.t.Errorf("%s: clients noticed:\n%v", what, err)
+		l.t.Errorf("%s: clients observed violations:\n%v", what, err)
 	}
 	return v
 }

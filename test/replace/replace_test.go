@@ -25,20 +25,20 @@ import (
 
 var (
 	services   = flag.Int("services", 50, "ephemeral services")
-	each       = flag.Int("each", 3, "instances of each")
+	perService = flag.Int("each", 3, "instances per ephemeral service")
 	persistent = flag.Int("persistent", 10, "persistent services, with two instances each")
 )
 
-// begin starts three Java nodes of 1.4, or one of each of some releases, with a load on them.
-func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
+// startJava starts one Java node per release, by default three of 1.4, and puts them under load.
+func startJava(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 	proctest.Long(t)
-	proctest.Binary(t) // while nobody waits
+	proctest.Binary(t) // build it before any timeout is running
 	if releases == nil {
 		releases = slices.Repeat([]string{javatest.Nacos1}, 3)
 	}
 	nodes := javatest.Start(t, releases...)
 	for _, n := range nodes {
-		// The instances that are checked are on this machine.
+		// The health-checked instances are on this machine.
 		settings, err := os.OpenFile(filepath.Join(n.Home, "conf/application.properties"), os.O_APPEND|os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 		settings.Close()
 	}
 	p := loadtest.Plan{
-		ClientServices: *services, ClientInstances: *services * *each, ClientChurn: true,
+		ClientServices: *services, ClientInstances: *services * *perService, ClientChurn: true,
 		Saved: *persistent, SavedIn: 2 * *persistent, Probed: true, Beat: [2]loadtest.Seconds{5, 5},
 		Configs: 20, ChangingConfigs: 2, Lists: 60,
 	}
@@ -57,97 +57,98 @@ func begin(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 		p.Clients = append(p.Clients, clienttest.Named(name).Start(t, addresses(nodes), ""))
 	}
 	l := startLoad(t, nodes, p)
-	pause(t, 20*time.Second) // so that the last changes are old, as in a cluster that has run for long
+	pause(t, 20*time.Second) // let the last changes age, as in a long-running cluster
 	l.report("before")
 	return nodes, l
 }
 
-// pause lets traffic go on for a while: that nothing happens cannot be waited for.
+// pause lets traffic run for d. There is no event to wait for when checking that nothing happens.
 func pause(t testing.TB, d time.Duration) {
 	t.Helper()
 	<-time.After(d)
 }
 
-// TestRoundTrip replaces all Java nodes, lets the cluster switch to 2.0, goes back, and there again.
+// TestRoundTrip replaces all Java nodes, lets the cluster switch to 2.0, rolls back, and replaces
+// them again.
 func TestRoundTrip(t *testing.T) {
-	nodes, l := begin(t)
+	nodes, l := startJava(t)
 	for _, n := range nodes {
-		l.unnoticed(t, replace, n, "replaced")
+		l.checkSeamless(t, replace, n, "replaced")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 	pause(t, 20*time.Second)
-	l.noNotice("switched to 2.0")
+	l.checkNoViolations("switched to 2.0")
 	const password = "changed-here"
 	if err := proctest.OK(proctest.Send(nodes[0].Addr, "", http.MethodPost, "/nacos/v1/auth/users?username=nacos&admin=true&password="+password, "")); err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range slices.Backward(nodes) { // the last one that was replaced knows most
-		l.unnoticed(t, giveBack, n, "returned")
-		if err := signIn(n, password); err != nil {
-			t.Errorf("the password of our administrator: %v", err)
+	for _, n := range slices.Backward(nodes) { // the node replaced last has the most recent data
+		l.checkSeamless(t, rollBack, n, "returned")
+		if err := login(n, password); err != nil {
+			t.Errorf("login with the admin password set in Nactor: %v", err)
 		}
-		if signIn(n, "nacos") == nil {
-			t.Errorf("%s has the administrator that everybody knows", n.Addr)
+		if login(n, "nacos") == nil {
+			t.Errorf("%s accepts the default admin password", n.Addr)
 		}
 	}
 	for _, n := range nodes {
-		l.unnoticed(t, replace, n, "replaced again")
+		l.checkSeamless(t, replace, n, "replaced again")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestHalfUpgraded replaces a cluster whose upgrade to Java nodes of 2.0 has begun, and so still serves by
-// the logic of 1.x.
+// TestHalfUpgraded replaces a cluster that is partly upgraded to Nacos 2.0, and so still serves
+// from the 1.x data model.
 func TestHalfUpgraded(t *testing.T) {
-	nodes, l := begin(t, javatest.Nacos1, javatest.Nacos2, javatest.Nacos2)
+	nodes, l := startJava(t, javatest.Nacos1, javatest.Nacos2, javatest.Nacos2)
 	for _, n := range nodes {
-		l.unnoticed(t, replace, n, "replaced")
+		l.checkSeamless(t, replace, n, "replaced")
 	}
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 }
 
-func signIn(n *javatest.Node, password string) error {
+func login(n *javatest.Node, password string) error {
 	return proctest.OK(proctest.Send(n.Addr, "", http.MethodPost, "/nacos/v1/auth/login?username=nacos&password="+password, ""))
 }
 
-// replace runs the command of an operator and returns how long it took.
+// replace runs nactor upgrade replace and returns how long it took.
 func replace(t *testing.T, n *javatest.Node) time.Duration {
 	t.Helper()
-	begun := time.Now()
+	started := time.Now()
 	if err := upgrade(t, n, "replace"); err != nil {
 		t.Fatal(err)
 	}
-	return time.Since(begun)
+	return time.Since(started)
 }
 
-// giveBack has Java back in a home and returns how long it took.
-func giveBack(t *testing.T, n *javatest.Node) time.Duration {
+// rollBack runs nactor upgrade return and returns how long it took.
+func rollBack(t *testing.T, n *javatest.Node) time.Duration {
 	t.Helper()
-	begun := time.Now()
+	started := time.Now()
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	wg.Go(func() { startBehind(ctx, n) })
+	wg.Go(func() { deprioritizeStartup(ctx, n) })
 	err := upgrade(t, n, "return")
 	cancel()
 	wg.Wait()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return time.Since(begun)
+	return time.Since(started)
 }
 
-// startBehind gives the Java node that starts only what the others leave of the processor, until it listens: other
-// nodes have machines of their own.
-func startBehind(ctx context.Context, n *javatest.Node) {
+// deprioritizeStartup lowers the CPU priority of a starting Java node until it listens. In
+// production it would not compete with the other nodes, which have their own machines.
+func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 	var java *javahome.Process
-	priority := func(nice string) {
-		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", java.PID), []byte(nice), 0) // the kernel may not have it
+	setNice := func(nice string) {
+		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", java.PID), []byte(nice), 0) // the kernel may lack autogroups
 	}
 	t := time.NewTicker(100 * time.Millisecond)
 	defer t.Stop()
@@ -159,36 +160,37 @@ func startBehind(ctx context.Context, n *javatest.Node) {
 		}
 		if java == nil {
 			if java, _ = javahome.Find(n.Home); java != nil {
-				priority("10")
+				setNice("10")
 			}
 			continue
 		}
 		if conn, err := net.Dial("tcp", n.Addr); err == nil {
 			conn.Close()
-			priority("0")
+			setNice("0")
 			return
 		}
 	}
 }
 
-// settle is how long after a change something may still come of it: a Java node deletes instances 30 s
-// after the last heartbeat that it knows of.
-const settle = 35 * time.Second
+// settleTime is how long a change may take to show its effects: a Java node deletes an instance 30
+// s after the last heartbeat it has seen.
+const settleTime = 35 * time.Second
 
-// unnoticed replaces a node or gives it back, and fails the test if clients notice.
-func (l *load) unnoticed(t *testing.T, do func(*testing.T, *javatest.Node) time.Duration, n *javatest.Node, what string) {
+// checkSeamless replaces or rolls back a node, and fails the test if clients notice.
+func (l *load) checkSeamless(t *testing.T, do func(*testing.T, *javatest.Node) time.Duration, n *javatest.Node, what string) {
 	l.t.Helper()
-	l.change(n)
+	l.markChanging(n)
 	took := do(t, n)
-	pause(l.t, settle)
-	l.noNotice(what + " " + n.Addr + " in " + took.Round(100*time.Millisecond).String())
+	pause(l.t, settleTime)
+	l.checkNoViolations(what + " " + n.Addr + " in " + took.Round(100*time.Millisecond).String())
 }
 
-// TestAccidents is an upgrade in which everything goes wrong that may.
-func TestAccidents(t *testing.T) {
-	nodes, l := begin(t)
+// TestReplaceFaults runs an upgrade in which everything that can go wrong does.
+func TestReplaceFaults(t *testing.T) {
+	nodes, l := startJava(t)
 
-	// The command is interrupted while Java still runs; the operator goes back, and begins again.
+	// The command is interrupted while Java is still running. The operator rolls back and starts
+	// over.
 	cmd := launch(t, nodes[2], nil, "replace")
 	proctest.Eventually(t, time.Minute, "the new server waits", func() bool { return nodes[2].Successor() != 0 })
 	if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
@@ -197,61 +199,62 @@ func TestAccidents(t *testing.T) {
 	if err := upgrade(t, nodes[2], "return"); err != nil {
 		t.Error(err)
 	}
-	pause(t, settle)
-	l.noNotice("interrupted and gone back")
-	l.unnoticed(t, replace, nodes[2], "replaced")
+	pause(t, settleTime)
+	l.checkNoViolations("interrupted and rolled back")
+	l.checkSeamless(t, replace, nodes[2], "replaced")
 
-	// A Java node dies. Nothing may be replaced then but the dead one.
+	// A Java node dies. Only the dead node may be replaced now.
 	nodes[1].Kill()
 	if upgrade(t, nodes[0], "replace") == nil {
 		t.Error("a Java node was replaced while another was dead")
 	}
-	pause(t, settle)
+	pause(t, settleTime)
 	l.report("a Java node was killed")
 	if err := upgrade(t, nodes[1], "replace", "-p", "embedded"); err != nil {
 		t.Error(err)
 	}
-	pause(t, settle)
+	pause(t, settleTime)
 	l.report("it was replaced")
 
-	// One of ours dies and starts again.
+	// A Nactor node dies and restarts.
 	nodes[2].Kill()
-	pause(t, settle)
+	pause(t, settleTime)
 	l.report("a node of Nactor was killed")
-	l.change(nodes[0])
-	l.change(nodes[2])
+	l.markChanging(nodes[0])
+	l.markChanging(nodes[2])
 	if err := upgrade(t, nodes[2], "replace"); err != nil {
 		t.Error(err)
 	}
-	// The last Java node has lost its majority, and cannot tell its configurations any more.
+	// The last Java node has lost its quorum and can no longer serve its configs.
 	if upgrade(t, nodes[0], "replace") == nil {
 		t.Error("the last Java node was replaced although its configurations could not be copied")
 	}
 	if err := upgrade(t, nodes[0], "replace", "--skip-copy"); err != nil {
 		t.Error(err)
 	}
-	pause(t, settle)
-	// Configurations could not be changed before.
-	l.noNotice("the last Java node was replaced", loadtest.Unanswered)
+	pause(t, settleTime)
+	// Config writes failed until now.
+	l.checkNoViolations("the last Java node was replaced", loadtest.Unanswered)
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
 	proctest.Eventually(t, proctest.Timeout, "all nodes list everything", func() error { return l.Complete(l.endpoints...) })
 }
 
-// TestInterruptedReturn interrupts the command when the Java node that comes back has just begun to listen.
-func TestInterruptedReturn(t *testing.T) {
-	nodes, l := begin(t)
-	back := nodes[2]
-	l.unnoticed(t, replace, back, "replaced")
+// TestInterruptedRollback interrupts the command just after the restarted Java node begins to
+// listen.
+func TestInterruptedRollback(t *testing.T) {
+	nodes, l := startJava(t)
+	target := nodes[2]
+	l.checkSeamless(t, replace, target, "replaced")
 
-	l.change(back)
-	cmd := launch(t, back, nil, "return")
-	proctest.Eventually(t, back.Timeout, "Java listens", func() bool {
-		if java, _ := javahome.Find(back.Home); java == nil {
+	l.markChanging(target)
+	cmd := launch(t, target, nil, "return")
+	proctest.Eventually(t, target.Timeout, "Java listens", func() bool {
+		if java, _ := javahome.Find(target.Home); java == nil {
 			return false
 		}
-		conn, err := net.Dial("tcp", back.Addr)
+		conn, err := net.Dial("tcp", target.Addr)
 		if err == nil {
 			conn.Close()
 		}
@@ -265,15 +268,15 @@ func TestInterruptedReturn(t *testing.T) {
 			t.Errorf("%s is still paused, %v", n.Addr, err)
 		}
 	}
-	pause(t, settle)
-	// That node serves nobody until the command goes on.
-	if blind := l.noNotice("interrupted", loadtest.Blind).Count(loadtest.Blind); blind != 1 {
-		t.Errorf("%d nodes and clients showed nothing, want only %s", blind, back.Addr)
+	pause(t, settleTime)
+	// That node serves no client until the command is resumed.
+	if blind := l.checkNoViolations("interrupted", loadtest.Blind).Count(loadtest.Blind); blind != 1 {
+		t.Errorf("%d nodes and clients listed no instances, want only %s", blind, target.Addr)
 	}
-	l.unnoticed(t, giveBack, back, "returned")
+	l.checkSeamless(t, rollBack, target, "returned")
 }
 
-// ignoreExit leaves out that a command has failed, as one does that is interrupted.
+// ignoreExit ignores a nonzero exit status, which an interrupted command has.
 func ignoreExit(err error) error {
 	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		return nil
@@ -281,10 +284,11 @@ func ignoreExit(err error) error {
 	return err
 }
 
-// TestUnaided shows what clients notice when a Java node stops and nobody helps.
-func TestUnaided(t *testing.T) {
-	nodes, l := begin(t)
+// TestStopWithoutHandover logs what clients observe when a Java node is stopped without nactor
+// upgrade.
+func TestStopWithoutHandover(t *testing.T) {
+	nodes, l := startJava(t)
 	nodes[2].Terminate()
-	pause(t, settle)
-	l.report("stopped " + nodes[2].Addr + " without help")
+	pause(t, settleTime)
+	l.report("stopped " + nodes[2].Addr + " without a handover")
 }

@@ -14,42 +14,42 @@ import (
 	"nactor/test/proctest"
 )
 
-// TestSimulated replaces simulated Java nodes and gives their places back. It needs no release of Nacos.
+// TestSimulated replaces simulated Java nodes and rolls them back. It needs no Nacos release.
 func TestSimulated(t *testing.T) {
 	c := startSimulated(t)
 	nodes, step := c.nodes, c.step
-	saved := loadtest.ServiceName(small.Services)
+	saved := loadtest.ServiceName(smallPlan.Services)
 	c.report("before")
 	if err := proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPut, "/nacos/v1/ns/cluster?serviceName="+saved+"&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7", "")); err != nil {
 		t.Fatal(err)
 	}
 	step(nodes[0], "replace")
-	c.comeAndGo(nodes[0])
-	c.noNotice("replaced")
+	c.churn(nodes[0])
+	c.checkNoViolations("replaced")
 	step(nodes[0], "return")
-	// Known gap: during a return on a busy machine, a simulated Java node may list an instance as
-	// unhealthy until its next heartbeat. The tests with real Java nodes allow nothing.
-	c.noNotice("returned", loadtest.Unhealthy)
+	// Known gap: during a rollback on a busy machine, a simulated Java node may list an instance as
+	// unhealthy until its next heartbeat. The tests with real Java nodes allow no violations.
+	c.checkNoViolations("returned", loadtest.Unhealthy)
 
-	// Whoever reads the output may go.
+	// The command survives a closed stdout.
 	reader, output, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	reader.Close()
-	c.change(nodes[0])
+	c.markChanging(nodes[0])
 	if err := launch(t, nodes[0], output, "replace").wait(); err != nil {
-		t.Errorf("without anybody who reads its output, replace fails: %v", err)
+		t.Errorf("replace fails when its stdout is closed: %v", err)
 	}
 	output.Close()
 
-	// That this node has another key than the first is noticed while Java still serves.
+	// A cluster key that differs from the first node's is detected while Java is still serving.
 	settings := filepath.Join(nodes[1].Home, "conf/application.properties")
-	right, err := os.ReadFile(settings)
+	original, err := os.ReadFile(settings)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(settings, append(right, "\nnactor.cluster.key=which-the-other-has-not\n"...), 0o644); err != nil {
+	if err := os.WriteFile(settings, append(original, "\nnactor.cluster.key=which-the-other-has-not\n"...), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if upgrade(t, nodes[1], "replace") == nil {
@@ -58,7 +58,7 @@ func TestSimulated(t *testing.T) {
 	if java, err := javahome.Find(nodes[1].Home); err != nil || java == nil {
 		t.Errorf("the Java node was stopped (%v)", err)
 	}
-	if err := os.WriteFile(settings, right, 0o644); err != nil {
+	if err := os.WriteFile(settings, original, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	step(nodes[1], "return")
@@ -68,40 +68,40 @@ func TestSimulated(t *testing.T) {
 	}
 	step(nodes[0], "status", "--wait", "v2")
 	if a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/catalog/service?serviceName=DEFAULT_GROUP@@"+saved, ""); err != nil || !strings.Contains(a.Body, `"room":"7"`) {
-		t.Errorf("a cluster has lost the metadata that only one Java node told: %v, %v", a, err)
+		t.Errorf("a cluster has lost the metadata that only one Java node reported: %v, %v", a, err)
 	}
 
-	c.comeAndGo(nodes[1])
-	c.noNotice("all replaced")
+	c.churn(nodes[1])
+	c.checkNoViolations("all replaced")
 	if !testing.Short() {
-		c.expires()
+		c.checkExpiry()
 	}
 
-	// Whatever happens on the way back, there is a way on.
+	// A rollback can be resumed after any fault.
 	for _, n := range nodes {
-		c.change(n)
+		c.markChanging(n)
 	}
-	c.strike(nodes[2], 5, killed, nil)
+	c.rollBackWithFault(nodes[2], 5, killed, nil)
 	if upgrade(t, nodes[1], "return") == nil {
-		t.Error("a node was given back while another one had not everything")
+		t.Error("a node was rolled back while another still lacked data")
 	}
-	c.goOn(nodes[2])
-	c.strike(nodes[1], 5, killed, nil)
-	c.strike(nodes[1], 5, otherKilled, nodes[2])
-	c.goOn(nodes[1], nodes[2])
-	c.strike(nodes[0], 4, javaKilled, nil)
-	c.goOn(nodes[0])
-	c.together()
+	c.resume(nodes[2])
+	c.rollBackWithFault(nodes[1], 5, killed, nil)
+	c.rollBackWithFault(nodes[1], 5, otherKilled, nodes[2])
+	c.resume(nodes[1], nodes[2])
+	c.rollBackWithFault(nodes[0], 4, javaKilled, nil)
+	c.resume(nodes[0])
+	c.checkRejoined()
 	c.ReadBack()
-	c.noNotice("accidents during the rollback", loadtest.Unhealthy) // heartbeats fail meanwhile
+	c.checkNoViolations("faults during the rollback", loadtest.Unhealthy) // heartbeats fail meanwhile
 }
 
-// comeAndGo registers an instance in each service through a node and deregisters it. The readers
-// see both states.
-func (c *cluster) comeAndGo(n *javatest.Node) {
+// churn registers an instance in each service through n, then deregisters it. The readers see both
+// states.
+func (c *cluster) churn(n *javatest.Node) {
 	c.t.Helper()
 	var all []*loadtest.Instance
-	for service := range small.Services { // each node owns some
+	for service := range smallPlan.Services { // each node owns some
 		all = append(all, c.history.NewInstance(service, false))
 	}
 	for _, op := range []loadtest.Operation{loadtest.Register, loadtest.Deregister} {
@@ -119,9 +119,9 @@ func (c *cluster) write(in *loadtest.Instance, op loadtest.Operation, n *javates
 	})
 }
 
-// expires checks that an instance without heartbeats is removed: the pause of expiry ends with the
-// replacement.
-func (c *cluster) expires() {
+// checkExpiry checks that an instance without heartbeats is removed, since expiry is paused only
+// during the replacement.
+func (c *cluster) checkExpiry() {
 	c.t.Helper()
 	in := c.history.NewInstance(0, false)
 	c.write(in, loadtest.Register, c.nodes[0])
