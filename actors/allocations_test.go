@@ -15,9 +15,9 @@ func TestAllocations(t *testing.T) {
 	const runs = 1000
 	n := actorstest.Start(t, actors.Config{}, nil)
 	for _, tt := range []struct {
-		name string
-		most float64
-		make func(i int) (naming.Key, naming.Command)
+		name  string
+		limit float64
+		make  func(i int) (naming.Key, naming.Command)
 	}{
 		{"a new service, with its activation", 23, func(i int) (naming.Key, naming.Command) {
 			return named(i), naming.Register{Instance: instance(0, true)}
@@ -25,7 +25,7 @@ func TestAllocations(t *testing.T) {
 		{"a new instance", 5, func(i int) (naming.Key, naming.Command) {
 			return named(i), naming.Register{Instance: instance(1, true)}
 		}},
-		{"a registration that is repeated", 0, func(int) (naming.Key, naming.Command) {
+		{"a repeated registration", 0, func(int) (naming.Key, naming.Command) {
 			return named(0), naming.Register{Instance: instance(0, true)}
 		}},
 		{"a heartbeat", 0, func(int) (naming.Key, naming.Command) { return named(0), naming.Beat{Addr: instance(0, true).Addr()} }},
@@ -41,8 +41,8 @@ func TestAllocations(t *testing.T) {
 			}
 			next++
 		}
-		if got := testing.AllocsPerRun(runs, do); got > tt.most {
-			t.Errorf("%s: %v allocations, at most %v are needed", tt.name, got, tt.most)
+		if got := testing.AllocsPerRun(runs, do); got > tt.limit {
+			t.Errorf("%s: %v allocations, want at most %v", tt.name, got, tt.limit)
 		}
 	}
 }

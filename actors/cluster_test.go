@@ -20,15 +20,16 @@ import (
 	"nactor/internal/naming"
 )
 
-// nodes are the services of some nodes, a millisecond apart. test/sim has whole clusters.
+// nodes is a set of nodes that run only the services, with a latency of 1 ms. See test/sim for
+// whole clusters.
 type nodes map[string]*actorstest.Node
 
-// startNodes starts nodes that do not know each other yet. lose reports whether a message is lost.
-func startNodes(t *testing.T, lose func(from, to string, m proto.Message) bool, ids ...string) nodes {
+// startNodes starts nodes that do not know each other yet. drop reports whether to drop a message.
+func startNodes(t *testing.T, drop func(from, to string, m proto.Message) bool, ids ...string) nodes {
 	all, receiving := nodes{}, make(chan struct{}, 1)
 	for _, from := range ids {
 		all[from] = actorstest.Start(t, actors.Config{Self: from, MinAcks: 1, Store: all}, func(to, inbox string, m proto.Message) {
-			if lose(from, to, m) {
+			if drop(from, to, m) {
 				return
 			}
 			time.AfterFunc(time.Millisecond, func() {
@@ -41,7 +42,7 @@ func startNodes(t *testing.T, lose func(from, to string, m proto.Message) bool, 
 	return all
 }
 
-// Commit implements service.Committer. The store is quicker than any message between the nodes.
+// Commit implements service.Committer. The store is faster than any message between the nodes.
 func (all nodes) Commit(batch []naming.Record, done func(error)) {
 	for _, n := range all {
 		n.Applied(batch, false)
@@ -49,8 +50,9 @@ func (all nodes) Commit(batch []naming.Record, done func(error)) {
 	done(nil)
 }
 
-// follow gives all nodes a topology in which these are alive and one of them owns everything.
-func (all nodes) follow(owner string, ids ...string) {
+// setTopology gives the nodes in ids a topology in which they are alive and owner owns every
+// partition.
+func (all nodes) setTopology(owner string, ids ...string) {
 	for _, self := range ids {
 		t := partitions.Topology{Process: self + "1", Owner: func(int) string { return owner }}
 		for _, id := range ids {
@@ -70,16 +72,16 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 		all := startNodes(t, func(from, to string, _ proto.Message) bool {
 			return dead.Load() && (from == "c" || to == "c")
 		}, "a", "b", "c")
-		all.follow("c", "a", "b", "c")
+		all.setTopology("c", "a", "b", "c")
 		time.Sleep(10 * time.Second)
 		register := func(id string) {
 			t.Helper()
-			begun := time.Now()
+			started := time.Now()
 			if _, err := all[id].Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 				t.Fatal(err)
 			}
-			if d := time.Since(begun); d > 10*time.Millisecond {
-				t.Errorf("%s answers after %v", id, d)
+			if d := time.Since(started); d > 10*time.Millisecond {
+				t.Errorf("%s responds after %v", id, d)
 			}
 			if all[id].Listed(key, instance(1, true).Addr()) == nil {
 				t.Errorf("%s does not list what it has registered", id)
@@ -87,7 +89,7 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 		}
 		register("a")
 		dead.Store(true)
-		all.follow("a", "a", "b")
+		all.setTopology("a", "a", "b")
 		for range 50 {
 			register("a")
 			register("b")
@@ -101,10 +103,10 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 	for phase := time.Duration(0); phase < 2*clock.RetryInterval; phase += clock.RetryInterval / 5 {
 		synctest.Test(t, func(t *testing.T) {
-			silent := make(chan time.Time, 1)
+			unresponsive := make(chan time.Time, 1)
 			var a *actorstest.Node
 			var cut atomic.Bool
-			a = actorstest.Start(t, actors.Config{OnUnresponsive: func(string, bool) { silent <- time.Now() }}, func(_, _ string, m proto.Message) {
+			a = actorstest.Start(t, actors.Config{OnUnresponsive: func(string, bool) { unresponsive <- time.Now() }}, func(_, _ string, m proto.Message) {
 				if m, ok := m.(*actorpb.Changes); ok && !cut.Load() {
 					a.Inboxes()[replication.InboxMerged]("b", &actorpb.Merged{Process: m.Process, From: m.From, To: m.To})
 				}
@@ -112,11 +114,11 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 			a.SetTopology(actorstest.OwnedBy("b", "b"))
 			time.Sleep(10*time.Second + phase)
 			cut.Store(true)
-			begun := time.Now()
+			started := time.Now()
 			if _, err := a.Do(t.Context(), key, naming.UpdateService{}); err == nil {
-				t.Error("a silent owner responded")
+				t.Error("an unresponsive owner responded")
 			}
-			if d := (<-silent).Sub(begun); d > clock.MaxStall+5*clock.AckDelay/2 {
+			if d := (<-unresponsive).Sub(started); d > clock.MaxStall+5*clock.AckDelay/2 {
 				t.Errorf("noticed after %v", d)
 			}
 		})
@@ -127,19 +129,19 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 func TestEachNodeGetsAChangeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
-		told := map[string]int{}
+		received := map[string]int{}
 		all := startNodes(t, func(_, to string, m proto.Message) bool {
 			mu.Lock()
 			defer mu.Unlock()
 			switch m := m.(type) {
 			case *actorpb.Changes:
-				told[to+" by the feed"] += len(m.Services)
+				received[to+" by the feed"] += len(m.Services)
 			case *actorpb.Replies:
-				told[to+" by an answer"] += len(m.Replies[0].Changes)
+				received[to+" in a response"] += len(m.Replies[0].Changes)
 			}
 			return false
 		}, "a", "b", "c")
-		all.follow("c", "a", "b", "c")
+		all.setTopology("c", "a", "b", "c")
 		time.Sleep(10 * time.Second)
 		if _, err := all["a"].Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 			t.Fatal(err)
@@ -147,8 +149,8 @@ func TestEachNodeGetsAChangeOnce(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		mu.Lock()
 		defer mu.Unlock()
-		if want := map[string]int{"a by an answer": 1, "a by the feed": 0, "b by the feed": 1, "c by the feed": 0}; !maps.Equal(told, want) {
-			t.Errorf("told are %v, want %v", told, want)
+		if want := map[string]int{"a in a response": 1, "a by the feed": 0, "b by the feed": 1, "c by the feed": 0}; !maps.Equal(received, want) {
+			t.Errorf("received %v, want %v", received, want)
 		}
 	})
 }
@@ -171,7 +173,7 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 					_, reply := m.(*actorpb.Replies)
 					return from == "c" && (dead.Load() || dying.Load() && (reply || to == "b"))
 				}, "a", "b", "c")
-				all.follow("c", "a", "b", "c")
+				all.setTopology("c", "a", "b", "c")
 				if _, err := all["a"].Do(t.Context(), key, tt.before); err != nil {
 					t.Fatal(err)
 				}
@@ -184,18 +186,18 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 				}()
 				time.Sleep(20 * time.Millisecond)
 				held, _ := all["c"].Views.Lookup(key, in.Addr())
-				all["a"].Views.Merge(key, []naming.Registration{held}, replica.FromOwner, nil) // with the changes for others
-				knows := func(id string) bool { return (all[id].Listed(key, in.Addr()) != nil) == tt.listed }
-				if !knows("a") || knows("b") {
-					t.Fatal("not a alone has heard of it")
+				all["a"].Views.Merge(key, []naming.Registration{held}, replica.FromOwner, nil) // as if batched with changes for other nodes
+				hasChange := func(id string) bool { return (all[id].Listed(key, in.Addr()) != nil) == tt.listed }
+				if !hasChange("a") || hasChange("b") {
+					t.Fatal("want the change on a only")
 				}
 				dead.Store(true)
-				all.follow("a", "a", "b")
+				all.setTopology("a", "a", "b")
 				if err := <-done; err != nil {
 					t.Error(err)
 				}
-				if !knows("b") {
-					t.Error("it is acknowledged, and only one node has it")
+				if !hasChange("b") {
+					t.Error("acknowledged while only one node has the change")
 				}
 			})
 		})
@@ -207,7 +209,7 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 func TestOverriddenInstanceStaysHidden(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startNodes(t, func(string, string, proto.Message) bool { return false }, "a", "b", "c")
-		all.follow("c", "a", "b", "c")
+		all.setTopology("c", "a", "b", "c")
 		addr := instance(1, true).Addr()
 		do := func(cmd naming.Command) {
 			if _, err := all["a"].Do(t.Context(), key, cmd); err != nil {
@@ -222,7 +224,7 @@ func TestOverriddenInstanceStaysHidden(t *testing.T) {
 		}
 
 		go do(naming.Update{Addr: addr, Ephemeral: true, Override: naming.Override{Weight: 3}})
-		for range 20 { // nobody puts off an answer that is waited for
+		for range 20 { // shorter than the batch delay, which awaited changes skip
 			time.Sleep(time.Millisecond)
 			for id, n := range all {
 				if in := n.Listed(key, addr); in.Enabled {
@@ -232,7 +234,7 @@ func TestOverriddenInstanceStaysHidden(t *testing.T) {
 		}
 		for id, n := range all {
 			if in := n.Listed(key, addr); in.Weight != 3 || len(n.Views.View(key).Overrides) > 0 {
-				t.Errorf("%s lists weight %v, and has the overlays %v", id, in.Weight, n.Views.View(key).Overrides)
+				t.Errorf("%s lists weight %v, and has the overrides %v", id, in.Weight, n.Views.View(key).Overrides)
 			}
 		}
 	})

@@ -24,18 +24,18 @@ func instance(i int, ephemeral bool) *naming.Instance {
 	return &naming.Instance{IP: fmt.Sprintf("10.0.%d.%d", i/250, i%250), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: ephemeral}
 }
 
-// movable is a clock that can be put forward.
-type movable struct {
+// offsetClock is a clock that can be advanced.
+type offsetClock struct {
 	clock.Clock
 	ahead atomic.Int64
 }
 
-func (m *movable) Now() naming.Instant { return m.Clock.Now() + naming.Instant(m.ahead.Load()) }
+func (m *offsetClock) Now() naming.Instant { return m.Clock.Now() + naming.Instant(m.ahead.Load()) }
 
 func TestConformance(t *testing.T) {
 	for layout, model := range map[naming.Layout]namingtest.Model{{Serves: naming.V1}: namingtest.V1, {Serves: naming.V2}: namingtest.V2} {
 		t.Run(layout.Serves.String(), func(t *testing.T) {
-			m := &movable{Clock: clock.New()}
+			m := &offsetClock{Clock: clock.New()}
 			n := actorstest.Start(t, actors.Config{InitialLayout: layout, Clock: m}, nil)
 			advance := func(d time.Duration) {
 				m.ahead.Add(int64(d))
@@ -54,20 +54,20 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// timedOut is a store whose writes time out but may still be applied.
-type timedOut struct {
+// timeoutStore is a store whose writes time out but may still be applied.
+type timeoutStore struct {
 	late []naming.Record
 }
 
-func (s *timedOut) Commit(batch []naming.Record, done func(error)) {
+func (s *timeoutStore) Commit(batch []naming.Record, done func(error)) {
 	s.late = append(s.late, batch...)
-	done(naming.Unavailable("the store did not answer in time"))
+	done(naming.Unavailable("the store did not respond in time"))
 }
 
 // A write that timed out but is applied later becomes visible, and the grain sees it.
 func TestLateWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &timedOut{}
+		s := &timeoutStore{}
 		n := actorstest.Start(t, actors.Config{Store: s}, nil)
 		in := instance(1, false)
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: in}); naming.KindOf(err) != naming.KindUnavailable || n.Listed(key, in.Addr()) != nil {
@@ -78,7 +78,7 @@ func TestLateWrite(t *testing.T) {
 		}
 		n.Applied(s.late, true)
 		if n.Listed(key, in.Addr()) == nil || n.Listed(key, instance(2, true).Addr()) == nil {
-			t.Error("not both are listed")
+			t.Error("want both instances listed")
 		}
 		synctest.Wait()
 		s.late = nil
@@ -88,16 +88,16 @@ func TestLateWrite(t *testing.T) {
 	})
 }
 
-// stuck is a store that never responds.
-type stuck struct{}
+// stuckStore is a store that never responds.
+type stuckStore struct{}
 
-func (stuck) Commit([]naming.Record, func(error)) {}
+func (stuckStore) Commit([]naming.Record, func(error)) {}
 
 // A service may still be hosted here after another node has become its owner. Heartbeats go to that
 // node now, so this one must not time out the instances.
 func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := actorstest.Start(t, actors.Config{Store: stuck{}}, func(string, string, proto.Message) {})
+		n := actorstest.Start(t, actors.Config{Store: stuckStore{}}, func(string, string, proto.Message) {})
 		n.SetTopology(actorstest.OwnedBy("a"))
 		time.Sleep(5 * time.Second)
 		in := instance(1, true)
@@ -109,7 +109,7 @@ func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		time.Sleep(naming.DefaultBeatTimeout + time.Second)
 		if held := n.Listed(key, in.Addr()); held == nil || !held.Healthy {
-			t.Errorf("it is shown as %v", held)
+			t.Errorf("listed as %v", held)
 		}
 	})
 }

@@ -14,36 +14,36 @@ import (
 	"nactor/internal/naming"
 )
 
-// Instances are listed again after a restart, and go if their clients do not come back.
+// Instances are listed again after a restart, and expire if their clients do not come back.
 func TestSnapshotRestoresInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := actorstest.Start(t, actors.Config{}, nil)
-		beats, silent, connected := instance(1, true), instance(2, true), instance(3, true)
+		beats, abandoned, connected := instance(1, true), instance(2, true), instance(3, true)
 		connected.Client = &naming.Client{ID: "c1", Node: before.Table.Process()}
 		gone, persistent := instance(4, true), instance(5, false)
-		for _, in := range []*naming.Instance{beats, silent, connected, gone, persistent} {
+		for _, in := range []*naming.Instance{beats, abandoned, connected, gone, persistent} {
 			if _, err := before.Do(t.Context(), named(0), naming.Register{Instance: in}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		var file bytes.Buffer
-		remember := func() {
+		writeDelta := func() {
 			if err := before.WriteChanges(&file); err != nil {
 				t.Fatal(err)
 			}
 		}
-		remember()
+		writeDelta()
 		if _, err := before.Do(t.Context(), named(0), naming.Deregister{Addr: gone.Addr(), Ephemeral: true}); err != nil {
 			t.Fatal(err)
 		}
-		remember()
+		writeDelta()
 		size := file.Len()
-		if remember(); file.Len() != size {
-			t.Error("what has not changed is written again")
+		if writeDelta(); file.Len() != size {
+			t.Error("unchanged services are written again")
 		}
 		var whole bytes.Buffer
 		if err := before.WriteSnapshot(&whole); err != nil || whole.Len() >= size/2 {
-			t.Errorf("all of it takes %d bytes, beside %d with what has ended: %v", whole.Len(), size, err)
+			t.Errorf("a full snapshot takes %d bytes, the deltas %d: %v", whole.Len(), size, err)
 		}
 		torn := bytes.NewReader(file.Bytes()[:file.Len()-1])
 
@@ -51,14 +51,14 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 		if n, err := after.ReadSnapshot(&file); n != 2 || err != nil {
 			t.Fatal(n, err)
 		}
-		time.Sleep(2 * naming.DefaultDeleteTimeout) // a large registry takes long to read, and no client is heard meanwhile
+		time.Sleep(2 * naming.DefaultDeleteTimeout) // a large snapshot loads slowly, and no heartbeats arrive meanwhile
 		after.Resume(t.Context())
 		healthy := func(in *naming.Instance) bool {
 			listed := after.Listed(named(0), in.Addr())
 			return listed != nil && listed.Healthy
 		}
-		if !healthy(beats) || !healthy(silent) || !healthy(connected) || healthy(gone) || healthy(persistent) {
-			t.Error("not what was listed before, without what the store has")
+		if !healthy(beats) || !healthy(abandoned) || !healthy(connected) || healthy(gone) || healthy(persistent) {
+			t.Error("want exactly the ephemeral instances listed before the restart")
 		}
 		for range 7 {
 			time.Sleep(naming.DefaultBeatInterval)
@@ -66,8 +66,8 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 				t.Fatal(res, err)
 			}
 		}
-		if !healthy(beats) || after.Listed(named(0), silent.Addr()) != nil || after.Listed(named(0), connected.Addr()) != nil {
-			t.Error("after 35 s not only the instance whose client is there is listed")
+		if !healthy(beats) || after.Listed(named(0), abandoned.Addr()) != nil || after.Listed(named(0), connected.Addr()) != nil {
+			t.Error("after 35 s want only the instance that sends heartbeats")
 		}
 
 		if n, err := actorstest.Start(t, actors.Config{}, nil).ReadSnapshot(torn); n != 1 || err == nil {
@@ -76,7 +76,7 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 	})
 }
 
-// What a change costs does not depend on how many services there are.
+// The cost of a change does not depend on the number of services.
 func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services = 4 * naming.Partitions // so that they share partitions
@@ -99,7 +99,7 @@ func TestOnlyChangedServicesAreWrittenAgain(t *testing.T) {
 				t.Errorf("%d services are written, want %d: %v", got, want, err)
 			}
 			if got, want := after.Views.Counts(), n.Views.Counts(); got != want {
-				t.Errorf("listed again: %+v, want %+v", got, want)
+				t.Errorf("restored: %+v, want %+v", got, want)
 			}
 		}
 		register(services, 1)
@@ -143,7 +143,7 @@ func TestChangesAddUp(t *testing.T) {
 			}
 			for i := range services {
 				if p := named(i).Partition(); after.Views.Checksum(p) != before.Views.Checksum(p) {
-					t.Errorf("seed %d: %v is listed again, want %v", seed, after.Views.Registrations(p), before.Views.Registrations(p))
+					t.Errorf("seed %d: restored %v, want %v", seed, after.Views.Registrations(p), before.Views.Registrations(p))
 				}
 			}
 		})

@@ -20,30 +20,30 @@ import (
 // it has released its partitions and rejoined.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		machine := &movable{Clock: clock.New()}
+		machine := &offsetClock{Clock: clock.New()}
 		steady := clock.NewSteady(machine)
 		observe := time.NewTicker(clock.ObserveEvery)
 		defer observe.Stop()
-		ended := make(chan struct{})
-		defer close(ended)
+		done := make(chan struct{})
+		defer close(done)
 		go func() {
 			for {
 				select {
 				case <-observe.C:
 					steady.Observe()
-				case <-ended:
+				case <-done:
 					return
 				}
 			}
 		}()
-		told := make(chan time.Duration, 1)
-		var taken, passed atomic.Int64
-		n := actorstest.Start(t, actors.Config{Clock: steady, OnStall: func(d time.Duration) bool { told <- d; return true }}, func(_, _ string, m proto.Message) {
+		stalls := make(chan time.Duration, 1)
+		var acked, forwarded atomic.Int64
+		n := actorstest.Start(t, actors.Config{Clock: steady, OnStall: func(d time.Duration) bool { stalls <- d; return true }}, func(_, _ string, m proto.Message) {
 			switch m := m.(type) {
 			case *actorpb.BeatsTaken:
-				taken.Add(1)
+				acked.Add(1)
 			case *actorpb.Beats:
-				passed.Add(int64(len(m.Services)))
+				forwarded.Add(int64(len(m.Services)))
 			}
 		})
 		n.SetTopology(actorstest.OwnedBy("a", "b"))
@@ -53,38 +53,38 @@ func TestStall(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		const still = 10 * time.Second
-		machine.ahead.Add(int64(still))
+		const stall = 10 * time.Second
+		machine.ahead.Add(int64(stall))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(2, true)}); naming.KindOf(err) != naming.KindUnavailable {
-			t.Errorf("a request that waited is answered with %v", err)
+			t.Errorf("a queued request returned %v", err)
 		}
 		beats := &actorpb.Beats{Id: 1, Services: []*actorpb.ServiceBeats{{Key: actorpb.FromKey(key), Addrs: []*actorpb.Addr{actorpb.FromAddr(in.Addr())}}}}
 		n.Inboxes()["command"]("b", beats)
-		if taken.Load() != 1 {
-			t.Error("heartbeats are not acknowledged: they come again")
+		if acked.Load() != 1 {
+			t.Error("heartbeats are not acknowledged, so they would be resent")
 		}
-		if d := <-told; d < still || d > still+time.Second {
-			t.Errorf("it stood still for %v, not %v", d, still)
+		if d := <-stalls; d < stall || d > stall+time.Second {
+			t.Errorf("stalled for %v, want %v", d, stall)
 		}
 		time.Sleep(time.Second)
 		if _, err := n.Do(t.Context(), key, naming.Beat{Addr: in.Addr()}); err == nil {
-			t.Error("it takes part again before it has given up what it owned")
+			t.Error("serves again before releasing its partitions")
 		}
 		others := func() ([]string, bool) { return nil, true }
 		soon, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if n.AwaitSync(soon, others) == nil {
-			t.Error("it is in sync before it has given up what it owned")
+			t.Error("in sync before releasing its partitions")
 		}
 		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		if err := n.AwaitSync(t.Context(), others); err != nil {
 			t.Error(err)
 		}
-		if passed.Load() != 0 {
-			t.Error("it passes on heartbeats of before")
+		if forwarded.Load() != 0 {
+			t.Error("forwards heartbeats from before the stall")
 		}
 		if _, err := n.Do(t.Context(), key, naming.Beat{Addr: in.Addr()}); err != nil {
-			t.Errorf("it does not take part again: %v", err)
+			t.Errorf("does not serve after rejoining: %v", err)
 		}
 	})
 }
@@ -92,9 +92,9 @@ func TestStall(t *testing.T) {
 // A short pause has no effect.
 func TestShortStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		machine := &movable{Clock: clock.New()}
+		machine := &offsetClock{Clock: clock.New()}
 		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(machine), OnStall: func(time.Duration) bool {
-			t.Error("it joins anew")
+			t.Error("rejoins after a short pause")
 			return false
 		}}, func(string, string, proto.Message) {})
 		n.SetTopology(actorstest.OwnedBy("a"))

@@ -15,8 +15,8 @@ import (
 	"nactor/test/randtest"
 )
 
-// through marshals and unmarshals a message.
-func through[M proto.Message](t rapid.TB, m, into M) M {
+// roundTrip marshals and unmarshals a message.
+func roundTrip[M proto.Message](t rapid.TB, m, into M) M {
 	b, err := proto.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
@@ -35,25 +35,25 @@ func TestCommandsRoundTrip(t *testing.T) {
 		pb, ok := FromCommand(7, key, cmd, version)
 		if _, tick := cmd.(naming.Tick); !ok {
 			if !tick {
-				t.Fatalf("%T does not travel", cmd)
+				t.Fatalf("%T cannot be encoded", cmd)
 			}
 			return
 		}
-		got := through(t, pb, &Command{})
+		got := roundTrip(t, pb, &Command{})
 		if got.Id != 7 || got.Key.Naming() != key || got.NamingVersion() != version {
 			t.Fatalf("%v", got)
 		}
-		if !reflect.DeepEqual(normal(got.Naming()), normal(cmd)) {
+		if !reflect.DeepEqual(normalize(got.Naming()), normalize(cmd)) {
 			t.Fatalf("got %#v, want %#v", got.Naming(), cmd)
 		}
 	})
 }
 
-// The generated commands mean the same in both data models; this field does not.
+// The generated commands leave out this field, because its meaning depends on the data model.
 func TestPatchedHealthRoundTrip(t *testing.T) {
-	sick := false
-	pb, _ := FromCommand(7, naming.Key{Name: "s"}, naming.Patch{Healthy: &sick}, naming.Version{})
-	if c, ok := through(t, pb, &Command{}).Naming().(naming.Patch); !ok || c.Healthy == nil || *c.Healthy || c.Enabled != nil {
+	unhealthy := false
+	pb, _ := FromCommand(7, naming.Key{Name: "s"}, naming.Patch{Healthy: &unhealthy}, naming.Version{})
+	if c, ok := roundTrip(t, pb, &Command{}).Naming().(naming.Patch); !ok || c.Healthy == nil || *c.Healthy || c.Enabled != nil {
 		t.Errorf("%+v", c)
 	}
 }
@@ -65,18 +65,18 @@ func TestDataModelCommandsRoundTrip(t *testing.T) {
 		naming.InDataModel{DataModel: naming.V1, Command: naming.Deregister{Addr: naming.Addr{IP: "1", Port: 2, Cluster: "c"}, Ephemeral: true}},
 	} {
 		pb, _ := FromCommand(7, naming.Key{Name: "s"}, cmd, naming.Version{})
-		if got := through(t, pb, &Command{}).Naming(); got != cmd {
-			t.Errorf("%+v arrives as %+v", cmd, got)
+		if got := roundTrip(t, pb, &Command{}).Naming(); got != cmd {
+			t.Errorf("%+v decodes as %+v", cmd, got)
 		}
 	}
 	twice := naming.InDataModel{DataModel: naming.V1, Command: naming.InDataModel{DataModel: naming.V2, Command: naming.RemoveService{}}}
 	if pb, ok := FromCommand(7, naming.Key{Name: "s"}, twice, naming.Version{}); ok && pb.Naming() != nil {
-		t.Errorf("%+v arrives as %+v", twice, pb.Naming())
+		t.Errorf("%+v decodes as %+v", twice, pb.Naming())
 	}
 }
 
-// normal removes the difference between nil and empty, which means nothing.
-func normal(cmd naming.Command) naming.Command {
+// normalize removes the insignificant difference between nil and empty.
+func normalize(cmd naming.Command) naming.Command {
 	if c, ok := cmd.(naming.EditMetadata); ok {
 		if len(c.Targets) == 0 {
 			c.Targets = nil
@@ -97,12 +97,12 @@ func normal(cmd naming.Command) naming.Command {
 // A view survives a round trip.
 func TestViewsRoundTrip(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		for s := range life(t) {
+		for s := range history(t) {
 			if !s.Exists() {
 				continue
 			}
 			view := s.View()
-			shown, err := through(t, FromResult(3, naming.Result{View: view}, nil), &Reply{}).Naming()
+			shown, err := roundTrip(t, FromResult(3, naming.Result{View: view}, nil), &Reply{}).Naming()
 			if v := shown.View; err != nil || len(v.Instances) != len(view.Instances) || !reflect.DeepEqual(v.Meta, view.Meta) || len(v.Overrides) != len(view.Overrides) {
 				t.Fatalf("got %+v, %v, want %+v", v, err, view)
 			}
@@ -110,13 +110,13 @@ func TestViewsRoundTrip(t *testing.T) {
 	})
 }
 
-// life yields a service and its changes after each of a series of commands.
-func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
+// history yields a service and its events after each of a series of random commands.
+func history(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 	return func(yield func(*service.State, []naming.Event) bool) {
 		rules := naming.DefaultRules()
 		s := service.New(naming.V2, naming.Key{Namespace: "n", Group: "g", Name: "s"})
-		drawn := uint64(0)
-		draw := func() naming.Version { drawn++; return naming.Version{Time: drawn, Node: 7} }
+		lastVersion := uint64(0)
+		draw := func() naming.Version { lastVersion++; return naming.Version{Time: lastVersion, Node: 7} }
 		for i := range rapid.IntRange(1, 20).Draw(t, "commands") {
 			now := naming.Instant(i) * naming.Instant(time.Second)
 			e := s.Step(naming.Env{Now: now, Rules: &rules, NewVersion: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
@@ -130,7 +130,7 @@ func life(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 func TestErrorsRoundTrip(t *testing.T) {
 	for _, err := range []error{nil, naming.NotFound("no %d", 1), naming.Unavailable("later"), naming.Invalid("bad"), naming.Rejected("no")} {
 		want := naming.Result{Known: true, Interval: 5 * time.Second}
-		got, gotErr := through(t, FromResult(3, want, err), &Reply{}).Naming()
+		got, gotErr := roundTrip(t, FromResult(3, want, err), &Reply{}).Naming()
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v", got)
 		}

@@ -33,11 +33,11 @@ func generated(key naming.Key, list []naming.Registration, now naming.Instant) *
 // Registrations survive a round trip, and their encoding matches actorpb.proto.
 func TestRegistrationsRoundTrip(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
-	const ended, sent, travels = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // clocks differ by so much
+	const ended, sent, skew = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // between the two clocks
 	connected := &naming.Instance{IP: "::1", Port: 1, Cluster: "c", Ephemeral: true, Client: &naming.Client{ID: "7", Node: "a"}}
 	randtest.Check(t, func(t *rapid.T) {
 		all := []naming.Registration{connected.Registration()}
-		for _, events := range life(t) {
+		for _, events := range history(t) {
 			for _, event := range events {
 				if r, ok := event.Registration(); ok {
 					if r.Health == naming.Expired {
@@ -47,24 +47,24 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 				}
 			}
 		}
-		arrived := func(got []naming.Registration, err error) {
+		check := func(got []naming.Registration, err error) {
 			if err != nil || len(got) != len(all) {
 				t.Fatalf("got %+v, %v, want %+v", got, err, all)
 			}
 			for i := range got {
-				if in, want := got[i].Instance, all[i].Instance; in != nil { // the registration has its version and the verdict
+				if in, want := got[i].Instance, all[i].Instance; in != nil { // version and health are encoded in the registration
 					in.Healthy, in.Version, in.HealthTime = want.Healthy, want.Version, want.HealthTime
-					in.Clock = want.Clock // each node has its own
+					in.Clock = want.Clock // local to each node
 				}
 				if got[i].Health == naming.Expired {
-					got[i].RemovedAt = got[i].RemovedAt.Add(-travels)
+					got[i].RemovedAt = got[i].RemovedAt.Add(-skew)
 				}
 			}
 			if !reflect.DeepEqual(got, all) {
 				t.Fatalf("got %+v, want %+v", got, all)
 			}
 		}
-		arrived(DecodeRegistrations(EncodeRegistrations(all, sent), sent.Add(travels)))
+		check(DecodeRegistrations(EncodeRegistrations(all, sent), sent.Add(skew)))
 
 		ours, want, read := EncodeService(key, all, sent), generated(key, all, sent), &Service{}
 		if err := proto.Unmarshal(ours, read); err != nil || !proto.Equal(read, want) {
@@ -76,9 +76,9 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 		}
 		later := protowire.AppendString(protowire.AppendTag(theirs, 99, protowire.BytesType), "a field of a later release")
 		for _, b := range [][]byte{ours, later} {
-			gotKey, got, err := DecodeService(b, sent.Add(travels))
-			clear(b) // nothing may still need it
-			if arrived(got, err); gotKey != key {
+			gotKey, got, err := DecodeService(b, sent.Add(skew))
+			clear(b) // the result must not alias it
+			if check(got, err); gotKey != key {
 				t.Fatalf("got %v, want %v", gotKey, key)
 			}
 		}
@@ -90,7 +90,7 @@ func TestCorruptServicesAreRejected(t *testing.T) {
 		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
 		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)
 	}
-	for name, b := range map[string][]byte{"cut off": of("v")[:30], "no UTF-8": of("\xff"), "zeros": append(of("v"), 0, 0)} {
+	for name, b := range map[string][]byte{"truncated": of("v")[:30], "invalid UTF-8": of("\xff"), "zeros": append(of("v"), 0, 0)} {
 		if _, list, err := DecodeService(b, 0); err == nil {
 			t.Errorf("%s: read as %+v", name, list)
 		}

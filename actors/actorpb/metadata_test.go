@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// Instances with the same metadata share it, and none is given another's.
+// Instances with equal metadata share it, and never get another instance's metadata.
 func TestMetadataIsShared(t *testing.T) {
-	for i := range 1000 { // more than are kept
+	for i := range 1000 { // more than the cache holds
 		list := []string{"key", fmt.Sprint(i), "zone", "a"}
 		first, second := toMetadata(list), toMetadata(list)
 		if v, _ := first.Get("key"); len(first) != 2 || v != fmt.Sprint(i) || &first[0] != &second[0] {
@@ -17,6 +17,6 @@ func TestMetadataIsShared(t *testing.T) {
 	}
 	long := []string{"key", strings.Repeat("x", maxShared)}
 	if first, second := toMetadata(long), toMetadata(long); !first.Equal(second) || &first[0] == &second[0] {
-		t.Error("a long text is kept")
+		t.Error("long metadata is cached")
 	}
 }

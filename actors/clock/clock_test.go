@@ -19,11 +19,11 @@ func TestTimeoutsAreInOrder(t *testing.T) {
 		t.Errorf("not in order: %v", all)
 	}
 	if rest := naming.DefaultBeatTimeout - naming.DefaultBeatInterval; clock.MaxStall+clock.HandoverGrace+naming.MaxRequestTime > rest {
-		t.Errorf("an owner that dies right after a heartbeat may cost more than the %v that a healthy instance has", rest)
+		t.Errorf("an owner that dies right after a heartbeat may delay the next by more than a healthy instance's margin of %v", rest)
 	}
 }
 
-// Whatever the wall clocks show, a version is greater than all that its node has seen.
+// Regardless of wall clocks, a new version exceeds every version that its node has seen.
 func TestVersionsExceedObservedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now()
@@ -42,7 +42,7 @@ func TestVersionsExceedObservedTime(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if d := time.Duration(ahead.Now() - behind.Now()); d < -time.Microsecond || d > time.Microsecond {
-			t.Errorf("the clocks are %v apart after they have spoken", d)
+			t.Errorf("the clocks are %v apart after exchanging a timestamp", d)
 		}
 	})
 }

@@ -31,17 +31,17 @@ func start(t *testing.T) node {
 	c := New(Config{
 		Self: "a", System: system, Registry: n, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, ProcessAlive: n.Table.ProcessAlive,
 	})
-	ctx, end := context.WithCancel(context.Background())
-	over := make(chan struct{})
-	go func() { c.Run(ctx); close(over) }()
-	t.Cleanup(func() { end(); <-over })
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { c.Run(ctx); close(done) }()
+	t.Cleanup(func() { cancel(); <-done })
 	all := node{n, c}
-	all.sees("b1")
+	all.setPeers("b1")
 	return all
 }
 
-// sees adds processes of other nodes to the topology.
-func (n node) sees(processes ...string) {
+// setPeers sets the processes of other nodes in the topology.
+func (n node) setPeers(processes ...string) {
 	t := partitions.Topology{Process: "a1", Owner: func(int) string { return "a" }}
 	for _, p := range processes {
 		t.Peers = append(t.Peers, replication.Peer{ID: p[:1], Process: p, Suspect: true})
@@ -59,8 +59,9 @@ func instance(i int) *naming.Instance {
 	return &naming.Instance{IP: fmt.Sprint("10.0.0.", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 }
 
-// registers registers an instance as published over a connection of a process, or over none for "".
-func (n node) registers(t *testing.T, i int, process, connection string) {
+// register registers an instance as if published over a connection of a process, or over HTTP if
+// connection is "".
+func (n node) register(t *testing.T, i int, process, connection string) {
 	t.Helper()
 	in := instance(i)
 	if connection != "" {
@@ -86,26 +87,26 @@ func TestConnection(t *testing.T) {
 		}
 	}
 	for name, test := range map[string]func(t *testing.T, n node){
-		"what it publishes lives without heartbeats, and dies with it": func(t *testing.T, n node) {
+		"instances need no heartbeats and end with the connection": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
 			time.Sleep(10 * time.Minute)
 			if in := n.listed(1); in == nil || !in.Healthy || in.Client == nil || in.Client.ID != "c1" {
-				t.Fatalf("listed is %+v", in)
+				t.Fatalf("listed %+v", in)
 			}
 			conn.Close()
 			time.Sleep(time.Second)
 			if in := n.listed(1); in != nil {
-				t.Errorf("listed is %+v after the end", in)
+				t.Errorf("listed %+v after Close", in)
 			}
 			if err := conn.Publish(t.Context(), key(1), []*naming.Instance{instance(1)}); err == nil {
-				t.Error("it publishes after its end")
+				t.Error("Publish succeeds after Close")
 			}
 			if n.Len() != 0 {
 				t.Errorf("%d connections", n.Len())
 			}
 		},
-		"one publication replaces the one before": func(t *testing.T, n node) {
+		"a publication replaces the previous one": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
 			publish(t, conn, 2)
@@ -120,44 +121,44 @@ func TestConnection(t *testing.T) {
 				t.Errorf("withdrawn: %v", err)
 			}
 		},
-		"the end of a connection spares the next one of its client": func(t *testing.T, n node) {
+		"closing a connection does not affect the client's next one": func(t *testing.T, n node) {
 			before, after := n.connect("c1"), n.connect("c2")
 			publish(t, before, 1)
 			publish(t, after, 1)
 			before.Close()
 			time.Sleep(time.Minute)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" {
-				t.Errorf("listed is %+v", in)
+				t.Errorf("listed %+v", in)
 			}
 		},
-		"what it publishes besides leaves alone what another one has taken": func(t *testing.T, n node) {
+		"republishing does not reclaim an instance from another connection": func(t *testing.T, n node) {
 			first, second := n.connect("c1"), n.connect("c2")
 			publish(t, first, 1)
 			publish(t, second, 1)
 			publish(t, first, 1, 2)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" || n.listed(2) == nil {
-				t.Errorf("listed is %+v", in)
+				t.Errorf("listed %+v", in)
 			}
 			publish(t, first, 2)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" {
-				t.Errorf("listed is %+v after the first one has withdrawn it", in)
+				t.Errorf("listed %+v after the first one has withdrawn it", in)
 			}
 		},
-		"what HTTP registers is HTTP's": func(t *testing.T, n node) {
+		"an HTTP registration is not tied to the connection": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
-			n.registers(t, 1, "", "")
+			n.register(t, 1, "", "")
 			conn.Close()
 			time.Sleep(10 * time.Second)
 			if in := n.listed(1); in == nil || in.Client != nil {
-				t.Errorf("listed is %+v", in)
+				t.Errorf("listed %+v", in)
 			}
 			time.Sleep(time.Minute)
 			if n.listed(1) != nil {
-				t.Error("it lives without heartbeats")
+				t.Error("still listed without heartbeats")
 			}
 		},
-		"what was lost is published again": func(t *testing.T, n node) {
+		"a lost instance is republished": func(t *testing.T, n node) {
 			publish(t, n.connect("c1"), 1)
 			if _, err := n.Do(t.Context(), key(1), naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true}); err != nil {
 				t.Fatal(err)
@@ -167,48 +168,48 @@ func TestConnection(t *testing.T) {
 				t.Error("not listed")
 			}
 		},
-		"an address that a client with heartbeats took meanwhile is taken back": func(t *testing.T, n node) {
+		"an address is reclaimed from a heartbeat client": func(t *testing.T, n node) {
 			publish(t, n.connect("c1"), 1)
-			// The owner had lost this node for long.
+			// The owner considered this node lost for a long time.
 			if _, err := n.Do(t.Context(), key(1), naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true, Client: "c1"}); err != nil {
 				t.Fatal(err)
 			}
-			n.registers(t, 1, "", "")
+			n.register(t, 1, "", "")
 			time.Sleep(2 * verifyEvery)
 			if in := n.listed(1); in == nil || in.Client == nil || in.Client.ID != "c1" {
-				t.Fatalf("listed is %+v", in)
+				t.Fatalf("listed %+v", in)
 			}
 			if _, err := n.Do(t.Context(), key(1), naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true}); err != nil || n.listed(1) == nil {
-				t.Errorf("it goes with the other client: %v", err)
+				t.Errorf("removed by the other client's deregistration: %v", err)
 			}
 		},
-		"what nobody publishes any more goes": func(t *testing.T, n node) {
-			n.registers(t, 1, "a1", "c0")
+		"orphaned instances are removed": func(t *testing.T, n node) {
+			n.register(t, 1, "a1", "c0")
 			conn := n.connect("c1")
 			publish(t, conn, 2)
-			n.registers(t, 3, "a1", "c1")
-			n.registers(t, 4, "a1", naming.MirrorClient("a1").ID)
+			n.register(t, 3, "a1", "c1")
+			n.register(t, 4, "a1", naming.MirrorClient("a1").ID)
 			time.Sleep(3 * staleEvery * verifyEvery)
 			if n.listed(1) != nil || n.listed(3) != nil || n.listed(2) == nil || n.listed(4) == nil {
-				t.Error("a ghost is listed, or who lives is not, or what a bridge has brought")
+				t.Error("an orphan is listed, or a live or mirrored instance is missing")
 			}
 		},
-		"a node that goes leaves a grace": func(t *testing.T, n node) {
-			n.registers(t, 1, "b1", "d1")
-			n.registers(t, 2, "b1", "d2")
+		"instances of a lost node get a grace period": func(t *testing.T, n node) {
+			n.register(t, 1, "b1", "d1")
+			n.register(t, 2, "b1", "d2")
 			time.Sleep(time.Minute)
-			n.sees() // b1 has gone
+			n.setPeers() // b1 is gone
 			time.Sleep(naming.ConnectionGrace - naming.ConnectionCheck - time.Second)
 			if in := n.listed(1); in == nil || !in.Healthy {
-				t.Fatalf("listed is %+v, too soon", in)
+				t.Fatalf("listed %+v within the grace period", in)
 			}
 			publish(t, n.connect("c1"), 2)
 			time.Sleep(naming.ConnectionGrace)
 			if n.listed(1) != nil || n.listed(2) == nil {
-				t.Error("who has not come back is listed, or who has is not")
+				t.Error("want only the instance whose client reconnected")
 			}
 		},
-		"a client that was told to go on elsewhere has the time": func(t *testing.T, n node) {
+		"a redirected client has time to reconnect": func(t *testing.T, n node) {
 			conn, lost := n.connect("c1"), n.connect("c2")
 			publish(t, conn, 1)
 			if err := lost.Publish(t.Context(), key(2), []*naming.Instance{instance(2)}); err != nil {
@@ -223,13 +224,13 @@ func TestConnection(t *testing.T) {
 			publish(t, n.connect("c3"), 1)
 			time.Sleep(2 * staleEvery * verifyEvery)
 			if in := n.listed(1); in == nil || in.Client.ID != "c3" {
-				t.Errorf("listed is %+v", in)
+				t.Errorf("listed %+v", in)
 			}
 			if n.Listed(key(2), instance(2).Addr()) != nil || len(n.detached) != 0 {
-				t.Error("who has not gone on is listed")
+				t.Error("the instance of a client that did not reconnect is listed")
 			}
 		},
-		"a node that stops leaves what was published": func(t *testing.T, n node) {
+		"a stopping node does not withdraw instances": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
 			n.DetachAll()
@@ -252,20 +253,20 @@ func TestConnection(t *testing.T) {
 func TestConnectionSubscribes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
-		var heard []naming.Key
-		conn := n.Connect(naming.ConnectionInfo{ID: "c1", Changed: func(key naming.Key) { heard = append(heard, key) }})
+		var notified []naming.Key
+		conn := n.Connect(naming.ConnectionInfo{ID: "c1", Changed: func(key naming.Key) { notified = append(notified, key) }})
 		conn.Subscribe(key(1), "x")
 		if subs := n.Views.Subscribers(key(1)); len(subs) != 1 || subs[0].Connection != "c1" || subs[0].Clusters != "x" {
 			t.Errorf("subscribers are %+v", subs)
 		}
 		n.Notify(key(1))
 		n.Notify(key(2))
-		if !slices.Equal(heard, []naming.Key{key(1)}) {
-			t.Errorf("heard of %v", heard)
+		if !slices.Equal(notified, []naming.Key{key(1)}) {
+			t.Errorf("notified of %v", notified)
 		}
 		conn.Close()
 		if left := n.Views.Counts().Subscribers; left != 0 || len(n.Views.SubscribedConns(key(1))) != 0 {
-			t.Errorf("%d subscribers after the end", left)
+			t.Errorf("%d subscribers after Close", left)
 		}
 	})
 }

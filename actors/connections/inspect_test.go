@@ -29,7 +29,7 @@ func TestInspect(t *testing.T) {
 			}
 		}
 		if row, _, found := n.Clients.Inspect(t.Context(), "c"); found {
-			t.Errorf("a part of an identity finds %+v", row)
+			t.Errorf("a partial identity finds %+v", row)
 		}
 		for _, c := range []struct {
 			query.Filter

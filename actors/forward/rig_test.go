@@ -19,35 +19,35 @@ import (
 
 var key = naming.Key{Namespace: "n", Group: "g", Name: "s"}
 
-// world is a set of nodes that forward to each other and agree on the owner.
-type world struct {
+// network is a set of nodes that forward to each other and agree on the owner.
+type network struct {
 	nodes map[string]*node
 
-	mu      sync.Mutex
-	owner   string
-	changed chan struct{}
-	lose    func(from, to string, message proto.Message) bool // may be nil
-	asked   int                                               // number of owner lookups
-	after   func(asked int)                                   // called after a lookup, before the node acts on it
+	mu          sync.Mutex
+	owner       string
+	changed     chan struct{}
+	drop        func(from, to string, message proto.Message) bool // may be nil
+	lookups     int                                               // number of owner lookups
+	afterLookup func(lookups int)                                 // called after a lookup, before the node acts on it
 }
 
 // node is a node whose fake services record their calls.
 type node struct {
-	router *forward.Router
-	id     string
-	w      *world
-	clock  clock.Clock
-	time   *clock.Cluster
-	views  *replica.Views
-	stood  bool
-	log    log
+	router  *forward.Router
+	id      string
+	w       *network
+	clock   clock.Clock
+	time    *clock.Cluster
+	views   *replica.Views
+	stalled bool
+	log     log
 
-	mu      sync.Mutex
-	done    []service.Request
-	heard   []service.Heartbeat
-	changed bool   // another node has changed a local service
-	moved   bool   // the services are leaving
-	after   func() // if set, called between executing commands and responding
+	mu          sync.Mutex
+	executed    []service.Request
+	beats       []service.Heartbeat
+	changed     bool   // another node has changed a local service
+	moved       bool   // the services are leaving
+	beforeReply func() // if set, called between executing commands and responding
 }
 
 // log is how far a node has applied the store's log.
@@ -67,45 +67,45 @@ func (l *log) advance(index uint64) {
 	l.advanced.Notify()
 }
 
-func begin(t *testing.T, owner string, ids ...string) *world {
-	w := &world{nodes: map[string]*node{}, owner: owner, changed: make(chan struct{})}
+func startNodes(t *testing.T, owner string, ids ...string) *network {
+	w := &network{nodes: map[string]*node{}, owner: owner, changed: make(chan struct{})}
 	for _, id := range ids {
 		n := &node{id: id, w: w, clock: clock.New(), time: clock.NewCluster(id, time.Now())}
 		n.views = replica.New(n.clock.Now, nil)
 		n.router = forward.NewRouter(forward.Config{
 			Self: id, Clock: n.clock, Time: n.time, Views: n.views, Services: n, Owners: w,
-			Send: n.send, Log: &n.log, Stalled: func() bool { return n.stood },
+			Send: n.send, Log: &n.log, Stalled: func() bool { return n.stalled },
 		})
 		w.nodes[id] = n
-		ctx, end := context.WithCancel(context.Background())
-		over := make(chan struct{})
-		go func() { n.router.Run(ctx); close(over) }()
-		t.Cleanup(func() { end(); <-over })
+		ctx, cancel := context.WithCancel(context.Background())
+		done := make(chan struct{})
+		go func() { n.router.Run(ctx); close(done) }()
+		t.Cleanup(func() { cancel(); <-done })
 	}
 	return w
 }
 
 // Owner implements forward.Owners.
-func (w *world) Owner(int) string {
+func (w *network) Owner(int) string {
 	w.mu.Lock()
-	w.asked++
-	owner, asked, after := w.owner, w.asked, w.after
+	w.lookups++
+	owner, lookups, after := w.owner, w.lookups, w.afterLookup
 	w.mu.Unlock()
 	if after != nil {
-		after(asked)
+		after(lookups)
 	}
 	return owner
 }
 
 // Changed implements forward.Owners.
-func (w *world) Changed() <-chan struct{} {
+func (w *network) Changed() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.changed
 }
 
-// own makes a node the owner of the services.
-func (w *world) own(id string) {
+// setOwner makes a node the owner of the services.
+func (w *network) setOwner(id string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.owner = id
@@ -116,7 +116,7 @@ func (w *world) own(id string) {
 func (n *node) send(to, inbox string, message proto.Message) {
 	w := n.w
 	w.mu.Lock()
-	lost := w.lose != nil && w.lose(n.id, to, message)
+	lost := w.drop != nil && w.drop(n.id, to, message)
 	w.mu.Unlock()
 	if target := w.nodes[to]; target != nil && !lost {
 		time.AfterFunc(time.Millisecond, func() { target.router.Receive(n.id, proto.Clone(message)) })
@@ -133,15 +133,15 @@ func (n *node) Do(_ context.Context, key naming.Key, cmd naming.Command, version
 func (n *node) DoAll(all []service.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.after != nil {
-		n.after()
+	if n.beforeReply != nil {
+		n.beforeReply()
 	}
 	for _, r := range all {
 		if n.moved {
 			r.Reply(naming.Result{}, nil, service.ErrMoved)
 			continue
 		}
-		n.done = append(n.done, r)
+		n.executed = append(n.executed, r)
 		var changes []naming.Registration
 		if c, ok := r.Command.(naming.Register); ok {
 			changes = append(changes, naming.Registration{Addr: c.Instance.Addr(), Ephemeral: true, Version: r.Version, HealthTime: r.Version.Time, Instance: c.Instance})
@@ -151,10 +151,10 @@ func (n *node) DoAll(all []service.Request) {
 }
 
 // Beats implements forward.Services.
-func (n *node) Beats(_ naming.Key, heard []service.Heartbeat) {
+func (n *node) Beats(_ naming.Key, beats []service.Heartbeat) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.heard = append(n.heard, heard...)
+	n.beats = append(n.beats, beats...)
 }
 
 // Changed implements forward.Services.
@@ -164,8 +164,8 @@ func (n *node) Changed(naming.Key) {
 	n.changed = true
 }
 
-// lists adds an instance to a node's replica.
-func (n *node) lists(in *naming.Instance, health naming.Health) {
+// addInstance adds an instance to a node's replica.
+func (n *node) addInstance(in *naming.Instance, health naming.Health) {
 	v := n.time.Next()
 	r := naming.Registration{Addr: in.Addr(), Ephemeral: true, Version: v, HealthTime: v.Time, Health: health, RemovedAt: n.clock.Now()}
 	if health != naming.Expired {

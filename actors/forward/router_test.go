@@ -17,9 +17,9 @@ import (
 // A command without a response is resent, always with the same version.
 func TestCommandIsResentUntilResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		commands, replies := 0, 0
-		w.lose = func(_, _ string, m proto.Message) bool {
+		w.drop = func(_, _ string, m proto.Message) bool {
 			switch m.(type) {
 			case *actorpb.Commands:
 				commands++
@@ -30,61 +30,61 @@ func TestCommandIsResentUntilResponse(t *testing.T) {
 			}
 			return false
 		}
-		begun := time.Now()
+		started := time.Now()
 		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.Register{Instance: instance()}); err != nil {
 			t.Fatal(err)
 		}
-		if d := time.Since(begun); d > 2*time.Second {
-			t.Errorf("answered after %v", d)
+		if d := time.Since(started); d > 2*time.Second {
+			t.Errorf("responded after %v", d)
 		}
-		done := w.nodes["b"].done
+		done := w.nodes["b"].executed
 		if len(done) != 2 || done[0].Version != done[1].Version || done[0].Version == (naming.Version{}) {
-			t.Errorf("carried out: %v", done)
+			t.Errorf("executed: %v", done)
 		}
 		if v := w.nodes["a"].views.View(key); v == nil || len(v.Instances) != 1 {
-			t.Error("who asked does not find it on its node")
+			t.Error("the instance is not visible on the forwarding node")
 		}
 	})
 }
 
 // The owner is lost, or hands its services over, while a command is in flight.
 func TestOwnerChanges(t *testing.T) {
-	for name, change := range map[string]func(w *world){
-		"just before it is sent": func(w *world) {
-			w.after = func(asked int) {
-				if asked == 2 { // once to see whether it is a itself
+	for name, change := range map[string]func(w *network){
+		"just before it is sent": func(w *network) {
+			w.afterLookup = func(asked int) {
+				if asked == 2 { // the first lookup checks whether a is the owner
 					w.nodes["a"].router.SetPeers(map[string]bool{"c": true})
-					w.own("c")
+					w.setOwner("c")
 				}
 			}
 		},
-		"before the answer": func(w *world) {
+		"before the response": func(w *network) {
 			time.AfterFunc(100*time.Millisecond, func() {
 				w.nodes["a"].router.SetPeers(map[string]bool{"c": true})
-				w.own("c")
+				w.setOwner("c")
 			})
 		},
-		"without a sign of it": func(w *world) { time.AfterFunc(100*time.Millisecond, func() { w.own("c") }) },
-		"and this node has it": func(w *world) { time.AfterFunc(100*time.Millisecond, func() { w.own("a") }) },
-		"and nobody has it for a while": func(w *world) {
-			time.AfterFunc(100*time.Millisecond, func() { w.own("") })
-			time.AfterFunc(500*time.Millisecond, func() { w.own("c") })
+		"while the old owner stays a peer": func(w *network) { time.AfterFunc(100*time.Millisecond, func() { w.setOwner("c") }) },
+		"to the forwarding node":           func(w *network) { time.AfterFunc(100*time.Millisecond, func() { w.setOwner("a") }) },
+		"after a time without an owner": func(w *network) {
+			time.AfterFunc(100*time.Millisecond, func() { w.setOwner("") })
+			time.AfterFunc(500*time.Millisecond, func() { w.setOwner("c") })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := begin(t, "b", "a", "b", "c")
-				w.lose = func(_, to string, _ proto.Message) bool { return to == "b" } // it is dead
+				w := startNodes(t, "b", "a", "b", "c")
+				w.drop = func(_, to string, _ proto.Message) bool { return to == "b" } // b is dead
 				change(w)
-				begun := time.Now()
+				started := time.Now()
 				if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.Register{Instance: instance()}); err != nil {
 					t.Fatal(err)
 				}
-				if d := time.Since(begun); d > 700*time.Millisecond {
-					t.Errorf("answered after %v", d)
+				if d := time.Since(started); d > 700*time.Millisecond {
+					t.Errorf("responded after %v", d)
 				}
-				if n := len(w.nodes[w.owner].done); n != 1 {
-					t.Errorf("carried out %d times", n)
+				if n := len(w.nodes[w.owner].executed); n != 1 {
+					t.Errorf("executed %d times", n)
 				}
 			})
 		})
@@ -94,21 +94,21 @@ func TestOwnerChanges(t *testing.T) {
 // A node becomes the owner just as the response arrives: its services are notified of the change,
 // or execute the command themselves.
 func TestResponseToTheNextOwner(t *testing.T) {
-	for range 20 { // the answer and the news of the move are there at once
+	for range 20 { // the response races with the ownership change
 		synctest.Test(t, func(t *testing.T) {
-			w := begin(t, "b", "a", "b")
-			w.after = func(asked int) {
+			w := startNodes(t, "b", "a", "b")
+			w.afterLookup = func(asked int) {
 				if asked == 3 { // the command has been sent
 					time.Sleep(10 * time.Millisecond)
-					w.own("a")
+					w.setOwner("a")
 				}
 			}
 			a := w.nodes["a"]
 			if _, err := a.router.Do(t.Context(), key, naming.Register{Instance: instance()}); err != nil {
 				t.Fatal(err)
 			}
-			if !a.changed && len(a.done) == 0 {
-				t.Fatal("the services do not hear of the instance")
+			if !a.changed && len(a.executed) == 0 {
+				t.Fatal("the services are not notified of the instance")
 			}
 		})
 	}
@@ -117,11 +117,11 @@ func TestResponseToTheNextOwner(t *testing.T) {
 // The services have left b already, and a does not know yet.
 func TestServicesAreMoving(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		w.nodes["b"].moved = true
-		time.AfterFunc(300*time.Millisecond, func() { w.own("a") })
-		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.Register{Instance: instance()}); err != nil || len(w.nodes["a"].done) != 1 {
-			t.Errorf("%v, carried out: %v", err, w.nodes["a"].done)
+		time.AfterFunc(300*time.Millisecond, func() { w.setOwner("a") })
+		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.Register{Instance: instance()}); err != nil || len(w.nodes["a"].executed) != 1 {
+			t.Errorf("%v, executed: %v", err, w.nodes["a"].executed)
 		}
 	})
 }
@@ -130,24 +130,24 @@ func TestServicesAreMoving(t *testing.T) {
 func TestNoResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cmd    naming.Command
-		change func(w *world)
+		change func(w *network)
 		after  time.Duration
 	}{
-		"nobody owns the service":       {naming.RemoveService{}, func(w *world) { w.own("") }, naming.MaxRequestTime},
-		"the owner does not answer":     {naming.Register{Instance: instance()}, func(w *world) {}, naming.MaxRequestTime},
-		"it must not be done twice":     {naming.CreateService{}, func(w *world) { time.AfterFunc(time.Second, func() { w.nodes["a"].router.ConnectionLost("b") }) }, time.Second},
-		"this node has stood still":     {naming.Register{Instance: instance()}, func(w *world) { w.nodes["a"].stood = true }, 0},
-		"this one too, and is asked so": {naming.RemoveService{}, func(w *world) { w.own("a"); w.nodes["a"].stood = true }, 0},
+		"no owner":                               {naming.RemoveService{}, func(w *network) { w.setOwner("") }, naming.MaxRequestTime},
+		"the owner does not respond":             {naming.Register{Instance: instance()}, func(w *network) {}, naming.MaxRequestTime},
+		"the command is not idempotent":          {naming.CreateService{}, func(w *network) { time.AfterFunc(time.Second, func() { w.nodes["a"].router.ConnectionLost("b") }) }, time.Second},
+		"this node has stalled":                  {naming.Register{Instance: instance()}, func(w *network) { w.nodes["a"].stalled = true }, 0},
+		"this node has stalled and is the owner": {naming.RemoveService{}, func(w *network) { w.setOwner("a"); w.nodes["a"].stalled = true }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := begin(t, "b", "a", "b")
-				w.lose = func(string, string, proto.Message) bool { return true }
+				w := startNodes(t, "b", "a", "b")
+				w.drop = func(string, string, proto.Message) bool { return true }
 				tt.change(w)
-				begun := time.Now()
+				started := time.Now()
 				_, err := w.nodes["a"].router.Do(t.Context(), key, tt.cmd)
-				if naming.KindOf(err) != naming.KindUnavailable || time.Since(begun) != tt.after {
-					t.Errorf("after %v: %v", time.Since(begun), err)
+				if naming.KindOf(err) != naming.KindUnavailable || time.Since(started) != tt.after {
+					t.Errorf("after %v: %v", time.Since(started), err)
 				}
 			})
 		})
@@ -157,20 +157,20 @@ func TestNoResponse(t *testing.T) {
 // The heartbeat of a healthy instance gets an immediate response on any node. The owner decides on
 // all others.
 func TestHeartbeats(t *testing.T) {
-	for health, credited := range map[naming.Health]bool{naming.Healthy: true, naming.Unhealthy: false, naming.Expired: false} {
+	for health, local := range map[naming.Health]bool{naming.Healthy: true, naming.Unhealthy: false, naming.Expired: false} {
 		synctest.Test(t, func(t *testing.T) {
-			w := begin(t, "b", "a", "b")
+			w := startNodes(t, "b", "a", "b")
 			a, b := w.nodes["a"], w.nodes["b"]
-			a.lists(instance(), health)
-			begun := time.Now()
+			a.addInstance(instance(), health)
+			started := time.Now()
 			res, err := a.router.Do(t.Context(), key, naming.Beat{Addr: instance().Addr()})
-			if err != nil || !res.Known || time.Since(begun) == 0 != credited || len(b.done) == 0 != credited {
-				t.Errorf("health %v: %+v, %v after %v; b is asked %d times", health, res, err, time.Since(begun), len(b.done))
+			if err != nil || !res.Known || time.Since(started) == 0 != local || len(b.executed) == 0 != local {
+				t.Errorf("health %v: %+v, %v after %v; b executed %d commands", health, res, err, time.Since(started), len(b.executed))
 			}
 			time.Sleep(time.Second)
 			synctest.Wait()
-			if credited && (len(b.heard) != 1 || !a.router.Idle()) {
-				t.Errorf("the owner hears %d heartbeats", len(b.heard))
+			if local && (len(b.beats) != 1 || !a.router.Idle()) {
+				t.Errorf("the owner received %d heartbeats", len(b.beats))
 			}
 		})
 	}
@@ -179,30 +179,30 @@ func TestHeartbeats(t *testing.T) {
 // Heartbeats reach the final owner of the service exactly once, with their age.
 func TestHeartbeatsFollowTheService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b", "c")
-		w.lose = func(_, to string, _ proto.Message) bool { return to == "b" }
+		w := startNodes(t, "b", "a", "b", "c")
+		w.drop = func(_, to string, _ proto.Message) bool { return to == "b" }
 		a := w.nodes["a"]
 		time.Sleep(time.Second)
 		sent := a.clock.Now()
-		a.lists(instance(), naming.Healthy)
+		a.addInstance(instance(), naming.Healthy)
 		if _, err := a.router.Do(t.Context(), key, naming.Beat{Addr: instance().Addr()}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
-		w.own("") // b is dead, and nobody has its services yet
+		w.setOwner("") // b is dead, and its services have no owner yet
 		time.Sleep(2 * time.Second)
 		if a.router.Idle() {
-			t.Error("it forgets heartbeats that nobody has taken")
+			t.Error("unacknowledged heartbeats were dropped")
 		}
-		w.own("c")
+		w.setOwner("c")
 		time.Sleep(time.Second)
 		synctest.Wait()
-		heard := w.nodes["c"].heard
-		if len(heard) != 1 || len(w.nodes["b"].heard) != 0 || !a.router.Idle() {
-			t.Fatalf("c hears %v, b %v", heard, w.nodes["b"].heard)
+		heard := w.nodes["c"].beats
+		if len(heard) != 1 || len(w.nodes["b"].beats) != 0 || !a.router.Idle() {
+			t.Fatalf("c received %v, b %v", heard, w.nodes["b"].beats)
 		}
 		if d := heard[0].At.Since(sent); d < -2*time.Millisecond || d > 2*time.Millisecond {
-			t.Errorf("it takes the heartbeat for %v younger than it is", d)
+			t.Errorf("the heartbeat time is off by %v", d)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestHeartbeatsFollowTheService(t *testing.T) {
 // A node acknowledges a durable write only once it is visible there.
 func TestAcknowledgedWriteIsVisible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		a := w.nodes["a"]
 		w.nodes["b"].log.advance(7)
 		if _, err := a.router.Do(t.Context(), key, naming.UpdateService{}); naming.KindOf(err) != naming.KindUnavailable {
@@ -227,16 +227,16 @@ func TestAcknowledgedWriteIsVisible(t *testing.T) {
 // executed. Until then the owner can ask for a later one.
 func TestVersionOfADurableRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b", "c")
+		w := startNodes(t, "b", "a", "b", "c")
 		w.nodes["b"].moved = true
 		var sent []naming.Version
-		w.lose = func(_, to string, m proto.Message) bool {
+		w.drop = func(_, to string, m proto.Message) bool {
 			if m, ok := m.(*actorpb.Commands); ok {
 				sent = append(sent, m.Commands[0].NamingVersion())
 			}
 			return to == "b" && len(sent) == 2
 		}
-		time.AfterFunc(time.Second, func() { w.own("c") })
+		time.AfterFunc(time.Second, func() { w.setOwner("c") })
 		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.UpdateService{}); err != nil {
 			t.Fatal(err)
 		}
@@ -250,12 +250,12 @@ func TestVersionOfADurableRetry(t *testing.T) {
 // response, because durable commands are not resent.
 func TestResponseToARejoinedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		b := w.nodes["b"]
-		b.after = func() { b.router.SetPeers(nil); time.Sleep(time.Millisecond) }
-		begun := time.Now()
-		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.UpdateService{}); err != nil || time.Since(begun) > time.Second {
-			t.Errorf("after %v: %v", time.Since(begun), err)
+		b.beforeReply = func() { b.router.SetPeers(nil); time.Sleep(time.Millisecond) }
+		started := time.Now()
+		if _, err := w.nodes["a"].router.Do(t.Context(), key, naming.UpdateService{}); err != nil || time.Since(started) > time.Second {
+			t.Errorf("after %v: %v", time.Since(started), err)
 		}
 	})
 }
@@ -263,10 +263,10 @@ func TestResponseToARejoinedNode(t *testing.T) {
 // Messages that a network partition delayed are delivered when it heals.
 func TestCommandThatComesTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		b := w.nodes["b"]
 		var late proto.Message
-		w.lose = func(_, to string, message proto.Message) bool {
+		w.drop = func(_, to string, message proto.Message) bool {
 			if to == "b" && late == nil {
 				late = proto.Clone(message)
 			}
@@ -278,8 +278,8 @@ func TestCommandThatComesTooLate(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		b.router.Receive("a", late)
 		synctest.Wait()
-		if len(b.done) != 0 {
-			t.Errorf("carried out: %+v", b.done)
+		if len(b.executed) != 0 {
+			t.Errorf("executed: %+v", b.executed)
 		}
 	})
 }
@@ -288,27 +288,27 @@ func TestCommandThatComesTooLate(t *testing.T) {
 // Requests succeed again once it responds.
 func TestFullQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
-		w.lose = func(string, string, proto.Message) bool { return true }
-		const most = 20_000
+		w := startNodes(t, "b", "a", "b")
+		w.drop = func(string, string, proto.Message) bool { return true }
+		const limit = 20_000
 		register := func() error {
 			_, err := w.nodes["a"].router.Do(t.Context(), key, naming.Register{Instance: instance()})
 			return err
 		}
-		answers := make(chan error, most)
-		for range most {
-			go func() { answers <- register() }()
+		results := make(chan error, limit)
+		for range limit {
+			go func() { results <- register() }()
 		}
 		synctest.Wait()
-		begun := time.Now()
-		if err := register(); naming.KindOf(err) != naming.KindUnavailable || time.Since(begun) > 0 {
-			t.Errorf("one more is answered after %v: %v", time.Since(begun), err)
+		started := time.Now()
+		if err := register(); naming.KindOf(err) != naming.KindUnavailable || time.Since(started) > 0 {
+			t.Errorf("the request over the limit returned after %v: %v", time.Since(started), err)
 		}
 		w.mu.Lock()
-		w.lose = nil
+		w.drop = nil
 		w.mu.Unlock()
-		for range most {
-			if err := <-answers; err != nil {
+		for range limit {
+			if err := <-results; err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -318,7 +318,7 @@ func TestFullQueue(t *testing.T) {
 // A burst of commands starts many workers. Few of them stay.
 func TestWorkersExitAfterABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := begin(t, "b", "a", "b").nodes["b"]
+		b := startNodes(t, "b", "a", "b").nodes["b"]
 		synctest.Wait()
 		before := runtime.NumGoroutine()
 		b.mu.Lock()
@@ -336,9 +336,9 @@ func TestWorkersExitAfterABurst(t *testing.T) {
 // Commands are batched while a response is outstanding, but only briefly, since it may be lost.
 func TestCommandsAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		var sent []int
-		w.lose = func(_, _ string, m proto.Message) bool {
+		w.drop = func(_, _ string, m proto.Message) bool {
 			c, ok := m.(*actorpb.Commands)
 			if ok {
 				sent = append(sent, len(c.Commands))
@@ -357,7 +357,7 @@ func TestCommandsAreBatched(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		w.mu.Lock()
 		if !slices.Equal(sent, []int{1, 9}) {
-			t.Errorf("sent are messages of %v commands", sent)
+			t.Errorf("batch sizes %v", sent)
 		}
 		w.mu.Unlock()
 		all.Wait()
@@ -367,9 +367,9 @@ func TestCommandsAreBatched(t *testing.T) {
 // A full batch is sent immediately.
 func TestManyCommandsAreSentAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := begin(t, "b", "a", "b")
+		w := startNodes(t, "b", "a", "b")
 		sent := 0
-		w.lose = func(_, _ string, m proto.Message) bool {
+		w.drop = func(_, _ string, m proto.Message) bool {
 			if c, ok := m.(*actorpb.Commands); ok {
 				sent += len(c.Commands)
 			}
@@ -386,7 +386,7 @@ func TestManyCommandsAreSentAtOnce(t *testing.T) {
 		synctest.Wait()
 		w.mu.Lock()
 		if sent < 1700 {
-			t.Errorf("%d commands are sent before one is answered", sent)
+			t.Errorf("%d commands are sent before the first response", sent)
 		}
 		w.mu.Unlock()
 		all.Wait()

@@ -13,8 +13,8 @@ import (
 // services records the calls that it receives.
 type services struct {
 	active map[int]bool
-	done   []func()      // of those that are leaving
-	wait   chan struct{} // nil: they are quick
+	done   []func()      // callbacks of pending releases
+	wait   chan struct{} // if set, Adopt blocks on it
 }
 
 func (s *services) Adopt(p int) {
@@ -39,23 +39,23 @@ func TestPartitionsComeAndGo(t *testing.T) {
 		s := &services{active: map[int]bool{}}
 		table := partitions.NewTable("a", s)
 		if table.Owner(7) != "" || table.ProcessAlive("b1") {
-			t.Error("it knows others before it is told")
+			t.Error("an empty table has an owner or a peer")
 		}
 		open := make(chan error, 1)
 		go func() { open <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
 		if !table.SetTopology(ownedBy("a")) || table.SetTopology(ownedBy("a")) {
-			t.Error("it does not know whether it owns more than before")
+			t.Error("want a gain reported for the first topology only")
 		}
 		synctest.Wait()
 		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(open) == 0 {
-			t.Errorf("%d partitions are active, %d owned; %d waiters are told", len(s.active), table.Owned(), len(open))
+			t.Errorf("%d partitions are active, %d owned; %d waiters woke up", len(s.active), table.Owned(), len(open))
 		}
 		if table.Owner(7) != "a" || !table.ProcessAlive("a1") || !table.ProcessAlive("b1") || table.ProcessAlive("b2") {
-			t.Error("it does not know who is here")
+			t.Error("wrong owner or present processes")
 		}
 
 		if table.SetTopology(ownedBy("b")) {
-			t.Error("it believes to own more")
+			t.Error("a gain is reported after losing all partitions")
 		}
 		synctest.Wait()
 		if len(s.active) != 0 || len(s.done) != naming.Partitions || table.Owned() != 0 || !table.Leaving() {
@@ -87,7 +87,7 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 		if len(s.active) != naming.Partitions || len(s.done) != 0 || table.Leaving() {
 			t.Errorf("%d partitions are active, %d have left; leaving: %v", len(s.active), len(s.done), table.Leaving())
 		}
-		// And the other way round: nothing is activated that belongs to b again.
+		// The reverse: a partition that has moved back to b is not activated.
 		s.active, s.wait = map[int]bool{}, make(chan struct{})
 		table.SetTopology(ownedBy("b"))
 		synctest.Wait()
@@ -110,6 +110,6 @@ func TestAwaitGivesUp(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := partitions.NewTable("a", nil).Await(ctx, func() bool { return false }); err == nil {
-		t.Error("it does not say that it gave up")
+		t.Error("Await returns nil after cancellation")
 	}
 }

@@ -68,8 +68,7 @@ func startPushWith(t *testing.T, ackTimeout time.Duration) *pushRig {
 	return r
 }
 
-// change updates the metadata of the service, which has no instances, and returns the number of the
-// new state.
+// change updates the metadata of the service, which has no instances, and returns the new revision.
 func (r *pushRig) change() uint64 {
 	r.views.Apply([]naming.Record{{Kind: naming.RecordService, Key: key, Service: &naming.ServiceMeta{}}})
 	return r.views.View(key).Revision
@@ -191,7 +190,7 @@ func TestPushIsRetriedOnce(t *testing.T) {
 	}
 }
 
-// The first change of a burst is pushed at once, and the newest state when the delay is over.
+// The first change of a burst is pushed immediately, and the latest state after the delay.
 func TestBurstIsFewPushesAndTheNewestState(t *testing.T) {
 	r, c := startPush(t), newClient(t)
 	r.change()
@@ -243,12 +242,12 @@ func TestOneClientMaySubscribeSeveralTimes(t *testing.T) {
 	r.views.Subscribe(key, c.subscriber(""))
 	r.views.Subscribe(key, c.subscriber("c2"))
 	got := map[string]bool{}
-	for range 2 { // the one push that a new subscriber gets anyway cannot stand in for both
+	for range 2 { // twice, so that the initial push to a new subscriber cannot satisfy the test
 		state := fmt.Sprintf("%d ", r.change())
 		for !got[state] || !got[state+"c2"] {
 			p, ok := c.receive(time.Minute)
 			if !ok {
-				t.Fatalf("pushed is %v, want state %q for all clusters and for c2", got, state)
+				t.Fatalf("pushed %v, want state %q for all clusters and for c2", got, state)
 			}
 			c.ack(p, stringAck)
 			got[p.Data] = true

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Only the newest packet of a subscription is repeated, and only until it is acknowledged.
+// Only the latest packet of a subscription is retried, and only until it is acknowledged.
 func TestWhichPacketsAreRetried(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
 	sub := naming.Subscriber{Addr: netip.MustParseAddrPort("127.0.0.1:1")}

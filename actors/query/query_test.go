@@ -26,12 +26,12 @@ func instance(i int) *naming.Instance {
 	return &naming.Instance{IP: fmt.Sprint("10.0.0.", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 }
 
-// among starts a node "a" whose queries to node b are handled by a function.
-func among(t *testing.T, cfg actors.Config, answer func(question proto.Message) proto.Message) *actorstest.Node {
+// startWithPeer starts a node "a" whose queries to node b are handled by respond.
+func startWithPeer(t *testing.T, cfg actors.Config, respond func(request proto.Message) proto.Message) *actorstest.Node {
 	var n *actorstest.Node
 	n = actorstest.Start(t, cfg, func(to, inbox string, m proto.Message) {
 		if inbox == query.Inbox && to == "b" {
-			if a := answer(m); a != nil {
+			if a := respond(m); a != nil {
 				n.Inboxes()[query.Inbox]("b", a)
 			}
 		}
@@ -47,15 +47,15 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 		}
 		mine, theirs := subscribed(service(1), "10.0.0.1"), subscribed(service(1), "10.0.0.2")
 		theirs.Connection = "c"
-		var told *actorpb.SubscribersAnswer
-		n := among(t, actors.Config{}, func(m proto.Message) proto.Message {
+		var sent *actorpb.SubscribersAnswer
+		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
 			switch m := m.(type) {
 			case *actorpb.SubscribersQuery:
 				if m.Like.Naming() == service(1) {
 					return actorpb.FromSubscriptions(m.Id, []naming.Subscription{theirs})
 				}
 			case *actorpb.SubscribersAnswer:
-				told = m
+				sent = m
 			}
 			return nil
 		})
@@ -70,8 +70,8 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 		}
 		n.Inboxes()[query.Inbox]("b", &actorpb.SubscribersQuery{Id: 7, Like: actorpb.FromKey(service(1))})
 		synctest.Wait()
-		if told.GetId() != 7 || !slices.Equal(told.Naming(), []naming.Subscription{mine}) {
-			t.Errorf("node b is told %v", told)
+		if sent.GetId() != 7 || !slices.Equal(sent.Naming(), []naming.Subscription{mine}) {
+			t.Errorf("node b received %v", sent)
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestDataModels(t *testing.T) {
 		has(naming.V1, 1)
 		has(naming.V2, 1)
 
-		// An operator writes to the one that does not serve.
+		// An operator writes to the non-serving data model.
 		do(2, naming.InDataModel{DataModel: naming.V2, Command: naming.Register{Instance: instance(2)}})
 		time.Sleep(time.Second)
 		has(naming.V1, 1)
@@ -159,7 +159,7 @@ func TestUnmaintainedDataModel(t *testing.T) {
 func TestDataModelsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var answer *actorpb.StructureAnswer
-		n := among(t, actors.Config{InitialLayout: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {
+		n := startWithPeer(t, actors.Config{InitialLayout: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {
 			if q, ok := m.(*actorpb.StructureQuery); ok && answer != nil {
 				a := proto.Clone(answer).(*actorpb.StructureAnswer)
 				a.Id = q.Id
@@ -172,7 +172,7 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 			n.Views.Load(naming.Saved{Key: service(i), Meta: &naming.ServiceMeta{}})
 		}
 		if _, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); naming.KindOf(err) != naming.KindUnavailable {
-			t.Errorf("nobody answers: %v", err)
+			t.Errorf("without a response: %v", err)
 		}
 		answer = &actorpb.StructureAnswer{}
 		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 0 {
@@ -189,7 +189,7 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 // An actor is found on whichever node hosts it.
 func TestActorsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := among(t, actors.Config{}, func(m proto.Message) proto.Message {
+		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
 			switch q := m.(type) {
 			case *actorpb.ActorsQuery:
 				return &actorpb.ActorsAnswer{Id: q.Id, Total: 5, Actors: []*actorpb.Activation{{Identity: "n@@g@@s0", Pid: "p"}}}
@@ -206,7 +206,7 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		if total != 6 || len(list) != 2 || list[0].Node != "b" || list[1].Node != "a" || list[1].Identity != service(1).String() {
 			t.Errorf("%d: %+v", total, list)
 		}
-		// Node b responds as an older one does: it has no stats, and ignores the filter.
+		// Node b responds like an older release: it has no stats, and ignores the filter.
 		if !list[0].Partial || list[1].Partial || !list[1].Active {
 			t.Errorf("states: %+v", list)
 		}
@@ -216,11 +216,11 @@ func TestActorsOfOtherNodes(t *testing.T) {
 			}
 		}
 		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 || len(info.V2State.Instances) != 1 {
-			t.Errorf("here: %+v, %v", info, err)
+			t.Errorf("local: %+v, %v", info, err)
 		}
 		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 || !info.Partial || info.LastBeat != time.Second {
-			t.Errorf("there: %+v, %v", info, err)
+			t.Errorf("remote: %+v, %v", info, err)
 		}
 		if _, err := n.Querier.Inspect(t.Context(), "nonsense"); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("nonsense: %v", err)

@@ -57,36 +57,36 @@ func sameView(a, b *naming.View) bool {
 // node that loaded the store at startup.
 func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		records, all := writes(t), registrations(t)
 		ledger := namingtest.Ledger{}
 		ledger.Write(records)
-		started := newRig(structure)
+		started := newRig(model)
 		started.Load(ledger.Saved(key))
 		started.merge(FromOwner, all...)
 		for range 2 {
-			r := newRig(structure)
-			written, said := records, rapid.Permutation(all).Draw(t, "order")
-			for len(written)+len(said) > 0 {
-				n, m := rapid.IntRange(0, len(written)).Draw(t, "written"), rapid.IntRange(0, len(said)).Draw(t, "said")
+			r := newRig(model)
+			written, incoming := records, rapid.Permutation(all).Draw(t, "order")
+			for len(written)+len(incoming) > 0 {
+				n, m := rapid.IntRange(0, len(written)).Draw(t, "written"), rapid.IntRange(0, len(incoming)).Draw(t, "said")
 				r.Apply(written[:n])
-				r.merge(FromOwner, said[:m]...)
-				written, said = written[n:], said[m:]
+				r.merge(FromOwner, incoming[:m]...)
+				written, incoming = written[n:], incoming[m:]
 			}
 			// The health state of a persistent instance that arrived before its record is sent
 			// again when the digests differ.
 			r.merge(FromOwner, all...)
-			r.consistent(t)
+			r.checkConsistent(t)
 			same := func(what string) {
 				t.Helper()
 				if !sameView(r.View(key), started.View(key)) || r.Checksum(key.Partition()) != started.Checksum(key.Partition()) {
-					t.Fatalf("%s: shown are %s\nwant %s", what, r.listed(), started.listed())
+					t.Fatalf("%s: listed %s\nwant %s", what, r.listed(), started.listed())
 				}
 			}
-			same("after all")
+			same("after all merges")
 			r.Load(ledger.Saved(key))
-			r.consistent(t)
-			same("loaded anew")
+			r.checkConsistent(t)
+			same("after a reload")
 		}
 	})
 }
@@ -94,13 +94,13 @@ func TestApplyAndMergeCommute(t *testing.T) {
 // An override and the registration beneath it may arrive in either order.
 func TestOverrides(t *testing.T) {
 	in := ephemeral("1.1.1.1", "a", 5)
-	lay := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Override: &naming.Override{Weight: 7, Enabled: true}}
-	lift := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Delete: true}
+	override := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Override: &naming.Override{Weight: 7, Enabled: true}}
+	removeOverride := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Delete: true}
 	register := func(r *rig) { r.merge(FromOwner, in.Registration()) }
-	sicken := func(r *rig) {
-		sick := in.Registration()
-		sick.Health, sick.HealthTime = naming.Unhealthy, 9
-		r.merge(FromOwner, sick)
+	markUnhealthy := func(r *rig) {
+		unhealthy := in.Registration()
+		unhealthy.Health, unhealthy.HealthTime = naming.Unhealthy, 9
+		r.merge(FromOwner, unhealthy)
 	}
 	store := func(records ...naming.Record) func(*rig) { return func(r *rig) { r.Apply(records) } }
 	for _, tt := range []struct {
@@ -108,17 +108,17 @@ func TestOverrides(t *testing.T) {
 		steps []func(*rig)
 		want  string
 	}{
-		{"laid before", []func(*rig){store(lay), register}, "1.1.1.1a*7"},
-		{"laid after", []func(*rig){register, store(lay)}, "1.1.1.1a*7"},
-		{"a verdict lies above it", []func(*rig){register, sicken, store(lay)}, "1.1.1.1a?*7"},
-		{"and stays when it is lifted", []func(*rig){store(lay), register, sicken, store(lift)}, "1.1.1.1a?"},
-		{"it outlives the instance", []func(*rig){store(lay), register, func(r *rig) { r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6)) }, func(r *rig) {
+		{"override first", []func(*rig){store(override), register}, "1.1.1.1a*7"},
+		{"registration first", []func(*rig){register, store(override)}, "1.1.1.1a*7"},
+		{"the health state applies on top", []func(*rig){register, markUnhealthy, store(override)}, "1.1.1.1a?*7"},
+		{"the health state survives its removal", []func(*rig){store(override), register, markUnhealthy, store(removeOverride)}, "1.1.1.1a?"},
+		{"it outlives the instance", []func(*rig){store(override), register, func(r *rig) { r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6)) }, func(r *rig) {
 			r.merge(FromOwner, ephemeral("1.1.1.1", "a", 7).Registration())
 		}}, "1.1.1.1a*7"},
-		{"it is that of a persistent instance too", []func(*rig){store(lay), store(persistent("1.1.1.1", "a")), register}, "1.1.1.1a*7 1.1.1.1a!*7"},
-		{"written with the instance", []func(*rig){store(lay, persistent("1.1.1.1", "a"))}, "1.1.1.1a!*7"},
-		{"the other way round", []func(*rig){store(persistent("1.1.1.1", "a"), lay)}, "1.1.1.1a!*7"},
-		{"another cluster's instance is another one", []func(*rig){store(lay), func(r *rig) { r.merge(FromOwner, ephemeral("1.1.1.1", "b", 7).Registration()) }}, "1.1.1.1b"},
+		{"it applies to a persistent instance too", []func(*rig){store(override), store(persistent("1.1.1.1", "a")), register}, "1.1.1.1a*7 1.1.1.1a!*7"},
+		{"written with the instance", []func(*rig){store(override, persistent("1.1.1.1", "a"))}, "1.1.1.1a!*7"},
+		{"written after the instance", []func(*rig){store(persistent("1.1.1.1", "a"), override)}, "1.1.1.1a!*7"},
+		{"it does not apply in another cluster", []func(*rig){store(override), func(r *rig) { r.merge(FromOwner, ephemeral("1.1.1.1", "b", 7).Registration()) }}, "1.1.1.1b"},
 	} {
 		r := newRig(naming.V2)
 		for _, step := range tt.steps {
@@ -128,21 +128,21 @@ func TestOverrides(t *testing.T) {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
 		if in := r.View(key).Instances[0]; (in.Weight == 7) != (in.Registered != nil && in.Registered.Weight == 1) {
-			t.Errorf("%s: what was registered is %+v", tt.name, in.Registered)
+			t.Errorf("%s: the registered instance is %+v", tt.name, in.Registered)
 		}
-		r.consistent(t)
+		r.checkConsistent(t)
 	}
 }
 
 // A view is not modified by later writes.
 func TestViewsDoNotChange(t *testing.T) {
 	r := newRig(naming.V2)
-	lay := func(weight float64) {
+	override := func(weight float64) {
 		r.Apply([]naming.Record{{Kind: naming.RecordOverride, Key: key, Addr: naming.Addr{IP: "1.1.1.1"}, Override: &naming.Override{Weight: weight}}})
 	}
-	lay(1)
+	override(1)
 	v := r.View(key)
-	if lay(2); v.Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 1 || r.View(key).Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 2 {
+	if override(2); v.Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 1 || r.View(key).Overrides[naming.Addr{IP: "1.1.1.1"}].Weight != 2 {
 		t.Errorf("before %+v, after %+v", v.Overrides, r.View(key).Overrides)
 	}
 }
@@ -161,31 +161,31 @@ func TestApplyManyServices(t *testing.T) {
 	}
 	r.Apply([]naming.Record{deleted(persistent("1.1.1.2", "a"))})
 	if v := r.View(key); v == nil || len(v.Instances) > 0 {
-		t.Errorf("a service that has lost its last instance is shown as %+v, not as an empty one", v)
+		t.Errorf("a service that has lost its last instance is visible as %+v, not as an empty one", v)
 	}
 }
 
 // Switch from 1.x to 2.0 and back. Instances that 2.0 cannot hold are dropped, and subscribers are
 // notified of visible changes.
 func TestSetDataModel(t *testing.T) {
-	sick := ephemeral("1.1.1.1", "a", 5)
-	sick.Healthy = false
+	unhealthy := ephemeral("1.1.1.1", "a", 5)
+	unhealthy.Healthy = false
 	for _, tt := range []struct {
-		name      string
-		records   []naming.Record
-		instances []*naming.Instance
-		two, one  string // listed in 2.0, and in 1.x again
-		surplus   string // clusters of persistent instances to be deleted
-		told      int    // subscribers, on the way to 2.0 and back
+		name       string
+		records    []naming.Record
+		instances  []*naming.Instance
+		inV2, inV1 string // listed in 2.0, and in 1.x again
+		surplus    string // clusters of persistent instances to be deleted
+		notices    int    // notices during the switch to 2.0 and back
 	}{
-		{"both hold it", []naming.Record{persistent("1.1.1.1", "a")}, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.2", "b", 5)},
+		{"both data models hold all instances", []naming.Record{persistent("1.1.1.1", "a")}, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.2", "b", 5)},
 			"1.1.1.1a 1.1.1.1a! 1.1.1.2b", "1.1.1.1a 1.1.1.1a! 1.1.1.2b", "", 0},
 		{"the last registered of an ip and port stays", nil, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.1", "b", 7), ephemeral("1.1.1.1", "c", 6)},
 			"1.1.1.1b", "1.1.1.1b", "", 1},
-		{"the first of persistent ones stays", []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.1", "a"), persistent("1.1.1.1", "c")}, nil,
+		{"the first persistent instance stays", []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.1", "a"), persistent("1.1.1.1", "c")}, nil,
 			"1.1.1.1a!", "1.1.1.1a!", "bc", 1},
-		{"1.x protects every service", nil, []*naming.Instance{sick}, "1.1.1.1a?", "1.1.1.1a?", "", 2},
-		{"2.0 protects one with metadata as well", []naming.Record{service(key)}, []*naming.Instance{sick}, "1.1.1.1a?", "1.1.1.1a?", "", 0},
+		{"1.x protects every service", nil, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 2},
+		{"2.0 protects one with metadata as well", []naming.Record{service(key)}, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 0},
 	} {
 		r := newRig(naming.V1)
 		r.Apply(tt.records)
@@ -196,10 +196,10 @@ func TestSetDataModel(t *testing.T) {
 		r.takeNotices()
 		r.View(key).CacheRendering(0, []byte("list"))
 		r.SetDataModel(naming.V2)
-		r.consistent(t)
-		told, kept := len(r.notices), r.View(key).Rendering(0) != nil
-		if got := r.listed(); got != tt.two || kept != (told == 0) || r.View(key).DataModel != naming.V2 {
-			t.Errorf("%s: 2.0 lists %s, want %s; %d notices, the rendering is kept: %v", tt.name, got, tt.two, told, kept)
+		r.checkConsistent(t)
+		notices, kept := len(r.notices), r.View(key).Rendering(0) != nil
+		if got := r.listed(); got != tt.inV2 || kept != (notices == 0) || r.View(key).DataModel != naming.V2 {
+			t.Errorf("%s: 2.0 lists %s, want %s; %d notices, the rendering is kept: %v", tt.name, got, tt.inV2, notices, kept)
 		}
 		surplus := ""
 		for _, a := range r.View(key).Surplus {
@@ -207,30 +207,30 @@ func TestSetDataModel(t *testing.T) {
 			r.Apply([]naming.Record{deleted(persistent(a.IP, a.Cluster))})
 		}
 		if surplus != tt.surplus || len(r.View(key).Surplus) > 0 {
-			t.Errorf("%s: surplus are %q, and %v when they are deleted; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
+			t.Errorf("%s: the surplus is %q, and %v when they are deleted; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
 		}
-		told = r.takeNotices() - len(tt.surplus)
+		notices = r.takeNotices() - len(tt.surplus)
 		r.SetDataModel(naming.V1)
-		r.SetDataModel(naming.V1) // nothing to do
-		r.consistent(t)
-		if told += r.takeNotices(); r.listed() != tt.one || told != tt.told {
-			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.one, told, tt.told)
+		r.SetDataModel(naming.V1) // a no-op
+		r.checkConsistent(t)
+		if notices += r.takeNotices(); r.listed() != tt.inV1 || notices != tt.notices {
+			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.inV1, notices, tt.notices)
 		}
 	}
 }
 
-// In 1.x each cluster may have an instance at an ip and port; in 2.0 a deregistration in one
-// cluster is about the instance in whichever.
+// In 1.x each cluster may have an instance at an ip and port; in 2.0 a deregistration applies to
+// the instance at that address in any cluster.
 func TestTombstonesOfAnotherDataModel(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), r.tombstone("1.1.1.1", "b", 6), r.tombstone("1.1.1.2", "a", 6))
 	r.Apply([]naming.Record{persistent("1.1.1.2", "a")})
 	r.SetDataModel(naming.V2)
 	if m := r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration()); len(m.Newer) > 0 {
-		t.Errorf("the others are to take the instance off their lists: %s", brief(m.Newer))
+		t.Errorf("other nodes would be sent a removal: %s", brief(m.Newer))
 	}
 	if m := r.merge(FromOwner, ephemeral("1.1.1.2", "a", 5).Registration()); len(m.Applied) > 0 {
-		t.Error("what was deregistered is back, because a persistent instance is there")
+		t.Error("a deregistered instance is resurrected next to a persistent one")
 	}
 }
 
@@ -239,7 +239,7 @@ func TestTombstonesOfAnotherDataModel(t *testing.T) {
 func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
 	r := newRig(naming.V1)
 	r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration())
-	r.model.Store(uint32(naming.V2)) // Reshape begins with it
+	r.model.Store(uint32(naming.V2)) // the first step of SetDataModel
 	r.merge(FromOwner, r.tombstone("1.1.1.1", "b", 7))
 	if got := r.listed(); got != "1.1.1.1a" {
 		t.Errorf("listed: %s", got)
@@ -253,7 +253,7 @@ func TestBookkeeping(t *testing.T) {
 		all := registrations(t)
 		ledger := namingtest.Ledger{}
 		t.Repeat(map[string]func(*rapid.T){
-			"": func(t *rapid.T) { r.consistent(t) },
+			"": func(t *rapid.T) { r.checkConsistent(t) },
 			"merge": func(t *rapid.T) {
 				r.merge(Source(rapid.Uint8Range(0, uint8(AtNewOwner)).Draw(t, "from")), rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "said")...)
 			},
@@ -261,7 +261,7 @@ func TestBookkeeping(t *testing.T) {
 			"apply": func(t *rapid.T) {
 				records := writes(t)
 				for i, in := range records {
-					if in.Kind == naming.RecordInstance { // also where 2.0 cannot hold it
+					if in.Kind == naming.RecordInstance { // including instances that 2.0 cannot hold
 						cluster := namingtest.Addrs().Draw(t, "addr").Cluster
 						if records[i].Addr.Cluster = cluster; in.Instance != nil {
 							in.Instance.Cluster = cluster

@@ -14,7 +14,7 @@ import (
 	"nactor/test/randtest"
 )
 
-// stored are persistent instances that all stores have: of them, only the health is merged.
+// stored are persistent instances that all replicas have. Only their health is merged.
 var stored = []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.2", "b")}
 
 // registrations generates registrations of one service, with few addresses and versions so that
@@ -24,12 +24,12 @@ func registrations(t *rapid.T) []naming.Registration {
 		return naming.Version{Time: 10 * rapid.Uint64Range(1, 5).Draw(t, "time"), Node: rapid.Uint32Range(1, 3).Draw(t, "node")}
 	}), 1, 12, rapid.ID[naming.Version]).Draw(t, "versions")
 	var all []naming.Registration
-	judge := func(r naming.Registration, worst naming.Health) {
+	addHealthStates := func(r naming.Registration, worst naming.Health) {
 		for _, later := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 5), 0, 3, rapid.ID[uint64]).Draw(t, "dates") {
 			r := r
 			r.HealthTime += later
 			if r.Health = naming.Health(rapid.Uint8Range(0, uint8(worst)).Draw(t, "health")); r.Health == naming.Expired {
-				r.Instance, r.RemovedAt = nil, begin
+				r.Instance, r.RemovedAt = nil, startTime
 			}
 			all = append(all, r)
 		}
@@ -39,25 +39,25 @@ func registrations(t *rapid.T) []naming.Registration {
 		in.Ephemeral, in.Version, in.HealthTime = true, v, v.Time
 		r := in.Registration()
 		if rapid.IntRange(0, 3).Draw(t, "deregistered") == 0 {
-			r.Instance, r.Health, r.RemovedAt = nil, naming.Expired, begin
+			r.Instance, r.Health, r.RemovedAt = nil, naming.Expired, startTime
 		} else {
-			judge(r, naming.Expired)
+			addHealthStates(r, naming.Expired)
 		}
 		all = append(all, r)
 	}
 	for _, r := range stored {
-		judge(r.Instance.Registration(), naming.Unhealthy)
+		addHealthStates(r.Instance.Registration(), naming.Unhealthy)
 	}
 	return all
 }
 
-// same reports whether two registrations are about one instance.
+// same reports whether two registrations refer to the same instance.
 func same(s naming.DataModel, a, b naming.Registration) bool {
 	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s.SameInstance(a.Addr, b.Addr))
 }
 
-// greatest returns the winning registration of each instance.
-func greatest(s naming.DataModel, all []naming.Registration) (out []naming.Registration) {
+// winners returns the winning registration of each instance.
+func winners(s naming.DataModel, all []naming.Registration) (out []naming.Registration) {
 	for _, r := range all {
 		i := slices.IndexFunc(out, func(o naming.Registration) bool { return same(s, r, o) })
 		if i < 0 {
@@ -69,8 +69,8 @@ func greatest(s naming.DataModel, all []naming.Registration) (out []naming.Regis
 	return out
 }
 
-// shows checks that readers see these registrations, and the persistent instances.
-func (r *rig) shows(t rapid.TB, all []naming.Registration) {
+// checkVisible checks that readers see these registrations and the persistent instances.
+func (r *rig) checkVisible(t rapid.TB, all []naming.Registration) {
 	t.Helper()
 	var want []*naming.Instance
 	for _, r := range all {
@@ -91,7 +91,7 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 	if got := r.View(key).Instances; !slices.EqualFunc(got, want, func(a, b *naming.Instance) bool {
 		return a.Same(b) && a.Version == b.Version && a.HealthTime == b.HealthTime
 	}) {
-		t.Fatalf("shown are %v\nwant %v", got, want)
+		t.Fatalf("visible: %v\nwant %v", got, want)
 	}
 }
 
@@ -99,12 +99,12 @@ func (r *rig) shows(t rapid.TB, all []naming.Registration) {
 // its greatest version and that version's latest health state.
 func TestStoresConverge(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		all := registrations(t)
-		want := greatest(structure, all)
+		want := winners(model, all)
 		var first *rig
 		for range rapid.IntRange(2, 4).Draw(t, "stores") {
-			r := newRig(structure)
+			r := newRig(model)
 			r.Apply(stored)
 			order := rapid.Permutation(append(all, rapid.SliceOfN(rapid.SampledFrom(all), 0, 5).Draw(t, "repeated")...)).Draw(t, "order")
 			for len(order) > 0 {
@@ -112,29 +112,29 @@ func TestStoresConverge(t *testing.T) {
 				r.merge(FromOwner, order[:n]...)
 				order = order[n:]
 			}
-			r.consistent(t)
-			r.shows(t, want)
+			r.checkConsistent(t)
+			r.checkVisible(t, want)
 			if first == nil {
 				first = r
 			}
 			p := key.Partition()
 			if r.Checksum(p) != first.Checksum(p) || brief(r.Registrations(p)[key]) != brief(first.Registrations(p)[key]) {
-				t.Fatalf("the digests differ, or what is known:\n%s\nand\n%s", brief(r.Registrations(p)[key]), brief(first.Registrations(p)[key]))
+				t.Fatalf("the digests or registrations differ:\n%s\nand\n%s", brief(r.Registrations(p)[key]), brief(first.Registrations(p)[key]))
 			}
 
 			// A second merge applies nothing, and returns what is newer than the sender's.
-			shown := r.View(key)
-			for _, said := range all {
+			visible := r.View(key)
+			for _, incoming := range all {
 				var newer []naming.Registration
-				if i := slices.IndexFunc(want, func(w naming.Registration) bool { return same(structure, w, said) }); want[i].Version.Compare(said.Version) > 0 {
+				if i := slices.IndexFunc(want, func(w naming.Registration) bool { return same(model, w, incoming) }); want[i].Version.Compare(incoming.Version) > 0 {
 					newer = want[i : i+1]
 				}
-				if m := r.merge(FromOwner, said); len(m.Applied) > 0 || brief(m.Newer) != brief(newer) {
-					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{said}), brief(m.Applied), brief(m.Newer), brief(newer))
+				if m := r.merge(FromOwner, incoming); len(m.Applied) > 0 || brief(m.Newer) != brief(newer) {
+					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{incoming}), brief(m.Applied), brief(m.Newer), brief(newer))
 				}
 			}
-			if r.View(key) != shown {
-				t.Fatal("merged again, the view is another one")
+			if r.View(key) != visible {
+				t.Fatal("a repeated merge replaced the view")
 			}
 		}
 	})
@@ -144,9 +144,9 @@ func TestStoresConverge(t *testing.T) {
 // exactly what the other lacked.
 func TestExchange(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		structure := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
 		all, p := registrations(t), key.Partition()
-		owner, other := newRig(structure), newRig(structure)
+		owner, other := newRig(model), newRig(model)
 		for _, r := range []*rig{owner, other} {
 			r.Apply(stored)
 			r.merge(FromOwner, rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "known")...)
@@ -154,16 +154,16 @@ func TestExchange(t *testing.T) {
 		at := rapid.SampledFrom([]Source{AtOwner, AtNewOwner}).Draw(t, "at")
 		m := owner.merge(at, other.Registrations(p)[key]...)
 		if back := other.merge(FromOwner, m.Newer...); len(back.Applied) != len(m.Newer) || len(back.Newer) > 0 {
-			t.Fatalf("of the answer\n%s\nis taken\n%s", brief(m.Newer), brief(back.Applied))
+			t.Fatalf("of the response\n%s\nonly this was applied:\n%s", brief(m.Newer), brief(back.Applied))
 		}
 		other.merge(FromOwner, owner.Registrations(p)[key]...)
-		owner.consistent(t)
-		other.consistent(t)
+		owner.checkConsistent(t)
+		other.checkConsistent(t)
 		if a, b := brief(owner.Registrations(p)[key]), brief(other.Registrations(p)[key]); a != b || owner.Checksum(p) != other.Checksum(p) || owner.listed() != other.listed() {
 			t.Fatalf("the owner knows\n%s\nand the other\n%s", a, b)
 		}
 		if m := owner.merge(at, other.Registrations(p)[key]...); len(m.Applied)+len(m.Newer) > 0 {
-			t.Fatalf("the next exchange goes on with %q and %q", brief(m.Applied), brief(m.Newer))
+			t.Fatalf("the next exchange still transfers %q and %q", brief(m.Applied), brief(m.Newer))
 		}
 	})
 }
@@ -177,36 +177,36 @@ func TestHealthStates(t *testing.T) {
 		newer   = "newer" // the sender is behind
 	)
 	for _, tt := range []struct {
-		reason     string
-		from       Source
-		held, said string
-		then       string
-		what       string
+		reason         string
+		from           Source
+		held, incoming string
+		result         string
+		outcome        string
 	}{
-		{"whoever tells of a greater version is right", FromReplica, "5.5 healthy", "6.6 expired", "6.6 expired", taken},
-		{"who registers again after a deregistration is listed", FromReplica, "5.5 expired", "6.6 healthy", "6.6 healthy", taken},
+		{"a greater version wins from any source", FromReplica, "5.5 healthy", "6.6 expired", "6.6 expired", taken},
+		{"a registration after a deregistration wins", FromReplica, "5.5 expired", "6.6 healthy", "6.6 healthy", taken},
 		{"a late registration does not undo a deregistration", FromOwner, "5.5 expired", "4.9 healthy", "5.5 expired", newer},
 		{"a late deregistration does not undo a registration", FromReplica, "5.5 healthy", "4.4 expired", "5.5 healthy", newer},
 
-		{"the verdict of a replica does not count: it may be old", FromReplica, "5.5 healthy", "5.9 expired", "5.5 healthy", nothing},
-		{"even if it is the better one", FromReplica, "5.5 unhealthy", "5.9 healthy", "5.5 unhealthy", nothing},
+		{"a replica's health state may be stale and is ignored", FromReplica, "5.5 healthy", "5.9 expired", "5.5 healthy", nothing},
+		{"a replica's healthy state is ignored too", FromReplica, "5.5 unhealthy", "5.9 healthy", "5.5 unhealthy", nothing},
 
 		{"the owner has missed heartbeats", FromOwner, "5.5 healthy", "5.9 unhealthy", "5.9 unhealthy", taken},
-		{"the owner gives it up, with the same version", FromOwner, "5.5 healthy", "5.9 expired", "5.9 expired", taken},
-		{"the owner has learned that it lives", FromOwner, "5.9 expired", "5.11 healthy", "5.11 healthy", taken},
-		{"the owner's verdicts overtake each other on their way", FromOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
+		{"the owner expires it, with the same version", FromOwner, "5.5 healthy", "5.9 expired", "5.9 expired", taken},
+		{"the owner has received a heartbeat again", FromOwner, "5.9 expired", "5.11 healthy", "5.11 healthy", taken},
+		{"the owner's health states arrive out of order", FromOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
 
-		{"a new owner may not have got the heartbeats yet", FromNewOwner, "5.5 healthy", "5.9 unhealthy", "5.5 healthy", nothing},
-		{"a new owner that got one knows", FromNewOwner, "5.7 unhealthy", "5.9 healthy", "5.9 healthy", taken},
-		{"unless it was before the last verdict", FromNewOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
+		{"a new owner may not have received the heartbeats yet", FromNewOwner, "5.5 healthy", "5.9 unhealthy", "5.5 healthy", nothing},
+		{"a new owner that received a heartbeat wins", FromNewOwner, "5.7 unhealthy", "5.9 healthy", "5.9 healthy", taken},
+		{"a new owner's heartbeat older than the last health state is ignored", FromNewOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
 
-		{"here is the owner: its verdict counts, and is dated anew", AtOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
-		{"also when the other's is the better one", AtOwner, "5.5 unhealthy", "5.9 healthy", "5.101 unhealthy", taken},
-		{"the other has not heard the owner's last verdict", AtOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", newer},
+		{"the local owner's health state wins with a new timestamp", AtOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
+		{"the local owner wins over a healthy state too", AtOwner, "5.5 unhealthy", "5.9 healthy", "5.101 unhealthy", taken},
+		{"the other lacks the owner's last health state", AtOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", newer},
 
-		{"while the owner is new, who has seen it alive is right", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", taken},
-		{"while the owner is new, silence elsewhere proves nothing", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
-		{"and an old verdict on it is answered", AtNewOwner, "5.9 healthy", "5.7 unhealthy", "5.9 healthy", newer},
+		{"while the owner is new, a healthy state from any node wins", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", taken},
+		{"while the owner is new, missed heartbeats elsewhere are ignored", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
+		{"while the owner is new, a stale health state is corrected", AtNewOwner, "5.9 healthy", "5.7 unhealthy", "5.9 healthy", newer},
 	} {
 		parse := func(s string) naming.Registration {
 			in := ephemeral("1.1.1.1", "a", 0)
@@ -216,69 +216,69 @@ func TestHealthStates(t *testing.T) {
 			}
 			r := in.Registration()
 			if r.Health = naming.Health(slices.Index([]string{"healthy", "unhealthy", "expired"}, health)); r.Health == naming.Expired {
-				r.Instance, r.RemovedAt = nil, begin
+				r.Instance, r.RemovedAt = nil, startTime
 			}
 			return r
 		}
 		r := newRig(naming.V2)
 		r.time = 100
-		held, want := parse(tt.held), []naming.Registration{parse(tt.then)}
+		held, want := parse(tt.held), []naming.Registration{parse(tt.result)}
 		if m := r.merge(FromReplica, held); brief(m.Applied) != brief([]naming.Registration{held}) {
-			t.Errorf("%s: what is not known is not taken: %q", tt.reason, brief(m.Applied))
+			t.Errorf("%s: an unknown registration is not applied: %q", tt.reason, brief(m.Applied))
 		}
-		m := r.merge(tt.from, parse(tt.said))
+		m := r.merge(tt.from, parse(tt.incoming))
 		if got, _ := r.Lookup(key, held.Addr); brief([]naming.Registration{got}) != brief(want) {
 			t.Errorf("%s: %s\nwant %s", tt.reason, brief([]naming.Registration{got}), brief(want))
 		}
-		if (len(m.Applied) == 1) != (tt.what == taken) || (len(m.Newer) == 1) != (tt.what == newer) {
-			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Applied), brief(m.Newer), tt.what)
+		if (len(m.Applied) == 1) != (tt.outcome == taken) || (len(m.Newer) == 1) != (tt.outcome == newer) {
+			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Applied), brief(m.Newer), tt.outcome)
 		}
-		r.consistent(t)
+		r.checkConsistent(t)
 	}
 }
 
 // The other side of a partition had a later registration, which expired for lack of heartbeats.
 func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 	for _, tt := range []struct {
-		name   string
-		ago    time.Duration // of the last heartbeat here
-		judged uint64        // of version 20
-		want   string
+		name       string
+		ago        time.Duration // age of the last local heartbeat
+		healthTime uint64        // of version 20
+		want       string
 	}{
-		{"heartbeats came here", time.Second, 30, "1.1.1.1:80/a e 21.0 1001 healthy"},
-		{"they stopped here too", naming.DefaultDeleteTimeout, 30, "1.1.1.1:80/a e 20.0 30 expired"},
+		{"recent local heartbeat", time.Second, 30, "1.1.1.1:80/a e 21.0 1001 healthy"},
+		{"no recent local heartbeat", naming.DefaultDeleteTimeout, 30, "1.1.1.1:80/a e 20.0 30 expired"},
 		{"it was deregistered", time.Second, 20, "1.1.1.1:80/a e 20.0 20 expired"},
 	} {
 		r, in := newRig(naming.V2), ephemeral("1.1.1.1", "a", 5)
 		in.Clock = &naming.BeatClock{}
-		in.Clock.RecordBeat(begin.Add(-tt.ago))
+		in.Clock.RecordBeat(startTime.Add(-tt.ago))
 		r.merge(FromOwner, in.Registration())
 		ended := r.tombstone("1.1.1.1", "a", 20)
-		ended.HealthTime = tt.judged
+		ended.HealthTime = tt.healthTime
 		m := r.merge(FromOwner, ended)
 		got, _ := r.Lookup(key, in.Addr())
 		if brief([]naming.Registration{got}) != tt.want || (len(m.Newer) == 1) != (got.Health == naming.Healthy) {
 			t.Errorf("%s: holds %s, responds %q", tt.name, brief([]naming.Registration{got}), brief(m.Newer))
 		}
-		r.consistent(t)
+		r.checkConsistent(t)
 	}
 }
 
 // The owner decides the health of a persistent instance, but only the store decides that it exists.
 func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)
-	sick := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, HealthTime: 5}
-	if m := r.merge(FromOwner, sick); len(m.Applied) > 0 || r.View(key) != nil {
+	unhealthy := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, HealthTime: 5}
+	if m := r.merge(FromOwner, unhealthy); len(m.Applied) > 0 || r.View(key) != nil {
 		t.Errorf("not stored: taken %q", brief(m.Applied))
 	}
 	r.Apply(stored)
 	if known := r.Registrations(key.Partition()); len(known) > 0 {
-		t.Errorf("nodes are told what is in their stores: %v", known)
+		t.Errorf("unchanged persistent instances are replicated: %v", known)
 	}
-	if m := r.merge(FromOwner, sick); len(m.Applied) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
+	if m := r.merge(FromOwner, unhealthy); len(m.Applied) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
 		t.Errorf("taken %q, listed %s", brief(m.Applied), r.listed())
 	}
-	r.consistent(t)
+	r.checkConsistent(t)
 }
 
 // A tombstone is kept as long as another node may still list the instance.
@@ -293,14 +293,14 @@ func TestTombstonesArePruned(t *testing.T) {
 	}
 	r.clock = r.clock.Add(1)
 	if m := r.merge(FromReplica, tomb); len(m.Applied)+len(m.Newer) > 0 {
-		t.Error("a tombstone is merged that others forget")
+		t.Error("an expired tombstone is merged")
 	}
 	r.Prune(0)
 	if n := len(r.shard(key).entries); n != 0 {
-		t.Errorf("%d entries are left of nothing", n)
+		t.Errorf("%d entries leaked", n)
 	}
 	if m := r.merge(FromReplica, tomb); len(m.Applied) > 0 {
-		t.Error("nodes hand an old tombstone back to each other")
+		t.Error("a pruned tombstone is accepted again")
 	}
 	if m := r.merge(FromReplica, old); len(m.Applied) != 1 {
 		t.Error("the tombstone is still known")
@@ -313,7 +313,7 @@ func TestTombstonesAreBounded(t *testing.T) {
 	var all []naming.Registration
 	for i := range maxTombstones + 2 {
 		tomb := r.tombstone("1.1.1.1", "a", 6)
-		tomb.Port = (i*7919)%(maxTombstones+2) + 1 // in another order than that of the ports
+		tomb.Port = (i*7919)%(maxTombstones+2) + 1 // so that age order differs from port order
 		tomb.RemovedAt = r.clock.Add(time.Duration(i))
 		all = append(all, tomb)
 	}
@@ -324,7 +324,7 @@ func TestTombstonesAreBounded(t *testing.T) {
 	}
 	for i, tomb := range all {
 		if _, ok := r.Lookup(key, tomb.Addr); ok != (i >= 2) {
-			t.Errorf("number %d is known: %v", i, ok)
+			t.Errorf("tombstone %d is known: %v", i, ok)
 		}
 	}
 }
@@ -350,30 +350,30 @@ func TestEmptyServices(t *testing.T) {
 	const empty = time.Minute
 	gone := naming.Registration{Version: naming.Version{Time: 9}, Health: naming.Expired}
 	for _, tt := range []struct {
-		name  string
-		after func(r *rig)
-		shown bool
+		name    string
+		after   func(r *rig)
+		visible bool
 	}{
 		{"at first", func(r *rig) {}, true},
-		{"the owner has ended it", func(r *rig) {
+		{"the owner has removed it", func(r *rig) {
 			if m := r.merge(FromOwner, gone); len(m.Applied) != 1 || m.Applied[0] != (naming.Registration{Health: naming.Expired}) {
-				t.Errorf("the other nodes are to be told %+v", m.Applied)
+				t.Errorf("replicated %+v", m.Applied)
 			}
 			if m := r.merge(FromOwner, gone); len(m.Applied) > 0 {
-				t.Error("it ends twice")
+				t.Error("removed twice")
 			}
 		}, false},
-		{"the owner may still do so", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL); r.Prune(empty) }, true},
-		{"the owner has died with it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL + 1); r.Prune(empty) }, false},
-		{"what was learned does not count", func(r *rig) { r.Clear() }, false},
+		{"the owner may still remove it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL); r.Prune(empty) }, true},
+		{"the owner died before removing it", func(r *rig) { r.clock = r.clock.Add(empty + tombstoneTTL + 1); r.Prune(empty) }, false},
+		{"the replica was cleared", func(r *rig) { r.Clear() }, false},
 	} {
 		r := newRig(naming.V2)
 		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration())
 		r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6))
-		if tt.after(r); (r.View(key) != nil) != tt.shown {
-			t.Errorf("%s: shown is %v", tt.name, r.View(key))
+		if tt.after(r); (r.View(key) != nil) != tt.visible {
+			t.Errorf("%s: the view is %v", tt.name, r.View(key))
 		}
-		r.consistent(t)
+		r.checkConsistent(t)
 	}
 }
 
@@ -384,9 +384,9 @@ func TestClear(t *testing.T) {
 	r.merge(FromOwner, ephemeral("1.1.1.4", "a", 5).Registration())
 	r.Clear()
 	if got := r.listed(); got != "1.1.1.1b!? 1.1.1.2b!" {
-		t.Errorf("listed are %s", got)
+		t.Errorf("listed %s", got)
 	}
-	r.consistent(t)
+	r.checkConsistent(t)
 	if m := r.merge(FromReplica, ephemeral("1.1.1.3", "a", 5).Registration()); len(m.Applied) != 1 {
 		t.Error("a tombstone is still known")
 	}
@@ -398,14 +398,14 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 	heavy.Weight = 2
 	moved := ephemeral("1.1.1.1", "b", 9)
 	for _, tt := range []struct {
-		name string
-		said naming.Registration
-		news bool
+		name     string
+		incoming naming.Registration
+		notifies bool
 	}{
 		{"registered again", ephemeral("1.1.1.1", "a", 9).Registration(), false},
 		{"found healthy again", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, HealthTime: 9, Instance: ephemeral("1.1.1.1", "a", 5)}, false},
 		{"an old registration", ephemeral("1.1.1.1", "b", 4).Registration(), false},
-		{"an unknown instance has ended", newRig(naming.V2).tombstone("1.1.1.2", "a", 9), false},
+		{"an unknown instance is deregistered", newRig(naming.V2).tombstone("1.1.1.2", "a", 9), false},
 		{"registered with another weight", heavy.Registration(), true},
 		{"registered in another cluster", moved.Registration(), true},
 		{"unhealthy", naming.Registration{Addr: heavy.Addr(), Ephemeral: true, Version: naming.Version{Time: 5}, HealthTime: 9, Instance: ephemeral("1.1.1.1", "a", 5), Health: naming.Unhealthy}, true},
@@ -416,12 +416,12 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 		r.Subscribe(key, subscriber(1))
 		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration())
 		if r.takeNotices() != 2 { // the subscriber, the instance
-			t.Fatal("not told of a new service")
+			t.Fatal("not notified of a new service")
 		}
 		r.View(key).CacheRendering(3, []byte("list"))
-		r.merge(FromOwner, tt.said)
-		if told, kept := r.takeNotices(), r.View(key).Rendering(3) != nil; (told == 1) != tt.news || kept == tt.news {
-			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, told, kept)
+		r.merge(FromOwner, tt.incoming)
+		if notices, kept := r.takeNotices(), r.View(key).Rendering(3) != nil; (notices == 1) != tt.notifies || kept == tt.notifies {
+			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, notices, kept)
 		}
 	}
 }
@@ -431,13 +431,13 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 func TestInstanceKeepsItsClock(t *testing.T) {
 	s := New(func() naming.Instant { return 1 }, nil)
 	key := naming.Key{Namespace: "n", Group: "g", Name: "s"}
-	tell := func(at uint64) *naming.Instance {
+	merge := func(at uint64) *naming.Instance {
 		in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: "DEFAULT", Healthy: true, Ephemeral: true, Version: naming.Version{Time: at}, HealthTime: at, Clock: &naming.BeatClock{}}
 		s.Merge(key, []naming.Registration{in.Registration()}, FromOwner, func() uint64 { return at })
 		return s.View(key).Instances[0]
 	}
-	first := tell(1)
-	if second := tell(2); second.Version.Time != 2 || second.Clock != first.Clock {
-		t.Errorf("its clock is another one: %+v, before %+v", second, first)
+	first := merge(1)
+	if second := merge(2); second.Version.Time != 2 || second.Clock != first.Clock {
+		t.Errorf("the clock was replaced: %+v, before %+v", second, first)
 	}
 }

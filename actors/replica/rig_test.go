@@ -14,8 +14,8 @@ import (
 
 var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
 
-// begin is the instant at which a test starts.
-const begin = naming.Instant(time.Hour)
+// startTime is the instant at which a test starts.
+const startTime = naming.Instant(time.Hour)
 
 // rig is a replica with a manual clock. It records the notices for subscribers.
 type rig struct {
@@ -25,18 +25,18 @@ type rig struct {
 	notices []Notice
 }
 
-func newRig(structure naming.DataModel) *rig {
-	r := &rig{clock: begin, time: 1000}
+func newRig(model naming.DataModel) *rig {
+	r := &rig{clock: startTime, time: 1000}
 	r.Views = New(func() naming.Instant { return r.clock }, func(n Notice) { r.notices = append(r.notices, n) })
-	r.SetDataModel(structure)
+	r.SetDataModel(model)
 	return r
 }
 
-func (r *rig) date() uint64 { r.time++; return r.time }
+func (r *rig) timestamp() uint64 { r.time++; return r.time }
 
 // merge merges registrations of the test service.
 func (r *rig) merge(from Source, all ...naming.Registration) MergeResult {
-	return r.Merge(key, all, from, r.date)
+	return r.Merge(key, all, from, r.timestamp)
 }
 
 // takeNotices returns the number of notices since the last call.
@@ -102,8 +102,8 @@ func (r *rig) listed() string {
 	return strings.Join(out, " ")
 }
 
-// consistent checks the replica's counts, indexes and checksums against its views.
-func (r *rig) consistent(t rapid.TB) {
+// checkConsistent checks the replica's counts, indexes and checksums against its views.
+func (r *rig) checkConsistent(t rapid.TB) {
 	t.Helper()
 	var counts naming.Counts
 	for p := range naming.Partitions {
@@ -123,12 +123,12 @@ func (r *rig) consistent(t rapid.TB) {
 				}
 			}
 			if !slices.Contains(slices.Collect(r.Services(v.Key.Namespace)), v.Key) {
-				t.Fatalf("%v has no name", v.Key)
+				t.Fatalf("%v is not in the name index", v.Key)
 			}
 		}
 		for key, e := range r.shards[p].entries {
 			if expires := len(e.tombstones)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
-				t.Fatalf("%v has something that expires: %v, but the opposite is noted", key, expires)
+				t.Fatalf("%v has something that expires: %v, but the expiry index disagrees", key, expires)
 			}
 		}
 		if got := r.Checksum(p); got != want {
@@ -137,6 +137,6 @@ func (r *rig) consistent(t rapid.TB) {
 	}
 	counts.Subscribers = r.Counts().Subscribers
 	if got := r.Counts(); got != counts {
-		t.Fatalf("counted are %+v, there are %+v", got, counts)
+		t.Fatalf("counts %+v, want %+v", got, counts)
 	}
 }

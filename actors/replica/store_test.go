@@ -41,11 +41,11 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Pages of the index are those of a sorted list, whatever came and went.
+// Pages of the index match those of a sorted list after any additions and removals.
 func TestPagesOfNames(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var n names
-	all := map[naming.Key]bool{} // and whether they have instances
+	all := map[naming.Key]bool{} // true if the service has instances
 	for range 3 * batch {
 		k := naming.Key{Namespace: "n", Group: string(rune('a' + random.IntN(3))), Name: fmt.Sprint(random.IntN(2 * batch))}
 		if random.IntN(4) > 0 {
@@ -58,7 +58,7 @@ func TestPagesOfNames(t *testing.T) {
 	}
 	sorted := slices.SortedFunc(maps.Keys(all), naming.Key.Compare)
 	list := n.of("n")
-	for range 2 { // it can be read again
+	for range 2 { // the iterator is reusable
 		if got := slices.Collect(list); len(got) <= batch || !slices.Equal(got, sorted) {
 			t.Fatalf("%d names, want %d", len(got), len(sorted))
 		}
@@ -67,20 +67,20 @@ func TestPagesOfNames(t *testing.T) {
 		group, no, size := []string{"", "a", "b", "c", "d"}[random.IntN(5)], random.IntN(12)-1, random.IntN(batch/4)-1
 		occupied := random.IntN(2) == 0
 		got, total := n.page("n", group, occupied, no, size)
-		if want, count := namingtest.PageOf(listed{sorted, all}, "n", group, occupied, no, size); total != count || !slices.Equal(got, want) {
+		if want, count := namingtest.PageOf(serviceList{sorted, all}, "n", group, occupied, no, size); total != count || !slices.Equal(got, want) {
 			t.Fatalf("page %d of %d in %q, occupied %v: %v of %d, want %v of %d", no, size, group, occupied, got, total, want, count)
 		}
 	}
 }
 
-// listed are services as a list, and whether they have instances.
-type listed struct {
+// serviceList is a plain list of services, the reference for the index.
+type serviceList struct {
 	keys     []naming.Key
 	occupied map[naming.Key]bool
 }
 
-func (l listed) Services(string) iter.Seq[naming.Key] { return slices.Values(l.keys) }
-func (l listed) View(k naming.Key) *naming.View {
+func (l serviceList) Services(string) iter.Seq[naming.Key] { return slices.Values(l.keys) }
+func (l serviceList) View(k naming.Key) *naming.View {
 	var instances []*naming.Instance
 	if l.occupied[k] {
 		instances = append(instances, nil)
@@ -99,7 +99,7 @@ func BenchmarkNames(b *testing.B) {
 				n.page("public", "DEFAULT_GROUP", true, 500, 10)
 			}
 		})
-		b.Run(fmt.Sprintf("look at %d", size), func(b *testing.B) {
+		b.Run(fmt.Sprintf("scan of %d", size), func(b *testing.B) {
 			for b.Loop() {
 				naming.PageOf(n.of("public"), 1, 10)
 			}
@@ -118,10 +118,10 @@ func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	r := newRig(naming.V2)
 	r.Apply([]naming.Record{service(key)})
 	if len(r.notices) != 0 {
-		t.Fatal("a notice that nobody asked for")
+		t.Fatal("a notice without subscribers")
 	}
 	r.Subscribe(key, subscriber(1))
-	r.consistent(t)
+	r.checkConsistent(t)
 	r.Subscribe(key, subscriber(1)) // refresh
 	r.Subscribe(key, subscriber(2))
 	r.Apply([]naming.Record{service(key)})
@@ -131,7 +131,7 @@ func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	other := subscriber(1)
 	other.Clusters = "c"
 	r.Subscribe(key, other)
-	if len(r.notices) != 4 || len(r.Subscribers(key)) != 3 { // a client may subscribe for several
+	if len(r.notices) != 4 || len(r.Subscribers(key)) != 3 { // one subscription per set of clusters
 		t.Errorf("other clusters: %d notices, %v", len(r.notices), r.Subscribers(key))
 	}
 	r.clock = r.clock.Add(20 * time.Second)
@@ -139,7 +139,7 @@ func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	r.clock = r.clock.Add(11 * time.Second)
 	r.ExpireSubscribers(31 * time.Second)
 	if n := r.Counts().Subscribers; n != 3 {
-		t.Errorf("%d subscribers within the time", n)
+		t.Errorf("%d subscribers before the timeout", n)
 	}
 	r.ExpireSubscribers(30 * time.Second)
 	if subs := r.Subscribers(key); len(subs) != 1 || subs[0].Addr.Port() != 2 || r.Counts().Subscribers != 1 {
@@ -150,7 +150,7 @@ func TestSubscribersAreNotifiedAndExpire(t *testing.T) {
 	r.ExpireSubscribers(29 * time.Second)
 	sh := r.shard(key)
 	if n := len(sh.entries) + len(sh.expiring); n != 0 {
-		t.Errorf("%d entries are left of nothing", n)
+		t.Errorf("%d entries leaked", n)
 	}
 }
 
@@ -166,20 +166,20 @@ func TestTakeChanged(t *testing.T) {
 	register := func(k naming.Key, at uint64) {
 		r.Merge(k, []naming.Registration{ephemeral("1", "a", at).Registration()}, FromOwner, nil)
 	}
-	told := func(when string, want ...naming.Key) {
+	wantChanged := func(when string, want ...naming.Key) {
 		t.Helper()
 		got := r.TakeChanged(0, false)
 		if len(got) != len(want) || slices.ContainsFunc(want, func(k naming.Key) bool { return len(got[k]) != 1 }) {
-			t.Errorf("%s: told of %v, want %v", when, got, want)
+			t.Errorf("%s: got %v, want %v", when, got, want)
 		}
 	}
 	register(same[0], 1)
 	register(same[1], 1)
-	told("at first", same[0], same[1])
-	told("without a change")
+	wantChanged("at first", same[0], same[1])
+	wantChanged("without a change")
 	for at := range uint64(2) {
 		register(same[1], 2+at)
-		told("after a change", same[1])
+		wantChanged("after a change", same[1])
 	}
 	register(same[0], 2)
 	for range 100 {
@@ -187,9 +187,9 @@ func TestTakeChanged(t *testing.T) {
 		r.Apply([]naming.Record{{Kind: naming.RecordService, Key: same[2], Delete: true}})
 	}
 	if n := len(r.shards[0].changed); n > 4 {
-		t.Errorf("%d changes are noted of 3 services", n)
+		t.Errorf("%d changes are tracked for 3 services", n)
 	}
-	told("after many services have come and gone", same[0], same[1])
+	wantChanged("after many services have come and gone", same[0], same[1])
 }
 
 func TestConcurrentUse(t *testing.T) {
@@ -214,7 +214,7 @@ func TestConcurrentUse(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	(&rig{Views: s}).consistent(t)
+	(&rig{Views: s}).checkConsistent(t)
 	if c := s.Counts(); c != (naming.Counts{Services: 50, Instances: 200, Subscribers: 200}) {
 		t.Errorf("%+v", c)
 	}

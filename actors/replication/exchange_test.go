@@ -21,7 +21,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(compareEvery / 2) // the comparisons of the start are over
+		time.Sleep(compareEvery / 2) // the initial comparisons are over
 
 		large := instance(0)
 		large.Metadata = naming.Metadata{{Key: "k", Value: strings.Repeat("x", messageSize/4)}}
@@ -34,7 +34,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		}
 		var compared []uint32
 		n.mu.Lock()
-		n.seen = func(_, _ string, m proto.Message) {
+		n.onSend = func(_, _ string, m proto.Message) {
 			if k, ok := m.(*actorpb.Known); ok {
 				for _, s := range k.Services {
 					key, _, err := actorpb.DecodeService(s, 0)
@@ -43,17 +43,17 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 					}
 					delete(lacks, key.Partition())
 				}
-				compared = k.Partitions // those of the last part count
+				compared = k.Partitions // the last part has the final list
 			}
 		}
 		n.mu.Unlock()
-		n.dropTo(b.id) // so that there is one answer
+		n.dropTo(b.id) // so that there is only one response
 		b.compare(true)
 		time.Sleep(clock.RetryInterval / 2)
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if len(lacks) == 0 {
-			t.Fatal("all fits into one answer")
+			t.Fatal("everything fits into one response")
 		}
 		for p := range naming.Partitions {
 			if done := slices.Contains(compared, uint32(p)); done == lacks[p] {

@@ -12,42 +12,42 @@ import (
 // A change is acknowledged once enough nodes have merged it, or no node is left that could.
 func TestFeedWaitsForCopies(t *testing.T) {
 	for name, tt := range map[string]struct {
-		minAcks, have int
-		then          func(f *feed, a, b *link) // two nodes that have merged nothing
-		waits, alone  bool
+		minAcks, have          int
+		then                   func(f *feed, a, b *link) // a and b have merged nothing yet
+		waits, underReplicated bool
 	}{
 		"nobody has it":                  {minAcks: 1, waits: true},
 		"one has it":                     {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }},
 		"one of two":                     {minAcks: 2, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
-		"who asked has it":               {minAcks: 1, have: 1},
-		"who asked counts once":          {minAcks: 2, have: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
-		"who asked, and one more":        {minAcks: 2, have: 1, then: func(f *feed, a, b *link) { f.ack(a, 1); f.ack(b, 1) }},
-		"one is doubted, the other not":  {minAcks: 1, then: func(f *feed, a, _ *link) { f.setSuspect(a, true) }, waits: true},
-		"both are doubted":               {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.setSuspect(b, true) }, alone: true},
-		"one is doubted, the other gone": {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.leave(b) }, alone: true},
-		"one that came later does not count": {minAcks: 1, then: func(f *feed, _, _ *link) {
+		"the forwarder has it":           {minAcks: 1, have: 1},
+		"the forwarder counts once":      {minAcks: 2, have: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
+		"the forwarder and one more":     {minAcks: 2, have: 1, then: func(f *feed, a, b *link) { f.ack(a, 1); f.ack(b, 1) }},
+		"one is suspect, the other not":  {minAcks: 1, then: func(f *feed, a, _ *link) { f.setSuspect(a, true) }, waits: true},
+		"both are suspect":               {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.setSuspect(b, true) }, underReplicated: true},
+		"one is suspect, the other gone": {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.leave(b) }, underReplicated: true},
+		"one that joined later does not count": {minAcks: 1, then: func(f *feed, _, _ *link) {
 			c := &link{}
 			f.join(c)
 			f.ack(c, 1)
 		}, waits: true},
-		"nor one that was too far behind": {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, f.skip(a)-1) }, waits: true},
+		"a lagging node does not count": {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, f.skip(a)-1) }, waits: true},
 		"nobody has it in time": {minAcks: 1, then: func(f *feed, _, _ *link) {
 			time.Sleep(clock.AckTimeout + time.Millisecond)
 			f.sweep()
-		}, alone: true},
+		}, underReplicated: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, a, b := newFeed(tt.minAcks), &link{}, &link{}
 				f.join(a)
 				f.join(b)
-				answered := false
-				f.await(f.append(change{}), tt.have, func() { answered = true })
+				acked := false
+				f.await(f.append(change{}), tt.have, func() { acked = true })
 				if tt.then != nil {
 					tt.then(f, a, b)
 				}
-				if answered == tt.waits || tt.alone != (f.underReplicated == 1) {
-					t.Errorf("answered: %v, %d without a copy", answered, f.underReplicated)
+				if acked == tt.waits || tt.underReplicated != (f.underReplicated == 1) {
+					t.Errorf("acked: %v, %d under-replicated", acked, f.underReplicated)
 				}
 			})
 		})
@@ -62,7 +62,7 @@ func TestFeedWaitsForAll(t *testing.T) {
 	}{
 		"one lacks it":   {func(*feed, *link) {}, true},
 		"both have it":   {func(f *feed, b *link) { f.ack(b, 1) }, false},
-		"one is doubted": {func(f *feed, b *link) { f.setSuspect(b, true) }, false},
+		"one is suspect": {func(f *feed, b *link) { f.setSuspect(b, true) }, false},
 		"one is new":     {func(f *feed, b *link) { f.join(&link{}); f.leave(b) }, false},
 		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTimeout + time.Millisecond); f.sweep() }, false},
 	} {
@@ -72,11 +72,11 @@ func TestFeedWaitsForAll(t *testing.T) {
 				f.join(a)
 				f.join(b)
 				f.append(change{})
-				answered := false
-				f.awaitAll(func() { answered = true })
+				acked := false
+				f.awaitAll(func() { acked = true })
 				f.ack(a, 1)
-				if tt.then(f, b); answered == tt.waits {
-					t.Errorf("answered: %v", answered)
+				if tt.then(f, b); acked == tt.waits {
+					t.Errorf("acked: %v", acked)
 				}
 			})
 		})
@@ -89,7 +89,7 @@ func TestFeedIsBounded(t *testing.T) {
 	f, fast, slow := newFeed(0), &link{}, &link{}
 	f.append(change{})
 	if len(f.changes) != 0 {
-		t.Error("it keeps what nobody reads")
+		t.Error("a feed without links keeps changes")
 	}
 	f.join(fast)
 	next := f.join(slow)
@@ -101,12 +101,12 @@ func TestFeedIsBounded(t *testing.T) {
 		t.Errorf("%d changes of two instances are kept, not %d", len(f.changes), maxLag/2)
 	}
 	if _, missed := f.read(next, 1); !missed {
-		t.Error("a node that is too far behind can read on")
+		t.Error("a node that is too far behind missed nothing")
 	}
 	next = f.skip(slow)
 	f.sweep()
 	if all, missed := f.read(next, 1); missed || len(all) != 0 || len(f.changes) != 0 {
-		t.Errorf("after that node gave up it reads %d changes, missed: %v; %d are kept", len(all), missed, len(f.changes))
+		t.Errorf("after that node skipped ahead it reads %d changes, missed: %v; %d are kept", len(all), missed, len(f.changes))
 	}
 	f.append(change{})
 	if all, missed := f.read(next, 5); missed || len(all) != 1 {

@@ -19,7 +19,7 @@ func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // it has compared; the next time is later than this test
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		key := a.owned()
 		n.dropTo("b")
 		for i := range 3 {
@@ -35,7 +35,7 @@ func TestAckDuringAResend(t *testing.T) {
 		a.publish(key, 3, naming.Healthy, nil)
 		time.Sleep(100 * time.Millisecond)
 		if _, ok := b.views.Lookup(key, instance(3).Addr()); !ok {
-			t.Error("b is not told any more what changes")
+			t.Error("b no longer receives changes")
 		}
 	})
 }
@@ -50,7 +50,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 		key := a.owned()
 		var sent atomic.Int64
 		n.mu.Lock()
-		n.seen = func(_, _ string, m proto.Message) {
+		n.onSend = func(_, _ string, m proto.Message) {
 			if c, ok := m.(*actorpb.Changes); ok {
 				sent.Add(int64(len(c.Services)))
 			}
@@ -79,7 +79,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		a := n.nodes["a"]
 		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
 		n.mu.Lock()
-		n.seen = func(_, _ string, m proto.Message) {
+		n.onSend = func(_, _ string, m proto.Message) {
 			if size := proto.Size(m); size > 3*messageSize {
 				t.Errorf("a %T of %d bytes", m, size)
 			}
@@ -105,7 +105,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		c.setPeers("a", "b")
 		time.Sleep(clock.HandoverGrace)
 		if err := n.converged(); err != nil {
-			t.Error("c does not learn all")
+			t.Error("c did not converge")
 		}
 	})
 }

@@ -20,9 +20,9 @@ func TestDelayedAcks(t *testing.T) {
 			n := connect(t, 0, "a", "b")
 			a := n.nodes["a"]
 			time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
-			sent, answers, began := 0, 0, time.Now()
+			sent, acks, started := 0, 0, time.Now()
 			n.mu.Lock()
-			n.seen = func(from, _ string, m proto.Message) {
+			n.onSend = func(from, _ string, m proto.Message) {
 				switch m := m.(type) {
 				case *actorpb.Changes:
 					if from == "a" && m.To >= m.From {
@@ -30,7 +30,7 @@ func TestDelayedAcks(t *testing.T) {
 					}
 				case *actorpb.Merged:
 					if from == "b" && m.To >= m.From {
-						answers++
+						acks++
 					}
 				}
 			}
@@ -41,15 +41,15 @@ func TestDelayedAcks(t *testing.T) {
 			}
 			for i := range 10 {
 				a.publish(a.owned(), i, naming.Healthy, done)
-				time.Sleep(batchDelay - time.Millisecond) // not as long: which came first would be chance
+				time.Sleep(batchDelay - time.Millisecond) // slightly less, to avoid a race with the batch timer
 			}
 			for !a.Idle() {
 				time.Sleep(time.Millisecond)
 			}
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			if d := time.Since(began); (sent == 10) != awaited || answers > want+1 || answers < want || d > 200*time.Millisecond {
-				t.Errorf("awaited %v: %d messages, %d answers in %v", awaited, sent, answers, d)
+			if d := time.Since(started); (sent == 10) != awaited || acks > want+1 || acks < want || d > 200*time.Millisecond {
+				t.Errorf("awaited %v: %d messages, %d acks in %v", awaited, sent, acks, d)
 			}
 		})
 	}
@@ -62,21 +62,21 @@ func TestOneNodeGetsAChangeFirst(t *testing.T) {
 		n := connect(t, 0, "a", "b", "c")
 		a := n.nodes["a"]
 		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
-		for i, deaf := range []string{"", "b"} {
-			n.dropTo(deaf)
-			begun := time.Now()
+		for i, unreachable := range []string{"", "b"} {
+			n.dropTo(unreachable)
+			started := time.Now()
 			done := make(chan time.Duration, 1)
-			a.publish(a.owned(), i, naming.Healthy, func() { done <- time.Since(begun) })
-			want := 2 * time.Millisecond // there and back
-			if deaf != "" {
+			a.publish(a.owned(), i, naming.Healthy, func() { done <- time.Since(started) })
+			want := 2 * time.Millisecond // one round trip
+			if unreachable != "" {
 				want += batchDelay
 			}
 			if d := <-done; d != want {
-				t.Errorf("with %q deaf it takes %v until another node has a change, not %v", deaf, d, want)
+				t.Errorf("with %q unreachable, it takes %v until another node has a change, not %v", unreachable, d, want)
 			}
 			time.Sleep(batchDelay + time.Millisecond)
 			if _, ok := n.nodes["c"].views.Lookup(a.owned(), instance(i).Addr()); !ok {
-				t.Errorf("with %q deaf c is not told", deaf)
+				t.Errorf("with %q unreachable, c lacks the change", unreachable)
 			}
 		}
 	})

@@ -36,7 +36,7 @@ func TestNodesConverge(t *testing.T) {
 					t.Error(err)
 				}
 				if !n.nodes["a"].Idle() || !n.nodes["a"].Synced() {
-					t.Error("a does not come to rest")
+					t.Error("a is not idle and settled")
 				}
 			})
 		})
@@ -52,17 +52,17 @@ func TestAcknowledgedMeansMerged(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		key, busy := a.owned(), make(chan struct{})
 		a.changed = func(naming.Key) { <-busy }
-		b.publish(key, 9, naming.Healthy, nil) // a learns of an instance of its own
+		b.publish(key, 9, naming.Healthy, nil) // a merges a change to a service that it owns
 		time.Sleep(100 * time.Millisecond)
-		begun, merged := time.Now(), make(chan bool, 1)
+		started, merged := time.Now(), make(chan bool, 1)
 		a.publish(key, 1, naming.Healthy, func() {
 			_, ok := b.views.Lookup(key, instance(1).Addr())
 			merged <- ok
 		})
 		if !<-merged {
-			t.Error("it is acknowledged, and b does not have it")
+			t.Error("acknowledged before b has the change")
 		}
-		if d := time.Since(begun); d > 100*time.Millisecond {
+		if d := time.Since(started); d > 100*time.Millisecond {
 			t.Errorf("it is acknowledged after %v", d)
 		}
 		close(busy)
@@ -83,7 +83,7 @@ func TestDigestsInParts(t *testing.T) {
 				}
 				b := n.start("b", time.Minute, []string{"a"})
 				var parts atomic.Int64
-				n.seen = func(_, _ string, m proto.Message) {
+				n.onSend = func(_, _ string, m proto.Message) {
 					if k, ok := m.(*actorpb.Known); ok && len(k.Services) > 0 {
 						parts.Add(1)
 						if size := proto.Size(k); size > 2*messageSize {
@@ -96,15 +96,15 @@ func TestDigestsInParts(t *testing.T) {
 				b.setPeers("a", "b")
 				time.Sleep(time.Millisecond)
 				if b.Synced() || b.SyncedWith("a") {
-					t.Error("b believes to know everything at once")
+					t.Error("b reports being synced too early")
 				}
-				for begun := time.Now(); !b.SyncedWith("a"); time.Sleep(10 * time.Millisecond) {
-					if time.Since(begun) > time.Minute {
-						t.Fatal("b does not learn all that a knows")
+				for started := time.Now(); !b.SyncedWith("a"); time.Sleep(10 * time.Millisecond) {
+					if time.Since(started) > time.Minute {
+						t.Fatal("b does not sync with a")
 					}
 				}
 				if b.Synced() {
-					t.Error("b does not wait for heartbeats that are on their way")
+					t.Error("b does not wait for heartbeats that are in flight")
 				}
 				if err := n.converged(); err != nil {
 					t.Error(err)
@@ -114,7 +114,7 @@ func TestDigestsInParts(t *testing.T) {
 				}
 				time.Sleep(clock.HandoverGrace)
 				if !b.Synced() {
-					t.Error("b does not judge silence though it knows all")
+					t.Error("b is not settled after the sync")
 				}
 			})
 		})
@@ -126,7 +126,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // it has compared; the next time is later than this test
+		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		n.dropTo("b")
 		key := a.owned()
 		for i := range maxLag + window + 10 {
@@ -134,7 +134,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		n.dropTo("")
-		for i := range 10 { // so that it cannot go by what comes after
+		for i := range 10 { // later changes must not hide the gap
 			a.publish(service(i), 11, naming.Healthy, nil)
 		}
 		time.Sleep(2 * time.Second)
@@ -151,7 +151,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
 		peers := []string{"a", "b"}
-		for i := range 100 { // so that b does not ask a by chance
+		for i := range 100 { // so that b does not pick a by chance
 			peers = append(peers, fmt.Sprint("silent", i))
 		}
 		b.setPeers(peers...)
@@ -161,10 +161,10 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		for _, d := range n.nodes {
 			d.views.Apply([]naming.Record{{Kind: naming.RecordInstance, Key: key, Addr: in.Addr(), Instance: in}})
 		}
-		a.setPeers("a", "b", "c") // c does not answer
-		verdict := in.Registration()
-		verdict.Health, verdict.HealthTime = naming.Unhealthy, a.time.Timestamp()
-		a.Publish(key, a.views.Merge(key, []naming.Registration{verdict}, replica.FromOwner, a.time.Timestamp).Applied, false, "")
+		a.setPeers("a", "b", "c") // c does not respond
+		unhealthy := in.Registration()
+		unhealthy.Health, unhealthy.HealthTime = naming.Unhealthy, a.time.Timestamp()
+		a.Publish(key, a.views.Merge(key, []naming.Registration{unhealthy}, replica.FromOwner, a.time.Timestamp).Applied, false, "")
 		time.Sleep(100 * time.Millisecond)
 		healthy := func(d *node) bool { return d.views.View(key).Instances[0].Healthy }
 		if healthy(a) || !healthy(b) {
@@ -172,7 +172,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		}
 		time.Sleep(clock.MaxStall + 3*clock.HandoverGrace)
 		if healthy(b) {
-			t.Error("b does not know what the owner has found out")
+			t.Error("b lacks the owner's health check result")
 		}
 	})
 }
@@ -185,20 +185,20 @@ func TestUnresponsiveNode(t *testing.T) {
 		a.setPeers("a", "b")
 		time.Sleep(clock.MaxStall)
 		synctest.Wait()
-		if a.silent["b"] || a.Synced() {
+		if a.unresponsive["b"] || a.Synced() {
 			t.Error("too soon")
 		}
 		time.Sleep(clock.HandoverGrace + clock.RetryInterval)
 		synctest.Wait()
-		if !a.silent["b"] || !a.Synced() || a.SyncedWith("b") {
-			t.Errorf("silent: %v, settled: %v", a.silent["b"], a.Synced())
+		if !a.unresponsive["b"] || !a.Synced() || a.SyncedWith("b") {
+			t.Errorf("unresponsive: %v, settled: %v", a.unresponsive["b"], a.Synced())
 		}
 		b := n.start("b", 0, []string{"a"})
 		b.setPeers("a", "b")
 		time.Sleep(2 * clock.RetryInterval)
 		synctest.Wait()
-		if a.silent["b"] || !a.SyncedWith("b") {
-			t.Error("it is not heard when it answers again")
+		if a.unresponsive["b"] || !a.SyncedWith("b") {
+			t.Error("b is not reported responsive and synced after it starts")
 		}
 	})
 }

@@ -21,23 +21,23 @@ type network struct {
 	t     *testing.T
 	nodes map[string]*node
 
-	mu     sync.Mutex
-	random *rand.Rand
-	lossy  bool
-	deaf   string
-	seen   func(from, to string, message proto.Message)
+	mu          sync.Mutex
+	random      *rand.Rand
+	lossy       bool
+	unreachable string
+	onSend      func(from, to string, message proto.Message)
 }
 
 // node is a node that only replicates.
 type node struct {
 	*Replicator
-	id      string
-	net     *network
-	time    *clock.Cluster
-	views   *replica.Views
-	inboxes map[string]chan struct{} // capacity 1: one message at a time
-	changed func(naming.Key)
-	silent  map[string]bool
+	id           string
+	net          *network
+	time         *clock.Cluster
+	views        *replica.Views
+	inboxes      map[string]chan struct{} // capacity 1: one message at a time
+	changed      func(naming.Key)
+	unresponsive map[string]bool
 }
 
 // connect starts nodes that know each other. Each owns a part of the services.
@@ -52,11 +52,11 @@ func connect(t *testing.T, seed uint64, ids ...string) *network {
 	return n
 }
 
-// at returns a node that receives messages, or nil.
-func (n *network) at(id string) *node {
+// receiver returns the node with the given ID, or nil if it is unreachable.
+func (n *network) receiver(id string) *node {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if id == n.deaf {
+	if id == n.unreachable {
 		return nil
 	}
 	return n.nodes[id]
@@ -66,7 +66,7 @@ func (n *network) at(id string) *node {
 func (n *network) dropTo(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.deaf = id
+	n.unreachable = id
 }
 
 // setLossy sets whether messages are lost, duplicated and reordered.
@@ -81,21 +81,21 @@ func (n *network) start(id string, ahead time.Duration, owners []string) *node {
 	machine := clock.New()
 	d := &node{
 		id: id, net: n, time: clock.NewCluster(id, time.Now().Add(ahead)), views: replica.New(machine.Now, nil), changed: func(naming.Key) {},
-		inboxes: map[string]chan struct{}{InboxReplica: make(chan struct{}, 1), InboxMerged: make(chan struct{}, 1)}, silent: map[string]bool{},
+		inboxes: map[string]chan struct{}{InboxReplica: make(chan struct{}, 1), InboxMerged: make(chan struct{}, 1)}, unresponsive: map[string]bool{},
 	}
 	d.Replicator = New(Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: machine, Time: d.time, Views: d.views, MinAcks: 1, Self: id, Send: d.send,
 		Owner:          func(p int) string { return owners[p%len(owners)] },
 		Changed:        func(key naming.Key) { d.changed(key) },
-		OnUnresponsive: func(id string, silent bool) { d.silent[id] = silent },
+		OnUnresponsive: func(id string, unresponsive bool) { d.unresponsive[id] = unresponsive },
 	}, func() {})
 	n.mu.Lock()
 	n.nodes[id] = d
 	n.mu.Unlock()
-	ctx, end := context.WithCancel(context.Background())
-	over := make(chan struct{})
-	go func() { d.Run(ctx); close(over) }()
-	n.t.Cleanup(func() { end(); <-over })
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { d.Run(ctx); close(done) }()
+	n.t.Cleanup(func() { cancel(); <-done })
 	return d
 }
 
@@ -118,27 +118,27 @@ func (d *node) send(to, inbox string, message proto.Message) {
 	if err != nil {
 		n.t.Error(err)
 	}
-	arrived := func() proto.Message {
+	decode := func() proto.Message {
 		m := message.ProtoReflect().New().Interface()
 		if err := proto.Unmarshal(b, m); err != nil {
 			n.t.Error(err)
 		}
 		return m
 	}
-	if n.seen != nil {
-		n.seen(d.id, to, arrived())
+	if n.onSend != nil {
+		n.onSend(d.id, to, decode())
 	}
 	times, delay := 1, time.Millisecond
 	if n.lossy {
-		times = n.random.IntN(3) // none, one or two
+		times = n.random.IntN(3) // dropped, delivered or duplicated
 	}
 	for range times {
 		if n.lossy {
 			delay = time.Duration(n.random.Int64N(int64(700 * time.Millisecond)))
 		}
-		m := arrived()
+		m := decode()
 		time.AfterFunc(delay, func() {
-			if target := n.at(to); target != nil {
+			if target := n.receiver(to); target != nil {
 				target.inboxes[inbox] <- struct{}{}
 				target.Receive(d.id, m)
 				<-target.inboxes[inbox]
@@ -157,14 +157,14 @@ func (d *node) publish(key naming.Key, i int, health naming.Health, done func())
 		r.Instance.Healthy, r.Instance.Version, r.Instance.HealthTime = health == naming.Healthy, v, v.Time
 	}
 	merged := d.views.Merge(key, []naming.Registration{r}, replica.FromOwner, d.time.Timestamp)
-	place := d.Publish(key, merged.Applied, done != nil, "")
+	position := d.Publish(key, merged.Applied, done != nil, "")
 	if done != nil {
-		d.Await(place, 0, done)
+		d.Await(position, 0, done)
 	}
 	return r
 }
 
-// converged reports whether all replicas are equal.
+// converged returns an error unless all replicas are equal.
 func (n *network) converged() error {
 	var first *node
 	for _, d := range n.nodes {

@@ -34,7 +34,7 @@ func (r *rig) running(pid string) bool {
 	return ok
 }
 
-// activations returns a function that tells how many actors were spawned since.
+// activations returns a function that reports how many actors have been spawned since this call.
 func (r *rig) activations() func() uint64 {
 	spawned := func() uint64 { return atomic.LoadUint64(&r.system.ProcessRegistry.SequenceID) }
 	before := spawned()
@@ -54,7 +54,7 @@ func TestIdleGrainPassivates(t *testing.T) {
 		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		r.do(naming.Register{Instance: instance(1, true)})
 		time.Sleep(service.IdleTime - time.Second)
-		first := r.inspect() // is no activity
+		first := r.inspect() // does not count as activity
 		if !first.Active || !r.running(first.PID) || first.Handled != 1 || first.Mailbox != 0 || first.Idle != service.IdleTime-time.Second {
 			t.Errorf("active: %+v", first)
 		}
@@ -113,13 +113,13 @@ func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 }
 
 func TestReactivationGrantsNoTimeout(t *testing.T) {
-	for _, alone := range []bool{true, false} {
+	for _, standalone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			r := start(t, alone)
+			r := start(t, standalone)
 			in := instance(1, true)
 			r.do(naming.Register{Instance: in})
 			time.Sleep(8 * time.Second)
-			r.do(naming.Register{Instance: instance(1, true)}) // late, so that the grain takes it
+			r.do(naming.Register{Instance: instance(1, true)}) // late, so that the grain handles it
 			time.Sleep(service.IdleTime + time.Second)
 			r.do(naming.Register{Instance: instance(2, false)})
 			time.Sleep(naming.DefaultBeatTimeout - service.IdleTime - 2*time.Second)
@@ -149,10 +149,10 @@ func TestMovesActivateNothing(t *testing.T) {
 		r.Adopt(key.Partition())
 		time.Sleep(10 * time.Second)
 		r.do(naming.Beat{Addr: instance(1, true).Addr()})
-		heard := r.clock.Now()
+		lastBeat := r.clock.Now()
 		left := 0
 		r.Release(key.Partition(), func() { left++ })
-		if left != 1 || r.Stats().Grains != 0 || r.forwarded[instance(1, true).Addr()] != heard {
+		if left != 1 || r.Stats().Grains != 0 || r.forwarded[instance(1, true).Addr()] != lastBeat {
 			t.Errorf("left %d times, %+v, forwarded %v", left, r.Stats(), r.forwarded)
 		}
 
@@ -300,6 +300,6 @@ func TestIdentityLookup(t *testing.T) {
 		if pid := c.Activate(service.Kind, identity); pid != nil {
 			t.Errorf("%q: %v", identity, pid)
 		}
-		r.foreign = true // the first is unknown, the second another node's
+		r.foreign = true // the first is unknown, the second is owned by another node
 	}
 }

@@ -18,8 +18,9 @@ var (
 
 func register() naming.Register { return naming.Register{Instance: instance(1, false)} }
 
-// elsewhere has another owner write records, which this node applies only with its next commit.
-func (r *rig) elsewhere(receipts []naming.Receipt, records ...naming.Record) {
+// writeRemotely simulates a write by another owner, which this node applies only with its next
+// commit.
+func (r *rig) writeRemotely(receipts []naming.Receipt, records ...naming.Record) {
 	next := r.views.StoredRevision(key).Next(key, r.time.Next(), receipts)
 	r.unseen = append(records, naming.Record{Kind: naming.RecordRevision, Revision: next})
 }
@@ -35,7 +36,7 @@ func TestStaleOwner(t *testing.T) {
 	unhealthy.Instance = instance(1, false)
 	unhealthy.Instance.Healthy = false
 	gone := func(in *naming.Instance) bool { return in == nil }
-	there := func(in *naming.Instance) bool { return in != nil }
+	present := func(in *naming.Instance) bool { return in != nil }
 	for _, tt := range []struct {
 		name          string
 		known, unseen []naming.Record
@@ -44,30 +45,30 @@ func TestStaleOwner(t *testing.T) {
 		want          func(*naming.Instance) bool
 	}{
 		{"deregister in an unknown service", nil, []naming.Record{stored}, deregister, false, gone},
-		{"register what seems registered", []naming.Record{stored}, []naming.Record{removed}, register(), false, there},
-		{"register by a heartbeat what seems registered", []naming.Record{stored}, []naming.Record{removed}, naming.Beat{Addr: persistent.Addr(), Instance: instance(1, false)}, false, there},
-		{"patch what seems missing", nil, []naming.Record{stored}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
+		{"register an instance that seems registered", []naming.Record{stored}, []naming.Record{removed}, register(), false, present},
+		{"register by a heartbeat an instance that seems registered", []naming.Record{stored}, []naming.Record{removed}, naming.Beat{Addr: persistent.Addr(), Instance: instance(1, false)}, false, present},
+		{"patch an instance that seems missing", nil, []naming.Record{stored}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
 			func(in *naming.Instance) bool { return in.Weight == weight }},
-		{"patch what seems online", []naming.Record{stored}, []naming.Record{offline}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
+		{"patch an instance that seems online", []naming.Record{stored}, []naming.Record{offline}, naming.Patch{Addr: persistent.Addr(), Weight: &weight}, false,
 			func(in *naming.Instance) bool { return in.Weight == weight && !in.Enabled }},
 		{"edit metadata in an unknown service", nil, []naming.Record{stored}, naming.EditMetadata{Metadata: naming.MetadataOf(map[string]string{"k": "v"})}, false,
 			func(in *naming.Instance) bool { return len(in.Metadata) == 1 }},
-		{"set what seems the health", []naming.Record{unchecked, stored}, []naming.Record{unhealthy}, naming.SetHealth{Addr: persistent.Addr(), Healthy: true}, false,
+		{"set a health state that seems unchanged", []naming.Record{unchecked, stored}, []naming.Record{unhealthy}, naming.SetHealth{Addr: persistent.Addr(), Healthy: true}, false,
 			func(in *naming.Instance) bool { return in.Healthy }},
-		{"set the health of what was deregistered", []naming.Record{unchecked, stored}, []naming.Record{removed}, naming.SetHealth{Addr: persistent.Addr()}, false, gone},
-		{"create what seems missing", nil, []naming.Record{stored}, naming.CreateService{}, true, there},
-		{"remove what seems empty", []naming.Record{unchecked}, []naming.Record{stored}, naming.RemoveService{}, true, there},
+		{"set the health of a deregistered instance", []naming.Record{unchecked, stored}, []naming.Record{removed}, naming.SetHealth{Addr: persistent.Addr()}, false, gone},
+		{"create a service that seems missing", nil, []naming.Record{stored}, naming.CreateService{}, true, present},
+		{"remove a service that seems empty", []naming.Record{unchecked}, []naming.Record{stored}, naming.RemoveService{}, true, present},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := start(t, false)
 				r.views.Apply(tt.known)
-				r.elsewhere(nil, tt.unseen...)
+				r.writeRemotely(nil, tt.unseen...)
 				if err := <-r.doAsync(tt.cmd); (err != nil) != tt.rejected || naming.KindOf(err) == naming.KindUnavailable {
 					t.Errorf("response %v", err)
 				}
 				if r.unseen != nil {
-					t.Fatal("the store was not asked")
+					t.Fatal("nothing was committed")
 				}
 				if in := r.views.View(key).Find(persistent.Addr()); !tt.want(in) {
 					t.Errorf("the instance is %+v", in)
@@ -86,7 +87,7 @@ func TestCommandTakesEffectOnce(t *testing.T) {
 			}
 			r.do(deregister)
 		},
-		"elsewhere": func(r *rig, v naming.Version) { r.elsewhere([]naming.Receipt{{Command: v, OK: true}}) },
+		"elsewhere": func(r *rig, v naming.Version) { r.writeRemotely([]naming.Receipt{{Command: v, OK: true}}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -119,7 +120,7 @@ func TestExpiredCommandIsNotRetried(t *testing.T) {
 		r.slow = true
 		response := r.doAsync(register())
 		time.Sleep(naming.MaxRequestTime + time.Second)
-		r.elsewhere(nil)
+		r.writeRemotely(nil)
 		r.release(&r.writes)
 		synctest.Wait()
 		if err := <-response; naming.KindOf(err) != naming.KindUnavailable || r.listed() > 0 {
@@ -128,7 +129,7 @@ func TestExpiredCommandIsNotRetried(t *testing.T) {
 	})
 }
 
-// "Nothing to change" is no response while the write that it relies on may still fail.
+// A no-op command gets no response while the write that it relies on may still fail.
 func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
@@ -149,7 +150,7 @@ func TestRetryByTheRulesOf1X(t *testing.T) {
 		r := start(t, false)
 		r.SetLayout(naming.Layout{Serves: naming.V1})
 		r.do(naming.Register{Instance: instance(2, true)})
-		r.elsewhere(nil)
+		r.writeRemotely(nil)
 		if r.do(naming.RemoveService{}); r.listed() != -1 {
 			t.Errorf("%d instances are listed after the removal", r.listed())
 		}
@@ -158,7 +159,7 @@ func TestRetryByTheRulesOf1X(t *testing.T) {
 		unhealthy.Instance, removed.Instance, removed.Delete = instance(1, false), nil, true
 		unhealthy.Instance.Healthy = false
 		r.views.Apply([]naming.Record{unhealthy})
-		r.elsewhere(nil, removed)
+		r.writeRemotely(nil, removed)
 		if r.do(register()); !r.views.View(key).Find(persistent.Addr()).Healthy {
 			t.Error("it has the health of the deregistered instance")
 		}
@@ -176,7 +177,7 @@ func TestOverrideExpiresBesideABusyService(t *testing.T) {
 			time.Sleep(25 * time.Second)
 		}
 		if overlays := r.views.View(key).Overrides; len(overlays) > 0 {
-			t.Errorf("%v is kept", overlays)
+			t.Errorf("the override %v is kept", overlays)
 		}
 	})
 }
@@ -197,7 +198,7 @@ func TestOverrideIsKeptWhileAMemberIsUnreachable(t *testing.T) {
 			t.Errorf("soon after the member is back: kept %v, %d instances are listed", kept(), r.listed())
 		}
 		if time.Sleep(r.Rules().OverrideTTL); kept() {
-			t.Error("it is kept for ever")
+			t.Error("the override never expires")
 		}
 	})
 }

@@ -24,50 +24,50 @@ type rig struct {
 	*service.Host
 	time   *clock.Cluster
 	t      *testing.T
-	clock  bomb
-	jolt   *jolt // the underlying clock
+	clock  panicClock
+	base   *rewindClock // the underlying clock
 	views  *replica.Views
 	system *actor.ActorSystem
 
-	watched atomic.Pointer[naming.View] // by the health checks
+	watched atomic.Pointer[naming.View] // last view passed to the health checker
 
 	mu        sync.Mutex
 	storeErr  error           // returned by the store
 	slow      bool            // the store delays its responses
-	batches   int             // that were committed
-	records   int             // in them
-	writes    []func()        // that wait for the store
-	unseen    []naming.Record // that another owner has written, and this node has not applied yet
+	batches   int             // batches committed
+	records   int             // records in those batches
+	writes    []func()        // writes waiting for the store
+	unseen    []naming.Record // written by another owner, not yet applied locally
 	published [][]naming.Registration
-	alone     bool // the other nodes do not merge anything
-	learning  bool
+	holdAcks  bool // the other nodes acknowledge nothing
+	syncing   bool
 	foreign   bool     // other nodes own all services
-	waiting   []func() // for the other nodes
+	waiting   []func() // callbacks waiting for their acks
 	forwarded map[naming.Addr]naming.Instant
 	failures  map[string]int // remaining panics, by dependency
 }
 
-// bomb is a clock that can panic.
-type bomb struct {
+// panicClock is a clock that can panic.
+type panicClock struct {
 	clock.Clock
 	fail func(where string)
 }
 
-func (b bomb) Now() naming.Instant {
+func (b panicClock) Now() naming.Instant {
 	b.fail("clock")
 	return b.Clock.Now()
 }
 
-// jolt is a clock that goes back by a second once it is read at or after an instant, as that of a
-// CPU-starved node can.
-type jolt struct {
+// rewindClock is a clock that goes back by a second once it is read at or after an instant, as that
+// of a CPU-starved node can.
+type rewindClock struct {
 	clock.Clock
 	mu   sync.Mutex
-	at   naming.Instant // 0: never
+	at   naming.Instant // when to go back; 0 for never
 	lost time.Duration
 }
 
-func (j *jolt) Now() naming.Instant {
+func (j *rewindClock) Now() naming.Instant {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	now := j.Clock.Now().Add(-j.lost)
@@ -77,18 +77,18 @@ func (j *jolt) Now() naming.Instant {
 	return now
 }
 
-// start returns services that stop when the test ends. alone makes the node standalone.
-func start(t *testing.T, alone bool) *rig {
+// start returns services that stop when the test ends.
+func start(t *testing.T, standalone bool) *rig {
 	r := &rig{t: t, failures: map[string]int{}, forwarded: map[naming.Addr]naming.Instant{}}
-	r.jolt = &jolt{Clock: clock.New()}
-	r.clock = bomb{r.jolt, r.blow}
-	r.views = replica.New(r.jolt.Now, nil)
+	r.base = &rewindClock{Clock: clock.New()}
+	r.clock = panicClock{r.base, r.maybePanic}
+	r.views = replica.New(r.base.Now, nil)
 	r.time = clock.NewCluster("a", time.Now())
 	rules := naming.DefaultRules()
 	r.Host = service.NewHost()
 	r.Configure(service.Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: r.time, Store: r, Views: r.views, Rules: &rules,
-		Replicas: r, CanCheckHealth: r.judges, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Standalone: alone,
+		Replicas: r, CanCheckHealth: r.checksHealth, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Standalone: standalone,
 		Forward: func(_ naming.Key, heard []service.Heartbeat) {
 			for _, h := range heard {
 				r.forwarded[h.Addr] = h.At
@@ -107,7 +107,7 @@ func (r *rig) fail(where string, n int) {
 	r.failures[where] = n
 }
 
-func (r *rig) blow(where string) {
+func (r *rig) maybePanic(where string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.failures[where] > 0 {
@@ -122,7 +122,7 @@ func (r *rig) Commit(batch []naming.Record, done func(error)) {
 	write := func() {
 		err := r.storeErr
 		if last := batch[len(batch)-1]; err == nil && last.Precondition != nil {
-			r.views.Apply(r.unseen) // they are earlier in the log
+			r.views.Apply(r.unseen) // these are earlier in the log
 			if r.unseen = nil; last.Precondition.Revision != r.views.StoredRevision(last.Key).Version() {
 				err = naming.ErrStale
 			}
@@ -150,7 +150,7 @@ func (r *rig) Commit(batch []naming.Record, done func(error)) {
 
 // Publish implements service.Replicas.
 func (r *rig) Publish(_ naming.Key, changes []naming.Registration, _ bool, _ string) uint64 {
-	r.blow("replicas")
+	r.maybePanic("replicas")
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.published = append(r.published, changes)
@@ -160,10 +160,10 @@ func (r *rig) Publish(_ naming.Key, changes []naming.Registration, _ bool, _ str
 // Await implements service.Replicas.
 func (r *rig) Await(_ uint64, _ int, done func()) {
 	r.mu.Lock()
-	if r.alone {
+	if r.holdAcks {
 		r.waiting = append(r.waiting, done)
 	}
-	alone := r.alone
+	alone := r.holdAcks
 	r.mu.Unlock()
 	if !alone {
 		done()
@@ -174,23 +174,23 @@ func (r *rig) Await(_ uint64, _ int, done func()) {
 func (r *rig) AwaitAll(done func()) { r.Await(0, 0, done) }
 
 // setSyncing sets whether this node is still syncing with the others.
-func (r *rig) setSyncing(learning bool) {
+func (r *rig) setSyncing(syncing bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.learning = learning
+	r.syncing = syncing
 }
 
-func (r *rig) judges(naming.Key) bool {
+func (r *rig) checksHealth(naming.Key) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return !r.learning
+	return !r.syncing
 }
 
 // release completes the pending waits.
 func (r *rig) release(waiting *[]func()) {
 	r.mu.Lock()
 	all := *waiting
-	*waiting, r.slow, r.alone = nil, false, false
+	*waiting, r.slow, r.holdAcks = nil, false, false
 	r.mu.Unlock()
 	for _, f := range all {
 		f()
@@ -200,7 +200,7 @@ func (r *rig) release(waiting *[]func()) {
 // health is a fake health checker.
 type health struct{ r *rig }
 
-func (h health) Watch(v *naming.View) { h.r.blow("health"); h.r.watched.Store(v) }
+func (h health) Watch(v *naming.View) { h.r.maybePanic("health"); h.r.watched.Store(v) }
 func (h health) Forget(naming.Key)    {}
 
 // do executes a command, which must succeed.
@@ -215,12 +215,12 @@ func (r *rig) do(cmd naming.Command) naming.Result {
 
 // doAsync runs do on a new goroutine.
 func (r *rig) doAsync(cmd naming.Command) chan error {
-	answer := make(chan error, 1)
+	result := make(chan error, 1)
 	go func() {
 		_, err := r.Do(r.t.Context(), key, cmd, naming.Version{})
-		answer <- err
+		result <- err
 	}()
-	return answer
+	return result
 }
 
 // listed returns how many instances readers see, or -1 if the service does not exist.

@@ -15,21 +15,21 @@ import (
 func TestPublishedBeforeResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.alone = true
-		answer := r.doAsync(naming.Register{Instance: instance(1, true)})
+		r.holdAcks = true
+		response := r.doAsync(naming.Register{Instance: instance(1, true)})
 		synctest.Wait()
 		if r.listed() != 1 || len(r.published) != 1 {
 			t.Errorf("%d instances are listed, and %d changes published", r.listed(), len(r.published))
 		}
-		if len(answer) > 0 {
-			t.Error("it is answered before another node has it")
+		if len(response) > 0 {
+			t.Error("responded before another node has the change")
 		}
 		r.release(&r.waiting)
-		if err := <-answer; err != nil {
+		if err := <-response; err != nil {
 			t.Error(err)
 		}
 		if r.batches != 0 {
-			t.Error("an ephemeral instance is written down")
+			t.Error("an ephemeral instance is persisted")
 		}
 	})
 }
@@ -53,23 +53,23 @@ func TestConcurrentRegistrations(t *testing.T) {
 func TestCommandsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		answers := 0
+		responses := 0
 		var requests []service.Request
 		for i := range 100 {
 			requests = append(requests, service.Request{
 				Key: key, Command: naming.Register{Instance: instance(i, true)}, Version: naming.Version{Time: uint64(i) + 1, Node: 7},
 				Reply: func(_ naming.Result, changes []naming.Registration, err error) {
 					if err != nil || len(changes) != 1 || changes[0].Addr != instance(i, true).Addr() || changes[0].Version.Node != 7 {
-						t.Errorf("the answer to %d says %v, %v", i, changes, err)
+						t.Errorf("response %d: %v, %v", i, changes, err)
 					}
-					answers++
+					responses++
 				},
 			})
 		}
 		r.DoAll(requests)
 		synctest.Wait()
-		if answers != 100 || len(r.published) != 1 {
-			t.Errorf("%d answers, %d times published", answers, len(r.published))
+		if responses != 100 || len(r.published) != 1 {
+			t.Errorf("%d responses, %d times published", responses, len(r.published))
 		}
 	})
 }
@@ -79,44 +79,44 @@ func TestLateCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)
-		says := func(at uint64, cmd naming.Command) (told []naming.Registration) {
+		send := func(at uint64, cmd naming.Command) (sent []naming.Registration) {
 			r.DoAll([]service.Request{{Key: key, Command: cmd, Version: naming.Version{Time: at, Node: 7}, Reply: func(_ naming.Result, changes []naming.Registration, err error) {
 				if err != nil {
 					t.Error(err)
 				}
-				told = changes
+				sent = changes
 			}}})
 			synctest.Wait()
-			return told
+			return sent
 		}
 		register, deregister := naming.Register{Instance: in}, naming.Deregister{Addr: in.Addr(), Ephemeral: true}
-		says(5, register)
-		says(7, register)
-		if says(6, deregister); r.listed() != 1 {
-			t.Error("a deregistration ends a later registration")
+		send(5, register)
+		send(7, register)
+		if send(6, deregister); r.listed() != 1 {
+			t.Error("a deregistration undid a later registration")
 		}
-		says(9, deregister)
-		if told := says(8, register); r.listed() != 0 || len(told) != 1 || told[0].Version.Time != 9 || told[0].Health != naming.Expired {
-			t.Errorf("%d instances are listed, the sender learns of %v", r.listed(), told)
+		send(9, deregister)
+		if sent := send(8, register); r.listed() != 0 || len(sent) != 1 || sent[0].Version.Time != 9 || sent[0].Health != naming.Expired {
+			t.Errorf("%d instances are listed, the sender learns of %v", r.listed(), sent)
 		}
 		r.Beats(key, []service.Heartbeat{{Addr: in.Addr(), At: r.clock.Now()}})
 		if res := r.do(naming.Beat{Addr: in.Addr()}); res.Known || r.listed() != 0 {
-			t.Error("a heartbeat revives what was deregistered")
+			t.Error("a heartbeat revived a deregistered instance")
 		}
-		// It was the first to come here, of a registration that is still on its way.
+		// A deregistration arrives before its registration, which is still in flight.
 		other := instance(2, true)
-		says(21, naming.Deregister{Addr: other.Addr(), Ephemeral: true})
-		if says(20, naming.Register{Instance: other}); r.listed() != 0 {
-			t.Error("a registration counts though its deregistration has overtaken it")
+		send(21, naming.Deregister{Addr: other.Addr(), Ephemeral: true})
+		if send(20, naming.Register{Instance: other}); r.listed() != 0 {
+			t.Error("a registration was applied after the deregistration that overtook it")
 		}
 	})
 }
 
 // A full heartbeat that arrives just after the deregistration must not register the instance again.
 func TestHeartbeatOvertakenByDeregistration(t *testing.T) {
-	for _, alone := range []bool{true, false} {
+	for _, standalone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			r := start(t, alone)
+			r := start(t, standalone)
 			in := instance(1, true)
 			beat := naming.Beat{Addr: in.Addr(), Instance: in}
 			r.do(naming.Register{Instance: in})
@@ -126,35 +126,35 @@ func TestHeartbeatOvertakenByDeregistration(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			if r.do(beat); r.listed() != 1 {
-				t.Error("a client that goes on with its heartbeats is not listed")
+				t.Error("a client that keeps sending heartbeats is not listed")
 			}
 			time.Sleep(naming.DefaultDeleteTimeout + time.Second)
 			if r.listed() != 0 {
 				t.Error("it did not expire")
 			}
 			if r.do(beat); r.listed() != 1 {
-				t.Error("a client that was silent for long is not listed at its first heartbeat")
+				t.Error("a client that resumes after expiring is not listed at its first heartbeat")
 			}
 		})
 	}
 }
 
-// The same when a bridge has taken the place of the instance.
+// The same when a mirrored instance has replaced the instance.
 func TestHeartbeatOvertakenByABridge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		in, from := instance(1, true), instance(1, true)
-		from.Client = naming.MirrorClient("here")
+		in, mirrored := instance(1, true), instance(1, true)
+		mirrored.Client = naming.MirrorClient("here")
 		beat := naming.Beat{Addr: in.Addr(), Instance: in}
 		r.do(naming.Register{Instance: in})
-		r.do(naming.Register{Instance: from})
+		r.do(naming.Register{Instance: mirrored})
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true})
 		if res := r.do(beat); !res.Known || !r.views.View(key).Instances[0].Client.IsMirror() {
-			t.Errorf("%+v, and listed is %+v", res, r.views.View(key).Instances[0])
+			t.Errorf("%+v, and listed %+v", res, r.views.View(key).Instances[0])
 		}
 		time.Sleep(time.Second)
 		if r.do(beat); r.views.View(key).Instances[0].Client != nil {
-			t.Error("a client that goes on with its heartbeats is not listed")
+			t.Error("a client that keeps sending heartbeats is not listed")
 		}
 	})
 }
@@ -189,21 +189,21 @@ func TestMissedHeartbeatsWhileTheClockGoesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.do(naming.Register{Instance: instance(1, true)})
-		r.jolt.mu.Lock()
-		r.jolt.at = r.jolt.Clock.Now().Add(naming.DefaultBeatTimeout)
-		r.jolt.mu.Unlock()
+		r.base.mu.Lock()
+		r.base.at = r.base.Clock.Now().Add(naming.DefaultBeatTimeout)
+		r.base.mu.Unlock()
 		time.Sleep(naming.DefaultDeleteTimeout + 2*time.Second)
 		if r.listed() != 0 {
-			t.Error("it is listed for ever")
+			t.Error("the instance never expires")
 		}
 	})
 }
 
-// Heartbeats that the grain never sees keep an instance healthy, also one whose heartbeats come late now and then.
+// Heartbeats that bypass the grain keep an instance healthy, even if some of them are late.
 func TestHeartbeatsBypassTheGrain(t *testing.T) {
-	for _, alone := range []bool{true, false} {
+	for _, standalone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			r := start(t, alone)
+			r := start(t, standalone)
 			in := instance(1, true)
 			r.do(naming.Register{Instance: in})
 			for i := range 30 {
@@ -243,12 +243,12 @@ func TestNoTimeoutsBeforeSync(t *testing.T) {
 		r.setSyncing(true)
 		time.Sleep(time.Minute)
 		if r.listed() != 1 || !r.views.View(key).Instances[0].Healthy {
-			t.Error("it judges")
+			t.Error("the instance timed out during the sync")
 		}
 		r.setSyncing(false)
 		time.Sleep(time.Second)
 		if r.listed() != 0 {
-			t.Error("it does not judge when it may")
+			t.Error("the instance did not time out after the sync")
 		}
 	})
 }
@@ -277,15 +277,15 @@ func TestFailedCommitIsUndone(t *testing.T) {
 		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		r.do(naming.Register{Instance: instance(2, true)})
-		refusal := r.storeErr
+		storeErr := r.storeErr
 		r.release(&r.writes)
-		if err := <-persistent; !errors.Is(err, refusal) {
-			t.Errorf("the caller is told %v", err)
+		if err := <-persistent; !errors.Is(err, storeErr) {
+			t.Errorf("the caller got %v", err)
 		}
 		r.storeErr = nil
 		r.do(naming.Register{Instance: instance(1, false)})
 		if r.records != 2 || r.listed() != 2 {
-			t.Errorf("it is taken for registered: %d records, %d instances are listed", r.records, r.listed())
+			t.Errorf("the retry was treated as a no-op: %d records, %d instances are listed", r.records, r.listed())
 		}
 	})
 }
@@ -346,7 +346,7 @@ func TestRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
-		heard := r.clock.Clock.Now()
+		lastBeat := r.clock.Clock.Now()
 		time.Sleep(3 * time.Second)
 		r.slow = true
 		persistent := r.doAsync(naming.Register{Instance: instance(2, false)})
@@ -357,19 +357,19 @@ func TestRelease(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-left:
-			t.Error("it leaves while something is being written")
+			t.Error("released during a write")
 		default:
 		}
 		r.release(&r.writes)
 		<-left
 		if err := <-persistent; err != nil {
-			t.Errorf("what was being written is answered with %v", err)
+			t.Errorf("the write in flight returned %v", err)
 		}
 		if err := <-second; !errors.Is(err, service.ErrMoved) {
-			t.Errorf("what was not is answered with %v", err)
+			t.Errorf("the queued write returned %v", err)
 		}
-		if at, ok := r.forwarded[instance(1, true).Addr()]; !ok || at != heard {
-			t.Errorf("its next owner learns that it was heard at %v, not %v", at, heard)
+		if at, ok := r.forwarded[instance(1, true).Addr()]; !ok || at != lastBeat {
+			t.Errorf("the forwarded last heartbeat is %v, want %v", at, lastBeat)
 		}
 		if n := r.Stats().Grains; n != 0 {
 			t.Errorf("%d grains are active", n)
@@ -413,14 +413,14 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 				r.do(update)
 				r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 				synctest.Wait()
-				r.alone = true
-				answer := r.doAsync(update)
+				r.holdAcks = true
+				response := r.doAsync(update)
 				synctest.Wait()
 				meanwhile(r)
 				synctest.Wait()
 				r.release(&r.waiting)
-				if err := <-answer; !errors.Is(err, service.ErrMoved) || len(r.views.View(key).Overrides) != 1 {
-					t.Errorf("the answer is %v, and the overlays are %v", err, r.views.View(key).Overrides)
+				if err := <-response; !errors.Is(err, service.ErrMoved) || len(r.views.View(key).Overrides) != 1 {
+					t.Errorf("the response is %v, and the overrides are %v", err, r.views.View(key).Overrides)
 				}
 			})
 		})
@@ -437,28 +437,29 @@ func TestDeregisteredDuringASwitch(t *testing.T) {
 		one.Cluster, two.Cluster = "one", "two"
 		r.do(naming.Register{Instance: one})
 		r.do(naming.Register{Instance: two})
-		r.views.SetDataModel(naming.V2) // Relayout begins with it
+		r.views.SetDataModel(naming.V2) // the first step of SetLayout
 		r.do(naming.Deregister{Addr: two.Addr(), Ephemeral: true})
 		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		listed := r.views.View(key).Find(one.Addr()) != nil
 		if known := r.do(naming.Beat{Addr: one.Addr()}).Known; known != listed {
-			t.Errorf("listed: %v, and its client is told: %v", listed, known)
+			t.Errorf("listed: %v, known to heartbeats: %v", listed, known)
 		}
 	})
 }
 
-// A client of 1.x that deregisters an address does not end what a connection has published there, on any node.
+// A 1.x client's deregistration does not remove an instance that a connection has published at the
+// same address, on any node.
 func TestDeregisteredBesideAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)
 		in.Client = &naming.Client{ID: "c", Node: "b"}
 		r.do(naming.Register{Instance: in})
-		told := len(r.published)
+		published := len(r.published)
 		r.do(naming.Register{Instance: instance(1, true)})
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true})
-		if r.listed() != 1 || len(r.published) != told {
-			t.Errorf("%d instances are listed, the other nodes are told %v", r.listed(), r.published[told:])
+		if r.listed() != 1 || len(r.published) != published {
+			t.Errorf("%d instances are listed, replicated %v", r.listed(), r.published[published:])
 		}
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: "c"})
 		if r.listed() != 0 {

@@ -43,23 +43,23 @@ func TestSupervisorRestartsAGrain(t *testing.T) {
 // A panic fails its own request and those in the same batch. No caller waits for a timeout, and the
 // service resumes from the published view.
 func TestPanicStaysInItsGrain(t *testing.T) {
-	bomb := naming.Register{} // without an instance
+	invalid := naming.Register{} // panics: it has no instance
 	other := naming.Key{Namespace: "n", Group: "g", Name: "other"}
 	for name, failure := range map[string]func(*rig) error{
-		"at a command": func(r *rig) error { return <-r.doAsync(bomb) },
+		"in a command": func(r *rig) error { return <-r.doAsync(invalid) },
 		"in the middle of a batch": func(r *rig) error {
-			var failed, answers = error(nil), 0
+			var failed, responses = error(nil), 0
 			reply := func(_ naming.Result, _ []naming.Registration, err error) {
-				failed, answers = errors.Join(failed, err), answers+1
+				failed, responses = errors.Join(failed, err), responses+1
 			}
 			r.DoAll([]service.Request{
 				{Key: key, Command: naming.Register{Instance: instance(8, true)}, Reply: reply},
-				{Key: key, Command: bomb, Reply: reply},
+				{Key: key, Command: invalid, Reply: reply},
 				{Key: key, Command: naming.Register{Instance: instance(9, true)}, Reply: reply},
 			})
 			synctest.Wait()
-			if answers != 3 {
-				r.t.Errorf("%d of 3 are answered", answers)
+			if responses != 3 {
+				r.t.Errorf("%d of 3 got a response", responses)
 			}
 			return failed
 		},
@@ -67,9 +67,9 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 			r.fail("replicas", 1)
 			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
 		},
-		"while it has the instances checked": func(r *rig) error {
+		"while it starts health checks": func(r *rig) error {
 			r.do(naming.Register{Instance: instance(9, false)})
-			synctest.Wait() // the grain answers first, and then has the new instance checked
+			synctest.Wait() // the grain responds before it starts the health check
 			r.fail("health", 1)
 			return <-r.doAsync(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
@@ -78,7 +78,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 			r.fail("clock", 1)
 			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
 		},
-		"when it begins": func(r *rig) error {
+		"during activation": func(r *rig) error {
 			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}
 			r.views.Load(naming.Saved{Key: third, Instances: []*naming.Instance{instance(1, false)}})
 			r.fail("health", 11)
@@ -86,9 +86,9 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 				r.Changed(third)
 			}
 			if _, err := r.Do(r.t.Context(), third, naming.Register{Instance: instance(2, true)}, naming.Version{}); err != nil {
-				r.t.Errorf("the service does not come back: %v", err)
+				r.t.Errorf("the service does not recover: %v", err)
 			}
-			return errors.New("nobody asked")
+			return errors.New("no caller to fail")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -98,22 +98,22 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 				if _, err := r.Do(t.Context(), other, naming.Register{Instance: instance(1, true)}, naming.Version{}); err != nil {
 					t.Fatal(err)
 				}
-				before, begun := r.views.View(other), time.Now()
+				before, started := r.views.View(other), time.Now()
 				if err := failure(r); err == nil {
-					t.Error("nobody is told")
+					t.Error("no error was returned")
 				}
 				if n := r.Stats().Restarts; n == 0 {
-					t.Error("nothing has failed")
+					t.Error("no restart was counted")
 				}
 				r.do(naming.Register{Instance: instance(2, true)})
 				if v := r.views.View(key); v.Find(instance(1, true).Addr()) == nil || v.Find(instance(2, true).Addr()) == nil {
-					t.Errorf("listed is %v", v.Instances)
+					t.Errorf("listed %v", v.Instances)
 				}
 				if !slices.Equal(r.views.View(other).Instances, before.Instances) {
 					t.Error("another service was touched")
 				}
-				if d := time.Since(begun); d > 0 {
-					t.Errorf("somebody waited for %v", d)
+				if d := time.Since(started); d > 0 {
+					t.Errorf("a caller waited for %v", d)
 				}
 			})
 		})
@@ -128,7 +128,7 @@ func TestServiceFailsAgainAndAgain(t *testing.T) {
 		r.do(naming.Register{Instance: instance(1, true)})
 		for range 15 {
 			if err := <-r.doAsync(naming.Register{}); err == nil {
-				t.Fatal("the bomb is accepted")
+				t.Fatal("a registration without an instance did not panic")
 			}
 		}
 		if res := r.do(naming.Beat{Addr: instance(1, true).Addr()}); !res.Known {
@@ -136,7 +136,7 @@ func TestServiceFailsAgainAndAgain(t *testing.T) {
 		}
 		time.Sleep(naming.DefaultDeleteTimeout + 2*time.Second)
 		if r.listed() != 0 {
-			t.Error("it is listed for ever")
+			t.Error("the instance never expires")
 		}
 	})
 }
@@ -149,7 +149,7 @@ func TestCommitOutlivesARestart(t *testing.T) {
 		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		if err := <-r.doAsync(naming.Register{}); err == nil {
-			t.Fatal("the bomb is accepted")
+			t.Fatal("a registration without an instance did not panic")
 		}
 		r.release(&r.writes)
 		if err := <-persistent; err != nil || r.listed() != 1 {
@@ -171,13 +171,13 @@ func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
 		persistent := r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
 		if err := <-r.doAsync(naming.Register{}); err == nil {
-			t.Fatal("the bomb is accepted")
+			t.Fatal("a registration without an instance did not panic")
 		}
 		r.fail("health", 1)
 		r.release(&r.writes)
 		synctest.Wait()
 		if failed := r.Stats().Restarts; failed != 2 || len(persistent) == 0 {
-			t.Errorf("after %d failures the caller has %d answers", failed, len(persistent))
+			t.Errorf("after %d failures the caller has %d responses", failed, len(persistent))
 		}
 		if info, err := r.Inspect(t.Context(), key); err != nil || info.Mailbox != 0 {
 			t.Errorf("%+v, %v", info, err)
@@ -203,7 +203,8 @@ func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
 	})
 }
 
-// A repair ends with the grain that knows of it. Else the node would never be ready for 2.0.
+// A repair does not survive a restart of its grain. Otherwise the node would never be ready for
+// 2.0.
 func TestRepairEndsWithItsGrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -214,11 +215,11 @@ func TestRepairEndsWithItsGrain(t *testing.T) {
 			t.Fatalf("%d services differ after a repair", n)
 		}
 		if err := <-r.doAsync(naming.Register{}); err == nil { // without an instance
-			t.Fatal("nothing has failed")
+			t.Fatal("a registration without an instance did not panic")
 		}
 		r.do(naming.Register{Instance: instance(1, true)})
 		if n, what := r.Differing(); n != 0 {
-			t.Errorf("it lasts for ever: %v", what)
+			t.Errorf("the data models still differ: %v", what)
 		}
 	})
 }

@@ -33,24 +33,24 @@ type rig struct {
 	t  *testing.T
 	mu sync.Mutex
 
-	names   []string // the first live one hosts the coordinator
-	nodes   map[string]*testNode
-	lives   int
-	version uint64 // of the document
-	value   []byte
-	history []switchover.State
-	lie     int                          // the next n writes are applied but not confirmed
-	fail    int                          // the next n writes are rejected
-	fresh   bool                         // a new cluster, without services
-	lacks   atomic.Pointer[[]string]     // the blockers of all nodes
-	trap    func(n *testNode, at string) // if set, called at each fault point
+	names        []string // the first live one hosts the coordinator
+	nodes        map[string]*testNode
+	starts       int
+	version      uint64 // of the document
+	value        []byte
+	history      []switchover.State
+	unconfirmed  int                          // the next n writes are applied but not confirmed
+	fail         int                          // the next n writes are rejected
+	fresh        bool                         // a new cluster, without services
+	blockers     atomic.Pointer[[]string]     // the blockers of all nodes
+	onFaultPoint func(n *testNode, at string) // if set, called at each fault point
 }
 
 // inRig runs a script with a cluster in virtual time.
 func inRig(t *testing.T, script func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, names: []string{"a", "b", "c"}, nodes: map[string]*testNode{}}
-		r.lacks.Store(new([]string))
+		r.blockers.Store(new([]string))
 		defer func() {
 			for _, name := range r.names {
 				if r.node(name) != nil {
@@ -73,7 +73,7 @@ type testNode struct {
 	system  *actor.ActorSystem
 	dead    atomic.Bool
 	behind  atomic.Bool // the store does not deliver decisions to it
-	end     context.CancelFunc
+	cancel  context.CancelFunc
 	running sync.WaitGroup
 
 	mu      sync.Mutex
@@ -89,8 +89,8 @@ type testNode struct {
 func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode {
 	r.t.Helper()
 	r.mu.Lock()
-	r.lives++
-	n := &testNode{r: r, name: name, version: version, process: fmt.Sprint(name, r.lives)}
+	r.starts++
+	n := &testNode{r: r, name: name, version: version, process: fmt.Sprint(name, r.starts)}
 	r.mu.Unlock()
 	for _, f := range prepare {
 		f(n)
@@ -104,15 +104,15 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 	r.mu.Unlock()
 	n.Configure(Config{
 		Logger: slog.New(n), Clock: clock.New(), Self: name, Process: n.process, Version: version, Rules: switchover.DefaultRules(),
-		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.lacks.Load()) },
+		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.blockers.Load()) },
 		Announce:   func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
 		FaultPoint: n.reached,
 	})
 	if err := n.Start(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
-	ctx, end := context.WithCancel(context.Background())
-	n.end = end
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel = cancel
 	n.running.Go(func() { n.Run(ctx) })
 	return n
 }
@@ -121,10 +121,10 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 func (r *rig) kill(name string) {
 	n := r.node(name)
 	n.dead.Store(true)
-	if n.end == nil {
+	if n.cancel == nil {
 		return
 	}
-	n.end()
+	n.cancel()
 	n.running.Wait()
 	n.mu.Lock()
 	pid := n.pid
@@ -188,8 +188,8 @@ func (r *rig) decided() []switchover.State {
 // until waits until cond holds.
 func (r *rig) until(limit time.Duration, what string, cond func() bool) {
 	r.t.Helper()
-	for begun := time.Now(); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(begun) > limit {
+	for started := time.Now(); !cond(); time.Sleep(10 * time.Millisecond) {
+		if time.Since(started) > limit {
 			for _, n := range r.all() {
 				r.t.Logf("%s:\n  %s", n.name, strings.Join(n.log(), "\n  "))
 			}
@@ -198,10 +198,10 @@ func (r *rig) until(limit time.Duration, what string, cond func() bool) {
 	}
 }
 
-// follow waits until all live nodes have applied a decision.
-func (r *rig) follow(limit time.Duration, epoch uint64, mode switchover.Mode) {
+// awaitDecision waits until all live nodes have applied a decision.
+func (r *rig) awaitDecision(limit time.Duration, epoch uint64, mode switchover.Mode) {
 	r.t.Helper()
-	r.until(limit, fmt.Sprintf("all go by %v of epoch %d", mode, epoch), func() bool {
+	r.until(limit, fmt.Sprintf("all nodes apply %v of epoch %d", mode, epoch), func() bool {
 		return !slices.ContainsFunc(r.all(), func(n *testNode) bool { return n.State().Epoch != epoch || n.State().Mode != mode })
 	})
 }
@@ -213,9 +213,8 @@ func (n *testNode) log() []string {
 	return slices.Clone(n.lines)
 }
 
-// lacking returns the first of these lines that is not in the log after those before it; ""
-// when all are.
-func (n *testNode) lacking(lines ...string) string {
+// missingLine returns the first of lines that does not appear in the log in order, or "" if all do.
+func (n *testNode) missingLine(lines ...string) string {
 	log := n.log()
 	for _, line := range lines {
 		i := slices.Index(log, line)
@@ -246,10 +245,10 @@ func (n *testNode) WithGroup(string) slog.Handler { return n }
 
 func (n *testNode) reached(point string) {
 	n.r.mu.Lock()
-	trap := n.r.trap
+	onFaultPoint := n.r.onFaultPoint
 	n.r.mu.Unlock()
-	if trap != nil && !n.dead.Load() {
-		trap(n, point)
+	if onFaultPoint != nil && !n.dead.Load() {
+		onFaultPoint(n, point)
 	}
 }
 
@@ -327,8 +326,8 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 	if state, err := switchover.Decode(value); err == nil {
 		n.r.history = append(n.r.history, state)
 	}
-	lie := n.r.lie > 0
-	n.r.lie--
+	unconfirmed := n.r.unconfirmed > 0
+	n.r.unconfirmed--
 	n.r.mu.Unlock()
 	time.AfterFunc(time.Millisecond, func() {
 		for _, other := range n.r.all() {
@@ -338,7 +337,7 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 			other.watch(name, value, version+1)
 		}
 	})
-	if lie {
+	if unconfirmed {
 		<-ctx.Done()
 		return 0, ctx.Err()
 	}
@@ -368,13 +367,13 @@ func (n *testNode) Stats() service.Stats {
 }
 
 // layout returns the last layout that was set on the services.
-func (n *testNode) told() naming.Layout {
+func (n *testNode) layout() naming.Layout {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.layouts[len(n.layouts)-1]
 }
 
-// edit changes what the node's services do from now on.
+// edit runs f under the node's lock, to change what its fake services report.
 func (n *testNode) edit(f func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// The lines of Nacos that operators look for.
+// Nacos log lines that operators search for.
 const (
 	lineFalse     = "upgrade check result false"
 	lineTrue      = "upgrade check result true"
@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	bothByV1 = naming.Layout{Serves: naming.V1, DoubleWrite: true}
-	bothByV2 = naming.Layout{Serves: naming.V2, DoubleWrite: true}
+	doubleWriteV1 = naming.Layout{Serves: naming.V1, DoubleWrite: true}
+	doubleWriteV2 = naming.Layout{Serves: naming.V2, DoubleWrite: true}
 )
 
 // startAll starts all nodes as 2.X and waits for the switch.
@@ -38,7 +38,7 @@ func (r *rig) startAll() {
 	for _, name := range r.names {
 		r.start(name, v2x)
 	}
-	r.follow(switchTime, 1, switchover.V2)
+	r.awaitDecision(switchTime, 1, switchover.V2)
 }
 
 func TestUpgradeDowngradeAndClose(t *testing.T) {
@@ -49,48 +49,48 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		for _, n := range r.all() {
 			if n.State().Epoch != 0 {
-				t.Fatalf("%s follows epoch %d with a member of 1.X", n.name, n.State().Epoch)
+				t.Fatalf("%s applied epoch %d with a member of 1.X", n.name, n.State().Epoch)
 			}
 		}
 		r.kill("c")
 		r.start("c", v2x)
-		r.follow(switchTime, 1, switchover.V2)
+		r.awaitDecision(switchTime, 1, switchover.V2)
 		time.Sleep(time.Second)
 		for _, n := range r.all() {
-			if n.told() != bothByV2 {
-				t.Errorf("%s: services go by %v", n.name, n.told())
+			if n.layout() != doubleWriteV2 {
+				t.Errorf("%s: the layout is %v", n.name, n.layout())
 			}
 			lines := []string{lineWatch, lineFalse, lineTrue, lineUpgraded}
-			if n.name == "c" { // it has seen nobody who was not ready
+			if n.name == "c" { // it never saw an unready member
 				lines = []string{lineWatch, lineTrue, lineUpgraded}
 			}
-			if line := n.lacking(lines...); line != "" {
-				t.Errorf("%s lacks %q in its place:\n%s", n.name, line, strings.Join(n.log(), "\n"))
+			if line := n.missingLine(lines...); line != "" {
+				t.Errorf("%s lacks %q in order:\n%s", n.name, line, strings.Join(n.log(), "\n"))
 			}
 			if before, _, _ := strings.Cut(strings.Join(n.log(), "\n"), lineUpgraded); strings.LastIndex(before, lineFalse) > strings.LastIndex(before, lineTrue) {
-				t.Errorf("%s was not ready when it followed:\n%s", n.name, before)
+				t.Errorf("%s was not ready when it switched:\n%s", n.name, before)
 			}
 		}
 		for _, line := range []string{lineWatch, lineFalse, lineTrue, lineUpgraded} {
 			if slices.Contains(old.log(), line) {
-				t.Errorf("the node of 1.X writes %q", line)
+				t.Errorf("the node of 1.X logs %q", line)
 			}
 		}
 
 		r.kill("b")
 		old = r.start("b", v1x)
-		r.follow(downgradeTime, 2, switchover.V1)
-		if old.told() != (naming.Layout{Serves: naming.V1}) {
-			t.Errorf("the node of 1.X keeps %v", old.told())
+		r.awaitDecision(downgradeTime, 2, switchover.V1)
+		if old.layout() != (naming.Layout{Serves: naming.V1}) {
+			t.Errorf("the node of 1.X keeps %v", old.layout())
 		}
 		time.Sleep(10 * time.Second)
 		for _, name := range []string{"a", "c"} {
 			n := r.node(name)
-			if n.told() != bothByV1 {
-				t.Errorf("%s: services go by %v", name, n.told())
+			if n.layout() != doubleWriteV1 {
+				t.Errorf("%s: the layout is %v", name, n.layout())
 			}
-			if line := n.lacking(lineUpgraded, lineDowngrade, lineFalse); line != "" {
-				t.Errorf("%s lacks %q in its place:\n%s", name, line, strings.Join(n.log(), "\n"))
+			if line := n.missingLine(lineUpgraded, lineDowngrade, lineFalse); line != "" {
+				t.Errorf("%s lacks %q in order:\n%s", name, line, strings.Join(n.log(), "\n"))
 			}
 			if n.ready == nil || *n.ready {
 				t.Errorf("%s says that it is ready beside a member of 1.X", name)
@@ -99,18 +99,18 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 
 		r.kill("b")
 		r.start("b", v2x)
-		r.follow(switchTime, 3, switchover.V2)
+		r.awaitDecision(switchTime, 3, switchover.V2)
 		if err := r.node("b").Close(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		r.follow(time.Second, 4, switchover.V2)
+		r.awaitDecision(time.Second, 4, switchover.V2)
 		time.Sleep(time.Second)
 		for _, n := range r.all() {
-			if n.told() != (naming.Layout{Serves: naming.V2}) {
-				t.Errorf("%s: services go by %v after the close", n.name, n.told())
+			if n.layout() != (naming.Layout{Serves: naming.V2}) {
+				t.Errorf("%s: the layout is %v after the close", n.name, n.layout())
 			}
-			if line := n.lacking(lineTrue, lineUpgraded, lineClosed); line != "" {
-				t.Errorf("%s lacks %q in its place:\n%s", n.name, line, strings.Join(n.log(), "\n"))
+			if line := n.missingLine(lineTrue, lineUpgraded, lineClosed); line != "" {
+				t.Errorf("%s lacks %q in order:\n%s", n.name, line, strings.Join(n.log(), "\n"))
 			}
 			_, after, _ := strings.Cut(strings.Join(n.log(), "\n"), lineUpgraded)
 			after, _, _ = strings.Cut(after, lineDowngrade)
@@ -118,11 +118,11 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 				t.Errorf("%s runs as 2.0 and still checks:\n%s", n.name, after)
 			}
 			if got := strings.Count(strings.Join(n.log(), "\n"), lineClosed); got != 1 {
-				t.Errorf("%s writes %d times that double write is closed", n.name, got)
+				t.Errorf("%s logs %d times that double write is closed", n.name, got)
 			}
 		}
-		if a := r.node("a"); strings.Count(strings.Join(a.log(), "\n"), lineUpgraded) != 2 || a.lacking(lineDowngrade, lineTrue, lineUpgraded) != "" {
-			t.Errorf("a, which was there all the time, has written:\n%s", strings.Join(a.log(), "\n"))
+		if a := r.node("a"); strings.Count(strings.Join(a.log(), "\n"), lineUpgraded) != 2 || a.missingLine(lineDowngrade, lineTrue, lineUpgraded) != "" {
+			t.Errorf("a, which never restarted, logged:\n%s", strings.Join(a.log(), "\n"))
 		}
 	})
 }
@@ -130,7 +130,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 // A node that was down applies the decision before it serves. A failed 1.X member is still a
 // member, so its failure makes no node ready for 2.0.
 func TestFailedMemberOf1X(t *testing.T) {
-	for _, version := range []string{v1x, ""} { // "": nobody has seen it yet
+	for _, version := range []string{v1x, ""} { // "": the version is not known yet
 		inRig(t, func(t *testing.T, r *rig) {
 			r.start("c", v1x)
 			r.start("a", v2x)
@@ -148,14 +148,14 @@ func TestFailedMemberOf1X(t *testing.T) {
 				if ready == nil || *ready {
 					t.Errorf("%s says that it is ready: %v", n.name, ready)
 				}
-				if n.lacking(lineTrue) == "" {
+				if n.missingLine(lineTrue) == "" {
 					t.Errorf("%s has logged that it is ready", n.name)
 				}
 			}
 			r.mu.Lock()
 			r.names = []string{"a", "b"} // c is removed for good
 			r.mu.Unlock()
-			r.follow(switchTime, 1, switchover.V2)
+			r.awaitDecision(switchTime, 1, switchover.V2)
 		})
 	}
 }
@@ -164,13 +164,13 @@ func TestFailedMemberOf1X(t *testing.T) {
 func TestNewClusterDoesNotWait(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.fresh = true
-		r.lacks.Store(&[]string{"it is taking over services"})
+		r.blockers.Store(&[]string{"it is taking over services"})
 		for _, name := range r.names {
 			r.start(name, v2x)
 		}
 		time.Sleep(7 * time.Second) // between two regular checks
-		r.lacks.Store(new([]string))
-		r.follow(time.Second, 1, switchover.V2)
+		r.blockers.Store(new([]string))
+		r.awaitDecision(time.Second, 1, switchover.V2)
 	})
 }
 
@@ -179,11 +179,11 @@ func TestStartWithStoredDecision(t *testing.T) {
 		r.startAll()
 		r.kill("c")
 		n := r.start("c", v2x)
-		if n.State().Mode != switchover.V2 || n.layouts[0] != bothByV2 {
-			t.Errorf("it begins in mode %v, with %v", n.State().Mode, n.layouts[0])
+		if n.State().Mode != switchover.V2 || n.layouts[0] != doubleWriteV2 {
+			t.Errorf("starts in mode %v, with %v", n.State().Mode, n.layouts[0])
 		}
 		time.Sleep(time.Second)
-		if line := n.lacking(lineWatch, lineUpgraded); line != "" {
+		if line := n.missingLine(lineWatch, lineUpgraded); line != "" {
 			t.Errorf("it lacks %q:\n%s", line, strings.Join(n.log(), "\n"))
 		}
 		if err := n.Close(t.Context()); err != nil {
@@ -192,11 +192,11 @@ func TestStartWithStoredDecision(t *testing.T) {
 		r.kill("b")
 		n = r.start("b", v2x)
 		if !n.State().Closed() || n.layouts[0] != (naming.Layout{Serves: naming.V2}) {
-			t.Errorf("it begins closed: %v, with %v", n.State().Closed(), n.layouts[0])
+			t.Errorf("starts closed: %v, with %v", n.State().Closed(), n.layouts[0])
 		}
 		time.Sleep(time.Second)
-		if n.lacking(lineClosed) != "" || n.lacking(lineWatch) == "" || n.lacking(lineUpgraded) == "" {
-			t.Errorf("it begins after the close, and writes:\n%s", strings.Join(n.log(), "\n"))
+		if n.missingLine(lineClosed) != "" || n.missingLine(lineWatch) == "" || n.missingLine(lineUpgraded) == "" {
+			t.Errorf("started after the close, and logged:\n%s", strings.Join(n.log(), "\n"))
 		}
 	})
 }
@@ -208,7 +208,7 @@ func TestDeathBetweenTheSteps(t *testing.T) {
 	} {
 		t.Run(point, func(t *testing.T) {
 			inRig(t, func(t *testing.T, r *rig) {
-				r.lacks.Store(&[]string{"the test is not ready"})
+				r.blockers.Store(&[]string{"the test is not ready"})
 				for _, name := range r.names {
 					r.start(name, v2x)
 				}
@@ -216,31 +216,32 @@ func TestDeathBetweenTheSteps(t *testing.T) {
 				var once sync.Once
 				slow := make(chan struct{})
 				r.mu.Lock()
-				r.trap = func(n *testNode, at string) {
+				r.onFaultPoint = func(n *testNode, at string) {
 					if point == "upgrade.mid-broadcast" && at == "upgrade.mid-flip" && n.name == "c" {
-						<-slow // somebody has to be reminded
+						<-slow // so that the decision has to be resent
 					}
 					if at == point {
 						once.Do(func() { n.dead.Store(true); died <- n.name })
 					}
 				}
 				r.mu.Unlock()
-				r.lacks.Store(new([]string))
-				r.until(switchTime, "somebody dies at "+point, func() bool { return len(died) > 0 })
+				r.blockers.Store(new([]string))
+				r.until(switchTime, "a node dies at "+point, func() bool { return len(died) > 0 })
 				name := <-died
 				r.kill(name)
 				close(slow)
 				time.Sleep(20 * time.Second)
-				// A node that is down holds up the switch, but not those that have to follow.
+				// A node that is down blocks a new decision, but not the others from applying one
+				// that was made.
 				before := r.decided()
 				if len(before) == 1 {
-					r.follow(time.Second, 1, switchover.V2)
+					r.awaitDecision(time.Second, 1, switchover.V2)
 				}
 				if point == "upgrade.before-commit" && len(before) != 0 {
 					t.Errorf("without %s it was decided: %+v", name, before)
 				}
 				r.start(name, v2x)
-				r.follow(switchTime, 1, switchover.V2)
+				r.awaitDecision(switchTime, 1, switchover.V2)
 				time.Sleep(20 * time.Second)
 				if all := r.decided(); len(all) != 1 {
 					t.Errorf("%d decisions: %+v", len(all), all)
@@ -264,21 +265,21 @@ func TestDecisionFromOthers(t *testing.T) {
 		}
 		r.node("b").behind.Store(true)
 		r.until(switchTime, "c has switched", func() bool { return r.node("c").State().Epoch == 1 })
-		r.follow(100*time.Millisecond, 1, switchover.V2)
+		r.awaitDecision(100*time.Millisecond, 1, switchover.V2)
 	})
 }
 
 // A write that was applied but not confirmed is not repeated.
 func TestUnconfirmedDecision(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
-		r.lie = 1
+		r.unconfirmed = 1
 		r.startAll()
 		time.Sleep(30 * time.Second)
 		if all := r.decided(); len(all) != 1 {
 			t.Errorf("%d decisions: %+v", len(all), all)
 		}
 		r.mu.Lock()
-		r.lie = 1
+		r.unconfirmed = 1
 		r.mu.Unlock()
 		if err := r.node("c").Close(t.Context()); err != nil && naming.KindOf(err) != naming.KindUnavailable {
 			t.Error(err)
@@ -288,7 +289,7 @@ func TestUnconfirmedDecision(t *testing.T) {
 			t.Errorf("decided: %+v", all)
 		}
 		if err := r.node("b").Close(t.Context()); err != nil {
-			t.Errorf("what is closed is closed again: %v", err)
+			t.Errorf("closing again: %v", err)
 		}
 	})
 }
@@ -300,8 +301,8 @@ func TestRejectedDecision(t *testing.T) {
 		for _, name := range r.names {
 			r.start(name, v2x)
 		}
-		r.until(switchTime, "a decision is refused", func() bool { r.mu.Lock(); defer r.mu.Unlock(); return r.fail == 0 })
-		r.follow(switchover.DefaultRules().Check+3*time.Second, 1, switchover.V2)
+		r.until(switchTime, "a decision is rejected", func() bool { r.mu.Lock(); defer r.mu.Unlock(); return r.fail == 0 })
+		r.awaitDecision(switchover.DefaultRules().Check+3*time.Second, 1, switchover.V2)
 		r.mu.Lock()
 		r.fail = 1
 		r.mu.Unlock()
@@ -310,7 +311,7 @@ func TestRejectedDecision(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		if r.node("c").State().Closed() {
-			t.Error("what an operator was refused is done later")
+			t.Error("a rejected close was applied later")
 		}
 		if err := r.node("b").Close(t.Context()); err != nil {
 			t.Error(err)
@@ -337,7 +338,7 @@ func TestCoordinatorMoves(t *testing.T) {
 				}
 				for _, m := range e.Members {
 					if m.Epoch != 1 || m.Ready == nil {
-						t.Errorf("move %d, asked at %s: of %s the new coordinator has heard %+v", i, n.name, m.Address, m)
+						t.Errorf("move %d, asked at %s: the new coordinator's report for %s is %+v", i, n.name, m.Address, m)
 					}
 				}
 			}
@@ -368,7 +369,7 @@ func TestSwitchBlockers(t *testing.T) {
 			t.Errorf("double write closes: %v", err)
 		}
 		b.edit(func() { b.differs = nil })
-		r.follow(switchTime, 1, switchover.V2)
+		r.awaitDecision(switchTime, 1, switchover.V2)
 	})
 }
 
@@ -384,7 +385,7 @@ func TestRejoin(t *testing.T) {
 			time.Sleep(2 * switchover.DefaultRules().Check)
 			b.mu.Lock()
 			if b.ready == nil || !*b.ready {
-				t.Error("it does not say that it is ready")
+				t.Error("the node does not announce that it is ready")
 			}
 			b.mu.Unlock()
 		}
@@ -398,10 +399,10 @@ func TestNoCoordinator(t *testing.T) {
 		n.dead.Store(true)
 		time.Sleep(time.Second)
 		if _, err := n.Explain(context.Background()); naming.KindOf(err) != naming.KindUnavailable {
-			t.Errorf("explains: %v", err)
+			t.Errorf("Explain: %v", err)
 		}
 		if err := n.Close(context.Background()); naming.KindOf(err) != naming.KindUnavailable {
-			t.Errorf("closes: %v", err)
+			t.Errorf("Close: %v", err)
 		}
 		n.dead.Store(false)
 	})
