@@ -36,7 +36,7 @@ type request struct {
 	Args   Args   `json:"args"`
 }
 
-// Group is the group of all that names no other.
+// Group is the default group.
 const Group = "DEFAULT_GROUP"
 
 // Args are an operation and its arguments.
@@ -65,7 +65,7 @@ type Args struct {
 	Text      string            `json:"text,omitempty"` // of a configuration, whose data id is in Service
 }
 
-// Result is what a runner says of an operation that succeeded.
+// Result is a runner's response to a successful operation.
 type Result struct {
 	SDK      string   `json:"sdk"`
 	Hosts    []Host   `json:"hosts"`
@@ -75,7 +75,7 @@ type Result struct {
 	Text     string   `json:"text"`
 }
 
-// Push is a change that the SDK told its listener.
+// Push is a change that the SDK delivered to its listener.
 type Push struct {
 	Service string    `json:"service"`
 	Hosts   []Host    `json:"hosts"`
@@ -93,10 +93,10 @@ type line struct {
 	Push
 }
 
-// Client is a running client, alone in a process of its own.
+// Client is an official client running in its own process.
 type Client struct {
 	SDK    SDK
-	Pushes chan Push // what listeners are told; too much is thrown away
+	Pushes chan Push // listener events; dropped when full
 
 	t   testing.TB
 	cmd *exec.Cmd
@@ -120,7 +120,7 @@ func (s SDK) Start(t testing.TB, at []string, namespace string) *Client {
 	return c
 }
 
-// Run starts a runner, which is still to create its client.
+// Run starts a runner without creating its client.
 func (s SDK) Run(t testing.TB) *Client {
 	t.Helper()
 	command, err := s.Prepare()
@@ -168,13 +168,13 @@ func (c *Client) read(out io.Reader) {
 	for lines.Scan() {
 		var l line
 		if json.Unmarshal(lines.Bytes(), &l) != nil || l.ID == 0 && l.Event == "" {
-			continue // an SDK that prints
+			continue // stray output of the SDK
 		}
 		if l.Event != "" {
 			l.Push.At = time.UnixMilli(l.At)
 			select {
 			case c.Pushes <- l.Push:
-			default: // nobody reads: replies must come through all the same
+			default: // drop the event rather than block replies
 			}
 			continue
 		}
@@ -195,7 +195,7 @@ func (c *Client) Kill() {
 	<-c.gone
 }
 
-// Do carries out an operation; errors are the client's.
+// Do executes an operation and returns the client's result or error.
 func (c *Client) Do(a Args) (Result, error) {
 	if a.Group == "" {
 		a.Group = Group

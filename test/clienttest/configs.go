@@ -8,26 +8,26 @@ import (
 )
 
 // Config is an operation on a configuration.
-func Config(op, id, text string) Args { return Args{Op: op, Service: id, Text: text} }
+func Config(op, id, content string) Args { return Args{Op: op, Service: id, Text: content} }
 
-// Gets waits until a client reads a text, "" for none.
-func (c *Client) Gets(id, text string) {
+// AwaitConfig waits until the client reads the given content; "" means no config.
+func (c *Client) Gets(id, content string) {
 	c.t.Helper()
-	proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%s reads %q", c.SDK.Name, text), func() error {
+	proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%s reads %q", c.SDK.Name, content), func() error {
 		r, err := c.Do(Config("getConfig", id, ""))
-		if err == nil && r.Text != text {
+		if err == nil && r.Text != content {
 			err = fmt.Errorf("it reads %q", r.Text)
 		}
 		return err
 	})
 }
 
-// Hears reports whether a client's listener is told of a text in time.
-func (c *Client) Hears(text string, within time.Duration) bool {
+// Receives reports whether the client's listener receives the content in time.
+func (c *Client) Hears(content string, within time.Duration) bool {
 	for deadline := time.After(within); ; {
 		select {
 		case p := <-c.Pushes:
-			if p.Text == text {
+			if p.Text == content {
 				return true
 			}
 		case <-deadline:
@@ -36,34 +36,34 @@ func (c *Client) Hears(text string, within time.Duration) bool {
 	}
 }
 
-// Listens has a client listen to a configuration, which another one changes until the first is told:
-// some SDKs take what there is when they begin for known, and begin a moment later.
+// ListenConfig adds a config listener and has publisher change the config until the listener fires.
+// Some SDKs start listening after a delay and treat the content at that time as already seen.
 func (c *Client) Listens(id string, publisher *Client) {
 	c.t.Helper()
 	c.Must(Config("listenConfig", id, ""))
 	for i := range 20 {
-		text := fmt.Sprintf("change %d", i)
-		publisher.Publishes(id, text)
-		if c.Hears(text, 3*time.Second) {
+		content := fmt.Sprintf("change %d", i)
+		publisher.Publishes(id, content)
+		if c.Hears(content, 3*time.Second) {
 			return
 		}
 	}
-	c.t.Fatalf("%s is told of nothing", c.SDK.Name)
+	c.t.Fatalf("%s received no notification", c.SDK.Name)
 }
 
-// Told waits until a client's listener has a text.
-func (c *Client) Told(text string, within time.Duration) {
+// MustReceive fails the test unless the client's listener receives the content in time.
+func (c *Client) Told(content string, within time.Duration) {
 	c.t.Helper()
-	if !c.Hears(text, within) {
-		c.t.Fatalf("%s was not told of %q within %v", c.SDK.Name, text, within)
+	if !c.Hears(content, within) {
+		c.t.Fatalf("%s did not receive %q within %v", c.SDK.Name, content, within)
 	}
 }
 
-// Publishes publishes a text as an application does, which tries again.
-func (c *Client) Publishes(id, text string) {
+// PublishConfig publishes content, retrying as an application would.
+func (c *Client) Publishes(id, content string) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, c.SDK.Name+" publishes", func() error {
-		_, err := c.Do(Config("publishConfig", id, text))
+		_, err := c.Do(Config("publishConfig", id, content))
 		return err
 	})
 }

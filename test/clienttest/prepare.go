@@ -17,8 +17,8 @@ import (
 type SDK struct {
 	Name              string // language-version
 	Language, Version string
-	// Connected marks a client of 2.x: it speaks gRPC, sends no heartbeats, and publishes one
-	// instance in a service.
+	// GRPC marks a 2.x client: it uses gRPC, sends no heartbeats, and registers one instance per
+	// service.
 	Connected bool
 	// Prepare builds the runner and returns the command that starts it. An error means that this
 	// machine cannot run it.
@@ -27,7 +27,7 @@ type SDK struct {
 	long bool
 }
 
-// official is a client of 1.x. What it prepares is kept for the whole run.
+// official returns a 1.x client. Its runner is built once per test process.
 func official(language, version string, prepare func(builder) ([]string, error)) SDK {
 	return SDK{Name: language + "-" + version, Language: language, Version: version, Prepare: sync.OnceValues(func() ([]string, error) {
 		b, err := newBuilder(version)
@@ -38,8 +38,8 @@ func official(language, version string, prepare func(builder) ([]string, error))
 	})}
 }
 
-// connected makes it one of 2.x.
-func connected(s SDK) SDK {
+// withGRPC marks a client as 2.x.
+func withGRPC(s SDK) SDK {
 	s.Connected = true
 	return s
 }
@@ -56,12 +56,12 @@ var all = []SDK{
 	official("node", "2.6.3", builder.node),
 	long(official("java", "1.4.2", builder.java)),
 	official("java", "1.4.8", builder.java),
-	connected(official("go", "2.3.2", builder.goClient2)),
-	connected(official("python", "3.2.0", builder.python)),
-	long(connected(official("rust", "0.8.3", builder.rust))),
-	long(connected(official("java", "2.0.4", builder.java))),
-	long(connected(official("java", "2.5.1", builder.java))),
-	connected(official("java", "3.1.1", builder.java)),
+	withGRPC(official("go", "2.3.2", builder.goClient2)),
+	withGRPC(official("python", "3.2.0", builder.python)),
+	long(withGRPC(official("rust", "0.8.3", builder.rust))),
+	long(withGRPC(official("java", "2.0.4", builder.java))),
+	long(withGRPC(official("java", "2.5.1", builder.java))),
+	withGRPC(official("java", "3.1.1", builder.java)),
 }
 
 // SDKs returns the clients to test: all, or under -short one for each language and protocol.
@@ -78,7 +78,7 @@ func Named(name string) SDK {
 type builder struct {
 	version string
 	source  string // this directory
-	out     string // what is in it goes with the test process
+	out     string // build output, removed when the tests end
 }
 
 func newBuilder(version string) (builder, error) {
@@ -151,7 +151,7 @@ func (b builder) python() ([]string, error) {
 		return nil, err
 	}
 	runner := []string{filepath.Join(dir, "bin", "python"), b.from("python", "runner.py")}
-	// The list of what was installed is written when all is.
+	// The marker file is written only after a complete installation.
 	installed := filepath.Join(dir, "installed.txt")
 	want, err := os.ReadFile(b.from("python", "requirements.txt"))
 	if err != nil {
@@ -175,8 +175,7 @@ func (b builder) python() ([]string, error) {
 var maven sync.Mutex
 
 func (b builder) java() ([]string, error) {
-	// A directory for each version, and nothing of an earlier build: jars of two versions in
-	// one class path are neither.
+	// Each version gets a clean directory, so that jars of two versions never share a class path.
 	dir := filepath.Join(b.out, "java-"+b.version)
 	if err := os.CopyFS(dir, os.DirFS(b.from("java"))); err != nil {
 		return nil, err

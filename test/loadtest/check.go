@@ -10,42 +10,42 @@ import (
 	"time"
 )
 
-// Kind is a kind of violation. The numbers are the invariants of the documentation.
+// Kind is a kind of violation. I1, I4 and so on refer to the invariants in the documentation.
 type Kind string
 
 // The kinds that some tests allow.
 const (
-	Unhealthy  Kind = "I5 unhealthy" // an instance that beats is shown as unhealthy
+	Unhealthy  Kind = "I5 unhealthy" // a heartbeating instance is listed as unhealthy
 	Unanswered Kind = "unanswered"   // no node accepted a write
-	Forgotten  Kind = "forgotten"    // a heartbeat was told to register again
-	Blind      Kind = "blind"        // a node answered no list, or an official client got no push
-	FailedRead Kind = "failed read"  // of a node that is up
+	Forgotten  Kind = "forgotten"    // a heartbeat response asked the client to re-register
+	Blind      Kind = "blind"        // a node returned no list, or an official client got no push
+	FailedRead Kind = "failed read"  // a read from a running node failed
 )
 
 const (
-	lost      Kind = "I1 lost"        // an acknowledged registration is not listed
-	lostSaved Kind = "I4 lost"        // the same of a persistent one
-	ownWrite  Kind = "own write lost" // what a node took is not listed by the same node a moment later
-	ghost     Kind = "I6 ghost"       // a deregistered instance is listed
-	undead    Kind = "I6 undead"      // an instance without beats is listed
-	unknown   Kind = "I6 unknown"     // nobody has registered what is listed
-	exposed   Kind = "disabled shown" // a disabled instance is listed
-	lostEdit  Kind = "edit lost"      // an instance is listed with a content from before an acknowledged edit
-	torn      Kind = "content torn"   // or with one that it never had
-	emptyList Kind = "empty list"     // of a service that has instances
-	void      Kind = "void"           // nothing was demanded of any list
+	lost           Kind = "I1 lost"        // an acknowledged registration is not listed
+	lostPersistent Kind = "I4 lost"        // the same for a persistent instance
+	ownWrite       Kind = "own write lost" // a node does not list a write it has just accepted
+	ghost          Kind = "I6 ghost"       // a deregistered instance is listed
+	notExpired     Kind = "I6 undead"      // an instance without heartbeats is still listed
+	unknown        Kind = "I6 unknown"     // a listed instance was never registered
+	exposed        Kind = "disabled shown" // a disabled instance is listed
+	lostEdit       Kind = "edit lost"      // an instance is listed with content older than an acknowledged edit
+	torn           Kind = "content torn"   // an instance is listed with content it never had
+	emptyList      Kind = "empty list"     // a service with instances is listed as empty
+	nothingChecked Kind = "void"           // no expectation applied to any list
 )
 
-// settlingMark ends the kinds of what was read soon after nodes heard each other again. They are
-// reported and allowed: the sides of a partition take this time to agree.
-const settlingMark = ", settling"
+// settlingSuffix marks violations seen shortly after a network partition healed. They are reported
+// but allowed, because the two sides need time to converge.
+const settlingSuffix = ", settling"
 
-// Verdict is the result of a check.
+// Result is the result of a check.
 type Verdict struct {
-	reads    map[int]int // lists that were compared, by node or official client
-	judged   int         // instances in them that something was demanded of
+	reads    map[int]int // number of lists checked, by node or official client
+	checked  int         // number of instances to which an expectation applied
 	found    map[Kind]*finding
-	settling bool // of what is judged now
+	settling bool // whether the current read is in a settling period
 }
 
 // finding is all violations of one kind.
@@ -61,7 +61,7 @@ const maxSamples = 4
 
 func (v *Verdict) fail(kind Kind, key int, at Instant, format string, args ...any) {
 	if v.settling {
-		kind += settlingMark
+		kind += settlingSuffix
 	}
 	f := v.found[kind]
 	if f == nil {
@@ -83,11 +83,11 @@ func (v *Verdict) Count(kind Kind) int {
 	return 0
 }
 
-// Err describes the violations of all kinds but the allowed ones, or is nil.
+// Err describes all violations except those of the allowed kinds. It returns nil if there are none.
 func (v *Verdict) Err(allowed ...Kind) error {
 	var errs []error
 	for _, kind := range slices.Sorted(maps.Keys(v.found)) {
-		if slices.Contains(allowed, kind) || strings.HasSuffix(string(kind), settlingMark) {
+		if slices.Contains(allowed, kind) || strings.HasSuffix(string(kind), settlingSuffix) {
 			continue
 		}
 		for _, s := range v.found[kind].samples {
@@ -111,11 +111,12 @@ func (v *Verdict) String() string {
 	return fmt.Sprintf("%s in %d lists", cmp.Or(strings.Join(parts, ", "), "none"), lists)
 }
 
-// Check returns what clients have noticed since the last check. The load may go on.
+// Check returns the violations that clients have seen since the last check. The load may keep
+// running.
 func (l *Load) Check() *Verdict {
 	v, now := l.history.check(), l.history.Now()
-	if v.judged == 0 {
-		v.fail(void, 0, now, "nothing was demanded of any list")
+	if v.checked == 0 {
+		v.fail(nothingChecked, 0, now, "nothing was demanded of any list")
 	}
 	for _, e := range *l.targets.Load() {
 		if v.reads[e.id] == 0 {
@@ -145,10 +146,10 @@ func (h *History) check() *Verdict {
 		defer in.mu.Unlock()
 		byService[in.Service] = append(byService[in.Service], in)
 	}
-	made := map[[2]int][]demand{} // by node and instance
+	cache := map[[2]int][]expectation{} // by node and instance
 	for _, r := range h.reads {
 		switch {
-		// A Java node that starts serves configs before it has them.
+		// A starting Java node serves config reads before it has loaded the configs.
 		case (r.err != "" || h.Java && isConfig(r.service)) && h.excused(r):
 		case r.err != "":
 			v.fail(FailedRead, r.node, r.call, "node %d at %v: %s", r.node, r.call, r.err)
@@ -157,7 +158,7 @@ func (h *History) check() *Verdict {
 				v.reads[r.node]++
 			}
 			v.settling = h.settling(r)
-			h.judge(v, r, byService[r.service], made)
+			h.checkRead(v, r, byService[r.service], cache)
 			v.settling = false
 		}
 	}
@@ -165,17 +166,17 @@ func (h *History) check() *Verdict {
 	return v
 }
 
-// excused reports whether a node need not have answered.
+// excused reports whether the node was allowed to be unavailable during the read.
 func (h *History) excused(r read) bool {
 	return slices.ContainsFunc(h.Absences, func(a Absence) bool {
 		return a.Node == r.node && a.From <= r.ret && a.To >= r.call
 	})
 }
 
-// judge holds one list against the demands.
-func (h *History) judge(v *Verdict, r read, instances []*Instance, made map[[2]int][]demand) {
-	seen := make(map[int]Shown, len(r.shown))
-	for _, s := range r.shown {
+// checkRead checks one list against the expectations.
+func (h *History) checkRead(v *Verdict, r read, instances []*Instance, cache map[[2]int][]expectation) {
+	seen := make(map[int]Shown, len(r.listed))
+	for _, s := range r.listed {
 		seen[s.ID] = s
 		if s.ID < 0 || s.ID >= len(h.instances) || h.instances[s.ID].Service != r.service {
 			v.fail(unknown, r.service, r.call, "node %d at %v lists instance %d in service %d", r.node, r.call, s.ID, r.service)
@@ -184,13 +185,13 @@ func (h *History) judge(v *Verdict, r read, instances []*Instance, made map[[2]i
 	alive := 0
 	for _, in := range instances {
 		key := [2]int{r.node, in.ID}
-		ds, ok := made[key]
+		ds, ok := cache[key]
 		if !ok {
-			ds = h.demands(in, r.node)
-			made[key] = ds
+			ds = h.expectations(in, r.node)
+			cache[key] = ds
 		}
 		s, listed := seen[in.ID]
-		judged := false
+		checked := false
 		if listed && (s.torn || s.edit > in.edits) {
 			v.fail(torn, in.ID, r.call, "node %d at %v: instance %d of service %d with edit %d of %d", r.node, r.call, in.ID, in.Service, s.edit, in.edits)
 		}
@@ -198,31 +199,31 @@ func (h *History) judge(v *Verdict, r read, instances []*Instance, made map[[2]i
 			if r.call < d.from || r.ret > d.to {
 				continue
 			}
-			judged = true
+			checked = true
 			if d.what == present {
 				alive++
 			}
-			if kind := d.breach(r, in, s, listed); kind != "" {
+			if kind := d.violation(r, in, s, listed); kind != "" {
 				v.fail(kind, in.ID, r.call, "node %d at %v (answered after %v): %s", r.node, r.call, Short(r.ret-r.call), in.describe(d, r))
 				break
 			}
 		}
-		if judged {
-			v.judged++
+		if checked {
+			v.checked++
 		}
 	}
-	if alive > 0 && len(r.shown) == 0 {
+	if alive > 0 && len(r.listed) == 0 {
 		v.fail(emptyList, r.service, r.call, "node %d at %v: service %d has instances", r.node, r.call, r.service)
 	}
 }
 
-// breach tells which promise is broken, if any.
-func (d demand) breach(r read, in *Instance, s Shown, listed bool) Kind {
+// violation returns the kind of violation that a read shows, or "".
+func (d expectation) violation(r read, in *Instance, s Shown, listed bool) Kind {
 	switch {
 	case d.what == present && !listed && r.call < d.own:
 		return ownWrite
 	case d.what == present && !listed && in.Persistent:
-		return lostSaved
+		return lostPersistent
 	case d.what == present && !listed:
 		return lost
 	case d.what == healthy && listed && !s.healthy:
@@ -230,7 +231,7 @@ func (d demand) breach(r read, in *Instance, s Shown, listed bool) Kind {
 	case d.what == absent && listed:
 		return ghost
 	case d.what == expired && listed:
-		return undead
+		return notExpired
 	case d.what == hidden && listed:
 		return exposed
 	case d.what == edited && listed && s.edit < d.edit:
@@ -239,8 +240,8 @@ func (d demand) breach(r read, in *Instance, s Shown, listed bool) Kind {
 	return ""
 }
 
-// describe tells an instance's story up to a read.
-func (in *Instance) describe(d demand, r read) string {
+// describe formats an instance's writes up to a read.
+func (in *Instance) describe(d expectation, r read) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "instance %d of %s; write at %v asks for it from %v on;", in.ID, ServiceName(in.Service), d.since, d.from)
 	var past []write
@@ -258,14 +259,14 @@ func (in *Instance) describe(d demand, r read) string {
 	return b.String()
 }
 
-// story is describe of all that has happened so far.
-func (in *Instance) story() string {
+// describeAll formats all of an instance's writes so far.
+func (in *Instance) describeAll() string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return in.describe(demand{}, read{ret: forever})
+	return in.describe(expectation{}, read{ret: forever})
 }
 
-// Short rounds a time to what is worth reading.
+// Short rounds a duration for display.
 func Short(d time.Duration) time.Duration {
 	switch {
 	case d > 10*time.Second:

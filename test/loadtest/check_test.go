@@ -24,7 +24,7 @@ func (tl tale) busy() tale {
 func second(seconds float64) Instant { return Instant(seconds * float64(time.Second)) }
 
 func (tl tale) write(op Operation, node int, call float64, o Outcome) tale {
-	tl.in.wrote(write{op: op, node: node, call: second(call), ret: second(call + 0.01), outcome: o})
+	tl.in.addWrite(write{op: op, node: node, call: second(call), ret: second(call + 0.01), outcome: o})
 	return tl
 }
 
@@ -39,7 +39,7 @@ func (tl tale) life(until float64) tale {
 
 func (tl tale) edit(node int, call float64, o Outcome) tale {
 	tl.in.edits++
-	tl.in.wrote(write{op: edit, node: node, call: second(call), ret: second(call + 0.01), outcome: o, edit: tl.in.edits})
+	tl.in.addWrite(write{op: edit, node: node, call: second(call), ret: second(call + 0.01), outcome: o, edit: tl.in.edits})
 	return tl
 }
 
@@ -56,7 +56,7 @@ func (tl tale) java() tale {
 
 // pending begins a write that has not returned.
 func (tl tale) pending(op Operation, call float64) tale {
-	tl.in.wrote(write{op: op, call: second(call), ret: forever})
+	tl.in.addWrite(write{op: op, call: second(call), ret: forever})
 	return tl
 }
 
@@ -72,27 +72,27 @@ func (tl tale) disabled() tale {
 }
 
 func (tl tale) list(node int, call float64, hosts ...Shown) tale {
-	tl.saw(read{node: node, service: tl.in.Service, call: second(call), ret: second(call + 0.01), shown: hosts})
+	tl.addRead(read{node: node, service: tl.in.Service, call: second(call), ret: second(call + 0.01), listed: hosts})
 	return tl
 }
 
 func (tl tale) error(node int, call float64) tale {
-	tl.saw(read{node: node, service: tl.in.Service, call: second(call), ret: second(call + 0.01), err: "refused"})
+	tl.addRead(read{node: node, service: tl.in.Service, call: second(call), ret: second(call + 0.01), err: "refused"})
 	return tl
 }
 
 func (tl tale) timeout(node int, call float64) tale {
-	tl.saw(read{node: node, call: second(call), ret: second(call) + ReadTime, err: "timeout"})
+	tl.addRead(read{node: node, call: second(call), ret: second(call) + ReadTime, err: "timeout"})
 	return tl
 }
 
 func (tl tale) cut(from, to float64, side map[int]int) tale {
-	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), set: second(from), To: second(to), Side: side, Settle: 10 * time.Second})
+	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), effective: second(from), To: second(to), Side: side, Settle: 10 * time.Second})
 	return tl
 }
 
 func (tl tale) sleep(node int, from, to float64) tale {
-	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), set: second(from), To: second(to), Side: map[int]int{node: 1}, Settle: time.Second, Asleep: true})
+	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), effective: second(from), To: second(to), Side: map[int]int{node: 1}, Settle: time.Second, Asleep: true})
 	return tl
 }
 
@@ -116,7 +116,7 @@ func TestChecker(t *testing.T) {
 	withOther := func() tale {
 		tl := fresh()
 		in := tl.NewInstance(0, false)
-		in.wrote(write{op: Register, ret: second(0.01), outcome: Acked})
+		in.addWrite(write{op: Register, ret: second(0.01), outcome: Acked})
 		return tl
 	}
 	for name, c := range map[string]struct {
@@ -146,10 +146,10 @@ func TestChecker(t *testing.T) {
 		"a beat long before its node died":       {fresh().life(5).away(1, 7, 9, true).list(0, 16, ill), []Kind{Unhealthy}},
 		"gone early":                             {fresh().life(0).list(1, 28), []Kind{lost, emptyList}},
 		"gone in time":                           {fresh().life(0).list(1, 31), nil},
-		"undead":                                 {fresh().life(0).list(1, 36, ill), []Kind{undead}},
-		"undead after an owner's death":          {fresh().life(0).away(2, 20, 50, true).list(1, 50, ill), []Kind{undead}},
+		"undead":                                 {fresh().life(0).list(1, 36, ill), []Kind{notExpired}},
+		"undead after an owner's death":          {fresh().life(0).away(2, 20, 50, true).list(1, 50, ill), []Kind{notExpired}},
 		"takes longer after a death":             {fresh().life(0).away(2, 20, 50, true).list(1, 40, ill), nil},
-		"undead after it moved":                  {fresh().life(0).away(2, 20, 24, false).list(1, 45, ill), []Kind{undead}},
+		"undead after it moved":                  {fresh().life(0).away(2, 20, 24, false).list(1, 45, ill), []Kind{notExpired}},
 		"takes longer after it moved":            {fresh().life(0).away(2, 20, 24, false).list(1, 38, ill), nil},
 		"deregistered":                           {fresh().life(5).write(Deregister, 0, 8, Acked).list(1, 8.5, well).list(1, 9.5), nil},
 		"ghost":                                  {fresh().life(5).write(Deregister, 0, 8, Acked).list(1, 9.5, well), []Kind{ghost}},
@@ -158,10 +158,10 @@ func TestChecker(t *testing.T) {
 		"did not come back":                      {withOther().life(5).write(Deregister, 0, 8, Acked).write(Register, 1, 9, Acked).list(2, 10.5, other), []Kind{lost}},
 		"gone when asked to":                     {fresh().life(5).write(Deregister, 0, 8, maybe).list(1, 9), nil},
 		"there though asked to go":               {fresh().life(5).write(Deregister, 0, 8, maybe).list(1, 9, well), nil},
-		"asked to go in vain":                    {fresh().life(5).write(Deregister, 0, 8, maybe).list(1, 60, ill), []Kind{undead}},
+		"asked to go in vain":                    {fresh().life(5).write(Deregister, 0, 8, maybe).list(1, 60, ill), []Kind{notExpired}},
 		"a late registration":                    {fresh().write(Register, 0, 0, maybe).write(Deregister, 0, 1, Acked).list(1, 4, well), nil},
 		"a registration that is too late":        {fresh().write(Register, 0, 0, maybe).write(Deregister, 0, 1, Acked).list(1, 60, well), []Kind{ghost}},
-		"undead on a busy machine":               {fresh().busy().life(0).list(1, 71, ill), []Kind{undead}},
+		"undead on a busy machine":               {fresh().busy().life(0).list(1, 71, ill), []Kind{notExpired}},
 		"expires late on a busy machine":         {fresh().busy().life(0).list(1, 40, ill), nil},
 		"read timed out":                         {fresh().life(5).timeout(1, 2), []Kind{FailedRead}},
 		"read timed out on a busy machine":       {fresh().busy().life(5).timeout(1, 2), []Kind{FailedRead}},
@@ -179,7 +179,7 @@ func TestChecker(t *testing.T) {
 		"this side of a cut":                     {withOther().write(Register, 0, 5, Acked).cut(2, 12, map[int]int{2: 1}).list(1, 8, other), []Kind{lost}},
 		"beats on the other side":                {fresh().write(Register, 2, 0, Acked).write(beat, 0, 10, Acked).cut(2, 30, map[int]int{2: 1}).list(2, 17, ill), nil},
 		"beats on this side":                     {fresh().write(Register, 2, 0, Acked).write(beat, 2, 10, Acked).cut(2, 30, map[int]int{2: 1}).list(2, 17, ill), []Kind{Unhealthy}},
-		"lost by the merge":                      {withOther().write(Register, 0, 5, Acked).cut(2, 12, map[int]int{2: 1}).list(1, 13, other), []Kind{lost + settlingMark}},
+		"lost by the merge":                      {withOther().write(Register, 0, 5, Acked).cut(2, 12, map[int]int{2: 1}).list(1, 13, other), []Kind{lost + settlingSuffix}},
 		"one beat lost by the merge":             {fresh().write(Register, 0, 0, Acked).write(beat, 2, 5, Acked).cut(1, 6, map[int]int{2: 1}).list(1, 16, ill).list(1, 17, ill), nil},
 		"two beats lost by the merge":            {fresh().write(Register, 0, 0, Acked).write(beat, 2, 12, Acked).write(beat, 2, 15, Acked).cut(1, 11, map[int]int{2: 1}).list(1, 21.9, ill), []Kind{Unhealthy}},
 		"ghost on the other side":                {fresh().life(5).write(Deregister, 0, 8, Acked).cut(7, 20, map[int]int{2: 1}).list(2, 25, ill), nil},
@@ -189,7 +189,7 @@ func TestChecker(t *testing.T) {
 		"an end that slept":                      {fresh().life(5).sleep(1, 7, 19).write(Deregister, 1, 8, maybe).write(Deregister, 0, 9, Acked).write(Register, 0, 20, Acked).list(1, 33), nil},
 		"all died":                               {withOther().life(5).wipe(8).list(1, 9), nil},
 		"all died before":                        {withOther().life(5).wipe(8).write(beat, 0, 10, Acked).list(1, 12, other), []Kind{lost}},
-		"persistent, all died":                   {newTale(true).write(Register, 0, 0, Acked).wipe(8).list(1, 9), []Kind{lostSaved, emptyList}},
+		"persistent, all died":                   {newTale(true).write(Register, 0, 0, Acked).wipe(8).list(1, 9), []Kind{lostPersistent, emptyList}},
 		"disabled":                               {fresh().disabled().life(5).list(1, 2), nil},
 		"disabled, and listed":                   {fresh().disabled().life(5).list(1, 2, well), []Kind{exposed}},
 		"an edit":                                {fresh().life(5).edit(0, 6, Acked).list(1, 6.5, well).list(1, 7.5, first), nil},
@@ -199,20 +199,20 @@ func TestChecker(t *testing.T) {
 		"an edit that may be ended":              {fresh().life(5).edit(0, 6, Acked).list(1, 7.5, first).write(Deregister, 2, 8, maybe).list(1, 9.5, well), nil},
 		"an edit that nobody made":               {fresh().life(5).edit(0, 6, Acked).list(1, 7.5, next), []Kind{torn}},
 		"contents that do not fit":               {fresh().life(5).list(1, 7.5, Shown{ID: 0, healthy: true, torn: true}), []Kind{torn}},
-		"an edit does not keep alive":            {fresh().life(0).edit(0, 20, Acked).list(1, 36, first), []Kind{undead}},
+		"an edit does not keep alive":            {fresh().life(0).edit(0, 20, Acked).list(1, 36, first), []Kind{notExpired}},
 		"a deregistration in flight":             {fresh().life(5).pending(Deregister, 6).list(1, 7), nil},
 		"official client":                        {fresh().managed().life(0).list(1, 300, well), nil},
 		"official client, lost":                  {fresh().managed().life(0).list(1, 300), []Kind{lost, emptyList}},
 		"official client, unhealthy":             {fresh().managed().life(0).list(1, 300, ill), []Kind{Unhealthy}},
 		"Java, not listed yet":                   {fresh().java().life(5).list(0, 3.9), nil},
 		"Java, lost":                             {fresh().java().life(5).list(0, 4.1), []Kind{lost, emptyList}},
-		"config lost":                            {config().list(1, 300), []Kind{lostSaved, emptyList}},
+		"config lost":                            {config().list(1, 300), []Kind{lostPersistent, emptyList}},
 		"config stale":                           {config().edit(0, 5, Acked).list(1, 7, well), []Kind{lostEdit}},
 		"config back after its removal":          {config().write(Deregister, 0, 5, Acked).list(1, 7, well), []Kind{ghost}},
 		"config published late":                  {config().edit(0, 4, maybe).write(Deregister, 0, 5, Acked).list(1, 7, first), nil},
 		"config lost while its Java node starts": {config().java().away(1, 5, 9, false).list(1, 7), nil},
 		"persistent stays":                       {newTale(true).write(Register, 0, 0, Acked).list(1, 300, ill), nil},
-		"persistent lost":                        {newTale(true).write(Register, 0, 0, Acked).list(1, 300), []Kind{lostSaved, emptyList}},
+		"persistent lost":                        {newTale(true).write(Register, 0, 0, Acked).list(1, 300), []Kind{lostPersistent, emptyList}},
 		"persistent ghost":                       {newTale(true).write(Register, 0, 0, Acked).write(Deregister, 1, 9, Acked).list(1, 300, ill), []Kind{ghost}},
 	} {
 		t.Run(name, func(t *testing.T) {

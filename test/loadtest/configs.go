@@ -16,8 +16,8 @@ func isConfig(service int) bool { return service >= firstConfig }
 
 const (
 	publishEvery = 2 * time.Second
-	// configRetries is for how long an application retries a write of a config.
-	configRetries = 15 * time.Second
+	// configRetryTimeout is how long an application retries a config write.
+	configRetryTimeout = 15 * time.Second
 	// configFormat is the content of a config: its instance and its edit.
 	configFormat = "%d-%d"
 )
@@ -68,8 +68,8 @@ func (l *Load) configure(in *Instance, op Operation) {
 		default:
 			err = l.sdkSend(l.sdks[0], in, op, Acked, clienttest.Config("publishConfig", ServiceName(in.Service), configContent(in)))
 		}
-		if time.Since(begun) > configRetries {
-			l.unanswered(in, op, err)
+		if time.Since(begun) > configRetryTimeout {
+			l.reportFailure(in, op, err)
 		}
 		if err == nil || !l.Sleep(200*time.Millisecond) {
 			return

@@ -44,20 +44,20 @@ func (v Variety) cluster(id int) string {
 	return naming.DefaultCluster
 }
 
-// disabled: an operator has taken the instance out of the lists. It beats all the same.
+// disabled reports whether an operator has disabled the instance. It still sends heartbeats.
 func (v Variety) disabled(id int) bool { return v == Mixed && id%10 == 9 }
 
-// content is what an instance says of itself besides its address.
+// content holds an instance's attributes other than its address.
 type content struct {
 	weight   float64
 	metadata map[string]string
 }
 
-// EditKey is the metadata that tells which edit a content comes from.
+// EditKey is the metadata key that holds the edit number.
 const EditKey = "edit"
 
-// content returns what an instance says after a number of edits: another weight, a value
-// that changes, a key that comes and one that goes.
+// content returns an instance's attributes after a number of edits. Each edit changes the weight
+// and one value, adds a key and removes a key.
 func (v Variety) content(id, edit int) content {
 	if v == plain {
 		return content{weight: 1, metadata: map[string]string{}}
@@ -75,7 +75,7 @@ func (c content) json() string {
 	return string(b)
 }
 
-// read returns what a list shows of an instance.
+// read parses an instance from a list response.
 func (v Variety) read(host *fastjson.Value) Shown {
 	s := Shown{ID: idOf(string(host.GetStringBytes("ip"))), healthy: host.GetBool("healthy")}
 	if v == plain || s.ID < 0 {
@@ -90,8 +90,8 @@ func (v Variety) read(host *fastjson.Value) Shown {
 	return s
 }
 
-// within reports whether other is the content, with or without keys of earlier ones: an edit
-// replaces the metadata in 1.x, and is laid over those of the registration in 2.0.
+// within reports whether other matches c, ignoring extra metadata keys: an edit replaces the
+// metadata in 1.x, but is merged into the registration's metadata in 2.0.
 func (c content) within(other content) bool {
 	for k, v := range c.metadata {
 		if other.metadata[k] != v {

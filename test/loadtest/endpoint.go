@@ -13,7 +13,7 @@ import (
 	"github.com/valyala/fastjson"
 )
 
-// Endpoint speaks to one node as clients do. It is safe for concurrent use.
+// Endpoint is an HTTP client for one node. It is safe for concurrent use.
 type Endpoint struct {
 	host    *fasthttp.HostClient
 	id      int // of its node in the history
@@ -23,12 +23,12 @@ type Endpoint struct {
 }
 
 const (
-	// WriteTime is how long a client waits for an answer before it asks another node.
+	// WriteTimeout is how long a client waits for a response before it tries another node.
 	WriteTime = 6 * time.Second
 	ReadTime  = 5 * time.Second
 )
 
-// NewEndpoint returns the endpoint of a node. A nil dial is the usual one.
+// NewEndpoint returns the endpoint of a node. If dial is nil, it dials TCP directly.
 func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endpoint {
 	if dial == nil {
 		dial = func(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, ReadTime) }
@@ -39,7 +39,7 @@ func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endp
 	}}
 }
 
-// Do sends a request and hands a 200 answer's body to use, which must not keep it.
+// Do sends a request and passes the body of a 200 response to use, which must not retain it.
 func (e *Endpoint) Do(method, path string, body []byte, within time.Duration, use func(body []byte) error) error {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
@@ -74,7 +74,7 @@ type statusError struct {
 
 func (e statusError) Error() string { return fmt.Sprintf("status %d: %.200s", e.code, e.body) }
 
-// Get decodes the data of an answer into v.
+// Get decodes a JSON response into v.
 func (e *Endpoint) Get(path string, v any) error {
 	return e.Do(http.MethodGet, path, nil, ReadTime, func(body []byte) error { return json.Unmarshal(body, v) })
 }
@@ -84,7 +84,7 @@ func (e *Endpoint) Params(in *Instance) string {
 	return fmt.Sprintf("%s&clusterName=%s&ip=%s&port=%d&ephemeral=%v", e.Variety.Params(in.Service), e.Variety.cluster(in.ID), Address(in.ID, in.Persistent), in.port, !in.Persistent)
 }
 
-// describe is params with what the instance says of itself.
+// describe is Params plus the instance's attributes.
 func (e *Endpoint) describe(in *Instance) string {
 	if e.Variety == plain {
 		return e.Params(in)
@@ -129,14 +129,13 @@ func (e *Endpoint) send(in *Instance, op Operation) (Outcome, error) {
 	}
 	known, err := e.beat(in)
 	if !known {
-		return stranger, err
+		return notFound, err
 	}
 	return Acked, err
 }
 
-// beat returns whether the node knows the instance, or does now. Half of the instances beat
-// as the Java client does, the others tell all about themselves each time, as the Go client
-// does.
+// beat sends a heartbeat and reports whether the node now knows the instance. Half of the instances
+// send light heartbeats, like the Java client; the rest send full ones, like the Go client.
 func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 	body := []byte{}
 	if in.ID%2 == 1 && !in.Disabled { // a beat cannot say that an instance is disabled
@@ -151,7 +150,7 @@ func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 	return known, err
 }
 
-// List returns what the node shows of a service.
+// List returns the instances that the node lists for a service.
 func (e *Endpoint) List(service int) (out []Shown, err error) {
 	if isConfig(service) {
 		return e.getConfig(service)

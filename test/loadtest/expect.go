@@ -7,47 +7,49 @@ import (
 	"nactor/internal/naming"
 )
 
-// What is promised.
+// Time limits that the checker enforces.
 const (
-	// ListedAfter is how long after an acknowledgement every node has to list what it was about.
+	// ListedAfter is how soon after its acknowledgment a write must be visible on every node.
 	ListedAfter = time.Second
 	// javaListedAfter is the same among Java nodes, which need up to 2 s.
 	javaListedAfter = 4 * time.Second
-	// takenOver is how long after an owner was cut off those that it had not told yet hear from
-	// the next one: what one other node has is enough to acknowledge a write.
-	takenOver = 4 * time.Second
-	// Margin is what is left to the nodes before a time-out runs out.
+	// takeoverDelay is how long after an owner is cut off the new owner may take to replicate its
+	// writes. A write is acknowledged once one other node has it.
+	takeoverDelay = 4 * time.Second
+	// Margin is the tolerance before a timeout expires.
 	Margin      = time.Second
 	expirySlack = 5 * time.Second
-	// lingering is how long a node that runs may take for a request that its client gave up.
-	lingering = naming.MaxRequestTime + time.Second
-	// lostBeat is what is left when the beat before may have been lost on its way to the owner.
-	lostBeat = 7 * time.Second
-	// spared is for how long a new owner keeps an instance that was unhealthy before.
-	spared = naming.DefaultDeleteTimeout / 2
-	// grace is what a new owner adds to the time-outs of the instances that it takes over from a
-	// dead one: the time to notice the death, and a beat.
-	grace = 10 * time.Second
+	// maxLateApply is how long a running node may keep working on a request that its client
+	// abandoned.
+	maxLateApply = naming.MaxRequestTime + time.Second
+	// lostBeatMargin replaces Margin when the last heartbeat may not have reached the owner.
+	lostBeatMargin = 7 * time.Second
+	// unhealthyGrace is how long a new owner keeps an instance that was already unhealthy.
+	unhealthyGrace = naming.DefaultDeleteTimeout / 2
+	// takeoverGrace is what a new owner adds to the timeouts of instances taken over from a dead
+	// one: the failure detection time plus one heartbeat interval.
+	takeoverGrace = 10 * time.Second
 )
 
-// demand is what one node must show of one instance in a read that begins and ends in it.
-type demand struct {
+// expectation is what one node must return for one instance in any read that falls entirely between
+// from and to.
+type expectation struct {
 	from, to Instant
-	what     need
-	since    Instant // of the write that it follows from
-	own      Instant // until then it is demanded only because the node took the write itself
-	edit     int     // edited: what is shown is at least as new
+	what     expectedState
+	since    Instant // time of the write that it follows from
+	own      Instant // until then, it applies only because this node accepted the write
+	edit     int     // for edited: the minimum edit number
 }
 
-type need int
+type expectedState int
 
 const (
-	present need = iota // listed
-	healthy             // listed as healthy, if at all
-	absent              // not listed: it was deregistered
-	expired             // not listed: it has not beaten
-	hidden              // not listed: it is disabled
-	edited              // listed with this edit, if at all
+	present expectedState = iota // listed
+	healthy                      // listed as healthy, if at all
+	absent                       // not listed: it was deregistered
+	expired                      // not listed: its heartbeats stopped
+	hidden                       // not listed: it is disabled
+	edited                       // listed with this edit, if at all
 )
 
 // MaxStall caps what a busy machine adds to a deadline, so that every limit can fail on any
@@ -66,72 +68,72 @@ func (h *History) stalls(from, to Instant) time.Duration {
 	return h.stalled(h.began.Add(from), h.began.Add(to))
 }
 
-// spread returns how long a write may take to reach all nodes.
-func (h *History) spread() time.Duration {
+// replicationDelay returns how long a write may take to reach all nodes.
+func (h *History) replicationDelay() time.Duration {
 	if h.Java {
 		return javaListedAfter
 	}
 	return ListedAfter
 }
 
-// heard returns when a node has to know of a write that was acknowledged.
-func (h *History) heard(w write, node int) Instant {
-	at := h.After(w.ret, h.spread())
+// visibleAt returns the time by which an acknowledged write must be visible on a node.
+func (h *History) visibleAt(w write, node int) Instant {
+	at := h.After(w.ret, h.replicationDelay())
 	if h.Java {
 		return at
 	}
 	if w.node == node && w.op == Register {
-		at = w.ret // who took it shows it at once
+		at = w.ret // read-your-writes
 	}
 	if w.node == node {
 		return at
 	}
 	begin := w.call
 	for i := range h.Troubles {
-		// In the order in which they began; a later one may come before the last has settled.
+		// Partitions are ordered by start time; one may begin before the previous one has settled.
 		tr := &h.Troubles[i]
-		if tr.parts(w.node, node) && tr.From <= at && tr.To >= begin {
+		if tr.separates(w.node, node) && tr.From <= at && tr.To >= begin {
 			at = max(at, h.After(tr.To, tr.Settle))
 		}
-		if tr.set >= begin && tr.From <= h.After(w.ret, ListedAfter) {
-			at = max(at, h.After(tr.set, takenOver)) // the owner may be on the other side
+		if tr.effective >= begin && tr.From <= h.After(w.ret, ListedAfter) {
+			at = max(at, h.After(tr.effective, takeoverDelay)) // the owner may be on the other side
 		}
 	}
 	return at
 }
 
-// demands returns what a node must show of an instance, and when.
-func (h *History) demands(in *Instance, node int) []demand {
+// expectations returns what a node must list for an instance, and when.
+func (h *History) expectations(in *Instance, node int) []expectation {
 	if in.Disabled {
-		return []demand{{to: forever, what: hidden}}
+		return []expectation{{to: forever, what: hidden}}
 	}
 	out := h.edits(in, node)
 	for i, w := range in.writes {
-		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.overtaken(in, i) || h.diedWithNode(w) {
+		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.maybeUndone(in, i) || h.diedWithNode(w) {
 			continue
 		}
-		next := forever // when its client asked for something that may end this state
+		next := forever // time of the next write that may end this state
 		for _, later := range in.writes[i+1:] {
 			if later.op != edit && (w.op == Deregister) != (later.op == Deregister) {
 				next = later.call
 				break
 			}
 		}
-		from, own := h.heard(w, node), Instant(0)
+		from, own := h.visibleAt(w, node), Instant(0)
 		if w.node == node {
 			own = w.ret + ListedAfter
 		}
 		if w.op == Deregister {
-			if from, ok := h.gone(in, i, from); ok && from < next {
-				out = append(out, demand{from: from, to: next, what: absent, since: w.call})
+			if from, ok := h.removedBy(in, i, from); ok && from < next {
+				out = append(out, expectation{from: from, to: next, what: absent, since: w.call})
 			}
 			continue
 		}
 		if in.managed {
-			out = append(out, demand{from: from, to: next, what: healthy, since: w.call})
+			out = append(out, expectation{from: from, to: next, what: healthy, since: w.call})
 		}
 		if in.Persistent || in.managed {
-			out = append(out, demand{from: from, to: next, what: present, since: w.call, own: own})
+			out = append(out, expectation{from: from, to: next, what: present, since: w.call, own: own})
 			continue
 		}
 		for _, wipe := range h.wipes {
@@ -140,25 +142,25 @@ func (h *History) demands(in *Instance, node int) []demand {
 			}
 		}
 		out = append(out,
-			demand{from: from, to: min(next, w.call+naming.DefaultDeleteTimeout-Margin), what: present, since: w.call, own: own},
-			demand{from: from, to: min(next, w.call+naming.DefaultBeatTimeout-h.margin(w)), what: healthy, since: w.call})
+			expectation{from: from, to: min(next, w.call+naming.DefaultDeleteTimeout-Margin), what: present, since: w.call, own: own},
+			expectation{from: from, to: min(next, w.call+naming.DefaultBeatTimeout-h.margin(w)), what: healthy, since: w.call})
 	}
-	if d, ok := h.silent(in); ok && !h.Java {
+	if d, ok := h.expectExpiry(in); ok && !h.Java {
 		out = append(out, d)
 	}
 	return out
 }
 
-// edits returns from when on an instance must be shown with which edits. One whose client
-// got no answer may be carried out late, and end a newer one; a deregistration that got none
-// may have taken what is stored, and not the instance.
-func (h *History) edits(in *Instance, node int) []demand {
-	var out []demand
+// edits returns which edit must be visible from when. A write with an unknown outcome may be
+// applied late and overwrite a newer edit. A deregistration with an unknown outcome may have
+// removed the stored attributes but not the instance.
+func (h *History) edits(in *Instance, node int) []expectation {
+	var out []expectation
 	late := Instant(0)
 	for i, w := range in.writes {
 		switch {
 		case w.outcome == maybe && w.op != Deregister:
-			late = max(late, h.end(w))
+			late = max(late, h.applyDeadline(w))
 		case w.op == edit && w.call > late:
 			to := forever
 			for _, later := range in.writes[i+1:] {
@@ -167,19 +169,18 @@ func (h *History) edits(in *Instance, node int) []demand {
 					break
 				}
 			}
-			out = append(out, demand{from: h.heard(w, node), to: to, what: edited, since: w.call, edit: w.edit})
+			out = append(out, expectation{from: h.visibleAt(w, node), to: to, what: edited, since: w.call, edit: w.edit})
 		}
 	}
 	return out
 }
 
-// margin returns how long before its time-out an instance may turn unhealthy. A beat that
-// was taken while the nodes lost or found each other may not have reached the owner; the
-// next ones do.
+// margin returns how long before its timeout an instance may turn unhealthy. A heartbeat accepted
+// around a network partition may not have reached the owner; later ones do.
 func (h *History) margin(w write) time.Duration {
 	for i := range h.Troubles {
 		if tr := &h.Troubles[i]; w.ret >= tr.From-Margin && w.call <= tr.To+tr.Settle {
-			return lostBeat
+			return lostBeatMargin
 		}
 	}
 	return Margin
@@ -193,36 +194,35 @@ func (h *History) diedWithNode(w write) bool {
 	})
 }
 
-// settling reports whether nodes that did not hear each other still have to agree.
+// settling reports whether a read overlaps the convergence period after a network partition.
 func (h *History) settling(r read) bool {
 	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return r.call <= tr.To+tr.Settle && r.ret >= tr.To })
 }
 
-// end returns until when a write that its client gave up may be carried out. A node that
-// is paused finds it waiting when it runs on.
-func (h *History) end(w write) Instant {
+// applyDeadline returns the latest time at which an abandoned write may be applied. A paused node
+// finds the request still queued when it resumes.
+func (h *History) applyDeadline(w write) Instant {
 	end := w.ret
 	for i := range h.Troubles {
 		if tr := &h.Troubles[i]; tr.Asleep && tr.Side[w.node] != 0 && tr.From <= w.ret && tr.To >= w.call {
 			end = max(end, tr.To)
 		}
 	}
-	return end + lingering
+	return end + maxLateApply
 }
 
-// overtaken reports whether a deregistration from before the i-th write may have been
-// carried out after it.
-func (h *History) overtaken(in *Instance, i int) bool {
+// maybeUndone reports whether an earlier deregistration may have been applied after the i-th write.
+func (h *History) maybeUndone(in *Instance, i int) bool {
 	for _, w := range in.writes[:i] {
-		if w.op == Deregister && w.outcome == maybe && h.end(w) >= in.writes[i].call {
+		if w.op == Deregister && w.outcome == maybe && h.applyDeadline(w) >= in.writes[i].call {
 			return true
 		}
 	}
 	return false
 }
 
-// Doubtful reports whether a request that its client gave up may have undone a later one for
-// good. An ephemeral instance's next beat, or the lack of it, ends the doubt.
+// Indeterminate reports whether an abandoned request may have permanently undone a later one. For
+// an ephemeral instance the next heartbeat, or its absence, settles the state.
 func (h *History) Doubtful(in *Instance) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -236,9 +236,9 @@ func (h *History) Doubtful(in *Instance) bool {
 		switch {
 		case w.op == edit:
 		case w.outcome == Acked:
-			// One that was asked for after all that may linger settles it.
+			// A write sent after the deadlines of all abandoned ones settles the state.
 			doubt = slices.ContainsFunc(in.writes[:i], func(before write) bool {
-				return before.op != edit && before.outcome == maybe && h.end(before) >= w.call
+				return before.op != edit && before.outcome == maybe && h.applyDeadline(before) >= w.call
 			})
 		default:
 			doubt = true
@@ -247,55 +247,55 @@ func (h *History) Doubtful(in *Instance) bool {
 	return doubt
 }
 
-// gone returns when what was deregistered by the i-th write must have gone, known to the
-// node at from. A request from before that its client gave up may have been carried out
-// after it; then the instance is one that expires.
-func (h *History) gone(in *Instance, i int, from Instant) (Instant, bool) {
+// removedBy returns when the instance deregistered by the i-th write must be gone, given that the
+// write is visible at from. If an earlier abandoned request may have been applied after it, the
+// instance only has to expire.
+func (h *History) removedBy(in *Instance, i int, from Instant) (Instant, bool) {
 	for _, w := range in.writes[:i] {
-		if w.outcome != maybe || w.op == Deregister || w.op == edit && !isConfig(in.Service) || h.end(w) < in.writes[i].call {
+		if w.outcome != maybe || w.op == Deregister || w.op == edit && !isConfig(in.Service) || h.applyDeadline(w) < in.writes[i].call {
 			continue
 		}
 		if in.Persistent || in.managed {
 			return 0, false
 		}
-		from = max(from, h.expiry(h.end(w)))
+		from = max(from, h.expiry(h.applyDeadline(w)))
 	}
 	return from, true
 }
 
-// silent returns when an ephemeral instance must have gone because its client says no more,
-// or has never got an answer to its deregistration.
-func (h *History) silent(in *Instance) (demand, bool) {
+// expectExpiry returns the expectation that an ephemeral instance expires, because its heartbeats
+// stopped or its deregistration was never acknowledged.
+func (h *History) expectExpiry(in *Instance) (expectation, bool) {
 	if in.Persistent || in.managed || len(in.writes) == 0 {
-		return demand{}, false
+		return expectation{}, false
 	}
 	last := in.writes[len(in.writes)-1]
 	if last.op == Deregister && last.outcome == Acked {
-		return demand{}, false
+		return expectation{}, false
 	}
 	var at, call Instant
 	for _, w := range in.writes {
 		end := w.ret
 		if w.outcome == maybe {
-			end = h.end(w)
+			end = h.applyDeadline(w)
 		}
 		if w.op != Deregister && w.op != edit {
 			at, call = max(at, end), w.call
 		}
 	}
-	return demand{from: h.expiry(at), to: forever, what: expired, since: call}, true
+	return expectation{from: h.expiry(at), to: forever, what: expired, since: call}, true
 }
 
-// expiry returns when an instance that was last heard of at an instant must have gone.
+// expiry returns when an instance whose last heartbeat was at the given time must be gone.
 func (h *History) expiry(at Instant) Instant {
 	end := at + naming.DefaultDeleteTimeout + expirySlack
 	for _, a := range h.Absences {
 		if a.sudden && a.From >= at && a.From <= end {
-			end += grace
+			end += takeoverGrace
 		}
 		for _, moved := range []Instant{a.From, a.To} {
 			if moved >= at && moved <= end {
-				end = max(end, moved+spared+expirySlack)
+				end = max(end, moved+unhealthyGrace+expirySlack)
 			}
 		}
 	}
@@ -304,9 +304,9 @@ func (h *History) expiry(at Instant) Instant {
 		if tr.From > end || tr.To < at {
 			continue
 		}
-		end += grace // the side without the owner takes over
+		end += takeoverGrace // the side without the owner takes over
 		if tr.Asleep {
-			end += tr.To - tr.From // who sleeps does not count the time
+			end += tr.To - tr.From // a paused node does not count the pause
 		}
 		end = max(end, tr.To+tr.Settle)
 	}

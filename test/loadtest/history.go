@@ -12,12 +12,12 @@ type Instant = time.Duration
 // forever is later than anything in a history.
 const forever = Instant(1<<62 - 1)
 
-// History is what clients asked and were told, what readers saw, and what was done to the
-// nodes meanwhile. Nodes, services and instances are numbers.
+// History records the clients' writes and reads and the faults injected meanwhile. Nodes, services
+// and instances are identified by number.
 type History struct {
 	began   time.Time
 	Variety Variety
-	stalled func(from, to time.Time) time.Duration // nil: the machine never stalls
+	stalled func(from, to time.Time) time.Duration // nil to ignore machine stalls
 	// Java says that the cluster has Java nodes. They take longer to replicate a write and do not
 	// read their own writes. While one comes or goes, expiry is paused and a heartbeat may fail.
 	Java      bool
@@ -29,7 +29,7 @@ type History struct {
 	notices   []notice
 	Troubles  []Trouble
 	Absences  []Absence
-	wipes     []Instant // all nodes died at once: what is not persistent is gone
+	wipes     []Instant // times when all nodes died, losing ephemeral data
 }
 
 // NewHistory begins a history now.
@@ -49,13 +49,13 @@ type Instance struct {
 	Persistent bool
 	Disabled   bool
 	port       int
-	// managed: it stays healthy without heartbeats of the load, because an official client or a
-	// health check sees to that.
+	// managed is true if an official client or a health check keeps the instance healthy, without
+	// heartbeats from the load.
 	managed bool
 
 	mu     sync.Mutex
 	writes []write
-	edits  int // that were asked for
+	edits  int // number of edits requested
 }
 
 // Operation is what a write asks for.
@@ -77,8 +77,8 @@ const (
 	// maybe: no response, or an error; the write may have been applied, or be applied later.
 	maybe Outcome = iota
 	Acked
-	// stranger: a beat's instance is not known to the server; nothing was changed.
-	stranger
+	// notFound: the server did not know a heartbeat's instance and changed nothing.
+	notFound
 )
 
 func (o Outcome) String() string { return [...]string{"maybe", "acked", "stranger"}[o] }
@@ -92,19 +92,19 @@ type write struct {
 	edit      int // number of edits that its content comes from
 }
 
-// read is a list of a service that one node was asked for.
+// read is one list request to one node.
 type read struct {
 	node, service int
 	call, ret     Instant
-	err           string // empty: it was answered with 200
-	shown         []Shown
+	err           string // empty on status 200
+	listed        []Shown
 }
 
 type Shown struct {
-	ID      int // -1: nobody has registered it
+	ID      int // -1 if never registered
 	healthy bool
-	edit    int  // its content is that of an edit
-	torn    bool // it is that of no edit
+	edit    int  // the edit that its content matches
+	torn    bool // its content matches no edit
 }
 
 // notice is a violation that a client sees in the response to a write.
@@ -115,31 +115,30 @@ type notice struct {
 	text     string
 }
 
-func (h *History) noticed(kind Kind, in *Instance, text string) {
+func (h *History) addNotice(kind Kind, in *Instance, text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.notices = append(h.notices, notice{kind, in.ID, h.Now(), text})
 }
 
-// Trouble is a time in which some nodes do not hear others.
+// NetworkFault is a period in which some nodes cannot reach others.
 type Trouble struct {
-	From, To Instant
-	set      Instant // when it had taken effect: cutting takes a while
-	// Side tells the side of each node; missing ones are on side 0. Nodes of different sides do
-	// not hear each other.
+	From, To  Instant
+	effective Instant // when it took effect; cutting links takes time
+	// Side maps nodes to sides of the partition; the default is side 0.
 	Side map[int]int
-	// Settle is how long after the end a node may need to know what the others know.
+	// Settle is how long the nodes may take to converge after the fault ends.
 	Settle time.Duration
-	Asleep bool // a side does not hear because it does not run
+	Asleep bool // one side is paused rather than disconnected
 }
 
-func (tr *Trouble) parts(a, b int) bool { return tr.Side[a] != tr.Side[b] }
+func (tr *Trouble) separates(a, b int) bool { return tr.Side[a] != tr.Side[b] }
 
-// Absence is a time in which a node need not answer.
+// Downtime is a period in which a node may be unavailable.
 type Absence struct {
 	Node     int
 	From, To Instant
-	// sudden: it was killed, and had no time to hand anything over.
+	// sudden is true if the node was killed without a handoff.
 	sudden bool
 }
 
@@ -162,7 +161,7 @@ func (h *History) All() []*Instance {
 	return slices.Clone(h.instances)
 }
 
-func (in *Instance) wrote(w write) {
+func (in *Instance) addWrite(w write) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.writes = append(in.writes, w)
@@ -170,7 +169,7 @@ func (in *Instance) wrote(w write) {
 
 // record sends a write. It is in the history while in flight, so that a check may run at any time.
 func (h *History) record(in *Instance, op Operation, node int, send func() (Outcome, error)) (Outcome, error) {
-	in.wrote(write{op: op, node: node, call: h.Now(), ret: forever, edit: in.edits})
+	in.addWrite(write{op: op, node: node, call: h.Now(), ret: forever, edit: in.edits})
 	out, err := send()
 	if err != nil {
 		out = maybe
@@ -185,19 +184,19 @@ func (h *History) record(in *Instance, op Operation, node int, send func() (Outc
 	return out, err
 }
 
-func (h *History) saw(r read) {
+func (h *History) addRead(r read) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.reads = append(h.reads, r)
 }
 
-// Begin notes that a trouble begins; the function that is returned, that it is over.
+// Begin records the start of a fault and returns a function that records its end.
 func (h *History) Begin(tr Trouble) (over func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	i := len(h.Troubles)
 	tr.From, tr.To = h.Now(), forever
-	tr.set = tr.From
+	tr.effective = tr.From
 	h.Troubles = append(h.Troubles, tr)
 	return func() {
 		h.mu.Lock()
@@ -206,21 +205,21 @@ func (h *History) Begin(tr Trouble) (over func()) {
 	}
 }
 
-// Effective notes that the trouble that began last has taken effect.
+// Effective records that the latest fault has taken effect.
 func (h *History) Effective() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.Troubles[len(h.Troubles)-1].set = h.Now()
+	h.Troubles[len(h.Troubles)-1].effective = h.Now()
 }
 
-// Leaves notes that a node need not answer from now on.
+// NodeDown records that a node may be unavailable from now on.
 func (h *History) Leaves(node int, sudden bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.Absences = append(h.Absences, Absence{node, h.Now(), forever, sudden})
 }
 
-// Returns notes that a node answers again.
+// NodeUp records that a node is available again.
 func (h *History) Returns(node int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -231,21 +230,21 @@ func (h *History) Returns(node int) {
 	}
 }
 
-// Away reports whether a node was absent at some time in an interval.
+// WasDown reports whether a node was down at any time in an interval.
 func (h *History) Away(node int, from, to Instant) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.excused(read{node: node, call: from, ret: to})
 }
 
-// Parted reports whether two nodes did not hear each other at some time in an interval.
+// Partitioned reports whether two nodes were partitioned at any time in an interval.
 func (h *History) Parted(a, b int, from, to Instant) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return tr.parts(a, b) && tr.From <= to && tr.To >= from })
+	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return tr.separates(a, b) && tr.From <= to && tr.To >= from })
 }
 
-// Wiped notes that no node lives.
+// AllNodesDown records that no node is running.
 func (h *History) Wiped() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -268,8 +267,8 @@ func (h *History) acknowledged() (writes int) {
 	return writes
 }
 
-// Edited returns between which edits an instance may be: the last that was acknowledged and
-// the last that was asked for.
+// Edited returns the range of edits that may be visible: from the last acknowledged to the last
+// requested.
 func (in *Instance) Edited() (least, most int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

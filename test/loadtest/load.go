@@ -17,14 +17,14 @@ import (
 // Plan says what a load does. Its services are numbered in the order of the fields.
 type Plan struct {
 	Services, Instances int        // ephemeral
-	Lasting             int        // more instances in those services, which never end
+	Lasting             int        // extra instances in those services, never deregistered
 	Saved, SavedIn      int        // persistent: services, instances
-	Beat, Life          [2]Seconds // between two beats; from registration to the end
-	SavedLife           [2]Seconds // zero: they never end
+	Beat, Life          [2]Seconds // ranges of heartbeat interval and lifetime
+	SavedLife           [2]Seconds // zero means never deregistered
 	Probed              bool       // persistent instances pass health checks, and must stay healthy
-	Crashes             float64    // share of the ephemeral ones that end without a word
+	Crashes             float64    // fraction of ephemeral instances that stop without deregistering
 	Edits               float64    // chance of an edit between two beats
-	Lists               int        // a second, at each node
+	Lists               int        // list requests per second per node
 	Variety             Variety
 
 	// Clients are official clients, which need the plain variety. They share ClientServices with
@@ -46,8 +46,8 @@ func Between(s [2]Seconds) time.Duration {
 	return time.Duration((float64(s[0]) + rand.Float64()*float64(s[1]-s[0])) * float64(time.Second))
 }
 
-// Load is clients at work. Each looks after one instance and speaks to whichever node it
-// picks, and to another one when that does not answer. Readers keep to one node each.
+// Load is a set of running clients. Each manages one instance, sends to a random node and fails
+// over to the others. Each reader sticks to one node.
 type Load struct {
 	Plan
 	t       testing.TB
@@ -57,23 +57,23 @@ type Load struct {
 	targets atomic.Pointer[[]*Endpoint]
 
 	first  sync.WaitGroup // the first registrations
-	calm   chan struct{}  // closed: what lives goes on to live
+	frozen chan struct{}  // closed to stop instance churn
 	stop   chan struct{}
 	wg     sync.WaitGroup
 	rounds sync.Map // node id → *atomic.Int64, services listed
 
-	living sync.Map // *instance: registered, and looked after
+	registered sync.Map // set of *Instance that are registered and kept alive
 
-	mu     sync.Mutex
-	moving int           // clients in the middle of a registration, an end or an edit
-	held   chan struct{} // no other one begins until it is closed; nil: they may
+	mu       sync.Mutex
+	changing int           // registrations, deregistrations and edits in progress
+	resumed  chan struct{} // if not nil, new changes wait until it is closed
 
-	Helpless atomic.Bool // no node can answer now
+	Helpless atomic.Bool // set while no node can respond
 }
 
 // Start starts a load on nodes. It ends with the test.
 func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
-	l := &Load{Plan: p, t: t, history: h, calm: make(chan struct{}), stop: make(chan struct{})}
+	l := &Load{Plan: p, t: t, history: h, frozen: make(chan struct{}), stop: make(chan struct{})}
 	l.targets.Store(&nodes)
 	if p.Probed {
 		h.probePort = acceptProbes(t)
@@ -83,13 +83,13 @@ func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
 		l.listed = append(l.listed, s)
 	}
 	for i := range p.Instances {
-		l.spawn(func(begun func()) { l.lives(i%p.Services, false, p.Life, begun) })
+		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, p.Life, begun) })
 	}
 	for i := range p.Lasting {
-		l.spawn(func(begun func()) { l.lives(i%p.Services, false, [2]Seconds{}, begun) })
+		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, [2]Seconds{}, begun) })
 	}
 	for i := range p.SavedIn {
-		l.spawn(func(begun func()) { l.lives(p.Services+i%p.Saved, true, p.SavedLife, begun) })
+		l.spawn(func(begun func()) { l.runClient(p.Services+i%p.Saved, true, p.SavedLife, begun) })
 	}
 	l.startSDKs()
 	l.startConfigs()
@@ -140,8 +140,8 @@ func (l *Load) Halt() {
 	l.wg.Wait()
 }
 
-// Settle lets no instance come or go from now on.
-func (l *Load) Settle() { close(l.calm) }
+// Settle stops registrations and deregistrations.
+func (l *Load) Settle() { close(l.frozen) }
 
 // Add makes clients use one more node, and reads from it.
 func (l *Load) Add(n *Endpoint) {
@@ -190,56 +190,58 @@ func closed(c chan struct{}) bool {
 	}
 }
 
-// Quiet lets no instance come, go or change until resume is called. Beats go on.
+// Quiet suspends registrations, deregistrations and edits until resume is called. Heartbeats
+// continue.
 func (l *Load) Quiet(t testing.TB) (resume func()) {
 	t.Helper()
 	held := make(chan struct{})
 	l.mu.Lock()
-	l.held = held
+	l.resumed = held
 	l.mu.Unlock()
-	proctest.Eventually(t, time.Minute, "no client in the middle of something", func() error {
+	proctest.Eventually(t, time.Minute, "no changes in progress", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.moving > 0 {
-			return fmt.Errorf("%d are", l.moving)
+		if l.changing > 0 {
+			return fmt.Errorf("%d in progress", l.changing)
 		}
 		return nil
 	})
 	return func() {
 		l.mu.Lock()
-		l.held = nil
+		l.resumed = nil
 		l.mu.Unlock()
 		close(held)
 	}
 }
 
-// tryMove reports whether a client may let its instance come, go or change; l.moved follows.
-func (l *Load) tryMove() (ok bool, held chan struct{}) {
+// tryBeginChange reports whether a client may register, deregister or edit now. If so, the caller
+// must call endChange.
+func (l *Load) tryBeginChange() (ok bool, held chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.held != nil {
-		return false, l.held
+	if l.resumed != nil {
+		return false, l.resumed
 	}
-	l.moving++
+	l.changing++
 	return true, nil
 }
 
-func (l *Load) moved() {
+func (l *Load) endChange() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.moving--
+	l.changing--
 }
 
-// move is tryMove that waits until it may, or the load comes to its end.
-func (l *Load) move() bool {
+// beginChange is a blocking tryBeginChange. It returns false if the load settles or stops first.
+func (l *Load) beginChange() bool {
 	for {
-		ok, held := l.tryMove()
+		ok, held := l.tryBeginChange()
 		if ok {
 			return true
 		}
 		select {
 		case <-held:
-		case <-l.calm:
+		case <-l.frozen:
 			return false
 		case <-l.stop:
 			return false
@@ -247,54 +249,56 @@ func (l *Load) move() bool {
 	}
 }
 
-// lives looks after one instance after the other. begun is called when the first is known.
-func (l *Load) lives(service int, persistent bool, life [2]Seconds, begun func()) {
+// runClient runs the lifecycle of one instance after another. It calls begun after the first
+// registration.
+func (l *Load) runClient(service int, persistent bool, life [2]Seconds, begun func()) {
 	for {
 		in := l.history.NewInstance(service, persistent)
 		for again := true; again; again = rand.IntN(2) == 0 {
-			if !l.come(in) {
+			if !l.register(in) {
 				return
 			}
 			begun()
-			if !l.keep(in, life) {
+			if !l.keepAlive(in, life) {
 				return
 			}
 			crash := !persistent && rand.Float64() < l.Crashes
-			if !l.leave(in, crash) {
+			if !l.endInstance(in, crash) {
 				return
 			}
 			if crash {
 				break
 			}
-			if !Pause(Between([2]Seconds{0, 3}), l.stop, l.calm) {
+			if !Pause(Between([2]Seconds{0, 3}), l.stop, l.frozen) {
 				return
 			}
 		}
 	}
 }
 
-// come registers until that is acknowledged.
-func (l *Load) come(in *Instance) bool {
-	if !l.move() {
+// register retries a registration until it is acknowledged.
+func (l *Load) register(in *Instance) bool {
+	if !l.beginChange() {
 		return false
 	}
-	defer l.moved()
-	if !l.insist(in, Register) {
+	defer l.endChange()
+	if !l.writeUntilAcked(in, Register) {
 		return false
 	}
-	l.living.Store(in, true)
+	l.registered.Store(in, true)
 	return true
 }
 
-// leave ends an instance; the client has begun to move. A crash: not a word.
-func (l *Load) leave(in *Instance, crash bool) bool {
-	defer l.moved()
-	l.living.Delete(in)
-	return crash || l.insist(in, Deregister)
+// endInstance deregisters an instance, or just abandons it if crash is set. The caller must have
+// begun a change.
+func (l *Load) endInstance(in *Instance, crash bool) bool {
+	defer l.endChange()
+	l.registered.Delete(in)
+	return crash || l.writeUntilAcked(in, Deregister)
 }
 
-func (l *Load) insist(in *Instance, op Operation) bool {
-	for !l.ask(in, op) {
+func (l *Load) writeUntilAcked(in *Instance, op Operation) bool {
+	for !l.write(in, op) {
 		if !Pause(time.Second, l.stop) {
 			return false
 		}
@@ -302,9 +306,9 @@ func (l *Load) insist(in *Instance, op Operation) bool {
 	return true
 }
 
-// keep beats until the instance's time is over, and begins to move then; for ever once the
-// load is calm, or if life is zero.
-func (l *Load) keep(in *Instance, life [2]Seconds) bool {
+// keepAlive sends heartbeats until the instance's lifetime is over, then begins a change. The
+// lifetime is unlimited if life is zero or the load has settled.
+func (l *Load) keepAlive(in *Instance, life [2]Seconds) bool {
 	if life == ([2]Seconds{}) {
 		life = [2]Seconds{1e6, 1e6}
 	}
@@ -318,40 +322,40 @@ func (l *Load) keep(in *Instance, life [2]Seconds) bool {
 			return false
 		}
 		if !in.Persistent {
-			l.ask(in, beat)
+			l.write(in, beat)
 		}
-		if closed(l.calm) {
+		if closed(l.frozen) {
 			if in.Persistent {
 				return false
 			}
 			continue
 		}
-		if ok, _ := l.tryMove(); ok {
+		if ok, _ := l.tryBeginChange(); ok {
 			if time.Now().After(end) {
 				return true
 			}
 			if rand.Float64() < l.Edits {
 				in.change()
-				l.ask(in, edit)
+				l.write(in, edit)
 			}
-			l.moved()
+			l.endChange()
 		}
 	}
 }
 
-// ask sends a write, and notes when no node accepts it.
-func (l *Load) ask(in *Instance, op Operation) bool {
+// write sends a write and records a violation if no node accepts it.
+func (l *Load) write(in *Instance, op Operation) bool {
 	helpless := l.Helpless.Load()
 	err := l.anyNode(in, op)
 	if excused := helpless || l.history.Java && op == beat; !excused {
-		l.unanswered(in, op, err)
+		l.reportFailure(in, op, err)
 	}
 	return err == nil
 }
 
-func (l *Load) unanswered(in *Instance, op Operation, err error) {
+func (l *Load) reportFailure(in *Instance, op Operation, err error) {
 	if err != nil && !closed(l.stop) && !l.Helpless.Load() {
-		l.history.noticed(Unanswered, in, fmt.Sprintf("%v in %s: %.600v", op, ServiceName(in.Service), err))
+		l.history.addNotice(Unanswered, in, fmt.Sprintf("%v in %s: %.600v", op, ServiceName(in.Service), err))
 	}
 }
 
@@ -366,8 +370,8 @@ func (l *Load) anyNode(in *Instance, op Operation) error {
 		switch out, err := l.try(in, op, nodes[at]); out {
 		case Acked:
 			return nil
-		case stranger:
-			l.history.noticed(Forgotten, in, in.story())
+		case notFound:
+			l.history.addNotice(Forgotten, in, in.describeAll())
 			return l.anyNode(in, Register)
 		default:
 			errs = append(errs, err)
@@ -382,11 +386,11 @@ func (l *Load) Attempt(in *Instance, op Operation, n *Endpoint) Outcome {
 	return out
 }
 
-// Save registers a persistent instance at one node, for good.
+// RegisterPersistent permanently registers a persistent instance through one node.
 func (l *Load) Save(in *Instance, n *Endpoint) error {
 	_, err := l.try(in, Register, n)
 	if err == nil {
-		l.living.Store(in, true)
+		l.registered.Store(in, true)
 	}
 	return err
 }

@@ -29,12 +29,12 @@ func (l *Load) watch(n *Endpoint) {
 				}
 				r := read{node: n.id, service: l.listed[s%len(l.listed)], call: l.history.Now()}
 				var err error
-				r.shown, err = n.List(r.service)
+				r.listed, err = n.List(r.service)
 				if err != nil {
 					r.err = err.Error()
 				}
 				r.ret = l.history.Now()
-				l.history.saw(r)
+				l.history.addRead(r)
 				done.Add(1)
 				if err != nil && !Pause(50*time.Millisecond, l.stop) {
 					return
@@ -59,7 +59,7 @@ func (l *Load) Steady() {
 
 // ReadBack waits until the readers have read what was written so far.
 func (l *Load) ReadBack() {
-	l.Sleep(l.history.spread() + MaxStall)
+	l.Sleep(l.history.replicationDelay() + MaxStall)
 	l.readAll()
 }
 
@@ -85,9 +85,9 @@ func (l *Load) each(f func(id int, lists int64)) {
 	}
 }
 
-// Living returns the instances that are registered and looked after.
+// Registered returns the instances that are registered and kept alive.
 func (l *Load) Living() (all []*Instance) {
-	for in := range l.living.Range {
+	for in := range l.registered.Range {
 		all = append(all, in.(*Instance))
 	}
 	return all
@@ -109,7 +109,7 @@ func (l *Load) Missing(n *Endpoint) (missing []*Instance, err error) {
 		}
 		for _, in := range instances {
 			listed := slices.ContainsFunc(list, func(s Shown) bool { return s.ID == in.ID && (s.healthy || in.Persistent && !in.managed) })
-			if _, still := l.living.Load(in); still && !listed {
+			if _, still := l.registered.Load(in); still && !listed {
 				missing = append(missing, in)
 			}
 		}
@@ -125,7 +125,7 @@ func (l *Load) Complete(nodes ...*Endpoint) error {
 			return err
 		}
 		if len(missing) > 0 {
-			return fmt.Errorf("node %d lacks %d healthy instances, such as %s", n.id, len(missing), missing[0].story())
+			return fmt.Errorf("node %d lacks %d healthy instances, such as %s", n.id, len(missing), missing[0].describeAll())
 		}
 	}
 	return nil

@@ -60,12 +60,12 @@ func (l *Load) sdkRegister(c *sdk, service int) *Instance {
 	in.mu.Lock()
 	in.managed = true
 	in.mu.Unlock()
-	for !l.sdkAsk(c, in, Register, Acked) {
+	for !l.sdkWrite(c, in, Register, Acked) {
 		if !l.Sleep(time.Second) {
 			return nil
 		}
 	}
-	l.living.Store(in, true)
+	l.registered.Store(in, true)
 	return in
 }
 
@@ -78,22 +78,22 @@ func (l *Load) churn(c *sdk, service int) {
 		}
 		// Only the second deregistration counts: a heartbeat that leaves the client after the first
 		// registers the instance again.
-		l.living.Delete(in)
-		l.sdkAsk(c, in, Deregister, maybe)
+		l.registered.Delete(in)
+		l.sdkWrite(c, in, Deregister, maybe)
 		if !l.Sleep(changeEvery) {
 			return
 		}
-		l.sdkAsk(c, in, Deregister, Acked)
+		l.sdkWrite(c, in, Deregister, Acked)
 	}
 }
 
-// sdkAsk is [Load.ask] through an official client. A success is recorded as the given outcome.
-func (l *Load) sdkAsk(c *sdk, in *Instance, op Operation, success Outcome) bool {
+// sdkWrite is [Load.write] through an official client. A success is recorded as the given outcome.
+func (l *Load) sdkWrite(c *sdk, in *Instance, op Operation, success Outcome) bool {
 	err := l.sdkSend(c, in, op, success, clienttest.Args{
 		Op: op.String(), Service: ServiceName(in.Service), IP: Address(in.ID, false), Port: in.port,
 		Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true,
 	})
-	l.unanswered(in, op, err)
+	l.reportFailure(in, op, err)
 	return err == nil
 }
 
@@ -130,9 +130,9 @@ func (l *Load) subscribe(c *sdk) {
 				at := p.At.Sub(l.history.began) + time.Millisecond // clients round down
 				r := read{node: c.id, service: service, call: at - pushLag, ret: at}
 				for _, h := range p.Hosts {
-					r.shown = append(r.shown, Shown{ID: idOf(h.IP), healthy: h.Healthy})
+					r.listed = append(r.listed, Shown{ID: idOf(h.IP), healthy: h.Healthy})
 				}
-				l.history.saw(r)
+				l.history.addRead(r)
 			case <-l.stop:
 				return
 			}

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// children starts processes on a thread that lives as long as this process: the kernel ends
-// a child with the thread that started it.
+// children starts processes on a thread that lives as long as this process, because the kernel
+// sends Pdeathsig when the thread that started the child exits.
 var children = sync.OnceValue(func() chan<- func() {
 	c := make(chan func())
 	go onOneThread(c)

@@ -9,21 +9,21 @@ import (
 	"testing"
 )
 
-// placed counts the hosts of this test process.
-var placed atomic.Uint32
+// hostCount counts the addresses that [Host] has returned.
+var hostCount atomic.Uint32
 
-// Host returns an address of loopback that no other test process uses, and this one for nothing else: whatever port a
-// server has there is free, also when it starts again.
+// Host returns a loopback address that is unique across test processes and calls, so that every
+// port on it is free, even when a server restarts.
 func Host() string {
 	pid := os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d", 64|pid>>8&63, pid&255, 1+placed.Add(1)%254)
+	return fmt.Sprintf("127.%d.%d.%d", 64|pid>>8&63, pid&255, 1+hostCount.Add(1)%254)
 }
 
-// Port is for a server on a [Host]. It is below the ports that the system gives to connections, and not 8848, which a
-// server that is no part of the tests may have on all addresses.
+// Port is the port of a server on a [Host]. It is below the ephemeral range, and is not 8848, on
+// which an unrelated server may be listening on all addresses.
 const Port = "21948"
 
-// StartCluster starts n nodes of a cluster with more arguments, and waits until all are ready.
+// StartCluster starts an n-node cluster with extra arguments and waits until all nodes are ready.
 func StartCluster(t testing.TB, n int, args ...string) []*Server {
 	t.Helper()
 	specs := Cluster(t, n)
@@ -48,8 +48,8 @@ func StartAll(t testing.TB, specs []Spec) []*Server {
 	return servers
 }
 
-// Cluster returns n nodes of a cluster with embedded storage, none of which is started: each
-// has a [Host] and a home that ends with the test.
+// Cluster returns the specs of an n-node cluster with embedded storage, without starting it. Each
+// node has its own [Host] and a temporary home directory.
 func Cluster(t testing.TB, n int) []Spec {
 	t.Helper()
 	var hosts, list []string

@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// Answer is what a server says to a request.
+// Response is an HTTP response with its body read.
 type Answer struct {
 	Code int
-	Kind string // the Content-Type
+	Kind string
 	Body string
 }
 
 func (a Answer) String() string { return fmt.Sprintf("%d %s", a.Code, a.Body) }
 
-// OK is an error unless a request was answered with status 200. It takes what [Send] returns.
+// OK takes the results of [Send] and returns an error unless the status is 200.
 func OK(a Answer, err error) error {
 	if err == nil && a.Code != http.StatusOK {
 		err = errors.New(a.String())
@@ -26,14 +26,14 @@ func OK(a Answer, err error) error {
 	return err
 }
 
-var requests = http.Client{
+var httpClient = http.Client{
 	Timeout:   30 * time.Second,
 	Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true},
 }
 
-// Send sends a request as it is: neither path nor parameters are escaped. The target begins with
-// a slash and may have a query; the body is a form, or JSON if it begins like it. The agent is
-// the User-Agent, by which servers tell official clients.
+// Send sends a request verbatim: neither path nor parameters are escaped. target starts with a
+// slash and may have a query. body is sent as JSON if it starts with { or [, and as a form
+// otherwise. agent is the User-Agent, by which servers recognize official clients.
 func Send(addr, agent, method, target, body string) (Answer, error) {
 	req, err := http.NewRequest(method, "http://"+addr+target, strings.NewReader(body))
 	if err != nil {
@@ -48,7 +48,7 @@ func Send(addr, agent, method, target, body string) (Answer, error) {
 	default:
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	resp, err := requests.Do(req)
+	resp, err := httpClient.Do(req)
 	if err != nil {
 		return Answer{}, err
 	}

@@ -1,5 +1,5 @@
-// Package proctest runs the real binary for tests: it builds it once a test process,
-// starts servers on loopback in homes of their own, and ends exactly what it started.
+// Package proctest runs the real binary in tests. It builds the binary once per test process,
+// starts servers on loopback in separate home directories, and kills only the processes it started.
 package proctest
 
 import (
@@ -21,23 +21,23 @@ import (
 )
 
 var (
-	building sync.Mutex
+	buildMu  sync.Mutex
 	binaries = map[string]string{}
 )
 
-// BuildDir makes the directory for what tests build, once a test process. [Run] removes it.
+// BuildDir creates the directory for build output, once per test process. [Run] removes it.
 var BuildDir = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", "nactor-test-")
 	buildDir.Store(&dir)
 	return dir, err
 })
 
-var buildDir atomic.Pointer[string] // nil: nothing was built
+var buildDir atomic.Pointer[string] // nil if nothing was built
 
-// build builds the binary with build tags, once a test process.
+// build builds the binary with the given build tags, once per test process.
 func build(tags string) (string, error) {
-	building.Lock()
-	defer building.Unlock()
+	buildMu.Lock()
+	defer buildMu.Unlock()
 	if bin := binaries[tags]; bin != "" {
 		return bin, nil
 	}
@@ -81,7 +81,7 @@ func Run(m *testing.M) int {
 
 // Server is a server process.
 type Server struct {
-	Addr string // host:port of the HTTP front
+	Addr string // host:port of the HTTP server
 	Home string
 
 	t    testing.TB
@@ -95,21 +95,21 @@ type Server struct {
 // Spec says how to run a server.
 type Spec struct {
 	Mode string   // standalone or cluster
-	Addr string   // host:port of the HTTP front
-	Home string   // its conf, data and logs
-	Args []string // more arguments of nactor server
-	// Prefix is a command that ends by becoming the one that follows it, such as
-	// ip netns exec: the process that it starts is the server.
+	Addr string   // host:port of the HTTP server
+	Home string   // holds conf, data and logs
+	Args []string // extra arguments for nactor server
+	// Prefix is a wrapper command, such as ip netns exec. It must exec the server, so that the
+	// process started is the server itself.
 	Prefix []string
 	Tags   string   // build tags of the binary
-	Binary string   // path of another program, such as an earlier release; "": the freshly built one
-	Env    []string // key=value, beside the environment of the test
-	// HTTP reaches Addr; nil: http.DefaultClient does.
+	Binary string   // overrides the freshly built binary, e.g. with an earlier release
+	Env    []string // key=value, added to the test's environment
+	// HTTP is the client used to reach Addr. It defaults to http.DefaultClient.
 	HTTP *http.Client
 }
 
-// Start starts a standalone server in home and waits until it is ready. The server ends
-// with the test.
+// Start starts a standalone server in home and waits until it is ready. The server is killed when
+// the test ends.
 func Start(t testing.TB, home string, args ...string) *Server {
 	t.Helper()
 	s := Launch(t, home, args...)
@@ -125,8 +125,8 @@ func Launch(t testing.TB, home string, args ...string) *Server {
 	return Spec{Mode: "standalone", Addr: fmt.Sprintf("127.0.0.1:%d", FreePort(t)), Home: home, Args: args}.Launch(t)
 }
 
-// Restart starts another process with the same home, port and arguments and waits until
-// it is ready. The one before must have ended.
+// Restart starts a new process with the same home, port and arguments and waits until it is ready.
+// The previous process must have exited.
 func (s *Server) Restart() *Server { return s.RestartAs(s.spec.Args...) }
 
 // RestartAs is Restart with other arguments instead of [Spec.Args].
@@ -141,8 +141,8 @@ func (s *Server) RestartAs(args ...string) *Server {
 	return again
 }
 
-// Launch starts a server and does not wait for it. It ends with the test, or with the
-// test process, however that ends.
+// Launch starts a server without waiting for it. The server is killed when the test ends or the
+// test process dies.
 func (spec Spec) Launch(t testing.TB) *Server {
 	t.Helper()
 	host, port, err := net.SplitHostPort(spec.Addr)
@@ -178,7 +178,8 @@ func (spec Spec) Launch(t testing.TB) *Server {
 	return s
 }
 
-// Ready waits until the server is ready, has ended, or within is over.
+// Ready waits until the server is ready. It returns an error if the server exits or the timeout
+// expires first.
 func (s *Server) Ready(within time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
@@ -209,16 +210,16 @@ func (s *Server) Ready(within time.Duration) error {
 	}
 }
 
-// Kill ends the process at once, as kill -9 does.
+// Kill sends SIGKILL and waits for the process to exit.
 func (s *Server) Kill() {
 	s.cmd.Process.Kill()
 	<-s.done
 }
 
-// Pause keeps the process from running until Resume; it does not notice.
+// Pause suspends the process with SIGSTOP until Resume is called.
 func (s *Server) Pause() { s.signal(syscall.SIGSTOP) }
 
-// Resume lets a paused process run on.
+// Resume continues a paused process.
 func (s *Server) Resume() { s.signal(syscall.SIGCONT) }
 
 func (s *Server) signal(sig syscall.Signal) {
@@ -228,21 +229,20 @@ func (s *Server) signal(sig syscall.Signal) {
 	}
 }
 
-// Ended is closed when the process has ended.
+// Ended returns a channel that is closed when the process exits.
 func (s *Server) Ended() <-chan struct{} { return s.done }
 
-// Terminate asks the process to end and does not wait.
+// Terminate sends SIGTERM without waiting.
 func (s *Server) Terminate() { s.cmd.Process.Signal(syscall.SIGTERM) }
 
-// Stop asks the process to end and returns its exit code; it fails the test when that
-// takes longer than within.
+// Stop sends SIGTERM and returns the exit code. It fails the test on timeout.
 func (s *Server) Stop(within time.Duration) int {
 	s.t.Helper()
 	s.Terminate()
 	return s.Wait(within)
 }
 
-// Wait waits for the process to end and returns its exit code.
+// Wait waits for the process to exit and returns its exit code.
 func (s *Server) Wait(within time.Duration) int {
 	s.t.Helper()
 	select {
@@ -272,17 +272,17 @@ func (s *Server) Log(name string) string {
 	return string(b)
 }
 
-// given counts the ports that [FreePort] has looked at.
-var given atomic.Uint32
+// portsTried counts the ports that [FreePort] has tried.
+var portsTried atomic.Uint32
 
-// FreePort returns a TCP port of loopback that is free now, as is the one of 2.x clients that
-// belongs to it. It is none of those that the system gives to connections, nor one that was returned
-// before: somebody else may take these before the server does. Each process begins elsewhere.
+// FreePort returns a free loopback TCP port whose gRPC port (+1000) is free too. It avoids the
+// ephemeral range and ports it has already returned, since those could be taken before the server
+// binds them. Each process starts at a different offset.
 func FreePort(t testing.TB) int {
 	t.Helper()
 	for range 1000 {
-		n := (os.Getpid()*97 + 3*int(given.Add(1))) % 11_000
-		port := 10_000 + n/1000*2000 + n%1000 // a node has up to three more in the thousand above
+		n := (os.Getpid()*97 + 3*int(portsTried.Add(1))) % 11_000
+		port := 10_000 + n/1000*2000 + n%1000 // a node uses up to three more ports in the next thousand
 		http, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
 			continue

@@ -2,5 +2,5 @@
 
 package proctest
 
-// Tests that look for races look for them in the server too.
+// raceEnabled builds the server with the race detector when the tests use it.
 const raceEnabled = true

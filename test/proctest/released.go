@@ -17,7 +17,8 @@ import (
 //go:embed released/*.tar.gz
 var released embed.FS
 
-// Unpack unpacks what a released version has stored, see released/README.md, and returns the directory.
+// Unpack extracts the data stored by a released version (see released/README.md) and returns the
+// directory.
 func Unpack(t testing.TB, fixture string) string {
 	t.Helper()
 	f, err := released.Open("released/" + fixture + ".tar.gz")
@@ -56,8 +57,8 @@ func unpackFile(path string, h *tar.Header, content io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// Covers reports whether JSON has all that other JSON has, with the same values. It may have more
-// fields: later releases add some. Lists may have another order.
+// Covers reports whether the JSON in got contains everything in want, with the same values. It
+// allows extra fields, which later releases add, and ignores the order of arrays.
 func Covers(got, want []byte) bool {
 	var g, w any
 	return json.Unmarshal(got, &g) == nil && json.Unmarshal(want, &w) == nil && covers(g, w)

@@ -10,8 +10,8 @@ import (
 // simulator checks timing in virtual time, and package bench measures rates.
 const Timeout = time.Minute
 
-// Eventually waits until a condition holds, and returns how long that took. The error of a
-// condition says what is missing. A condition that does not hold in time fails the test.
+// Eventually polls until a condition holds and returns how long that took. It fails the test on
+// timeout, with the condition's last error.
 func Eventually[C func() bool | func() error](t testing.TB, within time.Duration, what string, condition C) time.Duration {
 	t.Helper()
 	check, ok := any(condition).(func() error)
@@ -19,7 +19,7 @@ func Eventually[C func() bool | func() error](t testing.TB, within time.Duration
 		holds := any(condition).(func() bool)
 		check = func() error {
 			if !holds() {
-				return errors.New("it does not hold")
+				return errors.New("condition is false")
 			}
 			return nil
 		}

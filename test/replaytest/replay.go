@@ -1,4 +1,5 @@
-// Package replaytest serves what real servers have answered, so that tests of whoever asks them need no Java.
+// Package replaytest replays responses recorded from Nacos, so that tests of client code need no
+// Java.
 package replaytest
 
 import (
@@ -10,33 +11,33 @@ import (
 	"testing"
 )
 
-// was is the address of the servers when their answers were recorded.
-const was = "127.0.0.1:8848"
+// recordedAddr is the address that the servers had during the recording.
+const recordedAddr = "127.0.0.1:8848"
 
-// Serve starts a server that knows the answers in a file, by path and query, and returns its address. They name that
-// address as their own.
+// Serve starts a server that replays the responses in file, keyed by path and query, and returns
+// its address. That address replaces the recorded one in the responses.
 func Serve(t testing.TB, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var answers map[string]json.RawMessage
-	if err := json.Unmarshal(text, &answers); err != nil {
+	var responses map[string]json.RawMessage
+	if err := json.Unmarshal(text, &responses); err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
 	address := ""
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer, ok := answers[r.URL.RequestURI()]
+		response, ok := responses[r.URL.RequestURI()]
 		if !ok {
 			http.NotFound(w, r)
 			return
 		}
-		body := string(answer)
-		if text := ""; json.Unmarshal(answer, &text) == nil { // it was no JSON
+		body := string(response)
+		if text := ""; json.Unmarshal(response, &text) == nil { // a non-JSON body, stored as a string
 			body = text
 		}
-		_, _ = w.Write([]byte(strings.ReplaceAll(body, was, address)))
+		_, _ = w.Write([]byte(strings.ReplaceAll(body, recordedAddr, address)))
 	}))
 	t.Cleanup(s.Close)
 	address = s.Listener.Addr().String()

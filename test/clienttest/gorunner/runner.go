@@ -1,5 +1,5 @@
-// Package gorunner speaks the protocol of package clienttest for the Go SDKs: it does what the
-// lines of JSON on stdin say and answers on stdout.
+// Package gorunner implements the protocol of package clienttest for the Go SDKs: it executes
+// JSON requests from stdin and responds on stdout.
 package gorunner
 
 import (
@@ -79,7 +79,7 @@ func say(v any) {
 	}
 }
 
-// Push reports what the SDK has told the listener of a service.
+// Push reports an event of a service listener.
 func Push(client string, a Args, hosts []Host) {
 	if hosts == nil {
 		hosts = []Host{}
@@ -94,7 +94,7 @@ func Push(client string, a Args, hosts []Host) {
 	}{"push", client, a.Service, a.Group, hosts, time.Now().UnixMilli()})
 }
 
-// Text reports what the SDK has told the listener of a configuration.
+// Text reports an event of a config listener.
 func Text(client string, a Args, text string) {
 	say(struct {
 		Event   string `json:"event"`
@@ -106,7 +106,7 @@ func Text(client string, a Args, text string) {
 	}{"config", client, a.Service, a.Group, text, time.Now().UnixMilli()})
 }
 
-// Serve has do carry out the requests until stdin ends. sdk is the version of the SDK.
+// Serve calls do for each request until stdin is closed. sdk is the version of the SDK.
 func Serve(sdk string, do func(Request) (Result, error)) {
 	type reply struct {
 		ID    int     `json:"id"`
@@ -121,7 +121,7 @@ func Serve(sdk string, do func(Request) (Result, error)) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-		// A slow call holds up nobody else.
+		// A slow call must not block others.
 		go func() {
 			res, err := do(r)
 			if err != nil {

@@ -19,14 +19,14 @@ import (
 	"gorunner"
 )
 
-// client is a client of the SDK with its subscriptions: the SDK knows a listener again by
+// client is a client of the SDK with its subscriptions: the SDK identifies a listener by
 // the address of its parameters.
 type client struct {
 	naming_client.INamingClient
 	param         vo.NacosClientParam
 	mu            sync.Mutex
 	subscriptions map[string]*vo.SubscribeParam
-	config        config_client.IConfigClient // nil: nobody has asked for a configuration yet
+	config        config_client.IConfigClient // nil until first use
 }
 
 var named sync.Map // string → *client
@@ -121,7 +121,7 @@ func instance(a gorunner.Args, ip string) vo.RegisterInstanceParam {
 	}
 }
 
-// done is the answer to a call that succeeds or not: a refusal is no error to the SDK.
+// done converts a false result to an error, because the SDK does not report rejections as errors.
 func done(ok bool, err error) (gorunner.Result, error) {
 	if err == nil && !ok {
 		err = errors.New("the server refused it")
@@ -162,7 +162,7 @@ func key(a gorunner.Args) string {
 	return a.Group + "@@" + a.Service + "@@" + strings.Join(a.Clusters, ",")
 }
 
-// configs returns the client for configurations, which is made when the first is asked for.
+// configs returns the client for configurations, created on first use.
 func (c *client) configs() (config_client.IConfigClient, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -175,7 +175,7 @@ func (c *client) configs() (config_client.IConfigClient, error) {
 	return c.config, nil
 }
 
-// doConfig carries out an operation on configurations.
+// doConfig executes a config operation.
 func (c *client) doConfig(r gorunner.Request) (gorunner.Result, error) {
 	config, err := c.configs()
 	if err != nil {

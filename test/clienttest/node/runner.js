@@ -1,6 +1,6 @@
 'use strict';
-// The runner for the Nacos Node SDK: it does what the lines of JSON on stdin say and
-// answers on stdout. See package clienttest for the protocol.
+// The runner for the Nacos Node SDK: it executes JSON requests from stdin and
+// responds on stdout. See package clienttest for the protocol.
 
 const readline = require('readline');
 const { NacosConfigClient, NacosNamingClient } = require('nacos');
@@ -19,7 +19,7 @@ const host = h => ({
 
 const clients = new Map(); // name → NacosNamingClient
 const configs = new Map(); // name → options of a NacosConfigClient, or the client
-const listeners = new Map(); // client and service → what the SDK calls
+const listeners = new Map(); // client and service → listener callback
 const key = (client, a) => [client, a.group, a.service, ...(a.clusters || [])].join('@@');
 
 async function act({ op, client: name, args: a }) {
@@ -61,7 +61,7 @@ async function act({ op, client: name, args: a }) {
       listeners.delete(key(name, a));
       return {};
     case 'services':
-      // The SDK has the request but no public way to it.
+      // The SDK implements this request but does not export it.
       return { services: (await client._serverProxy.getServiceList(1, 1000, a.group)).data };
     case 'close':
       await client.close();

@@ -1,5 +1,5 @@
-"""The runner for the Nacos Python SDK: it does what the lines of JSON on stdin say and
-answers on stdout. See package clienttest for the protocol."""
+"""The runner for the Nacos Python SDK: it executes JSON requests from stdin and
+responds on stdout. See package clienttest for the protocol."""
 import asyncio
 import json
 import logging
@@ -13,7 +13,7 @@ from v2.nacos import (BatchRegisterInstanceParam, ClientConfigBuilder, ConfigPar
                       ListServiceParam, NacosConfigService, NacosNamingService, RegisterInstanceParam, SubscribeServiceParam)
 
 OUT = sys.stdout
-sys.stdout = sys.stderr  # what the SDK prints is no answer
+sys.stdout = sys.stderr  # keep SDK output out of the protocol stream
 
 
 def say(o):
@@ -28,9 +28,9 @@ def host(h):
 
 clients = {}
 settings = {}  # of each client
-configs = {}  # the clients for configurations, made when the first is asked for
+configs = {}  # the clients for configurations, created on first use
 making = asyncio.Lock()
-listeners = {}  # client and service: what the SDK calls
+listeners = {}  # client and service: listener callback
 
 
 def instance(a, ip):
@@ -116,7 +116,7 @@ async def answer(line):
 async def main():
     reader = asyncio.StreamReader(limit=1 << 20)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
-    tasks = set()  # a slow call holds up nobody else
+    tasks = set()  # a slow call must not block others
     while line := await reader.readline():
         task = asyncio.create_task(answer(line))
         tasks.add(task)

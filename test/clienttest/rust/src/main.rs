@@ -1,5 +1,5 @@
-//! The runner for the Nacos Rust SDK: it does what the lines of JSON on stdin say and
-//! answers on stdout. See package clienttest for the protocol.
+//! The runner for the Nacos Rust SDK: it executes JSON requests from stdin and
+//! responds on stdout. See package clienttest for the protocol.
 
 use nacos_sdk::api::naming::{
     NamingChangeEvent, NamingEventListener, NamingService, NamingServiceBuilder, ServiceInstance,
@@ -170,7 +170,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     while let Some(line) = lines.next_line().await? {
         let r: Request = serde_json::from_str(&line)?;
         let runner = runner.clone();
-        // A slow call holds up nobody else.
+        // A slow call must not block others.
         tokio::spawn(async move {
             match runner.act(&r.op, &r.client, &r.args).await {
                 Ok(mut ok) => {

@@ -34,8 +34,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * The runner for the Nacos Java client: it does what the lines of JSON on stdin say and
- * answers on stdout. See package clienttest for the protocol.
+ * The runner for the Nacos Java client: it executes JSON requests from stdin and
+ * responds on stdout. See package clienttest for the protocol.
  */
 public class Runner {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -43,12 +43,12 @@ public class Runner {
     private static final String SDK = version();
     private static final Map<String, NamingService> CLIENTS = new ConcurrentHashMap<>();
     private static final Map<String, Properties> PROPERTIES = new ConcurrentHashMap<>();
-    private static final Map<String, ConfigService> CONFIGS = new ConcurrentHashMap<>(); // made when the first is asked for
+    private static final Map<String, ConfigService> CONFIGS = new ConcurrentHashMap<>(); // created on first use
     private static final Map<String, EventListener> LISTENERS = new ConcurrentHashMap<>();
 
     public static void main(String[] none) throws Exception {
-        System.setOut(System.err); // whatever logs must not speak on our line
-        ExecutorService calls = Executors.newCachedThreadPool(); // a slow call holds up nobody else
+        System.setOut(System.err); // keep log output out of the protocol stream
+        ExecutorService calls = Executors.newCachedThreadPool(); // a slow call must not block others
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             JsonNode request = JSON.readTree(line);
@@ -73,8 +73,8 @@ public class Runner {
     }
 
     /**
-     * Says which client is on the class path, whatever was asked for: its jars' versions and
-     * the one that it tells servers, joined by commas should they differ.
+     * Reports the client actually on the class path: its jars' versions and
+     * the version it sends to servers, comma-separated if they differ.
      */
     private static String version() {
         Set<String> found = new TreeSet<>();
