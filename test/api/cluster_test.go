@@ -6,8 +6,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// A cluster of 2.0 with double write answers the examples of the description as it shows,
-// whichever node is asked, shows everywhere what is written anywhere, and closes double write.
+// Every node of a 2.0 cluster with double write responds as in the specification's examples,
+// replicates all writes, and can close double write.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	nodes := upgraded(t)
@@ -27,7 +27,7 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// So does one of 1.X with what is written.
+// A 1.X cluster replicates all writes too.
 func TestClusterOf1X(t *testing.T) {
 	t.Parallel()
 	nodes := proctest.StartCluster(t, 3, "--as-version", "1.4.2")

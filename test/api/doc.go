@@ -1,4 +1,4 @@
-// Package api holds real servers to their HTTP API, request by request: the examples of
-// the description of the upgrade, a table of all endpoints, and each kind of write as the
-// other nodes of a cluster show it. Official clients are in package conformance.
+// Package api tests the HTTP API of real servers: the examples in the upgrade specification, a
+// table of all endpoints, and the replication of each kind of write. Official clients are tested in
+// package conformance.
 package api

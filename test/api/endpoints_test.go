@@ -24,7 +24,7 @@ type edition struct {
 	args       []string
 }
 
-// editions: a server of 2.X on its own, and a cluster of one node of 1.X.
+// editions are a standalone 2.X server and a single-node 1.X cluster.
 var editions = []edition{
 	{"2.X", "standalone", nil},
 	{"1.X", "cluster", []string{"--as-version", "1.4.2"}},
@@ -192,7 +192,7 @@ func (tb *table) run(t *testing.T, edition, addr string) {
 			continue
 		}
 		if path, query, ok := strings.Cut(target, "?"); ok && method != "GET" && query != "" && a.Code >= 400 && a.Code != 501 {
-			if b := send(t, addr, method, "/nacos"+path, query); b != a { // nothing was done: it can be said again
+			if b := send(t, addr, method, "/nacos"+path, query); b != a { // the request had no effect, so it can be repeated
 				t.Errorf("%s, %s: %s %s:\nas a form %v\nas a query %v", tb.file, r.route, r.kind, r.request, b, a)
 			}
 		}
@@ -218,9 +218,9 @@ func (tb *table) run(t *testing.T, edition, addr string) {
 	}
 }
 
-// Every endpoint answers as it should what is right, what lacks a parameter, what has a bad
-// one, and what is about something that is not there: as 2.X, and as 1.X. What is refused is
-// refused as a form in the same way.
+// Every endpoint responds correctly, as 2.X and 1.X, to a valid request, a missing parameter, an
+// invalid one, and a missing object. Rejections are the same when the parameters are sent as a
+// form.
 func TestEndpoints(t *testing.T) {
 	tables := readTables(t)
 	for _, e := range editions {
@@ -240,8 +240,8 @@ func TestEndpoints(t *testing.T) {
 	}
 }
 
-// The table has all cases of every route that the server has, and says why where it has not.
-func TestEndpointsAreAll(t *testing.T) {
+// The table has every case of every route, or gives a reason for omitting it.
+func TestEndpointTableIsComplete(t *testing.T) {
 	have := map[string]map[string][]*row{}
 	for _, tb := range readTables(t) {
 		for _, r := range tb.rows {

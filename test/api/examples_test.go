@@ -58,9 +58,8 @@ func readExamples(t *testing.T) map[string]example {
 // 2.0.3 joins ids with "#", names services with their group, and caches for longer.
 var free = []string{"instanceId", "service", "checksum", "lastRefTime", "cacheMillis"}
 
-// shows tells what of an example an answer does not show: a member, its type, or its value;
-// "" when it is all there.
-func shows(sample, got any) string {
+// mismatch describes the field, type or value of an example that a response lacks, or returns "".
+func mismatch(sample, got any) string {
 	switch s := sample.(type) {
 	case map[string]any:
 		g, ok := got.(map[string]any)
@@ -76,7 +75,7 @@ func shows(sample, got any) string {
 				if fmt.Sprintf("%T", number(s[name])) != fmt.Sprintf("%T", v) {
 					return fmt.Sprintf("%s is %v, of another type", name, v)
 				}
-			} else if bad := shows(s[name], v); bad != "" {
+			} else if bad := mismatch(s[name], v); bad != "" {
 				return name + ": " + bad
 			}
 		}
@@ -87,7 +86,7 @@ func shows(sample, got any) string {
 			return fmt.Sprintf("%v, want %v", got, s)
 		}
 		for i := range s {
-			if bad := shows(s[i], g[i]); bad != "" {
+			if bad := mismatch(s[i], g[i]); bad != "" {
 				return fmt.Sprintf("[%d]: %s", i, bad)
 			}
 		}
@@ -107,8 +106,8 @@ func number(v any) any {
 	return v
 }
 
-// shownBy tells what of the example an answer does not show, as [shows] does.
-func (e example) shownBy(a answer) error {
+// mismatchIn is [mismatch] for this example.
+func (e example) mismatchIn(a response) error {
 	if a.Code != 200 || e.answer == "ok" && a.Body != "ok" {
 		return errors.New(a.String())
 	}
@@ -122,7 +121,7 @@ func (e example) shownBy(a answer) error {
 	if err := json.Unmarshal([]byte(a.Body), &got); err != nil {
 		return fmt.Errorf("%w: %s", err, a.Body)
 	}
-	if bad := shows(sample, got); bad != "" {
+	if bad := mismatch(sample, got); bad != "" {
 		return errors.New(bad + " in " + a.Body)
 	}
 	return nil
@@ -162,8 +161,8 @@ func (s *spec) does(calls ...call) {
 	}
 }
 
-// reads sends the example of a read as it is written, and for each of the structures, to all
-// nodes: they answer as it shows.
+// reads sends a read example to all nodes, verbatim and for each data model, and checks the
+// responses.
 func (s *spec) reads(title string) {
 	s.Helper()
 	e := s.example(title)
@@ -172,13 +171,13 @@ func (s *spec) reads(title string) {
 	}
 	for _, ver := range []string{"", "&ver=v1", "&ver=v2"} {
 		for _, n := range s.nodes {
-			proctest.Eventually(s, proctest.Timeout, title+ver, func() error { return e.shownBy(send(s, n.Addr, e.method, e.curl.target+ver, "")) })
+			proctest.Eventually(s, proctest.Timeout, title+ver, func() error { return e.mismatchIn(send(s, n.Addr, e.method, e.curl.target+ver, "")) })
 		}
 	}
 }
 
-// in waits until all nodes show something in the structures, "v1", "v2" or both, and nowhere
-// else.
+// in waits until something is visible on all nodes in exactly the given data models: "v1", "v2" or
+// both.
 func (s *spec) in(target, text string, structures ...string) {
 	s.Helper()
 	for _, n := range s.nodes {
@@ -217,13 +216,12 @@ func (s *spec) writes(title string, adds bool, opposite call, shown, text string
 	}
 	one(e.curl, opposite, "v1", "v2")
 	of := func(c call, ver string) call { return call{c.method, e.path + c.query() + "&ver=" + ver} }
-	one(of(e.curl, "v2"), of(opposite, "v2"), "v1", "v2") // the structure that serves: the other follows
+	one(of(e.curl, "v2"), of(opposite, "v2"), "v1", "v2") // writes to the active data model reach the other one
 	one(of(e.curl, "v1"), of(opposite, "v1"), "v1")       // a repair of the other
 }
 
-// tryExamples sends all examples of the description, as they are written but for the host:
-// they are answered as it shows, from both structures. Double write is open, and there are
-// no services.
+// tryExamples sends all examples of the specification, changing only the host, and checks the
+// responses from both data models. It expects double write to be open and no services.
 func tryExamples(t *testing.T, nodes []*proctest.Server) {
 	s := &spec{T: t, nodes: nodes, examples: readExamples(t)}
 	const ops = "/nacos/v1/ns/upgrade/ops"
@@ -279,7 +277,7 @@ func tryExamples(t *testing.T, nodes []*proctest.Server) {
 
 // closeDoubleWrite sends what the description says of "关闭双写".
 func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
-	// What is mistyped is no decision, and this one cannot be taken back.
+	// A typo must not close double write, which is irreversible.
 	for _, bad := range []string{"value=ture", "value=", "value=0"} {
 		if a := send(t, nodes[1].Addr, "PUT", "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&"+bad, ""); a.Code != 400 {
 			t.Errorf("%s: %+v", bad, a)
@@ -291,7 +289,7 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 			t.Fatalf("%s: %+v closed double write", bad, a)
 		}
 	}
-	// As long as there is a way back, a Java node that starts asks for everything, without signing in.
+	// While a downgrade is possible, a starting Java node fetches all data without authentication.
 	const datums = "/nacos/v1/ns/distro/datums"
 	if a := send(t, nodes[0].Addr, "GET", datums, ""); a.Code != 200 {
 		t.Errorf("a Java node that comes back gets %+v", a)
@@ -343,7 +341,7 @@ func sameKeys(sample, got string) string {
 	return ""
 }
 
-// A server on its own that holds nothing shows the very figures of the description.
+// An empty standalone server reports exactly the metrics in the specification.
 func TestExampleOfMetrics(t *testing.T) {
 	t.Parallel()
 	n := proctest.Start(t, t.TempDir())

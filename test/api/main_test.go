@@ -10,13 +10,13 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 
-type answer = proctest.Answer
+type response = proctest.Answer
 
 // agent is what the requests come from, as the description has it.
 const agent = "curl/7.64.1"
 
 // send sends a request as it is: neither path nor parameters are escaped.
-func send(t testing.TB, addr, method, target, body string) answer {
+func send(t testing.TB, addr, method, target, body string) response {
 	t.Helper()
 	a, err := proctest.Send(addr, agent, method, target, body)
 	if err != nil {
@@ -25,7 +25,7 @@ func send(t testing.TB, addr, method, target, body string) answer {
 	return a
 }
 
-// upgraded starts a cluster that runs as 2.0 and writes both structures.
+// upgraded starts a cluster that runs as 2.0 and writes both data models.
 func upgraded(t *testing.T) []*proctest.Server {
 	nodes := proctest.StartCluster(t, 3, "--set", "nactor.upgrade.check-interval=500")
 	for _, n := range nodes {

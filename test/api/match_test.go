@@ -14,7 +14,7 @@ import (
 // JSON, where members may be in any order and "<number>", "<string>", "<boolean>", "<object>"
 // and "<array>" stand for values; or it is text. In text and strings … stands for any text.
 // The Content-Type has to be that of the body.
-func differs(want string, a answer) string {
+func differs(want string, a response) string {
 	code, body, _ := strings.Cut(want, " ")
 	if strconv.Itoa(a.Code) != code {
 		return "another status"
@@ -41,7 +41,7 @@ func differs(want string, a answer) string {
 	if !ok {
 		return "not JSON"
 	}
-	return unlike(v, got)
+	return diffJSON(v, got)
 }
 
 // matches reports whether text is what a pattern says, … standing for any text.
@@ -87,8 +87,8 @@ func typeOf(v any) string {
 	return "<object>"
 }
 
-// unlike tells how got is not want. Numbers are compared as they are written: 1.0 is no 1.
-func unlike(want, got any) string {
+// diffJSON describes how got differs from want. Numbers are compared literally: 1.0 is not 1.
+func diffJSON(want, got any) string {
 	if s, ok := want.(string); ok && strings.HasPrefix(s, "<") && strings.HasSuffix(s, ">") {
 		if s == typeOf(got) {
 			return ""
@@ -106,7 +106,7 @@ func unlike(want, got any) string {
 			if !ok {
 				return "lacks " + name
 			}
-			if bad := unlike(w[name], v); bad != "" {
+			if bad := diffJSON(w[name], v); bad != "" {
 				return name + ": " + bad
 			}
 		}
@@ -121,7 +121,7 @@ func unlike(want, got any) string {
 			return fmt.Sprintf("%d elements, want %d", len(g), len(w))
 		}
 		for i := range w {
-			if bad := unlike(w[i], g[i]); bad != "" {
+			if bad := diffJSON(w[i], g[i]); bad != "" {
 				return fmt.Sprintf("[%d]: %s", i, bad)
 			}
 		}
@@ -137,16 +137,17 @@ func unlike(want, got any) string {
 	return ""
 }
 
-// passing are members of answers whose value differs from one run to the next.
-var passing = map[string]bool{
+// volatileFields are response fields whose values differ between runs.
+var volatileFields = map[string]bool{
 	"lastRefTime": true, "timestamp": true, "lastRefreshTime": true, "cpu": true, "load": true, "mem": true, "term": true, "pid": true,
 	"revision": true, "handled": true, "lastBeat": true, "lastBeatMillisAgo": true, "serviceCount": true, "instanceCount": true,
 	"raftMetaData": true, "raftPort": true, "total": true, "succeed": true, "decidedAt": true, "epoch": true, "mailbox": true, "id": true,
 	"nactorVersion": true, "idleMillis": true,
 }
 
-// pattern makes of an answer what [differs] takes, with names for what is the server's own.
-func pattern(a answer, names *strings.Replacer) string {
+// pattern turns a response into a pattern for [differs], with placeholders for server-specific
+// values.
+func pattern(a response, names *strings.Replacer) string {
 	v, ok := decode(a.Body)
 	if !ok {
 		head, _, more := strings.Cut(a.Body, "\n")
@@ -169,7 +170,7 @@ func steady(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, x := range v {
-			if passing[name] && x != nil || x == "active" || x == "passivated" { // an idle actor is passivated
+			if volatileFields[name] && x != nil || x == "active" || x == "passivated" { // an idle actor is passivated
 				v[name] = typeOf(x)
 			} else {
 				steady(x)
@@ -206,7 +207,7 @@ func TestDiffers(t *testing.T) {
 		{`200 {"a":[1]}`, 200, js, `{"a":[1,2]}`, "a: 2 elements, want 1"},
 		{`200 {"a":null}`, 200, js, `{"a":0}`, "a: 0 is no <null>"},
 	} {
-		got := answer{Code: tt.code, Kind: tt.kind, Body: tt.body}
+		got := response{Code: tt.code, Kind: tt.kind, Body: tt.body}
 		if bad := differs(tt.want, got); bad != tt.bad {
 			t.Errorf("%s for %v: %q, want %q", got, tt.want, bad, tt.bad)
 		}

@@ -95,7 +95,7 @@ func knownDifferences(version string) map[string]*difference {
 	return known
 }
 
-// TestRecordedAnswers asks a server what real ones were asked, in the same order.
+// TestRecordedAnswers replays requests recorded from Nacos, in order, and compares the responses.
 func TestRecordedAnswers(t *testing.T) {
 	for _, version := range []string{"2.0.3", "1.4.2"} {
 		t.Run(version, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestRecordedAnswers(t *testing.T) {
 			known := knownDifferences(version)
 			for _, r := range readRecorded(t, version) {
 				got := ask(t, s.Addr, r)
-				bad, d := deviates(r, got), known[r.String()]
+				bad, d := diffRecorded(r, got), known[r.String()]
 				delete(known, r.String())
 				switch {
 				case bad != "" && d == nil:
@@ -142,7 +142,7 @@ func readRecorded(t *testing.T, version string) (list []recorded) {
 	return list
 }
 
-func ask(t *testing.T, addr string, r recorded) answer {
+func ask(t *testing.T, addr string, r recorded) response {
 	t.Helper()
 	method, target, _ := strings.Cut(r.Request, " ")
 	req, err := http.NewRequest(method, "http://"+addr+target, strings.NewReader(r.Body))
@@ -160,15 +160,15 @@ func ask(t *testing.T, addr string, r recorded) answer {
 	if err := errors.Join(err, resp.Body.Close()); err != nil {
 		t.Fatal(err)
 	}
-	return answer{Code: resp.StatusCode, Kind: resp.Header.Get("Content-Type"), Body: string(body)}
+	return response{Code: resp.StatusCode, Kind: resp.Header.Get("Content-Type"), Body: string(body)}
 }
 
 // created is when Spring's error page was made.
 var created = regexp.MustCompile(`<div id='created'>[^<]*</div>`)
 
-// deviates tells how an answer is not the one that was recorded; "" when it is. The order of members
-// and lists does not count: Nacos's comes from hash maps.
-func deviates(r recorded, got answer) string {
+// diffRecorded describes how a response differs from the recorded one, or returns "". It ignores
+// the order of fields and lists, which in Nacos comes from hash maps.
+func diffRecorded(r recorded, got response) string {
 	r.Answer, got.Body = created.ReplaceAllString(r.Answer, ""), created.ReplaceAllString(got.Body, "")
 	want, isJSON := decode(r.Answer)
 	have, too := decode(got.Body)
@@ -178,27 +178,27 @@ func deviates(r recorded, got answer) string {
 	case got.Kind != r.Type:
 		return "type " + got.Kind + ", want " + r.Type
 	case isJSON && too:
-		return unlike(settled(want), settled(have))
+		return diffJSON(normalize(want), normalize(have))
 	case got.Body != r.Answer:
 		return "another text"
 	}
 	return ""
 }
 
-// settled returns an answer without what differs from server to server, its lists in one order.
-func settled(v any) any {
+// normalize removes server-specific values from a response and sorts its lists.
+func normalize(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, x := range v {
-			if passing[name] || name == "checksum" {
+			if volatileFields[name] || name == "checksum" {
 				v[name] = nil
 			} else {
-				v[name] = settled(x)
+				v[name] = normalize(x)
 			}
 		}
 	case []any:
 		for i := range v {
-			v[i] = settled(v[i])
+			v[i] = normalize(v[i])
 		}
 		slices.SortFunc(v, func(a, b any) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	}

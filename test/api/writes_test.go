@@ -75,11 +75,12 @@ var writes = []write{
 	{do: "PUT /ns/ops/switches?entry=clientBeatInterval&value=6002", read: "/ns/operator/switches", has: `"clientBeatInterval":6002`, only: "ephemeral"},
 }
 
-// ofANode are the writes that are about the node that is asked.
-var ofANode = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/configs/check", "PUT /v1/ns/operator/log", "PUT /v1/ns/ops/log", "PUT /v1/core/ops/log"}
+// nodeLocalWrites affect only the node that receives them.
+var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/configs/check", "PUT /v1/ns/operator/log", "PUT /v1/ns/ops/log", "PUT /v1/core/ops/log"}
 
-// byOthers are the writes that need a fault, or show in what one may do: system tests try them.
-var byOthers = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
+// testedElsewhere are the writes that need a fault or affect permissions. The system tests cover
+// them.
+var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
 	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge"}
 
 // tryWrites sends the writes that an edition has, each to one node; it is read through the
@@ -175,10 +176,9 @@ func logLevelOfOne(t *testing.T, nodes []*proctest.Server) {
 	}
 }
 
-// Every write that the server has is among those above, unless it is refused always, is
-// about one node, or tried elsewhere.
-func TestWritesAreAll(t *testing.T) {
-	have := slices.Concat(ofANode, byOthers)
+// Every write route is listed above, unless it is always rejected, node-local, or tested elsewhere.
+func TestWriteTableIsComplete(t *testing.T) {
+	have := slices.Concat(nodeLocalWrites, testedElsewhere)
 	for _, w := range writes {
 		method, target, _ := strings.Cut(w.do, " ")
 		path, _, _ := strings.Cut(target, "?")

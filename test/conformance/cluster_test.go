@@ -20,23 +20,23 @@ var old = []string{"--as-version", "1.4.2"}
 // watched is a cluster of three with official clients that know all its addresses.
 type watched struct {
 	*testing.T
-	nodes   []*proctest.Server
-	args    [][]string
-	at      addrs
-	service string // the clients' services are named after it
-	clients map[string]*client
-	steps   int
-	naming  answers             // to the naming requests of 2.x clients, between two steps
-	refused map[string][]string // services that a client was refused to register in, by client
+	nodes      []*proctest.Server
+	args       [][]string
+	at         addrs
+	service    string // the clients' services are named after it
+	clients    map[string]*client
+	steps      int
+	naming     namingMode          // how 2.x naming requests are handled between two steps
+	rejectedIn map[string][]string // by client: services in which registration was rejected
 }
 
-// answers is how 2.x clients are answered.
-type answers int
+// namingMode is how requests of 2.x clients are handled.
+type namingMode int
 
 const (
-	served   answers = iota // the cluster runs as 2.0
-	refused                 // it runs as 1.X
-	changing                // one or the other
+	served   namingMode = iota // the cluster runs as 2.0
+	rejected                   // it runs as 1.X
+	changing                   // one or the other
 )
 
 // watchCluster starts a cluster, more being arguments for all nodes.
@@ -45,7 +45,7 @@ func watchCluster(t *testing.T, service string, more ...string) *watched {
 	if os.Getenv("NACTOR_ADDR") != "" {
 		t.Skip("the servers of NACTOR_ADDR are not ours to kill")
 	}
-	w := &watched{T: t, service: service, clients: map[string]*client{}, refused: map[string][]string{}}
+	w := &watched{T: t, service: service, clients: map[string]*client{}, rejectedIn: map[string][]string{}}
 	specs := proctest.Cluster(t, 3)
 	for i, spec := range specs {
 		w.args, w.at = append(w.args, spec.Args), append(w.at, spec.Addr)
@@ -59,8 +59,8 @@ func watchCluster(t *testing.T, service string, more ...string) *watched {
 // for Rust waits half a minute.
 func failsOver(s sdk) bool { return s.Language != "rust" }
 
-// enter has clients register an instance each, which they keep alive.
-func (w *watched) enter(connected bool) {
+// registerClients has each client register an instance and keep it alive.
+func (w *watched) registerClients(connected bool) {
 	w.Helper()
 	w.Run(fmt.Sprintf("start, connected %v", connected), func(t2 *testing.T) {
 		for _, s := range clienttest.SDKs() {
@@ -79,8 +79,8 @@ func (w *watched) enter(connected bool) {
 	})
 }
 
-// goes waits until the metrics of all nodes have these lines.
-func (w *watched) goes(lines ...string) {
+// awaitMetrics waits until the metrics of all nodes contain these lines.
+func (w *watched) awaitMetrics(lines ...string) {
 	w.Helper()
 	w.during(strings.Join(lines, ", "), w.at, func() {
 		proctest.Eventually(w.T, proctest.Timeout, strings.Join(lines, ", "), func() bool {
@@ -94,7 +94,7 @@ func (w *watched) goes(lines ...string) {
 			return true
 		})
 	})
-	w.whole()
+	w.awaitComplete()
 }
 
 // of names the service of a client.
@@ -124,8 +124,8 @@ func (w *watched) during(what string, up addrs, happens func()) {
 	for name, c := range w.clients {
 		service := fmt.Sprintf("%s-%d", w.of(name), w.steps)
 		if c.SDK.Connected && w.naming != served {
-			if w.naming == refused {
-				w.isRefused(what, c, service)
+			if w.naming == rejected {
+				w.expectRejected(what, c, service)
 			}
 			continue
 		}
@@ -144,18 +144,18 @@ func (w *watched) during(what string, up addrs, happens func()) {
 	}
 }
 
-// empty sends the 2.x clients of a node to another, as an operator does before a node goes back
-// to 1.X. Clients that do not listen to that are watched no more.
-func (w *watched) empty(node, to int) {
+// drain redirects a node's 2.x clients to another node, as an operator does before a downgrade.
+// Clients that ignore the redirect are no longer watched.
+func (w *watched) drain(node, to int) {
 	w.Helper()
 	var left map[string]struct{ MetaInfo struct{ Version string } }
 	w.during("clients sent elsewhere", w.at, func() {
 		end := time.Now().Add(10 * time.Second)
 		for {
-			ask(w.T, w.at[node], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[to], nil)
+			getJSON(w.T, w.at[node], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[to], nil)
 			w.quiet(time.Second)
 			left = nil
-			if ask(w.T, w.at[node], "/v2/core/loader/current", &left); len(left) == 0 || time.Now().After(end) {
+			if getJSON(w.T, w.at[node], "/v2/core/loader/current", &left); len(left) == 0 || time.Now().After(end) {
 				return
 			}
 		}
@@ -170,8 +170,8 @@ func (w *watched) empty(node, to int) {
 	}
 }
 
-// isRefused has a 2.x client register while the cluster runs as 1.X.
-func (w *watched) isRefused(what string, c *client, service string) {
+// expectRejected has a 2.x client register while the cluster runs as 1.X.
+func (w *watched) expectRejected(what string, c *client, service string) {
 	w.Helper()
 	_, err := c.Do(register(service, "10.1.8.3"))
 	if err == nil {
@@ -182,22 +182,22 @@ func (w *watched) isRefused(what string, c *client, service string) {
 	if !slices.ContainsFunc([]string{"Nacos cluster is running with 1.X mode", "Request nacos server failed", "the server refused it"}, func(text string) bool { return strings.Contains(err.Error(), text) }) {
 		w.Errorf("%s: the client %s is refused with %v", what, c.SDK.Name, err)
 	}
-	w.refused[c.SDK.Name] = append(w.refused[c.SDK.Name], service)
+	w.rejectedIn[c.SDK.Name] = append(w.rejectedIn[c.SDK.Name], service)
 }
 
-// redone waits until 2.x clients have registered by themselves what they were refused.
-func (w *watched) redone() {
+// awaitRedo waits until 2.x clients have retried their rejected registrations by themselves.
+func (w *watched) awaitRedo() {
 	w.Helper()
-	if len(w.refused) == 0 {
+	if len(w.rejectedIn) == 0 {
 		w.Error("nothing was refused")
 	}
-	for name, services := range w.refused {
+	for name, services := range w.rejectedIn {
 		for _, service := range services {
 			took := proctest.Eventually(w.T, proctest.Timeout, "the client "+name+" registers what it was refused", func() bool { return w.at.all(w.T, "", group, service, count(1)) })
 			w.Logf("the client %s registered what it was refused %v after the switch", name, took.Round(time.Millisecond))
 		}
 	}
-	w.refused = map[string][]string{}
+	w.rejectedIn = map[string][]string{}
 }
 
 // metrics returns the upgrade metrics of a node with single blanks; "" without an answer.
@@ -219,8 +219,8 @@ func (w *watched) stop(n *proctest.Server) {
 	}
 }
 
-// whole waits until all nodes serve and list everything.
-func (w *watched) whole() {
+// awaitComplete waits until all nodes serve and list everything.
+func (w *watched) awaitComplete() {
 	w.Helper()
 	proctest.Eventually(w.T, proctest.Timeout, "all nodes list everything", func() bool {
 		for _, n := range w.nodes {
@@ -245,9 +245,9 @@ func TestClusterFaults(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	w := watchCluster(t, "faults", "--set", "nactor.upgrade.check-interval=500")
-	w.enter(false)
-	w.goes("upgraded = true")
-	w.enter(true)
+	w.registerClients(false)
+	w.awaitMetrics("upgraded = true")
+	w.registerClients(true)
 	victim, up := w.nodes[1], addrs{w.at[0], w.at[2]}
 	again := func() { *victim = *victim.Restart() }
 	w.during("killed", up, func() { victim.Kill(); w.quiet(5 * time.Second) })
@@ -255,18 +255,17 @@ func TestClusterFaults(t *testing.T) {
 	w.during("stopped", up, func() { w.stop(victim) })
 	w.during("back after the stop", up, again)
 	w.during("stalled for 6 s", up, func() { victim.Pause(); w.quiet(6 * time.Second); victim.Resume() })
-	w.whole()
+	w.awaitComplete()
 }
 
-// Clients of 1.x notice nothing of an upgrade: neither of nodes that are replaced one by one,
-// nor of the switch, the way back, or the end of double write. Those of 2.x come after the
-// switch. What they have registered stays listed on the way back, when they are refused
-// everything else; after the next switch they do by themselves what they were refused.
+// 1.x clients do not notice the node replacements, the switch, the downgrade, or the end of double
+// write. 2.x clients connect after the switch. During the downgrade their instances stay listed but
+// their requests are rejected; they redo them after the next switch.
 func TestClusterUpgrade(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	w := watchCluster(t, "upgrade", append(slices.Clone(old), "--set", "nactor.upgrade.check-interval=500")...)
-	w.enter(false)
+	w.registerClients(false)
 	replace := func(i int, version ...string) {
 		w.Helper()
 		up := slices.Delete(slices.Clone(w.at), i, i+1)
@@ -279,23 +278,23 @@ func TestClusterUpgrade(t *testing.T) {
 	for i := range w.nodes {
 		replace(i)
 	}
-	w.goes("upgraded = true", "isDoubleWriteEnabled = true")
-	w.enter(true)
-	w.empty(1, 0)
+	w.awaitMetrics("upgraded = true", "isDoubleWriteEnabled = true")
+	w.registerClients(true)
+	w.drain(1, 0)
 	w.naming = changing
 	replace(1, old...)
-	w.goes("upgraded = false")
-	w.naming = refused
+	w.awaitMetrics("upgraded = false")
+	w.naming = rejected
 	w.during("by 1.X", w.at, func() { w.quiet(naming.DefaultBeatTimeout + 5*time.Second) }) // they send no heartbeats
 	w.naming = changing
 	replace(1)
-	w.goes("upgraded = true")
+	w.awaitMetrics("upgraded = true")
 	w.naming = served
-	w.redone()
+	w.awaitRedo()
 	if err := proctest.OK(proctest.Send(w.at[2], "", http.MethodPut, "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false", "")); err != nil {
 		t.Fatalf("close double write: %v", err)
 	}
-	w.goes("upgraded = true", "isDoubleWriteEnabled = false")
+	w.awaitMetrics("upgraded = true", "isDoubleWriteEnabled = false")
 	for i := range w.nodes {
 		replace(i)
 	}

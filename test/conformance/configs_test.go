@@ -53,7 +53,7 @@ func TestClusterConfigs(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	w := watchCluster(t, "configs", "--set", "nactor.upgrade.check-interval=500")
-	w.goes("upgraded = true")
+	w.awaitMetrics("upgraded = true")
 	for _, s := range clienttest.SDKs() {
 		if !hasConfigs(s) {
 			continue

@@ -14,8 +14,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// ask reads the JSON that a node answers; nil: anything will do.
-func ask(t *testing.T, addr, path string, into any) {
+// getJSON decodes a node's response. A nil target accepts any response.
+func getJSON(t *testing.T, addr, path string, into any) {
 	t.Helper()
 	a, err := proctest.Send(addr, "", http.MethodGet, "/nacos"+path, "")
 	if err == nil && into != nil {
@@ -26,8 +26,8 @@ func ask(t *testing.T, addr, path string, into any) {
 	}
 }
 
-// hears waits until a client is pushed a service with an instance.
-func hears(t *testing.T, c *client, ip string) {
+// awaitPush waits until a client receives a push with an instance.
+func awaitPush(t *testing.T, c *client, ip string) {
 	t.Helper()
 	for deadline := time.After(proctest.Timeout); ; {
 		select {
@@ -50,7 +50,7 @@ func TestClusterConnections(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	w := watchCluster(t, "connections", "--set", "nactor.upgrade.check-interval=500")
-	w.goes("upgraded = true")
+	w.awaitMetrics("upgraded = true")
 	w.at.stopPolling(t)
 	var publishers, subscribers []*client // on the first node, on one of the others
 	connected := 0
@@ -68,12 +68,12 @@ func TestClusterConnections(t *testing.T) {
 		p.Must(register(service, "10.4.0.1"))
 		for _, c := range subscribers {
 			c.Must(args{Op: "subscribe", Service: service})
-			hears(t, c, "10.4.0.1")
+			awaitPush(t, c, "10.4.0.1")
 		}
 		second := p.SDK.Start(t, w.at[2:], "")
 		second.Must(register(service, "10.4.0.2"))
 		for _, c := range subscribers {
-			hears(t, c, "10.4.0.2")
+			awaitPush(t, c, "10.4.0.2")
 		}
 		second.Kill()
 	}
@@ -87,14 +87,14 @@ func TestClusterConnections(t *testing.T) {
 		Completed                        bool
 	}
 	proctest.Eventually(t, proctest.Timeout, "the killed clients are gone", func() bool {
-		ask(t, w.at[2], "/v2/core/loader/cluster", &load)
+		getJSON(t, w.at[2], "/v2/core/loader/cluster", &load)
 		return load.Total == 2*connected
 	})
 	if !load.Completed || load.MemberCount != 3 || load.Detail[0].Address != w.at[0] || load.Detail[0].Metric["sdkConCount"] == "0" {
 		t.Errorf("loads, of %d clients: %+v", 2*connected, load)
 	}
 	var actors struct{ Data struct{ Count int } }
-	ask(t, w.at[0], "/v1/core/ops/actors?kind=client&pageSize=5", &actors)
+	getJSON(t, w.at[0], "/v1/core/ops/actors?kind=client&pageSize=5", &actors)
 	if actors.Data.Count != 2*connected {
 		t.Errorf("%d actors of clients, %d clients", actors.Data.Count, 2*connected)
 	}
@@ -104,8 +104,8 @@ func TestClusterConnections(t *testing.T) {
 		Labels    map[string]string
 	}
 	var at1, at2 current
-	ask(t, w.at[1], "/v2/core/loader/current", &at1)
-	ask(t, w.at[2], "/v2/core/loader/current", &at2)
+	getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
+	getJSON(t, w.at[2], "/v2/core/loader/current", &at2)
 	if len(at1)+len(at2) != connected {
 		t.Errorf("%d clients, want %d", len(at1)+len(at2), connected)
 	}
@@ -118,10 +118,10 @@ func TestClusterConnections(t *testing.T) {
 	}
 	// All leave the second node when they are told to; some come back by themselves.
 	before := at1
-	ask(t, w.at[1], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[2], nil)
+	getJSON(t, w.at[1], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[2], nil)
 	proctest.Eventually(t, proctest.Timeout, "the clients of the second node have left it", func() error {
 		at1 = nil
-		ask(t, w.at[1], "/v2/core/loader/current", &at1)
+		getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
 		for id := range before {
 			if c, ok := at1[id]; ok {
 				return fmt.Errorf("%s is still there", c.MetaInfo.Version)
@@ -131,12 +131,12 @@ func TestClusterConnections(t *testing.T) {
 	})
 	proctest.Eventually(t, proctest.Timeout, "all are connected again", func() bool {
 		at1, at2 = nil, nil
-		ask(t, w.at[1], "/v2/core/loader/current", &at1)
-		ask(t, w.at[2], "/v2/core/loader/current", &at2)
+		getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
+		getJSON(t, w.at[2], "/v2/core/loader/current", &at2)
 		return len(at1)+len(at2) == connected
 	})
 	publishers[0].Must(register("spread-"+publishers[0].SDK.Name, "10.4.0.3"))
 	for _, c := range subscribers {
-		hears(t, c, "10.4.0.3") // Python subscribes again by a timer of 30 s
+		awaitPush(t, c, "10.4.0.3") // Python subscribes again by a timer of 30 s
 	}
 }

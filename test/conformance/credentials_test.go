@@ -22,11 +22,12 @@ const (
 	userPassword  = "battery"
 )
 
-// tokenLife is how long a token is valid there. Java's client looks every 5 s whether 90 % are over.
-const tokenLife = time.Minute
+// tokenTTL is the token lifetime. The Java client checks every 5 s whether 90% of it has passed.
+const tokenTTL = time.Minute
 
-// guarded starts a server where clients have to sign in, with a reader and a writer of public.
-func guarded(t *testing.T, set ...string) *proctest.Server {
+// startWithAuth starts a server with authentication, and a reader and a writer for the public
+// namespace.
+func startWithAuth(t *testing.T, set ...string) *proctest.Server {
 	t.Helper()
 	secret, err := exec.Command(proctest.Binary(t), "secret").Output()
 	if err != nil {
@@ -34,12 +35,12 @@ func guarded(t *testing.T, set ...string) *proctest.Server {
 	}
 	args := []string{}
 	for _, s := range append([]string{"nacos.core.auth.enabled=true", "nacos.core.auth.default.token.secret.key=" + strings.TrimSpace(string(secret)),
-		fmt.Sprintf("nacos.core.auth.default.token.expire.seconds=%d", int(tokenLife.Seconds())), "nactor.auth.admin-password=" + adminPassword}, set...) {
+		fmt.Sprintf("nacos.core.auth.default.token.expire.seconds=%d", int(tokenTTL.Seconds())), "nactor.auth.admin-password=" + adminPassword}, set...) {
 		args = append(args, "--set", s)
 	}
 	s := proctest.Start(t, t.TempDir(), args...)
 	admin := func(path string, v url.Values) bool {
-		_, err := signedIn(s.Addr, http.MethodPost, path, v)
+		_, err := asAdmin(s.Addr, http.MethodPost, path, v)
 		return err == nil
 	}
 	proctest.Eventually(t, proctest.Timeout, "the administrator", func() bool {
@@ -56,8 +57,8 @@ func guarded(t *testing.T, set ...string) *proctest.Server {
 	return s
 }
 
-// signedIn asks a server as its administrator.
-func signedIn(addr, method, path string, v url.Values) (string, error) {
+// asAdmin sends a request as the administrator.
+func asAdmin(addr, method, path string, v url.Values) (string, error) {
 	resp, err := http.PostForm("http://"+addr+"/nacos/v1/auth/users/login", url.Values{"username": {"nacos"}, "password": {adminPassword}})
 	if err != nil {
 		return "", err
@@ -86,14 +87,14 @@ func signedIn(addr, method, path string, v url.Values) (string, error) {
 
 // healthy reports whether a service has one healthy instance.
 func healthy(addr, service string) bool {
-	body, err := signedIn(addr, http.MethodGet, "/v1/ns/instance/list", url.Values{"serviceName": {service}, "healthyOnly": {"true"}})
+	body, err := asAdmin(addr, http.MethodGet, "/v1/ns/instance/list", url.Values{"serviceName": {service}, "healthyOnly": {"true"}})
 	return err == nil && strings.Count(body, `"healthy":true`) == 1
 }
 
 // Clients with a name and a password do what their roles allow, beyond the life of a token.
 func TestCredentials(t *testing.T) {
 	t.Parallel()
-	s := guarded(t)
+	s := startWithAuth(t)
 	t.Run("sdk", func(t *testing.T) {
 		takesPassword := func(s sdk) bool { return s.Language != "rust" }
 		eachOf(t, takesPassword, func(t *testing.T, sdk sdk) {
@@ -128,7 +129,7 @@ func TestCredentials(t *testing.T) {
 				return
 			}
 			// Heartbeats, and calls, go on with a new token.
-			time.Sleep(time.Until(begin.Add(tokenLife + 20*time.Second)))
+			time.Sleep(time.Until(begin.Add(tokenTTL + 20*time.Second)))
 			if !healthy(s.Addr, service) {
 				t.Error("the instance has gone with the first token")
 			}
@@ -145,7 +146,7 @@ func TestTLS(t *testing.T) {
 	ca := tlsporttest.NewAuthority(t, dir)
 	cert, key := ca.IssueFiles(t, dir, "server")
 	const prefix = "nacos.remote.server.rpc.tls."
-	s := guarded(t, prefix+"enableTls=true", prefix+"certChainFile=file:"+cert, prefix+"certPrivateKey="+key, prefix+"compatibility=false")
+	s := startWithAuth(t, prefix+"enableTls=true", prefix+"certChainFile=file:"+cert, prefix+"certPrivateKey="+key, prefix+"compatibility=false")
 	t.Run("sdk", func(t *testing.T) {
 		hasTLS := func(s sdk) bool {
 			return slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, s.Name)

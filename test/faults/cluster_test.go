@@ -18,21 +18,21 @@ import (
 
 // cluster is a number of nodes and the history of what was done to them.
 type cluster struct {
-	t       testing.TB // what fails
-	owner   testing.TB // what the nodes end with
-	ground  ground
-	more    []string // arguments of all nodes
-	dir     string   // of the homes
-	nodes   []*node
-	history *loadtest.History
-	variety loadtest.Variety
+	t         testing.TB // receives failures
+	owner     testing.TB // the nodes are killed when this test ends
+	ground    testNetwork
+	extraArgs []string // arguments for all nodes
+	dir       string   // parent of the home directories
+	nodes     []*node
+	history   *loadtest.History
+	variety   loadtest.Variety
 }
 
-// clusterKey is the secret of the nodes; those on loopback do without.
+// clusterKey is the cluster secret. Nodes on loopback do not need it.
 const clusterKey = "a secret of the fault tests"
 
 // newCluster makes n nodes that know of each other; none is started.
-func newCluster(t testing.TB, g ground, n int) *cluster {
+func newCluster(t testing.TB, g testNetwork, n int) *cluster {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "nactor-faults-")
 	if err != nil {
@@ -154,9 +154,8 @@ func (c *cluster) except(not *node) []*node {
 	return slices.DeleteFunc(c.alive(), func(n *node) bool { return n == not })
 }
 
-// agreed tells why not all nodes that serve see each other and nobody else as members that
-// are up; nil when they do.
-func (c *cluster) agreed() error {
+// checkMembership returns an error unless all serving nodes see exactly each other as up.
+func (c *cluster) checkMembership() error {
 	alive := c.alive()
 	for _, n := range alive {
 		ms, err := n.api.members()
@@ -176,10 +175,10 @@ func (c *cluster) agreed() error {
 	return nil
 }
 
-// await waits until all nodes that serve agree on who is there.
+// await waits until all serving nodes agree on the membership.
 func (c *cluster) await() time.Duration {
 	c.t.Helper()
-	return proctest.Eventually(c.t, proctest.Timeout, "the members agree", c.agreed)
+	return proctest.Eventually(c.t, proctest.Timeout, "the members agree", c.checkMembership)
 }
 
 var leaderLine = regexp.MustCompile(`the leader has changed leader=(\S+) address=([^ :]+):\d+ term=(\d+)`)

@@ -106,8 +106,8 @@ func lastValue(t *testing.T, f []byte) int {
 	return element + u32(element+4) + u32(element+8) + u32(element+12)/2
 }
 
-// F10: the files of one node are damaged. It says so and names the file, or gets what it
-// lost from the others; it never serves anything else. As a new node it comes back.
+// F10: one node's files are corrupted. It either reports the file or recovers from its peers, and
+// never serves corrupt data. It can rejoin as a new node.
 func TestDamagedFiles(t *testing.T) {
 	const fault = "F10 damaged files"
 	long(t)
@@ -192,7 +192,7 @@ func TestDamagedFiles(t *testing.T) {
 	c.writable()
 }
 
-// exitData is the exit code when the data is refused.
+// exitData is the exit code for rejected data.
 const exitData = 4
 
 // ended reports whether the process has ended.

@@ -15,15 +15,15 @@ import (
 	"nactor/test/proctest"
 )
 
-// F7: one fsync of a node fails. The node ends at once, has promised nothing after the
-// fault, and comes back with all that it had promised before.
+// F7: an fsync fails on one node. It exits at once, acknowledges nothing after the fault, and
+// restarts with everything it acknowledged before.
 func TestFailedSync(t *testing.T) {
 	const fault = "F7 EIO on fdatasync"
 	long(t)
 	if out, err := exec.Command("strace", "-qq", "-o", "/dev/null", "true").CombinedOutput(); err != nil {
 		proctest.Require(t, fmt.Errorf("trace a process with strace: %w: %s", err, out))
 	}
-	p := usual
+	p := defaultPlan
 	p.SavedIn, p.SavedLife = 100, [2]loadtest.Seconds{0.5, 3}
 	r := begin(t, fault, loopback{}, 3, p)
 	var ends []lap

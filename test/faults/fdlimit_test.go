@@ -21,7 +21,7 @@ func TestFileDescriptors(t *testing.T) {
 	// The clients keep to the others: their own connections would be too many.
 	c.await()
 	r := &run{cluster: c, t: t, fault: fault}
-	r.load = loadtest.Start(t, c.history, usual, endpoints(c.nodes[:2]))
+	r.load = loadtest.Start(t, c.history, defaultPlan, endpoints(c.nodes[:2]))
 	r.load.Steady()
 
 	var held []net.Conn

@@ -10,13 +10,13 @@ import (
 
 const (
 	probed     = 8               // services whose writes are probed
-	writeAgain = 3 * time.Second // writes work again after the death of who was needed for them
+	writeAgain = 3 * time.Second // limit for writes to recover after a kill
 )
 
 // F2: the owner of services is killed; others own them, and nothing is lost.
 func TestKillOwner(t *testing.T) {
 	t.Parallel()
-	r := begin(t, "F2 kill owner", loopback{}, 3, usual)
+	r := begin(t, "F2 kill owner", loopback{}, 3, defaultPlan)
 	victims := r.nodes
 	if testing.Short() {
 		victims = victims[:1]
@@ -40,7 +40,7 @@ func TestKillOwner(t *testing.T) {
 // F1: the leader of the store is killed under persistent writes.
 func TestKillLeader(t *testing.T) {
 	long(t)
-	p := usual
+	p := defaultPlan
 	p.SavedIn, p.SavedLife = 100, [2]loadtest.Seconds{0.5, 2} // some 100 persistent writes a second
 	r := begin(t, "F1 kill leader", loopback{}, 3, p)
 	var times []lap
@@ -68,7 +68,7 @@ func TestKillLeader(t *testing.T) {
 // F3: all nodes are killed at once and started again.
 func TestKillAll(t *testing.T) {
 	long(t)
-	r := begin(t, "F3 kill all", loopback{}, 3, usual)
+	r := begin(t, "F3 kill all", loopback{}, 3, defaultPlan)
 	for range 2 {
 		r.await()
 		r.load.Helpless.Store(true)
@@ -81,7 +81,7 @@ func TestKillAll(t *testing.T) {
 		for _, n := range r.nodes {
 			n.server.Kill()
 		}
-		r.history.Wiped() // what was answered while they died died with the last one
+		r.history.Wiped() // writes acknowledged during the kill died with the last node
 		for _, n := range r.nodes {
 			n.launch()
 		}

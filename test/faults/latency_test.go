@@ -13,12 +13,12 @@ import (
 // How long after its registration at one node the others list an instance.
 func TestListedElsewhere(t *testing.T) {
 	proctest.Long(t) // serial: other tests would stall the machine
-	r := begin(t, "listed elsewhere", loopback{}, 3, usual)
+	r := begin(t, "listed elsewhere", loopback{}, 3, defaultPlan)
 	var mu sync.Mutex
 	var answered, listed []lap
 	for i := range 600 {
 		from := r.nodes[i%3]
-		in := r.history.NewInstance(i%usual.Services, false)
+		in := r.history.NewInstance(i%defaultPlan.Services, false)
 		begin := time.Now()
 		var wg sync.WaitGroup
 		for _, n := range r.except(from) {

@@ -80,7 +80,7 @@ func TestLinearizable(t *testing.T) {
 	)
 	long(t)
 	c := newCluster(t, newNamespaces(t), historytest.Nodes)
-	c.more = []string{"--set", "nacos.core.support.upgrade.from.1x=false", "--set", "nactor.store.snapshot-threshold=512"}
+	c.extraArgs = []string{"--set", "nacos.core.support.upgrade.from.1x=false", "--set", "nactor.store.snapshot-threshold=512"}
 	for _, n := range c.nodes {
 		n.spec.Binary = *historyBinary
 	}

@@ -101,7 +101,7 @@ func (n *namespaces) nft(t testing.TB, args ...string) {
 	must(t, "ip", append([]string{"netns", "exec", n.prefix + hubName, "nft"}, args...)...)
 }
 
-// place implements ground.
+// place implements testNetwork.
 func (n *namespaces) place(t testing.TB, i int) (string, []string) {
 	t.Helper()
 	hub, name, host := n.prefix+hubName, n.prefix+strconv.Itoa(i), fmt.Sprintf("10.77.0.%d", i+1)
@@ -122,7 +122,7 @@ func (n *namespaces) place(t testing.TB, i int) (string, []string) {
 // device is the hub's end of the link to node i.
 func device(i int) string { return fmt.Sprintf("v%d", i) }
 
-// dial implements ground.
+// dial implements testNetwork.
 func (n *namespaces) dial(addr string) (net.Conn, error) {
 	type result struct {
 		conn net.Conn
@@ -144,7 +144,7 @@ func (n *namespaces) dial(addr string) (net.Conn, error) {
 	return r.conn, r.err
 }
 
-// cut implements ground.
+// cut implements testNetwork.
 func (n *namespaces) cut(t testing.TB, side map[int]int) {
 	t.Helper()
 	var rules []string // in one transaction: recovery is timed from the start of the cut
@@ -168,7 +168,7 @@ func dropRule(from, to int) string {
 	return fmt.Sprintf("add rule bridge faults cut iifname %s oifname %s drop", device(from), device(to))
 }
 
-// heal implements ground.
+// heal implements testNetwork.
 func (n *namespaces) heal(t testing.TB) {
 	t.Helper()
 	n.nft(t, "flush", "chain", "bridge", "faults", "cut")

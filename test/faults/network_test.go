@@ -7,24 +7,25 @@ import (
 	"nactor/test/proctest"
 )
 
-// ground is where nodes live: loopback, or network namespaces that can be cut.
-type ground interface {
-	// place makes room for node i and returns its address and the command that runs a process
+// testNetwork is the network that nodes run on: loopback, or network namespaces that can be
+// partitioned.
+type testNetwork interface {
+	// place allocates node i and returns its address and the command prefix that runs a process
 	// there.
 	place(t testing.TB, i int) (host string, prefix []string)
 	// dial reaches a node as clients do, also one that is cut off from its peers.
 	dial(addr string) (net.Conn, error)
-	// cut keeps nodes on different sides from hearing each other; heal ends all cuts.
+	// cut partitions the nodes by side; heal removes all partitions.
 	cut(t testing.TB, side map[int]int)
 	heal(t testing.TB)
 }
 
-// httpPort is the same on all nodes; the others follow from it. It is below the ports that
-// the system gives to connections.
+// httpPort is the same on all nodes, and the other ports derive from it. It is below the ephemeral
+// range.
 const httpPort = 21848
 
-// loopback gives each node an address of its own in 127.0.0.0/8. Nodes cannot be cut off: they
-// dial from where the system likes.
+// loopback gives each node its own address in 127.0.0.0/8. It cannot partition nodes, because the
+// kernel chooses their source addresses.
 type loopback struct{}
 
 func (loopback) place(testing.TB, int) (string, []string) { return proctest.Host(), nil }

@@ -17,15 +17,15 @@ import (
 // node is one member of a cluster: a home, an address, and a process now and then.
 type node struct {
 	id     int
-	addr   string // host:port of the HTTP front
+	addr   string // host:port of the HTTP server
 	spec   proctest.Spec
-	server *proctest.Server // the latest process; nil: none yet
+	server *proctest.Server // the latest process; nil before the first start
 	api    api
 	c      *cluster
 	up     bool // it is expected to serve
 
 	old   atomic.Bool // it runs as a node of 1.X
-	fault string      // that its process has planted: point=action
+	fault string      // injected fault, as point=action
 }
 
 // oldVersion is what a node of 1.X runs as.
@@ -37,7 +37,7 @@ func (n *node) String() string { return fmt.Sprintf("node %d (%s)", n.id, n.addr
 func (n *node) launch(more ...string) {
 	n.c.t.Helper()
 	spec := n.spec
-	spec.Args = slices.Concat(spec.Args, n.c.more, more)
+	spec.Args = slices.Concat(spec.Args, n.c.extraArgs, more)
 	if n.old.Load() {
 		spec.Args = append(spec.Args, "--as-version", oldVersion)
 	}
@@ -71,7 +71,7 @@ func (n *node) kill() {
 	n.server.Kill()
 }
 
-// stop asks the process to end, waits, and returns how long it took.
+// stop sends SIGTERM and returns how long the process took to exit.
 func (n *node) stop() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
@@ -83,7 +83,7 @@ func (n *node) stop() time.Duration {
 	return time.Since(begin)
 }
 
-// pause stops the process in its tracks; the function that is returned lets it run on.
+// pause suspends the process and returns a function that resumes it.
 func (n *node) pause(settle time.Duration) (resume func()) {
 	n.c.t.Helper()
 	over := n.c.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: settle, Asleep: true})
@@ -125,7 +125,7 @@ func (n *node) tail(name string, bytes int) string {
 	return string(text[max(0, len(text)-bytes):])
 }
 
-// log returns a log file with those put aside before it.
+// log returns a log file, preceded by its rotated files.
 func (n *node) log(name string) string {
 	base := strings.TrimSuffix(name, ".log")
 	files, _ := filepath.Glob(filepath.Join(n.spec.Home, "logs", base+"*.log")) // the newest sorts last: "." is after "-"

@@ -11,7 +11,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// healed is how soon after a cut all must be known to all.
+// healed is how soon after a partition all nodes must have converged.
 const healed = 10 * time.Second
 
 // cutOff cuts the network, until heal is called.
@@ -60,9 +60,9 @@ func TestPartition(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			fault := "F14 partition " + c.name
-			r := begin(t, fault, newNamespaces(t), c.nodes, usual)
+			r := begin(t, fault, newNamespaces(t), c.nodes, defaultPlan)
 			if c.nodes == 4 {
-				r.load.Helpless.Store(true) // for what needs a majority there is nobody
+				r.load.Helpless.Store(true) // no side has a quorum
 			}
 			r.split(c.side, c.time)
 			r.load.Helpless.Store(false)
@@ -71,11 +71,12 @@ func TestPartition(t *testing.T) {
 	}
 }
 
-// F12: the leader of the store is alone. The others find another one; it promises nothing.
+// F12: the store's leader is isolated. The others elect a new one, and the old one acknowledges
+// nothing.
 func TestCutLeader(t *testing.T) {
 	const fault = "F12 leader | 2"
 	long(t)
-	r := begin(t, fault, newNamespaces(t), 3, usual)
+	r := begin(t, fault, newNamespaces(t), 3, defaultPlan)
 	victim, term := r.leader()
 	if victim == nil {
 		t.Fatal("there is no leader")

@@ -10,8 +10,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// F4: a node stands still for a while. A short stall changes nothing; after a long one
-// others have taken over, and the node finds its place again.
+// F4: a node is paused. A short pause changes nothing; after a long one the others have taken over,
+// and the node rejoins.
 func TestPause(t *testing.T) {
 	long(t)
 	for _, c := range []struct {
@@ -25,7 +25,7 @@ func TestPause(t *testing.T) {
 	} {
 		t.Run(c.stall.String(), func(t *testing.T) {
 			t.Parallel()
-			r := begin(t, "F4 stall "+c.stall.String(), loopback{}, 3, usual)
+			r := begin(t, "F4 stall "+c.stall.String(), loopback{}, 3, defaultPlan)
 			changed := 0
 			var times []lap
 			for i := range c.rounds {
@@ -41,7 +41,7 @@ func TestPause(t *testing.T) {
 				took := p.fault(func() {
 					resume := victim.pause(c.settle)
 					over.Go(func() {
-						time.Sleep(c.stall) // how long it lasts is what this is about
+						time.Sleep(c.stall) // the pause under test
 						resume()
 					})
 				})

@@ -84,10 +84,10 @@ func (n *node) empty() {
 	}
 }
 
-// A node of three is lost for good. An empty node at its address takes its place, although
-// the others have been restarted and never saw it; lost again, it is removed, and when it
-// comes back with its data it is told so.
-func TestLostForGood(t *testing.T) {
+// One of three nodes is lost permanently. An empty node at its address replaces it, although the
+// others have restarted and never saw it. Lost again, it is removed, and is told so when it returns
+// with its data.
+func TestPermanentNodeLoss(t *testing.T) {
 	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
@@ -145,7 +145,7 @@ func TestLostForGood(t *testing.T) {
 	c.await()
 	c.writable()
 
-	// One that was only away, against the operator's word.
+	// A node that the operator removed was only temporarily down.
 	lost.up = false
 	lost.server.Pause()
 	proctest.Eventually(t, proctest.Timeout, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
@@ -159,7 +159,7 @@ func TestLostForGood(t *testing.T) {
 
 // A node of 1.X is lost for good in the middle of an upgrade. It is waited for until it is
 // replaced, at its address or elsewhere, or removed; restarts of the others change nothing.
-func TestUpgradeLostForGood(t *testing.T) {
+func TestUpgradePermanentNodeLoss(t *testing.T) {
 	long(t)
 	ways := map[string]func(u *upgrade, lost *node){
 		"an empty node at its address": func(u *upgrade, lost *node) {
@@ -184,7 +184,7 @@ func TestUpgradeLostForGood(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, others restarted %v", name, again), func(t *testing.T) {
 				t.Parallel()
 				u := beginUpgrade(t, "upgrade, a node lost for good", loopback{}, 3, true, mixture)
-				u.unfailing = false // a node is killed, and two voters of three need each other
+				u.alwaysAvailable = false // a node is killed, and two voters of three need each other
 				lost := u.nodes[2]
 				u.replace(u.nodes[0], false)
 				u.replace(u.nodes[1], false)
@@ -193,7 +193,7 @@ func TestUpgradeLostForGood(t *testing.T) {
 					u.replace(u.nodes[0], false)
 					u.replace(u.nodes[1], false)
 				}
-				u.stays("v1", 10*checkEvery)
+				u.expectNoDecision("v1", 10*checkEvery)
 				for _, n := range u.alive() {
 					members, err := n.api.members()
 					if err != nil {

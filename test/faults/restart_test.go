@@ -8,8 +8,8 @@ import (
 // F5: each node in turn is asked to end and started again, under load.
 func TestRollingRestart(t *testing.T) {
 	long(t)
-	r := begin(t, "F5 rolling restart", loopback{}, 3, usual)
-	r.unfailing = true
+	r := begin(t, "F5 rolling restart", loopback{}, 3, defaultPlan)
+	r.alwaysAvailable = true
 	var drains, starts []lap
 	for _, n := range r.nodes {
 		drains = append(drains, last(n.stop()))

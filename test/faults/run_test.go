@@ -16,18 +16,18 @@ type run struct {
 	t     testing.TB
 	fault string
 	load  *loadtest.Load
-	// unfailing: a client that asks one node after the other always gets an answer.
-	unfailing bool
+	// alwaysAvailable means that a client that fails over between nodes always gets a response.
+	alwaysAvailable bool
 }
 
-// usual is some hundred requests a second.
-var usual = loadtest.Plan{
+// defaultPlan is a load of a few hundred requests per second.
+var defaultPlan = loadtest.Plan{
 	Services: 80, Instances: 280, Saved: 10, SavedIn: 30,
 	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, SavedLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
 }
 
 // begin starts a cluster of n nodes with a load and returns when all is well.
-func begin(t testing.TB, fault string, g ground, n int, p loadtest.Plan) *run {
+func begin(t testing.TB, fault string, g testNetwork, n int, p loadtest.Plan) *run {
 	t.Helper()
 	c := newCluster(t, g, n)
 	c.start()
@@ -48,7 +48,7 @@ func (c *cluster) loaded(t testing.TB, fault string, p loadtest.Plan) *run {
 // traffic lets the load work for some time.
 func (r *run) traffic(d time.Duration) { r.load.Sleep(d) }
 
-// expect notes a figure of this fault.
+// expect records a measurement for this fault.
 func (r *run) expect(ok bool, what, measured, limit string) {
 	r.t.Helper()
 	results.expect(r.t, ok, r.fault, what, measured, limit)
@@ -62,8 +62,7 @@ func (r *run) within(what string, limit time.Duration, laps ...lap) {
 
 func (r *run) measure(what string, times ...time.Duration) { results.measure(r.fault, what, times...) }
 
-// end checks that the cluster is well again, that its nodes agree, and what it has shown
-// since the beginning.
+// end checks that the cluster has recovered, that its nodes agree, and that all reads were valid.
 func (r *run) end() {
 	r.t.Helper()
 	r.await()
@@ -81,7 +80,7 @@ func (r *run) check() {
 	r.load.Halt()
 	v := r.load.Check()
 	allowed := []loadtest.Kind{loadtest.Forgotten}
-	if !r.unfailing {
+	if !r.alwaysAvailable {
 		allowed = append(allowed, loadtest.Unanswered)
 	}
 	err := v.Err(allowed...)

@@ -59,7 +59,7 @@ func TestJoinLargeCluster(t *testing.T) {
 	}
 	wg.Wait()
 	t.Logf("%d registrations in %v, %.0f/s", f.size(), loadtest.Short(time.Since(begin)), float64(f.size())/time.Since(begin).Seconds())
-	r := c.loaded(t, fault, usual)
+	r := c.loaded(t, fault, defaultPlan)
 	memory := func() string {
 		var out []string
 		for _, n := range r.alive() {

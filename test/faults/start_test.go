@@ -20,7 +20,7 @@ func TestStartOrders(t *testing.T) {
 			c.nodes[order[0]].launch()
 			c.nodes[order[1]].launch()
 			// The first start of a cluster needs all of its nodes: until then 503.
-			c.refuses(order[0], order[1])
+			c.expectUnready(order[0], order[1])
 			begin := time.Now()
 			c.nodes[order[2]].launch()
 			for _, n := range c.nodes {
@@ -34,8 +34,8 @@ func TestStartOrders(t *testing.T) {
 	results.measure("start", "last node started → all ready and agreed", times...)
 }
 
-// refuses checks that nodes answer, and say that they are not ready.
-func (c *cluster) refuses(nodes ...int) {
+// expectUnready checks that nodes respond and report that they are not ready.
+func (c *cluster) expectUnready(nodes ...int) {
 	c.t.Helper()
 	for _, i := range nodes {
 		n := c.nodes[i]
@@ -80,8 +80,8 @@ func (c *cluster) writable() {
 // All nodes but the last form the cluster; more join and leave again under load.
 func TestGrowAndShrink(t *testing.T) {
 	long(t)
-	r := begin(t, "grow, shrink", loopback{}, 3, usual)
-	r.unfailing = true
+	r := begin(t, "grow, shrink", loopback{}, 3, defaultPlan)
+	r.alwaysAvailable = true
 	var joins, leaves []lap
 	const more = 2
 	for range more {

@@ -20,7 +20,7 @@ type table struct {
 	rows []row
 }
 
-// row is one figure of one fault.
+// row is one measurement for one fault.
 type row struct {
 	fault, what, measured, limit string
 	verdict                      string
@@ -30,7 +30,7 @@ const (
 	passed  = "pass"
 	failed  = "FAIL"
 	skipped = "SKIPPED"
-	// measured is the verdict on a figure that nothing is demanded of.
+	// measured is the status of a measurement that has no limit.
 	measured = "measured"
 )
 
@@ -40,7 +40,7 @@ func (tb *table) add(r row) {
 	tb.rows = append(tb.rows, r)
 }
 
-// expect notes a figure and fails the test if it is not as it should be.
+// expect records a measurement and fails the test if it is out of bounds.
 func (tb *table) expect(t testing.TB, ok bool, fault, what, measured, limit string) {
 	t.Helper()
 	r := row{fault, what, measured, limit, passed}
@@ -73,26 +73,26 @@ func (tb *table) print(w io.Writer) {
 	out.Flush()
 }
 
-// spread is a series of times in order.
-type spread []time.Duration
+// distribution is a sorted series of durations.
+type distribution []time.Duration
 
-func newSpread(times []time.Duration) spread {
+func newSpread(times []time.Duration) distribution {
 	s := slices.Clone(times)
 	slices.Sort(s)
 	return s
 }
 
-// at returns the time that a share of all stays below.
-func (s spread) at(share float64) time.Duration {
+// at returns a quantile.
+func (s distribution) at(share float64) time.Duration {
 	if len(s) == 0 {
 		return 0
 	}
 	return s[min(len(s)-1, int(share*float64(len(s))))]
 }
 
-func (s spread) max() time.Duration { return s.at(1) }
+func (s distribution) max() time.Duration { return s.at(1) }
 
-func (s spread) String() string {
+func (s distribution) String() string {
 	return fmt.Sprintf("median %v, max %v (%d)", loadtest.Short(s.at(0.5)), loadtest.Short(s.max()), len(s))
 }
 
@@ -106,12 +106,12 @@ func last(d time.Duration) lap { return since(time.Now().Add(-d)) }
 
 func (l lap) wall() time.Duration { return l.to.Sub(l.from) }
 
-// net is the time that a busy machine does not explain.
+// net is the duration minus machine stalls.
 func (l lap) net() time.Duration {
 	return l.wall() - min(loadtest.MaxStall, loadtest.Stalled(l.from, l.to))
 }
 
-func durations(laps []lap, of func(lap) time.Duration) (s spread) {
+func durations(laps []lap, of func(lap) time.Duration) (s distribution) {
 	for _, l := range laps {
 		s = append(s, of(l))
 	}

@@ -16,47 +16,47 @@ import (
 	"nactor/test/proctest"
 )
 
-// odd is an instance of a service whose upgrade is awkward.
-type odd struct {
+// edgeInstance is an instance of a service that is hard to upgrade.
+type edgeInstance struct {
 	ip         string
 	port       int
 	cluster    string
 	persistent bool
 }
 
-func (o odd) String() string {
+func (o edgeInstance) String() string {
 	return fmt.Sprintf("%s:%d@%s%s", o.ip, o.port, o.cluster, map[bool]string{true: " persistent"}[o.persistent])
 }
 
-func (o odd) params(k naming.Key) string {
+func (o edgeInstance) params(k naming.Key) string {
 	return fmt.Sprintf("serviceName=%s&namespaceId=%s&clusterName=%s&ip=%s&port=%d&ephemeral=%v", url.QueryEscape(k.Grouped()), k.Namespace, o.cluster, o.ip, o.port, !o.persistent)
 }
 
-// awkward are services that keep a cluster of Nacos from switching for ever.
+// awkward lists services that block a Nacos cluster's switch forever.
 var awkward = []struct {
-	name     string
-	key      naming.Key
-	has      []odd
-	rival    bool // 2.0 can hold only one of them
-	restless bool // an instance comes or goes ten times a second
+	name        string
+	key         naming.Key
+	has         []edgeInstance
+	conflicting bool // 2.0 can hold only one of them
+	churning    bool // an instance comes or goes ten times a second
 }{
 	{"two ports of one ip", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "ports"},
-		[]odd{{ip: "10.240.0.1", port: 1}, {ip: "10.240.0.1", port: 2}}, false, false},
+		[]edgeInstance{{ip: "10.240.0.1", port: 1}, {ip: "10.240.0.1", port: 2}}, false, false},
 	{"one ip:port in two clusters", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "clusters"},
-		[]odd{{ip: "10.240.0.2", port: 1, cluster: "east"}, {ip: "10.240.0.2", port: 1, cluster: "west"}}, true, false},
+		[]edgeInstance{{ip: "10.240.0.2", port: 1, cluster: "east"}, {ip: "10.240.0.2", port: 1, cluster: "west"}}, true, false},
 	{"persistent and ephemeral", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "both"},
-		[]odd{{ip: "10.240.0.3", port: 1}, {ip: "127.240.0.3", port: 1, persistent: true}}, false, false},
+		[]edgeInstance{{ip: "10.240.0.3", port: 1}, {ip: "127.240.0.3", port: 1, persistent: true}}, false, false},
 	{"one ip:port, persistent and ephemeral", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "twins"},
-		[]odd{{ip: "127.240.0.4", port: 1}, {ip: "127.240.0.4", port: 1, persistent: true}}, false, false},
+		[]edgeInstance{{ip: "127.240.0.4", port: 1}, {ip: "127.240.0.4", port: 1, persistent: true}}, false, false},
 	{"another group and namespace", naming.Key{Namespace: "odd", Group: "a:b", Name: "group"},
-		[]odd{{ip: "10.240.0.5", port: 1}}, false, false},
+		[]edgeInstance{{ip: "10.240.0.5", port: 1}}, false, false},
 	{"empty", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "empty"}, nil, false, false},
 	{"restless", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "restless"},
-		[]odd{{ip: "10.240.0.7", port: 1}}, false, true},
+		[]edgeInstance{{ip: "10.240.0.7", port: 1}}, false, true},
 }
 
-// Services whose two structures are hard to compare, or never at rest, do not block the
-// switch, and come through it.
+// Services whose two data models are hard to compare, or that change constantly, neither block the
+// switch nor are damaged by it.
 func TestUpgradeAwkwardServices(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "awkward services", loopback{}, 3, true, mixture)
@@ -76,10 +76,10 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 			if !o.persistent {
-				clients.Go(func() { u.beatOdd(a.key, o, quit) })
+				clients.Go(func() { u.beatEdgeInstance(a.key, o, quit) })
 			}
 		}
-		if a.restless {
+		if a.churning {
 			clients.Go(func() { u.disturb(a.key, quit) })
 		}
 	}
@@ -102,7 +102,7 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 	})
 	u.stage("restart", func() {
 		u.replace(u.nodes[0], false)
-		u.goes("v2", true)
+		u.awaitMode("v2", true)
 		u.showsAwkward(true)
 	})
 	u.finish()
@@ -126,16 +126,16 @@ func (u *upgrade) showsAwkward(been bool) {
 		proctest.Eventually(u.t, proctest.Timeout, a.name+": listed by all", func() error {
 			first := ""
 			for i, n := range u.alive() {
-				got, err := n.api.odds(a.key)
-				if a.restless {
+				got, err := n.api.listEdgeInstances(a.key)
+				if a.churning {
 					got = slices.DeleteFunc(got, func(s string) bool { return strings.HasPrefix(s, restlessIP+":") })
 				}
 				text := strings.Join(got, ", ")
 				if i == 0 {
 					first = text
 				}
-				one := a.rival && been && len(got) == 1 && slices.Contains(want, text) && text == first
-				if err != nil || !one && (a.rival && been || !slices.Equal(got, want)) {
+				one := a.conflicting && been && len(got) == 1 && slices.Contains(want, text) && text == first
+				if err != nil || !one && (a.conflicting && been || !slices.Equal(got, want)) {
 					return fmt.Errorf("%v lists %v, want %v; %v lists %s; %v", n, got, want, u.alive()[0], first, err)
 				}
 			}
@@ -154,8 +154,8 @@ func (u *upgrade) showsAwkward(been bool) {
 	}
 }
 
-// odds returns what a node lists of a service, sorted.
-func (e api) odds(k naming.Key) ([]string, error) {
+// listEdgeInstances returns the sorted instances that a node lists for a service.
+func (e api) listEdgeInstances(k naming.Key) ([]string, error) {
 	var list struct {
 		Hosts []struct {
 			IP          string
@@ -167,14 +167,14 @@ func (e api) odds(k naming.Key) ([]string, error) {
 	err := e.Get("/v1/ns/instance/list?serviceName="+url.QueryEscape(k.Grouped())+"&namespaceId="+k.Namespace, &list)
 	var out []string
 	for _, h := range list.Hosts {
-		out = append(out, odd{h.IP, h.Port, h.ClusterName, !h.Ephemeral}.String())
+		out = append(out, edgeInstance{h.IP, h.Port, h.ClusterName, !h.Ephemeral}.String())
 	}
 	slices.Sort(out)
 	return out, err
 }
 
-// beatOdd beats for an instance, through any node.
-func (u *upgrade) beatOdd(k naming.Key, o odd, quit chan struct{}) {
+// beatEdgeInstance sends a heartbeat through any node.
+func (u *upgrade) beatEdgeInstance(k naming.Key, o edgeInstance, quit chan struct{}) {
 	for i := 0; loadtest.Pause(2*time.Second, quit); i++ {
 		for j := range u.nodes {
 			if u.nodes[(i+j)%3].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+o.params(k), []byte{}, loadtest.WriteTime, nil) == nil {
@@ -189,7 +189,7 @@ const restlessIP = "10.241.0.1"
 // disturb changes a service ten times a second.
 func (u *upgrade) disturb(k naming.Key, quit chan struct{}) {
 	for i := 0; loadtest.Pause(100*time.Millisecond, quit); i++ {
-		o := odd{ip: restlessIP, port: 1 + i/2%50}
+		o := edgeInstance{ip: restlessIP, port: 1 + i/2%50}
 		method := map[bool]string{true: http.MethodPost, false: http.MethodDelete}[i%2 == 0]
 		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTime, nil) // one that fails is made up for by the next
 	}

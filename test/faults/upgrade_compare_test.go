@@ -11,10 +11,10 @@ import (
 	"nactor/test/proctest"
 )
 
-// tally is what clients know of.
+// tally holds the counts that clients expect.
 type tally struct {
 	services, instances, ephemeral int
-	doubts                         int // persistent instances that may be there or not
+	indeterminate                  int // persistent instances that may be there or not
 }
 
 func (u *upgrade) tally() (k tally) {
@@ -29,17 +29,19 @@ func (u *upgrade) tally() (k tally) {
 	k.services = len(services)
 	for _, in := range u.history.All() {
 		if u.history.Doubtful(in) {
-			k.doubts++
+			k.indeterminate++
 		}
 	}
 	return k
 }
 
 // about reports whether a number of instances is one that clients know of.
-func (k tally) about(n, known int) bool { return n >= known-k.doubts && n <= known+k.doubts }
+func (k tally) about(n, known int) bool {
+	return n >= known-k.indeterminate && n <= known+k.indeterminate
+}
 
-// compare holds the load still and checks that both structures of all nodes are equal, and
-// are what clients know of.
+// compare suspends changes and checks that both data models are equal on all nodes and match what
+// clients expect.
 func (u *upgrade) compare() {
 	u.t.Helper()
 	resume := u.load.Quiet(u.t)
@@ -48,12 +50,12 @@ func (u *upgrade) compare() {
 	took := proctest.Eventually(u.t, quietTime, "the structures are equal, and as clients know", func() error {
 		want := u.tally()
 		own := 0
-		for _, n := range u.young() {
+		for _, n := range u.newNodes() {
 			c, err := n.api.counts()
 			if err != nil {
 				return err
 			}
-			if err := u.counted(c, want); err != nil {
+			if err := u.checkMetrics(c, want); err != nil {
 				return fmt.Errorf("%v: %w: %+v, clients know %+v", n, err, c, want)
 			}
 			own += c.OwnInstances1
@@ -72,7 +74,7 @@ func (u *upgrade) compare() {
 		return nil
 	})
 	u.t.Logf("%s: equal after %v: %+v", u.t.Name(), loadtest.Short(took), u.tally())
-	for _, n := range u.young() {
+	for _, n := range u.newNodes() {
 		if err := n.api.metricsForm(); err != nil {
 			u.t.Errorf("%v: metrics as text: %v", n, err)
 		}
@@ -82,8 +84,8 @@ func (u *upgrade) compare() {
 	u.keepsDisabled()
 }
 
-// counted tells in what the metrics of a node are not as they should be when all is quiet.
-func (u *upgrade) counted(c counts, want tally) error {
+// checkMetrics checks a node's metrics while the cluster is idle.
+func (u *upgrade) checkMetrics(c counts, want tally) error {
 	switch {
 	case c.Pending != 0:
 		return fmt.Errorf("double writes wait")
@@ -94,7 +96,7 @@ func (u *upgrade) counted(c counts, want tally) error {
 	case !c.DoubleWrite && c.Services1+c.Instances1+c.OwnInstances1+c.OwnServices1 != 0:
 		return fmt.Errorf("something is left of 1.x")
 	case u.anyOld():
-		return nil // what a node of 1.X owns has one structure
+		return nil // a service owned by a 1.X node has only one data model
 	case c.DoubleWrite && c.Instances1 != c.Instances2 || c.EphemeralInsts2+c.PersistInsts2 != c.Instances2:
 		return fmt.Errorf("numbers of instances differ")
 	case c.EphemeralInsts2 != want.ephemeral || !want.about(c.PersistInsts2, want.instances-want.ephemeral):

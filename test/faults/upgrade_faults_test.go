@@ -11,24 +11,24 @@ import (
 	"nactor/test/randtest"
 )
 
-// agreedAfter is how long after the death of a coordinator all others must go by the same:
-// its death is noticed, another one decides, or learns what was decided.
+// agreedAfter is how soon after a coordinator dies the other nodes must be in the same mode: they
+// detect the failure, and a new coordinator decides or learns the decision.
 const agreedAfter = 2 * writeAgain
 
-// moment is one at which the node of the coordinator, or of a voter, ends or stands still.
-type moment struct {
+// faultPoint is a point at which the coordinator's node, or a voter, exits or pauses.
+type faultPoint struct {
 	coordinator bool
 	point       string
 	committed   bool // the cluster has decided by then
 }
 
-func (m moment) String() string {
+func (m faultPoint) String() string {
 	return map[bool]string{true: "coordinator", false: "voter"}[m.coordinator] + " at " + strings.TrimPrefix(m.point, "upgrade.")
 }
 
 // worst lacks upgrade.mid-broadcast, which a new coordinator reaches as it starts. The simulator
 // covers it.
-var worst = []moment{
+var worst = []faultPoint{
 	{true, "upgrade.after-commit", true},
 	{true, "upgrade.before-commit", false},
 	{true, "upgrade.before-done", true},
@@ -43,30 +43,30 @@ func TestUpgradeKilled(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "F24 killed", loopback{}, 3, false, mixture)
 	for _, m := range worst {
-		u.stage(m.String(), func() { u.happens(m, "exit") })
+		u.stage(m.String(), func() { u.runFault(m, "exit") })
 	}
 	u.finish()
 }
 
-// The same of a node that stands still, and runs on later by what it knew before.
+// The same for a node that is paused and later resumes with stale state.
 func TestUpgradeStalled(t *testing.T) {
 	long(t)
 	for _, m := range worst {
 		t.Run(m.String(), func(t *testing.T) {
 			t.Parallel()
 			u := beginUpgrade(t, "F24 stalled "+m.String(), loopback{}, 3, false, mixture)
-			u.happens(m, "stop")
+			u.runFault(m, "stop")
 			u.finish()
 		})
 	}
 }
 
-// happens has a moment happen, and checks what comes of it.
-func (u *upgrade) happens(m moment, action string) {
+// runFault triggers a fault and checks the outcome.
+func (u *upgrade) runFault(m faultPoint, action string) {
 	u.t.Helper()
-	var fate *doomed
+	var fate *faultyNode
 	for range 4 { // the coordinator may have moved
-		if fate = u.strike(m.coordinator, m.point, action); fate.hit {
+		if fate = u.triggerFault(m.coordinator, m.point, action); fate.hit {
 			break
 		}
 		u.switched()
@@ -84,9 +84,10 @@ func (u *upgrade) happens(m moment, action string) {
 	u.survive(fate, committed)
 }
 
-// strike takes the cluster back to 1.X and up again, with a fault planted in the node of the
-// coordinator or in another one. It returns when that has struck, or all have switched.
-func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
+// triggerFault downgrades the cluster and upgrades it again, with a fault injected into the
+// coordinator's node or another one. It returns when the fault has triggered or all nodes have
+// switched.
+func (u *upgrade) triggerFault(coordinator bool, point, action string) *faultyNode {
 	u.t.Helper()
 	victim := u.coordinator()
 	if !coordinator {
@@ -94,12 +95,12 @@ func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
 	}
 	last := u.except(victim)[0]
 	u.down(last)
-	if !u.plant(victim, point+"="+action) {
+	if !u.injectFault(victim, point+"="+action) {
 		u.replace(last, false)
 		u.switched()
 		results.skip(u.t, u.fault, point+" is met when the coordinator starts: it cannot be caused in a switch")
 	}
-	fate := u.doom(victim, action)
+	fate := u.expectFault(victim, action)
 	u.since = time.Now()
 	u.load.Helpless.Store(true) // should it strike before the last one is up, two of three are away
 	last.stop()
@@ -108,7 +109,7 @@ func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
 	last.ready()
 	u.load.Helpless.Store(false)
 	proctest.Eventually(u.t, proctest.Timeout, "the fault strikes, or all have switched", func() error {
-		if fate.happened() {
+		if fate.triggered() {
 			fate.fell()
 			return nil
 		}
@@ -121,19 +122,19 @@ func (u *upgrade) strike(coordinator bool, point, action string) *doomed {
 	})
 	// A signal takes a moment, in which the node may have told that it has switched.
 	for end := time.Now().Add(2 * time.Second); !fate.hit && time.Now().Before(end); u.traffic(100 * time.Millisecond) {
-		if fate.happened() {
+		if fate.triggered() {
 			fate.fell()
 		}
 	}
 	if !fate.hit {
-		fate.back()
+		fate.revive()
 	}
 	return fate
 }
 
 // survive checks that the others know what has been decided, and that the node does when it
 // is back.
-func (u *upgrade) survive(fate *doomed, committed bool) {
+func (u *upgrade) survive(fate *faultyNode, committed bool) {
 	u.t.Helper()
 	mode := "v1"
 	if committed {
@@ -158,13 +159,13 @@ func (u *upgrade) survive(fate *doomed, committed bool) {
 		return nil
 	})
 	u.measure(u.name()+": the others agree", took)
-	u.stays(mode, 5*checkEvery)
-	fate.back()
+	u.expectNoDecision(mode, 5*checkEvery)
+	fate.revive()
 	if !committed {
 		u.switched()
 	}
 	u.switches = u.switches[:min(1, len(u.switches))] // in the others somebody failed between the last vote and the last flip
-	took = u.goes("v2", true)
+	took = u.awaitMode("v2", true)
 	u.t.Logf("all run as 2.0, %v after %v was back", loadtest.Short(took), fate.n)
 	u.compare()
 }
@@ -175,14 +176,14 @@ func (u *upgrade) name() string {
 	return name[strings.LastIndexByte(name, '/')+1:]
 }
 
-// F26: a node of 1.X that comes and goes eight times. One that does not stay changes
-// nothing; one that does is a reason for two decisions, there and back.
+// F26: a 1.X node joins and leaves eight times. A brief visit changes nothing; a longer one causes
+// a downgrade and an upgrade.
 func TestUpgradeFlapping(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "F26 flapping 1.X", loopback{}, 3, false, mixture)
 	random := randtest.New(t)
 	guest := u.add(false) // it has been here before
-	u.goes("v2", true)
+	u.awaitMode("v2", true)
 	u.drop(guest)
 	guest.old.Store(true)
 	visits := 0
@@ -194,7 +195,7 @@ func TestUpgradeFlapping(t *testing.T) {
 			u.traffic(time.Duration(random.IntN(1000)) * time.Millisecond)
 			guest.server.Kill()
 			u.await()
-			u.stays("v2", 5*checkEvery)
+			u.expectNoDecision("v2", 5*checkEvery)
 			continue
 		}
 		guest.ready()
@@ -231,15 +232,15 @@ func TestUpgradeTwoOldNodes(t *testing.T) {
 	u.downgraded()
 	u.compare()
 	u.drop(guests[0])
-	u.stays("v1", 10*checkEvery)
+	u.expectNoDecision("v1", 10*checkEvery)
 	u.drop(guests[1])
 	u.switched()
 	u.compare()
 	u.finish()
 }
 
-// F27: nodes are swapped back while others have not come up yet; a node misses the way back
-// and starts by what was decided meanwhile.
+// F27: nodes are downgraded while others are still down. A node misses the downgrade and starts in
+// the mode decided meanwhile.
 func TestUpgradeMissedDowngrade(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "F27 back on the way, missed", loopback{}, 3, true, mixture)
@@ -248,7 +249,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		u.up(a)
 		u.awaitFalse()
 		u.replace(a, true)
-		u.stays("v1", 5*checkEvery)
+		u.expectNoDecision("v1", 5*checkEvery)
 		u.compare()
 		u.up(a, b, c)
 		u.switched()
@@ -264,11 +265,11 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		replaceA(true)
 		u.downgraded()
 		u.launch(c)
-		// Not for a moment by 2.0: it has asked before it serves.
+		// It must never run as 2.0: it learns the decision before it serves.
 		if counts, err := c.api.counts(); err != nil || counts.Upgraded {
 			u.t.Errorf("%v: %v: just started, it runs as 2.0", c, err)
 		}
-		u.goes("v1", true)
+		u.awaitMode("v1", true)
 		u.compare()
 	})
 	u.stage("a node misses the way up", func() {
@@ -276,7 +277,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		c.stop()
 		u.since = time.Now()
 		replaceA(false)
-		u.stays("v1", 10*checkEvery)
+		u.expectNoDecision("v1", 10*checkEvery)
 		u.launch(c)
 		u.switched()
 		u.compare()
@@ -286,7 +287,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 
 func (u *upgrade) awaitFalse() {
 	u.t.Helper()
-	for _, n := range u.young() {
+	for _, n := range u.newNodes() {
 		n.awaitLine(lineNotReady, u.since)
 	}
 }
@@ -301,7 +302,7 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 		t.Run(fmt.Sprint("race ", i), func(t *testing.T) {
 			u := beginUpgrade(t, fault, loopback{}, 3, false, mixture)
 			if i == 0 {
-				u.closeRefused()
+				u.expectCloseRejected()
 			}
 			guest := u.joiner(u.nodes[0])
 			guest.old.Store(true)
@@ -328,7 +329,7 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 				}
 				u.decisions++
 				u.closed = true
-				u.goes("v2", false)
+				u.awaitMode("v2", false)
 				u.compare()
 			}
 			u.finish()
@@ -337,18 +338,18 @@ func TestUpgradeCloseAndJoin(t *testing.T) {
 	results.add(row{fault, "outcomes", fmt.Sprint(outcomes), "", passed})
 }
 
-// closeRefused checks that double write is not closed while a node of 1.X is here.
-func (u *upgrade) closeRefused() {
+// expectCloseRejected checks that double write cannot be closed while a 1.X node is a member.
+func (u *upgrade) expectCloseRejected() {
 	u.t.Helper()
 	n := u.nodes[2]
 	u.down(n)
-	for _, at := range u.young() {
+	for _, at := range u.newNodes() {
 		err := at.api.closeDoubleWrite()
 		if err == nil || !strings.Contains(err.Error(), "status 400") || !strings.Contains(err.Error(), n.addr) {
 			u.t.Errorf("%v: double write closed with %v of 1.X here: %v; want 400 and its address", at, n, err)
 		}
 	}
-	u.goes("v1", true)
+	u.awaitMode("v1", true)
 	u.up(n)
 	u.switched()
 }

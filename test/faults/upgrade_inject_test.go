@@ -11,26 +11,26 @@ import (
 	"nactor/test/proctest"
 )
 
-// plant starts a node again with a fault that waits in its process: point=action. It
-// reports false, and starts the node without, if that is met at the start already.
-func (u *upgrade) plant(n *node, fault string) bool {
+// injectFault restarts a node with a fault, point=action. If the fault triggers during startup, it
+// starts the node without it and returns false.
+func (u *upgrade) injectFault(n *node, fault string) bool {
 	u.t.Helper()
 	u.since = time.Now()
 	n.stop()
 	n.fault = fault
 	n.launch()
 	n.fault = "" // the next process has none
-	d := &doomed{n: n, action: fault[strings.IndexByte(fault, '=')+1:]}
+	d := &faultyNode{n: n, action: fault[strings.IndexByte(fault, '=')+1:]}
 	early := false
 	proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v is ready", n), func() error {
-		if early = d.happened(); early {
+		if early = d.triggered(); early {
 			return nil
 		}
 		return n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTime, nil)
 	})
 	if !early {
 		u.traffic(5 * checkEvery) // what a node does once it is there
-		early = d.happened()
+		early = d.triggered()
 	}
 	if early {
 		n.server.Kill()
@@ -42,18 +42,18 @@ func (u *upgrade) plant(n *node, fault string) bool {
 	return true
 }
 
-// doomed is a node that ends or stands still at its planted fault.
-type doomed struct {
+// faultyNode is a node that exits or pauses at its injected fault.
+type faultyNode struct {
 	u      *upgrade
 	n      *node
 	action string
-	over   func() // of a node that stands still
+	over   func() // ends the pause
 	hit    bool
 }
 
-// doom notes that the fault of a node may strike from now on.
-func (u *upgrade) doom(n *node, action string) *doomed {
-	d := &doomed{u: u, n: n, action: action, over: func() {}}
+// expectFault records that a node's fault may trigger from now on.
+func (u *upgrade) expectFault(n *node, action string) *faultyNode {
+	d := &faultyNode{u: u, n: n, action: action, over: func() {}}
 	if action == "stop" {
 		d.over = u.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: healed, Asleep: true})
 	}
@@ -61,8 +61,8 @@ func (u *upgrade) doom(n *node, action string) *doomed {
 	return d
 }
 
-// happened reports whether the fault has struck.
-func (d *doomed) happened() bool {
+// triggered reports whether the fault has triggered.
+func (d *faultyNode) triggered() bool {
 	if d.action != "stop" {
 		return d.n.ended()
 	}
@@ -71,11 +71,11 @@ func (d *doomed) happened() bool {
 	return err == nil && bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T"))
 }
 
-// struck waits until the fault has struck.
-func (d *doomed) struck() time.Time {
+// awaitFault waits until the fault has triggered.
+func (d *faultyNode) awaitFault() time.Time {
 	d.u.t.Helper()
 	proctest.Eventually(d.u.t, proctest.Timeout, fmt.Sprintf("%v meets its fault", d.n), func() error {
-		if !d.happened() {
+		if !d.triggered() {
 			return fmt.Errorf("end of its log:\n%s", d.n.tail(namingLog, 1000))
 		}
 		return nil
@@ -84,10 +84,10 @@ func (d *doomed) struck() time.Time {
 	return time.Now()
 }
 
-func (d *doomed) fell() { d.hit, d.n.up = true, false }
+func (d *faultyNode) fell() { d.hit, d.n.up = true, false }
 
-// back has the node go on, or starts it again. Another fault is not planted.
-func (d *doomed) back() {
+// revive resumes the node, or restarts it without a fault.
+func (d *faultyNode) revive() {
 	d.u.t.Helper()
 	switch {
 	case !d.hit:

@@ -31,8 +31,8 @@ func TestUpgradeMatrix(t *testing.T) {
 		d := u.add(true)
 		u.replace(c, false)
 		c.awaitLine(lineNotReady, u.since)
-		u.goes("v1", true)
-		u.stays("v1", 10*checkEvery)
+		u.awaitMode("v1", true)
+		u.expectNoDecision("v1", 10*checkEvery)
 		u.compare()
 		u.drop(d)
 		u.switched()
@@ -41,19 +41,19 @@ func TestUpgradeMatrix(t *testing.T) {
 	u.stage("U9 a node of 1.X joins after one came down", func() {
 		u.down(a)
 		d := u.add(true)
-		u.goes("v1", true)
+		u.awaitMode("v1", true)
 		u.compare()
 		u.up(a)
-		u.stays("v1", 10*checkEvery)
+		u.expectNoDecision("v1", 10*checkEvery)
 		u.drop(d)
 		u.switched()
 	})
 	u.stage("U9 after two came down", func() {
 		u.down(a, b)
 		d := u.add(true)
-		u.goes("v1", true)
+		u.awaitMode("v1", true)
 		u.up(b, a)
-		u.stays("v1", 10*checkEvery)
+		u.expectNoDecision("v1", 10*checkEvery)
 		u.drop(d)
 		u.switched()
 		u.compare()
@@ -61,10 +61,10 @@ func TestUpgradeMatrix(t *testing.T) {
 	u.stage("U10 a node joins and leaves at each point", func() {
 		join := func(mode string) {
 			d := u.add(false)
-			u.goes(mode, true)
+			u.awaitMode(mode, true)
 			u.compare()
 			u.drop(d)
-			u.goes(mode, true)
+			u.awaitMode(mode, true)
 		}
 		join("v2")
 		u.down(a)
@@ -140,13 +140,13 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 	u.stage("each node restarts", func() {
 		for _, n := range u.nodes {
 			u.replace(n, false)
-			u.goes("v2", true)
+			u.awaitMode("v2", true)
 		}
 		u.compare()
 	})
 	u.stage("a new node", func() {
 		d := u.add(false)
-		u.goes("v2", true)
+		u.awaitMode("v2", true)
 		u.compare()
 		u.drop(d)
 	})
@@ -161,22 +161,22 @@ func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	u := beginUpgrade(t, "U8 1.X joins during the switch", loopback{}, 3, false, mixture)
 	slow, last := u.nodes[1], u.nodes[2]
 	u.down(last)
-	if !u.plant(slow, "upgrade.mid-flip=stop") {
+	if !u.injectFault(slow, "upgrade.mid-flip=stop") {
 		t.Fatal("a node that starts changes over")
 	}
-	fate := u.doom(slow, "stop")
+	fate := u.expectFault(slow, "stop")
 	u.replace(last, false)
-	fate.struck()
+	fate.awaitFault()
 	d := u.joiner(u.nodes[0])
 	d.old.Store(true)
 	d.launch()
 	u.traffic(time.Second)
-	fate.back()
+	fate.revive()
 	d.ready()
 	u.modes.watch(d)
 	u.load.Add(d.api.Endpoint)
 	u.decisions += 2 // up, and back for the new one
-	u.goes("v1", true)
+	u.awaitMode("v1", true)
 	u.compare()
 	u.drop(d)
 	u.switched()
@@ -209,7 +209,7 @@ func TestUpgradeComparesContents(t *testing.T) {
 	}
 	// All nodes of 2.X tell them apart, and the check names the service.
 	differ := func() error {
-		for _, n := range u.young() {
+		for _, n := range u.newNodes() {
 			for ver, want := range map[string]float64{"v1": 1, "v2": 2} {
 				var in struct{ Weight float64 }
 				if err := n.api.Get("/v1/ns/upgrade/ops/instance?ver="+ver+"&serviceName="+name+addr, &in); err != nil || in.Weight != want {

@@ -12,7 +12,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// modes watches by which logic each node of 2.X goes, all the time.
+// modes continuously samples the mode (1.X or 2.0) of each 2.X node.
 type modes struct {
 	history *loadtest.History
 	quit    chan struct{}
@@ -22,7 +22,7 @@ type modes struct {
 	samples []modeSample // in the order of their answers
 }
 
-// modeSample is what a node said of itself and of the cluster.
+// modeSample is what a node reported about itself and the cluster.
 type modeSample struct {
 	node      int
 	call, ret loadtest.Instant
@@ -34,8 +34,8 @@ type modeSample struct {
 
 const (
 	modeEvery = 100 * time.Millisecond
-	// together is how long nodes that hear each other may go by different logics.
-	together = time.Second
+	// maxModeSkew is how long connected nodes may be in different modes.
+	maxModeSkew = time.Second
 )
 
 func (c *cluster) watchModes() *modes {
@@ -47,7 +47,7 @@ func (c *cluster) watchModes() *modes {
 	return m
 }
 
-// watch follows a node. A node of 1.X, or one that is down, says nothing.
+// watch samples a node. 1.X nodes and nodes that are down yield no samples.
 func (m *modes) watch(n *node) {
 	m.wg.Go(func() {
 		for loadtest.Pause(modeEvery, m.quit) {
@@ -91,9 +91,9 @@ func (m *modes) newest() int {
 	return epoch
 }
 
-// verdict tells what was wrong: an epoch that went back or meant two things, nodes apart
-// for too long. apart is for how long nodes were at most.
-func (m *modes) verdict() (wrong []string, apart time.Duration) {
+// check reports violations: an epoch that decreased or had two modes, or nodes in different modes
+// for too long. apart is the longest such period.
+func (m *modes) check() (wrong []string, apart time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := map[int]modeSample{}
@@ -115,8 +115,8 @@ func (m *modes) verdict() (wrong []string, apart time.Duration) {
 	return append(wrong, m.splits(&apart)...), apart
 }
 
-// splits finds nodes that go by another logic than some other node did before, though they
-// could have known.
+// splits finds nodes that are still in the old mode although they could have learned that another
+// node has changed.
 func (m *modes) splits(apart *time.Duration) (wrong []string) {
 	// The first node that is seen to go another way opens a gap. Each node that is seen on the
 	// old way after that widens it.
@@ -132,7 +132,7 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 	for _, s := range m.samples {
 		before, known := now[s.node]
 		now[s.node], heard[s.node] = s.upgraded, s.ret
-		maps.DeleteFunc(now, func(node int, _ bool) bool { return s.ret-heard[node] > together })
+		maps.DeleteFunc(now, func(node int, _ bool) bool { return s.ret-heard[node] > maxModeSkew })
 		switch {
 		case open == nil && agreed && s.upgraded != common && known && before != s.upgraded:
 			open = &change{s.ret, s.node, s.upgraded}
@@ -142,7 +142,7 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 			}
 			gap := s.call - open.at
 			*apart = max(*apart, gap)
-			if s.call > m.history.After(open.at, together) {
+			if s.call > m.history.After(open.at, maxModeSkew) {
 				wrong = append(wrong, fmt.Sprintf("node %d is upgraded: %v at %v; node %d had changed at %v", s.node, s.upgraded, s.call, open.node, open.at))
 			}
 		}
@@ -157,28 +157,28 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 	return slices.Compact(wrong)
 }
 
-// excused reports whether a node need not know what another one does: they do not hear each
-// other, or it has only just come back.
+// excused reports whether a node may lag behind another because they are partitioned or it has just
+// restarted.
 func (m *modes) excused(s modeSample, other int) bool {
 	return m.history.Parted(s.node, other, s.call-modeSettle, s.ret) ||
 		m.history.Away(s.node, s.call-modeEvery, s.ret) || m.history.Away(other, s.call-modeEvery, s.ret)
 }
 
-// modeSettle is how long after nodes hear each other again they may go different ways.
+// modeSettle is how long modes may differ after a partition heals.
 const modeSettle = 2 * time.Second
 
-// report notes the verdict in the table. epochs is how many decisions there were reasons for.
+// report records the result in the table. epochs is the expected number of decisions.
 func (m *modes) report(t testing.TB, fault string, epochs int) {
 	t.Helper()
 	for end := time.Now().Add(proctest.Timeout); m.newest() < epochs && time.Now().Before(end); {
 		time.Sleep(modeEvery) // the last decision may be newer than the last sample
 	}
 	m.stop()
-	wrong, apart := m.verdict()
+	wrong, apart := m.check()
 	for _, s := range wrong[:min(len(wrong), 4)] {
 		t.Error(s)
 	}
-	results.expect(t, len(wrong) == 0, fault, "nodes go by different logics for at most", loadtest.Short(apart).String(), "≤ "+together.String())
+	results.expect(t, len(wrong) == 0, fault, "nodes go by different logics for at most", loadtest.Short(apart).String(), "≤ "+maxModeSkew.String())
 	newest := m.newest()
 	results.expect(t, newest == epochs, fault, "decisions of the cluster", fmt.Sprint(newest), fmt.Sprint(epochs))
 }

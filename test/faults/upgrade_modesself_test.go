@@ -48,7 +48,7 @@ func TestModes(t *testing.T) {
 			h := &loadtest.History{Troubles: c.troubles, Absences: c.absences}
 			m := &modes{history: h, samples: c.samples}
 			slices.SortStableFunc(m.samples, func(a, b modeSample) int { return int(a.ret - b.ret) })
-			wrong, apart := m.verdict()
+			wrong, apart := m.check()
 			if (len(wrong) > 0) != c.wrong || apart < c.apart-modeEvery || apart > c.apart+modeEvery {
 				t.Errorf("wrong: %v, apart for %v", wrong, apart)
 			}

@@ -36,7 +36,7 @@ func TestUpgradeNacos(t *testing.T) {
 		u.replace(b, false)
 		u.replace(a, false)
 		for range 30 {
-			for _, n := range u.young() {
+			for _, n := range u.newNodes() {
 				if m, err := n.api.counts(); err != nil || m.All20X || !m.DoubleWrite {
 					u.t.Fatalf("%v: %v: with a node of 1.X its metrics are %+v", n, err, m)
 				}
@@ -57,15 +57,15 @@ func TestUpgradeNacos(t *testing.T) {
 		u.compare()
 	})
 	u.stage("N7 the dead do not live longer for a switch", func() {
-		u.forsake(func() { u.replace(a, true); u.downgraded() })
-		u.forsake(func() { u.replace(a, false); u.switched() })
+		u.abandonInstances(func() { u.replace(a, true); u.downgraded() })
+		u.abandonInstances(func() { u.replace(a, false); u.switched() })
 	})
 	u.finish()
 }
 
-// forsake registers instances that never beat, and changes the mode shortly before they have
-// to go. The checker knows when that is, to be seen at all nodes; this waits for it.
-func (u *upgrade) forsake(change func()) {
+// abandonInstances registers instances that send no heartbeats and changes the mode shortly before
+// they expire. It waits until the checker expects them to be gone from all nodes.
+func (u *upgrade) abandonInstances(change func()) {
 	u.t.Helper()
 	begun := time.Now()
 	const dead = 60

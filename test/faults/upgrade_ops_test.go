@@ -40,8 +40,7 @@ func (e api) explain() (x explanation, err error) {
 	return x, err
 }
 
-// equal tells in which services the two structures differ, or which double writes wait; nil
-// when it is none.
+// equal returns an error if the two data models differ or double writes are pending.
 func (x explanation) equal() error {
 	for _, m := range x.Members {
 		if m.Pending > 0 || len(m.Differing) > 0 {

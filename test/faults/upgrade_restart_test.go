@@ -21,7 +21,7 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		for _, n := range first {
 			u.replace(n, false)
 			u.upgradedAtOnce(n)
-			u.goes("v2", true)
+			u.awaitMode("v2", true)
 		}
 		u.compare()
 	})
@@ -29,7 +29,7 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		for _, n := range first {
 			n.kill()
 			u.await() // the others have noticed
-			u.stays("v2", 5*checkEvery)
+			u.expectNoDecision("v2", 5*checkEvery)
 			u.launch(n)
 			u.upgradedAtOnce(n)
 		}
@@ -53,7 +53,7 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 			n.ready()
 			u.upgradedAtOnce(n)
 		}
-		u.goes("v2", true)
+		u.awaitMode("v2", true)
 		u.recovered()
 		u.compare()
 	})
@@ -64,14 +64,14 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		u.close(u.nodes[2])
 		u.launch(n)
 		n.awaitLine(lineClosed, u.since)
-		u.goes("v2", false)
+		u.awaitMode("v2", false)
 		u.compare()
 	})
 	u.stage("closed: the same again", func() {
 		u.comesAndGoes(false)
 		for _, n := range first {
 			u.replace(n, false)
-			u.goes("v2", false)
+			u.awaitMode("v2", false)
 		}
 		u.compare()
 	})
@@ -82,13 +82,13 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 func (u *upgrade) comesAndGoes(double bool) {
 	u.t.Helper()
 	d := u.add(false)
-	u.goes("v2", double)
-	u.stays("v2", 10*checkEvery)
+	u.awaitMode("v2", double)
+	u.expectNoDecision("v2", 10*checkEvery)
 	u.compare()
 	u.drop(d)
-	u.goes("v2", double)
+	u.awaitMode("v2", double)
 	u.launch(d)
-	u.goes("v2", double)
+	u.awaitMode("v2", double)
 	u.compare()
 	u.drop(d)
 }
@@ -128,7 +128,7 @@ func TestUpgradeCut(t *testing.T) {
 			u.traffic(6 * time.Second)
 			heal()
 			u.decisions++
-			took := u.goes("v2", true)
+			took := u.awaitMode("v2", true)
 			u.t.Logf("all run as 2.0, %v after the network was whole", loadtest.Short(took))
 			u.await()
 			u.traffic(healed)

@@ -14,10 +14,10 @@ import (
 type upgrade struct {
 	*run
 	modes     *modes
-	decisions int       // of the cluster, that there were reasons for
-	since     time.Time // the last node was replaced, or something else that changes what is decided
-	closed    bool      // double write is
-	broken    bool      // a stage has failed; the ones after it would tell nothing
+	decisions int       // expected number of cluster decisions
+	since     time.Time // time of the last event that affects the decision
+	closed    bool      // double write is closed
+	broken    bool      // a stage failed, so later ones are skipped
 	switches  []time.Duration
 }
 
@@ -36,17 +36,17 @@ var mixture = loadtest.Plan{
 }
 
 // beginUpgrade starts a new cluster of 1.X or of 2.X under load.
-func beginUpgrade(t *testing.T, fault string, g ground, size int, old bool, p loadtest.Plan, args ...string) *upgrade {
+func beginUpgrade(t *testing.T, fault string, g testNetwork, size int, old bool, p loadtest.Plan, args ...string) *upgrade {
 	t.Helper()
 	c := newCluster(t, g, size)
-	c.more = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkEvery.Milliseconds())}, args...)
+	c.extraArgs = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkEvery.Milliseconds())}, args...)
 	for _, n := range c.nodes {
 		n.old.Store(old)
 	}
 	u := &upgrade{since: time.Now()}
 	c.start()
 	u.run = c.loaded(t, fault, p)
-	u.unfailing = true
+	u.alwaysAvailable = true
 	u.modes = c.watchModes()
 	if !old {
 		u.switched()
@@ -117,8 +117,8 @@ func (u *upgrade) drop(n *node) {
 	u.await()
 }
 
-// young returns the nodes of 2.X that serve.
-func (u *upgrade) young() []*node {
+// newNodes returns the serving 2.X nodes.
+func (u *upgrade) newNodes() []*node {
 	var out []*node
 	for _, n := range u.alive() {
 		if !n.old.Load() {
@@ -128,14 +128,14 @@ func (u *upgrade) young() []*node {
 	return out
 }
 
-func (u *upgrade) anyOld() bool { return len(u.young()) < len(u.alive()) }
+func (u *upgrade) anyOld() bool { return len(u.newNodes()) < len(u.alive()) }
 
-// goes waits until all nodes say that the cluster goes by what was decided last.
-func (u *upgrade) goes(mode string, double bool) time.Duration {
+// awaitMode waits until all nodes report the latest decision.
+func (u *upgrade) awaitMode(mode string, double bool) time.Duration {
 	u.t.Helper()
 	return proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
 		for _, n := range u.alive() {
-			if err := u.shows(n, mode, double); err != nil {
+			if err := u.checkState(n, mode, double); err != nil {
 				return fmt.Errorf("%v: %w", n, err)
 			}
 		}
@@ -143,14 +143,14 @@ func (u *upgrade) goes(mode string, double bool) time.Duration {
 	})
 }
 
-// shows tells in what a node does not show a state of the cluster.
-func (u *upgrade) shows(n *node, mode string, double bool) error {
+// checkState checks that a node reports the expected cluster state.
+func (u *upgrade) checkState(n *node, mode string, double bool) error {
 	members, err := n.api.members()
 	if err != nil {
 		return err
 	}
 	for _, other := range u.alive() {
-		if err := rightly(members, other, mode == "v2"); err != nil {
+		if err := checkMember(members, other, mode == "v2"); err != nil {
 			return err
 		}
 	}
@@ -200,8 +200,8 @@ func (u *upgrade) shows(n *node, mode string, double bool) error {
 	return nil
 }
 
-// rightly tells what is wrong with what a list of members says of a node.
-func rightly(members []member, n *node, ready bool) error {
+// checkMember checks a node's entry in a member list.
+func checkMember(members []member, n *node, ready bool) error {
 	for _, m := range members {
 		if m.Address != n.addr {
 			continue
@@ -224,9 +224,9 @@ func rightly(members []member, n *node, ready bool) error {
 func (u *upgrade) switched() {
 	u.t.Helper()
 	u.decisions++
-	u.goes("v2", true)
+	u.awaitMode("v2", true)
 	var vote, flip time.Time
-	for _, n := range u.young() {
+	for _, n := range u.newNodes() {
 		flipped := n.awaitLine(lineUpgraded, u.since)
 		n.awaitLine(lineReady, u.since)
 		votes := n.logged(namingLog, lineReady, u.since)
@@ -244,21 +244,21 @@ func (u *upgrade) switched() {
 	u.switches = append(u.switches, flip.Sub(vote))
 }
 
-// downgraded waits for the way back to 1.X, and for its lines in the logs.
+// downgraded waits for the downgrade to 1.X and its log lines.
 func (u *upgrade) downgraded() {
 	u.t.Helper()
 	u.decisions++
-	u.goes("v1", true)
-	for _, n := range u.young() {
+	u.awaitMode("v1", true)
+	for _, n := range u.newNodes() {
 		n.awaitLine(lineNotReady, u.since)
 	}
 }
 
-// stays checks that nothing is decided for some time.
-func (u *upgrade) stays(mode string, d time.Duration) {
+// expectNoDecision checks that nothing is decided for some time.
+func (u *upgrade) expectNoDecision(mode string, d time.Duration) {
 	u.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		for _, n := range u.young() {
+		for _, n := range u.newNodes() {
 			if x, err := n.api.explain(); err == nil && (x.Epoch != u.decisions || x.Mode != mode) {
 				u.t.Fatalf("%v goes by %s of epoch %d, because %s; there was no reason", n, x.Mode, x.Epoch, x.Cause)
 			}
@@ -285,7 +285,7 @@ func (u *upgrade) coordinator() *node {
 	return who
 }
 
-// finish is end, and judges the decisions and the times of all switches.
+// finish calls end and checks the decisions and the duration of each switch.
 func (u *upgrade) finish() {
 	u.t.Helper()
 	u.modes.report(u.t, u.fault, u.decisions)

@@ -28,7 +28,7 @@ func TestUpgradeFullRun(t *testing.T) {
 			members, err := n.api.members()
 			for _, other := range u.nodes {
 				if err == nil {
-					err = rightly(members, other, false)
+					err = checkMember(members, other, false)
 				}
 			}
 			if err != nil {
@@ -65,7 +65,7 @@ func (u *upgrade) up(nodes ...*node) {
 		u.replace(n, false)
 		if i < len(nodes)-1 {
 			n.awaitLine(lineNotReady, u.since)
-			u.goes("v1", true)
+			u.awaitMode("v1", true)
 			u.compare()
 		}
 	}
@@ -94,13 +94,13 @@ func (u *upgrade) close(through *node) {
 	}
 	u.decisions++
 	u.closed = true
-	u.goes("v2", false)
-	for _, n := range u.young() {
+	u.awaitMode("v2", false)
+	for _, n := range u.newNodes() {
 		n.awaitLine(lineClosed, u.since)
 	}
 }
 
-// staysClosed checks that there is no way back.
+// staysClosed checks that a downgrade is no longer possible.
 func (u *upgrade) staysClosed() {
 	if err := u.nodes[0].api.closeDoubleWrite(); err != nil {
 		u.t.Errorf("closed again: %v", err)
@@ -108,16 +108,16 @@ func (u *upgrade) staysClosed() {
 	if err := u.nodes[2].api.setDoubleWrite(true); err == nil || !strings.Contains(err.Error(), "status 4") || len(err.Error()) < 40 {
 		u.t.Errorf("double write opened again: %v; want a refusal with a reason", err)
 	}
-	u.refused(u.nodes[2])
+	u.expectJoinRejected(u.nodes[2])
 	u.nodes[2].old.Store(false)
 	u.launch(u.nodes[2])
-	u.goes("v2", false)
+	u.awaitMode("v2", false)
 	u.nodes[2].awaitLine(lineClosed, u.since)
 	u.compare()
 }
 
-// refused starts a node as one of 1.X and checks that it ends, and that all say why.
-func (u *upgrade) refused(n *node) {
+// expectJoinRejected starts a 1.X node and checks that it exits and that all nodes report why.
+func (u *upgrade) expectJoinRejected(n *node) {
 	u.t.Helper()
 	if n.up {
 		n.stop()
@@ -131,7 +131,7 @@ func (u *upgrade) refused(n *node) {
 	if !strings.Contains(strings.ToLower(said), "double write") {
 		u.t.Errorf("%v does not say why it ends:\n%s", n, said)
 	}
-	for _, other := range u.young() {
+	for _, other := range u.newNodes() {
 		other.awaitLine("refused", u.since)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// disagreement says how the replicas of the serving nodes differ, or which service is
-// served by none or several; "" when nothing is amiss.
+// disagreement describes how the serving nodes' replicas differ, or which service has no owner or
+// several. It returns "" if all is well.
 func (w *world) disagreement(keys []naming.Key) string {
 	nodes := w.serving()
 	if len(nodes) == 0 {

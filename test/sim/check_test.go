@@ -9,54 +9,53 @@ import (
 	"nactor/internal/naming"
 )
 
-// weather is what the faults have done to the network, for the checker: what may be
-// expected of a node depends on it.
-type weather struct {
-	rough  bool      // losses, one-way cuts, pauses: only what comes after is judged
-	split  bool      // clean cuts: each side is judged by itself
-	turned time.Time // when it last became rough or split
-	healed time.Time // when it last was neither
-	event  time.Time // when a node last came or went, or the network last changed
-	paused time.Time // when a node was last paused
+// networkState records the network faults, which determine what the checker may expect of a node.
+type networkState struct {
+	lossy      bool      // loss, one-way cuts or pauses: checks wait until they end
+	split      bool      // clean partitions: each side is checked separately
+	faultSince time.Time // when it last became lossy or split
+	healed     time.Time // when it last was neither
+	event      time.Time // when a node last came or went, or the network last changed
+	paused     time.Time // when a node was last paused
 }
 
 func (w *world) setWeather(rough, split bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	if was := w.sky.rough || w.sky.split; was && !rough && !split {
+	if was := w.sky.lossy || w.sky.split; was && !rough && !split {
 		w.sky.healed = now
 	} else if rough || split {
-		w.sky.turned = now
+		w.sky.faultSince = now
 	}
-	w.sky.rough, w.sky.split, w.sky.event = rough, split, now
+	w.sky.lossy, w.sky.split, w.sky.event = rough, split, now
 }
 
-// happened notes that a node came or went.
-func (w *world) happened() {
+// recordEvent records that a node joined or left.
+func (w *world) recordEvent() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.sky.event = time.Now()
 }
 
-// slept reports whether a node may have been paused at that time.
-func (sky weather) slept(at time.Time) bool {
+// maybePaused reports whether a node may have been paused at that time.
+func (sky networkState) maybePaused(at time.Time) bool {
 	return !sky.paused.IsZero() && !at.Before(sky.paused) && !at.After(sky.healed)
 }
 
-func (w *world) weather() weather {
+func (w *world) weather() networkState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.sky
 }
 
-// What is promised, with a little room for the checker's own pace.
+// Time limits, with some slack for the checker's polling interval.
 const (
 	pollEvery   = 500 * time.Millisecond
 	listedAfter = time.Second      // from an acknowledgement to every list
 	mergedAfter = 10 * time.Second // from a heal to what is promised without one
 	movedAfter  = 8 * time.Second  // from the loss of an owner to a new one
-	beatMargin  = time.Second      // before a time-out
+	beatMargin  = time.Second      // before a timeout
 	lostBeats   = 7 * time.Second  // a beat that died with the node that took it, and another to come
 	expirySlack = 5 * time.Second
 )
@@ -65,25 +64,25 @@ const (
 type checker struct {
 	w        *world
 	clients  []*client
-	seen     map[string]bool // node/process/client: was shown healthy at the last look
-	told     map[string]bool // of what was wrong with a client
+	seen     map[string]bool // by node/process/client: healthy at the last check
+	reported map[string]bool // clients whose violation was already reported
 	failures atomic.Int64
 	looks    atomic.Int64
 }
 
 func newChecker(w *world, clients []*client) *checker {
-	return &checker{w: w, clients: clients, seen: map[string]bool{}, told: map[string]bool{}}
+	return &checker{w: w, clients: clients, seen: map[string]bool{}, reported: map[string]bool{}}
 }
 
-// maxFailures is how many are told of before the rest is silence.
+// maxFailures limits how many failures are reported.
 const maxFailures = 8
 
 // fail reports what is wrong with a client, once.
 func (k *checker) fail(c *client, format string, args ...any) {
-	if k.told[c.name] {
+	if k.reported[c.name] {
 		return
 	}
-	k.told[c.name] = true
+	k.reported[c.name] = true
 	k.failures.Add(1)
 	text := fmt.Sprintf(format, args...)
 	k.w.trace("VIOLATION %s", text)
@@ -98,22 +97,22 @@ func (k *checker) fail(c *client, format string, args ...any) {
 	}
 }
 
-// run looks now and then until stop is closed.
+// run checks periodically until stop is closed.
 func (k *checker) run(stop <-chan struct{}) {
 	t := time.NewTicker(pollEvery)
 	defer t.Stop()
 	for {
 		select {
 		case <-t.C:
-			k.look()
+			k.checkAll()
 		case <-stop:
 			return
 		}
 	}
 }
 
-// look examines every node's list of every client.
-func (k *checker) look() {
+// checkAll checks every client's instance on every node.
+func (k *checker) checkAll() {
 	sky := k.w.weather()
 	seen := map[string]bool{}
 	for _, n := range k.w.serving() {
@@ -129,14 +128,14 @@ func (k *checker) look() {
 			if in != nil && in.Healthy && f.phase == up {
 				seen[id] = true
 			}
-			k.judge(n, c, f, in, sky, k.seen[id])
+			k.checkInstance(n, c, f, in, sky, k.seen[id])
 		}
 	}
 	k.seen = seen
 }
 
-// judge holds one node's list against one client's fate.
-func (k *checker) judge(n *node, c *client, f fate, in *naming.Instance, sky weather, was bool) {
+// checkInstance checks one node's list against one client's state.
+func (k *checker) checkInstance(n *node, c *client, f instanceState, in *naming.Instance, sky networkState, was bool) {
 	now := time.Now()
 	switch f.phase {
 	case up:
@@ -146,14 +145,13 @@ func (k *checker) judge(n *node, c *client, f fate, in *naming.Instance, sky wea
 		if sky.event.Add(movedAfter).After(f.end.at) {
 			after = latest(after, sky.event.Add(movedAfter))
 		}
-		if sky.rough || in == nil || now.Before(after) || sky.split && !k.near(n, f.end, sky) {
+		if sky.lossy || in == nil || now.Before(after) || sky.split && !k.sameSide(n, f.end, sky) {
 			return
 		}
-		if f.unsure.After(f.end.at) || f.unsure.After(f.stopped) || f.missed || sky.slept(f.end.at) {
-			// An earlier request may have been carried out after the deregistration; or there
-			// was nothing to deregister on that side of a cut; or another side slept, and took
-			// the last beat that it knows of for a later one. Then the instance is one that
-			// crashed.
+		if f.unsure.After(f.end.at) || f.unsure.After(f.stopped) || f.missed || sky.maybePaused(f.end.at) {
+			// The instance is treated as crashed if an earlier request may have been applied after
+			// the deregistration, if that side of a partition had nothing to deregister, or if a
+			// paused side mistook its last known heartbeat for a later one.
 			k.expired(n, c, f, in, sky, now)
 			return
 		}
@@ -164,21 +162,21 @@ func (k *checker) judge(n *node, c *client, f fate, in *naming.Instance, sky wea
 }
 
 // expired checks that an instance without beats goes.
-func (k *checker) expired(n *node, c *client, f fate, in *naming.Instance, sky weather, now time.Time) {
-	// Whoever takes over grants a full time-out.
+func (k *checker) expired(n *node, c *client, f instanceState, in *naming.Instance, sky networkState, now time.Time) {
+	// A new owner grants a full timeout.
 	after := latest(f.stopped.Add(lingering), f.unsure, sky.event.Add(movedAfter), sky.healed.Add(mergedAfter)).
 		Add(naming.DefaultDeleteTimeout + expirySlack)
-	if in != nil && now.After(after) && !sky.rough {
+	if in != nil && now.After(after) && !sky.lossy {
 		k.fail(c, "I6: %s shows %s, which has not beaten for %v", n.name, c.name, now.Sub(f.stopped))
 	}
 }
 
 // present checks that an instance that beats is shown, and healthy.
-func (k *checker) present(n *node, c *client, f fate, in *naming.Instance, sky weather, was bool, now time.Time) {
-	if sky.rough || in != nil && in.Healthy {
+func (k *checker) present(n *node, c *client, f instanceState, in *naming.Instance, sky networkState, was bool, now time.Time) {
+	if sky.lossy || in != nil && in.Healthy {
 		return
 	}
-	beat, ok := k.lastHeard(n, f, sky)
+	beat, ok := k.lastVisibleAck(n, f, sky)
 	if !ok {
 		return
 	}
@@ -191,7 +189,7 @@ func (k *checker) present(n *node, c *client, f fate, in *naming.Instance, sky w
 	}
 	settled := now.Sub(sky.healed) >= mergedAfter && now.Sub(sky.event) >= movedAfter
 	// What was shown stays, whatever happens; what is new may have to wait for an owner.
-	if !was && (!settled || now.Sub(f.reg.at) < listedAfter || sky.split && !k.near(n, f.reg, sky)) {
+	if !was && (!settled || now.Sub(f.reg.at) < listedAfter || sky.split && !k.sameSide(n, f.reg, sky)) {
 		return
 	}
 	if was && !settled && now.Sub(sky.healed) < mergedAfter && !sky.healed.IsZero() {
@@ -205,20 +203,20 @@ func (k *checker) present(n *node, c *client, f fate, in *naming.Instance, sky w
 		now.Sub(f.reg.at), f.reg.node, now.Sub(beat.at), beat.node, was, n.services.Owner(c.key))
 }
 
-// lastHeard returns the last acknowledgement that reached the node's side of the network,
-// and had time to be known to all there.
-func (k *checker) lastHeard(n *node, f fate, sky weather) (ack, bool) {
+// lastVisibleAck returns the last acknowledgment that had time to replicate on the node's side of
+// the network.
+func (k *checker) lastVisibleAck(n *node, f instanceState, sky networkState) (ack, bool) {
 	for _, b := range slices.Backward(f.beats) {
-		if time.Since(b.at) >= listedAfter && (!sky.split || k.near(n, b, sky)) {
+		if time.Since(b.at) >= listedAfter && (!sky.split || k.sameSide(n, b, sky)) {
 			return b, true
 		}
 	}
 	return ack{}, false
 }
 
-// near reports whether an answer came from the node's side, or before there were sides.
-func (k *checker) near(n *node, a ack, sky weather) bool {
-	return a.at.Before(sky.turned) || a.node == n.name || k.w.net.Connected(a.node, n.name)
+// sameSide reports whether a response came from the node's side, or from before the partition.
+func (k *checker) sameSide(n *node, a ack, sky networkState) bool {
+	return a.at.Before(sky.faultSince) || a.node == n.name || k.w.net.Connected(a.node, n.name)
 }
 
 func latest(times ...time.Time) time.Time {

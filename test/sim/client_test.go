@@ -11,8 +11,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// client is one instance and the SDK that looks after it: it registers, beats, and goes
-// again, through whichever node it picks.
+// client simulates an SDK with one instance: it registers, sends heartbeats and deregisters,
+// through random nodes.
 type client struct {
 	w    *world
 	name string
@@ -22,21 +22,21 @@ type client struct {
 	rand *rand.Rand
 
 	mu sync.Mutex
-	fate
+	instanceState
 }
 
-// fate is what a client knows of its instance.
-type fate struct {
+// instanceState is what a client knows about its instance.
+type instanceState struct {
 	phase   phase
 	reg     ack       // of the last registration that was acknowledged
 	beats   []ack     // the latest, also registrations
-	unsure  time.Time // when something that failed may have been carried out at the latest
+	unsure  time.Time // latest time at which a failed request may be applied
 	end     ack       // of the deregistration
 	missed  bool      // the node that took it did not show the instance
 	stopped time.Time // when the last request that keeps the instance alive was made
 }
 
-// ack is an answer: when it came and who gave it.
+// ack records when a response arrived and from which node.
 type ack struct {
 	at   time.Time
 	node string
@@ -50,7 +50,7 @@ const (
 	up
 	stopping // its deregistration is under way
 	left     // its deregistration was acknowledged
-	crashed  // it beats no more, without a word
+	crashed  // stopped heartbeats without deregistering
 )
 
 const (
@@ -79,22 +79,22 @@ func (c *client) instance(ephemeral bool) *naming.Instance {
 }
 
 // state returns a copy of what the client knows.
-func (c *client) state() fate {
+func (c *client) state() instanceState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f := c.fate
+	f := c.instanceState
 	f.beats = append([]ack(nil), f.beats...)
 	return f
 }
 
-func (c *client) set(edit func(*fate)) {
+func (c *client) set(edit func(*instanceState)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	edit(&c.fate)
+	edit(&c.instanceState)
 }
 
-// ask sends a request to one node after the other until one answers.
-func (c *client) ask(cmd func() naming.Command) (naming.Result, ack, error) {
+// sendAny tries one node after another until one responds.
+func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) {
 	err := errGone
 	nodes := c.w.serving()
 	for i, at := range c.rand.Perm(len(nodes)) {
@@ -108,7 +108,7 @@ func (c *client) ask(cmd func() naming.Command) (naming.Result, ack, error) {
 			return r, ack{time.Now(), n.name}, nil
 		}
 		if !errors.Is(err, errGone) {
-			c.set(func(f *fate) { f.unsure = time.Now().Add(lingering) })
+			c.set(func(f *instanceState) { f.unsure = time.Now().Add(lingering) })
 			c.w.trace("%s %T at %s: %v", c.name, cmd(), n.name, err)
 		}
 	}
@@ -128,18 +128,18 @@ func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.R
 func (w *world) call(n *node, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTime)
 	defer cancel()
-	if !w.awake(ctx, n) {
+	if !w.awaitResumed(ctx, n) {
 		return errUnknown
 	}
 	err := n.handle(ctx, request)
-	if !w.awake(ctx, n) {
+	if !w.awaitResumed(ctx, n) {
 		return errUnknown // the answer came too late
 	}
 	return err
 }
 
-// awake waits until a node is not paused.
-func (w *world) awake(ctx context.Context, n *node) bool {
+// awaitResumed waits until a node is not paused.
+func (w *world) awaitResumed(ctx context.Context, n *node) bool {
 	for w.net.Paused(n.name) {
 		select {
 		case <-time.After(100 * time.Millisecond):
@@ -152,8 +152,8 @@ func (w *world) awake(ctx context.Context, n *node) bool {
 	return true
 }
 
-// heard notes an acknowledgement that keeps the instance alive.
-func (f *fate) heard(a ack) {
+// recordBeat records an acknowledgment that keeps the instance alive.
+func (f *instanceState) recordBeat(a ack) {
 	f.beats = append(f.beats, a)
 	if len(f.beats) > keptBeats {
 		f.beats = f.beats[1:]
@@ -163,12 +163,12 @@ func (f *fate) heard(a ack) {
 // register registers the instance, until it is acknowledged or stop is closed.
 func (c *client) register(stop <-chan struct{}) bool {
 	for {
-		c.set(func(f *fate) { f.stopped = time.Now() })
-		_, a, err := c.ask(func() naming.Command { return naming.Register{Instance: c.instance(true)} })
+		c.set(func(f *instanceState) { f.stopped = time.Now() })
+		_, a, err := c.sendAny(func() naming.Command { return naming.Register{Instance: c.instance(true)} })
 		if err == nil {
-			c.set(func(f *fate) {
+			c.set(func(f *instanceState) {
 				f.phase, f.reg = up, a
-				f.heard(a)
+				f.recordBeat(a)
 			})
 			return true
 		}
@@ -178,14 +178,14 @@ func (c *client) register(stop <-chan struct{}) bool {
 	}
 }
 
-// beat beats once; a server that does not know the instance is told of it again.
+// beat sends one heartbeat, and re-registers if the server does not know the instance.
 func (c *client) beat(stop <-chan struct{}) {
-	c.set(func(f *fate) { f.stopped = time.Now() })
-	r, a, err := c.ask(func() naming.Command { return naming.Beat{Addr: c.addr()} })
+	c.set(func(f *instanceState) { f.stopped = time.Now() })
+	r, a, err := c.sendAny(func() naming.Command { return naming.Beat{Addr: c.addr()} })
 	switch {
 	case err != nil:
 	case r.Known:
-		c.set(func(f *fate) { f.heard(a) })
+		c.set(func(f *instanceState) { f.recordBeat(a) })
 	default:
 		c.w.trace("%s is not known at %s and registers again", c.name, a.node)
 		c.register(stop)
@@ -194,9 +194,9 @@ func (c *client) beat(stop <-chan struct{}) {
 
 // deregister withdraws the instance until that is acknowledged.
 func (c *client) deregister(stop <-chan struct{}) {
-	c.set(func(f *fate) { f.phase = stopping })
-	// Two nodes that do not hear each other cannot tell which came first, a last beat at one
-	// of them or the end of the instance at the other, when both come at once.
+	c.set(func(f *instanceState) { f.phase = stopping })
+	// Partitioned nodes cannot order a last heartbeat on one side and a simultaneous deregistration
+	// on the other.
 	time.Sleep(500 * time.Millisecond)
 	for {
 		shown := map[string]bool{}
@@ -204,9 +204,9 @@ func (c *client) deregister(stop <-chan struct{}) {
 			v := n.views.View(c.key)
 			shown[n.name] = v != nil && v.FindClient(c.ip, c.port, true) != nil
 		}
-		_, a, err := c.ask(func() naming.Command { return naming.Deregister{Addr: c.addr(), Ephemeral: true} })
+		_, a, err := c.sendAny(func() naming.Command { return naming.Deregister{Addr: c.addr(), Ephemeral: true} })
 		if err == nil {
-			c.set(func(f *fate) { f.phase, f.end, f.missed = left, a, !shown[a.node] })
+			c.set(func(f *instanceState) { f.phase, f.end, f.missed = left, a, !shown[a.node] })
 			return
 		}
 		if !c.sleep(time.Second, stop) {
@@ -215,8 +215,8 @@ func (c *client) deregister(stop <-chan struct{}) {
 	}
 }
 
-// live beats for a while.
-func (c *client) live(d time.Duration, stop <-chan struct{}) {
+// keepAlive sends heartbeats for a while.
+func (c *client) keepAlive(d time.Duration, stop <-chan struct{}) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		if !c.sleep(beatEvery, stop) {
 			return
@@ -225,24 +225,24 @@ func (c *client) live(d time.Duration, stop <-chan struct{}) {
 	}
 }
 
-// run lives one life after the other until stop is closed; once quiet is, it stays as it is,
-// and beats if it lives.
+// run repeats the instance lifecycle until stop is closed. Once quiet is closed, it only sends
+// heartbeats, if registered.
 func (c *client) run(quiet, stop <-chan struct{}) {
 	for {
 		if !c.sleep(c.span(time.Second, 20*time.Second), quiet) {
 			return
 		}
-		c.set(func(f *fate) { *f = fate{phase: starting, unsure: f.unsure} })
+		c.set(func(f *instanceState) { *f = instanceState{phase: starting, unsure: f.unsure} })
 		if !c.register(stop) {
 			return
 		}
-		c.live(c.span(20*time.Second, 4*time.Minute), quiet)
+		c.keepAlive(c.span(20*time.Second, 4*time.Minute), quiet)
 		if closed(quiet) {
-			c.live(time.Hour, stop)
+			c.keepAlive(time.Hour, stop)
 			return
 		}
 		if c.rand.IntN(3) == 0 {
-			c.set(func(f *fate) { f.phase = crashed })
+			c.set(func(f *instanceState) { f.phase = crashed })
 			if !c.sleep(naming.DefaultDeleteTimeout+20*time.Second, stop) {
 				return
 			}

@@ -46,10 +46,10 @@ func (w *world) others(name string) []string {
 
 // restart boots a node again and waits until it serves.
 func (w *world) restart(name string) {
-	w.happened()
+	w.recordEvent()
 	w.start(name)
 	w.within(30*time.Second, name+" serves again", func() bool { return w.node(name).serving.Load() })
-	w.happened()
+	w.recordEvent()
 }
 
 func (w *world) killRestart() string {
@@ -57,7 +57,7 @@ func (w *world) killRestart() string {
 	if w.rand.IntN(3) == 0 {
 		down = w.span(time.Millisecond, time.Second)
 	}
-	w.happened()
+	w.recordEvent()
 	if w.rand.IntN(2) == 0 {
 		w.trace("crash %s", name)
 		w.node(name).host.Crash()
@@ -108,9 +108,9 @@ func (w *world) flap() string {
 func (w *world) leaveJoin() string {
 	name, away := w.anyNode(), w.span(time.Second, 30*time.Second)
 	w.trace("%s leaves", name)
-	w.happened()
+	w.recordEvent()
 	w.node(name).leave()
-	w.happened()
+	w.recordEvent()
 	time.Sleep(away)
 	w.restart(name)
 	return fmt.Sprintf("%s away for %v", name, away)
@@ -169,7 +169,7 @@ func (w *world) reset() string {
 	w.trace("connections between %s and %s break", a, b)
 	for range times {
 		w.net.Break(a, b)
-		w.happened()
+		w.recordEvent()
 		time.Sleep(w.span(10*time.Millisecond, 2*time.Second))
 	}
 	return fmt.Sprintf("%s-%s, %d times", a, b, times)
@@ -179,7 +179,7 @@ func (w *world) slow() string {
 	base, d := w.span(5*time.Millisecond, 100*time.Millisecond), w.span(10*time.Second, time.Minute)
 	w.trace("everything takes %v more", base)
 	w.net.Delay(base, base)
-	w.happened()
+	w.recordEvent()
 	time.Sleep(d)
 	w.net.Delay(200*time.Microsecond, 0)
 	w.trace("everything is quick again")

@@ -13,9 +13,8 @@ import (
 	"nactor/internal/naming/namingtest"
 )
 
-// ledger is what the nodes have agreed to write down: a log of batches that a node may add
-// to while it reaches a majority, and that every node reads in order. It stands for the
-// store that the nodes share.
+// ledger is a fake of the replicated store: a log of batches that a node may append to while it
+// reaches a quorum, and that every node reads in order.
 type ledger struct {
 	w  *world
 	mu sync.Mutex
@@ -184,8 +183,8 @@ func (s store) OnDocument(f func(name string, value []byte, version uint64)) {
 
 var errConflict = errors.New("the document has another version")
 
-// PutDocument implements upgrade.Store. Now and then it writes and says that it may not
-// have.
+// PutDocument implements upgrade.Store. It sometimes applies the write but reports an unknown
+// outcome.
 func (s store) PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error) {
 	time.Sleep(commitTime)
 	if !s.n.host.Alive() || !s.w.majority(s.n.name) {
@@ -198,7 +197,7 @@ func (s store) PutDocument(ctx context.Context, name string, version uint64, val
 		return 0, errConflict
 	}
 	s.newest = document{name, slices.Clone(value), version + 1}
-	s.w.judge.decided(s.n, s.newest)
+	s.w.upgradeCheck.decided(s.n, s.newest)
 	d := s.newest
 	s.batches = append(s.batches, entry{by: s.n.name, document: &d})
 	lost := s.rand.IntN(8) == 0
@@ -211,7 +210,7 @@ func (s store) PutDocument(ctx context.Context, name string, version uint64, val
 	return version + 1, nil
 }
 
-// follow reads on until the node ends.
+// follow applies new entries until the node stops.
 func (s store) follow() {
 	t := time.NewTicker(readEvery)
 	defer t.Stop()

@@ -25,8 +25,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// node is one life of a server process, wired as package node wires it but for its ports:
-// those are the network's.
+// node is one incarnation of a server process, wired as in package node but on the simulated
+// network.
 type node struct {
 	w    *world
 	name string
@@ -39,11 +39,11 @@ type node struct {
 	views      *replica.Views
 	services   *actors.Services
 	version    string           // of Nacos, as it presents itself
-	upgrade    *upgrade.Upgrade // nil: the world has none
-	begun      atomic.Bool      // it goes by what was decided
+	upgrade    *upgrade.Upgrade // nil if the world has no upgrade
+	begun      atomic.Bool      // it has applied the cluster's decision
 	onDocument atomic.Pointer[func(string, []byte, uint64)]
 	refusal    atomic.Pointer[error]
-	place      *place
+	place      *placement
 	store      store
 	raft       *raftNode // nil: the world has the ledger
 	membership atomic.Pointer[cluster.Membership]
@@ -59,7 +59,7 @@ const serfPort = 7946
 
 // boot starts a process on a host. It is not ready when boot returns.
 func (w *world) boot(name string) *node {
-	time.Sleep(5 * time.Millisecond) // lives are told apart by their beginning
+	time.Sleep(5 * time.Millisecond) // incarnations are distinguished by start time
 	n := &node{w: w, name: name, host: w.net.Boot(name), born: time.Now(), clock: clock.NewSteady(nil), version: w.version(name)}
 	n.life, n.die = context.WithCancel(context.Background())
 	n.views = replica.New(n.clock.Now, n.shown)
@@ -68,10 +68,10 @@ func (w *world) boot(name string) *node {
 	rules := naming.DefaultRules()
 	config := actors.Config{
 		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
-		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.doubt,
+		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.suspect,
 	}
 	if w.upgrades {
-		n.upgrade, config.InitialLayout = upgrade.New(), n.beginning()
+		n.upgrade, config.InitialLayout = upgrade.New(), n.initialMode()
 	}
 	if w.raft != nil {
 		n.openRaft(&config)
@@ -175,14 +175,14 @@ func (n *node) owns(identity string) bool {
 	return ms != nil && ms.Ring().Owner(naming.PartitionOf(identity)) == n.name
 }
 
-// doubt tells the membership what the links have noticed.
-func (n *node) doubt(id string, silent bool) {
+// suspect reports a link failure to the membership.
+func (n *node) suspect(id string, silent bool) {
 	if m := n.membership.Load(); m != nil {
 		m.SetUnresponsive(id, silent)
 	}
 }
 
-// connectionLost is told that a connection broke.
+// connectionLost is called when a connection breaks.
 func (n *node) connectionLost(id string) {
 	if m := n.membership.Load(); m != nil {
 		m.Suspect(id)
@@ -209,7 +209,7 @@ func (n *node) changed(ms *cluster.Members) {
 	}
 }
 
-// becomeReady takes the node into service after it holds what the others hold.
+// becomeReady makes the node ready once it has synced with its peers.
 func (n *node) becomeReady() error {
 	for {
 		wait, cancel := context.WithTimeout(n.life, time.Second)
@@ -236,7 +236,7 @@ func (n *node) becomeReady() error {
 		}
 	}
 	if n.upgrade != nil {
-		if err := n.goAlong(); err != nil {
+		if err := n.applyDecision(); err != nil {
 			return err
 		}
 	}

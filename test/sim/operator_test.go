@@ -68,7 +68,7 @@ func (o *operator) run(stop <-chan struct{}) {
 	}
 }
 
-// check holds every node against what was acknowledged, once the operator has stopped.
+// check compares every node with the acknowledged writes, after the operator has stopped.
 func (o *operator) check() {
 	for at, there := range o.want {
 		for _, n := range o.w.serving() {

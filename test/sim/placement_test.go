@@ -9,9 +9,9 @@ import (
 	pacluster "github.com/asynkron/protoactor-go/cluster"
 )
 
-// place keeps the grains of one node, as the cluster's identity lookup does, in an actor
-// system that has no ports.
-type place struct {
+// placement hosts one node's grains, like the cluster's identity lookup, in an actor system without
+// networking.
+type placement struct {
 	system *actor.ActorSystem
 	spawn  *actor.RootContext
 	kinds  map[string]*actor.Props
@@ -22,8 +22,8 @@ type place struct {
 	closed bool
 }
 
-func newPlace(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger) *place {
-	p := &place{owned: owned, kinds: map[string]*actor.Props{}, pids: map[string]*actor.PID{}}
+func newPlace(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger) *placement {
+	p := &placement{owned: owned, kinds: map[string]*actor.Props{}, pids: map[string]*actor.PID{}}
 	p.system = actor.NewActorSystemWithConfig(actor.Configure(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return log }),
 	))
@@ -36,10 +36,10 @@ func newPlace(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger
 }
 
 // System implements upgrade.Placement.
-func (p *place) System() *actor.ActorSystem { return p.system }
+func (p *placement) System() *actor.ActorSystem { return p.system }
 
 // Activate implements upgrade.Placement.
-func (p *place) Activate(kind, identity string) *actor.PID {
+func (p *placement) Activate(kind, identity string) *actor.PID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	key := kind + "/" + identity
@@ -55,7 +55,7 @@ func (p *place) Activate(kind, identity string) *actor.PID {
 }
 
 // Retire implements upgrade.Placement.
-func (p *place) Retire(kind, identity string, pid *actor.PID) {
+func (p *placement) Retire(kind, identity string, pid *actor.PID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if key := kind + "/" + identity; pid.Equal(p.pids[key]) {
@@ -64,14 +64,14 @@ func (p *place) Retire(kind, identity string, pid *actor.PID) {
 }
 
 // has reports whether an identity is active here.
-func (p *place) has(kind, identity string) bool {
+func (p *placement) has(kind, identity string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pids[kind+"/"+identity] != nil
 }
 
 // stop ends all grains.
-func (p *place) stop() {
+func (p *placement) stop() {
 	p.mu.Lock()
 	p.closed = true
 	pids := p.pids

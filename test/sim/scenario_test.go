@@ -12,8 +12,8 @@ import (
 
 var three = []string{"a", "b", "c"}
 
-// ownerPatience is how long the services of a dead node may be without one.
-const ownerPatience = 3500 * time.Millisecond
+// failoverLimit is how long a dead node's services may be without an owner.
+const failoverLimit = 3500 * time.Millisecond
 
 func serviceKey(name string) naming.Key {
 	return naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
@@ -34,7 +34,7 @@ func instance(ip string, ephemeral bool) *naming.Instance {
 	}
 }
 
-// must carries out a command that has to succeed.
+// must executes a command that has to succeed.
 func (w *world) must(n *node, key naming.Key, cmd naming.Command) naming.Result {
 	w.t.Helper()
 	r, err := w.request(n, key, cmd)
@@ -110,7 +110,7 @@ func TestOwnerDies(t *testing.T) {
 			}
 		}
 		for _, n := range w.serving() {
-			w.within(ownerPatience-time.Since(killed), "writes work again at "+n.name, func() bool {
+			w.within(failoverLimit-time.Since(killed), "writes work again at "+n.name, func() bool {
 				ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 				defer cancel()
 				_, err := n.services.Router.Do(ctx, all[0], naming.Register{Instance: instance("10.1.0.2", true)})
@@ -249,7 +249,8 @@ func TestDeregisterDuringPartition(t *testing.T) {
 	}
 }
 
-// A service that moves is not judged by what its new owner has not heard: silence counts from the move.
+// A new owner does not expire instances for heartbeats it could not have received: the timeout
+// counts from the move.
 func TestMoveGrantsTime(t *testing.T) {
 	const silent = 12 * time.Second
 	unhealthy := func(w *world, all []naming.Key, since time.Time) {
@@ -310,8 +311,9 @@ func TestMoveGrantsTime(t *testing.T) {
 	})
 }
 
-// The dead do not begin a new life because their service moves, there and back to a process that has just started.
-func TestMoveKeepsSilence(t *testing.T) {
+// Dead instances are not revived when their service moves away and back to a freshly started
+// process.
+func TestMoveKeepsMissedHeartbeats(t *testing.T) {
 	inWorld(t, 5, three, func(w *world) {
 		w.startAll()
 		all := keys(12)
@@ -332,7 +334,7 @@ func TestMoveKeepsSilence(t *testing.T) {
 	})
 }
 
-// A node that hears nothing while others are changed learns all of it when it is back.
+// A node that was cut off catches up on all changes when it returns.
 func TestSlowPeer(t *testing.T) {
 	inWorld(t, 6, three, func(w *world) {
 		w.startAll()
@@ -391,7 +393,7 @@ func TestKillAfterAck(t *testing.T) {
 			for key := range acked {
 				promised = append(promised, key)
 			}
-			time.Sleep(ownerPatience + 4*time.Second)
+			time.Sleep(failoverLimit + 4*time.Second)
 			for _, key := range promised {
 				if !w.everywhere(key, "10.1.0.1") {
 					w.t.Errorf("seed %d: %s was acknowledged and is not everywhere", seed, key.Name)

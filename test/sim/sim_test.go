@@ -52,7 +52,7 @@ func (w *world) sim(d time.Duration) {
 		clients = append(clients, w.newClient(i, keys[w.rand.IntN(len(keys))]))
 	}
 	w.startAll()
-	w.happened()
+	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
 	for _, c := range clients {
 		w.wg.Go(func() { c.run(quiet, stop) })

@@ -54,7 +54,7 @@ func TestSizes(t *testing.T) {
 			takeOver := w.within(time.Minute, "the services of a node that is gone have another owner everywhere", func() bool {
 				return !slices.ContainsFunc(w.serving(), func(n *node) bool { return n.name != dead && n.services.Owner(orphan) == dead })
 			})
-			if takeOver > ownerPatience {
+			if takeOver > failoverLimit {
 				t.Errorf("%d nodes: one that was gone was missed for %v", size, takeOver)
 			}
 			slices.Sort(answers)

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// trap is a fault that waits for a point on the way of the upgrade.
+// trap is a fault that triggers at a fault point of the upgrade.
 type trap struct {
 	point  string
 	what   string // crash, cut, pause
-	victim string // "": whoever gets there
+	victim string // "" for the first node to reach the point
 	sprung chan string
 }
 
-// The points of the way, as package actors/upgrade names them.
+// The fault points of package actors/upgrade.
 var points = []string{
 	"upgrade.vote", "upgrade.before-commit", "upgrade.after-commit", "upgrade.mid-broadcast", "upgrade.mid-flip", "upgrade.before-done",
 }
@@ -30,7 +30,7 @@ func (w *world) setTrap() *trap {
 	return t
 }
 
-// disarm takes a trap away. False: it has sprung.
+// disarm removes a trap. It returns false if the trap has already triggered.
 func (w *world) disarm(t *trap) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -41,8 +41,8 @@ func (w *world) disarm(t *trap) bool {
 	return true
 }
 
-// reached springs the trap that waits at a point.
-func (n *node) reached(point string) {
+// onFaultPoint triggers the trap set at a point.
+func (n *node) onFaultPoint(point string) {
 	w := n.w
 	w.mu.Lock()
 	t := w.trap
@@ -59,7 +59,7 @@ func (n *node) reached(point string) {
 	w.trace("at %s, %s: %s %s", n.name, point, t.what, victim.name)
 	switch t.what {
 	case "crash":
-		w.happened()
+		w.recordEvent()
 		victim.host.Crash()
 	case "cut":
 		w.setWeather(false, true)

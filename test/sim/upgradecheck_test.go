@@ -11,19 +11,18 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// referee watches over the upgrade: what is decided, who goes by what, and what readers are
-// shown meanwhile.
-type referee struct {
+// upgradeChecker checks the upgrade: the decisions, each node's mode, and what readers see.
+type upgradeChecker struct {
 	w       *world
 	clients map[naming.Key][]*client
 
 	mu        sync.Mutex
 	decisions []decision                // by epoch, from 0 on
-	reached   map[string]uint64         // by node: the newest epoch that one of its lives has followed
-	seen      map[sight]bool            // was shown healthy
-	apart     map[[2]string]time.Time   // a 1.X node and one that runs as 2.0 hear each other, since then
-	followed  map[uint64]map[*node]bool // who has followed, by epoch
-	slowest   time.Duration             // from a decision to who followed it last, in calm
+	reached   map[string]uint64         // by node: the newest epoch that any incarnation has applied
+	seen      map[observation]bool      // was shown healthy
+	apart     map[[2]string]time.Time   // since when a 1.X node and a 2.0 node have been connected
+	followed  map[uint64]map[*node]bool // nodes that have applied each epoch
+	slowest   time.Duration             // longest time to apply a decision, without faults
 	switches  int
 	failures  int
 }
@@ -34,16 +33,16 @@ type decision struct {
 	at time.Time
 }
 
-// sight is what one life of a node shows of a client.
-type sight struct {
+// observation identifies a client as seen by one incarnation of a node.
+type observation struct {
 	n *node
 	c *client
 }
 
-func newReferee(w *world, clients []*client) *referee {
-	r := &referee{
+func newReferee(w *world, clients []*client) *upgradeChecker {
+	r := &upgradeChecker{
 		w: w, clients: map[naming.Key][]*client{}, decisions: []decision{{switchover.Initial(), time.Now()}}, reached: map[string]uint64{},
-		seen: map[sight]bool{}, apart: map[[2]string]time.Time{}, followed: map[uint64]map[*node]bool{},
+		seen: map[observation]bool{}, apart: map[[2]string]time.Time{}, followed: map[uint64]map[*node]bool{},
 	}
 	for _, c := range clients {
 		r.clients[c.key] = append(r.clients[c.key], c)
@@ -51,15 +50,15 @@ func newReferee(w *world, clients []*client) *referee {
 	return r
 }
 
-// What is promised of the upgrade, with a little room.
+// Time limits of the upgrade, with some slack.
 const (
 	refereeEvery = 100 * time.Millisecond
 	followIn     = time.Second // from a decision to the last node, while all hear each other
 	noticedIn    = 8 * time.Second
-	evenIn       = 2 * time.Second // from the last change to equal structures
+	evenIn       = 2 * time.Second // from the last change until the data models are equal
 )
 
-func (r *referee) fail(format string, args ...any) {
+func (r *upgradeChecker) fail(format string, args ...any) {
 	r.failures++
 	text := fmt.Sprintf(format, args...)
 	r.w.trace("VIOLATION %s", text)
@@ -71,18 +70,18 @@ func (r *referee) fail(format string, args ...any) {
 // calm reports whether no fault is under way, nor its consequences.
 func (w *world) calm() bool {
 	sky := w.weather()
-	return !sky.rough && !sky.split && time.Since(sky.event) > movedAfter && (sky.healed.IsZero() || time.Since(sky.healed) > mergedAfter)
+	return !sky.lossy && !sky.split && time.Since(sky.event) > movedAfter && (sky.healed.IsZero() || time.Since(sky.healed) > mergedAfter)
 }
 
 // newest returns the newest decision.
-func (r *referee) newest() decision {
+func (r *upgradeChecker) newest() decision {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.decisions[len(r.decisions)-1]
 }
 
-// decided holds a decision against the one before it and against who is here.
-func (r *referee) decided(by *node, d document) {
+// decided checks a decision against the previous one and the membership.
+func (r *upgradeChecker) decided(by *node, d document) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next, err := switchover.Decode(d.value)
@@ -125,36 +124,36 @@ func (r *referee) decided(by *node, d document) {
 	}
 }
 
-// run looks now and then until stop is closed.
-func (r *referee) run(stop <-chan struct{}) {
+// run checks periodically until stop is closed.
+func (r *upgradeChecker) run(stop <-chan struct{}) {
 	t := time.NewTicker(refereeEvery)
 	defer t.Stop()
 	for {
 		select {
 		case <-t.C:
-			r.look()
+			r.checkAll()
 		case <-stop:
 			return
 		}
 	}
 }
 
-// look examines what the nodes go by.
-func (r *referee) look() {
+// checkAll checks the mode of every node.
+func (r *upgradeChecker) checkAll() {
 	calm := r.w.calm()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.decisions[len(r.decisions)-1]
 	for _, n := range r.w.all() {
 		if n.begun.Load() && n.host.Alive() {
-			r.examine(n, last, calm)
+			r.checkNode(n, last, calm)
 		}
 	}
 	r.mixed()
 }
 
-// examine holds one node against what was decided.
-func (r *referee) examine(n *node, last decision, calm bool) {
+// checkNode checks one node against the decision.
+func (r *upgradeChecker) checkNode(n *node, last decision, calm bool) {
 	state := n.upgrade.State()
 	switch {
 	case state.Epoch < r.reached[n.name]:
@@ -192,7 +191,7 @@ func (r *referee) examine(n *node, last decision, calm bool) {
 }
 
 // mixed looks for nodes of 1.X that serve beside others that run as 2.0.
-func (r *referee) mixed() {
+func (r *upgradeChecker) mixed() {
 	apart := map[[2]string]time.Time{}
 	for _, a := range r.w.serving() {
 		for _, b := range r.w.serving() {
@@ -212,7 +211,7 @@ func (r *referee) mixed() {
 }
 
 // shown examines what a node shows from this moment on.
-func (r *referee) shown(n *node, key naming.Key) {
+func (r *upgradeChecker) shown(n *node, key naming.Key) {
 	clients := r.clients[key]
 	if len(clients) == 0 {
 		return
@@ -228,13 +227,13 @@ func (r *referee) shown(n *node, key naming.Key) {
 			in = v.FindClient(c.ip, c.port, true)
 		}
 		if in != nil && in.Healthy {
-			r.seen[sight{n, c}] = true
+			r.seen[observation{n, c}] = true
 			continue
 		}
-		if was := r.seen[sight{n, c}]; !was || f.phase != up || len(f.beats) == 0 {
+		if was := r.seen[observation{n, c}]; !was || f.phase != up || len(f.beats) == 0 {
 			continue
 		}
-		r.seen[sight{n, c}] = false
+		r.seen[observation{n, c}] = false
 		if beat := f.beats[len(f.beats)-1]; calm && time.Since(beat.at) < naming.DefaultBeatTimeout-beatMargin {
 			what := "unhealthy"
 			if in == nil {
@@ -246,9 +245,8 @@ func (r *referee) shown(n *node, key naming.Key) {
 	}
 }
 
-// unsettled tells what does not fit a cluster at rest that has decided all that there is to
-// decide; "" for nothing.
-func (r *referee) unsettled(keys []naming.Key) string {
+// unsettled describes how the cluster differs from its final steady state, or returns "".
+func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 	last := r.newest()
 	old := 0
 	for _, n := range r.w.all() {
@@ -291,7 +289,7 @@ func (r *referee) unsettled(keys []naming.Key) string {
 }
 
 // layout is how services are to be kept on a node.
-func (r *referee) layout(n *node, s switchover.State) naming.Layout {
+func (r *upgradeChecker) layout(n *node, s switchover.State) naming.Layout {
 	switch {
 	case n.old():
 		return naming.Layout{Serves: naming.V1}
@@ -304,7 +302,7 @@ func (r *referee) layout(n *node, s switchover.State) naming.Layout {
 }
 
 // explained asks every node where the upgrade stands.
-func (r *referee) explained(last decision) string {
+func (r *upgradeChecker) explained(last decision) string {
 	phase := switchover.Waiting
 	switch {
 	case last.Closed():
@@ -328,7 +326,7 @@ func (r *referee) explained(last decision) string {
 }
 
 // explain returns what some node says the upgrade waits for.
-func (r *referee) explain() string {
+func (r *upgradeChecker) explain() string {
 	text := ""
 	for _, n := range r.w.serving() {
 		e, err := n.upgrade.Explain(context.Background())
@@ -338,7 +336,7 @@ func (r *referee) explain() string {
 }
 
 // settled waits until nothing is unsettled.
-func (r *referee) settled(limit time.Duration, keys []naming.Key) time.Duration {
+func (r *upgradeChecker) settled(limit time.Duration, keys []naming.Key) time.Duration {
 	r.w.t.Helper()
 	begun, text := time.Now(), ""
 	for {

@@ -21,8 +21,8 @@ const (
 
 func (n *node) old() bool { return switchover.Is1X(n.version) }
 
-// beginning is what services go by before the store has told what was decided.
-func (n *node) beginning() naming.Layout {
+// initialMode is the services' mode until the store delivers the decision.
+func (n *node) initialMode() naming.Layout {
 	if n.old() {
 		return naming.Layout{Serves: naming.V1}
 	}
@@ -33,7 +33,7 @@ func (n *node) configureUpgrade() {
 	n.upgrade.Configure(upgrade.Config{
 		Logger: n.w.log(n.name), Clock: n.clock, Self: n.name, Process: n.membership.Load().Self().Process, Version: n.version,
 		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Placement: n.place,
-		Topology: n.upgradeTopology, Blockers: n.lacks, FaultPoint: n.reached,
+		Topology: n.upgradeTopology, Blockers: n.lacks, FaultPoint: n.onFaultPoint,
 		Announce: func(ready *bool, closed bool) {
 			n.membership.Load().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
 		},
@@ -79,13 +79,13 @@ func (n *node) storeReady() string {
 	return ""
 }
 
-// goAlong takes up what was decided. A 1.X node waits until the cluster has gone back for it.
-func (n *node) goAlong() error {
+// applyDecision applies the cluster's decision. A 1.X node waits until the cluster has downgraded.
+func (n *node) applyDecision() error {
 	if err := n.upgrade.Start(n.life); err != nil {
 		return err
 	}
 	n.begun.Store(true)
-	n.w.judge.look() // before it can catch up with what it should have begun with
+	n.w.upgradeCheck.checkAll() // before it can catch up with what it should have begun with
 	n.wg.Go(func() { n.upgrade.Run(n.running) })
 	for n.old() && n.upgrade.Stored().Mode != switchover.V1 {
 		if err := n.tooLate(); err != nil {
@@ -100,7 +100,7 @@ func (n *node) goAlong() error {
 	return nil
 }
 
-// tooLate tells why a 1.X node cannot join any more.
+// tooLate reports why a 1.X node can no longer join.
 func (n *node) tooLate() error {
 	if !n.old() {
 		return nil
@@ -116,19 +116,19 @@ func (n *node) tooLate() error {
 	return nil
 }
 
-// subscribe has this node tell the referee of each change of what it shows.
+// subscribe makes the node report each visible change to the upgrade checker.
 func (n *node) subscribe() {
-	if n.w.judge == nil {
+	if n.w.upgradeCheck == nil {
 		return
 	}
-	for key := range n.w.judge.clients {
+	for key := range n.w.upgradeCheck.clients {
 		n.views.Subscribe(key, naming.Subscriber{Addr: netip.MustParseAddrPort("10.9.9.9:9999")})
 	}
 }
 
-// shown is told of each change of what readers see.
+// shown is called for each change that readers can see.
 func (n *node) shown(notice replica.Notice) {
-	if n.w.judge != nil && notice.New == nil {
-		n.w.judge.shown(n, notice.Key)
+	if n.w.upgradeCheck != nil && notice.New == nil {
+		n.w.upgradeCheck.shown(n, notice.Key)
 	}
 }

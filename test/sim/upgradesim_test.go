@@ -57,13 +57,13 @@ func (w *world) simUpgrade(rough bool) {
 	for _, name := range w.names {
 		w.versions[name] = oldVersion
 	}
-	w.judge = newReferee(w, clients)
-	s := &saga{world: w, rough: rough}
+	w.upgradeCheck = newReferee(w, clients)
+	s := &upgradeScenario{world: w, rough: rough}
 	for _, name := range w.names {
 		s.start(name)
 	}
 	w.within(20*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(w.names) })
-	w.happened()
+	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
 	defer close(stop)
 	hush := func() {
@@ -83,34 +83,34 @@ func (w *world) simUpgrade(rough bool) {
 	})
 	check := newChecker(w, clients)
 	w.wg.Go(func() { check.run(stop) })
-	w.wg.Go(func() { w.judge.run(stop) })
+	w.wg.Go(func() { w.upgradeCheck.run(stop) })
 
-	s.tell()
+	s.run()
 	w.trace("quiet from here on")
 	hush()
 	time.Sleep(naming.DefaultDeleteTimeout + expirySlack + 15*time.Second)
 	<-operating
 	all := append(keys, o.keys...)
 	w.agree(10*time.Second, all)
-	even := w.judge.settled(evenIn, all)
+	even := w.upgradeCheck.settled(evenIn, all)
 	o.check()
 	if n := runtime.NumGoroutine(); n > maxGoroutines {
 		w.t.Errorf("I11: %d goroutines", n)
 	}
-	last := w.judge.newest()
+	last := w.upgradeCheck.newest()
 	w.t.Logf("%d decisions, %d switches, the slowest followed after %v; double write closed: %v; %d looks; settled after %v; %d traps sprang",
-		last.Epoch, w.judge.switches, w.judge.slowest, last.Closed(), check.looks.Load(), even, s.sprung)
+		last.Epoch, w.upgradeCheck.switches, w.upgradeCheck.slowest, last.Closed(), check.looks.Load(), even, s.sprung)
 }
 
-// saga is the story of one upgrade.
-type saga struct {
+// upgradeScenario is the script of one upgrade.
+type upgradeScenario struct {
 	*world
 	rough  bool
 	sprung int
 }
 
-// tell tells the story.
-func (s *saga) tell() {
+// run runs the scenario.
+func (s *upgradeScenario) run() {
 	time.Sleep(s.span(5*time.Second, 20*time.Second))
 	s.closeTooEarly()
 	s.up()
@@ -125,45 +125,45 @@ func (s *saga) tell() {
 }
 
 // up replaces what runs 1.X, node by node, and waits for the switch.
-func (s *saga) up() {
+func (s *upgradeScenario) up() {
 	for _, i := range s.rand.Perm(len(s.names)) {
 		if s.version(s.names[i]) == oldVersion {
 			s.replace(s.names[i], newVersion)
-			s.meanwhile()
+			s.injectFault()
 		}
 	}
 	s.await(switchover.V2, switchTime)
 }
 
-// down has a node of 1.X come back, and waits until the cluster goes by it.
-func (s *saga) down() {
+// down brings back a 1.X node and waits for the downgrade.
+func (s *upgradeScenario) down() {
 	s.replace(s.anyNode(), oldVersion)
 	s.await(switchover.V1, downgradeTime)
-	s.meanwhile()
+	s.injectFault()
 }
 
 // replace ends a node and starts it as another version.
-func (s *saga) replace(name, version string) {
+func (s *upgradeScenario) replace(name, version string) {
 	s.trace("replace %s by %s", name, version)
-	s.happened()
+	s.recordEvent()
 	if s.rough && s.rand.IntN(3) == 0 {
 		s.kill(name)
 	} else {
 		s.node(name).leave()
 	}
-	s.happened()
+	s.recordEvent()
 	time.Sleep(s.span(10*time.Millisecond, 3*time.Second))
 	s.mu.Lock()
 	s.versions[name] = version
 	s.mu.Unlock()
 	s.start(name)
-	s.happened()
+	s.recordEvent()
 	s.within(30*time.Second, name+" serves as "+version, func() bool { return s.node(name).serving.Load() })
-	s.happened()
+	s.recordEvent()
 }
 
-// meanwhile lets something go wrong.
-func (s *saga) meanwhile() {
+// injectFault injects a fault.
+func (s *upgradeScenario) injectFault() {
 	time.Sleep(s.span(0, 8*time.Second))
 	if !s.rough || s.rand.IntN(2) == 0 {
 		return
@@ -176,11 +176,11 @@ func (s *saga) meanwhile() {
 	}
 }
 
-// await waits until all nodes go by a mode, and has something go wrong on the way.
-func (s *saga) await(mode switchover.Mode, limit time.Duration) {
+// await waits until all nodes are in a mode, injecting a fault meanwhile.
+func (s *upgradeScenario) await(mode switchover.Mode, limit time.Duration) {
 	s.t.Helper()
 	arrived := func() bool {
-		last := s.judge.newest()
+		last := s.upgradeCheck.newest()
 		return last.Mode == mode && len(s.serving()) == len(s.names) && !slices.ContainsFunc(s.all(), func(n *node) bool {
 			return !n.upgrade.State().Same(last.State)
 		})
@@ -198,7 +198,7 @@ func (s *saga) await(mode switchover.Mode, limit time.Duration) {
 	begun := time.Now()
 	for !arrived() {
 		if time.Since(begun) > limit {
-			s.t.Fatalf("upgrade: not in mode %v after %v: %s", mode, limit, s.judge.explain())
+			s.t.Fatalf("upgrade: not in mode %v after %v: %s", mode, limit, s.upgradeCheck.explain())
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -207,7 +207,7 @@ func (s *saga) await(mode switchover.Mode, limit time.Duration) {
 }
 
 // spring ends the fault of a trap, if it has sprung.
-func (s *saga) spring(t *trap) {
+func (s *upgradeScenario) spring(t *trap) {
 	if s.disarm(t) {
 		return
 	}
@@ -216,7 +216,7 @@ func (s *saga) spring(t *trap) {
 }
 
 // closeTooEarly asks for what cannot be done yet.
-func (s *saga) closeTooEarly() {
+func (s *upgradeScenario) closeTooEarly() {
 	n := s.node(s.anyNode())
 	err := n.upgrade.Close(context.Background())
 	if kind := naming.KindOf(err); err == nil || kind != naming.KindInvalid && kind != naming.KindUnavailable {
@@ -225,7 +225,7 @@ func (s *saga) closeTooEarly() {
 }
 
 // closeDoubleWrite closes double write through any node, while something goes wrong.
-func (s *saga) closeDoubleWrite() {
+func (s *upgradeScenario) closeDoubleWrite() {
 	var t *trap
 	if s.rough && s.rand.IntN(2) == 0 {
 		t = s.setTrap()
@@ -263,12 +263,12 @@ func (s *saga) closeDoubleWrite() {
 }
 
 // comeTooLate starts a node of 1.X after the close: it is refused, and changes nothing.
-func (s *saga) comeTooLate() {
+func (s *upgradeScenario) comeTooLate() {
 	name := s.anyNode()
 	s.trace("replace %s by %s, too late", name, oldVersion)
-	s.happened()
+	s.recordEvent()
 	s.node(name).leave()
-	s.happened()
+	s.recordEvent()
 	s.versions[name] = oldVersion
 	n := s.start(name)
 	s.within(20*time.Second, name+" is refused", func() bool { return n.refusal.Load() != nil || n.serving.Load() })
@@ -281,5 +281,5 @@ func (s *saga) comeTooLate() {
 	s.mu.Unlock()
 	s.start(name)
 	s.within(30*time.Second, name+" serves again", func() bool { return s.node(name).serving.Load() })
-	s.happened()
+	s.recordEvent()
 }

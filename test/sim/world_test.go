@@ -32,22 +32,22 @@ type world struct {
 	began   time.Time
 	maxSpan time.Duration // caps random durations, such as those of faults; 0: no cap
 
-	upgrades bool              // the nodes go by what the cluster decides; else by 2.0
-	versions map[string]string // of nodes; newVersion for one that is not there
-	judge    *referee          // of the upgrade; nil: none
+	upgrades     bool              // nodes apply the cluster's decision; otherwise they run as 2.0
+	versions     map[string]string // by node; the default is newVersion
+	upgradeCheck *upgradeChecker   // nil without an upgrade
 
 	mu    sync.Mutex
 	nodes map[string]*node
 	lines []string
-	sky   weather
+	sky   networkState
 	trap  *trap
 	wg    sync.WaitGroup
 }
 
 // inWorld runs a script with hosts of these names, none of them booted.
 func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
-	// What is pooled by an earlier world must not be used in this one: its timers are of
-	// another time. Two collections empty a sync.Pool.
+	// Objects pooled by an earlier world hold timers of another virtual clock and must not be
+	// reused. Two garbage collections empty a sync.Pool.
 	runtime.GC()
 	runtime.GC()
 	synctest.Test(t, func(t *testing.T) {
@@ -86,14 +86,14 @@ func (w *world) add(n *node) {
 	w.nodes[n.name] = n
 }
 
-// node returns the last life of a node.
+// node returns the latest incarnation of a node.
 func (w *world) node(name string) *node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.nodes[name]
 }
 
-// all returns the last lives of all nodes, in a fixed order.
+// all returns the latest incarnations of all nodes, in a fixed order.
 func (w *world) all() []*node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -149,7 +149,7 @@ func (w *world) startAll() {
 	w.within(15*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(w.names) })
 }
 
-// kill ends a node without a word.
+// kill stops a node abruptly.
 func (w *world) kill(name string) {
 	w.trace("kill %s", name)
 	w.node(name).kill()

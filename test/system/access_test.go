@@ -21,8 +21,8 @@ const (
 	adminPassword = "correct horse"
 )
 
-// signIn returns a token, or "" for who is refused.
-func (c *client) signIn(user, password string) string {
+// login returns a token, or "" if the login is rejected.
+func (c *client) login(user, password string) string {
 	c.t.Helper()
 	code, body, err := c.do(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {user}, "password": {password}})
 	if err != nil || code != 200 && code != 403 {
@@ -35,7 +35,7 @@ func (c *client) signIn(user, password string) string {
 	return session.AccessToken
 }
 
-// What is changed of the users on one node holds on the others at once, wherever they are kept.
+// User changes on one node take effect on the others at once, with any storage.
 func TestAccessOfACluster(t *testing.T) {
 	t.Parallel()
 	t.Run("embedded", func(t *testing.T) { accessOfACluster(t) })
@@ -50,7 +50,7 @@ func accessOfACluster(t *testing.T, args ...string) {
 		t.Fatal(secret, err)
 	}
 	c := startTrio(t, append(args, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)...)
-	admin := c.clients[0].signIn("nacos", adminPassword) // a node that is ready knows whom its settings name
+	admin := c.clients[0].login("nacos", adminPassword) // a node that is ready knows whom its settings name
 	if admin == "" {
 		t.Fatal("the administrator of the settings cannot sign in yet")
 	}
@@ -65,7 +65,7 @@ func accessOfACluster(t *testing.T, args ...string) {
 	for round, name := range []string{"ann", "bob", "cid"} {
 		here, there := c.clients[round], c.clients[(round+1)%3]
 		here.must(http.MethodPost, auth+"/users", as(admin, "username", name, "password", "first"))
-		token := there.signIn(name, "first")
+		token := there.login(name, "first")
 		if token == "" {
 			t.Fatalf("%s cannot sign in on another node", name)
 		}
@@ -79,10 +79,10 @@ func accessOfACluster(t *testing.T, args ...string) {
 			return code == 200
 		})
 		there.must(http.MethodPut, auth+"/users", as(token, "username", name, "newPassword", "second"))
-		if here.signIn(name, "second") == "" {
+		if here.login(name, "second") == "" {
 			t.Errorf("the new password of %s does not work on another node", name)
 		}
-		proctest.Eventually(t, proctest.Timeout, "the old password is over", func() bool { return here.signIn(name, "first") == "" })
+		proctest.Eventually(t, proctest.Timeout, "the old password is over", func() bool { return here.login(name, "first") == "" })
 	}
 }
 
@@ -94,7 +94,7 @@ func TestFirstAdministrator(t *testing.T) {
 	secret, _ := nactor(t, "secret")
 	s := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret))
 	c := newClient(t, s.Addr)
-	if c.signIn("nacos", "nacos") != "" || c.signIn("nacos", "") != "" {
+	if c.login("nacos", "nacos") != "" || c.login("nacos", "") != "" {
 		t.Fatal("there is a password that everybody knows")
 	}
 	code := filepath.Join(s.Home, "data", "first-admin.code")
@@ -110,14 +110,14 @@ func TestFirstAdministrator(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "the code is over", func() bool { _, err := os.Stat(code); return err != nil })
 	s.Stop(proctest.Timeout)
 
-	// Who has lost all passwords, but not the machine.
+	// Recovery for an operator who has lost all passwords but can access the machine.
 	t.Setenv("NACTOR_PASSWORD", "battery staple")
 	if out, err := nactor(t, "user", "create", "nacos", "--admin", "--home", s.Home); err != nil {
 		t.Fatal(err, out)
 	}
 	s = s.Restart()
-	proctest.Eventually(t, proctest.Timeout, "the new password", func() bool { return c.signIn("nacos", "battery staple") != "" })
-	if c.signIn("nacos", adminPassword) != "" {
+	proctest.Eventually(t, proctest.Timeout, "the new password", func() bool { return c.login("nacos", "battery staple") != "" })
+	if c.login("nacos", adminPassword) != "" {
 		t.Error("the old password still works")
 	}
 	log := s.Log("audit.log")
@@ -126,9 +126,9 @@ func TestFirstAdministrator(t *testing.T) {
 	}
 }
 
-// Anybody can register an instance at this server's own address and choose the path that is asked
-// there. That must not make an administrator, also where nobody has to sign in.
-func TestOwnHealthChecksAreNobody(t *testing.T) {
+// Anyone can register an instance at the server's own address and choose the health check path.
+// Such a check must not be able to create an administrator, even with authentication off.
+func TestOwnHealthChecksAreUnprivileged(t *testing.T) {
 	t.Parallel()
 	s := proctest.Start(t, t.TempDir())
 	c := newClient(t, s.Addr)
@@ -162,19 +162,19 @@ func TestTokensAreCheap(t *testing.T) {
 	query := instance("beaten", 1)
 	open := newClient(t, proctest.Start(t, t.TempDir()).Addr)
 	guarded := newClient(t, proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword).Addr)
-	token := guarded.signIn("nacos", adminPassword)
-	// An application, whose right is looked up with each request.
+	token := guarded.login("nacos", adminPassword)
+	// An application, whose permissions are checked on each request.
 	admin := url.Values{"accessToken": {token}, "username": {"app"}, "password": {"battery"}, "role": {"app"}, "resource": {":*:*"}, "action": {"rw"}}
 	for _, what := range []string{"users", "roles", "permissions"} {
 		guarded.must(http.MethodPost, "/nacos/v1/auth/"+what, admin)
 	}
-	query.Set("accessToken", guarded.signIn("app", "battery"))
+	query.Set("accessToken", guarded.login("app", "battery"))
 	cost := func(c *client) float64 {
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
-		before := c.processorTime()
+		before := c.cpuTime()
 		load(t, c.addr, bench.Load{Count: 30_000, Request: func(int) []byte { return raw }})
-		return c.processorTime() - before
+		return c.cpuTime() - before
 	}
 	var ratios []float64
 	for len(ratios) < 60 {

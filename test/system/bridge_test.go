@@ -15,37 +15,37 @@ import (
 	"nactor/test/proctest"
 )
 
-// sides are this server, or a cluster of it, and a Nacos, with a bridge between them.
+// sides is a local Nactor server or cluster and a remote Nacos, connected by a bridge.
 type sides struct {
 	*testing.T
-	here  *client
-	there *nacostest.Nacos
+	local  *client
+	remote *nacostest.Nacos
 }
 
 var bridged = nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
-// patient metadata have a server wait for heartbeats, which nobody sends here.
-var patient = map[string]string{"preserved.heart.beat.timeout": "120000", "preserved.ip.delete.timeout": "120000"}
+// longTimeouts is metadata that keeps instances alive, since these tests send no heartbeats.
+var longTimeouts = map[string]string{"preserved.heart.beat.timeout": "120000", "preserved.ip.delete.timeout": "120000"}
 
 // app is the application at 127.0.1.i, as both servers know it.
 func app(i int) nacostest.Instance {
-	return nacostest.Instance{IP: fmt.Sprint("127.0.1.", i), Port: 80, Weight: 1, Healthy: true, Enabled: true, Ephemeral: true, Cluster: "DEFAULT", Metadata: patient}
+	return nacostest.Instance{IP: fmt.Sprint("127.0.1.", i), Port: 80, Weight: 1, Healthy: true, Enabled: true, Ephemeral: true, Cluster: "DEFAULT", Metadata: longTimeouts}
 }
 
-func (s *sides) registerThere(i int) { s.there.Register(fmt.Sprint("app", i), bridged, app(i)) }
-func (s *sides) leaveThere(i int)    { s.there.Register(fmt.Sprint("app", i), bridged) }
+func (s *sides) registerRemote(i int) { s.remote.Register(fmt.Sprint("app", i), bridged, app(i)) }
+func (s *sides) leaveThere(i int)     { s.remote.Register(fmt.Sprint("app", i), bridged) }
 
 func (s *sides) registerHere(i int) {
-	s.here.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=120000,preserved.ip.delete.timeout=120000"}})
+	s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=120000,preserved.ip.delete.timeout=120000"}})
 }
 
 func (s *sides) leaveHere(i int) {
-	s.here.must("DELETE", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}})
+	s.local.must("DELETE", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}})
 }
 
 func (s *sides) listedHere() string {
 	var out []string
-	for _, h := range s.here.list("s") {
+	for _, h := range s.local.list("s") {
 		one := fmt.Sprint(h.IP, ":", h.Port)
 		if !h.Healthy {
 			one += "-"
@@ -65,7 +65,7 @@ func (s *sides) show(applications ...int) {
 	}
 	all := strings.Join(want, " ")
 	proctest.Eventually(s, proctest.Timeout, "both sides to list "+all, func() error {
-		if here, there := s.listedHere(), s.there.Listed(bridged); here != all || there != all {
+		if here, there := s.listedHere(), s.remote.Listed(bridged); here != all || there != all {
 			return fmt.Errorf("here %q, there %q", here, there)
 		}
 		return nil
@@ -82,7 +82,7 @@ func (s *sides) steady(i int, here, there func() bool) (end func()) {
 				return false
 			}
 		}
-		if list := s.there.Listed(bridged); there() && strings.Count(list, want) != 1 {
+		if list := s.remote.Listed(bridged); there() && strings.Count(list, want) != 1 {
 			s.Errorf("there %s is not listed once: %q", want, list)
 			return false
 		}
@@ -93,7 +93,7 @@ func (s *sides) steady(i int, here, there func() bool) (end func()) {
 // registered looks whether an application is registered there at any time.
 func (s *sides) registered(i int) (end func()) {
 	return watch(func() bool {
-		is := s.there.Registered(bridged, app(i).IP)
+		is := s.remote.Registered(bridged, app(i).IP)
 		if !is {
 			s.Errorf("%s was not registered there for a moment", app(i).IP)
 		}
@@ -121,7 +121,7 @@ func never() bool  { return false }
 
 func (s *sides) start(more ...string) {
 	s.Helper()
-	if out, err := nactor(s.T, append([]string{"bridge", "start", "--to", "http://" + s.there.Addr, "--server", s.here.addr}, more...)...); err != nil {
+	if out, err := nactor(s.T, append([]string{"bridge", "start", "--to", "http://" + s.remote.Addr, "--server", s.local.addr}, more...)...); err != nil {
 		s.Fatal(out)
 	}
 }
@@ -134,13 +134,13 @@ func TestBridge(t *testing.T) {
 			t.Parallel()
 			server := proctest.Start(t, t.TempDir())
 			s := &sides{t, newClient(t, server.Addr), nacostest.Start(t, version)}
-			s.registerThere(1)
+			s.registerRemote(1)
 			s.registerHere(2)
-			s.there.PutConfig("old", "a: 1")
-			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours"}})
-			proctest.Eventually(t, proctest.Timeout, "the old server to list its application", func() bool { return s.there.Listed(bridged) != "" })
-			out, err := nactor(t, "bridge", "start", "--to", s.there.Addr, "--server", s.here.addr, "--preview")
-			if err != nil || !strings.Contains(out, "mirrored to this server\n  public@@DEFAULT_GROUP@@s: 1\n") || !strings.Contains(out, "copied to this server\n  public/g/old\n") || s.there.Config("new") != nil {
+			s.remote.PutConfig("old", "a: 1")
+			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours"}})
+			proctest.Eventually(t, proctest.Timeout, "the old server to list its application", func() bool { return s.remote.Listed(bridged) != "" })
+			out, err := nactor(t, "bridge", "start", "--to", s.remote.Addr, "--server", s.local.addr, "--preview")
+			if err != nil || !strings.Contains(out, "mirrored to this server\n  public@@DEFAULT_GROUP@@s: 1\n") || !strings.Contains(out, "copied to this server\n  public/g/old\n") || s.remote.Config("new") != nil {
 				t.Errorf("%v %s", err, out)
 			}
 			s.start()
@@ -150,11 +150,11 @@ func TestBridge(t *testing.T) {
 			s.registerHere(1)
 			s.leaveThere(1)
 			time.Sleep(2 * nacostest.Lag) // what was wrong would be seen by then
-			s.registerThere(1)
+			s.registerRemote(1)
 			s.leaveHere(1)
 			time.Sleep(2 * nacostest.Lag)
 			end()
-			out, err = nactor(t, "bridge", "status", "--server", s.here.addr)
+			out, err = nactor(t, "bridge", "status", "--server", s.local.addr)
 			if err != nil || !strings.Contains(out, "1 only on the remote server\n  public@@DEFAULT_GROUP@@s") {
 				t.Errorf("%v %s", err, out)
 			}
@@ -167,10 +167,10 @@ func TestBridge(t *testing.T) {
 			s.leaveThere(1)
 			s.leaveHere(3)
 			s.show(2)
-			s.registerThere(1)
+			s.registerRemote(1)
 			s.show(1, 2)
 
-			// The server starts again: what has moved here stays listed there.
+			// The local server restarts; migrated instances stay listed remotely.
 			end = s.steady(2, never, always)
 			if code := server.Stop(proctest.Timeout); code != 0 {
 				t.Error("exit code", code)
@@ -188,36 +188,36 @@ func TestBridge(t *testing.T) {
 			s.show(1, 2)
 
 			// Nacos starts again, with nothing registered. Meanwhile a configuration changes on both sides.
-			s.there.PutConfig("contested", "1")
+			s.remote.PutConfig("contested", "1")
 			s.both("contested", "1")
 			end = s.steady(1, always, never)
-			s.there.Stop()
-			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"contested"}, "group": {"g"}, "content": {"earlier"}})
-			s.there.PutConfig("contested", "later")
-			s.there.Restart()
+			s.remote.Stop()
+			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"contested"}, "group": {"g"}, "content": {"earlier"}})
+			s.remote.PutConfig("contested", "later")
+			s.remote.Restart()
 			proctest.Eventually(t, proctest.Timeout, "the copies to be back", func() bool {
-				return s.there.Listed(bridged) == "127.0.1.2:80"
+				return s.remote.Listed(bridged) == "127.0.1.2:80"
 			})
-			s.registerThere(1)
+			s.registerRemote(1)
 			s.show(1, 2)
 			end()
 			s.both("contested", "later")
 
 			// It ends when it has just registered something there, which lists do not show yet.
 			kept := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}
-			s.here.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {app(8).IP}, "port": {"80"}, "ephemeral": {"false"}})
-			proctest.Eventually(t, proctest.Timeout, "the copy to be registered", func() bool { return s.there.Registered(kept, app(8).IP) })
-			if out, err := nactor(t, "bridge", "stop", "--server", s.here.addr); err != nil {
+			s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {app(8).IP}, "port": {"80"}, "ephemeral": {"false"}})
+			proctest.Eventually(t, proctest.Timeout, "the copy to be registered", func() bool { return s.remote.Registered(kept, app(8).IP) })
+			if out, err := nactor(t, "bridge", "stop", "--server", s.local.addr); err != nil {
 				t.Error(out)
 			}
 			proctest.Eventually(t, proctest.Timeout, "each side to list its own", func() bool {
-				return s.listedHere() == "127.0.1.2:80" && s.there.Listed(bridged) == "127.0.1.1:80" && s.there.Listed(kept) == "" && len(s.here.list("kept")) == 2
+				return s.listedHere() == "127.0.1.2:80" && s.remote.Listed(bridged) == "127.0.1.1:80" && s.remote.Listed(kept) == "" && len(s.local.list("kept")) == 2
 			})
 
 			// It begins again. What has changed meanwhile is copied, and nothing is removed.
-			s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"many0"}, "group": {"g"}, "content": {"a: 2"}})
-			s.there.RemoveConfig("many1", false)
-			s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"many2"}, "group": {"g"}})
+			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"many0"}, "group": {"g"}, "content": {"a: 2"}})
+			s.remote.RemoveConfig("many1", false)
+			s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"many2"}, "group": {"g"}})
 			s.start()
 			s.both("many0", "a: 2")
 			s.both("many1", "a: 1")
@@ -233,12 +233,12 @@ func (s *sides) persistent() {
 	in := app(7)
 	in.Ephemeral = false
 	here := func(method string) {
-		s.here.must(method, "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {in.IP}, "port": {"80"}, "ephemeral": {"false"}, "metadata": {"a=b"}})
+		s.local.must(method, "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {in.IP}, "port": {"80"}, "ephemeral": {"false"}, "metadata": {"a=b"}})
 	}
 	both := func(want int) {
 		s.Helper()
 		proctest.Eventually(s, proctest.Timeout, fmt.Sprintf("both sides to list it %d times", want), func() error {
-			if list, there := s.here.list("kept"), s.there.Listed(service); len(list) != want || strings.Count(there, in.IP) != want {
+			if list, there := s.local.list("kept"), s.remote.Listed(service); len(list) != want || strings.Count(there, in.IP) != want {
 				return fmt.Errorf("here %v, there %q", list, there)
 			}
 			return nil
@@ -246,63 +246,64 @@ func (s *sides) persistent() {
 	}
 	here("POST")
 	both(1)
-	if held := s.there.Persistent(service, in); held == nil || held.Metadata["a"] != "b" {
+	if held := s.remote.Persistent(service, in); held == nil || held.Metadata["a"] != "b" {
 		s.Errorf("the copy is %+v", held)
 	}
 	time.Sleep(3 * nacostest.Lag) // the bridge has seen it, too
 	end := watch(func() bool {
-		if list := s.here.list("kept"); len(list) != 1 {
+		if list := s.local.list("kept"); len(list) != 1 {
 			s.Errorf("a persistent instance is listed %d times here", len(list))
 			return false
 		}
 		return true
 	})
-	s.there.RegisterPersistent(service, in)
+	s.remote.RegisterPersistent(service, in)
 	here("DELETE")
 	time.Sleep(4 * nacostest.Lag) // what was wrong would be seen by then
 	both(1)
 	here("POST")
 	misses := watch(func() bool { // from 2.2 on a server tells soon enough that an application has left
-		list := s.there.Listed(service)
-		if s.there.Version != "2.0.3" && strings.Count(list, in.IP) != 1 {
+		list := s.remote.Listed(service)
+		if s.remote.Version != "2.0.3" && strings.Count(list, in.IP) != 1 {
 			s.Errorf("a persistent instance that has moved is not listed once there: %q", list)
 			return false
 		}
 		return true
 	})
-	s.there.DeregisterPersistent(service, in)
+	s.remote.DeregisterPersistent(service, in)
 	time.Sleep(4 * nacostest.Lag)
 	misses()
 	both(1)
 	end()
 	here("DELETE")
 	both(0)
-	s.there.RegisterPersistent(service, in)
+	s.remote.RegisterPersistent(service, in)
 	both(1)
-	s.there.DeregisterPersistent(service, in)
+	s.remote.DeregisterPersistent(service, in)
 	both(0)
 	here("POST")
 	both(1)
 }
 
-// The other side refuses a persistent instance, as its service has ephemeral ones there. The bridge says so, as long as somebody wants it.
-func TestBridgeIsRefusedPersistentInstance(t *testing.T) {
+// The remote side rejects a persistent instance because its service has ephemeral ones. The bridge
+// reports that as long as the instance is registered.
+func TestBridgeReportsRejectedPersistentInstance(t *testing.T) {
 	t.Parallel()
 	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
-	s.registerThere(1)
+	s.registerRemote(1)
 	s.start()
 	s.show(1)
 	told := func(want bool) {
 		t.Helper()
 		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("that the bridge has a problem to be ", want), func() bool {
-			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
+			out, err := nactor(t, "bridge", "status", "--server", s.local.addr)
 			return err == nil && strings.Contains(out, "a persistent instance of service public@@DEFAULT_GROUP@@s cannot") == want
 		})
 	}
 	in := url.Values{"serviceName": {"s"}, "ip": {app(2).IP}, "port": {"80"}, "ephemeral": {"false"}}
-	s.here.must("POST", "/nacos/v1/ns/instance", in)
+	s.local.must("POST", "/nacos/v1/ns/instance", in)
 	told(true)
-	s.here.must("DELETE", "/nacos/v1/ns/instance", in)
+	s.local.must("DELETE", "/nacos/v1/ns/instance", in)
 	told(false)
 }
 
@@ -313,7 +314,7 @@ func (s *sides) config(dataID string, more ...string) string {
 	if len(more) > 0 {
 		query["show"] = more
 	}
-	_, text, err := s.here.do("GET", "/nacos/v1/cs/configs", query)
+	_, text, err := s.local.do("GET", "/nacos/v1/cs/configs", query)
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -325,7 +326,7 @@ func (s *sides) both(dataID, want string) {
 	s.Helper()
 	proctest.Eventually(s, proctest.Timeout, dataID+" to be "+want+" on both sides", func() error {
 		there := ""
-		if x := s.there.Config(dataID); x != nil {
+		if x := s.remote.Config(dataID); x != nil {
 			there = x.Content
 		}
 		if text := s.config(dataID); there != want || text != want && !(want == "" && strings.Contains(text, "not exist")) {
@@ -335,18 +336,19 @@ func (s *sides) both(dataID, want string) {
 	})
 }
 
-// An application has moved here, and stops when no bridge looks after its service any more. Nothing takes its place.
+// A migrated application stops after the bridge has stopped syncing its service. No mirrored
+// instance replaces it.
 func TestBridgeLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*sides){
-		"ended":          func(s *sides) { s.here.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
+		"ended":          func(s *sides) { s.local.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
 		"other services": func(s *sides) { s.start("--services", "other") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
-			s.registerThere(1)
-			s.registerThere(2)
+			s.registerRemote(1)
+			s.registerRemote(2)
 			s.start()
 			s.show(1, 2)
 			s.registerHere(1)
@@ -358,7 +360,7 @@ func TestBridgeLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// Somebody names the wrong server. Nothing is registered twice for ever.
+// A bridge that points at its own server leaves no permanent duplicates.
 func TestBridgeToItself(t *testing.T) {
 	t.Parallel()
 	addr := proctest.Start(t, t.TempDir()).Addr
@@ -376,46 +378,46 @@ func (s *sides) configurations() {
 	s.Helper()
 	s.both("old", "a: 1")
 	s.both("new", "b: 1")
-	if x := s.there.Config("new"); x.Desc != "ours" {
+	if x := s.remote.Config("new"); x.Desc != "ours" {
 		s.Errorf("the copy is %+v", x)
 	}
-	s.there.PutConfig("new", "b: 1") // which takes away the description
+	s.remote.PutConfig("new", "b: 1") // which takes away the description
 	proctest.Eventually(s, proctest.Timeout, "the description to go", func() bool { return !strings.Contains(s.config("new", "all"), "ours") })
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours again"}, "type": {"yaml"}, "use": {"ours only"}})
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours again"}, "type": {"yaml"}, "use": {"ours only"}})
 	proctest.Eventually(s, proctest.Timeout, "type and description to be there", func() bool {
-		x := s.there.Config("new")
+		x := s.remote.Config("new")
 		return x.Desc == "ours again" && x.Type == "yaml"
 	})
 	s.releases()
 
 	// The other side has encrypted a text. It changes here only.
-	s.there.PutConfig("cipher-a", "secret")
+	s.remote.PutConfig("cipher-a", "secret")
 	s.both("cipher-a", "secret")
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"cipher-a"}, "group": {"g"}, "content": {"another secret"}})
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"cipher-a"}, "group": {"g"}, "content": {"another secret"}})
 	s.both("cipher-a", "another secret")
-	if out, err := nactor(s.T, "bridge", "status", "--server", s.here.addr); err != nil || strings.Contains(out, "cipher-a") {
+	if out, err := nactor(s.T, "bridge", "status", "--server", s.local.addr); err != nil || strings.Contains(out, "cipher-a") {
 		s.Errorf("%v %s", err, out)
 	}
-	s.there.PutConfig("new", "b: 2")
+	s.remote.PutConfig("new", "b: 2")
 	s.both("new", "b: 2")
 	if text := s.config("new", "all"); !strings.Contains(text, "ours only") {
 		s.Errorf("what the other side does not tell is lost here: %s", text)
 	}
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}, "content": {"a: 2"}})
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}, "content": {"a: 2"}})
 	s.both("old", "a: 2")
-	s.there.RemoveConfig("new", false)
+	s.remote.RemoveConfig("new", false)
 	s.both("new", "")
-	s.there.RemoveConfig("old", true)
+	s.remote.RemoveConfig("old", true)
 	s.both("old", "a: 2")
-	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}})
+	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}})
 	s.both("old", "")
 
 	// Clients may use a namespace that nobody has created. What is there is copied once.
-	before := s.there.ConfigWrites()
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"tenant": {"nowhere"}, "dataId": {"n"}, "group": {"g"}, "content": {"n: 1"}})
-	proctest.Eventually(s, proctest.Timeout, "the copy", func() bool { return s.there.ConfigWrites() > before })
+	before := s.remote.ConfigWrites()
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"tenant": {"nowhere"}, "dataId": {"n"}, "group": {"g"}, "content": {"n: 1"}})
+	proctest.Eventually(s, proctest.Timeout, "the copy", func() bool { return s.remote.ConfigWrites() > before })
 	time.Sleep(3 * time.Second) // the bridge compares each second
-	if n := s.there.ConfigWrites() - before; n != 1 {
+	if n := s.remote.ConfigWrites() - before; n != 1 {
 		s.Errorf("a configuration was written %d times there", n)
 	}
 	s.missing()
@@ -425,7 +427,7 @@ func (s *sides) configurations() {
 func (s *sides) releases() {
 	s.Helper()
 	here := func(dataID, name string) string {
-		for line := range strings.Lines(s.here.must("GET", "/nacos/v1/core/ops/contents", url.Values{"kind": {"configurations"}})) {
+		for line := range strings.Lines(s.local.must("GET", "/nacos/v1/core/ops/contents", url.Values{"kind": {"configurations"}})) {
 			var page struct {
 				Data []struct {
 					Configuration struct {
@@ -448,57 +450,58 @@ func (s *sides) releases() {
 	both := func(name, there, want string) {
 		s.Helper()
 		proctest.Eventually(s, proctest.Timeout, name+" to be "+want+" on both sides", func() error {
-			if ours, theirs := here("new", name), s.there.Gray("new", there); ours != want || theirs != want {
+			if ours, theirs := here("new", name), s.remote.Gray("new", there); ours != want || theirs != want {
 				return fmt.Errorf("here %q, there %q", ours, theirs)
 			}
 			return nil
 		})
 	}
-	main := s.there.Config("new").Content
-	s.there.PutGray("new", "beta", "theirs", "127.0.0.7")
+	main := s.remote.Config("new").Content
+	s.remote.PutGray("new", "beta", "theirs", "127.0.0.7")
 	both("beta", "beta", "theirs 127.0.0.7")
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"ours"}, "tag": {"blue"}})
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"ours"}, "tag": {"blue"}})
 	both("tag/blue", "tag_blue", "ours")
-	s.there.PutGray("new", "tag_blue", "their own", "")
+	s.remote.PutGray("new", "tag_blue", "their own", "")
 	both("tag/blue", "tag_blue", "their own")
-	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "tag": {"blue"}})
+	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "tag": {"blue"}})
 	both("tag/blue", "tag_blue", "")
-	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "beta": {"true"}})
+	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "beta": {"true"}})
 	both("beta", "beta", "")
 	s.both("new", main)
-	s.there.PutGray("new", "beta", "theirs", "127.0.0.7")
+	s.remote.PutGray("new", "beta", "theirs", "127.0.0.7")
 	both("beta", "beta", "theirs 127.0.0.7")
-	s.there.RemoveConfig("new", true)
+	s.remote.RemoveConfig("new", true)
 	s.both("new", main)
 	both("beta", "beta", "theirs 127.0.0.7")
 }
 
-// missing has many configurations vanish there at once, twice: what an operator says holds for the first time only.
+// missing deletes many remote configs at once, twice. The operator's decision applies only to the
+// first time.
 func (s *sides) missing() {
 	s.Helper()
 	const many = 12
 	here := func() int {
 		var page struct{ TotalCount int }
-		if err := json.Unmarshal([]byte(s.here.must("GET", "/nacos/v1/cs/configs", url.Values{"search": {"blur"}, "group": {"g"}, "dataId": {"many*"}, "pageNo": {"1"}, "pageSize": {"1"}})), &page); err != nil {
+		if err := json.Unmarshal([]byte(s.local.must("GET", "/nacos/v1/cs/configs", url.Values{"search": {"blur"}, "group": {"g"}, "dataId": {"many*"}, "pageNo": {"1"}, "pageSize": {"1"}})), &page); err != nil {
 			s.Fatal(err)
 		}
 		return page.TotalCount
 	}
 	vanish := func() {
 		for i := range many {
-			s.there.PutConfig(fmt.Sprint("many", i), "a: 1")
+			s.remote.PutConfig(fmt.Sprint("many", i), "a: 1")
 		}
 		proctest.Eventually(s, proctest.Timeout, "all configurations to be here", func() bool { return here() == many })
 		for i := range many {
-			s.there.RemoveConfig(fmt.Sprint("many", i), true)
+			s.remote.RemoveConfig(fmt.Sprint("many", i), true)
 		}
 		proctest.Eventually(s, proctest.Timeout, "the bridge to ask", func() bool {
-			out, err := nactor(s.T, "bridge", "status", "--server", s.here.addr)
+			out, err := nactor(s.T, "bridge", "status", "--server", s.local.addr)
 			return err == nil && strings.Contains(out, "12 configs disappeared")
 		})
 	}
 	vanish()
-	if out, err := nactor(s.T, "bridge", "missing", "removed", "--server", s.here.addr); err != nil {
+	if out, err := nactor(s.T, "bridge", "missing", "removed", "--server", s.local.addr); err != nil {
 		s.Fatal(out)
 	}
 	proctest.Eventually(s, proctest.Timeout, "them to go here too", func() bool { return here() == 0 })
@@ -506,86 +509,86 @@ func (s *sides) missing() {
 	if n := here(); n != many {
 		s.Errorf("%d configurations are here, want %d", n, many)
 	}
-	if out, err := nactor(s.T, "bridge", "missing", "lost", "--server", s.here.addr); err != nil {
+	if out, err := nactor(s.T, "bridge", "missing", "lost", "--server", s.local.addr); err != nil {
 		s.Fatal(out)
 	}
-	proctest.Eventually(s, proctest.Timeout, "them to be there again", func() bool { return s.there.Config("many0") != nil })
+	proctest.Eventually(s, proctest.Timeout, "them to be there again", func() bool { return s.remote.Config("many0") != nil })
 }
 
-// While the other side is away, a configuration is changed on one side and removed on the other, and a release is changed on both. The bridge
-// says what has counted.
-func TestBridgeTellsConflicts(t *testing.T) {
+// While the remote side is down, a config is changed on one side and deleted on the other, and a
+// gray release is changed on both. The bridge reports which change won.
+func TestBridgeReportsConflicts(t *testing.T) {
 	t.Parallel()
 	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 	for _, dataID := range []string{"a", "b", "c"} {
-		s.there.PutConfig(dataID, "1")
+		s.remote.PutConfig(dataID, "1")
 	}
 	s.start()
 	for _, dataID := range []string{"a", "b", "c"} {
 		s.both(dataID, "1")
 	}
 	release := url.Values{"dataId": {"c"}, "group": {"g"}, "content": {"first"}, "tag": {"blue"}}
-	s.here.must("POST", "/nacos/v1/cs/configs", release)
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Gray("c", "tag_blue") == "first" })
-	s.there.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
+	s.local.must("POST", "/nacos/v1/cs/configs", release)
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.remote.Gray("c", "tag_blue") == "first" })
+	s.remote.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
 	s.both("a", "2")
 
-	s.there.Stop()
-	s.there.RemoveConfig("a", false)
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"ours"}})
-	s.there.PutConfig("b", "theirs")
-	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"b"}, "group": {"g"}})
-	s.there.PutGray("c", "tag_blue", "theirs", "")
+	s.remote.Stop()
+	s.remote.RemoveConfig("a", false)
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"ours"}})
+	s.remote.PutConfig("b", "theirs")
+	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"b"}, "group": {"g"}})
+	s.remote.PutGray("c", "tag_blue", "theirs", "")
 	release.Set("content", "ours")
-	s.here.must("POST", "/nacos/v1/cs/configs", release)
-	s.there.Restart()
+	s.local.must("POST", "/nacos/v1/cs/configs", release)
+	s.remote.Restart()
 	s.both("a", "ours")
 	s.both("b", "theirs")
 	for _, want := range []string{"g/a: the local change wins", "g/b: the remote change wins", "g/c, release tag/blue: the remote change wins"} {
 		proctest.Eventually(t, proctest.Timeout, "the status to say "+want, func() bool {
-			out, err := nactor(t, "bridge", "status", "--server", s.here.addr)
+			out, err := nactor(t, "bridge", "status", "--server", s.local.addr)
 			return err == nil && strings.Contains(out, want) && strings.Count(out, "changed on both sides") == 3
 		})
 	}
 }
 
-// Releases go with their configuration here. Nacos would keep them.
+// Deleting a local config deletes its gray releases. Nacos would keep them.
 func TestBridgeRemovesReleasesWithConfiguration(t *testing.T) {
 	t.Parallel()
 	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.0.3")}
-	s.there.PutConfig("a", "1")
+	s.remote.PutConfig("a", "1")
 	s.start()
 	s.both("a", "1")
-	s.here.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.there.Gray("a", "tag_blue") == "2" })
-	s.here.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
+	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
+	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.remote.Gray("a", "tag_blue") == "2" })
+	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
 	s.both("a", "")
-	if left := s.there.Gray("a", "tag_blue"); left != "" {
+	if left := s.remote.Gray("a", "tag_blue"); left != "" {
 		t.Errorf("the release is still there: %q", left)
 	}
 }
 
-// To copy many configurations takes long. What changes then is not left waiting for many times as long.
+// Copying many configs is slow, but must not delay later changes by a multiple of that time.
 func TestBridgeAfterManyConfigurations(t *testing.T) {
 	t.Parallel()
 	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 	for i := range 16 {
-		s.there.PutConfig(fmt.Sprint("c", i), "a: 1")
+		s.remote.PutConfig(fmt.Sprint("c", i), "a: 1")
 	}
-	s.there.SlowConfigs(time.Second)
+	s.remote.SlowConfigs(time.Second)
 	s.start()
 	s.both("c0", "a: 1")
-	s.there.SlowConfigs(0)
-	s.there.PutConfig("c0", "a: 2")
+	s.remote.SlowConfigs(0)
+	s.remote.PutConfig("c0", "a: 2")
 	s.both("c0", "a: 2")
 }
 
 // A node that leads the bridge is killed. Nobody notices.
-func TestBridgeGoesOnWithAnotherNode(t *testing.T) {
+func TestBridgeLeaderFailover(t *testing.T) {
 	t.Parallel()
 	nodes := proctest.StartCluster(t, 3)
 	s := &sides{t, newClient(t, nodes[0].Addr), nacostest.Start(t, "2.5.1")}
-	s.registerThere(1)
+	s.registerRemote(1)
 	s.registerHere(2)
 	s.start()
 	s.show(1, 2)
@@ -608,19 +611,19 @@ func TestBridgeGoesOnWithAnotherNode(t *testing.T) {
 		}
 		for _, other := range nodes {
 			if other != n {
-				s.here = newClient(t, other.Addr)
+				s.local = newClient(t, other.Addr)
 			}
 		}
 		kept := url.Values{"serviceName": {"kept"}, "ip": {app(7).IP}, "port": {"80"}, "ephemeral": {"false"}}
 		isKept := func(want bool) {
 			proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("the persistent instance to be there: %v", want), func() error {
-				if s.there.Registered(nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7).IP) != want {
+				if s.remote.Registered(nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7).IP) != want {
 					return errors.New("it is not so")
 				}
 				return nil
 			})
 		}
-		s.here.must("POST", "/nacos/v1/ns/instance", kept)
+		s.local.must("POST", "/nacos/v1/ns/instance", kept)
 		isKept(true)
 		ends := []func(){s.steady(1, always, always), s.steady(2, always, always)}
 		n.Kill()
@@ -628,9 +631,9 @@ func TestBridgeGoesOnWithAnotherNode(t *testing.T) {
 		for _, end := range ends {
 			end()
 		}
-		s.registerThere(3)
+		s.registerRemote(3)
 		s.show(1, 2, 3)
-		s.here.must("DELETE", "/nacos/v1/ns/instance", kept) // the next leader knows who has made the record there
+		s.local.must("DELETE", "/nacos/v1/ns/instance", kept) // the next leader knows who has made the record there
 		isKept(false)
 		return
 	}
@@ -644,16 +647,16 @@ func TestBridgeUsesAnotherServer(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, version)}
-			next := &sides{t, s.here, nacostest.Start(t, version)}
-			s.registerThere(1)
+			next := &sides{t, s.local, nacostest.Start(t, version)}
+			s.registerRemote(1)
 			s.registerHere(2)
-			if out, err := nactor(t, "bridge", "start", "--to", s.there.Addr+", "+next.there.Addr, "--server", s.here.addr); err != nil {
+			if out, err := nactor(t, "bridge", "start", "--to", s.remote.Addr+", "+next.remote.Addr, "--server", s.local.addr); err != nil {
 				t.Fatal(out)
 			}
 			s.show(1, 2)
 			end := s.steady(1, always, never)
-			s.there.Stop()
-			next.registerThere(1) // its clients go there, too
+			s.remote.Stop()
+			next.registerRemote(1) // its clients go there, too
 			next.show(1, 2)
 			end()
 		})

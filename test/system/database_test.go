@@ -22,7 +22,7 @@ func config(id, content string) url.Values {
 	return url.Values{"dataId": {id}, "group": {"G"}, "content": {content}}
 }
 
-// read returns a text, "" for none.
+// read returns a config's content, or "" if it does not exist.
 func (c *client) read(id string) string {
 	c.t.Helper()
 	code, body, err := c.do(http.MethodGet, configs, config(id, ""))
@@ -58,7 +58,7 @@ func (c *client) awaitChange(id, md5 string) <-chan string {
 	return out
 }
 
-// A server on its own takes a database of each kind, and says so as Nacos does.
+// A standalone server works with each kind of database and reports it as Nacos does.
 func TestDatabaseOfOne(t *testing.T) {
 	t.Parallel()
 	for _, platform := range []string{databasetest.MySQL, databasetest.PostgreSQL} {
@@ -144,7 +144,8 @@ func TestDatabaseOfACluster(t *testing.T) {
 	}
 }
 
-// A Java node of the same cluster and database is told what has changed: it does not look by itself.
+// A Java node that shares the cluster and database is notified of changes, because it does not
+// poll.
 func TestDatabaseBesideJava(t *testing.T) {
 	t.Parallel()
 	a := amongJava(t, 2)

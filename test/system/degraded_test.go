@@ -13,12 +13,12 @@ import (
 	"nactor/test/proctest"
 )
 
-// A node that cannot write leaves queries and persistent instances to the others, says why, and is back by itself. Its
-// database is away meanwhile, which has the same effect as a full disk and needs no disk of its own.
-func TestNodeThatCannotWriteStepsBack(t *testing.T) {
+// A node that cannot write leaves queries and persistent instances to the others, reports why, and
+// recovers by itself. The test takes its database down, which has the same effect as a full disk.
+func TestNodeThatCannotWriteBecomesUnready(t *testing.T) {
 	t.Parallel()
 	servers := proctest.StartCluster(t, 3)
-	sick, well := newClient(t, servers[2].Addr), newClient(t, servers[0].Addr)
+	degraded, well := newClient(t, servers[2].Addr), newClient(t, servers[0].Addr)
 	const configs, instances, readiness = "/nacos/v1/cs/configs", "/nacos/v1/ns/instance", "/nacos/v1/console/health/readiness"
 	config := url.Values{"dataId": {"a"}, "group": {"G"}}
 	publish := func(text string) {
@@ -27,7 +27,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 	reads := func(want string) {
 		t.Helper()
 		proctest.Eventually(t, proctest.Timeout, "it has the configuration "+want, func() error {
-			if code, body, err := sick.do(http.MethodGet, configs, config); code != http.StatusOK || body != want {
+			if code, body, err := degraded.do(http.MethodGet, configs, config); code != http.StatusOK || body != want {
 				return fmt.Errorf("%d %s %v", code, body, err)
 			}
 			return nil
@@ -44,12 +44,12 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 	}
 	publish("new")
 	proctest.Eventually(t, proctest.Timeout, "it is not ready, and says why", func() error {
-		if code, body, err := sick.do(http.MethodGet, readiness, nil); code != http.StatusServiceUnavailable || !strings.Contains(body, "was deleted") {
+		if code, body, err := degraded.do(http.MethodGet, readiness, nil); code != http.StatusServiceUnavailable || !strings.Contains(body, "was deleted") {
 			return fmt.Errorf("%d %s %v", code, body, err)
 		}
 		return nil
 	})
-	if code, body, _ := sick.do(http.MethodGet, configs, config); code != http.StatusServiceUnavailable {
+	if code, body, _ := degraded.do(http.MethodGet, configs, config); code != http.StatusServiceUnavailable {
 		t.Errorf("a configuration that it may not have: %d %s", code, body)
 	}
 	proctest.Eventually(t, proctest.Timeout, "others say what is wrong with it", func() bool {
@@ -65,7 +65,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 			return nil
 		})
 	}
-	sick.must(http.MethodPost, instances, instance("e", 1)) // some clients know this node only
+	degraded.must(http.MethodPost, instances, instance("e", 1)) // some clients know this node only
 	select {
 	case answer := <-held:
 		if !strings.HasPrefix(answer, "503") {
@@ -79,7 +79,7 @@ func TestNodeThatCannotWriteStepsBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	proctest.Eventually(t, proctest.Timeout, "it is ready again", func() bool {
-		code, _, _ := sick.do(http.MethodGet, readiness, nil)
+		code, _, _ := degraded.do(http.MethodGet, readiness, nil)
 		return code == http.StatusOK
 	})
 	reads("new")

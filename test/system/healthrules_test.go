@@ -15,8 +15,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// checked is what is asked how it is, and when.
-type checked struct {
+// checkTarget is a health check target that records when it is checked.
+type checkTarget struct {
 	*httptest.Server
 	port   int
 	answer func(http.ResponseWriter, *http.Request)
@@ -25,9 +25,9 @@ type checked struct {
 	at []time.Time
 }
 
-// newChecked starts one that answers like this.
-func newChecked(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *checked {
-	c := &checked{answer: answer}
+// newCheckTarget starts a target with the given handler.
+func newCheckTarget(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *checkTarget {
+	c := &checkTarget{answer: answer}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.mu.Lock()
 		c.at = append(c.at, time.Now())
@@ -40,31 +40,31 @@ func newChecked(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *
 	return c
 }
 
-// becomes has it answer in another way, and forget who asked.
-func (c *checked) becomes(answer func(http.ResponseWriter, *http.Request)) {
+// setHandler replaces the handler and clears the recorded checks.
+func (c *checkTarget) setHandler(answer func(http.ResponseWriter, *http.Request)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answer, c.at = answer, nil
 }
 
-// asked returns when it was.
-func (c *checked) asked() []time.Time {
+// checkTimes returns the times of the checks.
+func (c *checkTarget) checkTimes() []time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.at)
 }
 
 // gaps returns the times between the checks.
-func (c *checked) gaps() (gaps []time.Duration) {
-	at := c.asked()
+func (c *checkTarget) gaps() (gaps []time.Duration) {
+	at := c.checkTimes()
 	for i := 1; i < len(at); i++ {
 		gaps = append(gaps, at[i].Sub(at[i-1]))
 	}
 	return gaps
 }
 
-// says answers with a status.
-func says(status int) func(http.ResponseWriter, *http.Request) {
+// respondWith returns a handler that responds with a status.
+func respondWith(status int) func(http.ResponseWriter, *http.Request) {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if status == http.StatusFound {
 			w.Header().Set("Location", "/elsewhere")
@@ -73,8 +73,8 @@ func says(status int) func(http.ResponseWriter, *http.Request) {
 	}
 }
 
-// keepsSilent answers when it is too late.
-func keepsSilent(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+// respondLate responds after the check has timed out.
+func respondLate(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 // watch registers an instance of a service whose instances are checked over HTTP.
 func (c *client) watch(service string, port int) {
@@ -84,8 +84,8 @@ func (c *client) watch(service string, port int) {
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {service}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(port)}, "ephemeral": {"false"}})
 }
 
-// A failure that says enough counts at once, one that may pass the third time, as does what
-// is well again. A redirect is a failure and is not followed.
+// A definite failure counts at once; a transient failure or a recovery counts the third time. A
+// redirect is a failure and is not followed.
 func TestHealthFlips(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, proctest.Start(t, t.TempDir()).Addr)
@@ -95,34 +95,34 @@ func TestHealthFlips(t *testing.T) {
 		answer func(http.ResponseWriter, *http.Request)
 		checks int
 	}{
-		{"not-found", says(http.StatusNotFound), 1},
-		{"error", says(http.StatusInternalServerError), 1},
-		{"busy", says(http.StatusServiceUnavailable), 3},
-		{"redirect", says(http.StatusFound), 3},
-		{"silent", keepsSilent, 3},
+		{"not-found", respondWith(http.StatusNotFound), 1},
+		{"error", respondWith(http.StatusInternalServerError), 1},
+		{"busy", respondWith(http.StatusServiceUnavailable), 3},
+		{"redirect", respondWith(http.StatusFound), 3},
+		{"silent", respondLate, 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			c := newClient(t, c.addr)
-			s := newChecked(t, tt.answer)
+			s := newCheckTarget(t, tt.answer)
 			c.watch(tt.name, s.port)
 			flips := func(healthy bool, checks int) {
 				t.Helper()
 				late := 0 // checks that had been made when it had not changed yet
 				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("healthy: %v", healthy), func() bool {
-					n := len(s.asked())
+					n := len(s.checkTimes())
 					if c.healthOf(tt.name, s.port) == healthy {
 						return true
 					}
 					late = n
 					return false
 				})
-				if n := len(s.asked()); n < checks || late > checks+1 { // one may be on its way
+				if n := len(s.checkTimes()); n < checks || late > checks+1 { // one may be on its way
 					t.Errorf("healthy: %v after %d to %d checks, want %d", healthy, late, n, checks)
 				}
 			}
 			flips(false, tt.checks)
-			s.becomes(says(http.StatusOK))
+			s.setHandler(respondWith(http.StatusOK))
 			flips(true, 3)
 		})
 	}
@@ -135,7 +135,7 @@ func TestHealthChecksOfACluster(t *testing.T) {
 	trio := startTrio(t, "--set", "nactor.upgrade.check-interval=500")
 	c := trio.clients[0]
 	c.setSwitch("batch", quick)
-	s, disabled := newChecked(t, says(http.StatusOK)), newChecked(t, says(http.StatusOK))
+	s, disabled := newCheckTarget(t, respondWith(http.StatusOK)), newCheckTarget(t, respondWith(http.StatusOK))
 	c.watch("checked", s.port)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"checked"}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(disabled.port)}, "ephemeral": {"false"}, "enabled": {"false"}})
 	proctest.Eventually(t, proctest.Timeout, "ten checks", func() bool { return len(s.gaps()) >= 10 })
@@ -148,7 +148,7 @@ func TestHealthChecksOfACluster(t *testing.T) {
 		t.Errorf("checked every %v by all nodes together: %v", mean, gaps)
 	}
 
-	s.becomes(says(http.StatusNotFound))
+	s.setHandler(respondWith(http.StatusNotFound))
 	trio.everywhere("unhealthy", func(c *client) bool { return !c.healthOf("checked", s.port) })
 
 	var owner struct{ ResponsibleServer string }
@@ -166,11 +166,11 @@ func TestHealthChecksOfACluster(t *testing.T) {
 	if len(left) != 2 {
 		t.Fatalf("%q is no node", owner.ResponsibleServer)
 	}
-	s.becomes(says(http.StatusOK))
+	s.setHandler(respondWith(http.StatusOK))
 	for _, c := range left {
 		proctest.Eventually(t, proctest.Timeout, "healthy again, as the next node finds", func() bool { return c.healthOf("checked", s.port) })
 	}
-	if n := len(disabled.asked()); n > 0 {
+	if n := len(disabled.checkTimes()); n > 0 {
 		t.Errorf("a disabled instance was checked %d times", n)
 	}
 }

@@ -22,8 +22,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// among are nodes of ours and simulated Java nodes, at the addresses of one cluster.
-type among struct {
+// mixedCluster is a cluster of Nactor nodes and simulated Java nodes.
+type mixedCluster struct {
 	t       testing.TB
 	specs   []proctest.Spec
 	members []string
@@ -40,11 +40,11 @@ var real = func() distrotest.Timing {
 	return t
 }()
 
-func amongJava(t testing.TB, n int) *among { return amongJavaWith(t, n, nil) }
+func amongJava(t testing.TB, n int) *mixedCluster { return amongJavaWith(t, n, nil) }
 
-func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *among {
+func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *mixedCluster {
 	proctest.Binary(t) // to build it takes long
-	a := &among{t: t, specs: proctest.Cluster(t, n), raft: distrotest.NewRaft(), signIn: signIn, java: map[int]*distrotest.Node{}, ours: map[int]*proctest.Server{}}
+	a := &mixedCluster{t: t, specs: proctest.Cluster(t, n), raft: distrotest.NewRaft(), login: login, java: map[int]*distrotest.Node{}, ours: map[int]*proctest.Server{}}
 	for _, s := range a.specs {
 		a.members = append(a.members, s.Addr)
 	}
@@ -62,13 +62,13 @@ func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *among {
 	return a
 }
 
-func (a *among) startJava(i int) {
+func (a *mixedCluster) startJava(i int) {
 	a.java[i] = distrotest.Start(a.t, a.members[i], a.members, distrotest.Options{Raft: a.raft, Timing: real, Auth: a.signIn})
 }
 
 // stopJava stops a Java node. The others learn first that all instances are alive, as by nactor upgrade
 // replace: they delete those of which they have not heard for 30 s.
-func (a *among) stopJava(i int) {
+func (a *mixedCluster) stopJava(i int) {
 	a.t.Helper()
 	for _, node := range a.java {
 		if err := (&distro.Client{}).Node(node.Address).Send(a.t.Context(), node.Datums()); err != nil {
@@ -80,7 +80,7 @@ func (a *among) stopJava(i int) {
 }
 
 // start starts a node of ours and waits until it is ready.
-func (a *among) start(i int) *proctest.Server {
+func (a *mixedCluster) start(i int) *proctest.Server {
 	a.t.Helper()
 	s := a.specs[i].Launch(a.t)
 	a.ours[i] = s
@@ -94,8 +94,8 @@ func write(addr, method, target string) error {
 	return proctest.OK(proctest.Send(addr, "Nacos-Go-Client:v1.0.0", method, "/nacos/v1/ns"+target, ""))
 }
 
-// shows is an error unless a node lists so many healthy instances of a service.
-func shows(addr, service string, n int) error {
+// checkHealthy returns an error unless a node lists that many healthy instances of a service.
+func checkHealthy(addr, service string, n int) error {
 	a, err := proctest.Send(addr, "Nacos-Go-Client:v1.0.0", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName="+service, "")
 	if err := proctest.OK(a, err); err != nil {
 		return err
@@ -121,7 +121,7 @@ func shows(addr, service string, n int) error {
 type beating struct{ sent, unknown atomic.Int64 }
 
 // beat begins with the heartbeats of some instances, which end with the test.
-func (a *among) beat(services, instances int) *beating {
+func (a *mixedCluster) beat(services, instances int) *beating {
 	b := &beating{}
 	ctx, end := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
@@ -178,11 +178,11 @@ func TestTakesOverFromJava(t *testing.T) {
 	clients := a.beat(services, instances)
 	all := func(i int) error {
 		for s := range services {
-			if err := shows(a.members[i], fmt.Sprint("s", s), instances); err != nil {
+			if err := checkHealthy(a.members[i], fmt.Sprint("s", s), instances); err != nil {
 				return err
 			}
 		}
-		return shows(a.members[i], "p", 1)
+		return checkHealthy(a.members[i], "p", 1)
 	}
 
 	for i := range a.members {
@@ -198,7 +198,7 @@ func TestTakesOverFromJava(t *testing.T) {
 		t.Error(err)
 	}
 	proctest.Eventually(t, proctest.Timeout, "what was written through ours is shown", func() error {
-		return errors.Join(shows(a.members[0], "new", 1), shows(a.members[2], "new", 1))
+		return errors.Join(checkHealthy(a.members[0], "new", 1), checkHealthy(a.members[2], "new", 1))
 	})
 
 	a.stopJava(1)
@@ -235,9 +235,11 @@ func TestTakesOverFromJava(t *testing.T) {
 		t.Error(err)
 	}
 	for i := range a.members {
-		proctest.Eventually(t, proctest.Timeout, "all is there", func() error { return errors.Join(shows(a.members[i], "new", 1), shows(a.members[i], "p", 2)) })
+		proctest.Eventually(t, proctest.Timeout, "all is there", func() error {
+			return errors.Join(checkHealthy(a.members[i], "new", 1), checkHealthy(a.members[i], "p", 2))
+		})
 	}
-	took = proctest.Eventually(t, proctest.Timeout, "the cluster runs as 2.0", func() error { return a.says(0, `"mode":"v2"`) })
+	took = proctest.Eventually(t, proctest.Timeout, "the cluster runs as 2.0", func() error { return a.checkUpgrade(0, `"mode":"v2"`) })
 	t.Logf("2.0 serves %v after the last Java node was replaced", took)
 	if n := clients.unknown.Load(); n > 0 {
 		t.Errorf("of %d heartbeats %d were for nobody that is known", clients.sent.Load(), n)
@@ -247,9 +249,9 @@ func TestTakesOverFromJava(t *testing.T) {
 	a.ours[2].Stop(proctest.Timeout)
 	a.raft = distrotest.NewRaft()
 	a.startJava(2)
-	proctest.Eventually(t, proctest.Timeout, "the Java node has the ephemeral instances", func() error { return shows(a.members[2], "s0", instances) })
+	proctest.Eventually(t, proctest.Timeout, "the Java node has the ephemeral instances", func() error { return checkHealthy(a.members[2], "s0", instances) })
 	lead := func() error { return a.lead(0, "java") }
-	proctest.Eventually(t, proctest.Timeout, "the cluster goes back to 1.X for the Java node", func() error { return a.says(0, `"mode":"v1"`) })
+	proctest.Eventually(t, proctest.Timeout, "the cluster goes back to 1.X for the Java node", func() error { return a.checkUpgrade(0, `"mode":"v1"`) })
 	for range 10 {
 		if err := lead(); err == nil {
 			t.Fatal("the Java node leads without the persistent instances and configurations")
@@ -272,13 +274,13 @@ func TestTakesOverFromJava(t *testing.T) {
 	}
 	for i := range a.members {
 		proctest.Eventually(t, proctest.Timeout, "the Java node decides", func() error {
-			return errors.Join(shows(a.members[i], "late", 1), shows(a.members[i], "p", 2), shows(a.members[i], "s0", instances))
+			return errors.Join(checkHealthy(a.members[i], "late", 1), checkHealthy(a.members[i], "p", 2), checkHealthy(a.members[i], "s0", instances))
 		})
 	}
 }
 
-// says is an error unless a node says so of the upgrade.
-func (a *among) says(i int, what string) error {
+// checkUpgrade returns an error unless a node reports the given upgrade status.
+func (a *mixedCluster) checkUpgrade(i int, what string) error {
 	answer, err := proctest.Send(a.members[i], "", http.MethodGet, "/nacos/v1/ns/upgrade/ops/explain", "")
 	if err == nil && !strings.Contains(answer.Body, what) {
 		err = fmt.Errorf("not %s: %s", what, answer.Body)
@@ -286,7 +288,7 @@ func (a *among) says(i int, what string) error {
 	return err
 }
 
-func (a *among) lead(i int, by string) error {
+func (a *mixedCluster) lead(i int, by string) error {
 	return proctest.OK(proctest.Send(a.members[i], "", http.MethodPut, "/nacos/v1/ns/upgrade/ops/lead?by="+by, ""))
 }
 
@@ -351,7 +353,7 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	a.ours[leader].Kill()
 	a.stopJava(0)
 	left := 1 + leader%3
-	took := proctest.Eventually(t, proctest.Timeout, "the others take over", func() error { return a.says(left, `"by":"nactor"`) })
+	took := proctest.Eventually(t, proctest.Timeout, "the others take over", func() error { return a.checkUpgrade(left, `"by":"nactor"`) })
 	t.Logf("took over %v after the last Java node and the leader had gone", took)
 	proctest.Eventually(t, proctest.Timeout, "persistent instances are taken", func() error {
 		return write(a.members[left], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.1&port=80&ephemeral=false")
@@ -366,7 +368,7 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 		t.Error(err)
 	}
 	a.ours[leader] = a.ours[leader].Restart()
-	if err := errors.Join(a.all(leader, services, instances), shows(a.members[leader], "p", 1)); err != nil {
+	if err := errors.Join(a.all(leader, services, instances), checkHealthy(a.members[leader], "p", 1)); err != nil {
 		t.Errorf("the node that was killed is ready without everything: %v", err)
 	}
 	if n := clients.unknown.Load(); n > 0 {
@@ -375,18 +377,18 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 }
 
 // all is an error unless a node lists all instances of the services s0, s1, …
-func (a *among) all(i, services, instances int) error {
+func (a *mixedCluster) all(i, services, instances int) error {
 	for s := range services {
-		if err := shows(a.members[i], fmt.Sprint("s", s), instances); err != nil {
+		if err := checkHealthy(a.members[i], fmt.Sprint("s", s), instances); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Clients that have to sign in do so at any node, and all take their tokens, although the Java nodes have the
-// key that they were shipped with, which a node of ours does not take for its own.
-func TestTakesOverSignedIn(t *testing.T) {
+// Clients can log in at any node and all nodes accept their tokens, although the Java nodes use the
+// default signing key, which Nactor does not adopt as its own.
+func TestTakesOverWithAuth(t *testing.T) {
 	t.Parallel()
 	key := auth.DecodeSecret(auth.DefaultNacosSecret)
 	control, _ := accesstest.Control(t, func(c *access.Config) { c.Secret = func() (auth.Secret, error) { return key, nil } })
@@ -403,7 +405,7 @@ func TestTakesOverSignedIn(t *testing.T) {
 	check := func(when string) {
 		t.Helper()
 		for i := range a.members {
-			token, err := signIn(a.members[i], accesstest.Writer)
+			token, err := login(a.members[i], accesstest.Writer)
 			if err != nil {
 				t.Fatalf("%s: %v", when, err)
 			}
@@ -428,12 +430,12 @@ func TestTakesOverSignedIn(t *testing.T) {
 	check("with one of ours")
 	a.stopJava(0)
 	a.start(0)
-	proctest.Eventually(t, proctest.Timeout, "ours lead", func() error { return a.says(0, `"by":"nactor"`) })
+	proctest.Eventually(t, proctest.Timeout, "ours lead", func() error { return a.checkUpgrade(0, `"by":"nactor"`) })
 	check("without Java nodes")
 }
 
-// signIn returns the token of a user.
-func signIn(addr, user string) (string, error) {
+// login returns a user's token.
+func login(addr, user string) (string, error) {
 	answer, err := proctest.Send(addr, "", http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {user}, "password": {accesstest.Password}}.Encode())
 	if err := proctest.OK(answer, err); err != nil {
 		return "", err

@@ -20,8 +20,8 @@ import (
 	"nactor/test/replaytest"
 )
 
-// fill gives a server, Java's or ours, one of everything that moves. The token is that of an
-// administrator, where one is needed.
+// fill creates one object of every kind that is migrated, on Nacos or Nactor. token is an
+// administrator's, if one is needed.
 func fill(c *client, token string) {
 	send := func(method, path string, v url.Values) {
 		c.t.Helper()
@@ -53,9 +53,9 @@ func fill(c *client, token string) {
 	send(http.MethodPost, "ns/instance", instance("walkin", 1))
 }
 
-// kept returns what a server keeps of some kinds, one object on each line, without the hashes of
-// passwords and without whether instances are healthy: they change.
-func kept(t *testing.T, addr string, kinds ...backup.Kind) string {
+// dump returns a server's objects of some kinds, one per line, without password hashes and instance
+// health, which change.
+func dump(t *testing.T, addr string, kinds ...backup.Kind) string {
 	t.Helper()
 	var out strings.Builder
 	for _, kind := range kinds {
@@ -88,8 +88,8 @@ func kept(t *testing.T, addr string, kinds ...backup.Kind) string {
 	return out.String()
 }
 
-// ran runs the program in a configuration of its own and checks the exit code.
-func ran(t *testing.T, code int, input string, args ...string) string {
+// runCLI runs the binary with its own configuration and checks the exit code.
+func runCLI(t *testing.T, code int, input string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(proctest.Binary(t), args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -126,23 +126,23 @@ func TestBackupWipeRestore(t *testing.T) {
 		})
 	}
 	for range 10 {
-		ran(t, 0, "", "backup", file, "--server", lost.Addr)
+		runCLI(t, 0, "", "backup", file, "--server", lost.Addr)
 		checkBackup(t, file)
 	}
 	close(stop)
 	writers.Wait()
 
-	ran(t, 0, "", "backup", file, "--server", lost.Addr)
-	want := kept(t, lost.Addr, backup.BackupKinds...)
+	runCLI(t, 0, "", "backup", file, "--server", lost.Addr)
+	want := dump(t, lost.Addr, backup.BackupKinds...)
 	lost.Kill()
 	found := proctest.Start(t, t.TempDir())
-	if out := ran(t, 0, "", "restore", file, "--server", found.Addr); !strings.Contains(out, "Done") {
+	if out := runCLI(t, 0, "", "restore", file, "--server", found.Addr); !strings.Contains(out, "Done") {
 		t.Error(out)
 	}
-	if got := kept(t, found.Addr, backup.BackupKinds...); got != want {
+	if got := dump(t, found.Addr, backup.BackupKinds...); got != want {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
-	if out := ran(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing to do") {
+	if out := runCLI(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
 	}
 	if audit := found.Log("audit.log"); !strings.Contains(audit, "users ann") || strings.Contains(audit, "$2a$") || strings.Contains(audit, "a=ü") {
@@ -171,7 +171,7 @@ func checkBackup(t *testing.T, file string) {
 }
 
 // An import is killed, and then the server that it writes to: the next one continues.
-func TestImportIsContinued(t *testing.T) {
+func TestImportResumes(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	const all = 2000
 	old, here := proctest.Start(t, t.TempDir()), proctest.Start(t, t.TempDir())
@@ -192,7 +192,7 @@ func TestImportIsContinued(t *testing.T) {
 	if err := os.WriteFile(file, b.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ran(t, 0, "", "restore", file, "--server", old.Addr)
+	runCLI(t, 0, "", "restore", file, "--server", old.Addr)
 
 	count := func() int {
 		var page struct{ TotalCount int }
@@ -230,37 +230,37 @@ func TestImportIsContinued(t *testing.T) {
 	if n := count(); n != all {
 		t.Errorf("%d of %d configurations are there", n, all)
 	}
-	if out := ran(t, 0, "", args...); !strings.Contains(out, "Nothing to do") {
+	if out := runCLI(t, 0, "", args...); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
 	}
 }
 
-// Real servers of Nacos that demand a sign-in are read, and everything is here afterwards.
+// Everything is imported from real Nacos servers that require authentication.
 func TestImportFromNacos(t *testing.T) {
 	for _, release := range []string{"NACOS_1X_HOME", "NACOS_20_HOME"} {
 		t.Run(release, func(t *testing.T) {
 			t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 			old := startNacos(t, release)
 			here := proctest.Start(t, t.TempDir())
-			if out := ran(t, 1, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "nactor login --server "+old) {
+			if out := runCLI(t, 1, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "nactor login --server "+old) {
 				t.Error(out)
 			}
-			ran(t, 0, "nacos\n", "login", "--server", old)
+			runCLI(t, 0, "nacos\n", "login", "--server", old)
 			nacos := newClient(t, old)
-			fill(nacos, nacos.signIn("nacos", "nacos"))
+			fill(nacos, nacos.login("nacos", "nacos"))
 			same := proctest.Start(t, t.TempDir())
 			fill(newClient(t, same.Addr), "")
 
 			// The administrator that every Nacos begins with is refused for its password.
-			out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr)
+			out := runCLI(t, 6, "", "import", "--from", old, "--server", here.Addr)
 			if !strings.Contains(out, "the password is the same as the user name") || !strings.Contains(out, "1 ephemeral instances") {
 				t.Error(out)
 			}
-			if got, want := kept(t, here.Addr, backup.Kinds...), kept(t, same.Addr, backup.Kinds...); got != want {
+			if got, want := dump(t, here.Addr, backup.Kinds...), dump(t, same.Addr, backup.Kinds...); got != want {
 				t.Errorf("imported\n%s\nwant\n%s", got, want)
 			}
 			newClient(t, here.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
-			if out := ran(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing to do") {
+			if out := runCLI(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing to do") {
 				t.Error(out)
 			}
 		})
@@ -274,17 +274,17 @@ func TestImportOfWhatWasRecorded(t *testing.T) {
 		old := replaytest.Serve(t, "../../internal/nacosclient/testdata/nacos-"+version+".json")
 		here := proctest.Start(t, t.TempDir())
 		args := []string{"import", "--from", old, "--server", here.Addr}
-		if out := ran(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that does not come along
+		if out := runCLI(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that does not come along
 			t.Errorf("%s: %s", version, out)
 		}
-		if out := ran(t, 6, "", args...); !strings.Contains(out, "Nothing to do") {
+		if out := runCLI(t, 6, "", args...); !strings.Contains(out, "Nothing to do") {
 			t.Errorf("%s, once more: %s", version, out)
 		}
 	}
 }
 
-// startNacos starts a Java node that stands alone and demands a sign-in, from the release that a
-// variable names, and returns its address.
+// startNacos starts a standalone Java node with authentication, from the release that an
+// environment variable names, and returns its address.
 func startNacos(t *testing.T, release string) string {
 	t.Helper()
 	from := os.Getenv(release)

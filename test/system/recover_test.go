@@ -21,11 +21,11 @@ func TestRecover(t *testing.T) {
 	home := specs[0].Home
 	first := proctest.Start(t, home)
 	fill(newClient(t, first.Addr), "")
-	want := kept(t, first.Addr, backup.BackupKinds...)
+	want := dump(t, first.Addr, backup.BackupKinds...)
 	hasAll := func(servers ...*proctest.Server) {
 		t.Helper()
 		for _, s := range servers {
-			if got := kept(t, s.Addr, backup.BackupKinds...); got != want {
+			if got := dump(t, s.Addr, backup.BackupKinds...); got != want {
 				t.Fatalf("%s has\n%s\nwant\n%s", s.Addr, got, want)
 			}
 		}
@@ -36,11 +36,11 @@ func TestRecover(t *testing.T) {
 			t.Errorf("%q is missing in:\n%s", text, out)
 		}
 	}
-	says(ran(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
+	says(runCLI(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
 	first.Stop(proctest.Timeout)
-	says(ran(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
-	says(ran(t, 2, "yes\n", "recover", "--home", home), "--yes")
-	ran(t, 0, "", "recover", "--home", home, "--yes")
+	says(runCLI(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
+	says(runCLI(t, 2, "yes\n", "recover", "--home", home), "--yes")
+	runCLI(t, 0, "", "recover", "--home", home, "--yes")
 	old := proctest.StartAll(t, specs)
 	hasAll(old...)
 
@@ -51,10 +51,10 @@ func TestRecover(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "the survivor responds", func() error {
 		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
 	})
-	says(ran(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
+	says(runCLI(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
 	survivor.Kill()
-	says(ran(t, 0, "", "backup", file, "--home", home), "last change is from")
-	ran(t, 0, "", "recover", "--home", home, "--yes")
+	says(runCLI(t, 0, "", "backup", file, "--home", home), "last change is from")
+	runCLI(t, 0, "", "recover", "--home", home, "--yes")
 
 	// The old majority is back first, and has a leader when it meets the new cluster.
 	returned := proctest.StartAll(t, specs[1:])
@@ -79,17 +79,17 @@ func TestRecover(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "the third member is removed", func() error {
 		return proctest.OK(proctest.Send(nodes[1].Addr, "", http.MethodPost, "/nacos/v1/core/cluster/server/leave", fmt.Sprintf("[%q]", nodes[2].Addr)))
 	})
-	ran(t, 0, "", "members", "remove", nodes[1].Addr, "--yes", "--server", nodes[1].Addr)
+	runCLI(t, 0, "", "members", "remove", nodes[1].Addr, "--yes", "--server", nodes[1].Addr)
 	nodes[1].Wait(proctest.Timeout)
 	nodes[0].Kill()
 	last := proctest.StartAll(t, specs[:1])[0]
 	hasAll(last)
 	last.Kill()
 
-	ran(t, 0, "", "recover", "--home", home, "--standalone", "--yes")
+	runCLI(t, 0, "", "recover", "--home", home, "--standalone", "--yes")
 	hasAll(proctest.Start(t, home))
 	restored := proctest.Start(t, t.TempDir())
-	ran(t, 0, "", "restore", file, "--server", restored.Addr)
+	runCLI(t, 0, "", "restore", file, "--server", restored.Addr)
 	hasAll(restored)
 }
 
@@ -100,7 +100,7 @@ func TestRecoveredHomesStayApart(t *testing.T) {
 		s := proctest.Start(t, spec.Home)
 		newClient(t, s.Addr).must(http.MethodPost, configs, config("whose", fmt.Sprint("home-", i)))
 		s.Kill()
-		ran(t, 0, "", "recover", "--home", spec.Home, "--yes")
+		runCLI(t, 0, "", "recover", "--home", spec.Home, "--yes")
 	}
 	first := proctest.StartAll(t, specs[:1])[0]
 	second := specs[1].Launch(t)
@@ -109,7 +109,7 @@ func TestRecoveredHomesStayApart(t *testing.T) {
 		return err != nil && strings.Contains(err.Error(), "holds the data of another cluster")
 	})
 	for _, s := range []*proctest.Server{first, proctest.StartAll(t, specs[2:])[0]} {
-		if got := kept(t, s.Addr, backup.BackupKinds...); !strings.Contains(got, "home-0") {
+		if got := dump(t, s.Addr, backup.BackupKinds...); !strings.Contains(got, "home-0") {
 			t.Errorf("%s has %s", s.Addr, got)
 		}
 	}
@@ -123,11 +123,11 @@ func checkHistoryMoves(t *testing.T, database *proctest.Server) {
 		newClient(t, from.Addr).must(http.MethodPost, configs, config("history", content))
 	}
 	for _, to := range []*proctest.Server{database, proctest.Start(t, t.TempDir())} {
-		ran(t, 0, "", "backup", file, "--server", from.Addr, "--only", "configurations,history")
+		runCLI(t, 0, "", "backup", file, "--server", from.Addr, "--only", "configurations,history")
 		for range 2 {
-			ran(t, 0, "", "restore", file, "--server", to.Addr)
+			runCLI(t, 0, "", "restore", file, "--server", to.Addr)
 		}
-		_, history, _ := strings.Cut(kept(t, to.Addr, backup.Histories), `"dataId":"history"`)
+		_, history, _ := strings.Cut(dump(t, to.Addr, backup.Histories), `"dataId":"history"`)
 		if got := regexp.MustCompile(`"h\d"`).FindAllString(history, -1); strings.Join(got, "") != `"h1""h1""h2"` {
 			t.Errorf("the restored history is %s", history)
 		}

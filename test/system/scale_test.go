@@ -30,9 +30,9 @@ func load(t *testing.T, addr string, l bench.Load) bench.Outcome {
 	return o
 }
 
-// processorTime returns what a server has used, in seconds. Unlike the time on the clock it does not depend on what else the
-// machine does.
-func (c *client) processorTime() float64 {
+// cpuTime returns a server's CPU time in seconds. Unlike wall time, it does not depend on the
+// machine's load.
+func (c *client) cpuTime() float64 {
 	c.t.Helper()
 	const name = "\nprocess_cpu_seconds_total "
 	_, after, _ := strings.Cut(c.must(http.MethodGet, "/nacos/actuator/prometheus", nil), name)
@@ -50,10 +50,10 @@ func TestNewServicesDoNotSlowDown(t *testing.T) {
 	c := newClient(t, server.Addr)
 	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new"}
 	tenth := all.Size() / 10
-	used := []float64{c.processorTime()}
+	used := []float64{c.cpuTime()}
 	for part := range 10 {
 		load(t, server.Addr, bench.Load{Count: tenth, Request: func(i int) []byte { return all.Register(part*tenth + i) }})
-		used = append(used, c.processorTime())
+		used = append(used, c.cpuTime())
 	}
 	t.Logf("seconds of processor time after each tenth of %d new services: %.2f", all.Size(), used)
 	if first, last := used[2]-used[0], used[10]-used[8]; last > 2*first {

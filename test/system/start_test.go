@@ -14,8 +14,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// What keeps a server from starting is told by the exit code and by words.
-func TestRefusalsToStart(t *testing.T) {
+// A startup failure is reported by exit code and message.
+func TestStartupErrors(t *testing.T) {
 	t.Parallel()
 	damage := func(change func(path string) error) func(t *testing.T, home string) []string {
 		return func(t *testing.T, home string) []string {
@@ -75,7 +75,7 @@ func TestRefusalsToStart(t *testing.T) {
 	}
 }
 
-// A stop answers what was accepted and is quick; the next start has what was durable.
+// A graceful stop completes accepted requests and is quick; durable data survives it.
 func TestGracefulStop(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -101,7 +101,7 @@ func TestGracefulStop(t *testing.T) {
 		t.Errorf("the switch is forgotten: %s", sw)
 	}
 
-	// A killed server has written down what it did shortly before.
+	// A killed server has persisted what it did shortly before.
 	c.must(http.MethodDelete, "/nacos/v1/ns/instance", instance("s", 2))
 	last := instance("s", 3)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", last)

@@ -176,7 +176,7 @@ func effects() []entry {
 		}},
 		{name: "overriddenServerStatus", value: "READ_ONLY", fields: shows("overriddenServerStatus", `"READ_ONLY"`), effect: func(c *client) string {
 			bad := status(503, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c) + status(200, http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"x"}})(c)
-			// The way back for an operator.
+			// How an operator reverts it.
 			if code, body := c.as("Nacos-Server:v2.0.3", http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"overriddenServerStatus"}, "value": {"null"}}); code != http.StatusOK {
 				return fmt.Sprintf("%s the override cannot be lifted: %d %s", bad, code, body)
 			}
@@ -184,7 +184,7 @@ func effects() []entry {
 		}},
 		// In force only by the logic of 1.X: TestSwitchesOfACluster.
 		{name: "defaultCacheMillis", value: "5000", fields: shows("defaultCacheMillis", "5000"), effect: func(c *client) string { return say(c.cacheMillis(), 20000) }},
-		// A server on its own has nothing to write twice; of clusters the upgrade tests tell.
+		// A standalone server has no double write; the upgrade tests cover clusters.
 		{name: "doubleWriteEnabled", value: "false", fields: shows("doubleWriteEnabled", "false")},
 
 		// Kept and shown, as in Nacos 2.0.3, where nothing reads them either, or what reads them

@@ -68,13 +68,13 @@ func start(t *testing.T, s setting, program string) *cluster {
 	if s.signIn {
 		proctest.Eventually(t, proctest.Timeout, "somebody can sign in", c.signIn)
 	}
-	c.says(s.upgrade)
+	c.awaitUpgradeStatus(s.upgrade)
 	if s.closes {
 		status, body := c.call(c.at[0], http.MethodPut, "/ns/operator/switches", url.Values{"entry": {"doubleWriteEnabled"}, "value": {"false"}})
 		if status != http.StatusOK {
 			t.Fatalf("double write is not closed: %d %s", status, body)
 		}
-		c.says("isDoubleWriteEnabled = false")
+		c.awaitUpgradeStatus("isDoubleWriteEnabled = false")
 	}
 	return c
 }
@@ -135,8 +135,8 @@ func (c *cluster) signIn() bool {
 	return c.token != ""
 }
 
-// says waits until all nodes say the same of the upgrade.
-func (c *cluster) says(what string) {
+// awaitUpgradeStatus waits until all nodes report the same upgrade status.
+func (c *cluster) awaitUpgradeStatus(what string) {
 	c.t.Helper()
 	for _, at := range c.at {
 		proctest.Eventually(c.t, proctest.Timeout, at+" says "+what, func() bool {
@@ -164,13 +164,14 @@ func (c *cluster) update(program string) {
 			c.t.Fatal(err)
 		}
 		c.history.Returns(i)
-		c.together(at)
+		c.checkReplication(at)
 		time.Sleep(*pause)
 	}
 }
 
-// together makes sure that the nodes, of whichever release, are one cluster: what is written to one is soon read from the others.
-func (c *cluster) together(at string) {
+// checkReplication checks that nodes of any release form one cluster: a write to one is soon
+// visible on the others.
+func (c *cluster) checkReplication(at string) {
 	c.t.Helper()
 	text := time.Now().String()
 	params := func() url.Values { return url.Values{"dataId": {"updated"}, "group": {"DEFAULT_GROUP"}} }
@@ -188,7 +189,7 @@ func (c *cluster) together(at string) {
 	}
 }
 
-// A cluster of the last release becomes one of this one, node by node, and goes back.
+// A cluster of the last release is upgraded node by node, and rolled back.
 func TestUpdate(t *testing.T) {
 	t.Parallel()
 	old := oldProgram(t)
@@ -214,7 +215,8 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// A node that speaks only later versions of the protocol between nodes serves nobody and says which node is why. The others go on.
+// A node that supports only later peer protocol versions does not serve, and reports the
+// incompatible node. The others keep running.
 func TestNoVersionInCommon(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
