@@ -42,10 +42,10 @@ func (e edition) start(t *testing.T) *proctest.Server {
 	return s
 }
 
-// known marks, after the name of an edition, the answer of Nacos where ours is another.
+// known marks, after the name of an edition, the response of Nacos where ours is another.
 const known = "!"
 
-// row is a line of the table: a request of an endpoint, and the answer of each edition.
+// row is a line of the table: a request of an endpoint, and the response of each edition.
 type row struct {
 	route   string // "GET /v1/ns/service"
 	kind    string // one of cases, or "given": that the rows below need
@@ -55,12 +55,12 @@ type row struct {
 }
 
 // table is a file of testdata/endpoints. A line at the left margin is an endpoint; below it
-// are its cases, each with the answer that follows: one for all editions, or "2.X …" and
+// are its cases, each with the response that follows: one for all editions, or "2.X …" and
 // "1.X …". "given METHOD /path…" prepares. "case - reason" says why there is no such case.
 // "#" begins a comment. ADDR, HOST and PORT are the server's.
 //
-// The answers are those of Nacos 2.0.3 and 1.4.2, and ours where we differ on purpose.
-// "1.X! …" is the answer of 1.4.2 where ours, on the line before, is a known difference.
+// The responses are those of Nacos 2.0.3 and 1.4.2, and ours where we differ on purpose.
+// "1.X! …" is the response of 1.4.2 where ours, on the line before, is a known difference.
 type table struct {
 	file  string
 	again bool // under other paths: what it needs is given, and it is not written
@@ -126,7 +126,7 @@ func readTable(t *testing.T, file, text string) *table {
 	return tb
 }
 
-// write writes the file with the answers of each row.
+// write writes the file with the responses of each row.
 func (tb *table) write(t *testing.T) {
 	t.Helper()
 	at := map[int]*row{}

@@ -195,7 +195,7 @@ func (s *spec) in(target, text string, structures ...string) {
 }
 
 // writes sends the example of a write as it is written, and to the path of its section for
-// each of the structures. It adds a thing or removes it, opposite does the other; shown is
+// each of the data models. It adds a thing or removes it, opposite does the other; shown is
 // where text is to be seen while the thing is there.
 func (s *spec) writes(title string, adds bool, opposite call, shown, text string) {
 	s.Helper()
@@ -315,7 +315,7 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 	}
 }
 
-// sameKeys tells how the lines "key = value" of an answer are not those of an example; its
+// sameKeys describes how the lines "key = value" of a response are not those of an example; its
 // values have the types of the example.
 func sameKeys(sample, got string) string {
 	want, have := strings.Split(sample, "\n"), strings.Split(strings.TrimSuffix(got, "\n"), "\n")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// differs tells how an answer is not what is wanted, "CODE body"; "" when it is. The body is
+// differs describes how a response is not what is wanted, "CODE body"; "" when it is. The body is
 // JSON, where members may be in any order and "<number>", "<string>", "<boolean>", "<object>"
 // and "<array>" stand for values; or it is text. In text and strings … stands for any text.
 // The Content-Type has to be that of the body.
@@ -59,7 +59,7 @@ func matches(pattern, text string) bool {
 	return strings.HasSuffix(rest, parts[len(parts)-1])
 }
 
-// decode reads an answer that is an object, an array or a truth value.
+// decode reads a response that is an object, an array or a boolean.
 func decode(s string) (any, bool) {
 	if s != "true" && s != "false" && !strings.HasPrefix(s, "{") && !strings.HasPrefix(s, "[") {
 		return nil, false

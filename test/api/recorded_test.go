@@ -17,7 +17,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// recorded is a request to a real Nacos server, and its answer. testdata/recorded/README says how
+// recorded is a request to a real Nacos server, and its response. testdata/recorded/README says how
 // they were made.
 type recorded struct {
 	Scenario string

@@ -200,7 +200,7 @@ func (w *watched) awaitRedo() {
 	w.rejectedIn = map[string][]string{}
 }
 
-// metrics returns the upgrade metrics of a node with single blanks; "" without an answer.
+// metrics returns the upgrade metrics of a node with single blanks; "" without a response.
 func metrics(addr string) string {
 	a, err := proctest.Send(addr, "", http.MethodGet, "/nacos/v1/ns/upgrade/ops/metrics", "")
 	if err != nil {

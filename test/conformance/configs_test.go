@@ -47,7 +47,7 @@ func useConfigs(t *testing.T, at addrs) {
 	})
 }
 
-// Listeners that know all nodes of a cluster are told of what is published while one of them is killed,
+// Listeners that know all nodes of a cluster are notified of what is published while one of them is killed,
 // and after it is back.
 func TestClusterConfigs(t *testing.T) {
 	proctest.Long(t)

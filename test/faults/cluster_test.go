@@ -114,7 +114,7 @@ func (c *cluster) start(order ...int) time.Duration {
 	return time.Since(begin)
 }
 
-// join starts one more node, which is told of one that lives.
+// join starts one more node, seeded with a running one.
 func (c *cluster) join(of *node) *node {
 	c.t.Helper()
 	n := c.joiner(of)
@@ -122,7 +122,7 @@ func (c *cluster) join(of *node) *node {
 	return n
 }
 
-// joiner makes one more node, which is told of one that lives.
+// joiner makes one more node, seeded with a running one.
 func (c *cluster) joiner(of *node) *node {
 	c.t.Helper()
 	n := c.newNode()
@@ -183,7 +183,7 @@ func (c *cluster) await() time.Duration {
 
 var leaderLine = regexp.MustCompile(`the leader has changed leader=(\S+) address=([^ :]+):\d+ term=(\d+)`)
 
-// leader returns the node that leads the store and its term, as the logs of the nodes tell.
+// leader returns the node that leads the store and its term, according to the logs.
 func (c *cluster) leader() (*node, int) {
 	var leads *node
 	last := 0

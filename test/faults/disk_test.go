@@ -37,7 +37,7 @@ func TestFailedSync(t *testing.T) {
 		// -D: the process that is started is the server, the tracer is its grandchild.
 		victim.spec.Prefix = []string{"strace", "-D", "-f", "-qq", "--seccomp-bpf", "-ttt", "-o", trace,
 			"-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO:when=" + strconv.Itoa(15+10*i)}
-		victim.launch() // it need not answer from now on
+		victim.launch() // it may be unavailable from now on
 		select {
 		case <-victim.server.Ended():
 		case <-time.After(time.Minute):

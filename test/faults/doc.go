@@ -20,8 +20,8 @@
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
 //
 // An [upgrade] is a run in which nodes of 1.X (the same program, started as one) and of 2.X
-// replace each other. It also watches by which logic each node goes, all the time, counts
-// the decisions of the cluster, and compares the two structures when all is quiet. Where a
+// replace each other. It also watches each node's mode continuously, counts
+// the decisions of the cluster, and compares the two data models when all is quiet. Where a
 // node has to fail at one point of the way, its process is built with the tag faultpoints
 // and told by NACTOR_FAULT.
 //

@@ -21,7 +21,7 @@ type fleet struct{ services, instances int }
 
 func (f fleet) size() int { return f.services * f.instances }
 
-// params names instance i: neighbours belong to different services.
+// params names instance i: neighbors belong to different services.
 func (f fleet) params(i int) string {
 	s, n := i%f.services, i/f.services
 	return fmt.Sprintf("serviceName=DEFAULT_GROUP%%40%%40fleet-%d&ip=10.200.0.%d&port=8080", s, n+1)

@@ -95,7 +95,7 @@ func TestGrowAndShrink(t *testing.T) {
 	}
 	for range more {
 		n := r.nodes[len(r.alive())-1]
-		// Its clients are told of its end before it comes, as an operator would.
+		// Its clients are notified of its end before it comes, as an operator would.
 		r.load.Remove(n.api.Endpoint)
 		leaves = append(leaves, last(n.stop()))
 		r.await()

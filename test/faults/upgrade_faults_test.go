@@ -120,7 +120,7 @@ func (u *upgrade) triggerFault(coordinator bool, point, action string) *faultyNo
 		}
 		return nil
 	})
-	// A signal takes a moment, in which the node may have told that it has switched.
+	// A signal takes a moment, in which the node may have reported that it has switched.
 	for end := time.Now().Add(2 * time.Second); !fate.hit && time.Now().Before(end); u.traffic(100 * time.Millisecond) {
 		if fate.triggered() {
 			fate.fell()

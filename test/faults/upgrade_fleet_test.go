@@ -75,7 +75,7 @@ func (b *beating) stop() {
 	b.wg.Wait()
 }
 
-// beat beats through one node after the other until one answers.
+// beat beats through one node after the other until one responses.
 func (b *beating) beat(i int) {
 	nodes := b.u.nodes
 	for j := range nodes {
@@ -106,7 +106,7 @@ func (b *beating) watch(n *node) {
 		}
 		begun := b.u.history.Now()
 		if err := n.api.Get(fmt.Sprintf("/v1/ns/instance/list?serviceName=beating-%d", s), &list); err != nil {
-			if !loadtest.Pause(50*time.Millisecond, b.quit) { // it is being replaced; the load judges that
+			if !loadtest.Pause(50*time.Millisecond, b.quit) { // it is being replaced; the load checks that
 				return
 			}
 			continue

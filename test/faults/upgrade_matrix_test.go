@@ -155,7 +155,7 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 }
 
 // U8: a node of 1.X joins between the decision and the last node that follows it. One node
-// stands still in the middle of its services until the other one is there.
+// is paused in the middle of its services until the other one is there.
 func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "U8 1.X joins during the switch", loopback{}, 3, false, mixture)
@@ -184,7 +184,7 @@ func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	u.finish()
 }
 
-// U11: an instance is in both structures, with another weight in that of 2.0: all numbers are
+// U11: an instance is in both data models, with another weight in that of 2.0: all numbers are
 // equal. The switch must not come before they are the same, and must not bring the wrong one.
 func TestUpgradeComparesContents(t *testing.T) {
 	long(t)
@@ -194,7 +194,7 @@ func TestUpgradeComparesContents(t *testing.T) {
 	const addr = "&ip=127.9.9.9&port=1&ephemeral=false"
 	n := u.nodes[0].api
 	var name string
-	// A service that lives on the node of 1.X has one structure only.
+	// A service owned by the 1.X node has one data model only.
 	for i := 0; name == ""; i++ {
 		tried := fmt.Sprint("contents", i)
 		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, loadtest.WriteTime, nil); err != nil {

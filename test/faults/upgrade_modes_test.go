@@ -19,7 +19,7 @@ type modes struct {
 	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	samples []modeSample // in the order of their answers
+	samples []modeSample // in the order of their responses
 }
 
 // modeSample is what a node reported about itself and the cluster.
@@ -80,7 +80,7 @@ func (m *modes) stop() {
 	m.wg.Wait()
 }
 
-// newest returns the largest epoch that any node has told.
+// newest returns the largest epoch that any node has reported.
 func (m *modes) newest() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()

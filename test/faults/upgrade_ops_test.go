@@ -88,7 +88,7 @@ var metricKeys = []string{
 
 var countForm = regexp.MustCompile(`^ *\d+$`)
 
-// metricsForm tells what is wrong with the form of the metrics as text.
+// metricsForm describes what is wrong with the form of the metrics as text.
 func (e api) metricsForm() error {
 	var text string
 	if err := e.Do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, loadtest.ReadTime, func(body []byte) error {

@@ -101,7 +101,7 @@ func (u *upgrade) upgradedAtOnce(n *node) {
 	}
 }
 
-// A network that is cut while the cluster switches: the nodes that hear each other agree all
+// A network that is cut while the cluster switches: connected nodes agree all
 // the time, all agree soon after it is whole, and there is one decision.
 func TestUpgradeCut(t *testing.T) {
 	long(t)

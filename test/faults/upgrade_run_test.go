@@ -267,7 +267,7 @@ func (u *upgrade) expectNoDecision(mode string, d time.Duration) {
 	}
 }
 
-// coordinator returns the node that has written the last decision, as the logs tell.
+// coordinator returns the node that has written the last decision, according to the logs.
 func (u *upgrade) coordinator() *node {
 	u.t.Helper()
 	var last time.Time

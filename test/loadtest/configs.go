@@ -37,7 +37,7 @@ func (l *Load) startConfigs() {
 }
 
 // changeConfig edits, removes and publishes a config until the load stops. The pauses are long
-// enough for each state to be demanded of all nodes.
+// enough for each state to be expected on all nodes.
 func (l *Load) changeConfig(in *Instance) {
 	for {
 		for _, op := range []Operation{edit, edit, edit, Deregister, Register} {

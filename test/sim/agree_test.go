@@ -33,7 +33,7 @@ func (w *world) disagreement(keys []naming.Key) string {
 	return ""
 }
 
-// differ tells what two nodes hold of a partition.
+// differ describes what two nodes hold of a partition.
 func (w *world) differ(a, b *node, p int) string {
 	keys := map[naming.Key]bool{}
 	text := ""
@@ -54,7 +54,7 @@ func (n *node) hosts(key naming.Key) bool {
 	return slices.ContainsFunc(like, func(a service.Activation) bool { return a.Identity == key.String() })
 }
 
-// describe tells what a node knows of a service.
+// describe describes what a node knows of a service.
 func (n *node) describe(key naming.Key) string {
 	text := fmt.Sprintf("%s of ring %x: owner of %s is %s, ", n.name, n.members().Ring().ID()>>48, key.Name, n.services.Owner(key))
 	if n.hosts(key) {
@@ -71,7 +71,7 @@ func (n *node) describe(key naming.Key) string {
 	return text
 }
 
-// activations tells what is wrong with the places where a service lives.
+// activations describes what is wrong with the places where a service lives.
 func (w *world) activations(key naming.Key) string {
 	var at []string
 	for _, n := range w.serving() {

@@ -52,7 +52,7 @@ func (w *world) weather() networkState {
 // Time limits, with some slack for the checker's polling interval.
 const (
 	pollEvery   = 500 * time.Millisecond
-	listedAfter = time.Second      // from an acknowledgement to every list
+	listedAfter = time.Second      // from an acknowledgment to every list
 	mergedAfter = 10 * time.Second // from a heal to what is promised without one
 	movedAfter  = 8 * time.Second  // from the loss of an owner to a new one
 	beatMargin  = time.Second      // before a timeout

@@ -54,7 +54,7 @@ const (
 )
 
 const (
-	requestTime = 6 * time.Second // how long a client waits for one answer
+	requestTime = 6 * time.Second // how long a client waits for one response
 	lingering   = naming.MaxRequestTime + time.Second
 	beatEvery   = naming.DefaultBeatInterval
 	attempts    = 3 // nodes that are tried for one request
@@ -133,7 +133,7 @@ func (w *world) call(n *node, request func(context.Context) error) error {
 	}
 	err := n.handle(ctx, request)
 	if !w.awaitResumed(ctx, n) {
-		return errUnknown // the answer came too late
+		return errUnknown // the response came too late
 	}
 	return err
 }

@@ -23,7 +23,7 @@ type ledger struct {
 	stored  map[int]*naming.Revision // by slot
 	disks   map[string]*disk
 	newest  document   // version of what the nodes share
-	rand    *rand.Rand // of answers that are lost
+	rand    *rand.Rand // of responses that are lost
 }
 
 type entry struct {

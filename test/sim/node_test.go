@@ -330,7 +330,7 @@ func (n *node) handle(ctx context.Context, request func(context.Context) error) 
 	defer context.AfterFunc(n.life, cancel)()
 	err := request(ctx)
 	if !n.host.Alive() {
-		return errUnknown // the answer did not get out
+		return errUnknown // the response did not get out
 	}
 	return err
 }

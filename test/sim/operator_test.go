@@ -59,7 +59,7 @@ func (o *operator) run(stop <-chan struct{}) {
 		if _, err := o.w.request(n, at.key, cmd); err != nil {
 			delete(o.want, at)
 			o.w.trace("operator %T %v %s at %s: %v", cmd, at.key.Name, at.ip, n.name, err)
-			// It may still be carried out; what is asked next must not overtake it.
+			// It may still be applied; what is asked next must not overtake it.
 			time.Sleep(lingering)
 			continue
 		}

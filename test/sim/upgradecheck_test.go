@@ -53,7 +53,7 @@ func newReferee(w *world, clients []*client) *upgradeChecker {
 // Time limits of the upgrade, with some slack.
 const (
 	refereeEvery = 100 * time.Millisecond
-	followIn     = time.Second // from a decision to the last node, while all hear each other
+	followIn     = time.Second // from a decision to the last node, while all are connected
 	noticedIn    = 8 * time.Second
 	evenIn       = 2 * time.Second // from the last change until the data models are equal
 )

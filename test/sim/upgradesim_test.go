@@ -262,7 +262,7 @@ func (s *upgradeScenario) closeDoubleWrite() {
 	}
 }
 
-// comeTooLate starts a node of 1.X after the close: it is refused, and changes nothing.
+// comeTooLate starts a node of 1.X after the close: it is rejected, and changes nothing.
 func (s *upgradeScenario) comeTooLate() {
 	name := s.anyNode()
 	s.trace("replace %s by %s, too late", name, oldVersion)

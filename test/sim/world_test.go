@@ -106,7 +106,7 @@ func (w *world) all() []*node {
 	return out
 }
 
-// serving returns the nodes that answer clients.
+// serving returns the nodes that serve clients.
 func (w *world) serving() []*node {
 	return slices.DeleteFunc(w.all(), func(n *node) bool { return !n.serving.Load() })
 }

@@ -321,7 +321,7 @@ func (s *sides) config(dataID string, more ...string) string {
 	return text
 }
 
-// both waits until both sides have the same text; "": none.
+// both waits until both sides have the same content; "" means no config.
 func (s *sides) both(dataID, want string) {
 	s.Helper()
 	proctest.Eventually(s, proctest.Timeout, dataID+" to be "+want+" on both sides", func() error {
@@ -390,7 +390,7 @@ func (s *sides) configurations() {
 	})
 	s.releases()
 
-	// The other side has encrypted a text. It changes here only.
+	// The other side has encrypted a config. It changes only locally.
 	s.remote.PutConfig("cipher-a", "secret")
 	s.both("cipher-a", "secret")
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"cipher-a"}, "group": {"g"}, "content": {"another secret"}})

@@ -27,7 +27,7 @@ func clientsAddr(t testing.TB, httpAddr string) string {
 	return net.JoinHostPort(host, strconv.Itoa(n+1000))
 }
 
-// Clients of 2.x that come, register, subscribe and go, half of them without a word, leave no
+// Clients of 2.x that come, register, subscribe and go, half of them abruptly, leave no
 // connection, service, goroutine or file behind, and no memory that grows with each of them.
 func TestClientsLeaveNothing(t *testing.T) {
 	proctest.Long(t)

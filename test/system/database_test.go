@@ -170,7 +170,7 @@ func TestDatabaseBesideJava(t *testing.T) {
 	told(release, 2)
 }
 
-// writers publish one text after the other through some nodes, each its own, and use the naming service, which
+// writers publish one version after another through some nodes, each its own, and use the naming service, which
 // must not fail.
 type writers struct {
 	testing.TB
@@ -179,7 +179,7 @@ type writers struct {
 	wg   sync.WaitGroup
 
 	mu    sync.Mutex
-	acked map[string]int // the last text that was acknowledged
+	acked map[string]int // the last content that was acknowledged
 	total int
 }
 
@@ -215,7 +215,7 @@ func (w *writers) run(c *client, id string) {
 	}
 }
 
-// await waits until more texts are acknowledged.
+// await waits until more writes are acknowledged.
 func (w *writers) await(more int) {
 	w.Helper()
 	count := func() int {
@@ -227,7 +227,7 @@ func (w *writers) await(more int) {
 	proctest.Eventually(w, proctest.Timeout, "texts are acknowledged", func() bool { return count() >= until })
 }
 
-// end returns the last text of each writer that was acknowledged.
+// end returns the last content of each writer that was acknowledged.
 func (w *writers) end() map[string]int {
 	w.once.Do(func() { close(w.stop) })
 	w.wg.Wait()

@@ -28,7 +28,7 @@ type mixedCluster struct {
 	specs   []proctest.Spec
 	members []string
 	raft    *distrotest.Raft
-	signIn  *distrotest.Auth
+	login   *distrotest.Auth
 	java    map[int]*distrotest.Node
 	ours    map[int]*proctest.Server
 }
@@ -42,7 +42,7 @@ var real = func() distrotest.Timing {
 
 func amongJava(t testing.TB, n int) *mixedCluster { return amongJavaWith(t, n, nil) }
 
-func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *mixedCluster {
+func amongJavaWith(t testing.TB, n int, login *distrotest.Auth) *mixedCluster {
 	proctest.Binary(t) // to build it takes long
 	a := &mixedCluster{t: t, specs: proctest.Cluster(t, n), raft: distrotest.NewRaft(), login: login, java: map[int]*distrotest.Node{}, ours: map[int]*proctest.Server{}}
 	for _, s := range a.specs {
@@ -63,7 +63,7 @@ func amongJavaWith(t testing.TB, n int, signIn *distrotest.Auth) *mixedCluster {
 }
 
 func (a *mixedCluster) startJava(i int) {
-	a.java[i] = distrotest.Start(a.t, a.members[i], a.members, distrotest.Options{Raft: a.raft, Timing: real, Auth: a.signIn})
+	a.java[i] = distrotest.Start(a.t, a.members[i], a.members, distrotest.Options{Raft: a.raft, Timing: real, Auth: a.login})
 }
 
 // stopJava stops a Java node. The others learn first that all instances are alive, as by nactor upgrade

@@ -95,7 +95,7 @@ func unfinishedMessages(t *testing.T, addr string) {
 	}
 }
 
-// flood sends large requests at once. Some are taken, or held for longer than this waits; the others are refused.
+// flood sends large requests at once. Some are taken, or held for longer than this waits; the others are rejected.
 func flood(t *testing.T, addr, path string, n int, params func(i int) url.Values) {
 	t.Helper()
 	var all sync.WaitGroup

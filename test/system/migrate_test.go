@@ -251,7 +251,7 @@ func TestImportFromNacos(t *testing.T) {
 			same := proctest.Start(t, t.TempDir())
 			fill(newClient(t, same.Addr), "")
 
-			// The administrator that every Nacos begins with is refused for its password.
+			// The administrator that every Nacos begins with is rejected for its password.
 			out := runCLI(t, 6, "", "import", "--from", old, "--server", here.Addr)
 			if !strings.Contains(out, "the password is the same as the user name") || !strings.Contains(out, "1 ephemeral instances") {
 				t.Error(out)
@@ -267,7 +267,7 @@ func TestImportFromNacos(t *testing.T) {
 	}
 }
 
-// All that real servers have told arrives at a new one, whatever their version.
+// All that real servers have reported arrives at a new one, whatever their version.
 func TestImportOfWhatWasRecorded(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	for _, version := range []string{"2.5.1", "3.0.3"} {

@@ -64,7 +64,7 @@ func TestStopOfAll(t *testing.T) {
 	}
 }
 
-// By the logic of 1.X a service is deleted with its instances, on all nodes and in the store.
+// In 1.X mode a service is deleted with its instances, on all nodes and in the store.
 func TestServiceOf1XIsDeletedWithItsInstances(t *testing.T) {
 	t.Parallel()
 	c := startTrio(t, "--set", "nactor.upgrade.check-interval=86400000") // it stays with 1.X

@@ -60,7 +60,7 @@ func readFile(t *testing.T, dir, name string) string {
 	return string(b)
 }
 
-// sameAnswers sends the requests of a file and compares the answers.
+// sameAnswers sends the requests of a file and compares the responses.
 func sameAnswers(t *testing.T, addr, file string) {
 	t.Helper()
 	var noted struct {

@@ -67,7 +67,7 @@ func TestMassExpiry(t *testing.T) {
 	proctest.Long(t)
 	server := proctest.Start(t, t.TempDir())
 	fleet := bench.Fleet{Services: 10_000, Instances: 10, Prefix: "silent"}
-	// Time-outs that leave time to register all before the first turns unhealthy.
+	// Timeouts that leave time to register all before the first turns unhealthy.
 	overrides := url.QueryEscape(`{"preserved.heart.beat.timeout":"20000","preserved.ip.delete.timeout":"30000"}`)
 	request := func(i int) []byte {
 		return []byte(strings.Replace(string(fleet.Register(i)), "metadata=%7B%7D", "metadata="+overrides, 1))

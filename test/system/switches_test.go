@@ -48,7 +48,7 @@ func (c *client) switches() map[string]string {
 	return out
 }
 
-// beat sends a heartbeat for a registered instance and returns the answer.
+// beat sends a heartbeat for a registered instance and returns the response.
 func (c *client) beat(service string) map[string]any {
 	c.t.Helper()
 	var v map[string]any
@@ -182,7 +182,7 @@ func effects() []entry {
 			}
 			return bad + status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c)
 		}},
-		// In force only by the logic of 1.X: TestSwitchesOfACluster.
+		// In force only in 1.X mode: TestSwitchesOfACluster.
 		{name: "defaultCacheMillis", value: "5000", fields: shows("defaultCacheMillis", "5000"), effect: func(c *client) string { return say(c.cacheMillis(), 20000) }},
 		// A standalone server has no double write; the upgrade tests cover clusters.
 		{name: "doubleWriteEnabled", value: "false", fields: shows("doubleWriteEnabled", "false")},
@@ -341,7 +341,7 @@ func TestSwitchesOfACluster(t *testing.T) {
 	at := 0
 	for _, e := range effects() {
 		if e.name == "doubleWriteEnabled" || e.name == "overriddenServerStatus" {
-			continue // the first is refused while there are nodes of 1.X
+			continue // the first is rejected while there are nodes of 1.X
 		}
 		c, other := clients[at%3], clients[(at+2)%3]
 		at++
@@ -365,7 +365,7 @@ func TestSwitchesOfACluster(t *testing.T) {
 	everywhere("clientBeatInterval", func(c *client) bool { return c.beat("new")["clientBeatInterval"] == 7000.0 })
 
 	// The end of double write is a decision of its own, also in a batch: with nodes of 1.X it
-	// is refused, and the rest with it.
+	// is rejected, and the rest with it.
 	for _, debug := range []string{"true", "false"} {
 		code, body, err := clients[0].do(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"batch"}, "value": {`{"doubleWriteEnabled":false,"checkTimes":8}`}, "debug": {debug}})
 		if now := clients[0].switches(); code != http.StatusBadRequest || err != nil || now["checkTimes"] != "4" || now["doubleWriteEnabled"] != "true" {
