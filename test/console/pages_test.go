@@ -19,20 +19,20 @@ var screenshots = flag.String("screenshots", "", "write pictures of all pages to
 type shown struct{ name, at, text string }
 
 var pages = []shown{
-	{"overview", "#/", "Heartbeats a second"},
+	{"overview", "#/", "Heartbeats per second"},
 	{"services", "#/services", "payments"},
-	{"empty", "#/services?ns=nowhere", "No service is registered here yet"},
-	{"service", "#/service?group=SHOP&name=customers", "10.0.2.5"},
-	{"clients", "#/clients", "10.0.2.5"},
-	{"client", "#/client?name=10.0.2.5", "customers"},
+	{"empty", "#/services?ns=nowhere", "No services registered yet"},
+	{"service", "#/service?group=SHOP&name=customers", "127.0.2.5"},
+	{"clients", "#/clients", "127.0.2.5"},
+	{"client", "#/client?name=127.0.2.5", "customers"},
 	{"upgrade", "#/upgrade", "Next: replace "},
-	{"bridge", "#/bridge", "There is no bridge"},
+	{"bridge", "#/bridge", "No bridge is running"},
 	{"nodes", "#/nodes", "readyToUpgrade"},
 	{"namespaces", "#/namespaces", "Production"},
 	{"users", "#/users", "orders-app"},
 	{"switches", "#/switches", "pushEnabled"},
 	{"actors", "#/actors", "SHOP@@orders"},
-	{"actor", "#/actor?name=public@@SHOP@@customers", "10.0.2.5:8080"},
+	{"actor", "#/actor?name=public@@SHOP@@customers", "127.0.2.5:8080"},
 	{"coordinator", "#/actor?name=cluster", "no vote"},
 	{"sign-in", "#/sign-in", "Password"},
 }
@@ -50,9 +50,10 @@ func startShop(t *testing.T) (string, []shown) {
 	specs := proctest.Cluster(t, 3)
 	specs[2].Args = append(specs[2].Args, "--as-version", "1.4.2")
 	addr := proctest.StartAll(t, specs)[0].Addr
+	disableHealthChecks(t, addr)
 	for i, name := range []string{"orders", "payments", "customers", "inventory", "shipping", "mail", "search", "recommendations", "invoices", "api-gateway"} {
 		for n := range 1 + i*7%5 {
-			must(t, addr, "POST", "/v1/ns/instance?serviceName=%s&groupName=SHOP&ip=10.0.%d.%d&port=8080&ephemeral=false&weight=%d&healthy=%t&metadata=version=1.%d,zone=%c",
+			must(t, addr, "POST", "/v1/ns/instance?serviceName=%s&groupName=SHOP&ip=127.0.%d.%d&port=8080&ephemeral=false&weight=%d&healthy=%t&metadata=version=1.%d,zone=%c",
 				name, i, 5+n, 1+n%2, i+n != 4, i, 'a'+n%3)
 		}
 	}
@@ -81,7 +82,7 @@ func keepBusy(t *testing.T, addr string) {
 				return
 			case <-beats.C:
 			}
-			instance := fmt.Sprintf("?serviceName=SHOP@@carts&ip=10.0.9.%d&port=8080", i/100%250)
+			instance := fmt.Sprintf("?serviceName=SHOP@@carts&ip=127.0.9.%d&port=8080", i/100%250)
 			if i%100 == 0 {
 				proctest.Send(addr, "", "POST", "/nacos/v1/ns/instance"+instance, "")
 			}

@@ -46,7 +46,7 @@ func TestManyServices(t *testing.T) {
 	p := b.open(s.Addr, "#/sign-in")
 	p.sees("Password")
 	for _, what := range []struct{ name, at, text string }{
-		{"overview", "#/", "Heartbeats a second"},
+		{"overview", "#/", "Heartbeats per second"},
 		{"services", "#/services", "service-00019"},
 		{"search", "#/services?q=" + last, last},
 		{"last page", fmt.Sprint("#/services?page=", services/20), fmt.Sprintf("service-%05d", services-20)},
@@ -58,7 +58,7 @@ func TestManyServices(t *testing.T) {
 		{"clients", "#/clients", "10.0.0.1"},
 		{"client", "#/client?name=10.0.0.1", "service-00000"},
 		{"upgrade", "#/upgrade", "complete"},
-		{"nodes", "#/nodes", "Last heard"},
+		{"nodes", "#/nodes", "Last seen"},
 		{"actors", "#/actors", "service-00019"},
 	} {
 		took := p.eval(`new Promise(done => {

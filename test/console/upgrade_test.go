@@ -35,28 +35,29 @@ func TestUpgrade(t *testing.T) {
 		replace(i, specs[i].Args)
 	}
 	p.sees("3 of 3 nodes")
-	p.sees("Next: watch how it runs")
+	p.sees("Next: monitor the cluster")
 
 	// One structure alone is changed: the page names the service and what differs.
-	must(t, specs[1].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=10.0.0.5&port=8080&ephemeral=false")
-	must(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=10.0.0.6&port=8080&ephemeral=false")
-	p.sees("Services whose structures differ")
-	p.sees("instance 10.0.0.6:8080:DEFAULT (persistent) is missing in v2")
-	p.until("the double write has put it right", "!document.body.innerText.includes('10.0.0.6')")
+	disableHealthChecks(t, specs[1].Addr)
+	must(t, specs[1].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false")
+	must(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=127.0.0.6&port=8080&ephemeral=false")
+	p.sees("Services with inconsistent data models")
+	p.sees("instance 127.0.0.6:8080:DEFAULT (persistent) is missing in v2")
+	p.until("the double write has put it right", "!document.body.innerText.includes('127.0.0.6')")
 
 	replace(1, old(specs[1]))
 	p.sees("Next: replace " + specs[1].Addr)
 	p.sees("runs 1.4.2: run nactor upgrade replace there")
 	replace(1, specs[1].Args)
 
-	p.click("Close double write…")
-	p.sees("There is no way back to 1.X")
+	p.click("Turn off double write…")
+	p.sees("You cannot roll back to 1.X")
 	p.press("Escape")
 	p.until("the dialog is closed", "!document.querySelector('dialog')")
-	p.sees("Next: watch how it runs") // nothing has happened
-	p.click("Close double write…")
-	p.click("Close for good")
-	p.sees("The logic of 2.0 is in force, for good.")
+	p.sees("Next: monitor the cluster") // nothing has happened
+	p.click("Turn off double write…")
+	p.click("Turn off permanently")
+	p.sees("The cluster has permanently switched to the 2.0 data model.")
 	for _, n := range nodes {
 		proctest.Eventually(t, proctest.Timeout, "double write is closed on each node", func() bool {
 			return strings.Contains(must(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)

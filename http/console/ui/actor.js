@@ -13,7 +13,7 @@ export const load = async ({ name }, signal) => (await get('v1/core/ops/actors/d
 
 export const view = a => html`
   <${Facts} list=${[['PID', code(a.pid)], ...facts().map(f => [f.head, f.cell(a)])]} />
-  ${!a.state && html`<p class="quiet">${t('Its node runs an older release, which reports less.')}</p>`}
+  ${!a.state && html`<p class="quiet">${t('The node of this actor runs an older release, which reports fewer details.')}</p>`}
   ${a.mode && html`<${Service} ...${a} />`}${a.publications && html`<${Client} ...${a} />`}${a.votes && html`<${Coordinator} ...${a} />`}`
 
 const Facts = ({ list }) => html`<dl class="facts">${list.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
@@ -35,12 +35,12 @@ const Service = a => html`
 // Model shows one of the two states of a service. An older node reports only the count.
 const Model = ({ name, serves, state, count }) => html`
   <h2>${name} ${serves && html`<${Badge} kind="ok">${t('serving')}<//>`}</h2>
-  ${state === null ? html`<p class="quiet">${t('This data model does not have the service.')}</p>` : html`
+  ${state === null ? html`<p class="quiet">${t('The service does not exist in this data model.')}</p>` : html`
     ${state?.instances.length > 0 && html`<${Table} label=${name} rows=${state.instances} name=${instanceKey} columns=${[
       address, cluster,
       { head: t('Health'), cell: i => html`<span><${Badge} kind=${i.healthy ? 'ok' : 'bad'}>${i.healthy ? t('healthy') : t('unhealthy')}<//>${
         !i.enabled && html`<${Badge}>${t('offline')}<//>`}</span>` },
-      { head: t('Kind'), cell: i => i.ephemeral ? t('ephemeral') : t('persistent') },
+      { head: t('Type'), cell: i => i.ephemeral ? t('ephemeral') : t('persistent') },
       { head: t('Weight'), number: true, cell: i => i.weight },
       { head: t('Client'), cell: i => i.client ? actorLink(i.client) : '–' },
     ]} />`}
@@ -54,7 +54,7 @@ const Client = a => html`
   <${Rows} label=${t('Subscriptions')} rows=${a.subscriptions} name=${s => s.service} columns=${[service]} />`
 
 const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
-  <p>${t('Phase of the upgrade: {phase}', { phase: phases()[phase] ?? phase })}</p>
+  <p>${t('Upgrade phase: {phase}', { phase: phases()[phase] ?? phase })}</p>
   <h2>${t('Last decision')}</h2>
   ${last ? html`<${Facts} list=${[[t('Epoch'), last.epoch], [t('Serving data model'), models[last.mode]], [t('Double write'), last.doubleWrite ? t('on') : t('off')],
     [t('Time'), time(last.decidedAt)], [t('Reason'), said(last.cause)]]} />` : html`<${None} />`}
@@ -66,7 +66,7 @@ const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
       : html`<${Badge} kind=${v.ready ? 'ok' : 'warn'}>${v.ready ? t('ready') : t('not ready')}<//>` },
     { head: t('Age'), cell: v => v.age ?? '–' },
     { head: t('Applied epoch'), number: true, cell: v => v.epoch ?? '–' },
-    { head: t('What is missing'), cell: v => v.reasons.length ? html`<ul>${v.reasons.map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
+    { head: t('Waiting for'), cell: v => v.reasons.length ? html`<ul>${v.reasons.map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
   ]} />
   ${waitsFor.map(w => html`<p class="quiet">${said(w)}</p>`)}`
 

@@ -29,11 +29,11 @@ export function ago(millis) {
 
 // facts are what every actor has. A node of an older release reports only some of them.
 export const facts = () => [
-  { head: t('Kind'), cell: a => kinds()[a.kind] ?? a.kind },
-  { head: t('State'), cell: a => a.state ? html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` : '–' },
+  { head: t('Type'), cell: a => kinds()[a.kind] ?? a.kind },
+  { head: t('Status'), cell: a => a.state ? html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` : '–' },
   { head: t('Node'), cell: a => code(a.node) },
   { head: t('Mailbox'), number: true, cell: a => count(a.mailbox) },
-  { head: t('Handled'), number: true, cell: a => count(a.handled) },
+  { head: t('Messages processed'), number: true, cell: a => count(a.handled) },
   { head: t('Restarts'), number: true, cell: a => a.restarts ? html`<${Badge} kind="warn">${number(a.restarts)}<//>` : count(a.restarts) },
   { head: t('Last activity'), cell: a => ago(a.idleMillis) },
 ]
@@ -41,8 +41,8 @@ export const facts = () => [
 export const view = ({ count, actors }) => html`
   <p>${t('Each service is an actor on one node, and is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.')}</p>
   <div class="filters"><${Filter} name="q" label=${t('Name')} />
-    <${Choice} name="kind" label=${t('Kind')} options=${[['', t('any')], ...Object.entries(kinds())]} />
-    <${Choice} name="state" label=${t('State')} options=${[['', t('any')], ...Object.entries(states())]} /></div>
+    <${Choice} name="kind" label=${t('Type')} options=${[['', t('any')], ...Object.entries(kinds())]} />
+    <${Choice} name="state" label=${t('Status')} options=${[['', t('any')], ...Object.entries(states())]} /></div>
   ${count ? html`<${Table} label=${t('Actors')} rows=${actors} name=${a => a.identity + a.node} columns=${[
     { head: t('Identity and PID'), cell: a => html`<span class="identity">${actorLink(a.identity)}${a.pid && html`<br /><small>${a.pid}</small>`}</span>` }, ...facts(),
-  ]} /><p class="quiet">${t('{count} in all', { count: number(count) })}</p><${Pages} count=${count} size=${size} />` : html`<p class="quiet">${t('No actors found.')}</p>`}`
+  ]} /><p class="quiet">${t('Total: {count}', { count: number(count) })}</p><${Pages} count=${count} size=${size} />` : html`<p class="quiet">${t('No actors found.')}</p>`}`

@@ -84,16 +84,16 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     text = await answer.text()
   } catch (error) {
     if (error.name === 'AbortError') throw error
-    throw new Failure(t('This node does not answer. Is it running, and can you reach it? The page goes on by itself as soon as it answers.'))
+    throw new Failure(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
   }
   const json = answer.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
   if (answer.ok && (json?.code ?? 200) === 200) return json ?? text
   const page = answer.headers.get('Content-Type')?.startsWith('text/html') // of a proxy
   const message = json?.message ?? (page ? '' : text).replace(/^caused: (.*);$/s, '$1')
   if (answer.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
-    if (!token) throw new Failure(t('The user or the password is wrong.'))
+    if (!token) throw new Failure(t('Invalid username or password.'))
     signOut()
-    throw new Failure(t('Your sign-in is over. Sign in again.'))
+    throw new Failure(t('Your session has expired. Log in again.'))
   }
-  throw new Failure(said(message) || t('The server answered with status {status}.', { status: answer.status }), answer.status)
+  throw new Failure(said(message) || t('The server returned status {status}.', { status: answer.status }), answer.status)
 }

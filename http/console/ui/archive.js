@@ -15,8 +15,8 @@ export async function save(ns, search, ids = '') {
 }
 
 // policies say what becomes of those that are there already.
-export const policies = () => ({ name: 'policy', label: t('Those that are there already'), options: [
-  { value: 'SKIP', label: t('stay as they are') }, { value: 'OVERWRITE', label: t('are replaced') }, { value: 'ABORT', label: t('stop the import') }] })
+export const policies = () => ({ name: 'policy', label: t('If a configuration already exists'), options: [
+  { value: 'SKIP', label: t('Skip') }, { value: 'OVERWRITE', label: t('Overwrite') }, { value: 'ABORT', label: t('Abort') }] })
 
 // told says what became of an import.
 export function told({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
@@ -26,8 +26,8 @@ export function told({ succCount, failData = [], skipData = [], unrecognizedData
 }
 
 export const bring = (ns = '') => ask({
-  title: t('Import configurations'), action: t('Import'), text: t('From an archive that was exported here or from Nacos.'),
-  fields: [{ name: 'file', label: t('Archive'), type: 'file', accept: '.zip' }, policies()],
+  title: t('Import configurations'), action: t('Import'), text: t('Import a ZIP file exported from Nactor or Nacos.'),
+  fields: [{ name: 'file', label: t('ZIP file'), type: 'file', accept: '.zip' }, policies()],
   run: async ({ file, policy }) => {
     const form = new FormData()
     form.set('file', file)

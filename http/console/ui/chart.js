@@ -15,7 +15,7 @@ export function Chart({ title, points, unit = '' }) {
     <svg viewBox="0 0 300 80" preserveAspectRatio="none" role="img" aria-label="${title}: ${value}">
       ${points.length > 1 && html`<polygon points="0,80 ${line} 300,80" /><polyline points=${line} />`}</svg>
     ${points.length > 1 ? html`<div class="axis"><span>${span >= minute ? t('{n} minutes ago', { n: Math.round(span / minute) }) : t('{n} seconds ago', { n: Math.round(span / 1000) })}</span>
-      <span>${t('up to {top}', { top: number(top) + unit })}</span><span>${t('now')}</span></div>` : html`<p class="quiet">${t('Measuring…')}</p>`}</figure>`
+      <span>${t('y-axis: 0–{top}', { top: number(top) + unit })}</span><span>${t('now')}</span></div>` : html`<p class="quiet">${t('Collecting data…')}</p>`}</figure>`
 }
 
 // round returns the next greater number with one digit, or 15, 150, …

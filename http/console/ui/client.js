@@ -19,10 +19,10 @@ const Part = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${row
   ? html`<${Table} label=${head} rows=${rows} name=${name} columns=${columns} />` : html`<p class="quiet">${none}</p>`}`
 
 export const view = ({ registered, subscribed, listens }) => html`
-  <${Part} head=${t('Configurations it listens to')} rows=${listens} name=${c => c.tenant + c.group + c.dataId} none=${t('It listens to none that you may read.')} columns=${[
-    { head: t('Data id'), cell: c => html`<a href=${link('config', { ns: c.tenant, group: c.group, name: c.dataId })}>${c.dataId}</a>` }, group, namespace,
-    { head: t('State'), cell: c => c.latest ? html`<${Badge} kind="ok">${t('has the latest text')}<//>` : html`<${Badge} kind="warn">${t('has another text')}<//>` }]} />
-  <${Part} head=${t('Services it is told of')} rows=${subscribed} name=${s => s.namespace + s.group + s.serviceName} none=${t('It is told of none that you may read.')} columns=${[service, group, namespace]} />
-  <${Part} head=${t('Instances it registers')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('It registers none that you may read.')} columns=${[
+  <${Part} head=${t('Watched configurations')} rows=${listens} name=${c => c.tenant + c.group + c.dataId} none=${t('No watched configurations that you have permission to view.')} columns=${[
+    { head: t('Data ID'), cell: c => html`<a href=${link('config', { ns: c.tenant, group: c.group, name: c.dataId })}>${c.dataId}</a>` }, group, namespace,
+    { head: t('Status'), cell: c => c.latest ? html`<${Badge} kind="ok">${t('up to date')}<//>` : html`<${Badge} kind="warn">${t('out of date')}<//>` }]} />
+  <${Part} head=${t('Subscriptions')} rows=${subscribed} name=${s => s.namespace + s.group + s.serviceName} none=${t('No subscriptions that you have permission to view.')} columns=${[service, group, namespace]} />
+  <${Part} head=${t('Registered instances')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('No instances that you have permission to view.')} columns=${[
     service, group, namespace, { head: t('Port'), number: true, cell: s => s.port },
-    { head: t('State'), cell: s => s.healthy ? html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>` }]} />`
+    { head: t('Status'), cell: s => s.healthy ? html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>` }]} />`

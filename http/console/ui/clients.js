@@ -15,13 +15,13 @@ export const load = async ({ q, page = 1 }, signal) => (await get('v1/console/cl
 export const Client = ({ ip, children }) => html`<a class="code" href=${link('client', { name: ip })}>${children ?? ip}</a>`
 
 export const view = ({ count, clients }, { q = '' }) => html`
-  <p>${t('Who registers instances or is told of changes of services. One that only reads configurations is found by its whole address.')}</p>
+  <p>${t('Clients that register instances or subscribe to services. To find a client that only reads configurations, enter its full IP address.')}</p>
   <div class="filters"><${Filter} name="q" label=${t('Address')} /></div>
   ${count ? html`<${Table} label=${t('Clients')} rows=${clients} name=${c => c.ip} columns=${[
     { head: t('Address'), cell: c => html`<${Client} ip=${c.ip} />` },
     { head: t('Client'), cell: c => c.agent || '–' },
     { head: t('Application'), cell: c => c.app || '–' },
     { head: t('Instances'), number: true, cell: c => number(c.registered) },
-    { head: t('Services it is told of'), number: true, cell: c => number(c.subscribed) },
-  ]} /><p class="quiet">${t('{count} in all', { count: number(count) })}</p><${Pages} count=${count} size=${size} />`
-    : html`<p>${t('No such client has to do with a service.')} ${/^[\d.]{7,}$|:/.test(q) && html`<a href=${link('client', { name: q })}>${t('See what {ip} listens to', { ip: q })}</a>`}</p>`}`
+    { head: t('Subscriptions'), number: true, cell: c => number(c.subscribed) },
+  ]} /><p class="quiet">${t('Total: {count}', { count: number(count) })}</p><${Pages} count=${count} size=${size} />`
+    : html`<p>${t('No matching client has registered an instance or subscribed to a service.')} ${/^[\d.]{7,}$|:/.test(q) && html`<a href=${link('client', { name: q })}>${t('View configurations watched by {ip}', { ip: q })}</a>`}</p>`}`

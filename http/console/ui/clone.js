@@ -14,8 +14,8 @@ export async function clone(list, from, done) {
   const { data: namespaces } = await get('v1/console/namespaces')
   const others = namespaces.filter(n => n.namespace !== from)
   ask({
-    title: t('Clone into another namespace'), action: t('Go on'),
-    text: others.length ? t('Nothing is changed yet: next you see what is there already.') : t('There is no other namespace. Create one first.'),
+    title: t('Clone to another namespace'), action: t('Continue'),
+    text: others.length ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.') : t('There is no other namespace. Create one first.'),
     fields: others.length ? [{ name: 'to', label: t('Namespace'), options: others.map(n => ({ value: n.namespace, label: n.namespaceShowName })) }] : [],
     run: async ({ to }) => {
       if (to !== undefined) await preview(list, from, others.find(n => n.namespace === to), done)
@@ -27,12 +27,12 @@ async function preview(list, from, { namespace, namespaceShowName }, done) {
   const { data: { items } } = await request({ preview: true, tenant: namespace }, list)
   const differ = items.filter(i => i.exists && !i.same).length
   ask({
-    title: t('Clone into {what}?', { what: namespaceShowName }), action: t('Clone'), wide: true,
-    text: differ ? t('Already there with another text: {n}. If they are replaced, clients are given the new one at once.', { n: differ }) : t('Nothing that is there would change.'),
+    title: t('Clone to {what}?', { what: namespaceShowName }), action: t('Clone'), wide: true,
+    text: differ ? t('Configurations that already exist with different content: {n}. If you overwrite them, clients receive the new content immediately.', { n: differ }) : t('No existing content will change.'),
     body: html`<${Table} label=${t('Configurations')} rows=${items} name=${i => i.group + i.dataId} columns=${[
-      { head: t('Data id'), cell: i => i.dataId }, { head: t('Group'), cell: i => i.group },
-      { head: t('There'), cell: i => !i.exists ? html`<${Badge} kind="ok">${t('new')}<//>` : i.same ? html`<${Badge}>${t('the same text')}<//>`
-        : html`<${Badge} kind="warn">${t('another text')}<//> <${Compare} of=${i} from=${from} to=${namespace} />` }]} />`,
+      { head: t('Data ID'), cell: i => i.dataId }, { head: t('Group'), cell: i => i.group },
+      { head: t('In target namespace'), cell: i => !i.exists ? html`<${Badge} kind="ok">${t('new')}<//>` : i.same ? html`<${Badge}>${t('identical')}<//>`
+        : html`<${Badge} kind="warn">${t('different content')}<//> <${Compare} of=${i} from=${from} to=${namespace} />` }]} />`,
     fields: differ ? [policies()] : [],
     run: async ({ policy = 'SKIP' }) => {
       const { data } = await request({ policy, tenant: namespace }, list)
@@ -56,6 +56,6 @@ class Compare extends Component {
     }
   }
   render(_, { texts, error }) {
-    return html`<details onToggle=${this.open}><summary>${t('Show what would change')}</summary>${error && html`<${Problem} error=${error} />`}${texts && html`<${Difference} ...${texts} />`}</details>`
+    return html`<details onToggle=${this.open}><summary>${t('Show diff')}</summary>${error && html`<${Problem} error=${error} />`}${texts && html`<${Difference} ...${texts} />`}</details>`
   }
 }

@@ -5,13 +5,13 @@ import { Metadata, metadataField, readMetadata } from './metadata.js'
 import { t } from './language.js'
 import { send } from './api.js'
 
-const port = c => c.useIPPort4Check ? t('the port of the instance') : t('port {port}', { port: c.defaultCheckPort })
+const port = c => c.useIPPort4Check ? t('the instance port') : t('port {port}', { port: c.defaultCheckPort })
 
 const checks = () => ({
   TCP: c => t('connects to {port}', { port: port(c) }),
-  HTTP: c => t('asks {port} for {path}', { port: port(c), path: c.healthChecker.path || '/' }),
-  MYSQL: c => t('runs a command in MySQL at {port}', { port: port(c) }),
-  NONE: () => t('none: it is set by hand or by the client'),
+  HTTP: c => t('requests {path} on {port}', { port: port(c), path: c.healthChecker.path || '/' }),
+  MYSQL: c => t('runs a MySQL query on {port}', { port: port(c) }),
+  NONE: () => t('health is set manually or by the client'),
 })
 
 export const Clusters = ({ of: key, list }) => html`<h2>${t('Clusters')}</h2>
@@ -28,13 +28,13 @@ const edit = (key, c) => {
   ask({
     title: t('Cluster {name}', { name: c.name }), action: t('Save'),
     fields: [
-      { name: 'type', label: t('Health check'), value: old.type, options: [{ value: 'TCP', label: t('TCP: a connection') }, { value: 'HTTP', label: t('HTTP: a request') },
-        { value: 'MYSQL', label: t('MySQL: a command') }, { value: 'NONE', label: t('none') }] },
-      { name: 'port', label: t('Port'), type: 'number', min: 1, max: 65535, optional: true, value: c.useIPPort4Check ? '' : c.defaultCheckPort, hint: t('Empty: the port of the instance'), when: checked },
+      { name: 'type', label: t('Health check'), value: old.type, options: [{ value: 'TCP', label: t('TCP connection') }, { value: 'HTTP', label: t('HTTP request') },
+        { value: 'MYSQL', label: t('MySQL query') }, { value: 'NONE', label: t('none') }] },
+      { name: 'port', label: t('Port'), type: 'number', min: 1, max: 65535, optional: true, value: c.useIPPort4Check ? '' : c.defaultCheckPort, hint: t('Leave empty to use the instance port.'), when: checked },
       { name: 'path', label: t('Path'), value: old.path, optional: true, when: is('HTTP') },
-      { name: 'headers', label: t('Headers'), value: old.headers, optional: true, hint: t('As in {example}', { example: 'Host:shop|X-Check:1' }), when: is('HTTP') },
+      { name: 'headers', label: t('Headers'), value: old.headers, optional: true, hint: t('Example: {example}', { example: 'Host:shop|X-Check:1' }), when: is('HTTP') },
       { name: 'code', label: t('Expected status code'), type: 'number', min: 100, max: 599, value: old.expectedResponseCode ?? 200, when: is('HTTP') },
-      { name: 'user', label: t('User'), value: old.user, when: is('MYSQL'), autocomplete: 'off' },
+      { name: 'user', label: t('Username'), value: old.user, when: is('MYSQL'), autocomplete: 'off' },
       { name: 'pwd', label: t('Password'), type: 'password', value: old.pwd, optional: true, when: is('MYSQL'), autocomplete: 'new-password' },
       { name: 'cmd', label: t('Command'), value: old.cmd ?? 'show global variables where variable_name=\'read_only\'', when: is('MYSQL') },
       metadataField(c.metadata),

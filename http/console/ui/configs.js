@@ -26,32 +26,32 @@ export const load = ({ page = 1, ...query }, signal) => get(path, {
 export function view({ totalCount, pageItems }, query) {
   const ns = query.ns ?? ''
   const add = html`<span class="actions">${totalCount > 0 && html`<${Act} run=${() => save(ns, searched(query))}>${t('Export')}<//>`}
-    <button onClick=${() => bring(ns)}>${t('Import…')}</button><button onClick=${create}>${t('Create a configuration')}</button></span>`
-  if (!totalCount && !Object.values(searched(query)).some(Boolean)) return html`<${Empty} title=${t('There is no configuration here yet')}>
-    <p>${t('Clients read a configuration by its data id and group, and are told when it changes.')}</p><p>${add}</p><//>`
-  return html`<div class="filters"><${Filter} name="q" label=${t('Data id')} /><${Filter} name="group" label=${t('Group')} /><${Filter} name="tag" label=${t('Tag')} />
-      <${Filter} name="app" label=${t('Application')} /><${Filter} name="text" label=${t('Text')} />${add}</div>
+    <button onClick=${() => bring(ns)}>${t('Import…')}</button><button onClick=${create}>${t('Create configuration')}</button></span>`
+  if (!totalCount && !Object.values(searched(query)).some(Boolean)) return html`<${Empty} title=${t('No configurations yet')}>
+    <p>${t('Clients read a configuration by Data ID and group, and are notified when it changes.')}</p><p>${add}</p><//>`
+  return html`<div class="filters"><${Filter} name="q" label=${t('Data ID')} /><${Filter} name="group" label=${t('Group')} /><${Filter} name="tag" label=${t('Tag')} />
+      <${Filter} name="app" label=${t('Application')} /><${Filter} name="text" label=${t('Content')} />${add}</div>
     ${totalCount ? html`<${Selection} key=${ns} label=${t('Configurations')} rows=${pageItems} name=${c => c.id} called=${c => c.dataId} columns=${[
-      { head: t('Data id'), cell: c => html`<a href=${link('config', { group: c.group, name: c.dataId })}>${c.dataId}</a>` },
+      { head: t('Data ID'), cell: c => html`<a href=${link('config', { group: c.group, name: c.dataId })}>${c.dataId}</a>` },
       { head: t('Group'), cell: c => c.group },
       { head: t('Format'), cell: c => c.type || '–' },
       { head: t('Application'), cell: c => c.appName || '–' },
     ]} actions=${(chosen, clear) => html`<${Act} run=${() => clone(chosen, ns, clear)}>${t('Clone…')}<//>
       <${Act} run=${() => save(ns, {}, chosen.map(c => c.id).join())}>${t('Export')}<//>
       <button onClick=${() => remove(chosen, clear)}>${t('Delete…')}</button>`} />
-      <p class="quiet">${t('{count} in all', { count: number(totalCount) })}</p><${Pages} count=${totalCount} size=${size} />`
-      : html`<p>${t('No configuration matches. Tag and application have to be given in full.')}</p>`}`
+      <p class="quiet">${t('Total: {count}', { count: number(totalCount) })}</p><${Pages} count=${totalCount} size=${size} />`
+      : html`<p>${t('No matching configurations. Tag and application must match exactly.')}</p>`}`
 }
 
 const create = () => ask({
-  title: t('Create a configuration'), action: t('Go on'),
-  fields: [{ name: 'name', label: t('Data id'), hint: t('Its end tells the format, as in {example}', { example: 'orders.yaml' }) }, { name: 'group', label: t('Group'), value: 'DEFAULT_GROUP' }],
+  title: t('Create configuration'), action: t('Continue'),
+  fields: [{ name: 'name', label: t('Data ID'), hint: t('The file extension sets the format. Example: {example}', { example: 'orders.yaml' }) }, { name: 'group', label: t('Group'), value: 'DEFAULT_GROUP' }],
   run: values => { location.hash = link('config', { ns: here().query.ns, ...values }) },
 })
 
 const remove = (chosen, clear) => ask({
   title: t('Delete {n} configurations?', { n: chosen.length }), danger: true, action: t('Delete'),
-  text: t('Clients that read them find nothing any more. The history keeps the texts.'),
+  text: t('Clients can no longer read these configurations. Their content remains in the history.'),
   body: html`<ul class="names" tabindex="0" aria-label=${t('Configurations')}>${chosen.map(c => html`<li>${c.group} / ${c.dataId}</li>`)}</ul>`,
   run: async () => {
     await send('DELETE', path, { delType: 'ids', ids: chosen.map(c => c.id).join() })

@@ -4,7 +4,7 @@ import { t } from './language.js'
 
 // Difference shows what was taken out and put in, with three lines around.
 export function Difference({ before, after }) {
-  if (before === after) return html`<p>${t('The text is the same.')}</p>`
+  if (before === after) return html`<p>${t('The content is unchanged.')}</p>`
   const lines = compare(before.split('\n'), after.split('\n'))
   const near = lines.map((_, i) => lines.slice(Math.max(0, i - 3), i + 4).some(l => l.sign !== ' '))
   return html`<pre class="difference" tabindex="0">${lines.map((l, i) => near[i]

@@ -59,13 +59,13 @@ export class Draft extends Component {
     const now = await read(key) // somebody else may have published meanwhile
     const fault = checked.includes(type) && text ? await check(type, text) : { right: true }
     ask({
-      title: t('Publish {what}?', { what: key.dataId }), action: fault.right ? t('Publish') : t('Publish all the same'), wide: true,
-      text: now?.md5 !== this.began?.md5 ? t('Somebody has published another text since you began. This is what you would change of it:') : t('Clients that listen are given it at once.'),
+      title: t('Publish {what}?', { what: key.dataId }), action: fault.right ? t('Publish') : t('Publish anyway'), wide: true,
+      text: now?.md5 !== this.began?.md5 ? t('Someone else published this configuration while you were editing. Publishing overwrites their version as follows:') : t('Listening clients receive the new content immediately.'),
       body: html`${!fault.right && html`<p class="note" role="alert">${faultText(fault, type)}</p>`}<${Difference} before=${to.content ?? now?.content ?? ''} after=${text ?? now?.content ?? ''} />`,
-      fields: [{ name: 'betaIps', label: t('Only for these addresses (a beta)'), value: to.betaIps, optional: true, hint: t('Empty: for all. Else as in {example}', { example: '10.0.0.5,10.0.0.6' }) },
-        { name: 'tag', label: t('Only for clients with this tag'), value: to.tag, optional: true, maxlength: 16, hint: t('Clients send it in the header Vipserver-Tag.') }],
+      fields: [{ name: 'betaIps', label: t('Beta release IPs'), value: to.betaIps, optional: true, hint: t('Leave empty to publish to all clients. Example: {example}', { example: '10.0.0.5,10.0.0.6' }) },
+        { name: 'tag', label: t('Gray release tag'), value: to.tag, optional: true, maxlength: 16, hint: t('Clients send the tag in the Vipserver-Tag header.') }],
       run: async ({ betaIps, tag }) => {
-        if (betaIps && tag) throw new Failure(t('Say either addresses or a tag: a text for both is published twice.'))
+        if (betaIps && tag) throw new Failure(t('Enter either beta IPs or a tag. To target both, publish twice.'))
         await publish(key, text === undefined && now ? now : { content: text ?? '' }, type, { betaIps, tag: tag || null },
           now && !betaIps && !tag ? { casMd5: now.md5 } : {}) // only in place of the text that was shown
         this.setState({ text: undefined, type: undefined, to: undefined })
@@ -77,32 +77,32 @@ export class Draft extends Component {
     const format = this.format()
     return html`<div class="draft">
       ${releases.length > 0 && html`<${Releases} of=${key} config=${config} list=${releases} edit=${r => this.setState({ text: r.content, to: r })} />`}
-      <${Editor} label=${t('Text')} format=${format} value=${this.text()} change=${text => this.setState({ text })} />
+      <${Editor} label=${t('Content')} format=${format} value=${this.text()} change=${text => this.setState({ text })} />
       <div role="status">${fault && html`<p class="note">${faultText(fault, format)} ${fault.line && html`<button onClick=${() => this.goTo(fault.line)}>${t('Go to line {line}', { line: fault.line })}</button>`}</p>`}</div>
       <div class="actions"><${Act} class="primary" disabled=${text === undefined && type === undefined} run=${this.review}>${t('Publish…')}<//>
-        ${text !== undefined && html`<button onClick=${() => this.setState({ text: undefined, to: undefined })}>${t('Discard')}</button>`}
+        ${text !== undefined && html`<button onClick=${() => this.setState({ text: undefined, to: undefined })}>${t('Discard changes')}</button>`}
         <label class="filter">${t('Format')}<select onChange=${e => this.setState({ type: e.target.value })}>${formats.map(f =>
           html`<option value=${f} selected=${f === format}>${f}</option>`)}</select></label>
-        ${format === 'json' && html`<${Act} run=${this.layOut}>${t('Lay out')}<//>`}</div></div>`
+        ${format === 'json' && html`<${Act} run=${this.layOut}>${t('Format JSON')}<//>`}</div></div>`
   }
 }
 
 // Releases are the texts that some clients are given instead.
-const Releases = ({ of: key, config, list, edit }) => html`<${Table} label=${t('Releases')} rows=${list} name=${r => r.tag} columns=${[
-  { head: t('Instead for'), cell: r => r.tag ? t('clients with the tag {tag}', { tag: r.tag }) : r.betaIps },
+const Releases = ({ of: key, config, list, edit }) => html`<${Table} label=${t('Gray releases')} rows=${list} name=${r => r.tag} columns=${[
+  { head: t('Gray release target'), cell: r => r.tag ? t('clients with tag {tag}', { tag: r.tag }) : r.betaIps },
   { head: t('Published'), cell: r => time(r.lastModified) },
   { head: t('Actions'), cell: r => html`<div class="actions"><button onClick=${() => edit(r)}>${t('Edit')}</button>
-    <button onClick=${() => release(key, config, r)}>${t('Give it to all…')}</button><button onClick=${() => end(key, r)}>${t('End it…')}</button></div>` }]} />`
+    <button onClick=${() => release(key, config, r)}>${t('Publish to all…')}</button><button onClick=${() => end(key, r)}>${t('Stop…')}</button></div>` }]} />`
 
 const drop = (key, { tag }) => send('DELETE', path, { ...key, ...tag ? { tag } : { beta: true } })
 
 const end = (key, r) => ask({
-  title: t('End this release?'), action: t('End it'), danger: true, text: t('Those who have it are given the text of all again.'),
+  title: t('Stop this gray release?'), action: t('Stop'), danger: true, text: t('Its clients revert to the regular published content.'),
   run: () => drop(key, r),
 })
 
 const release = (key, config, r) => ask({
-  title: t('Give it to all?'), action: t('Publish'), wide: true,
+  title: t('Publish to all clients?'), action: t('Publish'), wide: true,
   body: html`<${Difference} before=${config?.content ?? ''} after=${r.content} />`,
   run: async () => {
     await publish(key, r, formatOf(config, key.dataId))

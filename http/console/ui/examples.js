@@ -126,10 +126,10 @@ export class Examples extends Component {
     this.setState({ servers: nodes.length > 1 ? nodes.map(n => n.address) : [here] })
   }
   render({ of }, { client, servers }) {
-    return html`<details class="examples" onToggle=${this.open}><summary>${t('Use it in an application')}</summary>${servers && html`
+    return html`<details class="examples" onToggle=${this.open}><summary>${t('Code examples')}</summary>${servers && html`
       <label class="filter">${t('Client')}<select onChange=${e => this.setState({ client: e.target.value })}>${Object.keys(of).map(name =>
         html`<option selected=${name === client}>${name}</option>`)}</select></label>
       <${Command} key=${client}>${of[client](servers)}<//>
-      <p class="quiet">${t('If clients have to sign in, they also need a user and a password.')}</p>`}</details>`
+      <p class="quiet">${t('If authentication is enabled, clients also need a username and password.')}</p>`}</details>`
   }
 }

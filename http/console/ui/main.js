@@ -48,7 +48,7 @@ function pageAt(page) {
   if (server?.auth_admin_request === 'true') return firstAdminPage
   if (server?.auth_enabled === 'true' && !session()) return signInPage
   if (page === 'sign-in') return signInPage
-  return pages[page] ?? { title: () => t('There is no such page'), view: () => html`<p><a href=${link('')}>${t('Overview')}</a></p>` }
+  return pages[page] ?? { title: () => t('Page not found'), view: () => html`<p><a href=${link('')}>${t('Overview')}</a></p>` }
 }
 
 // choices are the namespaces, and the one of the address when nobody has created it: clients may use any.
@@ -66,10 +66,10 @@ function draw() {
       ${!alone && html`<nav aria-label=${t('Menu')}>${menu().map(([to, { title }]) =>
         html`<a href=${link(to)} aria-current=${(to === page || to === current.below) && 'page'}>${title({})}</a>`)}</nav>`}
       <div class="about">
-        ${server?.auth_enabled === 'false' && html`<p>${t('Sign-in is off: whoever reaches this port can read and change services.')}</p>`}
+        ${server?.auth_enabled === 'false' && html`<p>${t('Authentication is off: anyone who can reach this port can read and change services and configurations.')}</p>`}
         ${session() ? html`<p>${session().user}</p><button class="plain" onClick=${() => changePassword(session().user)}>${t('Change password')}</button>
-          <button class="plain" onClick=${() => { signOut(); load() }}>${t('Sign out')}</button>`
-          : server?.auth_enabled === 'false' && !alone && html`<a href=${toSignIn()}>${t('Sign in')}</a>`}
+          <button class="plain" onClick=${() => { signOut(); load() }}>${t('Log out')}</button>`
+          : server?.auth_enabled === 'false' && !alone && html`<a href=${toSignIn()}>${t('Log in')}</a>`}
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>
     </header>

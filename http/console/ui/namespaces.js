@@ -11,19 +11,19 @@ export const title = () => t('Namespaces')
 export const load = (_, signal) => get(path, {}, signal)
 
 export const view = ({ data: list }) => html`
-  <p>${t('Clients see the services of their own namespace only. Use one for each environment, such as test and production.')}</p>
-  <p><button onClick=${create}>${t('Create a namespace')}</button></p>
+  <p>${t('Namespaces isolate services and configurations. Use one per environment, such as test and production.')}</p>
+  <p><button onClick=${create}>${t('Create namespace')}</button></p>
   <${Table} label=${t('Namespaces')} rows=${list} name=${n => n.namespace} columns=${[
     { head: t('Name'), cell: n => html`<a href=${link('services', { ns: n.namespace })}>${n.namespaceShowName}</a>` },
-    { head: t('Id, for clients'), cell: n => html`<span class="code">${n.namespace || '–'}</span>` },
+    { head: t('Namespace ID'), cell: n => html`<span class="code">${n.namespace || '–'}</span>` },
     { head: t('Actions'), cell: n => n.type === 0 ? '–' : html`<div class="actions"><${Act} run=${() => edit(n)}>${t('Edit')}<//>
       <button onClick=${() => remove(n)}>${t('Delete')}</button></div>` },
   ]} />`
 
 const create = () => ask({
-  title: t('Create a namespace'), action: t('Create'),
+  title: t('Create namespace'), action: t('Create'),
   fields: [{ name: 'namespaceName', label: t('Name') },
-    { name: 'customNamespaceId', label: t('Id, for clients'), optional: true, hint: t('Empty: the server makes one. It cannot be changed.') },
+    { name: 'customNamespaceId', label: t('Namespace ID'), optional: true, hint: t('Leave empty to generate an ID. It cannot be changed later.') },
     { name: 'namespaceDesc', label: t('Description'), optional: true }],
   run: values => send('POST', path, values),
 })
@@ -39,6 +39,6 @@ async function edit({ namespace }) {
 
 const remove = n => ask({
   title: t('Delete {what}?', { what: n.namespaceShowName }), danger: true, action: t('Delete'),
-  text: t('It is no longer listed. Services that clients register in it stay reachable for them.'),
+  text: t('The namespace is removed from the list. Clients can still register and discover services in it.'),
   run: () => send('DELETE', path, { namespaceId: n.namespace }),
 })

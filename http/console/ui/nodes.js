@@ -17,40 +17,40 @@ export async function load(_, signal) {
 const up = n => n.state === 'UP'
 const heard = at => at ? time(at) : '–'
 const release = ({ nactorVersion, version }) => nactorVersion
-  ? html`<span class="release">Nactor ${nactorVersion}<br /><small>${t('as Nacos {version}', { version })}</small></span>`
+  ? html`<span class="release">Nactor ${nactorVersion}<br /><small>${t('compatible with Nacos {version}', { version })}</small></span>`
   : version ? `Nacos ${version}` : '–'
 const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
 
 export const view = nodes => html`
   <${Table} label=${t('Nodes')} rows=${nodes} name=${n => n.address} columns=${[
     { head: t('Address'), cell: n => html`<span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}` },
-    { head: t('State'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
+    { head: t('Status'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
       ${n.extendInfo.problem && html`<p>${said(n.extendInfo.problem)}</p>`}` },
-    { head: t('Release'), cell: n => release(n.extendInfo) },
+    { head: t('Version'), cell: n => release(n.extendInfo) },
     ...administers() ? [
       { head: t('Load'), number: true, cell: n => n.load >= 0 ? number(n.load) : '–' },
-      { head: t('Disk left'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
+      { head: t('Free disk space'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
       { head: t('Connected clients'), number: true, cell: n => n.sdkConCount ? number(n.sdkConCount) : '–' },
     ] : [],
-    { head: t('Last heard'), cell: n => heard(n.extendInfo.lastRefreshTime) },
-    { head: t('Metadata'), cell: n => html`<details><summary>${'readyToUpgrade' in n.extendInfo ? `readyToUpgrade: ${n.extendInfo.readyToUpgrade}` : t('Show')}</summary>
+    { head: t('Last seen'), cell: n => heard(n.extendInfo.lastRefreshTime) },
+    { head: t('Metadata'), cell: n => html`<details><summary>${'readyToUpgrade' in n.extendInfo ? `readyToUpgrade: ${n.extendInfo.readyToUpgrade}` : t('Details')}</summary>
       <pre class="code" tabindex="0">${JSON.stringify({ ...n.extendInfo, abilities: n.abilities }, null, 2)}</pre></details>` },
     ...nodes.some(n => !up(n) || n.sdkConCount > 0) && nodes.length > 1 ? [{ head: t('Actions'), cell: n => up(n) ? n.sdkConCount > 0 && html`<button onClick=${() => move(n, nodes)}>${t('Move clients…')}</button>`
       : html`<button onClick=${() => remove(n)}>${t('Remove')}</button>` }] : [],
   ]} />
-  ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${Act} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Spread clients evenly')}<//>
-    <span class="quiet">${t('Those of 2.x that are connected. Each connects elsewhere by itself, without loss.')}</span></p>`}`
+  ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${Act} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
+    <span class="quiet">${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}</span></p>`}`
 
 const move = (n, nodes) => ask({
-  title: t('Move clients away from {node}', { node: n.address }), action: t('Move'),
-  text: t('Before you stop a node, move all. They connect elsewhere by themselves, without loss.'),
-  fields: [{ name: 'count', label: t('So many stay'), type: 'number', min: 0, value: 0 },
-    { name: 'redirectAddress', label: t('To'), options: [{ value: '', label: t('any other node') }, ...nodes.filter(o => up(o) && o !== n).map(o => ({ value: o.address, label: o.address }))] }],
+  title: t('Move clients off {node}', { node: n.address }), action: t('Move'),
+  text: t('Move all clients before you stop a node. They reconnect to other nodes automatically, without data loss.'),
+  fields: [{ name: 'count', label: t('Clients to keep'), type: 'number', min: 0, value: 0 },
+    { name: 'redirectAddress', label: t('Target node'), options: [{ value: '', label: t('any other node') }, ...nodes.filter(o => up(o) && o !== n).map(o => ({ value: o.address, label: o.address }))] }],
   run: values => get('v2/core/loader/reloadCurrent', { address: n.address, ...values }),
 })
 
 const remove = n => ask({
   title: t('Remove {what}?', { what: n.address }), danger: true, action: t('Remove'),
-  text: t('For a node that died for good: nothing waits for it any more. One that only rests should be started again instead.'),
+  text: t('Remove a node only if it has failed permanently: the cluster stops waiting for it. If it is down temporarily, restart it instead.'),
   run: () => send('POST', 'v1/core/cluster/server/leave', [n.address]),
 })

@@ -13,10 +13,10 @@ export class Selection extends Component {
   }
   clear = () => this.setState({ chosen: new Map() })
   render({ columns, rows, name, called, actions, label }, { chosen }) {
-    const box = { head: html`<input type="checkbox" aria-label=${t('All of this page')} checked=${rows.every(r => chosen.has(name(r)))} onChange=${e => this.choose(rows, e.target.checked)} />`,
-      narrow: true, cell: r => html`<input type="checkbox" aria-label=${t('Choose {what}', { what: called(r) })} checked=${chosen.has(name(r))} onChange=${e => this.choose([r], e.target.checked)} />` }
+    const box = { head: html`<input type="checkbox" aria-label=${t('Select all on this page')} checked=${rows.every(r => chosen.has(name(r)))} onChange=${e => this.choose(rows, e.target.checked)} />`,
+      narrow: true, cell: r => html`<input type="checkbox" aria-label=${t('Select {what}', { what: called(r) })} checked=${chosen.has(name(r))} onChange=${e => this.choose([r], e.target.checked)} />` }
     return html`<${Table} label=${label} rows=${rows} name=${name} columns=${[box, ...columns]} />
-      ${chosen.size > 0 && html`<div class="chosen" role="group" aria-label=${t('Chosen')}><span role="status">${t('{n} chosen', { n: number(chosen.size) })}</span>
-        ${actions([...chosen.values()], this.clear)}<button class="plain" onClick=${this.clear}>${t('Choose none')}</button></div>`}`
+      ${chosen.size > 0 && html`<div class="chosen" role="group" aria-label=${t('Selection')}><span role="status">${t('{n} selected', { n: number(chosen.size) })}</span>
+        ${actions([...chosen.values()], this.clear)}<button class="plain" onClick=${this.clear}>${t('Clear selection')}</button></div>`}`
   }
 }

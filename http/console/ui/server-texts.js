@@ -128,12 +128,12 @@ const chinese = {
 
 // Nacos's console says these itself, in Chinese.
 const english = {
-  '目标 namespace 不存在': 'there is no such namespace',
-  '导入的文件数据为空': 'the file is no zip archive with configurations',
-  '导入的元数据非法': 'the list .metadata.yml in the archive cannot be read',
-  '没有选择任何配置': 'no configuration was chosen',
+  '目标 namespace 不存在': 'the target namespace does not exist',
+  '导入的文件数据为空': 'the file is not a ZIP archive of configurations',
+  '导入的元数据非法': 'invalid .metadata.yml in the archive',
+  '没有选择任何配置': 'no configuration selected',
   '未在元数据中找到': 'not listed in .metadata.yml',
-  '未在文件中找到': 'listed, but not in the archive',
+  '未在文件中找到': 'listed in .metadata.yml but missing from the archive',
 }
 
 // Each text as a pattern. A value ends where the text goes on, and at the end of a line if it does not.

@@ -45,19 +45,19 @@ export function view({ service, clusters, list, count, subscribers, more }, quer
     ${subscribers.length ? html`<${Table} label=${t('Subscribers')} rows=${subscribers} name=${s => s.addrStr + s.agent + s.app} columns=${[
       { head: t('Address'), cell: s => html`<${Client} ip=${s.addrStr.replace(/:\d+$/, '')}>${s.addrStr}<//>` },
       { head: t('Client'), cell: s => s.agent }, { head: t('Application'), cell: s => s.app }]} />`
-      : html`<p class="quiet">${t('Nobody is told of changes of this service.')}</p>`}
-    ${more && html`<p class="quiet">${t('There are more than are shown.')}</p>`}`
+      : html`<p class="quiet">${t('This service has no subscribers.')}</p>`}
+    ${more && html`<p class="quiet">${t('Only the first subscribers are listed.')}</p>`}`
 }
 
 const edit = (key, s) => ask({
   title: s.name, action: t('Save'),
   fields: [{ name: 'protectThreshold', label: t('Protect threshold'), type: 'number', min: 0, max: 1, step: 'any', value: s.protectThreshold,
-    hint: t('When the healthy share falls to this, clients are given all instances, so that the rest is not overrun. 0: never.') }, metadataField(s.metadata)],
+    hint: t('When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. 0 disables protection.') }, metadataField(s.metadata)],
   run: ({ protectThreshold, metadata }) => send('PUT', 'v1/ns/service', { ...key, protectThreshold, metadata: readMetadata(metadata), selector: JSON.stringify(s.selector) }),
 })
 
 const remove = key => ask({
-  title: t('Delete {what}?', { what: key.serviceName }), text: t('Only a service without instances can be deleted. What is said about it, such as its metadata, is lost.'), action: t('Delete'), danger: true,
+  title: t('Delete {what}?', { what: key.serviceName }), text: t('Only a service with no instances can be deleted. Its metadata and settings are deleted with it.'), action: t('Delete'), danger: true,
   run: async () => {
     await send('DELETE', 'v1/ns/service', key)
     location.hash = link('services')

@@ -16,17 +16,17 @@ export const load = ({ ns, q, group, health, worst, full, page = 1 }, signal) =>
 
 export function view({ count, serviceList }, { ns, q, group, health, full }) {
   const searched = q || group || health || full
-  if (!count && !searched) return html`<${Empty} title=${t('No service is registered here yet')}>
-    <p>${t('A client registers its services by itself when it starts. To try it by hand:')}</p>
+  if (!count && !searched) return html`<${Empty} title=${t('No services registered yet')}>
+    <p>${t('Clients register their services at startup. To register a test instance manually:')}</p>
     <${Command}>${example(ns)}<//>
-    <p><button onClick=${() => create(ns)}>${t('Create a service')}</button></p><//>`
+    <p><button onClick=${() => create(ns)}>${t('Create service')}</button></p><//>`
   return html`<div class="filters"><${Filter} name="q" label=${t('Name')} /><${Filter} name="group" label=${t('Group')} />
-      <${Choice} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('without a healthy one')]]} />
-      <${Check} name="worst" label=${t('Worst first')} /><${Check} name="full" label=${t('Hide empty ones')} />
-      <button onClick=${() => create(ns)}>${t('Create a service')}</button></div>
+      <${Choice} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('with no healthy instances')]]} />
+      <${Check} name="worst" label=${t('Least healthy first')} /><${Check} name="full" label=${t('Hide empty services')} />
+      <button onClick=${() => create(ns)}>${t('Create service')}</button></div>
     ${count ? html`<${Table} label=${t('Services')} rows=${serviceList} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} />
-      <p class="quiet">${t('{count} in all', { count: number(count) })}</p><${Pages} count=${count} size=${size} />`
-      : html`<p>${t('No service matches. The search looks for parts of names, with upper and lower case as they are.')}</p>`}`
+      <p class="quiet">${t('Total: {count}', { count: number(count) })}</p><${Pages} count=${count} size=${size} />`
+      : html`<p>${t('No matching services. The search is case-sensitive and matches any part of a name.')}</p>`}`
 }
 
 // example is a command that registers an instance in a namespace. The namespace is from the address of
@@ -40,7 +40,7 @@ const columns = [
   { head: t('Name'), cell: s => html`<a href=${link('service', { group: s.groupName, name: s.name })}>${s.name}</a>` },
   { head: t('Group'), cell: s => s.groupName },
   { head: t('Health'), cell: s => html`<${Health} all=${s.ipCount} healthy=${s.healthyInstanceCount} />
-    ${s.triggerFlag === 'true' && html`<${Badge} kind="warn">${t('protected: all are shown')}<//>`}` },
+    ${s.triggerFlag === 'true' && html`<${Badge} kind="warn">${t('protect threshold reached')}<//>`}` },
   { head: t('Instances'), number: true, cell: s => number(s.ipCount) },
   { head: t('Clusters'), number: true, cell: s => number(s.clusterCount) },
 ]
@@ -52,8 +52,8 @@ function Health({ all, healthy }) {
 }
 
 const create = ns => ask({
-  title: t('Create a service'), action: t('Create'),
-  text: t('It stays when it has no instances. Those that clients register need not be created.'),
+  title: t('Create service'), action: t('Create'),
+  text: t('A service created here is kept even when it has no instances. Services that clients register are created automatically.'),
   fields: [{ name: 'serviceName', label: t('Name') }, { name: 'groupName', label: t('Group'), value: 'DEFAULT_GROUP' }],
   run: values => send('POST', 'v1/ns/service', { ...values, namespaceId: ns }),
 })

@@ -17,21 +17,21 @@ const onOff = () => [{ value: 'true', label: t('on') }, { value: 'false', label:
 // Those that have an effect: the name to set it by, what it does, the name that it is shown by.
 const switches = () => [
   { entry: 'pushEnabled', text: t('Push changes to subscribers'), options: onOff() },
-  { entry: 'check', shown: 'healthCheckEnabled', text: t('Take instances out whose heartbeats or checks fail'), options: onOff() },
-  { entry: 'healthCheckTimes', shown: 'checkTimes', text: t('Checks in a row that change the health of a persistent instance') },
+  { entry: 'check', shown: 'healthCheckEnabled', text: t('Health checks: remove instances that miss heartbeats or fail checks'), options: onOff() },
+  { entry: 'healthCheckTimes', shown: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance') },
   { entry: 'clientBeatInterval', text: t('Client heartbeat interval (ms)') },
-  { entry: 'lightBeatEnabled', text: t('Short heartbeats, without the data of the instance'), options: onOff() },
+  { entry: 'lightBeatEnabled', text: t('Lightweight heartbeats (without instance data)'), options: onOff() },
   { entry: 'defaultInstanceEphemeral', text: t('Instances are ephemeral by default'), options: onOff() },
-  { entry: 'pushCacheMillis', shown: 'defaultPushCacheMillis', text: t('Time after which clients ask again, in ms') },
+  { entry: 'pushCacheMillis', shown: 'defaultPushCacheMillis', text: t('Client polling interval (ms)') },
   { entry: 'overriddenServerStatus', text: t('Server status override'), options: [
     { value: 'null', label: t('no override') }, ...['UP', 'READ_ONLY', 'WRITE_ONLY', 'DOWN'].map(s => ({ value: s, label: s }))] },
 ]
 
 export function view(data) {
   const value = s => String(data[s.shown ?? s.entry])
-  return html`<p>${t('A change holds for all nodes at once, and survives restarts.')}</p>
+  return html`<p>${t('Changes apply to all nodes immediately and persist across restarts.')}</p>
     <${Table} label=${t('Switches')} rows=${switches()} name=${s => s.entry} columns=${[
-      { head: t('What it does'), cell: s => html`<div>${s.text}<br /><small class="code">${s.entry}</small></div>` },
+      { head: t('Description'), cell: s => html`<div>${s.text}<br /><small class="code">${s.entry}</small></div>` },
       { head: t('Value'), cell: s => s.options ? html`<${Badge} kind=${{ true: 'ok', false: 'warn' }[value(s)]}>${s.options.find(o => o.value === value(s))?.label ?? value(s)}<//>` : value(s) },
       { head: t('Actions'), cell: s => html`<button onClick=${() => change(s, value(s))}>${t('Change')}</button>` },
     ]} />

@@ -22,12 +22,12 @@ export function troublesOf({ services, serviceCount, withoutHealthyCount, savesC
   const all = (list, health) => list.length > 0 && link('services', { ns: ns(list[0]), health, worst: 'true' })
   const behind = nodes.filter(n => ['UP', 'STARTING'].includes(n.state) && n.extendInfo.problem), away = nodes.filter(n => n.state !== 'UP' && !behind.includes(n))
   return [
-    ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot save changes: its database is away, or its disk is full. Its log has the reason.'), to: link('nodes') }],
+    ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot persist changes: its database is unavailable or its disk is full. See its log for details.'), to: link('nodes') }],
     ...away.map(n => ({ kind: 'bad', text: t('{node} is unavailable: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
     ...behind.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: said(n.extendInfo.problem), to: link('nodes') })),
-    ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services without a healthy instance: {n}', { n: number(withoutHealthyCount) }), names: names(dead), to: all(dead, 'none') }] : [],
+    ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services with no healthy instances: {n}', { n: number(withoutHealthyCount) }), names: names(dead), to: all(dead, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(weak), to: all(weak, 'unhealthy') }] : [],
-    ...refusals.slice(0, shown).map(r => ({ kind: 'warn', text: t('{who} was refused ({n}×): {why}', { who: [r.username, r.address].filter(Boolean).join(', '), n: number(r.count), why: said(r.reason) }), to: link('users') })),
+    ...refusals.slice(0, shown).map(r => ({ kind: 'warn', text: t('Rejected requests from {who} ({n}×): {why}', { who: [r.username, r.address].filter(Boolean).join(', '), n: number(r.count), why: said(r.reason) }), to: link('users') })),
   ]
 }
 
@@ -35,9 +35,9 @@ const kinds = () => ({ bad: t('critical'), warn: t('warning') })
 
 export function Troubles({ of }) {
   const list = troublesOf(of)
-  return html`<section class="troubles" aria-labelledby="troubles"><h2 id="troubles">${t('What needs attention')}</h2>
+  return html`<section class="troubles" aria-labelledby="troubles"><h2 id="troubles">${t('Alerts')}</h2>
     ${list.length ? html`<ul>${list.map(x => html`<li key=${x.text}><${Badge} kind=${x.kind}>${kinds()[x.kind]}<//>
       <span>${x.text} ${x.names?.map((n, i) => html`${i > 0 && ', '}<a href=${n.to}>${n.text}</a>`)}</span>
-      ${x.to && html`<a class="button" href=${x.to} aria-label="${t('Show')}: ${x.text}">${t('Show')}</a>`}</li>`)}</ul>`
-      : html`<p><${Badge} kind="ok">${t('all is well')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`}</section>`
+      ${x.to && html`<a class="button" href=${x.to} aria-label="${t('Details')}: ${x.text}">${t('Details')}</a>`}</li>`)}</ul>`
+      : html`<p><${Badge} kind="ok">${t('OK')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`}</section>`
 }

@@ -31,8 +31,8 @@ export function Pages({ count, size }) {
   const now = Number(query.page ?? 1), last = Math.ceil(count / size)
   if (last < 2) return null
   const step = (to, text, off) => off ? html`<span class="button off" role="link" aria-disabled="true">${text}</span>` : html`<a class="button" href=${link(page, { ...query, page: to })}>${text}</a>`
-  return html`<nav class="pages" aria-label=${t('Pages')}>
-    ${step(now - 1, t('Previous'), now <= 1)}<span>${t('{now} of {last}', { now, last })}</span>${step(now + 1, t('Next'), now >= last)}</nav>`
+  return html`<nav class="pages" aria-label=${t('Password')}>
+    ${step(now - 1, t('Previous'), now <= 1)}<span>${t('Page {now} of {last}', { now, last })}</span>${step(now + 1, t('Next'), now >= last)}</nav>`
 }
 
 // Filter is a field that narrows the page while one types.
@@ -68,9 +68,9 @@ export class Command extends Component {
 export function Problem({ error }) {
   if (error.status !== 403 || session()) {
     return html`<div class="problem" role="alert"><p>${error.message}</p>
-      ${error.status === 403 && html`<p>${t('You are signed in as {user}, who may not do this.', { user: session().user })}</p>`}</div>`
+      ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}</div>`
   }
-  return html`<div class="problem" role="alert"><p>${t('This needs an administrator.')} <a href=${toSignIn()}>${t('Sign in')}</a></p>
-    <p>${t('Or open http://localhost:{port}/nacos/ on the machine of the server, where nobody has to. There you can also make the first administrator:', { port: location.port || 80 })}
+  return html`<div class="problem" role="alert"><p>${t('Administrator access is required.')} <a href=${toSignIn()}>${t('Log in')}</a></p>
+    <p>${t('Or open http://localhost:{port}/nacos/ on the server host, where no login is required. You can also create the first administrator there:', { port: location.port || 80 })}
       <code> nactor user create nacos --admin</code></p></div>`
 }

@@ -36,28 +36,28 @@ export function view({ upgrade, counts }) {
   const { members, phase, mode, cause } = upgrade
   const replaced = members.filter(m => !old(m)).length, ready = members.filter(m => m.ready && !away(m)).length
   if (phase === 'closed') {
-    return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The logic of 2.0 is in force, for good.')}</p><p class="quiet">${said(cause)}</p><${Nodes} upgrade=${upgrade} />`
+    return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="quiet">${said(cause)}</p><${Nodes} upgrade=${upgrade} />`
   }
   const switched = mode === 'v2' && phase === 'done'
   const steps = [
-    { text: t('Replace each node by one of 2.X'), done: replaced === members.length, detail: t('{n} of {all} nodes', { n: replaced, all: members.length }) },
-    { text: t('All nodes hold the same in both structures'), done: switched || ready === members.length, detail: t('{n} of {all} are ready', { n: ready, all: members.length }) },
-    { text: t('The cluster switches to 2.0'), done: switched, detail: t('by itself, all nodes at once') },
-    { text: t('Close double write'), done: false, detail: t('when it has run well for as long as you like') },
+    { text: t('Replace every node with 2.X'), done: replaced === members.length, detail: t('{n} of {all} nodes', { n: replaced, all: members.length }) },
+    { text: t('Both data models are consistent on all nodes'), done: switched || ready === members.length, detail: t('{n} of {all} ready', { n: ready, all: members.length }) },
+    { text: t('The cluster switches to 2.0'), done: switched, detail: t('automatically, on all nodes at once') },
+    { text: t('Turn off double write'), done: false, detail: t('once the cluster has proven stable') },
   ]
   const next = steps.findIndex(s => !s.done)
   return html`
-    ${upgrade.lead?.by === 'java' && html`<p>${t('Java nodes decide about services until the last one is replaced. The other nodes hold the same, and send changes on to them.')}</p>`}
+    ${upgrade.lead?.by === 'java' && html`<p>${t('Java nodes own the service data until the last one is replaced. The other nodes replicate it and forward writes to them.')}</p>`}
     <ol class="steps">${steps.map((s, i) => html`<li class=${s.done ? 'done' : i === next ? 'next' : ''} aria-current=${i === next && 'step'}><b>${s.text}</b><span>${s.detail}</span></li>`)}</ol>
     <section class="empty"><${Next} upgrade=${upgrade} switched=${switched} /></section>
     <${Nodes} upgrade=${upgrade} />
     <${Differences} members=${members} />
-    ${counts && html`<h2>${t('Both structures on this node')}</h2>
-      <${Table} label=${t('Both structures on this node')} name=${r => r.what} rows=${[
+    ${counts && html`<h2>${t('Data models on this node')}</h2>
+      <${Table} label=${t('Data models on this node')} name=${r => r.what} rows=${[
         { what: t('Services'), v1: counts.serviceCountV1, v2: counts.serviceCountV2 },
         { what: t('Instances'), v1: counts.instanceCountV1, v2: counts.instanceCountV2 }]} columns=${[
-        { head: t('Number of'), cell: r => r.what }, { head: '1.X', number: true, cell: r => number(r.v1) }, { head: '2.0', number: true, cell: r => number(r.v2) }]} />
-      <p class="quiet">${t('Services that wait for their double write: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p>`}`
+        { head: t('Count'), cell: r => r.what }, { head: '1.X', number: true, cell: r => number(r.v1) }, { head: '2.0', number: true, cell: r => number(r.v2) }]} />
+      <p class="quiet">${t('Services with pending double writes: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p>`}`
 }
 
 // Next says what to do now, with the commands.
@@ -65,28 +65,28 @@ function Next({ upgrade: { members, phase, mode, waitsFor, lead }, switched }) {
   const missing = members.find(away), first = members.find(old)
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
-      <p>${t('It does not answer, and the others wait for it. Start it on its machine:')}</p>
+      <p>${t('The node is not responding, and the other nodes are waiting for it. Start it on its host:')}</p>
       <${Command}>sh /opt/nacos/bin/startup.sh -p embedded<//>
-      <p>${t('If it is gone for good, go on without it. On the machine of another node:')}</p>
+      <p>${t('If it has failed permanently, remove it from the cluster. Run this on another node:')}</p>
       <${Command}>${`nactor members remove ${missing.address} --yes`}<//>`
   }
   if (first) {
     return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
-      <p>${t('On its machine, where /opt/nacos is its home. Clients go on with the other nodes meanwhile.')}</p>
+      <p>${t('Run this on its host, assuming that it is installed in /opt/nacos. Clients fail over to the other nodes in the meantime.')}</p>
       <${Command}>${lead ? 'nactor upgrade replace --home /opt/nacos' : replace}<//>${members.some(m => !old(m)) && html`<${Back} java=${lead} />`}`
   }
   if (!switched) {
-    return html`<h2>${t('Next: nothing to do but wait')}</h2>
-      <p>${mode === 'v2' ? t('The nodes follow the decision.') : t('The cluster switches by itself when all nodes have been ready twice in a row, some 15 seconds after the last one is.')}</p>
+    return html`<h2>${t('Next: wait for the switch')}</h2>
+      <p>${mode === 'v2' ? t('The nodes are applying the switch.') : t('The cluster switches automatically once all nodes pass two consecutive readiness checks, about 15 seconds after the last node is ready.')}</p>
       ${phase !== 'waiting' && waitsFor.map(w => html`<p class="quiet">${said(w)}</p>`)}`
   }
-  return html`<h2>${t('Next: watch how it runs')}</h2>
-    <p>${t('The cluster runs as 2.0, and still keeps each service in the structure of 1.X too: so you can go back. When you are sure that you need not, close double write. It saves memory and processor time.')}</p>
-    <p><button onClick=${close}>${t('Close double write…')}</button></p><${Back} java=${lead} />`
+  return html`<h2>${t('Next: monitor the cluster')}</h2>
+    <p>${t('The cluster is serving from the 2.0 data model. While double write is on, you can still roll back to 1.X. Turn it off once you are sure that you will not need to.')}</p>
+    <p><button onClick=${close}>${t('Turn off double write…')}</button></p><${Back} java=${lead} />`
 }
 
-const Back = ({ java }) => html`<details><summary>${t('Or go back to 1.X')}</summary>
-  <p>${t('Replace the nodes of 2.X by 1.X, one after the other. The cluster uses the logic of 1.X two seconds after the first is there, without loss. You can upgrade again at any time.')}</p>
+const Back = ({ java }) => html`<details><summary>${t('Roll back to 1.X')}</summary>
+  <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
   <${Command}>${java ? 'nactor upgrade return --home /opt/nacos' : back}<//></details>`
 
 const replace = `sh /opt/nacos/bin/shutdown.sh
@@ -100,8 +100,8 @@ echo nactor.as-version=1.4.2 >> /opt/nacos/conf/application.properties
 sh /opt/nacos/bin/startup.sh -p embedded`
 
 const close = () => ask({
-  title: t('Close double write for good?'), danger: true, action: t('Close for good'),
-  text: t('All nodes drop the structure of 1.X and keep services in that of 2.0 alone. There is no way back to 1.X afterwards, and nodes of 1.X are refused. Clients notice nothing.'),
+  title: t('Turn off double write permanently?'), danger: true, action: t('Turn off permanently'),
+  text: t('All nodes drop the 1.X data model and keep only the 2.0 data model. You cannot roll back to 1.X afterward, and 1.X nodes are rejected. Clients are not affected.'),
   run: () => send('PUT', 'v1/ns/operator/switches', { entry: 'doubleWriteEnabled', value: false }),
 })
 
@@ -113,10 +113,10 @@ function Nodes({ upgrade: { members, waitsFor } }) {
     <${Table} label=${t('Nodes')} rows=${members} name=${m => m.id} columns=${[
       { head: t('Address'), cell: m => html`<span class="code">${m.address}</span>` },
       { head: t('Version'), cell: m => m.version },
-      { head: t('State'), cell: m => away(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
+      { head: t('Status'), cell: m => away(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
         : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${old(m) ? t('to be replaced') : t('running')}<//>` },
-      { head: t('Logic'), cell: m => ({ v1: '1.X', v2: '2.0' })[m.mode] ?? '–' },
-      { head: t('What is missing'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
+      { head: t('Data model'), cell: m => ({ v1: '1.X', v2: '2.0' })[m.mode] ?? '–' },
+      { head: t('Waiting for'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
       { head: t('Services'), number: true, cell: m => m.mode ? number(m.services) : '–' },
     ]} />`
 }
@@ -124,8 +124,8 @@ function Nodes({ upgrade: { members, waitsFor } }) {
 // Differences names the services whose two structures differ, field by field.
 function Differences({ members }) {
   const all = members.flatMap(m => m.differing.map(d => ({ ...d, node: m.address })))
-  return all.length > 0 && html`<h2>${t('Services whose structures differ')}</h2>
-    <${Table} label=${t('Services whose structures differ')} rows=${all} name=${d => d.service} columns=${[
+  return all.length > 0 && html`<h2>${t('Services with inconsistent data models')}</h2>
+    <${Table} label=${t('Services with inconsistent data models')} rows=${all} name=${d => d.service} columns=${[
       { head: t('Service'), cell: d => {
         const [ns, group, name] = d.service.match(/^(.*?)##(.*?)@@(.*)$/)?.slice(1) ?? ['', '', d.service]
         return html`<a href=${link('service', { ns: ns === 'public' ? '' : ns, group, name })}>${name}</a>`
