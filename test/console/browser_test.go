@@ -45,23 +45,23 @@ func startBrowser(t *testing.T) *browser {
 	return &browser{t, ctx}
 }
 
-// start starts the browser or the tab of a new context. That lives as long as the context of its
-// first action, which therefore cannot have a deadline.
+// start starts the browser or tab of a new context. It lives as long as the context of its first
+// action, so that context cannot have a deadline.
 func start(ctx context.Context, stop context.CancelFunc) error {
 	defer time.AfterFunc(proctest.Timeout, stop).Stop()
 	return chromedp.Do(ctx)
 }
 
-// page is a tab with a profile of its own. The test fails when it reports an error, be it a
-// script's or a breach of the content policy.
+// page is a tab with its own profile. A script error or a Content-Security-Policy violation in it
+// fails the test.
 type page struct {
 	t     *testing.T
 	ctx   context.Context
 	close context.CancelFunc
 }
 
-// open opens a tab at an address below the console of a server, such as "#/services".
-func (b *browser) open(server, at string) *page {
+// open opens a server's console in a new tab, at a location such as "#/services".
+func (b *browser) open(server, fragment string) *page {
 	b.t.Helper()
 	ctx, stop := chromedp.NewContext(b.ctx, chromedp.WithNewBrowserContext())
 	var watch sync.WaitGroup
@@ -84,7 +84,7 @@ func (b *browser) open(server, at string) *page {
 		}
 	})
 	p := &page{b.t, ctx, stop}
-	run(p, "open "+at, chromedp.Navigate("http://"+server+"/nacos/"+at))
+	run(p, "open "+fragment, chromedp.Navigate("http://"+server+"/nacos/"+fragment))
 	return p
 }
 
@@ -119,29 +119,30 @@ func (p *page) reload() {
 	run(p, "reload", chromedp.Reload())
 }
 
-// sees waits until a text is on the page.
-func (p *page) sees(text string) {
+// waitForText waits until the page contains text.
+func (p *page) waitForText(text string) {
 	p.t.Helper()
-	p.until("the page says "+text, "document.body?.innerText.includes("+quoted(text)+")")
+	p.waitUntil("the page says "+text, "document.body?.innerText.includes("+quoted(text)+")")
 }
 
-// until waits until an expression is true.
-func (p *page) until(what, expression string) {
+// waitUntil waits until a JavaScript expression is true.
+func (p *page) waitUntil(what, expression string) {
 	p.t.Helper()
-	holds := false
+	ok := false
 	defer func() {
-		if !holds {
+		if !ok {
 			p.t.Logf("the page at %v:\n%v", p.eval("location.href"), p.eval("document.body?.innerText"))
 		}
 	}()
 	proctest.Eventually(p.t, proctest.Timeout, what, func() bool { return p.eval("Boolean("+expression+")") == true })
-	holds = true
+	ok = true
 }
 
-// click clicks on the button or link with a text, once it is there; in a dialog if one is open.
+// click waits for the button or link with the given text and clicks it. If a dialog is open, it
+// looks only there.
 func (p *page) click(text string) {
 	p.t.Helper()
-	p.until("there is "+text+" to click on", `(() => {
+	p.waitUntil("there is "+text+" to click on", `(() => {
 		const all = [...(document.querySelector('dialog') ?? document).querySelectorAll('a, button')]
 		const found = all.find(e => e.innerText.trim() === `+quoted(text)+` && !e.disabled)
 		found?.click()
@@ -149,10 +150,10 @@ func (p *page) click(text string) {
 	})()`)
 }
 
-// fill types into the field with a label.
+// fill types into the field with the given label.
 func (p *page) fill(label, text string) {
 	p.t.Helper()
-	p.until("there is the field "+label, `(() => {
+	p.waitUntil("there is the field "+label, `(() => {
 		const all = [...(document.querySelector('dialog') ?? document).querySelectorAll('label')]
 		const found = all.find(e => e.firstChild.textContent.trim() === `+quoted(label)+`)?.control
 		found?.focus()
@@ -162,11 +163,11 @@ func (p *page) fill(label, text string) {
 	p.insert(text)
 }
 
-// write replaces the text of the editor.
-func (p *page) write(text string) {
+// setEditor replaces the content of the editor.
+func (p *page) setEditor(text string) {
 	p.t.Helper()
-	p.until("there is an editor", "!document.querySelector('dialog') && document.querySelector('.editor textarea')")
-	// In one step: the page may be about to show a new text, and then nothing is selected any more.
+	p.waitUntil("there is an editor", "!document.querySelector('dialog') && document.querySelector('.editor textarea')")
+	// Select and insert in one step: a re-render in between would clear the selection.
 	p.eval("(() => { const e = document.querySelector('.editor textarea'); e.focus(); e.select(); document.execCommand('insertText', false, " + quoted(text) + ") })()")
 }
 
@@ -184,8 +185,8 @@ func (p *page) press(keys ...string) {
 	}
 }
 
-// look sets the size of the window, and whether the user prefers dark.
-func (p *page) look(width, height int64, dark bool) {
+// setViewport sets the window size and the preferred color scheme.
+func (p *page) setViewport(width, height int64, dark bool) {
 	p.t.Helper()
 	scheme := "light"
 	if dark {
@@ -195,8 +196,8 @@ func (p *page) look(width, height int64, dark bool) {
 	call(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
 }
 
-// shoot writes a picture of the page.
-func (p *page) shoot(file string) {
+// screenshot saves a screenshot of the page to file.
+func (p *page) screenshot(file string) {
 	p.t.Helper()
 	if err := os.WriteFile(file, run(p, "take a screenshot", chromedp.CaptureScreenshot()), 0o644); err != nil {
 		p.t.Fatal(err)
@@ -208,8 +209,8 @@ func quoted(s string) string {
 	return string(b)
 }
 
-// must sends a request to a server as a client would.
-func must(t *testing.T, addr, method, format string, args ...any) string {
+// mustSend sends an API request and returns the response body. It fails the test on an error.
+func mustSend(t *testing.T, addr, method, format string, args ...any) string {
 	t.Helper()
 	a, err := proctest.Send(addr, "", method, "/nacos"+fmt.Sprintf(format, args...), "")
 	if err := proctest.OK(a, err); err != nil {

@@ -7,17 +7,17 @@ import (
 	"nactor/test/proctest"
 )
 
-// An operator publishes a configuration and clients get it; then another text, after a look at the
-// difference; then the first one again, from the history. A server that has no configurations shows
-// none in the menu.
-func TestConfigurations(t *testing.T) {
+// An operator publishes a config, reviews the diff and publishes new content, then restores the
+// first version from the history. Clients get each version. A server without the config module has
+// no menu entry for it.
+func TestConfigs(t *testing.T) {
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	p := b.open(s.Addr, "#/services")
-	p.sees("No services registered yet")
+	p.waitForText("No services registered yet")
 	if !hasConfigs(t, s.Addr) {
 		if p.eval("document.querySelector('nav').innerText.includes('Configurations')") == true {
-			t.Error("the menu has configurations, which this server has not")
+			t.Error("the menu lists configs on a server without them")
 		}
 		return
 	}
@@ -33,52 +33,52 @@ func TestConfigurations(t *testing.T) {
 	p.fill("Data ID", "orders.yaml")
 	p.fill("Group", "SHOP")
 	p.click("Continue")
-	p.write("pool: 20\nttl: 30")
+	p.setEditor("pool: 20\nttl: 30")
 	p.click("Publish…")
-	p.sees("+ pool: 20")
+	p.waitForText("+ pool: 20")
 	p.click("Publish")
 	clientsRead("pool: 20\nttl: 30")
-	p.sees("created")
-	p.write("pool: 40\nttl: 30")
+	p.waitForText("created")
+	p.setEditor("pool: 40\nttl: 30")
 	p.click("Publish…")
-	p.sees("- pool: 20")
+	p.waitForText("- pool: 20")
 	p.click("Publish")
 	clientsRead("pool: 40\nttl: 30")
 	p.click("View previous version")
-	p.sees("+ pool: 20")
+	p.waitForText("+ pool: 20")
 	p.click("Roll back")
 	clientsRead("pool: 20\nttl: 30")
 
-	p.write("pool: 60")
+	p.setEditor("pool: 60")
 	p.click("Publish…")
 	p.fill("Beta release IPs", "10.0.0.5")
 	p.click("Publish")
-	p.sees("Gray release target")
+	p.waitForText("Gray release target")
 	clientsRead("pool: 20\nttl: 30")
 	p.click("Publish to all…")
 	p.click("Publish")
 	clientsRead("pool: 60")
-	p.until("the beta has ended", "!document.body.innerText.includes('Gray release target')")
+	p.waitUntil("the beta has ended", "!document.body.innerText.includes('Gray release target')")
 
-	// A text that is no YAML is published only by who insists, here for clients with a tag.
-	p.write("pool: 60\nttl: 1: 2")
-	p.sees("Invalid YAML at line 2")
+	// Invalid YAML is published only after confirmation, here as a gray release by tag.
+	p.setEditor("pool: 60\nttl: 1: 2")
+	p.waitForText("Invalid YAML at line 2")
 	p.click("Publish…")
 	p.fill("Gray release tag", "green")
 	p.click("Publish anyway")
-	p.sees("clients with tag green")
+	p.waitForText("clients with tag green")
 	clientsRead("pool: 60")
 	p.click("Edit details")
 	p.fill("Tags", "shop,red")
 	p.click("Save")
-	p.sees("shop, red")
+	p.waitForText("shop, red")
 	clientsRead("pool: 60")
 
-	// What is exported can be imported; what is there already stays.
+	// An export can be imported, and existing configs are skipped.
 	p.click("Configurations")
 	p.eval(`URL.createObjectURL = file => { window.archive = file; return '#/configs' }`)
 	p.click("Export")
-	p.until("there is an archive", "window.archive")
+	p.waitUntil("there is an archive", "window.archive")
 	p.click("Import…")
 	p.eval(`(() => {
 		const files = new DataTransfer()
@@ -86,46 +86,47 @@ func TestConfigurations(t *testing.T) {
 		document.querySelector('dialog [type=file]').files = files.files
 	})()`)
 	p.click("Import")
-	p.sees("0 imported")
-	p.sees("Not imported: orders.yaml")
+	p.waitForText("0 imported")
+	p.waitForText("Not imported: orders.yaml")
 }
 
-// Several configurations are copied into another namespace, after a look at what is there, and deleted.
-func TestManyConfigurations(t *testing.T) {
+// Several configs are cloned into another namespace, after a review of the conflicts, and then
+// deleted.
+func TestCloneAndDeleteConfigs(t *testing.T) {
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
-	must(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
+	mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
 	for _, config := range []string{"a.yaml&config_tags=red&content=a:+1", "b.yaml&config_tags=red&content=b:+1", "c.yaml&content=c:+1", "b.yaml&content=b:+0&tenant=prod"} {
-		must(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&type=yaml&dataId=%s", config)
+		mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&type=yaml&dataId=%s", config)
 	}
 	p := b.open(s.Addr, "#/configs")
-	p.sees("c.yaml")
+	p.waitForText("c.yaml")
 	p.fill("Tag", "red")
-	p.until("only those with the tag are listed", "!document.body.innerText.includes('c.yaml')")
+	p.waitUntil("only those with the tag are listed", "!document.body.innerText.includes('c.yaml')")
 	p.eval("document.querySelector('th input').click()")
-	p.sees("2 selected")
+	p.waitForText("2 selected")
 	p.click("Clone…")
 	p.click("Continue")
-	p.sees("already exist with different content: 1.")
+	p.waitForText("already exist with different content: 1.")
 	p.eval("document.querySelector('dialog summary').click()")
-	p.sees("- b: 0")
+	p.waitForText("- b: 0")
 	p.eval(`document.querySelector('dialog [name=policy]').value = 'OVERWRITE'`)
 	p.click("Clone")
-	p.sees("2 cloned")
+	p.waitForText("2 cloned")
 	p.click("Close")
-	if text := must(t, s.Addr, "GET", "/v1/cs/configs?group=SHOP&dataId=b.yaml&tenant=prod"); text != "b: 1" {
+	if text := mustSend(t, s.Addr, "GET", "/v1/cs/configs?group=SHOP&dataId=b.yaml&tenant=prod"); text != "b: 1" {
 		t.Errorf("the copy is %q", text)
 	}
 	p.eval("document.querySelector('th input').click()")
 	p.click("Delete…")
-	p.sees("SHOP / a.yaml")
+	p.waitForText("SHOP / a.yaml")
 	p.click("Delete")
-	p.sees("No matching configurations.")
+	p.waitForText("No matching configurations.")
 	p.fill("Tag", "")
-	p.sees("Total: 1")
+	p.waitForText("Total: 1")
 }
 
-// hasConfigs reports whether a server has configurations.
+// hasConfigs reports whether a server has the config API.
 func hasConfigs(t *testing.T, addr string) bool {
 	t.Helper()
 	a, err := proctest.Send(addr, "", "GET", "/nacos/v1/cs/configs?search=accurate&dataId=&group=&pageNo=1&pageSize=1", "")
@@ -135,12 +136,12 @@ func hasConfigs(t *testing.T, addr string) bool {
 	return a.Code != http.StatusNotFound
 }
 
-// The difference of two texts has all lines of both, and takes out no more than it must.
-func TestDifference(t *testing.T) {
+// A diff contains all lines of both inputs and removes no more lines than necessary.
+func TestDiff(t *testing.T) {
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	p := b.open(s.Addr, "#/sign-in")
-	p.sees("Password")
+	p.waitForText("Password")
 	if wrong := p.eval(`import('./console/difference.js').then(({ compare }) => {
 		const text = () => Array.from({ length: Math.random() * 8 }, () => 'abc'[Math.floor(Math.random() * 3)])
 		for (let i = 0; i < 2000; i++) {
@@ -151,6 +152,6 @@ func TestDifference(t *testing.T) {
 		const small = compare(['a', 'b', 'c', 'd'], ['a', 'c', 'x', 'd']).map(l => l.sign + l.text).join()
 		return small === ' a,-b, c,+x, d' ? '' : small
 	})`); wrong != "" {
-		t.Errorf("the difference is wrong: %v", wrong)
+		t.Errorf("wrong diff: %v", wrong)
 	}
 }

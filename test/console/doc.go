@@ -1,3 +1,3 @@
-// Package console uses the web console in a real Chromium, against real servers. Its tests are
-// skipped where there is no Chromium, but for CI, which has to have one.
+// Package console tests the web console in a real Chromium against real servers. The tests are
+// skipped if Chromium is missing, except in CI, where they fail.
 package console

@@ -15,10 +15,10 @@ import (
 
 var screenshots = flag.String("screenshots", "", "write pictures of all pages to this `directory`")
 
-// shown is a page of the console, and a text by which it is known to be complete.
-type shown struct{ name, at, text string }
+// pageCase is a console page and a text that appears once it has loaded.
+type pageCase struct{ name, at, text string }
 
-var pages = []shown{
+var pages = []pageCase{
 	{"overview", "#/", "Heartbeats per second"},
 	{"services", "#/services", "payments"},
 	{"empty", "#/services?ns=nowhere", "No services registered yet"},
@@ -37,15 +37,15 @@ var pages = []shown{
 	{"sign-in", "#/sign-in", "Password"},
 }
 
-// configPages are those for servers that have configurations.
-var configPages = []shown{
+// configPages are the pages of servers that have the config API.
+var configPages = []pageCase{
 	{"configs", "#/configs", "orders.yaml"},
 	{"config", "#/config?group=SHOP&name=orders.yaml", "created"},
 }
 
-// startShop starts a cluster in the middle of its upgrade, with what a small shop may have, and
-// returns the pages that show it.
-func startShop(t *testing.T) (string, []shown) {
+// startShop starts a half-upgraded cluster with the data of a small shop. It returns a node's
+// address and the pages to test.
+func startShop(t *testing.T) (string, []pageCase) {
 	t.Helper()
 	specs := proctest.Cluster(t, 3)
 	specs[2].Args = append(specs[2].Args, "--as-version", "1.4.2")
@@ -53,23 +53,23 @@ func startShop(t *testing.T) (string, []shown) {
 	disableHealthChecks(t, addr)
 	for i, name := range []string{"orders", "payments", "customers", "inventory", "shipping", "mail", "search", "recommendations", "invoices", "api-gateway"} {
 		for n := range 1 + i*7%5 {
-			must(t, addr, "POST", "/v1/ns/instance?serviceName=%s&groupName=SHOP&ip=127.0.%d.%d&port=8080&ephemeral=false&weight=%d&healthy=%t&metadata=version=1.%d,zone=%c",
+			mustSend(t, addr, "POST", "/v1/ns/instance?serviceName=%s&groupName=SHOP&ip=127.0.%d.%d&port=8080&ephemeral=false&weight=%d&healthy=%t&metadata=version=1.%d,zone=%c",
 				name, i, 5+n, 1+n%2, i+n != 4, i, 'a'+n%3)
 		}
 	}
-	must(t, addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
-	must(t, addr, "POST", "/v1/auth/users?username=nacos&password=correct+horse&admin=true")
-	must(t, addr, "POST", "/v1/auth/users?username=orders-app&password=battery+staple")
-	must(t, addr, "POST", "/v1/auth/roles?username=orders-app&role=shop")
-	must(t, addr, "POST", "/v1/auth/permissions?role=shop&resource=prod:SHOP:*&action=rw")
+	mustSend(t, addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
+	mustSend(t, addr, "POST", "/v1/auth/users?username=nacos&password=correct+horse&admin=true")
+	mustSend(t, addr, "POST", "/v1/auth/users?username=orders-app&password=battery+staple")
+	mustSend(t, addr, "POST", "/v1/auth/roles?username=orders-app&role=shop")
+	mustSend(t, addr, "POST", "/v1/auth/permissions?role=shop&resource=prod:SHOP:*&action=rw")
 	if !hasConfigs(t, addr) {
 		return addr, pages
 	}
-	must(t, addr, "POST", "/v1/cs/configs?dataId=orders.yaml&group=SHOP&type=yaml&content=%%23+where+orders+are+kept%%0Adatabase:%%0A++url:+%%22jdbc:mysql://10.0.0.9/orders%%22%%0A++pool:+20%%0A")
+	mustSend(t, addr, "POST", "/v1/cs/configs?dataId=orders.yaml&group=SHOP&type=yaml&content=%%23+where+orders+are+kept%%0Adatabase:%%0A++url:+%%22jdbc:mysql://10.0.0.9/orders%%22%%0A++pool:+20%%0A")
 	return addr, slices.Concat(pages, configPages)
 }
 
-// keepBusy sends heartbeats until the test ends, so that charts have something to show.
+// keepBusy sends heartbeats until the test ends, so that the charts have data.
 func keepBusy(t *testing.T, addr string) {
 	beats := time.NewTicker(20 * time.Millisecond)
 	done := make(chan struct{})
@@ -93,10 +93,10 @@ func keepBusy(t *testing.T, addr string) {
 	}()
 }
 
-// axe checks a page for what keeps people with disabilities out.
+// axe is the npm package of the accessibility checker.
 const axe = "axe-core@4.14.1"
 
-// readAxe returns its script.
+// readAxe installs axe and returns its script.
 func readAxe(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -110,7 +110,7 @@ func readAxe(t *testing.T) string {
 	return string(script)
 }
 
-// Each page is complete and has no serious fault of accessibility, at three sizes, light and dark.
+// Each page loads and has no serious accessibility violations, at three sizes, light and dark.
 func TestPages(t *testing.T) {
 	b := startBrowser(t)
 	script := readAxe(t)
@@ -121,21 +121,21 @@ func TestPages(t *testing.T) {
 		}
 		keepBusy(t, addr)
 	}
-	for _, what := range pages {
-		p := b.open(addr, what.at)
-		p.sees(what.text)
-		if *screenshots != "" && what.name == "overview" {
-			p.until("the charts have something to show", `/[23]\d seconds ago/.test(document.body.innerText)`)
+	for _, tc := range pages {
+		p := b.open(addr, tc.at)
+		p.waitForText(tc.text)
+		if *screenshots != "" && tc.name == "overview" {
+			p.waitUntil("the charts have data", `/[23]\d seconds ago/.test(document.body.innerText)`)
 		}
 		p.eval(script + "; true")
-		for size, wide := range map[string][2]int64{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}} {
-			for look, dark := range map[string]bool{"light": false, "dark": true} {
-				p.look(wide[0], wide[1], dark)
-				name := fmt.Sprintf("%s-%s-%s", what.name, size, look)
+		for size, viewport := range map[string][2]int64{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}} {
+			for scheme, dark := range map[string]bool{"light": false, "dark": true} {
+				p.setViewport(viewport[0], viewport[1], dark)
+				name := fmt.Sprintf("%s-%s-%s", tc.name, size, scheme)
 				if *screenshots != "" {
-					p.shoot(filepath.Join(*screenshots, name+".png"))
+					p.screenshot(filepath.Join(*screenshots, name+".png"))
 				}
-				if dark && (size == "tablet" || testing.Short()) { // a tablet's colours are those of the others
+				if dark && (size == "tablet" || testing.Short()) { // a tablet has the same colors as the other sizes
 					continue
 				}
 				if found := p.eval(`axe.run().then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact))
@@ -147,12 +147,12 @@ func TestPages(t *testing.T) {
 		if *screenshots != "" {
 			p.eval("localStorage.setItem('nactor-language', 'zh')")
 			p.reload()
-			p.until("the page is there in Chinese", "document.documentElement?.lang === 'zh' && document.querySelector('main h1') && !document.body.innerText.includes('加载中')")
-			for look, dark := range map[string]bool{"light": false, "dark": true} {
-				p.look(1440, 900, dark)
-				p.shoot(filepath.Join(*screenshots, what.name+"-chinese-"+look+".png"))
+			p.waitUntil("the page loads in Chinese", "document.documentElement?.lang === 'zh' && document.querySelector('main h1') && !document.body.innerText.includes('加载中')")
+			for scheme, dark := range map[string]bool{"light": false, "dark": true} {
+				p.setViewport(1440, 900, dark)
+				p.screenshot(filepath.Join(*screenshots, tc.name+"-chinese-"+scheme+".png"))
 			}
 		}
-		p.close() // it would go on polling and rendering
+		p.close() // or it would keep polling and rendering
 	}
 }

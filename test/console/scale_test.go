@@ -8,14 +8,14 @@ import (
 	"nactor/test/proctest"
 )
 
-// How soon pages are there with 10,000 services of 10 instances each and 10,000 configurations. Times are printed,
-// not judged: machines differ.
+// Measures page load times with 10,000 services of 10 instances each and 10,000 configs. The times
+// are logged, not asserted, because machines differ.
 func TestManyServices(t *testing.T) {
 	proctest.Long(t)
 	const services = 10_000
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
-	must(t, s.Addr, "PUT", "/v1/ns/operator/switches?entry=check&value=false") // nobody sends heartbeats
+	mustSend(t, s.Addr, "PUT", "/v1/ns/operator/switches?entry=check&value=false") // the test sends no heartbeats
 	var workers sync.WaitGroup
 	failed := make(chan error, 16)
 	for w := range cap(failed) {
@@ -44,8 +44,8 @@ func TestManyServices(t *testing.T) {
 	}
 	last := fmt.Sprintf("service-%05d", services-1)
 	p := b.open(s.Addr, "#/sign-in")
-	p.sees("Password")
-	for _, what := range []struct{ name, at, text string }{
+	p.waitForText("Password")
+	for _, tc := range []struct{ name, at, text string }{
 		{"overview", "#/", "Heartbeats per second"},
 		{"services", "#/services", "service-00019"},
 		{"search", "#/services?q=" + last, last},
@@ -63,10 +63,10 @@ func TestManyServices(t *testing.T) {
 	} {
 		took := p.eval(`new Promise(done => {
 			const begin = performance.now()
-			const look = () => document.querySelector('main').innerText.includes(` + quoted(what.text) + `) ? done(performance.now() - begin) : setTimeout(look, 5)
-			location.hash = ` + quoted(what.at) + `
+			const look = () => document.querySelector('main').innerText.includes(` + quoted(tc.text) + `) ? done(performance.now() - begin) : setTimeout(look, 5)
+			location.hash = ` + quoted(tc.at) + `
 			setTimeout(look, 0)
 		})`).(float64)
-		t.Logf("%-10s %4.0f ms", what.name, took)
+		t.Logf("%-10s %4.0f ms", tc.name, took)
 	}
 }

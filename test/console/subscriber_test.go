@@ -15,8 +15,8 @@ import (
 
 const subscriberAgent = "Nacos-Java-Client:v1.4.2"
 
-// subscribe makes a client of 1.x that is told of changes of a service, over UDP. It returns what it
-// was told last.
+// subscribe starts a 1.x client that receives UDP pushes for a service. The returned function
+// yields the last push.
 func subscribe(t *testing.T, addr, service string) func() string {
 	t.Helper()
 	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
@@ -35,7 +35,7 @@ func subscribe(t *testing.T, addr, service string) func() string {
 			}
 			packet := buf[:n]
 			if z, err := gzip.NewReader(bytes.NewReader(packet)); err == nil {
-				packet, _ = io.ReadAll(z) // what is cut off is no JSON
+				packet, _ = io.ReadAll(z) // truncated data fails to parse below
 			}
 			var push struct {
 				Data        string

@@ -8,8 +8,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// An operator follows three nodes from 1.X to 2.0, back, and up again, and closes double write. The
-// page goes on by itself when its own node is replaced.
+// An operator watches three nodes upgrade from 1.X to 2.0, downgrade and upgrade again, and then
+// closes double write. The page recovers by itself when its own node is replaced.
 func TestUpgrade(t *testing.T) {
 	proctest.Long(t)
 	b := startBrowser(t)
@@ -29,38 +29,38 @@ func TestUpgrade(t *testing.T) {
 		nodes[i] = nodes[i].RestartAs(args...)
 	}
 	p := b.open(specs[0].Addr, "#/upgrade")
-	p.sees("0 of 3 nodes")
-	p.sees("Next: replace ")
+	p.waitForText("0 of 3 nodes")
+	p.waitForText("Next: replace ")
 	for i := range nodes {
 		replace(i, specs[i].Args)
 	}
-	p.sees("3 of 3 nodes")
-	p.sees("Next: monitor the cluster")
+	p.waitForText("3 of 3 nodes")
+	p.waitForText("Next: monitor the cluster")
 
-	// One structure alone is changed: the page names the service and what differs.
+	// Only one data model is changed: the page names the service and the difference.
 	disableHealthChecks(t, specs[1].Addr)
-	must(t, specs[1].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false")
-	must(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=127.0.0.6&port=8080&ephemeral=false")
-	p.sees("Services with inconsistent data models")
-	p.sees("instance 127.0.0.6:8080:DEFAULT (persistent) is missing in v2")
-	p.until("the double write has put it right", "!document.body.innerText.includes('127.0.0.6')")
+	mustSend(t, specs[1].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false")
+	mustSend(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=127.0.0.6&port=8080&ephemeral=false")
+	p.waitForText("Services with inconsistent data models")
+	p.waitForText("instance 127.0.0.6:8080:DEFAULT (persistent) is missing in v2")
+	p.waitUntil("double write repairs the difference", "!document.body.innerText.includes('127.0.0.6')")
 
 	replace(1, old(specs[1]))
-	p.sees("Next: replace " + specs[1].Addr)
-	p.sees("runs 1.4.2: run nactor upgrade replace there")
+	p.waitForText("Next: replace " + specs[1].Addr)
+	p.waitForText("runs 1.4.2: run nactor upgrade replace there")
 	replace(1, specs[1].Args)
 
 	p.click("Turn off double write…")
-	p.sees("You cannot roll back to 1.X")
+	p.waitForText("You cannot roll back to 1.X")
 	p.press("Escape")
-	p.until("the dialog is closed", "!document.querySelector('dialog')")
-	p.sees("Next: monitor the cluster") // nothing has happened
+	p.waitUntil("the dialog is closed", "!document.querySelector('dialog')")
+	p.waitForText("Next: monitor the cluster") // the dialog was canceled
 	p.click("Turn off double write…")
 	p.click("Turn off permanently")
-	p.sees("The cluster has permanently switched to the 2.0 data model.")
+	p.waitForText("The cluster has permanently switched to the 2.0 data model.")
 	for _, n := range nodes {
 		proctest.Eventually(t, proctest.Timeout, "double write is closed on each node", func() bool {
-			return strings.Contains(must(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)
+			return strings.Contains(mustSend(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)
 		})
 	}
 }
