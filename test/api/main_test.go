@@ -10,7 +10,7 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 
-type response = proctest.Answer
+type response = proctest.Response
 
 // agent is what the requests come from, as the description has it.
 const agent = "curl/7.64.1"

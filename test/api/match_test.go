@@ -28,8 +28,8 @@ func differs(want string, a response) string {
 	} else if strings.HasPrefix(body, "# HELP") {
 		kind = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores"
 	}
-	if a.Kind != kind {
-		return "type " + a.Kind
+	if a.ContentType != kind {
+		return "type " + a.ContentType
 	}
 	if !isJSON {
 		if !matches(body, a.Body) {
@@ -207,7 +207,7 @@ func TestDiffers(t *testing.T) {
 		{`200 {"a":[1]}`, 200, js, `{"a":[1,2]}`, "a: 2 elements, want 1"},
 		{`200 {"a":null}`, 200, js, `{"a":0}`, "a: 0 is no <null>"},
 	} {
-		got := response{Code: tt.code, Kind: tt.kind, Body: tt.body}
+		got := response{Code: tt.code, ContentType: tt.kind, Body: tt.body}
 		if bad := differs(tt.want, got); bad != tt.bad {
 			t.Errorf("%s for %v: %q, want %q", got, tt.want, bad, tt.bad)
 		}

@@ -160,7 +160,7 @@ func ask(t *testing.T, addr string, r recorded) response {
 	if err := errors.Join(err, resp.Body.Close()); err != nil {
 		t.Fatal(err)
 	}
-	return response{Code: resp.StatusCode, Kind: resp.Header.Get("Content-Type"), Body: string(body)}
+	return response{Code: resp.StatusCode, ContentType: resp.Header.Get("Content-Type"), Body: string(body)}
 }
 
 // created is when Spring's error page was made.
@@ -175,8 +175,8 @@ func diffRecorded(r recorded, got response) string {
 	switch {
 	case got.Code != r.Status:
 		return "another status"
-	case got.Kind != r.Type:
-		return "type " + got.Kind + ", want " + r.Type
+	case got.ContentType != r.Type:
+		return "type " + got.ContentType + ", want " + r.Type
 	case isJSON && too:
 		return diffJSON(normalize(want), normalize(have))
 	case got.Body != r.Answer:

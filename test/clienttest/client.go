@@ -156,7 +156,7 @@ func (s SDK) Run(t testing.TB) *Client {
 // Other returns a client that can publish another instance in the same service.
 func (c *Client) Other(at []string, namespace string) *Client {
 	c.t.Helper()
-	if c.SDK.Connected {
+	if c.SDK.GRPC {
 		return c.SDK.Start(c.t, at, namespace)
 	}
 	return c

@@ -11,7 +11,7 @@ import (
 func Config(op, id, content string) Args { return Args{Op: op, Service: id, Text: content} }
 
 // AwaitConfig waits until the client reads the given content; "" means no config.
-func (c *Client) Gets(id, content string) {
+func (c *Client) AwaitConfig(id, content string) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%s reads %q", c.SDK.Name, content), func() error {
 		r, err := c.Do(Config("getConfig", id, ""))
@@ -23,7 +23,7 @@ func (c *Client) Gets(id, content string) {
 }
 
 // Receives reports whether the client's listener receives the content in time.
-func (c *Client) Hears(content string, within time.Duration) bool {
+func (c *Client) Receives(content string, within time.Duration) bool {
 	for deadline := time.After(within); ; {
 		select {
 		case p := <-c.Pushes:
@@ -38,13 +38,13 @@ func (c *Client) Hears(content string, within time.Duration) bool {
 
 // ListenConfig adds a config listener and has publisher change the config until the listener fires.
 // Some SDKs start listening after a delay and treat the content at that time as already seen.
-func (c *Client) Listens(id string, publisher *Client) {
+func (c *Client) ListenConfig(id string, publisher *Client) {
 	c.t.Helper()
 	c.Must(Config("listenConfig", id, ""))
 	for i := range 20 {
 		content := fmt.Sprintf("change %d", i)
-		publisher.Publishes(id, content)
-		if c.Hears(content, 3*time.Second) {
+		publisher.PublishConfig(id, content)
+		if c.Receives(content, 3*time.Second) {
 			return
 		}
 	}
@@ -52,15 +52,15 @@ func (c *Client) Listens(id string, publisher *Client) {
 }
 
 // MustReceive fails the test unless the client's listener receives the content in time.
-func (c *Client) Told(content string, within time.Duration) {
+func (c *Client) MustReceive(content string, within time.Duration) {
 	c.t.Helper()
-	if !c.Hears(content, within) {
+	if !c.Receives(content, within) {
 		c.t.Fatalf("%s did not receive %q within %v", c.SDK.Name, content, within)
 	}
 }
 
 // PublishConfig publishes content, retrying as an application would.
-func (c *Client) Publishes(id, content string) {
+func (c *Client) PublishConfig(id, content string) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, c.SDK.Name+" publishes", func() error {
 		_, err := c.Do(Config("publishConfig", id, content))

@@ -19,7 +19,7 @@ type SDK struct {
 	Language, Version string
 	// GRPC marks a 2.x client: it uses gRPC, sends no heartbeats, and registers one instance per
 	// service.
-	Connected bool
+	GRPC bool
 	// Prepare builds the runner and returns the command that starts it. An error means that this
 	// machine cannot run it.
 	Prepare func() ([]string, error)
@@ -40,7 +40,7 @@ func official(language, version string, prepare func(builder) ([]string, error))
 
 // withGRPC marks a client as 2.x.
 func withGRPC(s SDK) SDK {
-	s.Connected = true
+	s.GRPC = true
 	return s
 }
 

@@ -64,7 +64,7 @@ func (w *watched) registerClients(connected bool) {
 	w.Helper()
 	w.Run(fmt.Sprintf("start, connected %v", connected), func(t2 *testing.T) {
 		for _, s := range clienttest.SDKs() {
-			if s.Connected != connected || !failsOver(s) {
+			if s.GRPC != connected || !failsOver(s) {
 				continue
 			}
 			t2.Run(s.Name, func(t3 *testing.T) {
@@ -123,7 +123,7 @@ func (w *watched) during(what string, up addrs, happens func()) {
 	}
 	for name, c := range w.clients {
 		service := fmt.Sprintf("%s-%d", w.of(name), w.steps)
-		if c.SDK.Connected && w.naming != served {
+		if c.SDK.GRPC && w.naming != served {
 			if w.naming == rejected {
 				w.expectRejected(what, c, service)
 			}
@@ -162,7 +162,7 @@ func (w *watched) drain(node, to int) {
 	})
 	for _, c := range left {
 		for name, own := range w.clients {
-			if own.SDK.Connected && strings.Contains(strings.ToLower(c.MetaInfo.Version), own.SDK.Language) {
+			if own.SDK.GRPC && strings.Contains(strings.ToLower(c.MetaInfo.Version), own.SDK.Language) {
 				w.Logf("the client %s does not go: it is watched no more", name)
 				delete(w.clients, name)
 			}

@@ -35,13 +35,13 @@ func useConfigs(t *testing.T, at addrs) {
 			for _, namespace := range []string{"", "dev"} {
 				publisher, listener := s.Start(t, at, namespace), s.Start(t, at, namespace)
 				id := "config-" + s.Name
-				publisher.Publishes(id, largeText)
-				listener.Gets(id, largeText)
-				listener.Listens(id, publisher)
+				publisher.PublishConfig(id, largeText)
+				listener.AwaitConfig(id, largeText)
+				listener.ListenConfig(id, publisher)
 				publisher.Must(clienttest.Config("publishConfig", id, "last"))
-				listener.Told("last", 20*time.Second) // less than a long poll, after which a client finds a change by itself
+				listener.MustReceive("last", 20*time.Second) // less than a long poll, after which a client finds a change by itself
 				publisher.Must(clienttest.Config("removeConfig", id, ""))
-				publisher.Gets(id, "")
+				publisher.AwaitConfig(id, "")
 			}
 		})
 	})
@@ -62,8 +62,8 @@ func TestClusterConfigs(t *testing.T) {
 			_, err := s.Prepare()
 			proctest.Require(t2, err)
 			c := s.Start(w.T, w.at, "") // until the end of the whole test
-			c.Publishes("config-"+s.Name, "first")
-			c.Listens("config-"+s.Name, c)
+			c.PublishConfig("config-"+s.Name, "first")
+			c.ListenConfig("config-"+s.Name, c)
 			w.clients[s.Name] = c
 		})
 	}
@@ -74,10 +74,10 @@ func TestClusterConfigs(t *testing.T) {
 	round := func(text string) {
 		t.Helper()
 		for name, c := range w.clients {
-			c.Publishes("config-"+name, text)
+			c.PublishConfig("config-"+name, text)
 		}
 		for _, c := range w.clients {
-			c.Told(text, proctest.Timeout) // some wait for the end of a long poll before they turn to another node
+			c.MustReceive(text, proctest.Timeout) // some wait for the end of a long poll before they turn to another node
 		}
 	}
 	victim.Kill()

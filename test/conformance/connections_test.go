@@ -59,7 +59,7 @@ func TestClusterConnections(t *testing.T) {
 			continue
 		}
 		publishers, subscribers = append(publishers, s.Start(t, w.at[:1], "")), append(subscribers, s.Start(t, w.at[1:], ""))
-		if s.Connected {
+		if s.GRPC {
 			connected++
 		}
 	}

@@ -195,7 +195,7 @@ func TestBeats(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
-		eachOf(t, func(s sdk) bool { return !s.Connected }, func(t *testing.T, s sdk) {
+		eachOf(t, func(s sdk) bool { return !s.GRPC }, func(t *testing.T, s sdk) {
 			c := s.Start(t, at, "")
 			service := "beats-" + s.Name
 			c.Must(register(service, "10.1.6.1"))

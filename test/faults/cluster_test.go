@@ -127,7 +127,7 @@ func (c *cluster) joiner(of *node) *node {
 	c.t.Helper()
 	n := c.newNode()
 	n.spec.Args = append(n.spec.Args, "--join", of.addr)
-	c.history.Leaves(n.id, false)
+	c.history.NodeDown(n.id, false)
 	return n
 }
 

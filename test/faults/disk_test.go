@@ -24,7 +24,7 @@ func TestFailedSync(t *testing.T) {
 		proctest.Require(t, fmt.Errorf("trace a process with strace: %w: %s", err, out))
 	}
 	p := defaultPlan
-	p.SavedIn, p.SavedLife = 100, [2]loadtest.Seconds{0.5, 3}
+	p.PersistentInstances, p.PersistentLife = 100, [2]loadtest.Seconds{0.5, 3}
 	r := begin(t, fault, loopback{}, 3, p)
 	var ends []lap
 	wrong := 0

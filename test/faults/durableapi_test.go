@@ -25,7 +25,7 @@ type durableAPI struct {
 func newDurableAPI(c *cluster) durableAPI {
 	t := transport(c.ground.dial)
 	t.MaxIdleConnsPerHost = 64
-	return durableAPI{c.nodes, &http.Client{Transport: t, Timeout: loadtest.WriteTime}}
+	return durableAPI{c.nodes, &http.Client{Transport: t, Timeout: loadtest.WriteTimeout}}
 }
 
 func (d durableAPI) send(node int, method, path, casMD5 string) (status int, body string, err error) {

@@ -41,7 +41,7 @@ func TestKillOwner(t *testing.T) {
 func TestKillLeader(t *testing.T) {
 	long(t)
 	p := defaultPlan
-	p.SavedIn, p.SavedLife = 100, [2]loadtest.Seconds{0.5, 2} // some 100 persistent writes a second
+	p.PersistentInstances, p.PersistentLife = 100, [2]loadtest.Seconds{0.5, 2} // some 100 persistent writes a second
 	r := begin(t, "F1 kill leader", loopback{}, 3, p)
 	var times []lap
 	for i := range 5 {
@@ -71,17 +71,17 @@ func TestKillAll(t *testing.T) {
 	r := begin(t, "F3 kill all", loopback{}, 3, defaultPlan)
 	for range 2 {
 		r.await()
-		r.load.Helpless.Store(true)
+		r.load.Outage.Store(true)
 		for _, n := range r.nodes {
-			r.history.Leaves(n.id, true)
+			r.history.NodeDown(n.id, true)
 			n.up = false
 		}
 		begin := time.Now()
-		r.history.Wiped()
+		r.history.AllNodesDown()
 		for _, n := range r.nodes {
 			n.server.Kill()
 		}
-		r.history.Wiped() // writes acknowledged during the kill died with the last node
+		r.history.AllNodesDown() // writes acknowledged during the kill died with the last node
 		for _, n := range r.nodes {
 			n.launch()
 		}
@@ -107,6 +107,6 @@ func (r *run) recovered() time.Duration {
 	begin := time.Now()
 	defer r.load.Quiet(r.t)()
 	proctest.Eventually(r.t, proctest.Timeout, "all instances that beat are back", r.complete)
-	r.load.Helpless.Store(false) // until now an edit may have found no instance
+	r.load.Outage.Store(false) // until now an edit may have found no instance
 	return time.Since(begin)
 }

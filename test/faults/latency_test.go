@@ -27,7 +27,7 @@ func TestListedElsewhere(t *testing.T) {
 				defer tick.Stop()
 				for time.Since(begin) < proctest.Timeout {
 					list, err := n.api.List(in.Service)
-					if err == nil && slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID }) {
+					if err == nil && slices.ContainsFunc(list, func(s loadtest.ListedInstance) bool { return s.ID == in.ID }) {
 						break
 					}
 					<-tick.C

@@ -61,12 +61,12 @@ func (n *node) ready() time.Duration {
 // served notes that the node serves.
 func (n *node) served() {
 	n.up = true
-	n.c.history.Returns(n.id)
+	n.c.history.NodeUp(n.id)
 }
 
 // kill ends the process at once. It returns when the process has ended.
 func (n *node) kill() {
-	n.c.history.Leaves(n.id, true)
+	n.c.history.NodeDown(n.id, true)
 	n.up = false
 	n.server.Kill()
 }
@@ -75,7 +75,7 @@ func (n *node) kill() {
 func (n *node) stop() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
-	n.c.history.Leaves(n.id, false)
+	n.c.history.NodeDown(n.id, false)
 	n.up = false
 	if code := n.server.Stop(proctest.Timeout); code != 0 {
 		n.c.t.Errorf("%v: exit code %d after SIGTERM", n, code)
@@ -86,8 +86,8 @@ func (n *node) stop() time.Duration {
 // pause suspends the process and returns a function that resumes it.
 func (n *node) pause(settle time.Duration) (resume func()) {
 	n.c.t.Helper()
-	over := n.c.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: settle, Asleep: true})
-	n.c.history.Leaves(n.id, false)
+	over := n.c.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: settle, Paused: true})
+	n.c.history.NodeDown(n.id, false)
 	n.server.Pause()
 	return func() {
 		n.server.Resume()
@@ -97,7 +97,7 @@ func (n *node) pause(settle time.Duration) (resume func()) {
 				n.c.t.Errorf("%v: %v", n, err)
 			}
 		}
-		n.c.history.Returns(n.id)
+		n.c.history.NodeUp(n.id)
 	}
 }
 

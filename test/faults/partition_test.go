@@ -17,7 +17,7 @@ const healed = 10 * time.Second
 // cutOff cuts the network, until heal is called.
 func (r *run) cutOff(side map[int]int) (heal func()) {
 	r.t.Helper()
-	over := r.history.Begin(loadtest.Trouble{Side: side, Settle: healed})
+	over := r.history.Begin(loadtest.NetworkFault{Side: side, Settle: healed})
 	r.ground.cut(r.t, side)
 	r.history.Effective()
 	return func() {
@@ -62,10 +62,10 @@ func TestPartition(t *testing.T) {
 			fault := "F14 partition " + c.name
 			r := begin(t, fault, newNamespaces(t), c.nodes, defaultPlan)
 			if c.nodes == 4 {
-				r.load.Helpless.Store(true) // no side has a quorum
+				r.load.Outage.Store(true) // no side has a quorum
 			}
 			r.split(c.side, c.time)
-			r.load.Helpless.Store(false)
+			r.load.Outage.Store(false)
 			r.end()
 		})
 	}
@@ -110,7 +110,7 @@ func TestCutLeader(t *testing.T) {
 	healedAt := time.Now()
 	caught := proctest.Eventually(t, proctest.Timeout, "the minority lists what the majority took", func() error {
 		list, err := victim.api.List(in.Service)
-		if err != nil || !slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID }) {
+		if err != nil || !slices.ContainsFunc(list, func(s loadtest.ListedInstance) bool { return s.ID == in.ID }) {
 			return fmt.Errorf("%d instances, %v", len(list), err)
 		}
 		return nil

@@ -22,8 +22,8 @@ type run struct {
 
 // defaultPlan is a load of a few hundred requests per second.
 var defaultPlan = loadtest.Plan{
-	Services: 80, Instances: 280, Saved: 10, SavedIn: 30,
-	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, SavedLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
+	Services: 80, Instances: 280, PersistentServices: 10, PersistentInstances: 30,
+	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, PersistentLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
 }
 
 // begin starts a cluster of n nodes with a load and returns when all is well.
@@ -79,9 +79,9 @@ func (r *run) check() {
 	r.t.Helper()
 	r.load.Halt()
 	v := r.load.Check()
-	allowed := []loadtest.Kind{loadtest.Forgotten}
+	allowed := []loadtest.Kind{loadtest.BeatNotFound}
 	if !r.alwaysAvailable {
-		allowed = append(allowed, loadtest.Unanswered)
+		allowed = append(allowed, loadtest.WriteFailed)
 	}
 	err := v.Err(allowed...)
 	if err != nil {
@@ -96,13 +96,13 @@ func (r *run) agree() {
 	took := time.Duration(0)
 	for s := range r.load.AllServices() {
 		took += proctest.Eventually(r.t, proctest.Timeout, fmt.Sprintf("all nodes show the same of %s", loadtest.ServiceName(s)), func() error {
-			var first []loadtest.Shown
+			var first []loadtest.ListedInstance
 			for i, n := range r.alive() {
 				list, err := n.api.List(s)
 				if err != nil {
 					return fmt.Errorf("%v: %w", n, err)
 				}
-				slices.SortFunc(list, func(a, b loadtest.Shown) int { return a.ID - b.ID })
+				slices.SortFunc(list, func(a, b loadtest.ListedInstance) int { return a.ID - b.ID })
 				if i == 0 {
 					first = list
 				} else if !slices.Equal(first, list) {

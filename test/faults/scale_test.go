@@ -136,7 +136,7 @@ func (r *run) beater(f fleet) *beater {
 				}
 				n := nodes[rand.IntN(len(nodes))]
 				begin := time.Now()
-				err := n.api.Do(http.MethodPut, "/v1/ns/instance/beat?"+f.params(rand.IntN(f.size())), []byte{}, loadtest.WriteTime, func(body []byte) error {
+				err := n.api.Do(http.MethodPut, "/v1/ns/instance/beat?"+f.params(rand.IntN(f.size())), []byte{}, loadtest.WriteTimeout, func(body []byte) error {
 					if !strings.Contains(string(body), "10200") {
 						return fmt.Errorf("answer %s", body)
 					}

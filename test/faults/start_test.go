@@ -40,7 +40,7 @@ func (c *cluster) expectUnready(nodes ...int) {
 	for _, i := range nodes {
 		n := c.nodes[i]
 		proctest.Eventually(c.t, proctest.Timeout, "the node answers", func() error {
-			err := n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTime, nil)
+			err := n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTimeout, nil)
 			switch {
 			case err == nil:
 				c.t.Fatalf("%v is ready without the others", n)

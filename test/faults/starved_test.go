@@ -116,7 +116,7 @@ func (c *churn) run(ctx context.Context, n *node) {
 }
 
 func connectAndDie(ctx context.Context, n *node, id int) error {
-	ctx, cancel := context.WithTimeout(ctx, loadtest.WriteTime)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.WriteTimeout)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(n.addr)
 	client, err := bench.Connect(ctx, net.JoinHostPort(host, strconv.Itoa(httpPort+1000)), nil)

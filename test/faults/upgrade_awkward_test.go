@@ -67,12 +67,12 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 		meta := fmt.Sprintf("/v1/ns/service?serviceName=%s&groupName=%s&namespaceId=%s&protectThreshold=0&metadata=%s",
 			a.key.Name, url.QueryEscape(a.key.Group), a.key.Namespace, url.QueryEscape(`{"odd":"yes"}`))
 		if len(a.has) == 0 {
-			if err := u.nodes[i%3].api.Do(http.MethodPost, meta, nil, loadtest.WriteTime, nil); err != nil {
+			if err := u.nodes[i%3].api.Do(http.MethodPost, meta, nil, loadtest.WriteTimeout, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 		}
 		for j, o := range a.has {
-			if err := u.nodes[(i+j)%3].api.Do(http.MethodPost, "/v1/ns/instance?"+o.params(a.key), nil, loadtest.WriteTime, nil); err != nil {
+			if err := u.nodes[(i+j)%3].api.Do(http.MethodPost, "/v1/ns/instance?"+o.params(a.key), nil, loadtest.WriteTimeout, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 			if !o.persistent {
@@ -144,7 +144,7 @@ func (u *upgrade) showsAwkward(been bool) {
 	}
 	for _, n := range u.alive() {
 		proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the empty service", n), func() error {
-			return n.api.Do(http.MethodGet, "/v1/ns/service?serviceName=empty", nil, loadtest.ReadTime, func(body []byte) error {
+			return n.api.Do(http.MethodGet, "/v1/ns/service?serviceName=empty", nil, loadtest.ReadTimeout, func(body []byte) error {
 				if !strings.Contains(string(body), `"odd":"yes"`) {
 					return fmt.Errorf("%s", body)
 				}
@@ -177,7 +177,7 @@ func (e api) listEdgeInstances(k naming.Key) ([]string, error) {
 func (u *upgrade) beatEdgeInstance(k naming.Key, o edgeInstance, quit chan struct{}) {
 	for i := 0; loadtest.Pause(2*time.Second, quit); i++ {
 		for j := range u.nodes {
-			if u.nodes[(i+j)%3].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+o.params(k), []byte{}, loadtest.WriteTime, nil) == nil {
+			if u.nodes[(i+j)%3].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+o.params(k), []byte{}, loadtest.WriteTimeout, nil) == nil {
 				break
 			}
 		}
@@ -191,6 +191,6 @@ func (u *upgrade) disturb(k naming.Key, quit chan struct{}) {
 	for i := 0; loadtest.Pause(100*time.Millisecond, quit); i++ {
 		o := edgeInstance{ip: restlessIP, port: 1 + i/2%50}
 		method := map[bool]string{true: http.MethodPost, false: http.MethodDelete}[i%2 == 0]
-		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTime, nil) // one that fails is made up for by the next
+		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTimeout, nil) // one that fails is made up for by the next
 	}
 }

@@ -19,7 +19,7 @@ type tally struct {
 
 func (u *upgrade) tally() (k tally) {
 	services := map[int]bool{}
-	for _, i := range u.load.Living() {
+	for _, i := range u.load.Registered() {
 		services[i.Service] = true
 		k.instances++
 		if !i.Persistent {
@@ -28,7 +28,7 @@ func (u *upgrade) tally() (k tally) {
 	}
 	k.services = len(services)
 	for _, in := range u.history.All() {
-		if u.history.Doubtful(in) {
+		if u.history.Indeterminate(in) {
 			k.indeterminate++
 		}
 	}
@@ -115,13 +115,13 @@ func (u *upgrade) checkMetrics(c counts, want tally) error {
 func (u *upgrade) keepsDisabled() {
 	u.t.Helper()
 	asked := 0
-	for _, in := range u.load.Living() {
+	for _, in := range u.load.Registered() {
 		if !in.Disabled || asked == 30 {
 			continue
 		}
 		for _, n := range u.alive() {
 			edit := -1
-			err := n.api.Do(http.MethodGet, "/v1/ns/instance?"+n.api.Params(in), nil, loadtest.ReadTime, func(body []byte) (err error) {
+			err := n.api.Do(http.MethodGet, "/v1/ns/instance?"+n.api.Params(in), nil, loadtest.ReadTimeout, func(body []byte) (err error) {
 				edit, err = strconv.Atoi(fastjson.GetString(body, "metadata", loadtest.EditKey))
 				return err
 			})

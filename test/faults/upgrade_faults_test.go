@@ -102,12 +102,12 @@ func (u *upgrade) triggerFault(coordinator bool, point, action string) *faultyNo
 	}
 	fate := u.expectFault(victim, action)
 	u.since = time.Now()
-	u.load.Helpless.Store(true) // should it strike before the last one is up, two of three are away
+	u.load.Outage.Store(true) // should it strike before the last one is up, two of three are away
 	last.stop()
 	last.old.Store(false)
 	last.launch()
 	last.ready()
-	u.load.Helpless.Store(false)
+	u.load.Outage.Store(false)
 	proctest.Eventually(u.t, proctest.Timeout, "the fault strikes, or all have switched", func() error {
 		if fate.triggered() {
 			fate.fell()
@@ -255,8 +255,8 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		u.switched()
 	})
 	replaceA := func(old bool) { // while c is down, so that the store has no majority
-		u.load.Helpless.Store(true)
-		defer u.load.Helpless.Store(false)
+		u.load.Outage.Store(true)
+		defer u.load.Outage.Store(false)
 		u.replace(a, old)
 	}
 	u.stage("N4 a node misses the way back", func() {

@@ -80,7 +80,7 @@ func (b *beating) beat(i int) {
 	nodes := b.u.nodes
 	for j := range nodes {
 		call := b.u.history.Now()
-		err := nodes[(i+j)%len(nodes)].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+b.params(i), []byte{}, loadtest.WriteTime, nil)
+		err := nodes[(i+j)%len(nodes)].api.Do(http.MethodPut, "/v1/ns/instance/beat?"+b.params(i), []byte{}, loadtest.WriteTimeout, nil)
 		if err == nil {
 			b.beats.Add(1)
 			b.last[i].Store(int64(call))
@@ -140,7 +140,7 @@ func (b *beating) watch(n *node) {
 func TestUpgradeFleet(t *testing.T) {
 	proctest.Long(t) // serial: it needs the CPUs
 	quiet := mixture
-	quiet.Services, quiet.Instances, quiet.Saved, quiet.SavedIn, quiet.Lists = 40, 300, 5, 20, 50
+	quiet.Services, quiet.Instances, quiet.PersistentServices, quiet.PersistentInstances, quiet.Lists = 40, 300, 5, 20, 50
 	u := beginUpgrade(t, "14,000 beating instances", loopback{}, 3, true, quiet)
 	b := &beating{fleet: fleet{1400, 10}, u: u}
 	b.begin(t)

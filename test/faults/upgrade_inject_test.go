@@ -26,7 +26,7 @@ func (u *upgrade) injectFault(n *node, fault string) bool {
 		if early = d.triggered(); early {
 			return nil
 		}
-		return n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTime, nil)
+		return n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTimeout, nil)
 	})
 	if !early {
 		u.traffic(5 * checkEvery) // what a node does once it is there
@@ -55,9 +55,9 @@ type faultyNode struct {
 func (u *upgrade) expectFault(n *node, action string) *faultyNode {
 	d := &faultyNode{u: u, n: n, action: action, over: func() {}}
 	if action == "stop" {
-		d.over = u.history.Begin(loadtest.Trouble{Side: map[int]int{n.id: 1}, Settle: healed, Asleep: true})
+		d.over = u.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: healed, Paused: true})
 	}
-	u.history.Leaves(n.id, action != "stop")
+	u.history.NodeDown(n.id, action != "stop")
 	return d
 }
 
@@ -91,7 +91,7 @@ func (d *faultyNode) revive() {
 	d.u.t.Helper()
 	switch {
 	case !d.hit:
-		d.u.history.Returns(d.n.id)
+		d.u.history.NodeUp(d.n.id)
 	case d.action == "stop":
 		d.n.server.Resume()
 		d.n.ready() // after a long pause it is unready until it has caught up

@@ -18,7 +18,7 @@ import (
 func TestUpgradeMatrix(t *testing.T) {
 	long(t)
 	p := mixture
-	p.Services, p.Instances, p.Saved, p.SavedIn = 200, 2000, 20, 200
+	p.Services, p.Instances, p.PersistentServices, p.PersistentInstances = 200, 2000, 20, 200
 	p.Beat, p.Life = [2]loadtest.Seconds{4, 6}, [2]loadtest.Seconds{10, 120}
 	u := beginUpgrade(t, "upgrade matrix", loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
@@ -92,20 +92,20 @@ func (u *upgrade) thereAndBack(nodes ...*node) {
 func TestUpgradeAllAtOnce(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "U2 all at once", loopback{}, 3, true, mixture)
-	u.load.Helpless.Store(true)
+	u.load.Outage.Store(true)
 	u.since = time.Now()
 	for _, n := range u.nodes {
-		u.history.Leaves(n.id, true)
+		u.history.NodeDown(n.id, true)
 		n.up = false
 	}
-	u.history.Wiped()
+	u.history.AllNodesDown()
 	for _, n := range u.nodes {
 		n.server.Terminate()
 	}
 	for _, n := range u.nodes {
 		n.server.Wait(20 * time.Second)
 	}
-	u.history.Wiped()
+	u.history.AllNodesDown()
 	for _, n := range u.nodes {
 		n.old.Store(false)
 		n.launch()
@@ -197,10 +197,10 @@ func TestUpgradeComparesContents(t *testing.T) {
 	// A service owned by the 1.X node has one data model only.
 	for i := 0; name == ""; i++ {
 		tried := fmt.Sprint("contents", i)
-		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, loadtest.WriteTime, nil); err != nil {
+		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, loadtest.WriteTimeout, nil); err != nil {
 			t.Fatal(err)
 		}
-		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+tried+addr, nil, loadtest.WriteTime, nil)
+		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+tried+addr, nil, loadtest.WriteTimeout, nil)
 		if err == nil {
 			name = tried
 		} else if i == 20 {

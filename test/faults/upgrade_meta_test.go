@@ -22,7 +22,7 @@ func (u *upgrade) describe() {
 	for s := range describedServices {
 		meta := url.QueryEscape(fmt.Sprintf(`{"owner":"team-%d"}`, s))
 		path := fmt.Sprintf("/v1/ns/service?%s&protectThreshold=%v&metadata=%s", u.variety.Params(s), threshold(s), meta)
-		if err := u.nodes[s%len(u.nodes)].api.Do(http.MethodPut, path, nil, loadtest.WriteTime, nil); err != nil {
+		if err := u.nodes[s%len(u.nodes)].api.Do(http.MethodPut, path, nil, loadtest.WriteTimeout, nil); err != nil {
 			u.t.Fatal(err)
 		}
 	}
@@ -34,7 +34,7 @@ func (u *upgrade) described() {
 	for s := range describedServices {
 		for _, n := range u.alive() {
 			proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the metadata of %s", n, loadtest.ServiceName(s)), func() error {
-				return n.api.Do(http.MethodGet, "/v1/ns/service?"+n.api.Variety.Params(s), nil, loadtest.ReadTime, func(body []byte) error {
+				return n.api.Do(http.MethodGet, "/v1/ns/service?"+n.api.Variety.Params(s), nil, loadtest.ReadTimeout, func(body []byte) error {
 					v, err := fastjson.ParseBytes(body)
 					if err == nil && (v.GetFloat64("protectThreshold") != threshold(s) || string(v.GetStringBytes("metadata", "owner")) != fmt.Sprintf("team-%d", s)) {
 						err = fmt.Errorf("%s", body)

@@ -160,8 +160,8 @@ func (m *modes) splits(apart *time.Duration) (wrong []string) {
 // excused reports whether a node may lag behind another because they are partitioned or it has just
 // restarted.
 func (m *modes) excused(s modeSample, other int) bool {
-	return m.history.Parted(s.node, other, s.call-modeSettle, s.ret) ||
-		m.history.Away(s.node, s.call-modeEvery, s.ret) || m.history.Away(other, s.call-modeEvery, s.ret)
+	return m.history.Partitioned(s.node, other, s.call-modeSettle, s.ret) ||
+		m.history.WasDown(s.node, s.call-modeEvery, s.ret) || m.history.WasDown(other, s.call-modeEvery, s.ret)
 }
 
 // modeSettle is how long modes may differ after a partition heals.

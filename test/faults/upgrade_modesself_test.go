@@ -27,17 +27,17 @@ func TestModes(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		samples  []modeSample
-		troubles []loadtest.Trouble
-		absences []loadtest.Absence
+		troubles []loadtest.NetworkFault
+		absences []loadtest.Downtime
 		apart    time.Duration // about
 		wrong    bool
 	}{
 		"together":                   {samples: both(0)},
 		"a little apart":             {samples: both(0.5), apart: 500 * time.Millisecond},
 		"too long apart":             {samples: both(1.5), apart: 1500 * time.Millisecond, wrong: true},
-		"apart, and cut":             {samples: both(1.5), troubles: []loadtest.Trouble{{From: at(1), To: at(3), Side: map[int]int{1: 1}}}},
-		"apart long after the cut":   {samples: both(3), troubles: []loadtest.Trouble{{From: at(0), To: at(0.5), Side: map[int]int{1: 1}}}, apart: 3 * time.Second, wrong: true},
-		"apart, and down":            {samples: both(1.5), absences: []loadtest.Absence{{Node: 1, From: at(1), To: at(4)}}},
+		"apart, and cut":             {samples: both(1.5), troubles: []loadtest.NetworkFault{{From: at(1), To: at(3), Side: map[int]int{1: 1}}}},
+		"apart long after the cut":   {samples: both(3), troubles: []loadtest.NetworkFault{{From: at(0), To: at(0.5), Side: map[int]int{1: 1}}}, apart: 3 * time.Second, wrong: true},
+		"apart, and down":            {samples: both(1.5), absences: []loadtest.Downtime{{Node: 1, From: at(1), To: at(4)}}},
 		"an epoch goes back":         {samples: []modeSample{say(0, 1, true, 3), say(0, 2, true, 1)}, wrong: true},
 		"an epoch means two things":  {samples: []modeSample{say(0, 1, true, 1), {node: 1, call: at(2), ret: at(2), upgraded: true, epoch: 1, mode: "v1", double: true}}, wrong: true},
 		"one that explains nothing":  {samples: []modeSample{say(0, 1, true, 3), {node: 0, call: at(2), ret: at(2), upgraded: true, epoch: -1}}},
@@ -45,7 +45,7 @@ func TestModes(t *testing.T) {
 		"a third one is never heard": {samples: slices.Concat(both(0), []modeSample{say(2, 7, true, 1)})},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := &loadtest.History{Troubles: c.troubles, Absences: c.absences}
+			h := &loadtest.History{NetworkFaults: c.troubles, Downtimes: c.absences}
 			m := &modes{history: h, samples: c.samples}
 			slices.SortStableFunc(m.samples, func(a, b modeSample) int { return int(a.ret - b.ret) })
 			wrong, apart := m.check()

@@ -91,7 +91,7 @@ var countForm = regexp.MustCompile(`^ *\d+$`)
 // metricsForm describes what is wrong with the form of the metrics as text.
 func (e api) metricsForm() error {
 	var text string
-	if err := e.Do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, loadtest.ReadTime, func(body []byte) error {
+	if err := e.Do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, loadtest.ReadTimeout, func(body []byte) error {
 		text = string(body)
 		return nil
 	}); err != nil {
@@ -121,5 +121,5 @@ func (e api) metricsForm() error {
 func (e api) closeDoubleWrite() error { return e.setDoubleWrite(false) }
 
 func (e api) setDoubleWrite(on bool) error {
-	return e.Do(http.MethodPut, fmt.Sprintf("/v1/ns/operator/switches?entry=doubleWriteEnabled&value=%v", on), nil, 2*loadtest.WriteTime, nil)
+	return e.Do(http.MethodPut, fmt.Sprintf("/v1/ns/operator/switches?entry=doubleWriteEnabled&value=%v", on), nil, 2*loadtest.WriteTimeout, nil)
 }

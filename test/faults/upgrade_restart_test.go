@@ -36,16 +36,16 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		u.compare()
 	})
 	u.stage("all are killed at once", func() {
-		u.load.Helpless.Store(true)
+		u.load.Outage.Store(true)
 		for _, n := range first {
-			u.history.Leaves(n.id, true)
+			u.history.NodeDown(n.id, true)
 			n.up = false
 		}
-		u.history.Wiped()
+		u.history.AllNodesDown()
 		for _, n := range first {
 			n.server.Kill()
 		}
-		u.history.Wiped()
+		u.history.AllNodesDown()
 		for _, n := range first {
 			n.launch()
 		}

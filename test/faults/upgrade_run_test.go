@@ -30,8 +30,8 @@ const (
 
 // mixture is a constant load of all kinds.
 var mixture = loadtest.Plan{
-	Services: 42, Instances: 210, Saved: 8, SavedIn: 30,
-	Beat: [2]loadtest.Seconds{1, 4}, Life: [2]loadtest.Seconds{5, 60}, SavedLife: [2]loadtest.Seconds{3, 20}, Edits: 0.1, Lists: 60,
+	Services: 42, Instances: 210, PersistentServices: 8, PersistentInstances: 30,
+	Beat: [2]loadtest.Seconds{1, 4}, Life: [2]loadtest.Seconds{5, 60}, PersistentLife: [2]loadtest.Seconds{3, 20}, Edits: 0.1, Lists: 60,
 	Variety: loadtest.Mixed,
 }
 

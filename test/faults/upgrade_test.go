@@ -17,7 +17,7 @@ func TestUpgradeFullRun(t *testing.T) {
 	t.Parallel()
 	p, run := mixture, 2*time.Second
 	if !testing.Short() {
-		p.Services, p.Instances, p.Saved, p.SavedIn = 270, 1350, 30, 150 // 300 × 5
+		p.Services, p.Instances, p.PersistentServices, p.PersistentInstances = 270, 1350, 30, 150 // 300 × 5
 		p.Beat, p.Crashes = [2]loadtest.Seconds{3, 5}, 0.1
 		run = 10 * time.Second
 	}

@@ -15,11 +15,11 @@ type Kind string
 
 // The kinds that some tests allow.
 const (
-	Unhealthy  Kind = "I5 unhealthy" // a heartbeating instance is listed as unhealthy
-	Unanswered Kind = "unanswered"   // no node accepted a write
-	Forgotten  Kind = "forgotten"    // a heartbeat response asked the client to re-register
-	Blind      Kind = "blind"        // a node returned no list, or an official client got no push
-	FailedRead Kind = "failed read"  // a read from a running node failed
+	Unhealthy    Kind = "I5 unhealthy" // a heartbeating instance is listed as unhealthy
+	WriteFailed  Kind = "unanswered"   // no node accepted a write
+	BeatNotFound Kind = "forgotten"    // a heartbeat response asked the client to re-register
+	NoReads      Kind = "blind"        // a node returned no list, or an official client got no push
+	FailedRead   Kind = "failed read"  // a read from a running node failed
 )
 
 const (
@@ -41,7 +41,7 @@ const (
 const settlingSuffix = ", settling"
 
 // Result is the result of a check.
-type Verdict struct {
+type Result struct {
 	reads    map[int]int // number of lists checked, by node or official client
 	checked  int         // number of instances to which an expectation applied
 	found    map[Kind]*finding
@@ -59,7 +59,7 @@ type finding struct {
 // maxSamples is how many violations of each kind are described.
 const maxSamples = 4
 
-func (v *Verdict) fail(kind Kind, key int, at Instant, format string, args ...any) {
+func (v *Result) fail(kind Kind, key int, at Instant, format string, args ...any) {
 	if v.settling {
 		kind += settlingSuffix
 	}
@@ -76,7 +76,7 @@ func (v *Verdict) fail(kind Kind, key int, at Instant, format string, args ...an
 }
 
 // Count returns the number of violations of a kind.
-func (v *Verdict) Count(kind Kind) int {
+func (v *Result) Count(kind Kind) int {
 	if f := v.found[kind]; f != nil {
 		return f.count
 	}
@@ -84,7 +84,7 @@ func (v *Verdict) Count(kind Kind) int {
 }
 
 // Err describes all violations except those of the allowed kinds. It returns nil if there are none.
-func (v *Verdict) Err(allowed ...Kind) error {
+func (v *Result) Err(allowed ...Kind) error {
 	var errs []error
 	for _, kind := range slices.Sorted(maps.Keys(v.found)) {
 		if slices.Contains(allowed, kind) || strings.HasSuffix(string(kind), settlingSuffix) {
@@ -98,7 +98,7 @@ func (v *Verdict) Err(allowed ...Kind) error {
 }
 
 // String counts the violations of each kind, allowed or not.
-func (v *Verdict) String() string {
+func (v *Result) String() string {
 	var parts []string
 	for kind, f := range v.found {
 		parts = append(parts, fmt.Sprintf("%s %d (of %d, %v–%v)", kind, f.count, len(f.keys), Short(f.first), Short(f.last)))
@@ -113,29 +113,29 @@ func (v *Verdict) String() string {
 
 // Check returns the violations that clients have seen since the last check. The load may keep
 // running.
-func (l *Load) Check() *Verdict {
+func (l *Load) Check() *Result {
 	v, now := l.history.check(), l.history.Now()
 	if v.checked == 0 {
 		v.fail(nothingChecked, 0, now, "nothing was demanded of any list")
 	}
 	for _, e := range *l.targets.Load() {
 		if v.reads[e.id] == 0 {
-			v.fail(Blind, e.id, now, "node %d has answered no list", e.id)
+			v.fail(NoReads, e.id, now, "node %d has answered no list", e.id)
 		}
 	}
 	for _, c := range l.sdks {
 		if v.reads[c.id] == 0 {
-			v.fail(Blind, c.id, now, "%s has got no push", c.SDK.Name)
+			v.fail(NoReads, c.id, now, "%s has got no push", c.SDK.Name)
 		}
 	}
 	return v
 }
 
 // check compares the reads since the last check with what was acknowledged.
-func (h *History) check() *Verdict {
+func (h *History) check() *Result {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	v := &Verdict{reads: map[int]int{}, found: map[Kind]*finding{}}
+	v := &Result{reads: map[int]int{}, found: map[Kind]*finding{}}
 	for _, n := range h.notices {
 		v.fail(n.kind, n.instance, n.at, "instance %d at %v: %s", n.instance, n.at, n.text)
 	}
@@ -168,14 +168,14 @@ func (h *History) check() *Verdict {
 
 // excused reports whether the node was allowed to be unavailable during the read.
 func (h *History) excused(r read) bool {
-	return slices.ContainsFunc(h.Absences, func(a Absence) bool {
+	return slices.ContainsFunc(h.Downtimes, func(a Downtime) bool {
 		return a.Node == r.node && a.From <= r.ret && a.To >= r.call
 	})
 }
 
 // checkRead checks one list against the expectations.
-func (h *History) checkRead(v *Verdict, r read, instances []*Instance, cache map[[2]int][]expectation) {
-	seen := make(map[int]Shown, len(r.listed))
+func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[[2]int][]expectation) {
+	seen := make(map[int]ListedInstance, len(r.listed))
 	for _, s := range r.listed {
 		seen[s.ID] = s
 		if s.ID < 0 || s.ID >= len(h.instances) || h.instances[s.ID].Service != r.service {
@@ -218,7 +218,7 @@ func (h *History) checkRead(v *Verdict, r read, instances []*Instance, cache map
 }
 
 // violation returns the kind of violation that a read shows, or "".
-func (d expectation) violation(r read, in *Instance, s Shown, listed bool) Kind {
+func (d expectation) violation(r read, in *Instance, s ListedInstance, listed bool) Kind {
 	switch {
 	case d.what == present && !listed && r.call < d.own:
 		return ownWrite

@@ -71,7 +71,7 @@ func (tl tale) disabled() tale {
 	return tl
 }
 
-func (tl tale) list(node int, call float64, hosts ...Shown) tale {
+func (tl tale) list(node int, call float64, hosts ...ListedInstance) tale {
 	tl.addRead(read{node: node, service: tl.in.Service, call: second(call), ret: second(call + 0.01), listed: hosts})
 	return tl
 }
@@ -82,17 +82,17 @@ func (tl tale) error(node int, call float64) tale {
 }
 
 func (tl tale) timeout(node int, call float64) tale {
-	tl.addRead(read{node: node, call: second(call), ret: second(call) + ReadTime, err: "timeout"})
+	tl.addRead(read{node: node, call: second(call), ret: second(call) + ReadTimeout, err: "timeout"})
 	return tl
 }
 
 func (tl tale) cut(from, to float64, side map[int]int) tale {
-	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), effective: second(from), To: second(to), Side: side, Settle: 10 * time.Second})
+	tl.NetworkFaults = append(tl.NetworkFaults, NetworkFault{From: second(from), effective: second(from), To: second(to), Side: side, Settle: 10 * time.Second})
 	return tl
 }
 
 func (tl tale) sleep(node int, from, to float64) tale {
-	tl.Troubles = append(tl.Troubles, Trouble{From: second(from), effective: second(from), To: second(to), Side: map[int]int{node: 1}, Settle: time.Second, Asleep: true})
+	tl.NetworkFaults = append(tl.NetworkFaults, NetworkFault{From: second(from), effective: second(from), To: second(to), Side: map[int]int{node: 1}, Settle: time.Second, Paused: true})
 	return tl
 }
 
@@ -102,15 +102,15 @@ func (tl tale) wipe(when float64) tale {
 }
 
 func (tl tale) away(node int, from, to float64, sudden bool) tale {
-	tl.Absences = append(tl.Absences, Absence{node, second(from), second(to), sudden})
+	tl.Downtimes = append(tl.Downtimes, Downtime{node, second(from), second(to), sudden})
 	return tl
 }
 
 // The checker finds what is wrong, and nothing else.
 func TestChecker(t *testing.T) {
-	first, next := Shown{ID: 0, healthy: true, edit: 1}, Shown{ID: 0, healthy: true, edit: 2}
-	well, ill := Shown{ID: 0, healthy: true}, Shown{ID: 0}
-	other := Shown{ID: 1, healthy: true}
+	first, next := ListedInstance{ID: 0, healthy: true, edit: 1}, ListedInstance{ID: 0, healthy: true, edit: 2}
+	well, ill := ListedInstance{ID: 0, healthy: true}, ListedInstance{ID: 0}
+	other := ListedInstance{ID: 1, healthy: true}
 	fresh := func() tale { return newTale(false) }
 	// withOther has a second instance that keeps the service from being empty.
 	withOther := func() tale {
@@ -134,8 +134,8 @@ func TestChecker(t *testing.T) {
 		"empty before anything":                  {fresh().write(Register, 0, 5, Acked).list(1, 2), nil},
 		"not acknowledged":                       {fresh().write(Register, 0, 0, maybe).list(1, 2), nil},
 		"listed though not acknowledged":         {fresh().write(Register, 0, 0, maybe).list(1, 2, well), nil},
-		"never registered":                       {fresh().life(20).list(1, 2, well, Shown{ID: 7, healthy: true}), []Kind{unknown}},
-		"in another service":                     {fresh().life(20).list(1, 2, well, Shown{ID: -1, healthy: true}), []Kind{unknown}},
+		"never registered":                       {fresh().life(20).list(1, 2, well, ListedInstance{ID: 7, healthy: true}), []Kind{unknown}},
+		"in another service":                     {fresh().life(20).list(1, 2, well, ListedInstance{ID: -1, healthy: true}), []Kind{unknown}},
 		"unhealthy while it beats":               {fresh().life(20).list(1, 22, ill), []Kind{Unhealthy}},
 		"unhealthy after its beats stopped":      {fresh().life(0).list(1, 15.5, ill), nil},
 		"unhealthy a little early":               {fresh().life(0).list(1, 13, ill), []Kind{Unhealthy}},
@@ -198,7 +198,7 @@ func TestChecker(t *testing.T) {
 		"an edit that comes late":                {fresh().life(5).edit(0, 6, maybe).edit(1, 7, Acked).list(1, 9, first), nil},
 		"an edit that may be ended":              {fresh().life(5).edit(0, 6, Acked).list(1, 7.5, first).write(Deregister, 2, 8, maybe).list(1, 9.5, well), nil},
 		"an edit that nobody made":               {fresh().life(5).edit(0, 6, Acked).list(1, 7.5, next), []Kind{torn}},
-		"contents that do not fit":               {fresh().life(5).list(1, 7.5, Shown{ID: 0, healthy: true, torn: true}), []Kind{torn}},
+		"contents that do not fit":               {fresh().life(5).list(1, 7.5, ListedInstance{ID: 0, healthy: true, torn: true}), []Kind{torn}},
 		"an edit does not keep alive":            {fresh().life(0).edit(0, 20, Acked).list(1, 36, first), []Kind{notExpired}},
 		"a deregistration in flight":             {fresh().life(5).pending(Deregister, 6).list(1, 7), nil},
 		"official client":                        {fresh().managed().life(0).list(1, 300, well), nil},

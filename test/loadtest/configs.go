@@ -85,15 +85,15 @@ func configURL(service int) string {
 
 func (e *Endpoint) writeConfig(in *Instance, op Operation) error {
 	if op == Deregister {
-		return e.Do(http.MethodDelete, configURL(in.Service), nil, WriteTime, nil)
+		return e.Do(http.MethodDelete, configURL(in.Service), nil, WriteTimeout, nil)
 	}
-	return e.Do(http.MethodPost, configURL(in.Service), []byte("content="+configContent(in)), WriteTime, nil)
+	return e.Do(http.MethodPost, configURL(in.Service), []byte("content="+configContent(in)), WriteTimeout, nil)
 }
 
 // getConfig reads a config as a list of at most one instance.
-func (e *Endpoint) getConfig(service int) (out []Shown, err error) {
-	err = e.Do(http.MethodGet, configURL(service), nil, ReadTime, func(body []byte) error {
-		s := Shown{healthy: true}
+func (e *Endpoint) getConfig(service int) (out []ListedInstance, err error) {
+	err = e.Do(http.MethodGet, configURL(service), nil, ReadTimeout, func(body []byte) error {
+		s := ListedInstance{healthy: true}
 		if _, err := fmt.Sscanf(string(body), configFormat, &s.ID, &s.edit); err != nil {
 			s.ID = -1
 		}

@@ -76,8 +76,8 @@ func (c content) json() string {
 }
 
 // read parses an instance from a list response.
-func (v Variety) read(host *fastjson.Value) Shown {
-	s := Shown{ID: idOf(string(host.GetStringBytes("ip"))), healthy: host.GetBool("healthy")}
+func (v Variety) read(host *fastjson.Value) ListedInstance {
+	s := ListedInstance{ID: idOf(string(host.GetStringBytes("ip"))), healthy: host.GetBool("healthy")}
 	if v == plain || s.ID < 0 {
 		return s
 	}

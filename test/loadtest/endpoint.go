@@ -24,14 +24,14 @@ type Endpoint struct {
 
 const (
 	// WriteTimeout is how long a client waits for a response before it tries another node.
-	WriteTime = 6 * time.Second
-	ReadTime  = 5 * time.Second
+	WriteTimeout = 6 * time.Second
+	ReadTimeout  = 5 * time.Second
 )
 
 // NewEndpoint returns the endpoint of a node. If dial is nil, it dials TCP directly.
 func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endpoint {
 	if dial == nil {
-		dial = func(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, ReadTime) }
+		dial = func(addr string) (net.Conn, error) { return net.DialTimeout("tcp4", addr, ReadTimeout) }
 	}
 	return &Endpoint{id: id, addr: addr, host: &fasthttp.HostClient{
 		Addr: addr, Dial: dial, MaxConns: 2000, MaxIdleConnDuration: 10 * time.Second, NoDefaultUserAgentHeader: true,
@@ -76,7 +76,7 @@ func (e statusError) Error() string { return fmt.Sprintf("status %d: %.200s", e.
 
 // Get decodes a JSON response into v.
 func (e *Endpoint) Get(path string, v any) error {
-	return e.Do(http.MethodGet, path, nil, ReadTime, func(body []byte) error { return json.Unmarshal(body, v) })
+	return e.Do(http.MethodGet, path, nil, ReadTimeout, func(body []byte) error { return json.Unmarshal(body, v) })
 }
 
 // Params names an instance. Its id is in its address.
@@ -112,7 +112,7 @@ func idOf(ip string) int {
 }
 
 func (e *Endpoint) Register(in *Instance) error {
-	return e.Do(http.MethodPost, "/v1/ns/instance?"+e.describe(in), nil, WriteTime, nil)
+	return e.Do(http.MethodPost, "/v1/ns/instance?"+e.describe(in), nil, WriteTimeout, nil)
 }
 
 // send makes one attempt at a write.
@@ -123,9 +123,9 @@ func (e *Endpoint) send(in *Instance, op Operation) (Outcome, error) {
 	case op == Register:
 		return Acked, e.Register(in)
 	case op == edit:
-		return Acked, e.Do(http.MethodPut, "/v1/ns/instance?"+e.describe(in), nil, WriteTime, nil)
+		return Acked, e.Do(http.MethodPut, "/v1/ns/instance?"+e.describe(in), nil, WriteTimeout, nil)
 	case op == Deregister:
-		return Acked, e.Do(http.MethodDelete, "/v1/ns/instance?"+e.Params(in), nil, WriteTime, nil)
+		return Acked, e.Do(http.MethodDelete, "/v1/ns/instance?"+e.Params(in), nil, WriteTimeout, nil)
 	}
 	known, err := e.beat(in)
 	if !known {
@@ -143,7 +143,7 @@ func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 		body = fmt.Appendf(nil, `beat={"ip":"%s","port":8080,"weight":%v,"serviceName":"%s","cluster":"%s","metadata":%s,"scheduled":true}`,
 			Address(in.ID, in.Persistent), c.weight, e.Variety.Key(in.Service).Grouped(), e.Variety.cluster(in.ID), url.QueryEscape(c.json()))
 	}
-	err = e.Do(http.MethodPut, "/v1/ns/instance/beat?"+e.Params(in), body, WriteTime, func(body []byte) error {
+	err = e.Do(http.MethodPut, "/v1/ns/instance/beat?"+e.Params(in), body, WriteTimeout, func(body []byte) error {
 		known = fastjson.GetInt(body, "code") == 10200
 		return nil
 	})
@@ -151,11 +151,11 @@ func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 }
 
 // List returns the instances that the node lists for a service.
-func (e *Endpoint) List(service int) (out []Shown, err error) {
+func (e *Endpoint) List(service int) (out []ListedInstance, err error) {
 	if isConfig(service) {
 		return e.getConfig(service)
 	}
-	err = e.Do(http.MethodGet, "/v1/ns/instance/list?"+e.Variety.Params(service), nil, ReadTime, func(body []byte) error {
+	err = e.Do(http.MethodGet, "/v1/ns/instance/list?"+e.Variety.Params(service), nil, ReadTimeout, func(body []byte) error {
 		p := parsers.Get()
 		defer parsers.Put(p)
 		v, err := p.ParseBytes(body)

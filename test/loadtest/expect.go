@@ -89,9 +89,9 @@ func (h *History) visibleAt(w write, node int) Instant {
 		return at
 	}
 	begin := w.call
-	for i := range h.Troubles {
+	for i := range h.NetworkFaults {
 		// Partitions are ordered by start time; one may begin before the previous one has settled.
-		tr := &h.Troubles[i]
+		tr := &h.NetworkFaults[i]
 		if tr.separates(w.node, node) && tr.From <= at && tr.To >= begin {
 			at = max(at, h.After(tr.To, tr.Settle))
 		}
@@ -178,8 +178,8 @@ func (h *History) edits(in *Instance, node int) []expectation {
 // margin returns how long before its timeout an instance may turn unhealthy. A heartbeat accepted
 // around a network partition may not have reached the owner; later ones do.
 func (h *History) margin(w write) time.Duration {
-	for i := range h.Troubles {
-		if tr := &h.Troubles[i]; w.ret >= tr.From-Margin && w.call <= tr.To+tr.Settle {
+	for i := range h.NetworkFaults {
+		if tr := &h.NetworkFaults[i]; w.ret >= tr.From-Margin && w.call <= tr.To+tr.Settle {
 			return lostBeatMargin
 		}
 	}
@@ -189,22 +189,22 @@ func (h *History) margin(w write) time.Duration {
 // diedWithNode reports whether a node was killed so soon after a heartbeat that no other may know
 // of it. Unlike a registration, a heartbeat is acknowledged before it is replicated.
 func (h *History) diedWithNode(w write) bool {
-	return w.op == beat && slices.ContainsFunc(h.Absences, func(a Absence) bool {
+	return w.op == beat && slices.ContainsFunc(h.Downtimes, func(a Downtime) bool {
 		return a.sudden && a.Node == w.node && a.From >= w.call && a.From <= h.After(w.ret, ListedAfter)
 	})
 }
 
 // settling reports whether a read overlaps the convergence period after a network partition.
 func (h *History) settling(r read) bool {
-	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return r.call <= tr.To+tr.Settle && r.ret >= tr.To })
+	return slices.ContainsFunc(h.NetworkFaults, func(tr NetworkFault) bool { return r.call <= tr.To+tr.Settle && r.ret >= tr.To })
 }
 
 // applyDeadline returns the latest time at which an abandoned write may be applied. A paused node
 // finds the request still queued when it resumes.
 func (h *History) applyDeadline(w write) Instant {
 	end := w.ret
-	for i := range h.Troubles {
-		if tr := &h.Troubles[i]; tr.Asleep && tr.Side[w.node] != 0 && tr.From <= w.ret && tr.To >= w.call {
+	for i := range h.NetworkFaults {
+		if tr := &h.NetworkFaults[i]; tr.Paused && tr.Side[w.node] != 0 && tr.From <= w.ret && tr.To >= w.call {
 			end = max(end, tr.To)
 		}
 	}
@@ -223,7 +223,7 @@ func (h *History) maybeUndone(in *Instance, i int) bool {
 
 // Indeterminate reports whether an abandoned request may have permanently undone a later one. For
 // an ephemeral instance the next heartbeat, or its absence, settles the state.
-func (h *History) Doubtful(in *Instance) bool {
+func (h *History) Indeterminate(in *Instance) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	in.mu.Lock()
@@ -289,7 +289,7 @@ func (h *History) expectExpiry(in *Instance) (expectation, bool) {
 // expiry returns when an instance whose last heartbeat was at the given time must be gone.
 func (h *History) expiry(at Instant) Instant {
 	end := at + naming.DefaultDeleteTimeout + expirySlack
-	for _, a := range h.Absences {
+	for _, a := range h.Downtimes {
 		if a.sudden && a.From >= at && a.From <= end {
 			end += takeoverGrace
 		}
@@ -299,13 +299,13 @@ func (h *History) expiry(at Instant) Instant {
 			}
 		}
 	}
-	for i := range h.Troubles {
-		tr := &h.Troubles[i]
+	for i := range h.NetworkFaults {
+		tr := &h.NetworkFaults[i]
 		if tr.From > end || tr.To < at {
 			continue
 		}
 		end += takeoverGrace // the side without the owner takes over
-		if tr.Asleep {
+		if tr.Paused {
 			end += tr.To - tr.From // a paused node does not count the pause
 		}
 		end = max(end, tr.To+tr.Settle)

@@ -23,13 +23,13 @@ type History struct {
 	Java      bool
 	probePort int // of persistent instances; 0: nothing listens, and they become unhealthy
 
-	mu        sync.Mutex
-	instances []*Instance
-	reads     []read
-	notices   []notice
-	Troubles  []Trouble
-	Absences  []Absence
-	wipes     []Instant // times when all nodes died, losing ephemeral data
+	mu            sync.Mutex
+	instances     []*Instance
+	reads         []read
+	notices       []notice
+	NetworkFaults []NetworkFault
+	Downtimes     []Downtime
+	wipes         []Instant // times when all nodes died, losing ephemeral data
 }
 
 // NewHistory begins a history now.
@@ -97,10 +97,10 @@ type read struct {
 	node, service int
 	call, ret     Instant
 	err           string // empty on status 200
-	listed        []Shown
+	listed        []ListedInstance
 }
 
-type Shown struct {
+type ListedInstance struct {
 	ID      int // -1 if never registered
 	healthy bool
 	edit    int  // the edit that its content matches
@@ -122,20 +122,20 @@ func (h *History) addNotice(kind Kind, in *Instance, text string) {
 }
 
 // NetworkFault is a period in which some nodes cannot reach others.
-type Trouble struct {
+type NetworkFault struct {
 	From, To  Instant
 	effective Instant // when it took effect; cutting links takes time
 	// Side maps nodes to sides of the partition; the default is side 0.
 	Side map[int]int
 	// Settle is how long the nodes may take to converge after the fault ends.
 	Settle time.Duration
-	Asleep bool // one side is paused rather than disconnected
+	Paused bool // one side is paused rather than disconnected
 }
 
-func (tr *Trouble) separates(a, b int) bool { return tr.Side[a] != tr.Side[b] }
+func (tr *NetworkFault) separates(a, b int) bool { return tr.Side[a] != tr.Side[b] }
 
 // Downtime is a period in which a node may be unavailable.
-type Absence struct {
+type Downtime struct {
 	Node     int
 	From, To Instant
 	// sudden is true if the node was killed without a handoff.
@@ -191,17 +191,17 @@ func (h *History) addRead(r read) {
 }
 
 // Begin records the start of a fault and returns a function that records its end.
-func (h *History) Begin(tr Trouble) (over func()) {
+func (h *History) Begin(tr NetworkFault) (over func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	i := len(h.Troubles)
+	i := len(h.NetworkFaults)
 	tr.From, tr.To = h.Now(), forever
 	tr.effective = tr.From
-	h.Troubles = append(h.Troubles, tr)
+	h.NetworkFaults = append(h.NetworkFaults, tr)
 	return func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.Troubles[i].To = h.Now()
+		h.NetworkFaults[i].To = h.Now()
 	}
 }
 
@@ -209,43 +209,43 @@ func (h *History) Begin(tr Trouble) (over func()) {
 func (h *History) Effective() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.Troubles[len(h.Troubles)-1].effective = h.Now()
+	h.NetworkFaults[len(h.NetworkFaults)-1].effective = h.Now()
 }
 
 // NodeDown records that a node may be unavailable from now on.
-func (h *History) Leaves(node int, sudden bool) {
+func (h *History) NodeDown(node int, sudden bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.Absences = append(h.Absences, Absence{node, h.Now(), forever, sudden})
+	h.Downtimes = append(h.Downtimes, Downtime{node, h.Now(), forever, sudden})
 }
 
 // NodeUp records that a node is available again.
-func (h *History) Returns(node int) {
+func (h *History) NodeUp(node int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for i := range h.Absences {
-		if a := &h.Absences[i]; a.Node == node && a.To == forever {
+	for i := range h.Downtimes {
+		if a := &h.Downtimes[i]; a.Node == node && a.To == forever {
 			a.To = h.Now()
 		}
 	}
 }
 
 // WasDown reports whether a node was down at any time in an interval.
-func (h *History) Away(node int, from, to Instant) bool {
+func (h *History) WasDown(node int, from, to Instant) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.excused(read{node: node, call: from, ret: to})
 }
 
 // Partitioned reports whether two nodes were partitioned at any time in an interval.
-func (h *History) Parted(a, b int, from, to Instant) bool {
+func (h *History) Partitioned(a, b int, from, to Instant) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.ContainsFunc(h.Troubles, func(tr Trouble) bool { return tr.separates(a, b) && tr.From <= to && tr.To >= from })
+	return slices.ContainsFunc(h.NetworkFaults, func(tr NetworkFault) bool { return tr.separates(a, b) && tr.From <= to && tr.To >= from })
 }
 
 // AllNodesDown records that no node is running.
-func (h *History) Wiped() {
+func (h *History) AllNodesDown() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.wipes = append(h.wipes, h.Now())

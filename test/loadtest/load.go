@@ -16,16 +16,16 @@ import (
 
 // Plan says what a load does. Its services are numbered in the order of the fields.
 type Plan struct {
-	Services, Instances int        // ephemeral
-	Lasting             int        // extra instances in those services, never deregistered
-	Saved, SavedIn      int        // persistent: services, instances
-	Beat, Life          [2]Seconds // ranges of heartbeat interval and lifetime
-	SavedLife           [2]Seconds // zero means never deregistered
-	Probed              bool       // persistent instances pass health checks, and must stay healthy
-	Crashes             float64    // fraction of ephemeral instances that stop without deregistering
-	Edits               float64    // chance of an edit between two beats
-	Lists               int        // list requests per second per node
-	Variety             Variety
+	Services, Instances                     int        // ephemeral
+	Permanent                               int        // extra instances in those services, never deregistered
+	PersistentServices, PersistentInstances int        // persistent: services, instances
+	Beat, Life                              [2]Seconds // ranges of heartbeat interval and lifetime
+	PersistentLife                          [2]Seconds // zero means never deregistered
+	Probed                                  bool       // persistent instances pass health checks, and must stay healthy
+	Crashes                                 float64    // fraction of ephemeral instances that stop without deregistering
+	Edits                                   float64    // chance of an edit between two beats
+	Lists                                   int        // list requests per second per node
+	Variety                                 Variety
 
 	// Clients are official clients, which need the plain variety. They share ClientServices with
 	// ClientInstances that never end, and subscribe to services. The first writes the configs.
@@ -40,7 +40,7 @@ type Plan struct {
 type Seconds float64
 
 // AllServices returns the number of services that the load's own clients write.
-func (p Plan) AllServices() int { return p.Services + p.Saved }
+func (p Plan) AllServices() int { return p.Services + p.PersistentServices }
 
 func Between(s [2]Seconds) time.Duration {
 	return time.Duration((float64(s[0]) + rand.Float64()*float64(s[1]-s[0])) * float64(time.Second))
@@ -68,7 +68,7 @@ type Load struct {
 	changing int           // registrations, deregistrations and edits in progress
 	resumed  chan struct{} // if not nil, new changes wait until it is closed
 
-	Helpless atomic.Bool // set while no node can respond
+	Outage atomic.Bool // set while no node can respond
 }
 
 // Start starts a load on nodes. It ends with the test.
@@ -85,11 +85,11 @@ func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
 	for i := range p.Instances {
 		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, p.Life, begun) })
 	}
-	for i := range p.Lasting {
+	for i := range p.Permanent {
 		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, [2]Seconds{}, begun) })
 	}
-	for i := range p.SavedIn {
-		l.spawn(func(begun func()) { l.runClient(p.Services+i%p.Saved, true, p.SavedLife, begun) })
+	for i := range p.PersistentInstances {
+		l.spawn(func(begun func()) { l.runClient(p.Services+i%p.PersistentServices, true, p.PersistentLife, begun) })
 	}
 	l.startSDKs()
 	l.startConfigs()
@@ -345,7 +345,7 @@ func (l *Load) keepAlive(in *Instance, life [2]Seconds) bool {
 
 // write sends a write and records a violation if no node accepts it.
 func (l *Load) write(in *Instance, op Operation) bool {
-	helpless := l.Helpless.Load()
+	helpless := l.Outage.Load()
 	err := l.anyNode(in, op)
 	if excused := helpless || l.history.Java && op == beat; !excused {
 		l.reportFailure(in, op, err)
@@ -354,8 +354,8 @@ func (l *Load) write(in *Instance, op Operation) bool {
 }
 
 func (l *Load) reportFailure(in *Instance, op Operation, err error) {
-	if err != nil && !closed(l.stop) && !l.Helpless.Load() {
-		l.history.addNotice(Unanswered, in, fmt.Sprintf("%v in %s: %.600v", op, ServiceName(in.Service), err))
+	if err != nil && !closed(l.stop) && !l.Outage.Load() {
+		l.history.addNotice(WriteFailed, in, fmt.Sprintf("%v in %s: %.600v", op, ServiceName(in.Service), err))
 	}
 }
 
@@ -371,7 +371,7 @@ func (l *Load) anyNode(in *Instance, op Operation) error {
 		case Acked:
 			return nil
 		case notFound:
-			l.history.addNotice(Forgotten, in, in.describeAll())
+			l.history.addNotice(BeatNotFound, in, in.describeAll())
 			return l.anyNode(in, Register)
 		default:
 			errs = append(errs, err)
@@ -387,7 +387,7 @@ func (l *Load) Attempt(in *Instance, op Operation, n *Endpoint) Outcome {
 }
 
 // RegisterPersistent permanently registers a persistent instance through one node.
-func (l *Load) Save(in *Instance, n *Endpoint) error {
+func (l *Load) RegisterPersistent(in *Instance, n *Endpoint) error {
 	_, err := l.try(in, Register, n)
 	if err == nil {
 		l.registered.Store(in, true)

@@ -86,7 +86,7 @@ func (l *Load) each(f func(id int, lists int64)) {
 }
 
 // Registered returns the instances that are registered and kept alive.
-func (l *Load) Living() (all []*Instance) {
+func (l *Load) Registered() (all []*Instance) {
 	for in := range l.registered.Range {
 		all = append(all, in.(*Instance))
 	}
@@ -97,8 +97,8 @@ func (l *Load) Living() (all []*Instance) {
 // they have to be healthy.
 func (l *Load) Missing(n *Endpoint) (missing []*Instance, err error) {
 	want := map[int][]*Instance{}
-	for _, in := range l.Living() {
-		if !in.Disabled && !l.history.Doubtful(in) {
+	for _, in := range l.Registered() {
+		if !in.Disabled && !l.history.Indeterminate(in) {
 			want[in.Service] = append(want[in.Service], in)
 		}
 	}
@@ -108,7 +108,7 @@ func (l *Load) Missing(n *Endpoint) (missing []*Instance, err error) {
 			return nil, fmt.Errorf("list %s at node %d: %w", ServiceName(service), n.id, err)
 		}
 		for _, in := range instances {
-			listed := slices.ContainsFunc(list, func(s Shown) bool { return s.ID == in.ID && (s.healthy || in.Persistent && !in.managed) })
+			listed := slices.ContainsFunc(list, func(s ListedInstance) bool { return s.ID == in.ID && (s.healthy || in.Persistent && !in.managed) })
 			if _, still := l.registered.Load(in); still && !listed {
 				missing = append(missing, in)
 			}

@@ -130,7 +130,7 @@ func (l *Load) subscribe(c *sdk) {
 				at := p.At.Sub(l.history.began) + time.Millisecond // clients round down
 				r := read{node: c.id, service: service, call: at - pushLag, ret: at}
 				for _, h := range p.Hosts {
-					r.listed = append(r.listed, Shown{ID: idOf(h.IP), healthy: h.Healthy})
+					r.listed = append(r.listed, ListedInstance{ID: idOf(h.IP), healthy: h.Healthy})
 				}
 				l.history.addRead(r)
 			case <-l.stop:

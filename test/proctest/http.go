@@ -10,16 +10,16 @@ import (
 )
 
 // Response is an HTTP response with its body read.
-type Answer struct {
-	Code int
-	Kind string
-	Body string
+type Response struct {
+	Code        int
+	ContentType string
+	Body        string
 }
 
-func (a Answer) String() string { return fmt.Sprintf("%d %s", a.Code, a.Body) }
+func (a Response) String() string { return fmt.Sprintf("%d %s", a.Code, a.Body) }
 
 // OK takes the results of [Send] and returns an error unless the status is 200.
-func OK(a Answer, err error) error {
+func OK(a Response, err error) error {
 	if err == nil && a.Code != http.StatusOK {
 		err = errors.New(a.String())
 	}
@@ -34,10 +34,10 @@ var httpClient = http.Client{
 // Send sends a request verbatim: neither path nor parameters are escaped. target starts with a
 // slash and may have a query. body is sent as JSON if it starts with { or [, and as a form
 // otherwise. agent is the User-Agent, by which servers recognize official clients.
-func Send(addr, agent, method, target, body string) (Answer, error) {
+func Send(addr, agent, method, target, body string) (Response, error) {
 	req, err := http.NewRequest(method, "http://"+addr+target, strings.NewReader(body))
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	req.Header.Set("User-Agent", agent)
 	req.Header.Set("Accept", "*/*")
@@ -50,8 +50,8 @@ func Send(addr, agent, method, target, body string) (Answer, error) {
 	}
 	resp, err := httpClient.Do(req)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	b, err := io.ReadAll(resp.Body)
-	return Answer{resp.StatusCode, resp.Header.Get("Content-Type"), string(b)}, errors.Join(err, resp.Body.Close())
+	return Response{resp.StatusCode, resp.Header.Get("Content-Type"), string(b)}, errors.Join(err, resp.Body.Close())
 }

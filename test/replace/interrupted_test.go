@@ -24,7 +24,7 @@ type cluster struct {
 
 // smallPlan has no configs, because simulated nodes do not serve them.
 var smallPlan = loadtest.Plan{
-	Services: 10, Lasting: 30, Beat: [2]loadtest.Seconds{1, 1}, Saved: 1, SavedIn: 1, Probed: true, Lists: 20,
+	Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{1, 1}, PersistentServices: 1, PersistentInstances: 1, Probed: true, Lists: 20,
 }
 
 func startSimulated(t *testing.T) *cluster {
@@ -43,7 +43,7 @@ func (c *cluster) registerPersistent(n *javatest.Node) {
 	in := c.history.NewInstance(smallPlan.AllServices()+c.saved, true)
 	c.saved++
 	proctest.Eventually(c.t, proctest.Timeout, "an instance is registered", func() error {
-		return c.Save(in, c.endpoints[slices.Index(c.nodes, n)])
+		return c.RegisterPersistent(in, c.endpoints[slices.Index(c.nodes, n)])
 	})
 }
 

@@ -64,7 +64,7 @@ func (l *load) repair() error {
 		errs = append(errs, err)
 		for _, in := range instances {
 			if in.Persistent {
-				errs = append(errs, l.Save(in, l.endpoints[i]))
+				errs = append(errs, l.RegisterPersistent(in, l.endpoints[i]))
 			}
 		}
 	}
@@ -72,13 +72,13 @@ func (l *load) repair() error {
 }
 
 // markChanging allows reads from n to fail until the next report.
-func (l *load) markChanging(n *javatest.Node) { l.history.Leaves(slices.Index(l.nodes, n), false) }
+func (l *load) markChanging(n *javatest.Node) { l.history.NodeDown(slices.Index(l.nodes, n), false) }
 
 // report logs and returns the violations that clients have observed since the last report.
-func (l *load) report(what string) *loadtest.Verdict {
+func (l *load) report(what string) *loadtest.Result {
 	l.t.Helper()
 	for i := range l.nodes {
-		l.history.Returns(i)
+		l.history.NodeUp(i)
 	}
 	v := l.Check()
 	l.t.Logf("%s: violations: %v", what, v)
@@ -87,7 +87,7 @@ func (l *load) report(what string) *loadtest.Verdict {
 
 // checkNoViolations fails the test if clients have observed violations other than the allowed
 // kinds.
-func (l *load) checkNoViolations(what string, allowed ...loadtest.Kind) *loadtest.Verdict {
+func (l *load) checkNoViolations(what string, allowed ...loadtest.Kind) *loadtest.Result {
 	l.t.Helper()
 	v := l.report(what)
 	if err := v.Err(allowed...); err != nil {

@@ -50,7 +50,7 @@ func startJava(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 	}
 	p := loadtest.Plan{
 		ClientServices: *services, ClientInstances: *services * *perService, ClientChurn: true,
-		Saved: *persistent, SavedIn: 2 * *persistent, Probed: true, Beat: [2]loadtest.Seconds{5, 5},
+		PersistentServices: *persistent, PersistentInstances: 2 * *persistent, Probed: true, Beat: [2]loadtest.Seconds{5, 5},
 		Configs: 20, ChangingConfigs: 2, Lists: 60,
 	}
 	for _, name := range []string{"java-1.4.2", "go-1.1.6", "node-2.6.3"} {
@@ -234,7 +234,7 @@ func TestReplaceFaults(t *testing.T) {
 	}
 	pause(t, settleTime)
 	// Config writes failed until now.
-	l.checkNoViolations("the last Java node was replaced", loadtest.Unanswered)
+	l.checkNoViolations("the last Java node was replaced", loadtest.WriteFailed)
 	if err := upgrade(t, nodes[0], "status", "--wait", "v2"); err != nil {
 		t.Error(err)
 	}
@@ -270,7 +270,7 @@ func TestInterruptedRollback(t *testing.T) {
 	}
 	pause(t, settleTime)
 	// That node serves no client until the command is resumed.
-	if blind := l.checkNoViolations("interrupted", loadtest.Blind).Count(loadtest.Blind); blind != 1 {
+	if blind := l.checkNoViolations("interrupted", loadtest.NoReads).Count(loadtest.NoReads); blind != 1 {
 		t.Errorf("%d nodes and clients listed no instances, want only %s", blind, target.Addr)
 	}
 	l.checkSeamless(t, rollBack, target, "returned")

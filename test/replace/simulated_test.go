@@ -127,6 +127,6 @@ func (c *cluster) checkExpiry() {
 	c.write(in, loadtest.Register, c.nodes[0])
 	proctest.Eventually(c.t, 2*proctest.Timeout, "an instance without heartbeats expires", func() bool {
 		list, err := c.endpoints[0].List(in.Service)
-		return err == nil && !slices.ContainsFunc(list, func(s loadtest.Shown) bool { return s.ID == in.ID })
+		return err == nil && !slices.ContainsFunc(list, func(s loadtest.ListedInstance) bool { return s.ID == in.ID })
 	})
 }

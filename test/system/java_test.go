@@ -224,7 +224,7 @@ func TestTakesOverFromJava(t *testing.T) {
 	if answer, err := proctest.Send(a.members[2], "", http.MethodGet, config, ""); err != nil || answer.Body != "new" {
 		t.Errorf("the configuration of the Java nodes is %v, %v", answer, err)
 	}
-	publish := func() (proctest.Answer, error) {
+	publish := func() (proctest.Response, error) {
 		return proctest.Send(a.members[2], "", http.MethodPost, config+"&content=newer", "")
 	}
 	if answer, err := publish(); err != nil || answer.Code != http.StatusServiceUnavailable || !strings.Contains(answer.Body, "may come back") {

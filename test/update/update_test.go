@@ -95,8 +95,8 @@ func (c *cluster) call(at, method, path string, params url.Values) (status int, 
 func (c *cluster) startLoad(sdks ...string) {
 	c.t.Helper()
 	p := loadtest.Plan{
-		Services: 10, Instances: 30, Lasting: 60, Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 20},
-		Saved: 2, SavedIn: 6, SavedLife: [2]loadtest.Seconds{4, 20}, Configs: 2, ChangingConfigs: 2, Lists: 50,
+		Services: 10, Instances: 30, Permanent: 60, Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 20},
+		PersistentServices: 2, PersistentInstances: 6, PersistentLife: [2]loadtest.Seconds{4, 20}, Configs: 2, ChangingConfigs: 2, Lists: 50,
 		ClientServices: len(sdks), ClientInstances: len(sdks),
 	}
 	for _, sdk := range sdks {
@@ -149,7 +149,7 @@ func (c *cluster) awaitUpgradeStatus(what string) {
 // run stops a node and starts another program in its place.
 func (c *cluster) run(i int, program string) {
 	c.t.Helper()
-	c.history.Leaves(i, false)
+	c.history.NodeDown(i, false)
 	c.nodes[i].Stop(proctest.Timeout)
 	c.specs[i].Binary = program
 	c.nodes[i] = c.specs[i].Launch(c.t)
@@ -163,7 +163,7 @@ func (c *cluster) update(program string) {
 		if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
 			c.t.Fatal(err)
 		}
-		c.history.Returns(i)
+		c.history.NodeUp(i)
 		c.checkReplication(at)
 		time.Sleep(*pause)
 	}
