@@ -142,7 +142,7 @@ func TestDiff(t *testing.T) {
 	s := proctest.Start(t, t.TempDir())
 	p := b.open(s.Addr, "#/sign-in")
 	p.waitForText("Password")
-	if wrong := p.eval(`import('./console/difference.js').then(({ compare }) => {
+	if wrong := p.eval(`import('./console/diff.js').then(({ compare }) => {
 		const text = () => Array.from({ length: Math.random() * 8 }, () => 'abc'[Math.floor(Math.random() * 3)])
 		for (let i = 0; i < 2000; i++) {
 			const before = text(), after = text(), lines = compare(before, after)

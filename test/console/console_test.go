@@ -211,7 +211,7 @@ func TestClusters(t *testing.T) {
 	p.waitUntil("the other cluster is hidden", "!document.querySelector('main').innerText.includes('127.0.0.5')")
 	p.eval("document.querySelector('th input').click()")
 	p.waitForText("2 selected")
-	p.waitUntil("the bulk action appears", "[...document.querySelectorAll('.chosen button')].find(b => b.innerText === 'Take offline')?.click() ?? true")
+	p.waitUntil("the bulk action appears", "[...document.querySelectorAll('.selected button')].find(b => b.innerText === 'Take offline')?.click() ?? true")
 	proctest.Eventually(t, proctest.Timeout, "clients get only the remaining instance", func() bool {
 		list := mustSend(t, s.Addr, "GET", "/v1/ns/instance/list?serviceName=orders")
 		return strings.Contains(list, "127.0.0.5") && !strings.Contains(list, "127.0.0.6") && !strings.Contains(list, "127.0.0.7")

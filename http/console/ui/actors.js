@@ -1,13 +1,13 @@
 // The actors of the cluster: service grains, 2.x clients and the upgrade coordinator.
-import { html, Table, Pages, Filter, Choice, Badge } from './ui.js'
-import { link } from './address.js'
-import { t, number } from './language.js'
+import { html, Table, Pagination, Filter, SelectFilter, Badge } from './ui.js'
+import { link } from './router.js'
+import { t, number } from './i18n.js'
 import { get } from './api.js'
 
 const size = 50
 
 export const title = () => t('Actors')
-export const forAdmins = true
+export const adminOnly = true
 
 export const load = async ({ q, kind, state, page = 1 }, signal) =>
   (await get('v1/core/ops/actors', { name: q, kind, state, pageNo: page, pageSize: size }, signal)).data
@@ -27,8 +27,9 @@ export function ago(millis) {
   return seconds < 7200 ? t('{n} minutes ago', { n: Math.floor(seconds / 60) }) : t('{n} hours ago', { n: Math.floor(seconds / 3600) })
 }
 
-// facts are what every actor has. A node of an older release reports only some of them.
-export const facts = () => [
+// commonColumns returns the fields that all actors have. A node on an older release reports only some
+// of them.
+export const commonColumns = () => [
   { head: t('Type'), cell: a => kinds()[a.kind] ?? a.kind },
   { head: t('Status'), cell: a => a.state ? html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` : '–' },
   { head: t('Node'), cell: a => code(a.node) },
@@ -41,8 +42,8 @@ export const facts = () => [
 export const view = ({ count, actors }) => html`
   <p>${t('Each service is an actor on one node, and is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.')}</p>
   <div class="filters"><${Filter} name="q" label=${t('Name')} />
-    <${Choice} name="kind" label=${t('Type')} options=${[['', t('any')], ...Object.entries(kinds())]} />
-    <${Choice} name="state" label=${t('Status')} options=${[['', t('any')], ...Object.entries(states())]} /></div>
+    <${SelectFilter} name="kind" label=${t('Type')} options=${[['', t('any')], ...Object.entries(kinds())]} />
+    <${SelectFilter} name="state" label=${t('Status')} options=${[['', t('any')], ...Object.entries(states())]} /></div>
   ${count ? html`<${Table} label=${t('Actors')} rows=${actors} name=${a => a.identity + a.node} columns=${[
-    { head: t('Identity and PID'), cell: a => html`<span class="identity">${actorLink(a.identity)}${a.pid && html`<br /><small>${a.pid}</small>`}</span>` }, ...facts(),
-  ]} /><p class="quiet">${t('Total: {count}', { count: number(count) })}</p><${Pages} count=${count} size=${size} />` : html`<p class="quiet">${t('No actors found.')}</p>`}`
+    { head: t('Identity and PID'), cell: a => html`<span class="identity">${actorLink(a.identity)}${a.pid && html`<br /><small>${a.pid}</small>`}</span>` }, ...commonColumns(),
+  ]} /><p class="muted">${t('Total: {count}', { count: number(count) })}</p><${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No actors found.')}</p>`}`

@@ -1,69 +1,72 @@
-// Requests to the public HTTP API, and who is signed in.
-import { t } from './language.js'
-import { said } from './server-texts.js'
+// The HTTP API client and the login session.
+import { t } from './i18n.js'
+import { translateMessage } from './server-texts.js'
 
-// Failure is a request that was not answered as wished. Its message says what to do.
-export class Failure extends Error {
+// UserError is a failed request or invalid input. Its message is shown to the user.
+export class UserError extends Error {
   constructor(message, status = 0) {
     super(message)
     this.status = status
   }
 }
 
-// The token is kept where only scripts of this server can read it. It is no cookie, so that no
-// browser sends it along for a page of another site.
-const kept = 'nactor-session'
+// The token is kept in localStorage, where only scripts from this origin can read it. Unlike a cookie,
+// it is never attached to cross-site requests.
+const sessionKey = 'nactor-session'
 
 export function session() {
-  const s = JSON.parse(localStorage.getItem(kept) ?? 'null')
+  const s = JSON.parse(localStorage.getItem(sessionKey) ?? 'null')
   return s && s.until > Date.now() ? s : null
 }
 
-export async function signIn(username, password) {
+export async function logIn(username, password) {
   const s = await send('POST', 'v1/auth/users/login', { username, password })
-  localStorage.setItem(kept, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until: Date.now() + s.tokenTtl * 1000 }))
+  localStorage.setItem(sessionKey, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until: Date.now() + s.tokenTtl * 1000 }))
 }
 
-export const signOut = () => localStorage.removeItem(kept)
+export const logOut = () => localStorage.removeItem(sessionKey)
 
-let refused = false // to whoever has not signed in
+let adminRejected = false // the server rejected an admin request
 
-// administers reports whether administrators' requests are worth a try: each refusal is written down.
-export const administers = () => session() ? session().admin : !refused && ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname)
+// mayBeAdmin reports whether admin requests are likely to succeed. The server records every rejected
+// request, so the console avoids sending them in vain.
+export const mayBeAdmin = () => session() ? session().admin : !adminRejected && ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname)
 
 export const get = (path, params, signal) => send('GET', path, params, signal)
 
-// ofAdmins returns what only administrators are told, and otherwise for others.
-export async function ofAdmins(path, signal, otherwise) {
-  if (!administers()) return otherwise
+// getAsAdmin fetches an admin-only resource. It returns fallback if the user is not an administrator.
+export async function getAsAdmin(path, signal, fallback) {
+  if (!mayBeAdmin()) return fallback
   try {
     return await get(path, {}, signal)
   } catch (error) {
     if (error.status !== 403) throw error
-    refused = true // this localhost is a container's, or the end of a tunnel
-    return otherwise
+    adminRejected = true // localhost is a container's published port or a tunnel
+    return fallback
   }
 }
 
-// eachOf asks for several things, a few at a time, and fails with what went wrong first once all are done.
-export async function eachOf(list, run) {
-  const left = [...list], failures = []
+// forEachConcurrently calls run on every item, four at a time. When all calls have finished, it throws
+// the first error, if any.
+export async function forEachConcurrently(list, run) {
+  const queue = [...list], failures = []
   await Promise.all(Array.from({ length: 4 }, async () => {
-    while (left.length) await run(left.shift()).catch(error => failures.push(error))
+    while (queue.length) await run(queue.shift()).catch(error => failures.push(error))
   }))
   if (failures.length) throw failures[0]
 }
 
-// known returns an answer, or null where this server has no such thing, or cannot say now.
-export const known = answer => answer.catch(error => {
+// nullIfUnavailable resolves to the response, or to null on a 404 or 503.
+export const nullIfUnavailable = response => response.catch(error => {
   if (![404, 503].includes(error.status)) throw error
   return null
 })
 
-// send returns the answer: what JSON says, a file as a Blob, else the text. A parameter that is null or
-// undefined is left out. An array is sent as JSON, FormData as it is.
+// send makes a request and returns the response body: parsed JSON, a Blob for a file, or else text.
+// Null and undefined parameters are omitted. An array is sent as JSON, and FormData unchanged.
 export async function send(method, path, params = {}, signal, headers = {}) {
-  // By the first header the server knows its own pages, also behind a proxy. Pages of other sites cannot send it.
+  // Nactor-Page identifies the console to the server, even behind a proxy. Cross-site pages cannot set
+  // it.
   const options = { method, signal, headers: { 'Nactor-Page': 'console', ...headers }, redirect: 'error' }
   const token = session()?.token
   if (token) options.headers.Authorization = `Bearer ${token}`
@@ -77,23 +80,23 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     if (method === 'GET') path += `?${form}`
     else options.body = form
   }
-  let answer, text
+  let response, text
   try {
-    answer = await fetch(path, options)
-    if (answer.ok && answer.headers.get('Content-Type')?.startsWith('application/octet-stream')) return await answer.blob()
-    text = await answer.text()
+    response = await fetch(path, options)
+    if (response.ok && response.headers.get('Content-Type')?.startsWith('application/octet-stream')) return await response.blob()
+    text = await response.text()
   } catch (error) {
     if (error.name === 'AbortError') throw error
-    throw new Failure(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
+    throw new UserError(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
   }
-  const json = answer.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
-  if (answer.ok && (json?.code ?? 200) === 200) return json ?? text
-  const page = answer.headers.get('Content-Type')?.startsWith('text/html') // of a proxy
-  const message = json?.message ?? (page ? '' : text).replace(/^caused: (.*);$/s, '$1')
-  if (answer.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
-    if (!token) throw new Failure(t('Invalid username or password.'))
-    signOut()
-    throw new Failure(t('Your session has expired. Log in again.'))
+  const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
+  if (response.ok && (json?.code ?? 200) === 200) return json ?? text
+  const isHTML = response.headers.get('Content-Type')?.startsWith('text/html') // a proxy's error page
+  const message = json?.message ?? (isHTML ? '' : text).replace(/^caused: (.*);$/s, '$1')
+  if (response.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
+    if (!token) throw new UserError(t('Invalid username or password.'))
+    logOut()
+    throw new UserError(t('Your session has expired. Log in again.'))
   }
-  throw new Failure(said(message) || t('The server returned status {status}.', { status: answer.status }), answer.status)
+  throw new UserError(translateMessage(message) || t('The server returned status {status}.', { status: response.status }), response.status)
 }

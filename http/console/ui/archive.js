@@ -1,37 +1,37 @@
-// Configurations leave as archives, which Nacos can read too, and come back.
-import { changed } from './address.js'
-import { ask } from './form.js'
-import { t, number } from './language.js'
+// Config export and import, as ZIP archives that are compatible with Nacos.
+import { refresh } from './router.js'
+import { openDialog } from './form.js'
+import { t, number } from './i18n.js'
 import { get, send } from './api.js'
-import { said } from './server-texts.js'
+import { translateMessage } from './server-texts.js'
 
 const path = 'v1/cs/configs'
 
-// save downloads those that a search finds, or those with ids.
-export async function save(ns, search, ids = '') {
+// exportConfigs downloads the configs that match a search, or those with the given IDs.
+export async function exportConfigs(ns, search, ids = '') {
   const file = URL.createObjectURL(await get(path, { exportV2: true, tenant: ns, ...search, ids }))
   Object.assign(document.createElement('a'), { href: file, download: `configurations-${ns || 'public'}.zip` }).click()
-  setTimeout(() => URL.revokeObjectURL(file), 60_000) // some browsers read it only when the user has chosen a place
+  setTimeout(() => URL.revokeObjectURL(file), 60_000) // some browsers read it only after the user picks a location
 }
 
-// policies say what becomes of those that are there already.
-export const policies = () => ({ name: 'policy', label: t('If a configuration already exists'), options: [
+// policyField is the form field that selects how to handle configs that already exist.
+export const policyField = () => ({ name: 'policy', label: t('If a configuration already exists'), options: [
   { value: 'SKIP', label: t('Skip') }, { value: 'OVERWRITE', label: t('Overwrite') }, { value: 'ABORT', label: t('Abort') }] })
 
-// told says what became of an import.
-export function told({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
-  const left = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => said(u.itemName)))
-  changed()
-  ask({ title: title(number(succCount)), text: left.length > 0 && t('Not imported: {names}', { names: left.join(', ') }), action: t('Close'), run: () => {} })
+// showImportResult reports the outcome of an import or clone.
+export function showImportResult({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
+  const notImported = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => translateMessage(u.itemName)))
+  refresh()
+  openDialog({ title: title(number(succCount)), text: notImported.length > 0 && t('Not imported: {names}', { names: notImported.join(', ') }), action: t('Close'), run: () => {} })
 }
 
-export const bring = (ns = '') => ask({
+export const importConfigs = (ns = '') => openDialog({
   title: t('Import configurations'), action: t('Import'), text: t('Import a ZIP file exported from Nactor or Nacos.'),
-  fields: [{ name: 'file', label: t('ZIP file'), type: 'file', accept: '.zip' }, policies()],
+  fields: [{ name: 'file', label: t('ZIP file'), type: 'file', accept: '.zip' }, policyField()],
   run: async ({ file, policy }) => {
     const form = new FormData()
     form.set('file', file)
     const { data } = await send('POST', `${path}?${new URLSearchParams({ import: true, namespace: ns, policy })}`, form)
-    told(data, n => t('{n} imported', { n }))
+    showImportResult(data, n => t('{n} imported', { n }))
   },
 })

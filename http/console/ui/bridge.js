@@ -1,15 +1,15 @@
-// The bridge to another Nacos: whether both sides show the same, and who has not moved here yet.
+// The bridge to another Nacos cluster: its sync status, and the services that have not migrated yet.
 import { html, Table, Badge, Command } from './ui.js'
-import { link } from './address.js'
-import { ask } from './form.js'
-import { t, number } from './language.js'
+import { link } from './router.js'
+import { openDialog } from './form.js'
+import { t, number } from './i18n.js'
 import { get, send } from './api.js'
-import { said } from './server-texts.js'
+import { translateMessage } from './server-texts.js'
 
 const path = 'v1/core/ops/bridge'
 
 export const title = () => t('Bridge')
-export const forAdmins = true
+export const adminOnly = true
 
 export const load = async (_, signal) => (await get(path, {}, signal)).data
 
@@ -19,22 +19,22 @@ export function view(bridge) {
       <p>${t('A bridge syncs services and configurations between this server and another Nacos cluster, so that you can migrate applications one at a time.')}</p>
       <${Command}>nactor bridge start --to http://old-nacos:8848<//></section>`
   }
-  const moved = !bridge.there && bridge.here > 0 && !bridge.problem && !bridge.leader
+  const migrated = !bridge.there && bridge.here > 0 && !bridge.problem && !bridge.leader
   return html`
-    <p>${bridge.problem ? html`<${Badge} kind="warn">${t('out of sync')}<//> ${said(bridge.problem)}` : !bridge.leader && html`<${Badge} kind="ok">${t('connected')}<//>`}
+    <p>${bridge.problem ? html`<${Badge} kind="warn">${t('out of sync')}<//> ${translateMessage(bridge.problem)}` : !bridge.leader && html`<${Badge} kind="ok">${t('connected')}<//>`}
       ${' '}<span class="code">${bridge.to}</span> ${bridge.version && `Nacos ${bridge.version}`}</p>
-    ${bridge.leader && html`<p class="quiet">${t('Node {node} runs the bridge. Open its console for details.', { node: bridge.leader })}</p>`}
+    ${bridge.leader && html`<p class="muted">${t('Node {node} runs the bridge. Open its console for details.', { node: bridge.leader })}</p>`}
     ${bridge.missing > 0 && html`<p>${t('{n} configurations disappeared from the remote server at once. They are kept on this server until you decide how to handle them:', { n: number(bridge.missing) })}</p>
       <${Command}>nactor bridge missing --help<//>`}
-    ${bridge.conflicts?.map(c => html`<p class="quiet">${t('Changed on both sides:')} ${c}</p>`)}
+    ${bridge.conflicts?.map(c => html`<p class="muted">${t('Changed on both sides:')} ${c}</p>`)}
     <p>${t('Instances registered on this server: {n}', { n: number(bridge.here) })}<br />${t('Instances only on the remote server: {n}', { n: number(bridge.there) })}</p>
-    ${moved && html`<p>${t('All applications have migrated. Stop the bridge, then shut down the remote server.')}</p>`}
+    ${migrated && html`<p>${t('All applications have migrated. Stop the bridge, then shut down the remote server.')}</p>`}
     ${bridge.remain && html`<${Table} label=${t('Services not yet migrated')} rows=${bridge.remain.map(parse)} name=${s => s.key} columns=${[
       { head: t('Services not yet migrated'), cell: s => html`<a href=${link('service', { ns: s.ns === 'public' ? '' : s.ns, group: s.group, name: s.name })}>${s.name}</a>` },
       { head: t('Group'), cell: s => s.group },
       { head: t('Namespace'), cell: s => s.ns },
     ]} />`}
-    <p><button onClick=${end}>${t('Stop bridge…')}</button></p>`
+    <p><button onClick=${stop}>${t('Stop bridge…')}</button></p>`
 }
 
 function parse(key) {
@@ -42,7 +42,7 @@ function parse(key) {
   return { key, ns, group, name }
 }
 
-const end = () => ask({
+const stop = () => openDialog({
   title: t('Stop the bridge?'), danger: true, action: t('Stop bridge'),
   text: t('Each server will list only its own instances. Applications that have not migrated can no longer be discovered from this server.'),
   run: () => send('DELETE', path),

@@ -1,28 +1,28 @@
-// One client: the services it registers, those it is told of, and the configurations it listens to.
+// Client details: its registered instances, subscriptions and watched configs.
 import { html, Table, Badge } from './ui.js'
-import { link } from './address.js'
-import { t } from './language.js'
+import { link } from './router.js'
+import { t } from './i18n.js'
 import { get } from './api.js'
 
 export const title = ({ name }) => name ?? t('Client')
-export const below = 'clients'
-export const pause = 10_000
+export const parentPage = 'clients'
+export const pollInterval = 10_000
 
 export const load = async ({ name }, signal) => (await get('v1/console/client', { ip: name }, signal)).data
 
-const shown = ns => ns === 'public' || !ns ? '' : ns
-const service = { head: t('Service'), cell: s => html`<a href=${link('service', { ns: shown(s.namespace), group: s.group, name: s.serviceName })}>${s.serviceName}</a>` }
+const namespaceParam = ns => ns === 'public' || !ns ? '' : ns
+const service = { head: t('Service'), cell: s => html`<a href=${link('service', { ns: namespaceParam(s.namespace), group: s.group, name: s.serviceName })}>${s.serviceName}</a>` }
 const group = { head: t('Group'), cell: s => s.group }
-const namespace = { head: t('Namespace'), cell: s => shown(s.namespace ?? s.tenant) || 'public' }
+const namespace = { head: t('Namespace'), cell: s => namespaceParam(s.namespace ?? s.tenant) || 'public' }
 
-const Part = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${rows.length
-  ? html`<${Table} label=${head} rows=${rows} name=${name} columns=${columns} />` : html`<p class="quiet">${none}</p>`}`
+const Section = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${rows.length
+  ? html`<${Table} label=${head} rows=${rows} name=${name} columns=${columns} />` : html`<p class="muted">${none}</p>`}`
 
 export const view = ({ registered, subscribed, listens }) => html`
-  <${Part} head=${t('Watched configurations')} rows=${listens} name=${c => c.tenant + c.group + c.dataId} none=${t('No watched configurations that you have permission to view.')} columns=${[
+  <${Section} head=${t('Watched configurations')} rows=${listens} name=${c => c.tenant + c.group + c.dataId} none=${t('No watched configurations that you have permission to view.')} columns=${[
     { head: t('Data ID'), cell: c => html`<a href=${link('config', { ns: c.tenant, group: c.group, name: c.dataId })}>${c.dataId}</a>` }, group, namespace,
     { head: t('Status'), cell: c => c.latest ? html`<${Badge} kind="ok">${t('up to date')}<//>` : html`<${Badge} kind="warn">${t('out of date')}<//>` }]} />
-  <${Part} head=${t('Subscriptions')} rows=${subscribed} name=${s => s.namespace + s.group + s.serviceName} none=${t('No subscriptions that you have permission to view.')} columns=${[service, group, namespace]} />
-  <${Part} head=${t('Registered instances')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('No instances that you have permission to view.')} columns=${[
+  <${Section} head=${t('Subscriptions')} rows=${subscribed} name=${s => s.namespace + s.group + s.serviceName} none=${t('No subscriptions that you have permission to view.')} columns=${[service, group, namespace]} />
+  <${Section} head=${t('Registered instances')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('No instances that you have permission to view.')} columns=${[
     service, group, namespace, { head: t('Port'), number: true, cell: s => s.port },
     { head: t('Status'), cell: s => s.healthy ? html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>` }]} />`

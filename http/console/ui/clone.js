@@ -1,19 +1,19 @@
-// Configurations are copied into another namespace, after a look at what would be overwritten.
-import { html, Component, Table, Badge, Problem } from './ui.js'
-import { ask } from './form.js'
-import { t } from './language.js'
+// Cloning configs to another namespace, with a preview of what would be overwritten.
+import { html, Component, Table, Badge, ErrorMessage } from './ui.js'
+import { openDialog } from './form.js'
+import { t } from './i18n.js'
 import { get, send } from './api.js'
-import { Difference } from './difference.js'
-import { policies, told } from './archive.js'
+import { Diff } from './diff.js'
+import { policyField, showImportResult } from './archive.js'
 
 const path = 'v1/cs/configs'
 const request = (query, list) => send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, list.map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group })))
 
-// clone asks where to, then shows what is there, then copies.
+// clone prompts for the target namespace, previews conflicts, and then copies the configs.
 export async function clone(list, from, done) {
   const { data: namespaces } = await get('v1/console/namespaces')
   const others = namespaces.filter(n => n.namespace !== from)
-  ask({
+  openDialog({
     title: t('Clone to another namespace'), action: t('Continue'),
     text: others.length ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.') : t('There is no other namespace. Create one first.'),
     fields: others.length ? [{ name: 'to', label: t('Namespace'), options: others.map(n => ({ value: n.namespace, label: n.namespaceShowName })) }] : [],
@@ -25,24 +25,24 @@ export async function clone(list, from, done) {
 
 async function preview(list, from, { namespace, namespaceShowName }, done) {
   const { data: { items } } = await request({ preview: true, tenant: namespace }, list)
-  const differ = items.filter(i => i.exists && !i.same).length
-  ask({
+  const conflicts = items.filter(i => i.exists && !i.same).length
+  openDialog({
     title: t('Clone to {what}?', { what: namespaceShowName }), action: t('Clone'), wide: true,
-    text: differ ? t('Configurations that already exist with different content: {n}. If you overwrite them, clients receive the new content immediately.', { n: differ }) : t('No existing content will change.'),
+    text: conflicts ? t('Configurations that already exist with different content: {n}. If you overwrite them, clients receive the new content immediately.', { n: conflicts }) : t('No existing content will change.'),
     body: html`<${Table} label=${t('Configurations')} rows=${items} name=${i => i.group + i.dataId} columns=${[
       { head: t('Data ID'), cell: i => i.dataId }, { head: t('Group'), cell: i => i.group },
       { head: t('In target namespace'), cell: i => !i.exists ? html`<${Badge} kind="ok">${t('new')}<//>` : i.same ? html`<${Badge}>${t('identical')}<//>`
         : html`<${Badge} kind="warn">${t('different content')}<//> <${Compare} of=${i} from=${from} to=${namespace} />` }]} />`,
-    fields: differ ? [policies()] : [],
+    fields: conflicts ? [policyField()] : [],
     run: async ({ policy = 'SKIP' }) => {
       const { data } = await request({ policy, tenant: namespace }, list)
       done()
-      told(data, n => t('{n} cloned', { n }))
+      showImportResult(data, n => t('{n} cloned', { n }))
     },
   })
 }
 
-// Compare shows on demand what would be changed.
+// Compare loads and shows the diff when it is expanded.
 class Compare extends Component {
   state = {}
   open = async event => {
@@ -56,6 +56,6 @@ class Compare extends Component {
     }
   }
   render(_, { texts, error }) {
-    return html`<details onToggle=${this.open}><summary>${t('Show diff')}</summary>${error && html`<${Problem} error=${error} />`}${texts && html`<${Difference} ...${texts} />`}</details>`
+    return html`<details onToggle=${this.open}><summary>${t('Show diff')}</summary>${error && html`<${ErrorMessage} error=${error} />`}${texts && html`<${Diff} ...${texts} />`}</details>`
   }
 }

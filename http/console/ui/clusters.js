@@ -1,8 +1,8 @@
-// The clusters of a service, and how the health of their persistent instances is checked.
+// A service's clusters and the health checks of their persistent instances.
 import { html, Table } from './ui.js'
-import { ask } from './form.js'
+import { openDialog } from './form.js'
 import { Metadata, metadataField, readMetadata } from './metadata.js'
-import { t } from './language.js'
+import { t } from './i18n.js'
 import { send } from './api.js'
 
 const port = c => c.useIPPort4Check ? t('the instance port') : t('port {port}', { port: c.defaultCheckPort })
@@ -15,7 +15,7 @@ const checks = () => ({
 })
 
 export const Clusters = ({ of: key, list }) => html`<h2>${t('Clusters')}</h2>
-  <p class="quiet">${t('The server checks the health of persistent instances. Ephemeral instances send heartbeats.')}</p>
+  <p class="muted">${t('The server checks the health of persistent instances. Ephemeral instances send heartbeats.')}</p>
   <${Table} label=${t('Clusters')} rows=${list} name=${c => c.name} columns=${[
     { head: t('Name'), cell: c => c.name },
     { head: t('Health check'), cell: c => html`<b>${c.healthChecker.type}</b>, ${checks()[c.healthChecker.type]?.(c)}` },
@@ -25,7 +25,7 @@ export const Clusters = ({ of: key, list }) => html`<h2>${t('Clusters')}</h2>
 
 const edit = (key, c) => {
   const old = c.healthChecker, is = type => values => (values.type ?? old.type) === type, checked = values => !is('NONE')(values)
-  ask({
+  openDialog({
     title: t('Cluster {name}', { name: c.name }), action: t('Save'),
     fields: [
       { name: 'type', label: t('Health check'), value: old.type, options: [{ value: 'TCP', label: t('TCP connection') }, { value: 'HTTP', label: t('HTTP request') },

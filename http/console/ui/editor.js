@@ -1,12 +1,12 @@
-// The editor for texts of configurations, with colours.
+// The config editor, with syntax highlighting.
 import { html } from './ui.js'
 
 export const formats = ['text', 'json', 'xml', 'yaml', 'html', 'properties', 'toml']
 
-// formatOf returns the format of a configuration, of a new one by the end of its name.
+// formatOf returns a config's format. For a new config, it uses the extension of the data ID.
 export function formatOf(config, name) {
-  const end = name.split('.').pop()
-  return config?.type || { yml: 'yaml' }[end] || (formats.includes(end) ? end : 'text')
+  const extension = name.split('.').pop()
+  return config?.type || { yml: 'yaml' }[extension] || (formats.includes(extension) ? extension : 'text')
 }
 
 const string = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`
@@ -19,8 +19,8 @@ const grammars = {
   xml: markup, html: markup, properties: assignments, toml: assignments,
 }
 
-// colour returns a text with its parts in spans. Long texts stay plain: typing has to be quick.
-function colour(text, format) {
+// highlight wraps tokens in spans. Long content is left plain to keep typing responsive.
+function highlight(text, format) {
   const grammar = grammars[format]
   if (!grammar || text.length > 100_000) return text
   const out = []
@@ -33,7 +33,7 @@ function colour(text, format) {
   return [...out, text.slice(at)]
 }
 
-// Editor is a text field over the same text in colours.
+// Editor overlays a textarea on a highlighted copy of its content.
 export const Editor = ({ label, value, format, change }) => html`<div class="editor">
-  <pre aria-hidden="true">${colour(value, format)}${'\n'}</pre>
+  <pre aria-hidden="true">${highlight(value, format)}${'\n'}</pre>
   <textarea aria-label=${label} spellcheck="false" wrap="off" value=${value} onInput=${e => change(e.target.value)}></textarea></div>`

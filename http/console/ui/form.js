@@ -1,11 +1,11 @@
-// Forms, the dialogs around them, and buttons that change something.
+// Forms, dialogs and action buttons.
 import { createRef } from './vendor/preact.js'
-import { changed } from './address.js'
-import { html, render, Component, Problem } from './ui.js'
-import { t } from './language.js'
+import { refresh } from './router.js'
+import { html, render, Component, ErrorMessage } from './ui.js'
+import { t } from './i18n.js'
 
-// Form asks for fields and runs an action with what was entered. A field is
-// {name, label, value, type, hint, options, optional, when}: when tells by the values entered so far whether it is asked for.
+// Form renders fields and calls run with their values on submit. A field is {name, label, value, type,
+// hint, options, optional, when}; when(values) decides whether the field is visible.
 export class Form extends Component {
   state = {}
   submit = async event => {
@@ -18,11 +18,11 @@ export class Form extends Component {
       this.setState({ busy: false, error })
     }
   }
-  note = event => this.setState({ values: Object.fromEntries(new FormData(event.currentTarget)) })
+  trackValues = event => this.setState({ values: Object.fromEntries(new FormData(event.currentTarget)) })
   render({ fields = [], action, danger, cancel }, { busy, error, values = {} }) {
-    return html`<form onSubmit=${this.submit} onChange=${this.note}>
+    return html`<form onSubmit=${this.submit} onChange=${this.trackValues}>
       ${fields.filter(f => !f.when || f.when(values)).map(f => html`<label key=${f.name}>${f.label}${field(f)}${f.hint && html`<small>${f.hint}</small>`}</label>`)}
-      ${error && html`<${Problem} error=${error} />`}
+      ${error && html`<${ErrorMessage} error=${error} />`}
       <div class="actions"><button class=${danger ? 'danger' : 'primary'} disabled=${busy}>${action}</button>
         ${cancel && html`<button type="button" onClick=${cancel}>${t('Cancel')}</button>`}</div>
     </form>`
@@ -49,34 +49,34 @@ class Dialog extends Component {
   run = async values => {
     await this.props.run(values)
     this.close()
-    changed()
+    refresh()
   }
   render({ title, text, body, wide, closed, ...form }) {
-    return html`<dialog ref=${this.self} class=${wide ? 'wide' : ''} onClose=${closed} aria-labelledby="asked"><h2 id="asked">${title}</h2>${text && html`<p>${text}</p>`}${body}
+    return html`<dialog ref=${this.self} class=${wide ? 'wide' : ''} onClose=${closed} aria-labelledby="dialog-title"><h2 id="dialog-title">${title}</h2>${text && html`<p>${text}</p>`}${body}
       <${Form} ...${form} run=${this.run} cancel=${this.close} /></dialog>`
   }
 }
 
-// ask opens a dialog with a form: {title, text, body, fields, action, danger, wide, run}.
-export function ask(spec) {
-  const place = document.body.appendChild(document.createElement('div'))
-  render(html`<${Dialog} ...${spec} closed=${() => { render(null, place); place.remove() }} />`, place)
+// openDialog opens a modal form: {title, text, body, fields, action, danger, wide, run}.
+export function openDialog(spec) {
+  const container = document.body.appendChild(document.createElement('div'))
+  render(html`<${Dialog} ...${spec} closed=${() => { render(null, container); container.remove() }} />`, container)
 }
 
-// Act is a button that asks the server at once, not after a form; it tells when that fails.
-export class Act extends Component {
+// ActionButton runs an action on click, without a form, and shows the error if it fails.
+export class ActionButton extends Component {
   state = {}
   run = async () => {
     this.setState({ busy: true, error: null })
     try {
       await this.props.run()
-      changed()
+      refresh()
       this.setState({ busy: false })
     } catch (error) {
       this.setState({ busy: false, error })
     }
   }
   render({ children, run, disabled, ...more }, { busy, error }) {
-    return html`<button ...${more} onClick=${this.run} disabled=${busy || disabled}>${children}</button>${error && html`<${Problem} error=${error} />`}`
+    return html`<button ...${more} onClick=${this.run} disabled=${busy || disabled}>${children}</button>${error && html`<${ErrorMessage} error=${error} />`}`
   }
 }

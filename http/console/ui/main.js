@@ -1,98 +1,99 @@
-// The frame around the pages: menu, namespace, sign-in, and the clock that keeps a page fresh.
-import { html, render, Problem } from './ui.js'
-import { here, link, narrow, toSignIn } from './address.js'
-import { t, language, setLanguage } from './language.js'
-import { get, session, signOut } from './api.js'
-import { signInPage, firstAdminPage } from './sign-in.js'
+// The application shell: menu, namespace selector, login, and polling of the current page.
+import { html, render, ErrorMessage } from './ui.js'
+import { currentRoute, link, updateQuery, loginLink } from './router.js'
+import { t, language, setLanguage } from './i18n.js'
+import { get, session, logOut } from './api.js'
+import { loginPage, firstAdminPage } from './login.js'
 import { pages } from './pages.js'
 import { changePassword } from './users.js'
 
-// menu returns the pages that this server has for this user.
+// menu returns the pages that are available to this user on this server.
 const menu = () => Object.entries(pages).filter(([, page]) =>
-  !page.below && !(page.forAdmins && session() && !session().admin) && !(page.serves && server?.function_mode && server.function_mode !== page.serves))
+  !page.parentPage && !(page.adminOnly && session() && !session().admin) && !(page.functionMode && server?.function_mode && server.function_mode !== page.functionMode))
 
-let server, namespaces = [] // what the server says of itself
-let shown = {} // page, query, data and failure: what is to be seen, whatever the address says meanwhile
+let server, namespaces = [] // as last reported by the server
+let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
 let loading, timer
 
 async function load() {
   clearTimeout(timer)
   loading?.abort()
-  const mine = loading = new AbortController()
-  const { page, query } = here()
-  if (page !== shown.page || query.name !== shown.query.name) {
-    shown = { page, query }
-    draw()
+  const controller = loading = new AbortController()
+  const { page, query } = currentRoute()
+  if (page !== rendered.page || query.name !== rendered.query.name) {
+    rendered = { page, query }
+    renderPage()
   }
   let data, failure
   try {
-    server = await get('v1/console/server/state', {}, mine.signal)
+    server = await get('v1/console/server/state', {}, controller.signal)
     const current = pageAt(page)
-    if (current.inNamespace) namespaces = (await get('v1/console/namespaces', {}, mine.signal)).data
-    data = await current.load?.(query, mine.signal)
+    if (current.namespaced) namespaces = (await get('v1/console/namespaces', {}, controller.signal)).data
+    data = await current.load?.(query, controller.signal)
   } catch (error) {
-    if (!mine.signal.aborted && error.status === 403 && !query.ns && pages[page]?.inNamespace && namespaces.length > 1) {
-      return narrow({ ns: namespaces[1].namespace }) // some may not see the first one, public
+    if (!controller.signal.aborted && error.status === 403 && !query.ns && pages[page]?.namespaced && namespaces.length > 1) {
+      return updateQuery({ ns: namespaces[1].namespace }) // the user may lack access to the first one, public
     }
     failure = error
-    data = shown.data
+    data = rendered.data
   }
-  if (mine !== loading) return
-  if (!document.hidden) timer = setTimeout(load, pageAt(page).pause ?? 3000)
-  shown = { page, query, data, failure }
-  draw()
+  if (controller !== loading) return
+  if (!document.hidden) timer = setTimeout(load, pageAt(page).pollInterval ?? 3000)
+  rendered = { page, query, data, failure }
+  renderPage()
 }
 
-// pageAt returns what is to be shown at an address: perhaps the sign-in first.
+// pageAt returns the page module for a route, or the login or setup page if that must come first.
 function pageAt(page) {
   if (server?.auth_admin_request === 'true') return firstAdminPage
-  if (server?.auth_enabled === 'true' && !session()) return signInPage
-  if (page === 'sign-in') return signInPage
+  if (server?.auth_enabled === 'true' && !session()) return loginPage
+  if (page === 'sign-in') return loginPage
   return pages[page] ?? { title: () => t('Page not found'), view: () => html`<p><a href=${link('')}>${t('Overview')}</a></p>` }
 }
 
-// choices are the namespaces, and the one of the address when nobody has created it: clients may use any.
-const choices = ns => namespaces.some(n => n.namespace === ns) ? namespaces : [...namespaces, { namespace: ns, namespaceShowName: ns || 'public' }]
+// namespaceOptions returns the namespaces, plus the one in the URL if it was never created: clients
+// may use any namespace ID.
+const namespaceOptions = ns => namespaces.some(n => n.namespace === ns) ? namespaces : [...namespaces, { namespace: ns, namespaceShowName: ns || 'public' }]
 
-function draw() {
-  const { page, query, data, failure } = shown
+function renderPage() {
+  const { page, query, data, failure } = rendered
   const current = pageAt(page)
   const title = current.title(query)
   document.title = `${title} · Nactor`
-  const alone = current === firstAdminPage || current === signInPage
+  const authPage = current === firstAdminPage || current === loginPage
   render(html`
     <header>
       <a class="name" href=${link('')}><img src="console/logo.svg" alt="" width="28" height="28" />Nactor</a>
-      ${!alone && html`<nav aria-label=${t('Menu')}>${menu().map(([to, { title }]) =>
-        html`<a href=${link(to)} aria-current=${(to === page || to === current.below) && 'page'}>${title({})}</a>`)}</nav>`}
+      ${!authPage && html`<nav aria-label=${t('Menu')}>${menu().map(([to, { title }]) =>
+        html`<a href=${link(to)} aria-current=${(to === page || to === current.parentPage) && 'page'}>${title({})}</a>`)}</nav>`}
       <div class="about">
         ${server?.auth_enabled === 'false' && html`<p>${t('Authentication is off: anyone who can reach this port can read and change services and configurations.')}</p>`}
         ${session() ? html`<p>${session().user}</p><button class="plain" onClick=${() => changePassword(session().user)}>${t('Change password')}</button>
-          <button class="plain" onClick=${() => { signOut(); load() }}>${t('Log out')}</button>`
-          : server?.auth_enabled === 'false' && !alone && html`<a href=${toSignIn()}>${t('Log in')}</a>`}
+          <button class="plain" onClick=${() => { logOut(); load() }}>${t('Log out')}</button>`
+          : server?.auth_enabled === 'false' && !authPage && html`<a href=${loginLink()}>${t('Log in')}</a>`}
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>
     </header>
-    <main class=${alone ? 'alone' : ''}>
-      <div class="title"><h1 tabindex="-1">${title}</h1>${current.inNamespace && html`<label class="filter">${t('Namespace')}
-        <select onChange=${e => narrow({ ns: e.target.value })}>${choices(query.ns ?? '').map(n =>
+    <main class=${authPage ? 'auth-page' : ''}>
+      <div class="title"><h1 tabindex="-1">${title}</h1>${current.namespaced && html`<label class="filter">${t('Namespace')}
+        <select onChange=${e => updateQuery({ ns: e.target.value })}>${namespaceOptions(query.ns ?? '').map(n =>
           html`<option value=${n.namespace} selected=${n.namespace === (query.ns ?? '')}>${n.namespaceShowName}</option>`)}</select></label>`}</div>
-      ${failure && html`<${Problem} error=${failure} />`}
-      ${data || !current.load ? current.view(data, query) : !failure && html`<p class="quiet">${t('Loading…')}</p>`}
+      ${failure && html`<${ErrorMessage} error=${failure} />`}
+      ${data || !current.load ? current.view(data, query) : !failure && html`<p class="muted">${t('Loading…')}</p>`}
     </main>`, document.body)
 }
 
-// showCurrent scrolls the menu of a phone to the page that is shown.
-const showCurrent = () => document.querySelector('[aria-current=page]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
+// scrollMenuToCurrent scrolls the current page's menu item into view on small screens.
+const scrollMenuToCurrent = () => document.querySelector('[aria-current=page]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
 
 addEventListener('hashchange', event => {
   const before = new URL(event.oldURL).hash.split('?')[0]
-  load() // draws the new page's frame at once
+  load() // renders the new page's shell immediately
   if (before === location.hash.split('?')[0]) return
-  // Not after the data has arrived: the user may be typing by then.
+  // Move the focus now: by the time the data arrives, the user may be typing.
   document.querySelector('h1').focus()
-  showCurrent()
+  scrollMenuToCurrent()
 })
-addEventListener('changed', load)
+addEventListener('refresh', load)
 document.addEventListener('visibilitychange', () => !document.hidden && load())
-load().then(showCurrent)
+load().then(scrollMenuToCurrent)

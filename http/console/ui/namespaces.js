@@ -1,7 +1,7 @@
 import { html, Table } from './ui.js'
-import { link } from './address.js'
-import { ask, Act } from './form.js'
-import { t } from './language.js'
+import { link } from './router.js'
+import { openDialog, ActionButton } from './form.js'
+import { t } from './i18n.js'
 import { get, send } from './api.js'
 
 const path = 'v1/console/namespaces'
@@ -16,11 +16,11 @@ export const view = ({ data: list }) => html`
   <${Table} label=${t('Namespaces')} rows=${list} name=${n => n.namespace} columns=${[
     { head: t('Name'), cell: n => html`<a href=${link('services', { ns: n.namespace })}>${n.namespaceShowName}</a>` },
     { head: t('Namespace ID'), cell: n => html`<span class="code">${n.namespace || '–'}</span>` },
-    { head: t('Actions'), cell: n => n.type === 0 ? '–' : html`<div class="actions"><${Act} run=${() => edit(n)}>${t('Edit')}<//>
+    { head: t('Actions'), cell: n => n.type === 0 ? '–' : html`<div class="actions"><${ActionButton} run=${() => edit(n)}>${t('Edit')}<//>
       <button onClick=${() => remove(n)}>${t('Delete')}</button></div>` },
   ]} />`
 
-const create = () => ask({
+const create = () => openDialog({
   title: t('Create namespace'), action: t('Create'),
   fields: [{ name: 'namespaceName', label: t('Name') },
     { name: 'customNamespaceId', label: t('Namespace ID'), optional: true, hint: t('Leave empty to generate an ID. It cannot be changed later.') },
@@ -30,14 +30,14 @@ const create = () => ask({
 
 async function edit({ namespace }) {
   const n = await get(path, { show: 'all', namespaceId: namespace })
-  ask({
+  openDialog({
     title: n.namespaceShowName, action: t('Save'),
     fields: [{ name: 'namespaceShowName', label: t('Name'), value: n.namespaceShowName }, { name: 'namespaceDesc', label: t('Description'), value: n.namespaceDesc, optional: true }],
     run: values => send('PUT', path, { ...values, namespace }),
   })
 }
 
-const remove = n => ask({
+const remove = n => openDialog({
   title: t('Delete {what}?', { what: n.namespaceShowName }), danger: true, action: t('Delete'),
   text: t('The namespace is removed from the list. Clients can still register and discover services in it.'),
   run: () => send('DELETE', path, { namespaceId: n.namespace }),

@@ -1,22 +1,22 @@
-// The members of the cluster: who leads, what each carries, and what it says of itself.
+// The cluster's nodes: the leader, and each node's load and metadata.
 import { html, Table, Badge } from './ui.js'
-import { ask, Act } from './form.js'
-import { t, number, time } from './language.js'
-import { get, send, known, administers, ofAdmins } from './api.js'
-import { said } from './server-texts.js'
+import { openDialog, ActionButton } from './form.js'
+import { t, number, time } from './i18n.js'
+import { get, send, nullIfUnavailable, mayBeAdmin, getAsAdmin } from './api.js'
+import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Nodes')
 
 export async function load(_, signal) {
   const [{ data: nodes }, store, loads] = await Promise.all([
-    get('v1/core/cluster/nodes', {}, signal), known(get('v1/ns/operator/cluster/state', {}, signal)), ofAdmins('v2/core/loader/cluster', signal, { detail: [] })])
+    get('v1/core/cluster/nodes', {}, signal), nullIfUnavailable(get('v1/ns/operator/cluster/state', {}, signal)), getAsAdmin('v2/core/loader/cluster', signal, { detail: [] })])
   const metrics = Object.fromEntries(loads.detail.map(d => [d.address, d.metric]))
   return nodes.map(n => ({ ...n, leads: store?.voteFor === n.address, ...metrics[n.address] }))
 }
 
 const up = n => n.state === 'UP'
-const heard = at => at ? time(at) : '–'
-const release = ({ nactorVersion, version }) => nactorVersion
+const lastSeen = at => at ? time(at) : '–'
+const versionCell = ({ nactorVersion, version }) => nactorVersion
   ? html`<span class="release">Nactor ${nactorVersion}<br /><small>${t('compatible with Nacos {version}', { version })}</small></span>`
   : version ? `Nacos ${version}` : '–'
 const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
@@ -25,23 +25,23 @@ export const view = nodes => html`
   <${Table} label=${t('Nodes')} rows=${nodes} name=${n => n.address} columns=${[
     { head: t('Address'), cell: n => html`<span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}` },
     { head: t('Status'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
-      ${n.extendInfo.problem && html`<p>${said(n.extendInfo.problem)}</p>`}` },
-    { head: t('Version'), cell: n => release(n.extendInfo) },
-    ...administers() ? [
+      ${n.extendInfo.problem && html`<p>${translateMessage(n.extendInfo.problem)}</p>`}` },
+    { head: t('Version'), cell: n => versionCell(n.extendInfo) },
+    ...mayBeAdmin() ? [
       { head: t('Load'), number: true, cell: n => n.load >= 0 ? number(n.load) : '–' },
       { head: t('Free disk space'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
       { head: t('Connected clients'), number: true, cell: n => n.sdkConCount ? number(n.sdkConCount) : '–' },
     ] : [],
-    { head: t('Last seen'), cell: n => heard(n.extendInfo.lastRefreshTime) },
+    { head: t('Last seen'), cell: n => lastSeen(n.extendInfo.lastRefreshTime) },
     { head: t('Metadata'), cell: n => html`<details><summary>${'readyToUpgrade' in n.extendInfo ? `readyToUpgrade: ${n.extendInfo.readyToUpgrade}` : t('Details')}</summary>
       <pre class="code" tabindex="0">${JSON.stringify({ ...n.extendInfo, abilities: n.abilities }, null, 2)}</pre></details>` },
     ...nodes.some(n => !up(n) || n.sdkConCount > 0) && nodes.length > 1 ? [{ head: t('Actions'), cell: n => up(n) ? n.sdkConCount > 0 && html`<button onClick=${() => move(n, nodes)}>${t('Move clients…')}</button>`
       : html`<button onClick=${() => remove(n)}>${t('Remove')}</button>` }] : [],
   ]} />
-  ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${Act} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
-    <span class="quiet">${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}</span></p>`}`
+  ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${ActionButton} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
+    <span class="muted">${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}</span></p>`}`
 
-const move = (n, nodes) => ask({
+const move = (n, nodes) => openDialog({
   title: t('Move clients off {node}', { node: n.address }), action: t('Move'),
   text: t('Move all clients before you stop a node. They reconnect to other nodes automatically, without data loss.'),
   fields: [{ name: 'count', label: t('Clients to keep'), type: 'number', min: 0, value: 0 },
@@ -49,7 +49,7 @@ const move = (n, nodes) => ask({
   run: values => get('v2/core/loader/reloadCurrent', { address: n.address, ...values }),
 })
 
-const remove = n => ask({
+const remove = n => openDialog({
   title: t('Remove {what}?', { what: n.address }), danger: true, action: t('Remove'),
   text: t('Remove a node only if it has failed permanently: the cluster stops waiting for it. If it is down temporarily, restart it instead.'),
   run: () => send('POST', 'v1/core/cluster/server/leave', [n.address]),

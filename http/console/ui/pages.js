@@ -1,13 +1,13 @@
-// The pages, in the order of the menu. To add one, write a module such as namespaces.js, put it here, its Chinese texts
-// into zh.js, and a line into the list in test/console/pages_test.go.
+// The pages, in menu order. To add one, write a module like namespaces.js, list it here, add its
+// translations to zh.js, and add it to the list in test/console/pages_test.go.
 //
-// A module exports title(query) and view(data, query), and what else it needs of these:
-//   load(query, signal)  what view shows; asked for again after a pause, as long as somebody looks
-//   pause                that pause in ms, if it is not three seconds
-//   inNamespace          the page shows the choice of a namespace
-//   below                the page that leads here: this one is not in the menu
-//   forAdmins            only administrators find it in the menu
-//   serves               'naming' or 'config': a server that does only the other has no such page
+// A page module exports title(query) and view(data, query), and optionally:
+//   load(query, signal)  fetches the data for view; polled while the tab is visible
+//   pollInterval         the polling interval in ms (default 3000)
+//   namespaced           the page has a namespace selector
+//   parentPage           the page that links to this one, which is then not in the menu
+//   adminOnly            the menu shows the page to administrators only
+//   functionMode         'naming' or 'config': the menu hides the page on a server in the other mode
 import * as overview from './overview.js'
 import * as services from './services.js'
 import * as service from './service.js'
@@ -25,6 +25,6 @@ import * as actors from './actors.js'
 import * as actor from './actor.js'
 
 export const pages = {
-  __proto__: null, // the address may name anything
+  __proto__: null, // the URL may contain any key, such as "constructor"
   '': overview, services, service, configs, config, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
 }

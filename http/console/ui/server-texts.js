@@ -1,9 +1,10 @@
-// What the server says, in Chinese. It speaks English, and Chinese where the words are Nacos's. The keys are texts of the
-// server with their verbs for values, or parts of such texts; $1 is the first value. A test looks each up in the sources.
-import { language } from './language.js'
+// Translations of server messages. The server responds in English, except where it copies Nacos's
+// Chinese messages. Keys are the server's format strings, or parts of them; $1 is the first argument.
+// TestServerTexts checks that each key occurs in the Go sources.
+import { language } from './i18n.js'
 
 const chinese = {
-  // Signing in, users, roles
+  // Authentication, users and roles
   'unknown user!': '用户不存在或密码错误！',
   'token expired!': '登录已过期！',
   'token invalid!': '令牌无效！',
@@ -61,7 +62,7 @@ const chinese = {
   'cannot write to the database': '数据库目前无法修改',
   'nothing was changed, try again later': '未做任何修改，请稍后重试',
 
-  // Faults of texts
+  // Syntax errors
   'mapping values are not allowed in this context': '此处不能有映射值（检查缩进和冒号）',
   'found a tab character that violates indentation': '缩进中有制表符，请改用空格',
   'found character that cannot start any token': '此字符不能作为开头，请加引号',
@@ -91,7 +92,7 @@ const chinese = {
   '%s is not a member of this cluster': '$1 不是此集群的节点',
   'nothing was removed': '未移除任何节点',
 
-  // The bridge
+  // Bridge
   'reconnecting to the remote server': '正在重新建立连接',
   'connecting to the remote server': '正在建立连接',
   'cannot list the services of the remote server: ': '无法列出另一台服务器的服务：',
@@ -101,7 +102,7 @@ const chinese = {
   'this bridge points to itself: stop it and specify the remote server': '桥接指向了自己：请结束桥接，并指定另一台服务器',
   'the remote server also runs a bridge: stop one of them with nactor bridge stop': '另一台服务器也有桥接：只需保留一个，请用 nactor bridge stop 结束其中一个',
 
-  // The upgrade
+  // Upgrade
   'no node is ready to coordinate the upgrade; try again later': '还没有节点可以协调升级，请稍后重试',
   'a standalone server has nothing to upgrade': '单机模式无需升级',
   'a new cluster starts in 1.X mode': '新集群从 1.X 的逻辑开始',
@@ -126,7 +127,7 @@ const chinese = {
   'double write cannot be closed while %s runs %s (%s): replace it by 2.X first': '$1 运行的是 $2（$3），不能关闭双写：请先将其替换为 2.X',
 }
 
-// Nacos's console says these itself, in Chinese.
+// Messages that Nacos returns in Chinese.
 const english = {
   '目标 namespace 不存在': 'the target namespace does not exist',
   '导入的文件数据为空': 'the file is not a ZIP archive of configurations',
@@ -136,11 +137,12 @@ const english = {
   '未在文件中找到': 'listed in .metadata.yml but missing from the archive',
 }
 
-// Each text as a pattern. A value ends where the text goes on, and at the end of a line if it does not.
-const patterns = Object.entries(language === 'zh' ? chinese : english).map(([text, said]) => {
+// One pattern per message. An argument extends to the literal text after it, or, at the end of a
+// message, to the next comma or semicolon.
+const patterns = Object.entries(language === 'zh' ? chinese : english).map(([text, translation]) => {
   const parts = text.split(/%[a-z]/).map(part => part.replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`))
-  return [new RegExp(parts.join('(.+?)').replace(/\(\.\+\?\)$/, String.raw`([^;,]+)`), 'g'), said]
+  return [new RegExp(parts.join('(.+?)').replace(/\(\.\+\?\)$/, String.raw`([^;,]+)`), 'g'), translation]
 })
 
-// said returns what the server says in the user's language, as far as it is known.
-export const said = text => patterns.reduce((now, [pattern, other]) => now.replace(pattern, other), String(text ?? ''))
+// translateMessage translates the known parts of a server message to the user's language.
+export const translateMessage = text => patterns.reduce((result, [pattern, translation]) => result.replace(pattern, translation), String(text ?? ''))

@@ -1,8 +1,8 @@
-// One service: its instances and clusters, and who is told of changes.
+// Service details: instances, clusters and subscribers.
 import { html, Table } from './ui.js'
-import { link } from './address.js'
-import { ask } from './form.js'
-import { t } from './language.js'
+import { link } from './router.js'
+import { openDialog } from './form.js'
+import { t } from './i18n.js'
 import { get, send } from './api.js'
 import { Metadata, metadataField, readMetadata } from './metadata.js'
 import { Instances, size } from './instances.js'
@@ -11,26 +11,26 @@ import { Client } from './clients.js'
 import { Examples, serviceExamples } from './examples.js'
 
 export const title = ({ name }) => name ?? t('Service')
-export const below = 'services'
+export const parentPage = 'services'
 
 const keyOf = ({ ns, group, name }) => ({ namespaceId: ns, groupName: group, serviceName: name })
 
 export async function load(query, signal) {
   const key = keyOf(query)
-  const [{ service, clusters }, { list, count }, { subscribers, count: listening }] = await Promise.all([
+  const [{ service, clusters }, { list, count }, { subscribers, count: subscriberCount }] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
     get('v1/ns/catalog/instances', { ...key, clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, pageNo: query.page ?? 1, pageSize: size }, signal),
     get('v1/ns/service/subscribers', { ...key, pageNo: 1, pageSize: 100 }, signal)])
-  // The subscribers of all services whose names contain this one are in the answer.
-  const mine = subscribers.filter(s => s.serviceName === `${service.groupName}@@${service.name}`)
-  return { service, clusters, list, count, subscribers: mine, more: listening > subscribers.length }
+  // The response includes subscribers of every service whose name contains this one.
+  const matching = subscribers.filter(s => s.serviceName === `${service.groupName}@@${service.name}`)
+  return { service, clusters, list, count, subscribers: matching, more: subscriberCount > subscribers.length }
 }
 
 export function view({ service, clusters, list, count, subscribers, more }, query) {
   const key = keyOf(query), { cluster = '' } = query, several = clusters.length > 1
   const tab = (name, text) => html`<a href=${link('service', { ...query, cluster: name, page: '' })} aria-current=${name === cluster && 'true'}>${text}</a>`
   return html`
-    <dl class="facts"><div><dt>${t('Group')}</dt><dd>${service.groupName}</dd></div>
+    <dl class="properties"><div><dt>${t('Group')}</dt><dd>${service.groupName}</dd></div>
       <div><dt>${t('Namespace')}</dt><dd>${query.ns ?? 'public'}</dd></div>
       <div><dt>${t('Protect threshold')}</dt><dd>${service.protectThreshold}</dd></div>
       <div><dt>${t('Metadata')}</dt><dd><${Metadata} of=${service.metadata} /></dd></div></dl>
@@ -45,18 +45,18 @@ export function view({ service, clusters, list, count, subscribers, more }, quer
     ${subscribers.length ? html`<${Table} label=${t('Subscribers')} rows=${subscribers} name=${s => s.addrStr + s.agent + s.app} columns=${[
       { head: t('Address'), cell: s => html`<${Client} ip=${s.addrStr.replace(/:\d+$/, '')}>${s.addrStr}<//>` },
       { head: t('Client'), cell: s => s.agent }, { head: t('Application'), cell: s => s.app }]} />`
-      : html`<p class="quiet">${t('This service has no subscribers.')}</p>`}
-    ${more && html`<p class="quiet">${t('Only the first subscribers are listed.')}</p>`}`
+      : html`<p class="muted">${t('This service has no subscribers.')}</p>`}
+    ${more && html`<p class="muted">${t('Only the first subscribers are listed.')}</p>`}`
 }
 
-const edit = (key, s) => ask({
+const edit = (key, s) => openDialog({
   title: s.name, action: t('Save'),
   fields: [{ name: 'protectThreshold', label: t('Protect threshold'), type: 'number', min: 0, max: 1, step: 'any', value: s.protectThreshold,
     hint: t('When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. 0 disables protection.') }, metadataField(s.metadata)],
   run: ({ protectThreshold, metadata }) => send('PUT', 'v1/ns/service', { ...key, protectThreshold, metadata: readMetadata(metadata), selector: JSON.stringify(s.selector) }),
 })
 
-const remove = key => ask({
+const remove = key => openDialog({
   title: t('Delete {what}?', { what: key.serviceName }), text: t('Only a service with no instances can be deleted. Its metadata and settings are deleted with it.'), action: t('Delete'), danger: true,
   run: async () => {
     await send('DELETE', 'v1/ns/service', key)

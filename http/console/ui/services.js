@@ -1,36 +1,37 @@
-import { html, Table, Badge, Empty, Pages, Filter, Choice, Check, Command } from './ui.js'
-import { link } from './address.js'
-import { ask } from './form.js'
-import { t, number } from './language.js'
+import { html, Table, Badge, Empty, Pagination, Filter, SelectFilter, CheckboxFilter, Command } from './ui.js'
+import { link } from './router.js'
+import { openDialog } from './form.js'
+import { t, number } from './i18n.js'
 import { get, send } from './api.js'
 
 const size = 20
 
 export const title = () => t('Services')
-export const serves = 'naming'
-export const inNamespace = true
+export const functionMode = 'naming'
+export const namespaced = true
 
 export const load = ({ ns, q, group, health, worst, full, page = 1 }, signal) => get('v1/ns/catalog/services', {
   namespaceId: ns, serviceNameParam: q, groupNameParam: group, pageNo: page, pageSize: size, withInstances: false,
   health: health || null, worstFirst: worst, hasIpCount: full }, signal)
 
 export function view({ count, serviceList }, { ns, q, group, health, full }) {
-  const searched = q || group || health || full
-  if (!count && !searched) return html`<${Empty} title=${t('No services registered yet')}>
+  const filtered = q || group || health || full
+  if (!count && !filtered) return html`<${Empty} title=${t('No services registered yet')}>
     <p>${t('Clients register their services at startup. To register a test instance manually:')}</p>
     <${Command}>${example(ns)}<//>
     <p><button onClick=${() => create(ns)}>${t('Create service')}</button></p><//>`
   return html`<div class="filters"><${Filter} name="q" label=${t('Name')} /><${Filter} name="group" label=${t('Group')} />
-      <${Choice} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('with no healthy instances')]]} />
-      <${Check} name="worst" label=${t('Least healthy first')} /><${Check} name="full" label=${t('Hide empty services')} />
+      <${SelectFilter} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('with no healthy instances')]]} />
+      <${CheckboxFilter} name="worst" label=${t('Least healthy first')} /><${CheckboxFilter} name="full" label=${t('Hide empty services')} />
       <button onClick=${() => create(ns)}>${t('Create service')}</button></div>
     ${count ? html`<${Table} label=${t('Services')} rows=${serviceList} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} />
-      <p class="quiet">${t('Total: {count}', { count: number(count) })}</p><${Pages} count=${count} size=${size} />`
+      <p class="muted">${t('Total: {count}', { count: number(count) })}</p><${Pagination} count=${count} size=${size} />`
       : html`<p>${t('No matching services. The search is case-sensitive and matches any part of a name.')}</p>`}`
 }
 
-// example is a command that registers an instance in a namespace. The namespace is from the address of
-// the page: whoever made the link must not add a command of their own. URLSearchParams also escapes quotes.
+// example returns a command that registers an instance in a namespace. The namespace comes from the
+// URL, so a crafted link must not be able to inject a shell command: URLSearchParams escapes quotes
+// too.
 export function example(ns) {
   const instance = new URLSearchParams({ serviceName: 'orders', ip: '127.0.0.1', port: 8080, ephemeral: false, ...ns && { namespaceId: ns } })
   return `curl -X POST '${location.origin}${location.pathname}v1/ns/instance?${instance}'`
@@ -51,7 +52,7 @@ function Health({ all, healthy }) {
   return html`<${Badge} kind=${healthy ? 'warn' : 'bad'}>${t('{n} unhealthy', { n: number(all - healthy) })}<//>`
 }
 
-const create = ns => ask({
+const create = ns => openDialog({
   title: t('Create service'), action: t('Create'),
   text: t('A service created here is kept even when it has no instances. Services that clients register are created automatically.'),
   fields: [{ name: 'serviceName', label: t('Name') }, { name: 'groupName', label: t('Group'), value: 'DEFAULT_GROUP' }],

@@ -1,34 +1,35 @@
-// The switches that change what servers do, while they run and for all nodes.
+// Switches: cluster-wide settings that can be changed at runtime.
 import { html, Table, Badge } from './ui.js'
-import { link } from './address.js'
-import { ask } from './form.js'
-import { t } from './language.js'
+import { link } from './router.js'
+import { openDialog } from './form.js'
+import { t } from './i18n.js'
 import { get, send } from './api.js'
 
 const path = 'v1/ns/operator/switches'
 
 export const title = () => t('Switches')
-export const forAdmins = true
+export const adminOnly = true
 
 export const load = (_, signal) => get(path, {}, signal)
 
 const onOff = () => [{ value: 'true', label: t('on') }, { value: 'false', label: t('off') }]
 
-// Those that have an effect: the name to set it by, what it does, the name that it is shown by.
+// The switches that have an effect. entry is the name used to set one, and field is its name in the
+// response if that differs.
 const switches = () => [
   { entry: 'pushEnabled', text: t('Push changes to subscribers'), options: onOff() },
-  { entry: 'check', shown: 'healthCheckEnabled', text: t('Health checks: remove instances that miss heartbeats or fail checks'), options: onOff() },
-  { entry: 'healthCheckTimes', shown: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance') },
+  { entry: 'check', field: 'healthCheckEnabled', text: t('Health checks: remove instances that miss heartbeats or fail checks'), options: onOff() },
+  { entry: 'healthCheckTimes', field: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance') },
   { entry: 'clientBeatInterval', text: t('Client heartbeat interval (ms)') },
   { entry: 'lightBeatEnabled', text: t('Lightweight heartbeats (without instance data)'), options: onOff() },
   { entry: 'defaultInstanceEphemeral', text: t('Instances are ephemeral by default'), options: onOff() },
-  { entry: 'pushCacheMillis', shown: 'defaultPushCacheMillis', text: t('Client polling interval (ms)') },
+  { entry: 'pushCacheMillis', field: 'defaultPushCacheMillis', text: t('Client polling interval (ms)') },
   { entry: 'overriddenServerStatus', text: t('Server status override'), options: [
     { value: 'null', label: t('no override') }, ...['UP', 'READ_ONLY', 'WRITE_ONLY', 'DOWN'].map(s => ({ value: s, label: s }))] },
 ]
 
 export function view(data) {
-  const value = s => String(data[s.shown ?? s.entry])
+  const value = s => String(data[s.field ?? s.entry])
   return html`<p>${t('Changes apply to all nodes immediately and persist across restarts.')}</p>
     <${Table} label=${t('Switches')} rows=${switches()} name=${s => s.entry} columns=${[
       { head: t('Description'), cell: s => html`<div>${s.text}<br /><small class="code">${s.entry}</small></div>` },
@@ -38,7 +39,7 @@ export function view(data) {
     <p>${t('To turn off double write, open Upgrade.')} <a href=${link('upgrade')}>${t('Upgrade')}</a></p>`
 }
 
-const change = (s, value) => ask({
+const change = (s, value) => openDialog({
   title: s.entry, text: s.text, action: t('Save'),
   fields: [{ name: 'value', label: t('Value'), value, ...s.options ? { options: s.options } : { type: 'number', min: 0 } }],
   run: ({ value }) => send('PUT', path, { entry: s.entry, value }),

@@ -1,16 +1,16 @@
-// The few components that all pages are made of.
+// Components shared by all pages.
 import { h, render, Component, createRef } from './vendor/preact.js'
 import htm from './vendor/htm.js'
-import { t } from './language.js'
+import { t } from './i18n.js'
 import { session } from './api.js'
-import { here, link, narrow, toSignIn } from './address.js'
+import { currentRoute, link, updateQuery, loginLink } from './router.js'
 
 export { render, Component }
 export const html = htm.bind(h)
 
 const kind = column => column.number ? 'number' : column.narrow ? 'narrow' : ''
 
-// Table shows rows; on a phone each row becomes a card. A column is {head, cell, number, narrow}.
+// Table renders rows, as cards on a phone. A column is {head, cell, number, narrow}.
 export function Table({ label, columns, rows, name }) {
   return html`<div class="table"><table aria-label=${label}>
     <thead><tr>${columns.map(c => html`<th scope="col" class=${kind(c)}>${c.head}</th>`)}</tr></thead>
@@ -19,15 +19,15 @@ export function Table({ label, columns, rows, name }) {
   </table></div>`
 }
 
-// Badge is a state in a word: ok, warn, bad, or none of these.
+// Badge is a short status label. kind is ok, warn, bad, or empty for neutral.
 export const Badge = ({ kind = '', children }) => html`<span class="badge ${kind}">${children}</span>`
 
-// Empty says how to begin where there is nothing yet.
+// Empty is an empty state that explains how to get started.
 export const Empty = ({ title, children }) => html`<div class="empty"><h2>${title}</h2>${children}</div>`
 
-// Pages leads through a long list.
-export function Pages({ count, size }) {
-  const { page, query } = here()
+// Pagination links to the previous and next page of a list.
+export function Pagination({ count, size }) {
+  const { page, query } = currentRoute()
   const now = Number(query.page ?? 1), last = Math.ceil(count / size)
   if (last < 2) return null
   const step = (to, text, off) => off ? html`<span class="button off" role="link" aria-disabled="true">${text}</span>` : html`<a class="button" href=${link(page, { ...query, page: to })}>${text}</a>`
@@ -35,23 +35,24 @@ export function Pages({ count, size }) {
     ${step(now - 1, t('Previous'), now <= 1)}<span>${t('Page {now} of {last}', { now, last })}</span>${step(now + 1, t('Next'), now >= last)}</nav>`
 }
 
-// Filter is a field that narrows the page while one types.
+// Filter is a search field that updates a query parameter as the user types.
 export const Filter = ({ name, label }) => html`<label class="filter">${label}
-  <input type="search" value=${here().query[name] ?? ''} onInput=${e => narrow({ [name]: e.target.value })} /></label>`
+  <input type="search" value=${currentRoute().query[name] ?? ''} onInput=${e => updateQuery({ [name]: e.target.value })} /></label>`
 
-// Choice is a choice that narrows the page: options are [value, text], the first one is what an address without it means.
-export const Choice = ({ name, label, options }) => html`<label class="filter">${label}<select onChange=${e => narrow({ [name]: e.target.value })}>${options.map(([value, text]) =>
-  html`<option value=${value} selected=${value === (here().query[name] ?? options[0][0])}>${text}</option>`)}</select></label>`
+// SelectFilter is a dropdown bound to a query parameter. Options are [value, text]; the first is the
+// default.
+export const SelectFilter = ({ name, label, options }) => html`<label class="filter">${label}<select onChange=${e => updateQuery({ [name]: e.target.value })}>${options.map(([value, text]) =>
+  html`<option value=${value} selected=${value === (currentRoute().query[name] ?? options[0][0])}>${text}</option>`)}</select></label>`
 
-// Check is the same with a yes or no.
-export const Check = ({ name, label }) => html`<label class="check"><input type="checkbox" checked=${here().query[name] === 'true'} onChange=${e => narrow({ [name]: e.target.checked ? 'true' : '' })} />${label}</label>`
+// CheckboxFilter is a checkbox bound to a query parameter.
+export const CheckboxFilter = ({ name, label }) => html`<label class="check"><input type="checkbox" checked=${currentRoute().query[name] === 'true'} onChange=${e => updateQuery({ [name]: e.target.checked ? 'true' : '' })} />${label}</label>`
 
-// Command is something to copy into a terminal.
+// Command shows a command or code snippet with a copy button.
 export class Command extends Component {
   state = { copied: false }
   text = createRef()
   copy = async () => {
-    // Browsers have a clipboard only on localhost and with TLS; elsewhere the old way works.
+    // The Clipboard API exists only on localhost and over TLS; elsewhere, fall back to execCommand.
     const at = getSelection()
     at.selectAllChildren(this.text.current)
     if (navigator.clipboard) await navigator.clipboard.writeText(this.props.children)
@@ -64,13 +65,13 @@ export class Command extends Component {
   }
 }
 
-// Problem shows what went wrong and what to do.
-export function Problem({ error }) {
+// ErrorMessage shows an error and, for a 403, how to get access.
+export function ErrorMessage({ error }) {
   if (error.status !== 403 || session()) {
-    return html`<div class="problem" role="alert"><p>${error.message}</p>
+    return html`<div class="error" role="alert"><p>${error.message}</p>
       ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}</div>`
   }
-  return html`<div class="problem" role="alert"><p>${t('Administrator access is required.')} <a href=${toSignIn()}>${t('Log in')}</a></p>
+  return html`<div class="error" role="alert"><p>${t('Administrator access is required.')} <a href=${loginLink()}>${t('Log in')}</a></p>
     <p>${t('Or open http://localhost:{port}/nacos/ on the server host, where no login is required. You can also create the first administrator there:', { port: location.port || 80 })}
       <code> nactor user create nacos --admin</code></p></div>`
 }

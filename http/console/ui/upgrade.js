@@ -1,42 +1,43 @@
-// The way from 1.X to 2.0: what is done, what is missing, and what to do next.
+// The upgrade from 1.X to 2.0: progress, blockers and the next step.
 import { html, Table, Badge, Command } from './ui.js'
-import { link } from './address.js'
-import { ask } from './form.js'
-import { t, number } from './language.js'
+import { link } from './router.js'
+import { openDialog } from './form.js'
+import { t, number } from './i18n.js'
 import { get, send } from './api.js'
-import { said } from './server-texts.js'
+import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Upgrade')
-export const serves = 'naming'
-export const pause = 1000
+export const functionMode = 'naming'
+export const pollInterval = 1000
 
-let counts // asked for rarely: the answer costs a walk over all services
-let counted = 0
+let counts // fetched rarely, because the server scans all services for it
+let countedAt = 0
 
 export async function load(_, signal) {
   const upgrade = await get('v1/ns/upgrade/ops/explain', {}, signal)
-  if (upgrade.phase !== 'closed' && Date.now() - counted > 15_000) {
+  if (upgrade.phase !== 'closed' && Date.now() - countedAt > 15_000) {
     counts = await get('v1/ns/upgrade/ops/metrics', { json: true }, signal)
-    counted = Date.now()
+    countedAt = Date.now()
   }
   return { upgrade, counts }
 }
 
-const old = member => /^[01]\./.test(member.version)
-const away = member => member.status !== 'alive'
+const isV1 = member => /^[01]\./.test(member.version)
+const isDown = member => member.status !== 'alive'
 
-// stage tells where an upgrade is: 'during', 'after' while there is a way back, or null. A cluster that began with
-// nodes of 2.X has never made more than one decision, and nothing to go back to.
+// stage returns 'during' while an upgrade is in progress, 'after' once it has switched but can still
+// be rolled back, and null otherwise. A cluster that started on 2.X has made at most one decision and
+// has nothing to roll back to.
 export function stage({ phase, mode, epoch, lead, members }) {
-  if (phase === 'closed' || !lead && epoch < 2 && !members.some(old)) return null
-  return mode === 'v2' && !members.some(old) ? 'after' : 'during'
+  if (phase === 'closed' || !lead && epoch < 2 && !members.some(isV1)) return null
+  return mode === 'v2' && !members.some(isV1) ? 'after' : 'during'
 }
 
 export function view({ upgrade, counts }) {
   const { members, phase, mode, cause } = upgrade
-  const replaced = members.filter(m => !old(m)).length, ready = members.filter(m => m.ready && !away(m)).length
+  const replaced = members.filter(m => !isV1(m)).length, ready = members.filter(m => m.ready && !isDown(m)).length
   if (phase === 'closed') {
-    return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="quiet">${said(cause)}</p><${Nodes} upgrade=${upgrade} />`
+    return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="muted">${translateMessage(cause)}</p><${Nodes} upgrade=${upgrade} />`
   }
   const switched = mode === 'v2' && phase === 'done'
   const steps = [
@@ -49,7 +50,7 @@ export function view({ upgrade, counts }) {
   return html`
     ${upgrade.lead?.by === 'java' && html`<p>${t('Java nodes own the service data until the last one is replaced. The other nodes replicate it and forward writes to them.')}</p>`}
     <ol class="steps">${steps.map((s, i) => html`<li class=${s.done ? 'done' : i === next ? 'next' : ''} aria-current=${i === next && 'step'}><b>${s.text}</b><span>${s.detail}</span></li>`)}</ol>
-    <section class="empty"><${Next} upgrade=${upgrade} switched=${switched} /></section>
+    <section class="empty"><${NextStep} upgrade=${upgrade} switched=${switched} /></section>
     <${Nodes} upgrade=${upgrade} />
     <${Differences} members=${members} />
     ${counts && html`<h2>${t('Data models on this node')}</h2>
@@ -57,12 +58,12 @@ export function view({ upgrade, counts }) {
         { what: t('Services'), v1: counts.serviceCountV1, v2: counts.serviceCountV2 },
         { what: t('Instances'), v1: counts.instanceCountV1, v2: counts.instanceCountV2 }]} columns=${[
         { head: t('Count'), cell: r => r.what }, { head: '1.X', number: true, cell: r => number(r.v1) }, { head: '2.0', number: true, cell: r => number(r.v2) }]} />
-      <p class="quiet">${t('Services with pending double writes: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p>`}`
+      <p class="muted">${t('Services with pending double writes: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p>`}`
 }
 
-// Next says what to do now, with the commands.
-function Next({ upgrade: { members, phase, mode, waitsFor, lead }, switched }) {
-  const missing = members.find(away), first = members.find(old)
+// NextStep shows what to do next, with the commands to run.
+function NextStep({ upgrade: { members, phase, mode, waitsFor, lead }, switched }) {
+  const missing = members.find(isDown), first = members.find(isV1)
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
       <p>${t('The node is not responding, and the other nodes are waiting for it. Start it on its host:')}</p>
@@ -73,55 +74,55 @@ function Next({ upgrade: { members, phase, mode, waitsFor, lead }, switched }) {
   if (first) {
     return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
       <p>${t('Run this on its host, assuming that it is installed in /opt/nacos. Clients fail over to the other nodes in the meantime.')}</p>
-      <${Command}>${lead ? 'nactor upgrade replace --home /opt/nacos' : replace}<//>${members.some(m => !old(m)) && html`<${Back} java=${lead} />`}`
+      <${Command}>${lead ? 'nactor upgrade replace --home /opt/nacos' : replaceCommands}<//>${members.some(m => !isV1(m)) && html`<${Rollback} java=${lead} />`}`
   }
   if (!switched) {
     return html`<h2>${t('Next: wait for the switch')}</h2>
       <p>${mode === 'v2' ? t('The nodes are applying the switch.') : t('The cluster switches automatically once all nodes pass two consecutive readiness checks, about 15 seconds after the last node is ready.')}</p>
-      ${phase !== 'waiting' && waitsFor.map(w => html`<p class="quiet">${said(w)}</p>`)}`
+      ${phase !== 'waiting' && waitsFor.map(w => html`<p class="muted">${translateMessage(w)}</p>`)}`
   }
   return html`<h2>${t('Next: monitor the cluster')}</h2>
     <p>${t('The cluster is serving from the 2.0 data model. While double write is on, you can still roll back to 1.X. Turn it off once you are sure that you will not need to.')}</p>
-    <p><button onClick=${close}>${t('Turn off double write…')}</button></p><${Back} java=${lead} />`
+    <p><button onClick=${turnOffDoubleWrite}>${t('Turn off double write…')}</button></p><${Rollback} java=${lead} />`
 }
 
-const Back = ({ java }) => html`<details><summary>${t('Roll back to 1.X')}</summary>
+const Rollback = ({ java }) => html`<details><summary>${t('Roll back to 1.X')}</summary>
   <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
-  <${Command}>${java ? 'nactor upgrade return --home /opt/nacos' : back}<//></details>`
+  <${Command}>${java ? 'nactor upgrade return --home /opt/nacos' : rollbackCommands}<//></details>`
 
-const replace = `sh /opt/nacos/bin/shutdown.sh
+const replaceCommands = `sh /opt/nacos/bin/shutdown.sh
 tar xzf nactor-VERSION.tar.gz
 cp -R nacos/bin nacos/target /opt/nacos/
 sed -i /nactor.as-version/d /opt/nacos/conf/application.properties
 sh /opt/nacos/bin/startup.sh -p embedded`
 
-const back = `sh /opt/nacos/bin/shutdown.sh
+const rollbackCommands = `sh /opt/nacos/bin/shutdown.sh
 echo nactor.as-version=1.4.2 >> /opt/nacos/conf/application.properties
 sh /opt/nacos/bin/startup.sh -p embedded`
 
-const close = () => ask({
+const turnOffDoubleWrite = () => openDialog({
   title: t('Turn off double write permanently?'), danger: true, action: t('Turn off permanently'),
   text: t('All nodes drop the 1.X data model and keep only the 2.0 data model. You cannot roll back to 1.X afterward, and 1.X nodes are rejected. Clients are not affected.'),
   run: () => send('PUT', 'v1/ns/operator/switches', { entry: 'doubleWriteEnabled', value: false }),
 })
 
-// Nodes shows each member and what is missing there.
+// Nodes lists each member and what it is waiting for.
 function Nodes({ upgrade: { members, waitsFor } }) {
   const missing = m => m.reasons.length ? m.reasons : waitsFor.filter(w => w.startsWith(`${m.address} `)).map(w => w.slice(m.address.length + 1))
   const others = waitsFor.filter(w => !members.some(m => w.startsWith(`${m.address} `)))
-  return html`<h2>${t('Nodes')}</h2>${others.map(w => html`<p>${said(w)}</p>`)}
+  return html`<h2>${t('Nodes')}</h2>${others.map(w => html`<p>${translateMessage(w)}</p>`)}
     <${Table} label=${t('Nodes')} rows=${members} name=${m => m.id} columns=${[
       { head: t('Address'), cell: m => html`<span class="code">${m.address}</span>` },
       { head: t('Version'), cell: m => m.version },
-      { head: t('Status'), cell: m => away(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
-        : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${old(m) ? t('to be replaced') : t('running')}<//>` },
+      { head: t('Status'), cell: m => isDown(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
+        : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${isV1(m) ? t('to be replaced') : t('running')}<//>` },
       { head: t('Data model'), cell: m => ({ v1: '1.X', v2: '2.0' })[m.mode] ?? '–' },
-      { head: t('Waiting for'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${said(r)}</li>`)}</ul>` : '–' },
+      { head: t('Waiting for'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${translateMessage(r)}</li>`)}</ul>` : '–' },
       { head: t('Services'), number: true, cell: m => m.mode ? number(m.services) : '–' },
     ]} />`
 }
 
-// Differences names the services whose two structures differ, field by field.
+// Differences lists the services whose two data models differ, field by field.
 function Differences({ members }) {
   const all = members.flatMap(m => m.differing.map(d => ({ ...d, node: m.address })))
   return all.length > 0 && html`<h2>${t('Services with inconsistent data models')}</h2>
@@ -130,7 +131,7 @@ function Differences({ members }) {
         const [ns, group, name] = d.service.match(/^(.*?)##(.*?)@@(.*)$/)?.slice(1) ?? ['', '', d.service]
         return html`<a href=${link('service', { ns: ns === 'public' ? '' : ns, group, name })}>${name}</a>`
       } },
-      { head: t('Difference'), cell: d => html`<ul>${d.differences.map(x => html`<li>${said(x)}</li>`)}</ul>` },
+      { head: t('Difference'), cell: d => html`<ul>${d.differences.map(x => html`<li>${translateMessage(x)}</li>`)}</ul>` },
       { head: t('Node'), cell: d => d.node },
     ]} />`
 }

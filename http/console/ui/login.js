@@ -1,26 +1,26 @@
 import { html } from './ui.js'
-import { here, changed } from './address.js'
+import { currentRoute, refresh } from './router.js'
 import { Form } from './form.js'
-import { t } from './language.js'
-import { signIn, send } from './api.js'
+import { t } from './i18n.js'
+import { logIn, send } from './api.js'
 
 const user = { name: 'username', label: t('Username'), autocomplete: 'username', autofocus: true }
 
-async function enter({ username, password }) {
-  await signIn(username, password)
-  const { page, query } = here()
+async function submitLogin({ username, password }) {
+  await logIn(username, password)
+  const { page, query } = currentRoute()
   if (page === 'sign-in') location.replace(`#${query.back ?? '/'}`)
-  else changed()
+  else refresh()
 }
 
-// signInPage asks who somebody is; then the page goes on where it was.
-export const signInPage = {
+// loginPage logs the user in and then returns to the previous page.
+export const loginPage = {
   title: () => t('Log in'),
-  view: () => html`<${Form} key="sign-in" action=${t('Log in')} run=${enter} fields=${[
+  view: () => html`<${Form} key="sign-in" action=${t('Log in')} run=${submitLogin} fields=${[
     user, { name: 'password', label: t('Password'), type: 'password', autocomplete: 'current-password' }]} />`,
 }
 
-// firstAdminPage makes the first administrator, for who can read the log of the server.
+// firstAdminPage creates the first administrator. It requires the setup code from the server's log.
 export const firstAdminPage = {
   title: () => t('Create the first administrator'),
   view: () => html`<p>${t('No administrator exists yet. Choose a username and password for the first one. The setup code proves that you control this server: find it in logs/nacos.log or data/first-admin.code on this node.')}</p>
@@ -29,6 +29,6 @@ export const firstAdminPage = {
       { name: 'code', label: t('Setup code'), autocomplete: 'one-time-code' }]}
       run=${async values => {
         await send('POST', 'v1/auth/users/admin', values)
-        await enter(values)
+        await submitLogin(values)
       }} />`,
 }

@@ -1,18 +1,18 @@
-// The difference of two texts.
+// Line diffs.
 import { html } from './ui.js'
-import { t } from './language.js'
+import { t } from './i18n.js'
 
-// Difference shows what was taken out and put in, with three lines around.
-export function Difference({ before, after }) {
+// Diff shows removed and added lines, with three lines of context.
+export function Diff({ before, after }) {
   if (before === after) return html`<p>${t('The content is unchanged.')}</p>`
   const lines = compare(before.split('\n'), after.split('\n'))
   const near = lines.map((_, i) => lines.slice(Math.max(0, i - 3), i + 4).some(l => l.sign !== ' '))
-  return html`<pre class="difference" tabindex="0">${lines.map((l, i) => near[i]
+  return html`<pre class="diff" tabindex="0">${lines.map((l, i) => near[i]
     ? html`<span class=${{ '+': 'added', '-': 'removed' }[l.sign]}>${l.sign} ${l.text}${'\n'}</span>` : near[i - 1] && html`<span>⋯${'\n'}</span>`)}</pre>`
 }
 
-// compare returns the lines of two texts, each with a sign: those of both by their longest common
-// subsequence.
+// compare diffs two arrays of lines by their longest common subsequence. It returns every line with a
+// sign: '+', '-' or ' '.
 export function compare(a, b) {
   let begin = 0, end = 0
   while (begin < Math.min(a.length, b.length) && a[begin] === b[begin]) begin++
@@ -20,8 +20,8 @@ export function compare(a, b) {
   const same = list => list.map(text => ({ sign: ' ', text }))
   const from = a.slice(begin, a.length - end), to = b.slice(begin, b.length - end)
   const out = same(a.slice(0, begin))
-  // common[i][j] is the length of what from[i:] and to[j:] have in common. Where that would take
-  // too much, all counts as replaced.
+  // common[i][j] is the length of the longest common subsequence of from[i:] and to[j:]. If the table
+  // would be too large, all of these lines are treated as replaced.
   const fits = from.length * to.length < 4_000_000
   const common = fits && Array.from({ length: from.length + 1 }, () => new Uint16Array(to.length + 1))
   for (let i = from.length - 1; fits && i >= 0; i--) {

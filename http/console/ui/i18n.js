@@ -1,4 +1,4 @@
-// Texts stand in the code in English; zh.js has them in Chinese.
+// Localization. The source has the English texts; zh.js maps them to Chinese.
 import zh from './zh.js'
 
 export const language = localStorage.getItem('nactor-language') ?? (navigator.language.startsWith('zh') ? 'zh' : 'en')
@@ -9,10 +9,10 @@ export function setLanguage(to) {
   location.reload()
 }
 
-// t returns a text in the user's language, with {name} replaced by values.name.
+// t translates a text to the user's language and replaces each {name} with values.name.
 export function t(text, values = {}) {
-  const said = language === 'zh' ? zh[text] ?? text : text
-  return said.replace(/\{(\w+)\}/g, (_, name) => values[name])
+  const translated = language === 'zh' ? zh[text] ?? text : text
+  return translated.replace(/\{(\w+)\}/g, (_, name) => values[name])
 }
 
 const numbers = new Intl.NumberFormat(language, { maximumFractionDigits: 1 })
