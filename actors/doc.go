@@ -18,4 +18,5 @@
 //	clock        the node's monotonic clock and the cluster's hybrid clock
 //
 // docs/architecture.md traces a registration and the switch through them.
+// Serf, which spreads node versions and readiness, is in package cluster (member.go).
 package actors

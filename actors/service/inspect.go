@@ -104,7 +104,7 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	case info != nil:
 		return info, nil
 	case pid == nil:
-		return nil, naming.NotFound("service %s is not active on this node", key)
+		return nil, naming.NotFound("service %s has no actor on this node", key)
 	}
 	m := &inspect{reply: make(chan *Info, 1)}
 	h.system.Root.Send(pid, m)

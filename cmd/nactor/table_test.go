@@ -55,7 +55,7 @@ func TestActors(t *testing.T) {
 		requested = r.URL.String()
 		switch r.URL.Query().Get("identity") {
 		case "none":
-			http.Error(w, "service none is not active on this node", http.StatusNotFound)
+			http.Error(w, "service none has no actor on this node", http.StatusNotFound)
 		case "":
 			w.Write([]byte(listResponse))
 		default:

@@ -60,7 +60,7 @@ const noPort = -1
 // returns the problem.
 func parsePeer(s string, defaultPort int) (Peer, string) {
 	if before, _, found := strings.Cut(s, "?"); found {
-		return Peer{}, "has a ?: write " + before + ", the other ports are derived from this one"
+		return Peer{}, "has query parameters: write " + before + ", the other ports are derived from this one"
 	}
 	host, port := s, ""
 	bracketed := strings.HasPrefix(s, "[")
