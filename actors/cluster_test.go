@@ -185,8 +185,8 @@ func TestOwnerDiesBeforeResponding(t *testing.T) {
 					done <- err
 				}()
 				time.Sleep(20 * time.Millisecond)
-				held, _ := all["c"].Views.Lookup(key, in.Addr())
-				all["a"].Views.Merge(key, []naming.Registration{held}, replica.FromOwner, nil) // as if batched with changes for other nodes
+				latest, _ := all["c"].Views.Lookup(key, in.Addr())
+				all["a"].Views.Merge(key, []naming.Registration{latest}, replica.FromOwner, nil) // as if batched with changes for other nodes
 				hasChange := func(id string) bool { return (all[id].Listed(key, in.Addr()) != nil) == tt.listed }
 				if !hasChange("a") || hasChange("b") {
 					t.Fatal("want the change on a only")
@@ -228,7 +228,7 @@ func TestOverriddenInstanceStaysHidden(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			for id, n := range all {
 				if in := n.Listed(key, addr); in.Enabled {
-					t.Fatalf("%s lists the instance as its client has registered it, with weight %v", id, in.Weight)
+					t.Fatalf("%s lists the instance without the override, with weight %v", id, in.Weight)
 				}
 			}
 		}

@@ -84,9 +84,9 @@ func (s *Services) memberUnreachable() bool {
 	})
 }
 
-// A node that was stalled, paused by an operator or by its host, may have lost ownership without
-// knowing it. Requests that queued up in its sockets must not be executed: their senders have timed
-// out, and may have sent newer ones through another node.
+// A stalled node (one that was paused by an operator or by its host) may have lost ownership
+// without knowing it. Requests that queued up in its sockets must not be executed: their senders
+// have timed out, and may have sent newer ones through another node.
 
 // stalled reports whether this node has stalled and not yet rejoined.
 func (s *Services) stalled() bool { return s.steady != nil && s.steady.Stalled() > 0 }

@@ -188,8 +188,8 @@ func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error
 }
 
 // Resume adopts the services of a standalone server. The timeouts of their instances start then, so
-// call it once the server accepts heartbeats. With a million services it takes seconds; one that
-// gets a command meanwhile is activated by it.
+// call it once the server accepts heartbeats. With a million services it takes seconds; a command
+// that arrives meanwhile activates its service as usual.
 func (s *Services) Resume(ctx context.Context) {
 	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
 		s.Host.Adopt(p)
@@ -238,8 +238,9 @@ func (s *Services) loadRevisions() error {
 	return err
 }
 
-// staleKeys is the set of services whose grains must reload after a write to the store. They are
-// not notified on the store's goroutine, which would then run them.
+// staleKeys is the set of services whose grains must reload after a write to the store. Run
+// notifies them, because a grain runs on the goroutine of the sender, and that must not be the
+// store's.
 type staleKeys struct {
 	mu   sync.Mutex
 	keys map[naming.Key]bool

@@ -83,7 +83,7 @@ func TestLateWrite(t *testing.T) {
 		synctest.Wait()
 		s.late = nil
 		if _, err := n.Do(t.Context(), key, naming.Deregister{Addr: in.Addr()}); err == nil || len(s.late) != 1 || !s.late[0].Delete {
-			t.Errorf("the service does not know it: %v, %v", err, s.late)
+			t.Errorf("the grain did not see the late write: %v, %v", err, s.late)
 		}
 	})
 }
@@ -108,29 +108,29 @@ func TestOnlyTheOwnerChecksHealth(t *testing.T) {
 		synctest.Wait()
 		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		time.Sleep(naming.DefaultBeatTimeout + time.Second)
-		if held := n.Listed(key, in.Addr()); held == nil || !held.Healthy {
-			t.Errorf("listed as %v", held)
+		if listed := n.Listed(key, in.Addr()); listed == nil || !listed.Healthy {
+			t.Errorf("listed as %v", listed)
 		}
 	})
 }
 
-// The ten thousandth instance of a service is as much work as the first one. Work is counted in
-// allocations: time depends on what else the machine does.
+// Registering the ten thousandth instance of a service costs as much as the first. The cost is
+// measured in allocations, because time depends on the machine's load.
 func TestFillingAServiceTakesLinearTime(t *testing.T) {
 	n := actorstest.Start(t, actors.Config{}, nil)
-	const all, part = 10_000, 1000
-	var at [all/part + 1]runtime.MemStats
+	const all, step = 10_000, 1000
+	var at [all/step + 1]runtime.MemStats
 	for i := range all {
-		if i%part == 0 {
-			runtime.ReadMemStats(&at[i/part])
+		if i%step == 0 {
+			runtime.ReadMemStats(&at[i/step])
 		}
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(i, false)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	runtime.ReadMemStats(&at[all/part])
-	first, last := at[1].Mallocs-at[0].Mallocs, at[all/part].Mallocs-at[all/part-1].Mallocs
+	runtime.ReadMemStats(&at[all/step])
+	first, last := at[1].Mallocs-at[0].Mallocs, at[all/step].Mallocs-at[all/step-1].Mallocs
 	if last > 3*first {
-		t.Errorf("the first %d instances take %d allocations, the last %d", part, first, last)
+		t.Errorf("the first %d instances take %d allocations, the last %d", step, first, last)
 	}
 }

@@ -18,7 +18,8 @@ import (
 
 // A standalone server has no peer to recover its registrations from after a restart. Clients
 // register again within seconds, but until then queries would find nothing. So it snapshots its
-// ephemeral instances, and lists them again for one timeout.
+// ephemeral instances and restores them at startup. They time out as usual if their clients do not
+// come back.
 
 // WriteSnapshot writes all ephemeral instances.
 func (s *Services) WriteSnapshot(w io.Writer) error { return s.writeSnapshot(w, true) }

@@ -41,9 +41,9 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 		if writeDelta(); file.Len() != size {
 			t.Error("unchanged services are written again")
 		}
-		var whole bytes.Buffer
-		if err := before.WriteSnapshot(&whole); err != nil || whole.Len() >= size/2 {
-			t.Errorf("a full snapshot takes %d bytes, the deltas %d: %v", whole.Len(), size, err)
+		var full bytes.Buffer
+		if err := before.WriteSnapshot(&full); err != nil || full.Len() >= size/2 {
+			t.Errorf("a full snapshot takes %d bytes, the deltas %d: %v", full.Len(), size, err)
 		}
 		torn := bytes.NewReader(file.Bytes()[:file.Len()-1])
 

@@ -20,8 +20,8 @@ import (
 // it has released its partitions and rejoined.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		machine := &offsetClock{Clock: clock.New()}
-		steady := clock.NewSteady(machine)
+		base := &offsetClock{Clock: clock.New()}
+		steady := clock.NewSteady(base)
 		observe := time.NewTicker(clock.ObserveEvery)
 		defer observe.Stop()
 		done := make(chan struct{})
@@ -54,7 +54,7 @@ func TestStall(t *testing.T) {
 		}
 
 		const stall = 10 * time.Second
-		machine.ahead.Add(int64(stall))
+		base.ahead.Add(int64(stall))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(2, true)}); naming.KindOf(err) != naming.KindUnavailable {
 			t.Errorf("a queued request returned %v", err)
 		}
@@ -92,13 +92,13 @@ func TestStall(t *testing.T) {
 // A short pause has no effect.
 func TestShortStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		machine := &offsetClock{Clock: clock.New()}
-		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(machine), OnStall: func(time.Duration) bool {
+		base := &offsetClock{Clock: clock.New()}
+		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(base), OnStall: func(time.Duration) bool {
 			t.Error("rejoins after a short pause")
 			return false
 		}}, func(string, string, proto.Message) {})
 		n.SetTopology(actorstest.OwnedBy("a"))
-		machine.ahead.Add(int64(clock.MaxStall - clock.ObserveEvery))
+		base.ahead.Add(int64(clock.MaxStall - clock.ObserveEvery))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 			t.Error(err)
 		}

@@ -269,18 +269,18 @@ func (c *Command) NamingVersion() naming.Version { return c.GetVersion().naming(
 func (c *Command) Naming() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_In:
-		if cmd := m.In.GetCommand().plain(); cmd != nil {
+		if cmd := m.In.GetCommand().unwrapped(); cmd != nil {
 			return naming.InDataModel{DataModel: naming.DataModel(m.In.GetStructure()), Command: cmd}
 		}
 		return nil
 	case *Command_Show:
 		return naming.Inspect{DataModel: naming.DataModel(m.Show.GetStructure())}
 	}
-	return c.plain()
+	return c.unwrapped()
 }
 
-// plain converts the commands that do not specify a data model.
-func (c *Command) plain() naming.Command {
+// unwrapped converts a command that is not wrapped in a choice of data model.
+func (c *Command) unwrapped() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_Register:
 		if in := m.Register.GetInstance().Naming(); in != nil {

@@ -69,9 +69,9 @@ func TestDataModelCommandsRoundTrip(t *testing.T) {
 			t.Errorf("%+v decodes as %+v", cmd, got)
 		}
 	}
-	twice := naming.InDataModel{DataModel: naming.V1, Command: naming.InDataModel{DataModel: naming.V2, Command: naming.RemoveService{}}}
-	if pb, ok := FromCommand(7, naming.Key{Name: "s"}, twice, naming.Version{}); ok && pb.Naming() != nil {
-		t.Errorf("%+v decodes as %+v", twice, pb.Naming())
+	nested := naming.InDataModel{DataModel: naming.V1, Command: naming.InDataModel{DataModel: naming.V2, Command: naming.RemoveService{}}}
+	if pb, ok := FromCommand(7, naming.Key{Name: "s"}, nested, naming.Version{}); ok && pb.Naming() != nil {
+		t.Errorf("%+v decodes as %+v", nested, pb.Naming())
 	}
 }
 
@@ -102,8 +102,8 @@ func TestViewsRoundTrip(t *testing.T) {
 				continue
 			}
 			view := s.View()
-			shown, err := roundTrip(t, FromResult(3, naming.Result{View: view}, nil), &Reply{}).Naming()
-			if v := shown.View; err != nil || len(v.Instances) != len(view.Instances) || !reflect.DeepEqual(v.Meta, view.Meta) || len(v.Overrides) != len(view.Overrides) {
+			result, err := roundTrip(t, FromResult(3, naming.Result{View: view}, nil), &Reply{}).Naming()
+			if v := result.View; err != nil || len(v.Instances) != len(view.Instances) || !reflect.DeepEqual(v.Meta, view.Meta) || len(v.Overrides) != len(view.Overrides) {
 				t.Fatalf("got %+v, %v, want %+v", v, err, view)
 			}
 		}
@@ -116,10 +116,10 @@ func history(t *rapid.T) iter.Seq2[*service.State, []naming.Event] {
 		rules := naming.DefaultRules()
 		s := service.New(naming.V2, naming.Key{Namespace: "n", Group: "g", Name: "s"})
 		lastVersion := uint64(0)
-		draw := func() naming.Version { lastVersion++; return naming.Version{Time: lastVersion, Node: 7} }
+		newVersion := func() naming.Version { lastVersion++; return naming.Version{Time: lastVersion, Node: 7} }
 		for i := range rapid.IntRange(1, 20).Draw(t, "commands") {
 			now := naming.Instant(i) * naming.Instant(time.Second)
-			e := s.Step(naming.Env{Now: now, Rules: &rules, NewVersion: draw}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
+			e := s.Step(naming.Env{Now: now, Rules: &rules, NewVersion: newVersion}, namingtest.Commands(namingtest.Addrs()).Draw(t, "command"))
 			if !yield(s, e.Events) {
 				return
 			}

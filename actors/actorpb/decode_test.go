@@ -33,7 +33,7 @@ func generated(key naming.Key, list []naming.Registration, now naming.Instant) *
 // Registrations survive a round trip, and their encoding matches actorpb.proto.
 func TestRegistrationsRoundTrip(t *testing.T) {
 	key := naming.Key{Namespace: "n", Group: naming.DefaultGroup, Name: "订单"}
-	const ended, sent, skew = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // between the two clocks
+	const removedAt, sent, skew = naming.Instant(time.Minute), naming.Instant(time.Minute + time.Second), 3 * time.Second // skew is between the two nodes' clocks
 	connected := &naming.Instance{IP: "::1", Port: 1, Cluster: "c", Ephemeral: true, Client: &naming.Client{ID: "7", Node: "a"}}
 	randtest.Check(t, func(t *rapid.T) {
 		all := []naming.Registration{connected.Registration()}
@@ -41,7 +41,7 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 			for _, event := range events {
 				if r, ok := event.Registration(); ok {
 					if r.Health == naming.Expired {
-						r.RemovedAt = ended
+						r.RemovedAt = removedAt
 					}
 					all = append(all, r)
 				}
@@ -74,8 +74,8 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		later := protowire.AppendString(protowire.AppendTag(theirs, 99, protowire.BytesType), "a field of a later release")
-		for _, b := range [][]byte{ours, later} {
+		withUnknownField := protowire.AppendString(protowire.AppendTag(theirs, 99, protowire.BytesType), "a field of a later release")
+		for _, b := range [][]byte{ours, withUnknownField} {
 			gotKey, got, err := DecodeService(b, sent.Add(skew))
 			clear(b) // the result must not alias it
 			if check(got, err); gotKey != key {
@@ -86,11 +86,11 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 }
 
 func TestCorruptServicesAreRejected(t *testing.T) {
-	of := func(value string) []byte {
+	encode := func(value string) []byte {
 		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
 		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)
 	}
-	for name, b := range map[string][]byte{"truncated": of("v")[:30], "invalid UTF-8": of("\xff"), "zeros": append(of("v"), 0, 0)} {
+	for name, b := range map[string][]byte{"truncated": encode("v")[:30], "invalid UTF-8": encode("\xff"), "zeros": append(encode("v"), 0, 0)} {
 		if _, list, err := DecodeService(b, 0); err == nil {
 			t.Errorf("%s: read as %+v", name, list)
 		}
@@ -104,12 +104,12 @@ func FuzzRegistrations(f *testing.F) {
 		f.Add(EncodeService(naming.Key{}, []naming.Registration{r, r}, 0))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		date := func() uint64 { return 9 }
-		store := replica.New(func() naming.Instant { return 0 }, nil)
-		store.Load(naming.Saved{Instances: []*naming.Instance{{IP: "2", Port: 1, Cluster: "c"}}})
+		timestamp := func() uint64 { return 9 }
+		views := replica.New(func() naming.Instant { return 0 }, nil)
+		views.Load(naming.Saved{Instances: []*naming.Instance{{IP: "2", Port: 1, Cluster: "c"}}})
 		for _, from := range []replica.Source{replica.FromReplica, replica.FromOwner, replica.AtOwner, replica.AtNewOwner} {
 			if _, list, err := DecodeService(data, 0); err == nil {
-				store.Merge(naming.Key{}, list, from, date)
+				views.Merge(naming.Key{}, list, from, timestamp)
 			}
 		}
 	})

@@ -8,11 +8,11 @@ import (
 	"nactor/internal/naming"
 )
 
-// shared caches recently decoded metadata. The instances of an application have equal metadata, so
-// they can share it, which saves a quarter of an instance's memory.
-var shared [256]atomic.Pointer[naming.Metadata]
+// metadataCache holds recently decoded metadata. The instances of an application have equal
+// metadata, so they can share it, which saves a quarter of an instance's memory.
+var metadataCache [256]atomic.Pointer[naming.Metadata]
 
-var sharedSeed = maphash.MakeSeed()
+var metadataSeed = maphash.MakeSeed()
 
 // toMetadata converts alternating keys and values. The result does not alias them.
 func toMetadata(list []string) naming.Metadata {
@@ -20,15 +20,15 @@ func toMetadata(list []string) naming.Metadata {
 		return nil
 	}
 	var h maphash.Hash
-	h.SetSeed(sharedSeed)
+	h.SetSeed(metadataSeed)
 	sorted, size := true, 0
 	for i, s := range list {
 		sorted = sorted && (i < 2 || i%2 == 1 || list[i-2] < s)
 		size += len(s)
 		h.WriteString(s)
 	}
-	slot := &shared[h.Sum64()%uint64(len(shared))]
-	if m := slot.Load(); m != nil && same(*m, list) {
+	slot := &metadataCache[h.Sum64()%uint64(len(metadataCache))]
+	if m := slot.Load(); m != nil && equalMetadata(*m, list) {
 		return *m
 	}
 	m := make(naming.Metadata, 0, len(list)/2)
@@ -38,16 +38,16 @@ func toMetadata(list []string) naming.Metadata {
 	if !sorted {
 		return naming.MetadataOf(m.Map()) // Nactor sends sorted metadata, but do not rely on it
 	}
-	if size <= maxShared {
+	if size <= maxCachedSize {
 		slot.Store(&m)
 	}
 	return m
 }
 
-// maxShared is the size limit, in bytes, for cached metadata.
-const maxShared = 1 << 10
+// maxCachedSize is the size limit, in bytes, for cached metadata.
+const maxCachedSize = 1 << 10
 
-func same(m naming.Metadata, list []string) bool {
+func equalMetadata(m naming.Metadata, list []string) bool {
 	if len(m) != len(list)/2 {
 		return false
 	}

@@ -15,7 +15,7 @@ func TestMetadataIsShared(t *testing.T) {
 			t.Fatalf("%q: %v, %v", list, first, second)
 		}
 	}
-	long := []string{"key", strings.Repeat("x", maxShared)}
+	long := []string{"key", strings.Repeat("x", maxCachedSize)}
 	if first, second := toMetadata(long), toMetadata(long); !first.Equal(second) || &first[0] == &second[0] {
 		t.Error("long metadata is cached")
 	}

@@ -59,7 +59,7 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	}
 	if cfg.Clock == nil {
 		cfg.Clock = clock.New()
-		time.Sleep(time.Millisecond) // move off the clock's first instant
+		time.Sleep(time.Millisecond) // so that Now is later than the clock's start
 	}
 	n := &Node{Views: replica.New(cfg.Clock.Now, nil), Clock: cfg.Clock}
 	cfg.Views = n.Views

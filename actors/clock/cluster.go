@@ -13,23 +13,23 @@ import (
 // ahead. So a new version is greater than any that the node has seen, even if wall clocks are
 // skewed or jump.
 type Cluster struct {
-	began  time.Time
-	offset atomic.Int64 // cluster time minus the time since began
-	last   atomic.Uint64
-	node   uint32
+	started time.Time
+	offset  atomic.Int64 // cluster time minus the time since started
+	last    atomic.Uint64
+	node    uint32
 }
 
 // NewCluster returns the clock of a process, starting at wall.
 func NewCluster(process string, wall time.Time) *Cluster {
 	h := fnv.New32a()
 	h.Write([]byte(process)) // never fails
-	c := &Cluster{began: time.Now(), node: h.Sum32()}
+	c := &Cluster{started: time.Now(), node: h.Sum32()}
 	c.offset.Store(wall.UnixNano())
 	return c
 }
 
 // Now returns the cluster's time.
-func (c *Cluster) Now() uint64 { return uint64(c.offset.Load() + int64(time.Since(c.began))) }
+func (c *Cluster) Now() uint64 { return uint64(c.offset.Load() + int64(time.Since(c.started))) }
 
 // Timestamp returns a time later than any that this clock has issued or observed.
 func (c *Cluster) Timestamp() uint64 {
@@ -50,7 +50,7 @@ func (c *Cluster) Next() naming.Version { return naming.Version{Time: c.Timestam
 func (c *Cluster) Observe(at uint64) {
 	for {
 		offset := c.offset.Load()
-		ahead := int64(at) + 1 - offset - int64(time.Since(c.began))
+		ahead := int64(at) + 1 - offset - int64(time.Since(c.started))
 		if ahead <= 0 || c.offset.CompareAndSwap(offset, offset+ahead) {
 			return
 		}

@@ -22,15 +22,15 @@ type monotonic time.Time
 
 func (m monotonic) Now() naming.Instant { return naming.Instant(time.Since(time.Time(m))) }
 
-// Steady is a clock that excludes the time during which the process was not running. After a
-// one-minute pause, clients have not missed a minute of heartbeats: the server was not there to
-// receive them. Observe must be called every [ObserveEvery].
+// Steady is a clock that excludes the time during which the process was not running. A one-minute
+// pause of the server must not count as a minute of missed heartbeats, because it could not receive
+// any. Observe must be called every [ObserveEvery].
 type Steady struct {
-	machine Clock
-	mu      sync.Mutex
-	seen    atomic.Int64 // the machine's clock at the last observation
-	skipped atomic.Int64 // total time excluded
-	stall   atomic.Int64 // length of a stall that has not been handled yet
+	base         Clock
+	mu           sync.Mutex
+	lastObserved atomic.Int64 // reading of base at the last observation
+	skipped      atomic.Int64 // total time excluded
+	stall        atomic.Int64 // length of a stall that has not been handled yet
 }
 
 // ObserveEvery is how often a [Steady] must be observed. A gap of more than a second is excluded.
@@ -39,20 +39,20 @@ const (
 	maxGap       = time.Second
 )
 
-// NewSteady returns a steady clock based on machine, or on the monotonic clock if machine is nil.
-func NewSteady(machine Clock) *Steady {
-	if machine == nil {
-		machine = New()
+// NewSteady returns a steady clock on top of base, or of the monotonic clock if base is nil.
+func NewSteady(base Clock) *Steady {
+	if base == nil {
+		base = New()
 	}
-	c := &Steady{machine: machine}
-	c.seen.Store(int64(machine.Now()))
+	c := &Steady{base: base}
+	c.lastObserved.Store(int64(base.Now()))
 	return c
 }
 
 // Now implements [Clock].
 func (c *Steady) Now() naming.Instant {
-	now := int64(c.machine.Now())
-	if now-c.seen.Load() > int64(maxGap) {
+	now := int64(c.base.Now())
+	if now-c.lastObserved.Load() > int64(maxGap) {
 		c.skip()
 	}
 	return naming.Instant(now - c.skipped.Load())
@@ -61,20 +61,20 @@ func (c *Steady) Now() naming.Instant {
 // Observe records that the process is running.
 func (c *Steady) Observe() {
 	c.Now()
-	c.seen.Store(int64(c.machine.Now()))
+	c.lastObserved.Store(int64(c.base.Now()))
 }
 
 // skip excludes a pause from the clock.
 func (c *Steady) skip() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := int64(c.machine.Now())
-	if gap := now - c.seen.Load(); gap > int64(maxGap) {
+	now := int64(c.base.Now())
+	if gap := now - c.lastObserved.Load(); gap > int64(maxGap) {
 		if gap > int64(MaxStall) {
-			c.stall.Store(gap) // before anybody can read the clock again
+			c.stall.Store(gap) // first, so that whoever reads the adjusted clock sees the stall
 		}
 		c.skipped.Add(gap - int64(ObserveEvery))
-		c.seen.Store(now)
+		c.lastObserved.Store(now)
 	}
 }
 

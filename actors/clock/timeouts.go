@@ -2,21 +2,23 @@ package clock
 
 import "time"
 
-// The timeouts of replication and ownership. Each must be longer than those above it, which a test
-// checks. docs/architecture.md explains them.
+// The timeouts of replication and ownership, in increasing order. A test checks that order, and
+// docs/architecture.md explains them.
 const (
 	// BeatBatchDelay is how long heartbeats are batched before they are forwarded.
 	BeatBatchDelay = 50 * time.Millisecond
-	// AckDelay is how long a node delays an acknowledgement that no caller waits for.
+	// AckDelay is how long a node delays the acknowledgement of changes if no client is waiting for
+	// it.
 	AckDelay = 100 * time.Millisecond
 	// RetryInterval is how long a node waits for a response before it resends a message.
 	RetryInterval = 500 * time.Millisecond
-	// HandoverGrace is how long after a sync a new owner times out no instance: heartbeats that the
-	// previous owner received may still be in flight.
+	// HandoverGrace is how long a new owner suspends heartbeat timeouts after it has synced.
+	// Heartbeats that the previous owner received may still be in flight.
 	HandoverGrace = time.Second
-	// MaxStall is the longest pause after which a process carries on without rejoining, and how
-	// long an unresponsive node is waited for.
+	// MaxStall is the longest pause after which a process may continue without rejoining the
+	// cluster. It is also how long a peer may leave messages unacknowledged before it is reported
+	// as unresponsive.
 	MaxStall = 2500 * time.Millisecond
-	// AckTimeout is how long a caller waits for a second node to have its change.
+	// AckTimeout is how long a write waits for a second node to acknowledge it.
 	AckTimeout = 3 * time.Second
 )

@@ -12,9 +12,9 @@ import (
 // ClientKind is the kind of the connection actors.
 const ClientKind = "client"
 
-// client is the actor of one connection. It holds the instances that the client wants published,
-// and reconciles the registry with them. Registry requests run in the background, one at a time for
-// each service.
+// client is the actor of one connection. It holds the desired state, which is the instances that
+// the client has asked to publish, and reconciles the registry with it. Registry requests run in
+// the background, one at a time for each service.
 type client struct {
 	*Clients
 	*connection
@@ -26,10 +26,10 @@ type client struct {
 
 // publication is what a client publishes in one service.
 type publication struct {
-	wanted     []*naming.Instance
-	applied    []*naming.Instance // wanted, as of the last successful reconciliation
+	desired    []*naming.Instance
+	applied    []*naming.Instance // desired, as of the last successful reconciliation
 	published  []naming.Addr      // addresses that this connection may have registered
-	generation uint64             // counts the changes to wanted
+	generation uint64             // counts the changes to desired
 	busy       bool               // a reconciliation is in flight
 	waiters    []waiter
 }
@@ -43,17 +43,17 @@ type waiter struct {
 // Messages to a client actor. reply must not block.
 type (
 	publish struct {
-		key    naming.Key
-		wanted []*naming.Instance // empty to withdraw all
-		reply  func(error)
+		key     naming.Key
+		desired []*naming.Instance // empty to withdraw all
+		reply   func(error)
 	}
 	reconciled struct { // a reconciliation has finished
 		key        naming.Key
 		generation uint64
 		err        error
 	}
-	verify struct{} // compare the registry with what is wanted
-	stale  struct { // the registry lists this address as the connection's
+	verify        struct{} // compare the registry with the desired state
+	staleInstance struct { // the registry lists this address for the connection; it may be stale
 		key  naming.Key
 		addr naming.Addr
 	}
@@ -74,14 +74,14 @@ func (c *client) Receive(ctx actor.Context) {
 				c.reconcile(key, p)
 			}
 		}
-	case *stale:
-		c.stale(m)
+	case *staleInstance:
+		c.staleInstance(m)
 	case *disconnect:
 		c.disconnect(m.detach)
 	case *describe:
 		m.reply <- c.publications()
 	case *actor.Restarting:
-		// The wanted instances are lost. Waiting callers time out and retry.
+		// The desired state is lost. Waiting callers time out and retry.
 		c.pubs = map[naming.Key]*publication{}
 	}
 }
@@ -93,14 +93,14 @@ func (c *client) publish(m *publish) {
 	}
 	p := c.pubs[m.key]
 	if p == nil {
-		if len(m.wanted) == 0 {
+		if len(m.desired) == 0 {
 			m.reply(nil)
 			return
 		}
 		p = &publication{}
 		c.pubs[m.key] = p
 	}
-	p.wanted = m.wanted
+	p.desired = m.desired
 	p.generation++
 	p.waiters = append(p.waiters, waiter{p.generation, m.reply})
 	if !p.busy {
@@ -108,16 +108,16 @@ func (c *client) publish(m *publish) {
 	}
 }
 
-// reconcile sends the commands that make a service hold the wanted instances.
+// reconcile sends the commands that bring a service to the desired state.
 func (c *client) reconcile(key naming.Key, p *publication) {
 	var commands []naming.Command
 	for _, addr := range p.published {
-		if !slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return in.Addr() == addr }) {
+		if !slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return in.Addr() == addr }) {
 			commands = append(commands, naming.Deregister{Addr: addr, Ephemeral: true, Client: c.info.ID})
 		}
 	}
 	view := c.cfg.Views.View(key)
-	for _, in := range p.wanted {
+	for _, in := range p.desired {
 		if slices.ContainsFunc(p.applied, in.Same) && !c.isMissing(view, in) {
 			continue // unchanged; every publish request repeats all instances
 		}
@@ -151,12 +151,12 @@ func (c *client) reconciled(m *reconciled) {
 	p.busy, p.applied = false, nil
 	switch kind := naming.KindOf(m.err); {
 	case m.err == nil && m.generation == p.generation:
-		p.published, p.applied = p.published[:0], p.wanted
-		for _, in := range p.wanted {
+		p.published, p.applied = p.published[:0], p.desired
+		for _, in := range p.desired {
 			p.published = append(p.published, in.Addr())
 		}
 	case m.err != nil && m.generation == p.generation && (kind == naming.KindInvalid || kind == naming.KindRejected || kind == naming.KindNotFound):
-		p.wanted = nil // retries would be rejected too
+		p.desired = nil // retries would be rejected too
 	}
 	p.waiters = slices.DeleteFunc(p.waiters, func(w waiter) bool {
 		if w.generation > m.generation {
@@ -174,18 +174,19 @@ func (c *client) reconciled(m *reconciled) {
 		c.reconcile(m.key, p)
 		return
 	}
-	if len(p.wanted) == 0 && (m.err == nil || c.closed) {
+	if len(p.desired) == 0 && (m.err == nil || c.closed) {
 		delete(c.pubs, m.key) // sweep finds any leftovers
 	}
 	c.stopIfDone()
 }
 
-// anyMissing reports whether a wanted instance is not listed as this connection's: the node that
-// had it died or was partitioned, an operator removed it, or a bridge or a heartbeating client has
-// taken the address. An address that another connection on a live node publishes is left alone.
+// anyMissing reports whether the registry lacks a desired instance of this connection. That happens
+// when the node that had it died or was partitioned, an operator removed it, or a bridge or an HTTP
+// client registered the same address. An address that another connection on a live node publishes
+// does not count as missing.
 func (c *client) anyMissing(key naming.Key, p *publication) bool {
 	view := c.cfg.Views.View(key)
-	return slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return c.isMissing(view, in) })
+	return slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return c.isMissing(view, in) })
 }
 
 func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
@@ -196,14 +197,14 @@ func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
 	return listed == nil || listed.Client == nil || listed.Client.IsMirror() || listed.Client.ID != c.info.ID && !c.cfg.ProcessAlive(listed.Client.Node)
 }
 
-// stale withdraws an instance that is listed but not wanted.
-func (c *client) stale(m *stale) {
+// staleInstance withdraws an instance that is in the registry but not in the desired state.
+func (c *client) staleInstance(m *staleInstance) {
 	p := c.pubs[m.key]
 	if p == nil {
 		p = &publication{}
 		c.pubs[m.key] = p
 	}
-	if p.busy || slices.ContainsFunc(p.wanted, func(in *naming.Instance) bool { return in.Addr() == m.addr }) {
+	if p.busy || slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return in.Addr() == m.addr }) {
 		return
 	}
 	if !slices.Contains(p.published, m.addr) {
@@ -215,7 +216,7 @@ func (c *client) stale(m *stale) {
 func (c *client) disconnect(detach bool) {
 	c.closed, c.detached = true, detach
 	for key, p := range c.pubs {
-		p.wanted = nil
+		p.desired = nil
 		p.generation++
 		switch {
 		case detach && !p.busy:

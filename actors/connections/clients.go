@@ -29,21 +29,21 @@ type Config struct {
 }
 
 // Clients holds this node's connections, with one actor for each. The actors hold the desired
-// state; the published instances are in the service grains, on whichever node.
+// state. The registered instances are held by the service grains, which may be on any node.
 type Clients struct {
 	cfg Config
 
 	mu        sync.Mutex
 	open      map[string]*connection
 	server    Server
-	detached  map[string]naming.Instant // close times, by id, of connections whose clients move to another node
+	detached  map[string]naming.Instant // when each detached connection closed, by id
 	opened    int                       // connections since startup
-	detaching bool                      // closing connections leave their instances to the client's next one
+	detaching bool                      // set by DetachAll
 
-	tokens chan struct{} // semaphore for the requests in flight, across all clients
-	quit   context.Context
-	stop   context.CancelFunc
-	wg     sync.WaitGroup
+	inFlight chan struct{} // semaphore for the requests in flight, across all clients
+	quit     context.Context
+	stop     context.CancelFunc
+	wg       sync.WaitGroup
 }
 
 var _ naming.Connections = (*Clients)(nil)
@@ -55,7 +55,7 @@ type connection struct {
 	identity *naming.Client
 	pid      *actor.PID
 	meter    query.Meter
-	part     int // in [0, verifyParts)
+	slot     int // time slot for verification, in [0, verifySlots)
 
 	mu     sync.Mutex
 	subs   map[naming.Key]bool
@@ -63,13 +63,13 @@ type connection struct {
 }
 
 const (
-	// verifyEvery is how often a client's wanted instances are compared with the registry. The
-	// clients are spread over verifyParts time slots, so that thousands do not run at once.
+	// verifyEvery is how often a client's desired state is compared with the registry. The clients
+	// are spread over verifySlots time slots, so that thousands are not verified at once.
 	verifyEvery = 5 * time.Second
-	verifyParts = 50
-	// staleEvery is how often, in multiples of verifyEvery, the registry is swept for instances
-	// that this node's connections left behind. The sweep is spread out in the same way.
-	staleEvery = 2
+	verifySlots = 50
+	// sweepEvery is how often, in multiples of verifyEvery, the registry is swept for instances
+	// that this node's connections have orphaned. The partitions are spread over time slots too.
+	sweepEvery = 2
 
 	maxInFlight = 512 // registry requests, across all clients
 )
@@ -79,7 +79,7 @@ var errClosed = naming.Unavailable("the connection is closed")
 // New returns an empty set of connections.
 func New(cfg Config) *Clients {
 	quit, stop := context.WithCancel(context.Background())
-	c := &Clients{cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{}, tokens: make(chan struct{}, maxInFlight), quit: quit, stop: stop}
+	c := &Clients{cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{}, inFlight: make(chan struct{}, maxInFlight), quit: quit, stop: stop}
 	cfg.Querier.HandleClients(c.handleQuery)
 	return c
 }
@@ -94,7 +94,7 @@ func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.opened++
-	conn.part = c.opened % verifyParts
+	conn.slot = c.opened % verifySlots
 	c.open[info.ID] = conn
 	return conn
 }
@@ -128,16 +128,16 @@ func (c *Clients) DetachAll() {
 
 // Run verifies and sweeps the published instances until ctx is done.
 func (c *Clients) Run(ctx context.Context) {
-	t := time.NewTicker(verifyEvery / verifyParts)
+	t := time.NewTicker(verifyEvery / verifySlots)
 	defer t.Stop()
-	for part := 0; ; part = (part + 1) % (verifyParts * staleEvery) {
+	for slot := 0; ; slot = (slot + 1) % (verifySlots * sweepEvery) {
 		select {
 		case <-t.C:
-			for _, conn := range c.inPart(part % verifyParts) {
+			for _, conn := range c.inSlot(slot % verifySlots) {
 				c.cfg.System.Root.Send(conn.pid, &verify{})
 			}
-			const parts = verifyParts * staleEvery
-			c.sweep(part*naming.Partitions/parts, (part+1)*naming.Partitions/parts)
+			const sweepSlots = verifySlots * sweepEvery
+			c.sweep(slot*naming.Partitions/sweepSlots, (slot+1)*naming.Partitions/sweepSlots)
 		case <-ctx.Done():
 			c.stop()
 			c.wg.Wait()
@@ -146,43 +146,44 @@ func (c *Clients) Run(ctx context.Context) {
 	}
 }
 
-// inPart returns the connections of one time slot.
-func (c *Clients) inPart(part int) []*connection {
+// inSlot returns the connections of one time slot.
+func (c *Clients) inSlot(slot int) []*connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []*connection
 	for _, conn := range c.open {
-		if conn.part == part {
+		if conn.slot == slot {
 			out = append(out, conn)
 		}
 	}
 	return out
 }
 
-// sweep deregisters, in the partitions [from, to), instances whose connection to this process has
-// closed or no longer publishes them. The original deregistration was lost.
+// sweep finds orphaned instances in the partitions [from, to) and deregisters them. An instance is
+// orphaned if its connection to this process has closed or no longer publishes it, which means that
+// its deregistration was lost.
 func (c *Clients) sweep(from, to int) {
 	process := c.cfg.Process()
 	c.mu.Lock()
-	maps.DeleteFunc(c.detached, func(_ string, since naming.Instant) bool {
-		return since.Add(naming.ConnectionGrace) <= c.cfg.Clock.Now()
+	maps.DeleteFunc(c.detached, func(_ string, closedAt naming.Instant) bool {
+		return closedAt.Add(naming.ConnectionGrace) <= c.cfg.Clock.Now()
 	})
 	c.mu.Unlock()
 	for p := from; p < to; p++ {
 		for _, v := range c.cfg.Views.Partition(p) {
 			for _, in := range v.Instances {
-				if in.Client == nil || in.Client.Node != process || in.Client.IsMirror() { // a bridge cleans up its own
+				if in.Client == nil || in.Client.Node != process || in.Client.IsMirror() { // a bridge removes its own instances
 					continue
 				}
 				c.mu.Lock()
 				conn, detaching := c.open[in.Client.ID], c.detaching
-				if _, left := c.detached[in.Client.ID]; left {
+				if _, ok := c.detached[in.Client.ID]; ok {
 					detaching = true
 				}
 				c.mu.Unlock()
 				switch {
 				case conn != nil:
-					c.cfg.System.Root.Send(conn.pid, &stale{v.Key, in.Addr()})
+					c.cfg.System.Root.Send(conn.pid, &staleInstance{v.Key, in.Addr()})
 				case !detaching:
 					key, cmd := v.Key, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
 					c.tryBackground(func(ctx context.Context) {
@@ -196,13 +197,14 @@ func (c *Clients) sweep(from, to int) {
 	}
 }
 
-// background runs a connection's request, at most maxInFlight at a time. A connection has at most
-// one for each service.
+// background runs a connection's registry request on a new goroutine, once fewer than maxInFlight
+// are in flight. The goroutines are bounded, because a connection has at most one request for each
+// service.
 func (c *Clients) background(request func(context.Context)) {
 	c.wg.Go(func() {
 		select {
-		case c.tokens <- struct{}{}:
-			defer func() { <-c.tokens }()
+		case c.inFlight <- struct{}{}:
+			defer func() { <-c.inFlight }()
 		case <-c.quit.Done():
 		}
 		request(c.quit)
@@ -213,9 +215,9 @@ func (c *Clients) background(request func(context.Context)) {
 // next sweep.
 func (c *Clients) tryBackground(request func(context.Context)) {
 	select {
-	case c.tokens <- struct{}{}:
+	case c.inFlight <- struct{}{}:
 		c.wg.Go(func() {
-			defer func() { <-c.tokens }()
+			defer func() { <-c.inFlight }()
 			request(c.quit)
 		})
 	default:
@@ -272,14 +274,14 @@ func (c *connection) Detach() { c.close(true) }
 
 func (c *connection) close(detach bool) {
 	c.mu.Lock()
-	already := c.closed
+	wasClosed := c.closed
 	c.closed = true
 	for key := range c.subs {
 		c.clients.cfg.Views.UnsubscribeConn(key, c.info.ID)
 	}
 	clear(c.subs)
 	c.mu.Unlock()
-	if already {
+	if wasClosed {
 		return
 	}
 	c.clients.mu.Lock()

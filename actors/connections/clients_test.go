@@ -111,7 +111,7 @@ func TestConnection(t *testing.T) {
 			publish(t, conn, 1)
 			publish(t, conn, 2)
 			if n.listed(1) != nil || n.listed(2) == nil {
-				t.Error("both, or the first, are listed")
+				t.Error("want only the second instance listed")
 			}
 			publish(t, conn, 1, 2)
 			if n.listed(1) == nil || n.listed(2) == nil {
@@ -141,7 +141,7 @@ func TestConnection(t *testing.T) {
 			}
 			publish(t, first, 2)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" {
-				t.Errorf("listed %+v after the first one has withdrawn it", in)
+				t.Errorf("listed %+v after the first connection withdrew it", in)
 			}
 		},
 		"an HTTP registration is not tied to the connection": func(t *testing.T, n node) {
@@ -189,7 +189,7 @@ func TestConnection(t *testing.T) {
 			publish(t, conn, 2)
 			n.register(t, 3, "a1", "c1")
 			n.register(t, 4, "a1", naming.MirrorClient("a1").ID)
-			time.Sleep(3 * staleEvery * verifyEvery)
+			time.Sleep(3 * sweepEvery * verifyEvery)
 			if n.listed(1) != nil || n.listed(3) != nil || n.listed(2) == nil || n.listed(4) == nil {
 				t.Error("an orphan is listed, or a live or mirrored instance is missing")
 			}
@@ -219,10 +219,10 @@ func TestConnection(t *testing.T) {
 			lost.Detach()
 			time.Sleep(naming.ConnectionGrace - time.Second)
 			if n.listed(1) == nil || n.Listed(key(2), instance(2).Addr()) == nil {
-				t.Fatal("it was withdrawn")
+				t.Fatal("an instance was deregistered within the grace period")
 			}
 			publish(t, n.connect("c3"), 1)
-			time.Sleep(2 * staleEvery * verifyEvery)
+			time.Sleep(2 * sweepEvery * verifyEvery)
 			if in := n.listed(1); in == nil || in.Client.ID != "c3" {
 				t.Errorf("listed %+v", in)
 			}
@@ -237,7 +237,7 @@ func TestConnection(t *testing.T) {
 			conn.Close()
 			time.Sleep(time.Second)
 			if n.listed(1) == nil {
-				t.Error("it was withdrawn")
+				t.Error("the instance was deregistered")
 			}
 		},
 	} {

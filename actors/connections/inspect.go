@@ -22,7 +22,7 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list [
 	if f.Active != nil && !*f.Active {
 		return 0, nil // a client actor is active for as long as its connection lasts
 	}
-	limit := min(max(f.Limit, 1), maxResults) // with 0, a node does not count them
+	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
 	c.queryAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
 		if f.Active != nil && len(a.Actors) > 0 && a.Actors[0].Stats == nil {
 			return
@@ -111,7 +111,7 @@ func (c *Clients) inspect(id string, out *actorpb.ClientsAnswer) {
 
 func (c *client) publications() (out []*actorpb.Publication) {
 	for _, key := range slices.SortedFunc(maps.Keys(c.pubs), naming.Key.Compare) {
-		for _, in := range c.pubs[key].wanted {
+		for _, in := range c.pubs[key].desired {
 			out = append(out, &actorpb.Publication{Key: actorpb.FromKey(key), Addr: actorpb.FromAddr(in.Addr())})
 		}
 	}

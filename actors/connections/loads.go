@@ -13,8 +13,8 @@ import (
 type Server interface {
 	// Load returns the connection counts. Node is left empty.
 	Load() Load
-	// Shrink redirects clients until keep are left: to redirect (ip:port) or, if that is empty, to
-	// any server that they know.
+	// Shrink redirects clients until only keep connections remain. They are sent to the address
+	// redirect (ip:port) or, if that is empty, to any server that they know.
 	Shrink(keep int, redirect string)
 }
 

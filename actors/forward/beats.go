@@ -29,8 +29,8 @@ type beatBatch struct {
 	beats map[naming.Key][]service.Heartbeat
 }
 
-// maxBeats limits the queue. A dropped heartbeat is only one of the three that an instance may
-// miss.
+// maxBeats limits the queue. Dropping a heartbeat is tolerable, because an instance times out only
+// after it has missed three.
 const maxBeats = 200_000
 
 // Forward sends heartbeats to the owner of a service within [clock.BeatBatchDelay].
@@ -105,7 +105,7 @@ func (b *beats) ack(id uint64) {
 	delete(b.unacked, id)
 }
 
-// requeue queues heartbeats again that were not acknowledged in time and may have been lost.
+// requeue puts back the heartbeats that were not acknowledged in time and may have been lost.
 func (b *beats) requeue(now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

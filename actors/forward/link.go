@@ -162,14 +162,14 @@ func (l *link) failPending() {
 
 // run sends batches until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
+	t, batchTimer := time.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
 	defer t.Stop()
-	defer pause.Stop()
+	defer batchTimer.Stop()
 	for {
 		select {
 		case <-l.wake:
 			runtime.Gosched() // let other goroutines add to the batch
-		case <-pause.C:
+		case <-batchTimer.C:
 			l.mu.Lock()
 			waiting := len(l.waiting) > 0
 			l.batching = false
@@ -182,12 +182,12 @@ func (l *link) run() {
 		case <-l.quit:
 			return
 		}
-		for l.flush(pause) {
+		for l.flush(batchTimer) {
 		}
 	}
 }
 
-// resendOverdue queues the commands again that have no response yet and are safe to duplicate.
+// resendOverdue requeues the commands that have no response yet and are safe to send twice.
 func (l *link) resendOverdue(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -200,8 +200,8 @@ func (l *link) resendOverdue(now time.Time) {
 }
 
 // flush sends one batch of commands and one of replies, and reports whether more may be queued. It
-// sets pause to end the batching if no response arrives first.
-func (l *link) flush(pause *time.Timer) bool {
+// sets batchTimer to end the batching if no response arrives first.
+func (l *link) flush(batchTimer *time.Timer) bool {
 	l.mu.Lock()
 	var commands []*actorpb.Command
 	more := false
@@ -210,7 +210,7 @@ func (l *link) flush(pause *time.Timer) bool {
 	}
 	if len(commands) > 0 {
 		l.batching = true
-		pause.Reset(batchDelay)
+		batchTimer.Reset(batchDelay)
 	}
 	replies, moreReplies := shift(&l.replies)
 	l.mu.Unlock()

@@ -129,7 +129,7 @@ func (n *node) Do(_ context.Context, key naming.Key, cmd naming.Command, version
 	return result, err
 }
 
-// DoAll implements forward.Services. The sender gets a registration with the reply.
+// DoAll implements forward.Services. The reply to a registration includes the change.
 func (n *node) DoAll(all []service.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -93,7 +93,7 @@ const retryDelay = 50 * time.Millisecond
 // renewTime is how long a rejected command is retried with a new version.
 const renewTime = time.Second
 
-// errLost is internal; callers get errStalled.
+// errLost stays inside this package; errStalled is returned to callers.
 var (
 	errLost    = errors.New("lost the node that owns the service")
 	errStalled = naming.Unavailable("this node was stalled and is catching up with the cluster; try again")
@@ -120,8 +120,8 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	version := r.cfg.Time.Next() // identifies the command, so that it takes effect once
-	lost := false                // an attempt may have been executed
-	began := time.Now()
+	maybeExecuted := false       // set once an attempt is lost
+	started := time.Now()
 	for {
 		changed := r.cfg.Owners.Changed()
 		var err error
@@ -140,7 +140,7 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 		case !errors.Is(err, service.ErrMoved) && !errors.Is(err, errLost):
 			return result, err
 		}
-		lost = lost || errors.Is(err, errLost)
+		maybeExecuted = maybeExecuted || errors.Is(err, errLost)
 		pause := time.NewTimer(retryDelay)
 		select {
 		case <-changed:
@@ -150,9 +150,10 @@ func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (na
 			return naming.Result{}, naming.Unavailable("service %s has no owner at the moment: %w; try again", key.Grouped(), ctx.Err())
 		}
 		pause.Stop()
-		// The owner may have dropped the receipts of that time. A version also sets the deadline at
-		// the owner, so it is renewed only early on.
-		if !lost && service.Durable(cmd) && time.Since(began) < renewTime {
+		// The owner rejects a version that is older than the receipts it still has, so retry with a
+		// new one. The owner also derives the deadline from the version, so do that only within
+		// renewTime.
+		if !maybeExecuted && service.Durable(cmd) && time.Since(started) < renewTime {
 			version = r.cfg.Time.Next()
 		}
 	}
@@ -246,8 +247,8 @@ func (r *Router) execute(from string, commands []*actorpb.Command) {
 			reply(actorpb.FromResult(id, naming.Result{}, naming.Invalid("node %s does not support this request: it is older than %s; upgrade it", r.cfg.Self, from)))
 			continue
 		case r.cfg.Time.Now() > pb.NamingVersion().Time+uint64(naming.MaxRequestTime):
-			// A network partition delayed it. The sender has timed out and may have sent a newer
-			// command since, and durable data has no version to order the two.
+			// A network partition delayed the command. The sender has timed out and may have sent a
+			// newer one since, and durable data has no version to order the two.
 			reply(actorpb.FromResult(id, naming.Result{}, naming.Unavailable("the request expired in transit; try again")))
 			continue
 		case r.cfg.Stalled(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:

@@ -37,9 +37,9 @@ func TestCommandIsResentUntilResponse(t *testing.T) {
 		if d := time.Since(started); d > 2*time.Second {
 			t.Errorf("responded after %v", d)
 		}
-		done := w.nodes["b"].executed
-		if len(done) != 2 || done[0].Version != done[1].Version || done[0].Version == (naming.Version{}) {
-			t.Errorf("executed: %v", done)
+		executed := w.nodes["b"].executed
+		if len(executed) != 2 || executed[0].Version != executed[1].Version || executed[0].Version == (naming.Version{}) {
+			t.Errorf("executed: %v", executed)
 		}
 		if v := w.nodes["a"].views.View(key); v == nil || len(v.Instances) != 1 {
 			t.Error("the instance is not visible on the forwarding node")
@@ -51,8 +51,8 @@ func TestCommandIsResentUntilResponse(t *testing.T) {
 func TestOwnerChanges(t *testing.T) {
 	for name, change := range map[string]func(w *network){
 		"just before it is sent": func(w *network) {
-			w.afterLookup = func(asked int) {
-				if asked == 2 { // the first lookup checks whether a is the owner
+			w.afterLookup = func(lookups int) {
+				if lookups == 2 { // the first lookup checks whether a is the owner
 					w.nodes["a"].router.SetPeers(map[string]bool{"c": true})
 					w.setOwner("c")
 				}
@@ -97,8 +97,8 @@ func TestResponseToTheNextOwner(t *testing.T) {
 	for range 20 { // the response races with the ownership change
 		synctest.Test(t, func(t *testing.T) {
 			w := startNodes(t, "b", "a", "b")
-			w.afterLookup = func(asked int) {
-				if asked == 3 { // the command has been sent
+			w.afterLookup = func(lookups int) {
+				if lookups == 3 { // the command has been sent
 					time.Sleep(10 * time.Millisecond)
 					w.setOwner("a")
 				}
@@ -126,7 +126,7 @@ func TestServicesAreMoving(t *testing.T) {
 	})
 }
 
-// Requests that fail report why.
+// A request that gets no response fails as unavailable, after the expected time.
 func TestNoResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cmd    naming.Command
@@ -197,11 +197,11 @@ func TestHeartbeatsFollowTheService(t *testing.T) {
 		w.setOwner("c")
 		time.Sleep(time.Second)
 		synctest.Wait()
-		heard := w.nodes["c"].beats
-		if len(heard) != 1 || len(w.nodes["b"].beats) != 0 || !a.router.Idle() {
-			t.Fatalf("c received %v, b %v", heard, w.nodes["b"].beats)
+		beats := w.nodes["c"].beats
+		if len(beats) != 1 || len(w.nodes["b"].beats) != 0 || !a.router.Idle() {
+			t.Fatalf("c received %v, b %v", beats, w.nodes["b"].beats)
 		}
-		if d := heard[0].At.Since(sent); d < -2*time.Millisecond || d > 2*time.Millisecond {
+		if d := beats[0].At.Since(sent); d < -2*time.Millisecond || d > 2*time.Millisecond {
 			t.Errorf("the heartbeat time is off by %v", d)
 		}
 	})
@@ -260,8 +260,8 @@ func TestResponseToARejoinedNode(t *testing.T) {
 	})
 }
 
-// Messages that a network partition delayed are delivered when it heals.
-func TestCommandThatComesTooLate(t *testing.T) {
+// A command that a network partition delayed past its deadline is not executed.
+func TestExpiredCommandIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := startNodes(t, "b", "a", "b")
 		b := w.nodes["b"]

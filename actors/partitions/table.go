@@ -42,7 +42,7 @@ type Table struct {
 
 type assignment struct {
 	Topology
-	mine      [naming.Partitions]bool
+	owns      [naming.Partitions]bool
 	owned     int
 	processes map[string]bool
 }
@@ -68,18 +68,18 @@ func (t *Table) SetTopology(topology Topology) (gained bool) {
 		next.processes[p.Process] = true
 	}
 	var moves []func()
-	for p := range next.mine {
-		next.mine[p] = topology.Owner(p) == t.self
+	for p := range next.owns {
+		next.owns[p] = topology.Owner(p) == t.self
 		switch {
-		case next.mine[p] && !old.mine[p]:
+		case next.owns[p] && !old.owns[p]:
 			moves = append(moves, func() { t.adopt(p) })
-		case !next.mine[p] && old.mine[p]:
+		case !next.owns[p] && old.owns[p]:
 			t.addLeaving(1)
 			moves = append(moves, func() { t.release(p) })
 		}
-		if next.mine[p] {
+		if next.owns[p] {
 			next.owned++
-			gained = gained || !old.mine[p]
+			gained = gained || !old.owns[p]
 		}
 	}
 	t.current.Store(next)
@@ -115,13 +115,13 @@ func (t *Table) move(moves []func()) {
 }
 
 func (t *Table) adopt(p int) {
-	if t.current.Load().mine[p] {
+	if t.current.Load().owns[p] {
 		t.services.Adopt(p)
 	}
 }
 
 func (t *Table) release(p int) {
-	if t.current.Load().mine[p] {
+	if t.current.Load().owns[p] {
 		t.addLeaving(-1) // the partition has moved back already
 		return
 	}

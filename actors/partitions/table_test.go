@@ -34,24 +34,24 @@ func ownedBy(owner string) partitions.Topology {
 	return partitions.Topology{Process: "a1", Owner: func(int) string { return owner }, Peers: []replication.Peer{{ID: "b", Process: "b1"}}}
 }
 
-func TestPartitionsComeAndGo(t *testing.T) {
+func TestAdoptAndRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}}
 		table := partitions.NewTable("a", s)
 		if table.Owner(7) != "" || table.ProcessAlive("b1") {
 			t.Error("an empty table has an owner or a peer")
 		}
-		open := make(chan error, 1)
-		go func() { open <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
+		owning := make(chan error, 1)
+		go func() { owning <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
 		if !table.SetTopology(ownedBy("a")) || table.SetTopology(ownedBy("a")) {
 			t.Error("want a gain reported for the first topology only")
 		}
 		synctest.Wait()
-		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(open) == 0 {
-			t.Errorf("%d partitions are active, %d owned; %d waiters woke up", len(s.active), table.Owned(), len(open))
+		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(owning) == 0 {
+			t.Errorf("%d partitions are active, %d owned; %d waiters woke up", len(s.active), table.Owned(), len(owning))
 		}
 		if table.Owner(7) != "a" || !table.ProcessAlive("a1") || !table.ProcessAlive("b1") || table.ProcessAlive("b2") {
-			t.Error("wrong owner or present processes")
+			t.Error("wrong owner or live processes")
 		}
 
 		if table.SetTopology(ownedBy("b")) {
@@ -59,7 +59,7 @@ func TestPartitionsComeAndGo(t *testing.T) {
 		}
 		synctest.Wait()
 		if len(s.active) != 0 || len(s.done) != naming.Partitions || table.Owned() != 0 || !table.Leaving() {
-			t.Errorf("%d partitions are active, %d leave", len(s.active), len(s.done))
+			t.Errorf("%d partitions are active, %d are being released", len(s.active), len(s.done))
 		}
 		left := make(chan error, 1)
 		go func() { left <- table.Await(t.Context(), func() bool { return !table.Leaving() }) }()
@@ -106,7 +106,7 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 	})
 }
 
-func TestAwaitGivesUp(t *testing.T) {
+func TestAwaitIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := partitions.NewTable("a", nil).Await(ctx, func() bool { return false }); err == nil {

@@ -9,36 +9,40 @@ import (
 	"nactor/internal/naming"
 )
 
-// coalescer turns a burst of notices about one service into two: the first is sent immediately, and
-// the rest as one after a fixed delay. That is Nacos's push delay of 500 ms, which Nacos also
-// applies to the first. A new subscriber has just received a response, so it is notified after the
-// delay. At most one notice is pending for each service and each new subscriber.
+// coalescer rate-limits the notices for each service. The first notice of a burst is sent
+// immediately, and all later ones are merged into one that is sent after a fixed delay. That is
+// Nacos's push delay of 500 ms, except that Nacos delays the first notice too.
+//
+// The notice for a new subscriber is always delayed, because the response to its subscription
+// already had the current state. At most one notice is pending for each service and for each new
+// subscriber.
 type coalescer struct {
 	delay time.Duration
 	out   func([]replica.Notice)
 
-	mu      sync.Mutex
-	queue   []*pending // in due order, because the delay is fixed
-	waiting map[waiter]*pending
-	timer   *time.Timer
-	closed  bool
+	mu     sync.Mutex
+	queue  []*pending // in due order, because the delay is fixed
+	byKey  map[noticeKey]*pending
+	timer  *time.Timer
+	closed bool
 }
 
-// pending is a notice that is sent when it is due, if wanted is set by then.
+// pending is a running delay. When it is due, its notice is sent if dirty is set, which means that
+// a notice has arrived that was not sent yet.
 type pending struct {
 	replica.Notice
-	due    time.Time
-	wanted bool
+	due   time.Time
+	dirty bool
 }
 
-type waiter struct {
+type noticeKey struct {
 	key      naming.Key
-	addr     netip.AddrPort // of a new subscriber; zero for all
+	addr     netip.AddrPort // of a new subscriber; zero for all subscribers
 	clusters string         // of the new subscription
 }
 
-func waiterFor(n replica.Notice) waiter {
-	w := waiter{key: n.Key}
+func keyOf(n replica.Notice) noticeKey {
+	w := noticeKey{key: n.Key}
 	if n.New != nil {
 		w.addr, w.clusters = n.New.Addr, n.New.Clusters
 	}
@@ -48,30 +52,31 @@ func waiterFor(n replica.Notice) waiter {
 // newCoalescer returns a coalescer that calls out with the notices that are due, one call at a
 // time. out must not block.
 func newCoalescer(delay time.Duration, out func([]replica.Notice)) *coalescer {
-	return &coalescer{delay: delay, out: out, waiting: map[waiter]*pending{}}
+	return &coalescer{delay: delay, out: out, byKey: map[noticeKey]*pending{}}
 }
 
-// Add queues a notice, unless an equal one is pending. It does not block.
+// Add sends a notice now, or merges it into the one that is sent after the delay. It does not
+// block.
 func (c *coalescer) Add(n replica.Notice) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return
 	}
-	if p := c.waiting[waiterFor(n)]; p != nil {
-		p.wanted = true
+	if p := c.byKey[keyOf(n)]; p != nil {
+		p.dirty = true
 		return
 	}
-	c.wait(n, n.New != nil, time.Now())
+	c.startDelay(n, n.New != nil, time.Now())
 	if n.New == nil {
 		c.out([]replica.Notice{n})
 	}
 }
 
-// wait starts the delay of a notice.
-func (c *coalescer) wait(n replica.Notice, wanted bool, now time.Time) {
-	p := &pending{n, now.Add(c.delay), wanted}
-	c.waiting[waiterFor(n)] = p
+// startDelay starts the delay of a notice.
+func (c *coalescer) startDelay(n replica.Notice, dirty bool, now time.Time) {
+	p := &pending{n, now.Add(c.delay), dirty}
+	c.byKey[keyOf(n)] = p
 	c.queue = append(c.queue, p)
 	if len(c.queue) == 1 {
 		c.arm(c.delay)
@@ -108,13 +113,13 @@ func (c *coalescer) fire() {
 		p := c.queue[0]
 		c.queue[0] = nil
 		c.queue = c.queue[1:]
-		delete(c.waiting, waiterFor(p.Notice))
-		if !p.wanted {
+		delete(c.byKey, keyOf(p.Notice))
+		if !p.dirty {
 			continue // no further change during the delay
 		}
 		due = append(due, p.Notice)
 		if p.New == nil {
-			c.wait(p.Notice, false, now)
+			c.startDelay(p.Notice, false, now)
 		}
 	}
 	if len(c.queue) > 0 {

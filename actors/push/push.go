@@ -22,7 +22,7 @@ import (
 const (
 	ackTimeout    = 10 * time.Second // followed by a single retry
 	gzipThreshold = 1024             // JSON size from which a packet is compressed
-	maxDatagram   = 65507            // UDP over IPv4; clients must poll anything larger
+	maxDatagram   = 65507            // UDP over IPv4; clients must poll for anything larger
 	pushAttempts  = 2
 )
 
@@ -36,8 +36,8 @@ type Config struct {
 	Bind        string        // local address of the socket; "" for all
 	AckTimeout  time.Duration // 10 s if zero, as in Nacos
 
-	// Packet appends the JSON of a push packet with the state of a service, filtered by the
-	// subscriber's clusters and numbered ref.
+	// Packet appends the JSON of a push packet to dst. The packet has the state of a service,
+	// filtered by the subscriber's clusters, and ref as its lastRefTime.
 	Packet func(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte
 }
 
@@ -54,7 +54,7 @@ type Push struct {
 }
 
 type counters struct {
-	sent, failed, acked, costs, maxCost, oversized atomic.Int64
+	sent, failed, acked, totalCost, maxCost, oversized atomic.Int64
 }
 
 // Stats holds counters since startup, for metrics.
@@ -115,7 +115,7 @@ func (p *Push) Stats() Stats {
 		MaxCost: time.Duration(s.maxCost.Load()), Oversized: s.oversized.Load(), Dropped: p.socket.dropped.Load(),
 	}
 	if out.Acked > 0 {
-		out.AvgCost = time.Duration(s.costs.Load() / out.Acked)
+		out.AvgCost = time.Duration(s.totalCost.Load() / out.Acked)
 	}
 	return out
 }
@@ -138,7 +138,7 @@ type pusher struct {
 	ref      int64
 	byAck    map[ack]*packet
 	byTarget map[target]*packet
-	overdue  []*packet // in the order in which their acknowledgements are due
+	unacked  []*packet // in the order in which their acknowledgements are due
 	timer    *time.Timer
 	armed    bool
 }
@@ -218,7 +218,7 @@ func (p *pusher) push(n replica.Notice) {
 
 func (p *pusher) start(pkt *packet) {
 	if old := p.byTarget[pkt.target]; old != nil {
-		p.end(old)
+		p.finish(old)
 	}
 	p.byTarget[pkt.target] = pkt
 	p.byAck[ack{pkt.addr, pkt.ref}] = pkt
@@ -229,12 +229,12 @@ func (p *pusher) start(pkt *packet) {
 func (p *pusher) send(pkt *packet, now time.Time) {
 	pkt.attempts++
 	pkt.due = now.Add(p.cfg.AckTimeout)
-	p.overdue = append(p.overdue, pkt)
+	p.unacked = append(p.unacked, pkt)
 	p.socket.send(pkt.addr, pkt.data)
 	p.cfg.Logger.Debug("push", "service", pkt.key.String(), "to", pkt.addr, "ref", pkt.ref, "attempt", pkt.attempts, "bytes", len(pkt.data))
 }
 
-func (p *pusher) end(pkt *packet) {
+func (p *pusher) finish(pkt *packet) {
 	pkt.done = true
 	delete(p.byAck, ack{pkt.addr, pkt.ref})
 	if p.byTarget[pkt.target] == pkt {
@@ -247,24 +247,24 @@ func (p *pusher) acknowledged(a ack) {
 	if pkt == nil {
 		return // late, replaced, or not ours
 	}
-	p.end(pkt)
+	p.finish(pkt)
 	cost := int64(time.Since(pkt.sent))
 	p.stats.acked.Add(1)
-	p.stats.costs.Add(cost)
+	p.stats.totalCost.Add(cost)
 	p.stats.maxCost.Store(max(p.stats.maxCost.Load(), cost))
 }
 
 func (p *pusher) retry(now time.Time) {
-	for len(p.overdue) > 0 && (p.overdue[0].done || !p.overdue[0].due.After(now)) {
-		pkt := p.overdue[0]
-		p.overdue[0] = nil
-		p.overdue = p.overdue[1:]
+	for len(p.unacked) > 0 && (p.unacked[0].done || !p.unacked[0].due.After(now)) {
+		pkt := p.unacked[0]
+		p.unacked[0] = nil
+		p.unacked = p.unacked[1:]
 		switch {
 		case pkt.done:
 		case pkt.attempts < pushAttempts:
 			p.send(pkt, now)
 		default:
-			p.end(pkt)
+			p.finish(pkt)
 			p.stats.failed.Add(1)
 			p.cfg.Logger.Info("push was not acknowledged", "service", pkt.key.String(), "to", pkt.addr, "ref", pkt.ref)
 		}
@@ -272,11 +272,11 @@ func (p *pusher) retry(now time.Time) {
 }
 
 func (p *pusher) arm() {
-	if p.armed || len(p.overdue) == 0 {
+	if p.armed || len(p.unacked) == 0 {
 		return
 	}
 	p.armed = true
-	wait := max(0, time.Until(p.overdue[0].due))
+	wait := max(0, time.Until(p.unacked[0].due))
 	if p.timer == nil {
 		p.timer = time.AfterFunc(wait, func() { p.system.Root.Send(p.pid, ackOverdue) })
 		return

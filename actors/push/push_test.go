@@ -76,7 +76,7 @@ func (r *pushRig) change() uint64 {
 
 func eventually(t *testing.T, ok func() bool) {
 	t.Helper()
-	proctest.Eventually(t, time.Minute, "the counters", ok)
+	proctest.Eventually(t, time.Minute, "the expected push counters", ok)
 }
 
 type pushed struct {
@@ -191,7 +191,7 @@ func TestPushIsRetriedOnce(t *testing.T) {
 }
 
 // The first change of a burst is pushed immediately, and the latest state after the delay.
-func TestBurstIsFewPushesAndTheNewestState(t *testing.T) {
+func TestBurstIsCoalesced(t *testing.T) {
 	r, c := startPush(t), newClient(t)
 	r.change()
 	r.views.Subscribe(key, c.subscriber(""))
@@ -212,8 +212,8 @@ func TestBurstIsFewPushesAndTheNewestState(t *testing.T) {
 		c.ack(p, stringAck)
 	}
 	s := r.push.Stats()
-	if most := int64(3 + delays); s.Sent > most {
-		t.Errorf("%d packets, want %d at most", s.Sent, most)
+	if limit := int64(3 + delays); s.Sent > limit {
+		t.Errorf("%d packets, want %d at most", s.Sent, limit)
 	}
 	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
 }

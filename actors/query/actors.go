@@ -54,8 +54,8 @@ func First(list []Actor, limit int) []Actor {
 	return list[:min(limit, len(list))]
 }
 
-// Actors returns how many services match, active or passivated, and the first of them by identity.
-// A node that does not respond is left out; the list of members shows its state.
+// Actors returns how many services match, active or passivated, and the first f.Limit of them by
+// identity. A node that does not respond is left out; the list of members shows its state.
 func (a *Querier) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
 	limit := min(f.Limit, maxResults)
 	add := func(node string, m *actorpb.ActorsAnswer) {

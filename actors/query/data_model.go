@@ -15,19 +15,20 @@ var _ naming.DataModelReader = (*Querier)(nil)
 
 // mismatches lists the services of a node that exist in only one data model.
 type mismatches struct {
-	kept           bool
+	maintained     bool
 	missing, extra []naming.Key
 }
 
-// locate reports where to read a data model: from the local replica if it is the serving one, or
-// nowhere if double write is closed. If both are false, the owner of each service has it.
+// locate reports where to read a data model. replica is true if it is the serving model, which the
+// local replica has. nowhere is true if it does not exist, because double write is closed. If both
+// are false, it must be requested from the owner of each service.
 func (a *Querier) locate(x naming.DataModel) (replica, nowhere bool) {
 	return x == a.cfg.Views.DataModel(), x == naming.V1 && !a.cfg.Services.Layout().Has(x)
 }
 
 func (a *Querier) mismatches(x naming.DataModel) mismatches {
-	out := mismatches{kept: a.cfg.Services.Layout().Has(x)}
-	if out.kept {
+	out := mismatches{maintained: a.cfg.Services.Layout().Has(x)}
+	if out.maintained {
 		out.missing, out.extra = a.cfg.Services.Mismatches(x)
 	}
 	return out
@@ -60,7 +61,7 @@ func (a *Querier) ServicesIn(ctx context.Context, namespace string, x naming.Dat
 	failed := All(ctx, a, "", func(id uint64) proto.Message {
 		return &actorpb.StructureQuery{Id: id, Structure: uint32(x)}
 	}, func(node string, m *actorpb.StructureAnswer) {
-		e := mismatches{kept: m.Kept}
+		e := mismatches{maintained: m.Kept}
 		for _, k := range m.Missing {
 			e.missing = append(e.missing, k.Naming())
 		}
@@ -80,7 +81,7 @@ func (a *Querier) ServicesIn(ctx context.Context, namespace string, x naming.Dat
 	}
 	all = slices.DeleteFunc(all, func(k naming.Key) bool {
 		e, known := found[a.cfg.Owner(k)]
-		return missing[k] || known && !e.kept
+		return missing[k] || known && !e.maintained
 	})
 	for _, e := range found {
 		for _, k := range e.extra {

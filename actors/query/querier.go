@@ -146,7 +146,7 @@ func (a *Querier) handle(ctx context.Context, request proto.Message, clients fun
 		return out
 	case *actorpb.StructureQuery:
 		x := a.mismatches(naming.DataModel(m.Structure))
-		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.kept}
+		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.maintained}
 		for _, k := range x.missing {
 			out.Missing = append(out.Missing, actorpb.FromKey(k))
 		}

@@ -111,10 +111,10 @@ func TestDataModels(t *testing.T) {
 		has(naming.V1, 1)
 		has(naming.V2, 1, 2)
 		if c := n.Census(); !slices.Equal(c.OnlyV2, []string{"n##g@@s2"}) {
-			t.Errorf("the census finds only in 2.0: %v", c.OnlyV2)
+			t.Errorf("Census().OnlyV2: %v", c.OnlyV2)
 		}
 		if count, d := n.Host.Differing(); count != 1 || len(d) != 1 || len(d[0].Differences) != 2 {
-			t.Errorf("the upgrade check sees %d: %+v", count, d)
+			t.Errorf("%d services differ: %+v", count, d)
 		}
 		time.Sleep(states.RepairTime)
 		has(naming.V2, 1)
@@ -158,10 +158,10 @@ func TestUnmaintainedDataModel(t *testing.T) {
 // Listing the non-serving data model includes the services of other nodes.
 func TestDataModelsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var answer *actorpb.StructureAnswer
+		var response *actorpb.StructureAnswer
 		n := startWithPeer(t, actors.Config{InitialLayout: naming.Layout{Serves: naming.V1, DoubleWrite: true}}, func(m proto.Message) proto.Message {
-			if q, ok := m.(*actorpb.StructureQuery); ok && answer != nil {
-				a := proto.Clone(answer).(*actorpb.StructureAnswer)
+			if q, ok := m.(*actorpb.StructureQuery); ok && response != nil {
+				a := proto.Clone(response).(*actorpb.StructureAnswer)
 				a.Id = q.Id
 				return a
 			}
@@ -174,11 +174,11 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 		if _, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); naming.KindOf(err) != naming.KindUnavailable {
 			t.Errorf("without a response: %v", err)
 		}
-		answer = &actorpb.StructureAnswer{}
+		response = &actorpb.StructureAnswer{}
 		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 0 {
 			t.Errorf("of a node that has only 1.x: %v, %v", all, err)
 		}
-		answer = &actorpb.StructureAnswer{Kept: true, Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Extra: []*actorpb.Key{actorpb.FromKey(service(7))}}
+		response = &actorpb.StructureAnswer{Kept: true, Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Extra: []*actorpb.Key{actorpb.FromKey(service(7))}}
 		want := []naming.Key{service(0), service(2), service(7)}
 		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || !slices.Equal(all, want) {
 			t.Errorf("%v, %v, want %v", all, err, want)

@@ -1,5 +1,6 @@
-// Package replica is this node's copy of the registry: all services, whichever node owns them, and
-// the local subscribers to them. It serves queries without contacting another node.
+// Package replica is this node's copy of the registry, the type [Views]. It has all services,
+// whichever node owns them, and the local subscribers to them. It serves queries without contacting
+// another node.
 //
 //   - merge.go merges ephemeral instances from other nodes and from local grains.
 //   - durable.go applies what the store has committed.

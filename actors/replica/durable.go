@@ -35,9 +35,9 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	e := sh.entry(key)
 	old := e.view
 	if old == nil {
-		old = &naming.View{Key: key, DataModel: sh.serves()}
+		old = &naming.View{Key: key, DataModel: sh.servingModel()}
 	}
-	next := shallow(old)
+	next := shallowCopy(old)
 	overridden := map[naming.Addr]bool{}
 	persistent := map[naming.Addr]*naming.Instance{} // nil if deleted
 	for _, r := range records {
@@ -78,11 +78,11 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 			put = append(put, visible)
 		case listed != nil:
 			drop = append(drop, listed)
-			e.emptied = s.now()
+			e.emptiedAt = s.now()
 		}
 	}
 	if last := records[len(records)-1]; last.Kind == naming.RecordService && last.Delete {
-		e.emptied = 0 // the service was removed
+		e.emptiedAt = 0 // the service was removed
 	}
 	for addr := range overridden { // rebuild the instances whose override changed
 		for _, ephemeral := range []bool{true, false} {
@@ -117,7 +117,7 @@ func (s *Views) Load(saved naming.Saved) {
 	sh := s.shard(saved.Key)
 	sh.Lock()
 	e := sh.entry(saved.Key)
-	next := saved.View(sh.serves())
+	next := saved.View(sh.servingModel())
 	if e.view != nil {
 		var put []*naming.Instance
 		for _, listed := range e.view.Instances {
@@ -159,7 +159,9 @@ func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
 			if e.view == nil {
 				continue
 			}
-			// Only in 1.x is a tombstone in another cluster about a different instance.
+			// Drop the tombstones at the ip and port of a listed ephemeral instance. In 1.x they
+			// refer to an instance in another cluster, but in 2.0 they would refer to the listed
+			// one.
 			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool {
 				return slices.ContainsFunc(naming.AtHost(e.view.Instances, r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool { return in.Ephemeral })
 			})

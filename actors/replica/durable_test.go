@@ -12,9 +12,9 @@ import (
 	"nactor/test/randtest"
 )
 
-// writes generates records of a service. No two persistent instances share an ip and port, which
-// 2.0 could not hold.
-func writes(t *rapid.T) []naming.Record {
+// drawRecords generates store records for one service. No two persistent instances share an ip and
+// port, because the 2.0 data model cannot represent that.
+func drawRecords(t *rapid.T) []naming.Record {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) naming.Record {
 		r := naming.Record{Kind: naming.RecordKind(rapid.Uint8Range(1, 3).Draw(t, "kind")), Key: key, Delete: rapid.IntRange(0, 2).Draw(t, "delete") == 0}
 		switch r.Kind {
@@ -35,11 +35,11 @@ func writes(t *rapid.T) []naming.Record {
 			}
 		}
 		return r
-	}), 0, 15).Draw(t, "written")
+	}), 0, 15).Draw(t, "records")
 }
 
-// sameView reports whether readers and digests cannot tell two views apart. An empty service stays
-// visible for a while only on nodes where it had instances.
+// sameView reports whether two views are the same to readers and to digests. A nil view equals an
+// empty one, because an empty service is visible only on the nodes where it recently had instances.
 func sameView(a, b *naming.View) bool {
 	if a == nil {
 		a = &naming.View{}
@@ -53,45 +53,46 @@ func sameView(a, b *naming.View) bool {
 		})
 }
 
-// Records and registrations may be interleaved in any order. Every node ends with the view of a
-// node that loaded the store at startup.
+// Records and registrations may be interleaved in any order. The result always equals the view of a
+// reference node that loaded all records at startup.
 func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
-		records, all := writes(t), registrations(t)
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
+		records, all := drawRecords(t), drawRegistrations(t)
 		ledger := namingtest.Ledger{}
 		ledger.Write(records)
-		started := newRig(model)
-		started.Load(ledger.Saved(key))
-		started.merge(FromOwner, all...)
+		reference := newRig(model)
+		reference.Load(ledger.Saved(key))
+		reference.merge(FromOwner, all...)
 		for range 2 {
 			r := newRig(model)
-			written, incoming := records, rapid.Permutation(all).Draw(t, "order")
-			for len(written)+len(incoming) > 0 {
-				n, m := rapid.IntRange(0, len(written)).Draw(t, "written"), rapid.IntRange(0, len(incoming)).Draw(t, "said")
-				r.Apply(written[:n])
+			remaining, incoming := records, rapid.Permutation(all).Draw(t, "order")
+			for len(remaining)+len(incoming) > 0 {
+				n, m := rapid.IntRange(0, len(remaining)).Draw(t, "records to apply"), rapid.IntRange(0, len(incoming)).Draw(t, "registrations to merge")
+				r.Apply(remaining[:n])
 				r.merge(FromOwner, incoming[:m]...)
-				written, incoming = written[n:], incoming[m:]
+				remaining, incoming = remaining[n:], incoming[m:]
 			}
-			// The health state of a persistent instance that arrived before its record is sent
-			// again when the digests differ.
+			// A health state that arrived before the record of its persistent instance was dropped.
+			// Anti-entropy would resend it, so merge everything again.
 			r.merge(FromOwner, all...)
 			r.checkConsistent(t)
-			same := func(what string) {
+			checkSame := func(what string) {
 				t.Helper()
-				if !sameView(r.View(key), started.View(key)) || r.Checksum(key.Partition()) != started.Checksum(key.Partition()) {
-					t.Fatalf("%s: listed %s\nwant %s", what, r.listed(), started.listed())
+				if !sameView(r.View(key), reference.View(key)) || r.Checksum(key.Partition()) != reference.Checksum(key.Partition()) {
+					t.Fatalf("%s: listed %s\nwant %s", what, r.listed(), reference.listed())
 				}
 			}
-			same("after all merges")
+			checkSame("after all merges")
 			r.Load(ledger.Saved(key))
 			r.checkConsistent(t)
-			same("after a reload")
+			checkSame("after a reload")
 		}
 	})
 }
 
-// An override and the registration beneath it may arrive in either order.
+// An override and the registration that it applies to may arrive in either order. See [rig.listed]
+// for the notation.
 func TestOverrides(t *testing.T) {
 	in := ephemeral("1.1.1.1", "a", 5)
 	override := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: in.Addr(), Override: &naming.Override{Weight: 7, Enabled: true}}
@@ -110,15 +111,15 @@ func TestOverrides(t *testing.T) {
 	}{
 		{"override first", []func(*rig){store(override), register}, "1.1.1.1a*7"},
 		{"registration first", []func(*rig){register, store(override)}, "1.1.1.1a*7"},
-		{"the health state applies on top", []func(*rig){register, markUnhealthy, store(override)}, "1.1.1.1a?*7"},
-		{"the health state survives its removal", []func(*rig){store(override), register, markUnhealthy, store(removeOverride)}, "1.1.1.1a?"},
-		{"it outlives the instance", []func(*rig){store(override), register, func(r *rig) { r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6)) }, func(r *rig) {
+		{"the health state is kept when the override is added", []func(*rig){register, markUnhealthy, store(override)}, "1.1.1.1a?*7"},
+		{"the health state is kept when the override is removed", []func(*rig){store(override), register, markUnhealthy, store(removeOverride)}, "1.1.1.1a?"},
+		{"the override survives a deregistration", []func(*rig){store(override), register, func(r *rig) { r.merge(FromOwner, r.tombstone("1.1.1.1", "a", 6)) }, func(r *rig) {
 			r.merge(FromOwner, ephemeral("1.1.1.1", "a", 7).Registration())
 		}}, "1.1.1.1a*7"},
-		{"it applies to a persistent instance too", []func(*rig){store(override), store(persistent("1.1.1.1", "a")), register}, "1.1.1.1a*7 1.1.1.1a!*7"},
-		{"written with the instance", []func(*rig){store(override, persistent("1.1.1.1", "a"))}, "1.1.1.1a!*7"},
-		{"written after the instance", []func(*rig){store(persistent("1.1.1.1", "a"), override)}, "1.1.1.1a!*7"},
-		{"it does not apply in another cluster", []func(*rig){store(override), func(r *rig) { r.merge(FromOwner, ephemeral("1.1.1.1", "b", 7).Registration()) }}, "1.1.1.1b"},
+		{"the override applies to a persistent instance too", []func(*rig){store(override), store(persistent("1.1.1.1", "a")), register}, "1.1.1.1a*7 1.1.1.1a!*7"},
+		{"in one batch, before the instance", []func(*rig){store(override, persistent("1.1.1.1", "a"))}, "1.1.1.1a!*7"},
+		{"in one batch, after the instance", []func(*rig){store(persistent("1.1.1.1", "a"), override)}, "1.1.1.1a!*7"},
+		{"the override does not apply in another cluster", []func(*rig){store(override), func(r *rig) { r.merge(FromOwner, ephemeral("1.1.1.1", "b", 7).Registration()) }}, "1.1.1.1b"},
 	} {
 		r := newRig(naming.V2)
 		for _, step := range tt.steps {
@@ -161,7 +162,7 @@ func TestApplyManyServices(t *testing.T) {
 	}
 	r.Apply([]naming.Record{deleted(persistent("1.1.1.2", "a"))})
 	if v := r.View(key); v == nil || len(v.Instances) > 0 {
-		t.Errorf("a service that has lost its last instance is visible as %+v, not as an empty one", v)
+		t.Errorf("after its last instance is deleted the service's view is %+v, want an empty view", v)
 	}
 }
 
@@ -175,17 +176,17 @@ func TestSetDataModel(t *testing.T) {
 		records    []naming.Record
 		instances  []*naming.Instance
 		inV2, inV1 string // listed in 2.0, and in 1.x again
-		surplus    string // clusters of persistent instances to be deleted
+		surplus    string // clusters of the persistent instances that 2.0 drops
 		notices    int    // notices during the switch to 2.0 and back
 	}{
 		{"both data models hold all instances", []naming.Record{persistent("1.1.1.1", "a")}, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.2", "b", 5)},
 			"1.1.1.1a 1.1.1.1a! 1.1.1.2b", "1.1.1.1a 1.1.1.1a! 1.1.1.2b", "", 0},
-		{"the last registered of an ip and port stays", nil, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.1", "b", 7), ephemeral("1.1.1.1", "c", 6)},
+		{"the latest registration at an ip and port is kept", nil, []*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.1", "b", 7), ephemeral("1.1.1.1", "c", 6)},
 			"1.1.1.1b", "1.1.1.1b", "", 1},
-		{"the first persistent instance stays", []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.1", "a"), persistent("1.1.1.1", "c")}, nil,
+		{"the first persistent instance is kept", []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.1", "a"), persistent("1.1.1.1", "c")}, nil,
 			"1.1.1.1a!", "1.1.1.1a!", "bc", 1},
-		{"1.x protects every service", nil, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 2},
-		{"2.0 protects one with metadata as well", []naming.Record{service(key)}, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 0},
+		{"only 1.x applies the protection threshold without service metadata", nil, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 2},
+		{"both apply the protection threshold with service metadata", []naming.Record{service(key)}, []*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 0},
 	} {
 		r := newRig(naming.V1)
 		r.Apply(tt.records)
@@ -207,7 +208,7 @@ func TestSetDataModel(t *testing.T) {
 			r.Apply([]naming.Record{deleted(persistent(a.IP, a.Cluster))})
 		}
 		if surplus != tt.surplus || len(r.View(key).Surplus) > 0 {
-			t.Errorf("%s: the surplus is %q, and %v when they are deleted; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
+			t.Errorf("%s: the surplus is %q, and %v after deleting those records; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
 		}
 		notices = r.takeNotices() - len(tt.surplus)
 		r.SetDataModel(naming.V1)
@@ -246,20 +247,20 @@ func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
 	}
 }
 
-// Counts, names and checksums always match the views.
+// Counts, the name index and checksums always match the views.
 func TestBookkeeping(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		r := newRig(naming.V2)
-		all := registrations(t)
+		all := drawRegistrations(t)
 		ledger := namingtest.Ledger{}
 		t.Repeat(map[string]func(*rapid.T){
 			"": func(t *rapid.T) { r.checkConsistent(t) },
 			"merge": func(t *rapid.T) {
-				r.merge(Source(rapid.Uint8Range(0, uint8(AtNewOwner)).Draw(t, "from")), rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "said")...)
+				r.merge(Source(rapid.Uint8Range(0, uint8(AtNewOwner)).Draw(t, "source")), rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "registrations")...)
 			},
-			"end": func(t *rapid.T) { r.merge(FromOwner, naming.Registration{Health: naming.Expired}) },
+			"delete service": func(t *rapid.T) { r.merge(FromOwner, naming.Registration{Health: naming.Expired}) },
 			"apply": func(t *rapid.T) {
-				records := writes(t)
+				records := drawRecords(t)
 				for i, in := range records {
 					if in.Kind == naming.RecordInstance { // including instances that 2.0 cannot hold
 						cluster := namingtest.Addrs().Draw(t, "addr").Cluster
@@ -271,10 +272,10 @@ func TestBookkeeping(t *testing.T) {
 				ledger.Write(records)
 				r.Apply(records)
 			},
-			"load":    func(t *rapid.T) { r.Load(ledger.Saved(key)) },
-			"clear":   func(t *rapid.T) { r.Clear() },
-			"reshape": func(t *rapid.T) { r.SetDataModel(r.DataModel().Other()) },
-			"forget": func(t *rapid.T) {
+			"load":              func(t *rapid.T) { r.Load(ledger.Saved(key)) },
+			"clear":             func(t *rapid.T) { r.Clear() },
+			"switch data model": func(t *rapid.T) { r.SetDataModel(r.DataModel().Other()) },
+			"expire tombstones": func(t *rapid.T) {
 				r.clock = r.clock.Add(tombstoneTTL)
 				r.Prune(0)
 			},

@@ -22,8 +22,8 @@ const (
 	FromNewOwner
 	// FromOwner is the service's owner. Its health state wins if it is later.
 	FromOwner
-	// AtOwner is another node, when this node is the owner. This node reasserts its own health
-	// state.
+	// AtOwner means that this node is the owner, and the registrations come from another node. This
+	// node reasserts its own health state.
 	AtOwner
 	// AtNewOwner is like AtOwner, while this node is still syncing. The better health state wins,
 	// because some node has seen the instance alive.
@@ -53,8 +53,8 @@ const maxTombstones = 16384
 func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
 	sh := s.shard(key)
 	sh.Lock()
-	all = latest(all, sh.serves())
-	m := merger{entry: sh.entry(key), model: sh.serves(), now: s.now()}
+	all = latest(all, sh.servingModel())
+	m := merger{entry: sh.entry(key), model: sh.servingModel(), now: s.now()}
 	m.Applied = all[:0] // filter in place
 	if m.view = m.entry.view; m.view == nil {
 		m.view = &naming.View{Key: key, DataModel: m.model}
@@ -62,21 +62,21 @@ func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, ti
 	for _, r := range all {
 		m.merge(r, from, timestamp)
 	}
-	if m.removed && m.entry.emptied != 0 {
-		m.entry.emptied, m.visibleChange = 0, true
+	if m.removed && m.entry.emptiedAt != 0 {
+		m.entry.emptiedAt, m.visibleChange = 0, true
 		m.Applied = append(slices.Clip(m.Applied), naming.Registration{Health: naming.Expired})
 	}
 	notify := false
 	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
 		next := m.view
 		if m.entry.view != nil {
-			next = shallow(m.view)
+			next = shallowCopy(m.view)
 		}
 		next.Instances = splice(m.view.Instances, m.put, m.drop)
 		sh.sum += m.sum
 		notify = s.publish(key, sh, m.entry, next, m.visibleChange)
 	} else {
-		sh.tidy(key, m.entry)
+		sh.reindex(key, m.entry)
 	}
 	sh.Unlock()
 	if notify {
@@ -146,8 +146,9 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		return
 	}
 	switch c := r.Version.Compare(current.Version); {
-	case c > 0 && m.outlives(listed, r):
-		// Just above the expired version, so that any later deregistration still wins.
+	case c > 0 && m.stillBeating(listed, r):
+		// Keep the instance, with a version just above the expired one, so that any later
+		// deregistration still wins.
 		current.Version, current.HealthTime = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, timestamp()
 		r, m.Newer = current, append(m.Newer, current)
 	case !known || c > 0:
@@ -181,9 +182,10 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 	m.accept(listed, r)
 }
 
-// outlives reports whether a listed instance still sends heartbeats although a later registration
-// of it has expired. During a partition a client may register on one side and go on with the other.
-func (m *merger) outlives(listed *naming.Instance, r naming.Registration) bool {
+// stillBeating reports whether a listed instance still sends heartbeats although a later
+// registration of it has expired. During a network partition a client may register on one side and
+// then send its heartbeats to the other.
+func (m *merger) stillBeating(listed *naming.Instance, r naming.Registration) bool {
 	if r.Health != naming.Expired || r.Deregistered() || listed == nil || listed.Client != nil || listed.Clock == nil {
 		return false
 	}
@@ -257,7 +259,7 @@ func (m *merger) remove(listed *naming.Instance, r naming.Registration) {
 	if listed != nil {
 		m.drop = append(m.drop, listed)
 		m.visibleChange = true
-		e.emptied = m.now
+		e.emptiedAt = m.now
 	}
 	if len(e.tombstones) >= maxTombstones {
 		oldest := 0
@@ -291,8 +293,8 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 	return &in
 }
 
-// shallow returns a copy of a view without its renderings and instances.
-func shallow(v *naming.View) *naming.View {
+// shallowCopy returns a copy of a view without its instances and cached renderings.
+func shallowCopy(v *naming.View) *naming.View {
 	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Surplus: v.Surplus}
 }
 
@@ -339,13 +341,13 @@ func (s *Views) Prune(emptyTTL time.Duration) {
 		sh.Lock()
 		for key, e := range sh.expiring {
 			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.RemovedAt) > tombstoneTTL })
-			if e.emptied != 0 && now.Since(e.emptied) > emptyTTL+tombstoneTTL {
-				e.emptied = 0
+			if e.emptiedAt != 0 && now.Since(e.emptiedAt) > emptyTTL+tombstoneTTL {
+				e.emptiedAt = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {
-					s.publish(key, sh, e, shallow(v), true)
+					s.publish(key, sh, e, shallowCopy(v), true)
 				}
 			}
-			sh.tidy(key, e)
+			sh.reindex(key, e)
 		}
 		sh.Unlock()
 	}
@@ -357,9 +359,9 @@ func (s *Views) Clear() {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.entries {
-			e.tombstones, e.emptied = nil, 0
+			e.tombstones, e.emptiedAt = nil, 0
 			if v := e.view; v != nil {
-				next := shallow(v)
+				next := shallowCopy(v)
 				for _, in := range v.Instances {
 					if in.Ephemeral {
 						sh.sum -= checksum(in)
@@ -369,7 +371,7 @@ func (s *Views) Clear() {
 				}
 				s.publish(key, sh, e, next, true)
 			} else {
-				sh.tidy(key, e)
+				sh.reindex(key, e)
 			}
 		}
 		sh.Unlock()

@@ -17,17 +17,17 @@ import (
 // stored are persistent instances that all replicas have. Only their health is merged.
 var stored = []naming.Record{persistent("1.1.1.1", "b"), persistent("1.1.1.2", "b")}
 
-// registrations generates registrations of one service, with few addresses and versions so that
+// drawRegistrations generates registrations of one service, with few addresses and versions so that
 // they collide. As in a cluster, no two health states of a version have the same timestamp.
-func registrations(t *rapid.T) []naming.Registration {
+func drawRegistrations(t *rapid.T) []naming.Registration {
 	versions := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) naming.Version {
 		return naming.Version{Time: 10 * rapid.Uint64Range(1, 5).Draw(t, "time"), Node: rapid.Uint32Range(1, 3).Draw(t, "node")}
 	}), 1, 12, rapid.ID[naming.Version]).Draw(t, "versions")
 	var all []naming.Registration
 	addHealthStates := func(r naming.Registration, worst naming.Health) {
-		for _, later := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 5), 0, 3, rapid.ID[uint64]).Draw(t, "dates") {
+		for _, offset := range rapid.SliceOfNDistinct(rapid.Uint64Range(1, 5), 0, 3, rapid.ID[uint64]).Draw(t, "health time offsets") {
 			r := r
-			r.HealthTime += later
+			r.HealthTime += offset
 			if r.Health = naming.Health(rapid.Uint8Range(0, uint8(worst)).Draw(t, "health")); r.Health == naming.Expired {
 				r.Instance, r.RemovedAt = nil, startTime
 			}
@@ -99,11 +99,11 @@ func (r *rig) checkVisible(t rapid.TB, all []naming.Registration) {
 // its greatest version and that version's latest health state.
 func TestStoresConverge(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
-		all := registrations(t)
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
+		all := drawRegistrations(t)
 		want := winners(model, all)
 		var first *rig
-		for range rapid.IntRange(2, 4).Draw(t, "stores") {
+		for range rapid.IntRange(2, 4).Draw(t, "replicas") {
 			r := newRig(model)
 			r.Apply(stored)
 			order := rapid.Permutation(append(all, rapid.SliceOfN(rapid.SampledFrom(all), 0, 5).Draw(t, "repeated")...)).Draw(t, "order")
@@ -130,7 +130,7 @@ func TestStoresConverge(t *testing.T) {
 					newer = want[i : i+1]
 				}
 				if m := r.merge(FromOwner, incoming); len(m.Applied) > 0 || brief(m.Newer) != brief(newer) {
-					t.Fatalf("%s\nagain: taken %q, newer %q; want %q", brief([]naming.Registration{incoming}), brief(m.Applied), brief(m.Newer), brief(newer))
+					t.Fatalf("%s\nmerged again: applied %q, newer %q; want %q", brief([]naming.Registration{incoming}), brief(m.Applied), brief(m.Newer), brief(newer))
 				}
 			}
 			if r.View(key) != visible {
@@ -144,23 +144,23 @@ func TestStoresConverge(t *testing.T) {
 // exactly what the other lacked.
 func TestExchange(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
-		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "structure")
-		all, p := registrations(t), key.Partition()
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
+		all, p := drawRegistrations(t), key.Partition()
 		owner, other := newRig(model), newRig(model)
 		for _, r := range []*rig{owner, other} {
 			r.Apply(stored)
 			r.merge(FromOwner, rapid.SliceOf(rapid.SampledFrom(all)).Draw(t, "known")...)
 		}
-		at := rapid.SampledFrom([]Source{AtOwner, AtNewOwner}).Draw(t, "at")
+		at := rapid.SampledFrom([]Source{AtOwner, AtNewOwner}).Draw(t, "source")
 		m := owner.merge(at, other.Registrations(p)[key]...)
-		if back := other.merge(FromOwner, m.Newer...); len(back.Applied) != len(m.Newer) || len(back.Newer) > 0 {
-			t.Fatalf("of the response\n%s\nonly this was applied:\n%s", brief(m.Newer), brief(back.Applied))
+		if resurrected := other.merge(FromOwner, m.Newer...); len(resurrected.Applied) != len(m.Newer) || len(resurrected.Newer) > 0 {
+			t.Fatalf("of the response\n%s\nonly this was applied:\n%s", brief(m.Newer), brief(resurrected.Applied))
 		}
 		other.merge(FromOwner, owner.Registrations(p)[key]...)
 		owner.checkConsistent(t)
 		other.checkConsistent(t)
 		if a, b := brief(owner.Registrations(p)[key]), brief(other.Registrations(p)[key]); a != b || owner.Checksum(p) != other.Checksum(p) || owner.listed() != other.listed() {
-			t.Fatalf("the owner knows\n%s\nand the other\n%s", a, b)
+			t.Fatalf("the owner has\n%s\nand the other\n%s", a, b)
 		}
 		if m := owner.merge(at, other.Registrations(p)[key]...); len(m.Applied)+len(m.Newer) > 0 {
 			t.Fatalf("the next exchange still transfers %q and %q", brief(m.Applied), brief(m.Newer))
@@ -173,39 +173,39 @@ func TestExchange(t *testing.T) {
 func TestHealthStates(t *testing.T) {
 	const (
 		nothing = ""
-		taken   = "taken"
+		applied = "taken"
 		newer   = "newer" // the sender is behind
 	)
 	for _, tt := range []struct {
-		reason         string
-		from           Source
-		held, incoming string
-		result         string
-		outcome        string
+		reason            string
+		from              Source
+		current, incoming string
+		result            string
+		outcome           string
 	}{
-		{"a greater version wins from any source", FromReplica, "5.5 healthy", "6.6 expired", "6.6 expired", taken},
-		{"a registration after a deregistration wins", FromReplica, "5.5 expired", "6.6 healthy", "6.6 healthy", taken},
+		{"a greater version wins from any source", FromReplica, "5.5 healthy", "6.6 expired", "6.6 expired", applied},
+		{"a registration after a deregistration wins", FromReplica, "5.5 expired", "6.6 healthy", "6.6 healthy", applied},
 		{"a late registration does not undo a deregistration", FromOwner, "5.5 expired", "4.9 healthy", "5.5 expired", newer},
 		{"a late deregistration does not undo a registration", FromReplica, "5.5 healthy", "4.4 expired", "5.5 healthy", newer},
 
 		{"a replica's health state may be stale and is ignored", FromReplica, "5.5 healthy", "5.9 expired", "5.5 healthy", nothing},
 		{"a replica's healthy state is ignored too", FromReplica, "5.5 unhealthy", "5.9 healthy", "5.5 unhealthy", nothing},
 
-		{"the owner has missed heartbeats", FromOwner, "5.5 healthy", "5.9 unhealthy", "5.9 unhealthy", taken},
-		{"the owner expires it, with the same version", FromOwner, "5.5 healthy", "5.9 expired", "5.9 expired", taken},
-		{"the owner has received a heartbeat again", FromOwner, "5.9 expired", "5.11 healthy", "5.11 healthy", taken},
+		{"the owner has missed heartbeats", FromOwner, "5.5 healthy", "5.9 unhealthy", "5.9 unhealthy", applied},
+		{"the owner expires it, with the same version", FromOwner, "5.5 healthy", "5.9 expired", "5.9 expired", applied},
+		{"the owner has received a heartbeat again", FromOwner, "5.9 expired", "5.11 healthy", "5.11 healthy", applied},
 		{"the owner's health states arrive out of order", FromOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
 
 		{"a new owner may not have received the heartbeats yet", FromNewOwner, "5.5 healthy", "5.9 unhealthy", "5.5 healthy", nothing},
-		{"a new owner that received a heartbeat wins", FromNewOwner, "5.7 unhealthy", "5.9 healthy", "5.9 healthy", taken},
+		{"a new owner that received a heartbeat wins", FromNewOwner, "5.7 unhealthy", "5.9 healthy", "5.9 healthy", applied},
 		{"a new owner's heartbeat older than the last health state is ignored", FromNewOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", nothing},
 
-		{"the local owner's health state wins with a new timestamp", AtOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
-		{"the local owner wins over a healthy state too", AtOwner, "5.5 unhealthy", "5.9 healthy", "5.101 unhealthy", taken},
-		{"the other lacks the owner's last health state", AtOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", newer},
+		{"the local owner's health state wins with a new timestamp", AtOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", applied},
+		{"the local owner wins over a healthy state too", AtOwner, "5.5 unhealthy", "5.9 healthy", "5.101 unhealthy", applied},
+		{"the sender lacks the owner's last health state", AtOwner, "5.9 unhealthy", "5.7 healthy", "5.9 unhealthy", newer},
 
-		{"while the owner is new, a healthy state from any node wins", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", taken},
-		{"while the owner is new, missed heartbeats elsewhere are ignored", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", taken},
+		{"while the owner is new, a healthy state from any node wins", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", applied},
+		{"while the owner is new, missed heartbeats elsewhere are ignored", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", applied},
 		{"while the owner is new, a stale health state is corrected", AtNewOwner, "5.9 healthy", "5.7 unhealthy", "5.9 healthy", newer},
 	} {
 		parse := func(s string) naming.Registration {
@@ -222,16 +222,16 @@ func TestHealthStates(t *testing.T) {
 		}
 		r := newRig(naming.V2)
 		r.time = 100
-		held, want := parse(tt.held), []naming.Registration{parse(tt.result)}
-		if m := r.merge(FromReplica, held); brief(m.Applied) != brief([]naming.Registration{held}) {
+		current, want := parse(tt.current), []naming.Registration{parse(tt.result)}
+		if m := r.merge(FromReplica, current); brief(m.Applied) != brief([]naming.Registration{current}) {
 			t.Errorf("%s: an unknown registration is not applied: %q", tt.reason, brief(m.Applied))
 		}
 		m := r.merge(tt.from, parse(tt.incoming))
-		if got, _ := r.Lookup(key, held.Addr); brief([]naming.Registration{got}) != brief(want) {
+		if got, _ := r.Lookup(key, current.Addr); brief([]naming.Registration{got}) != brief(want) {
 			t.Errorf("%s: %s\nwant %s", tt.reason, brief([]naming.Registration{got}), brief(want))
 		}
-		if (len(m.Applied) == 1) != (tt.outcome == taken) || (len(m.Newer) == 1) != (tt.outcome == newer) {
-			t.Errorf("%s: taken %q, newer %q; want it to be %q", tt.reason, brief(m.Applied), brief(m.Newer), tt.outcome)
+		if (len(m.Applied) == 1) != (tt.outcome == applied) || (len(m.Newer) == 1) != (tt.outcome == newer) {
+			t.Errorf("%s: applied %q, newer %q; want it to be %q", tt.reason, brief(m.Applied), brief(m.Newer), tt.outcome)
 		}
 		r.checkConsistent(t)
 	}
@@ -253,9 +253,9 @@ func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 		in.Clock = &naming.BeatClock{}
 		in.Clock.RecordBeat(startTime.Add(-tt.ago))
 		r.merge(FromOwner, in.Registration())
-		ended := r.tombstone("1.1.1.1", "a", 20)
-		ended.HealthTime = tt.healthTime
-		m := r.merge(FromOwner, ended)
+		expired := r.tombstone("1.1.1.1", "a", 20)
+		expired.HealthTime = tt.healthTime
+		m := r.merge(FromOwner, expired)
 		got, _ := r.Lookup(key, in.Addr())
 		if brief([]naming.Registration{got}) != tt.want || (len(m.Newer) == 1) != (got.Health == naming.Healthy) {
 			t.Errorf("%s: holds %s, responds %q", tt.name, brief([]naming.Registration{got}), brief(m.Newer))
@@ -269,14 +269,14 @@ func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)
 	unhealthy := naming.Registration{Addr: stored[0].Addr, Health: naming.Unhealthy, HealthTime: 5}
 	if m := r.merge(FromOwner, unhealthy); len(m.Applied) > 0 || r.View(key) != nil {
-		t.Errorf("not stored: taken %q", brief(m.Applied))
+		t.Errorf("before the store has the instance: applied %q", brief(m.Applied))
 	}
 	r.Apply(stored)
 	if known := r.Registrations(key.Partition()); len(known) > 0 {
 		t.Errorf("unchanged persistent instances are replicated: %v", known)
 	}
 	if m := r.merge(FromOwner, unhealthy); len(m.Applied) != 1 || r.listed() != "1.1.1.1b!? 1.1.1.2b!" {
-		t.Errorf("taken %q, listed %s", brief(m.Applied), r.listed())
+		t.Errorf("applied %q, listed %s", brief(m.Applied), r.listed())
 	}
 	r.checkConsistent(t)
 }
@@ -339,8 +339,8 @@ func TestLargeServiceIsShutDown(t *testing.T) {
 	}
 	r.merge(FromOwner, before...)
 	r.merge(FromOwner, after...)
-	if back := len(r.merge(FromReplica, before...).Applied); back > 0 {
-		t.Errorf("%d instances are back", back)
+	if resurrected := len(r.merge(FromReplica, before...).Applied); resurrected > 0 {
+		t.Errorf("%d instances were resurrected", resurrected)
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// batch is the most names read under one lock. Registrations of new services wait meanwhile.
+// batch limits how many names are read while holding the lock, which blocks the registration of new
+// services.
 const batch = 1024
 
 // names is the index of services by namespace. It stays sorted while services come and go, so
@@ -177,14 +178,14 @@ func rank(keys *tree, key naming.Key) int {
 	})
 }
 
-// of yields the services of a namespace, or of all namespaces for "", in order.
-func (n *names) of(namespace string) iter.Seq[naming.Key] {
+// services yields the services of a namespace, or of all namespaces for "", in order.
+func (n *names) services(namespace string) iter.Seq[naming.Key] {
 	if namespace != "" {
 		return n.walk(naming.Key{Namespace: namespace}, false)
 	}
 	return func(yield func(naming.Key) bool) {
 		for _, each := range n.namespaces() {
-			for k := range n.of(each) {
+			for k := range n.services(each) {
 				if !yield(k) {
 					return
 				}

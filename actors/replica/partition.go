@@ -135,7 +135,7 @@ func (s *Views) Lookup(key naming.Key, addr naming.Addr) (naming.Registration, b
 			return in.Registration(), true
 		}
 	}
-	if i := e.findTombstone(sh.serves(), r); i >= 0 {
+	if i := e.findTombstone(sh.servingModel(), r); i >= 0 {
 		return e.tombstones[i], true
 	}
 	return naming.Registration{}, false

@@ -81,7 +81,8 @@ func brief(all []naming.Registration) string {
 	return strings.Join(out, "\n")
 }
 
-// listed formats the addresses and visible state of the service's instances.
+// listed formats the service's instances. Each is its ip and cluster, followed by "!" if it is
+// persistent, "?" if it is unhealthy, and "*" and the weight if that is not 1.
 func (r *rig) listed() string {
 	var out []string
 	if v := r.View(key); v != nil {
@@ -119,7 +120,7 @@ func (r *rig) checkConsistent(t rapid.TB) {
 			}
 			for _, a := range v.Surplus {
 				if find(v.Instances, v.DataModel, naming.Registration{Addr: a}) != nil {
-					t.Fatalf("%v is listed, and to be deleted", a)
+					t.Fatalf("%v is both listed and surplus", a)
 				}
 			}
 			if !slices.Contains(slices.Collect(r.Services(v.Key.Namespace)), v.Key) {
@@ -127,12 +128,12 @@ func (r *rig) checkConsistent(t rapid.TB) {
 			}
 		}
 		for key, e := range r.shards[p].entries {
-			if expires := len(e.tombstones)+e.subs.Len() > 0 || e.emptied != 0; expires != (r.shards[p].expiring[key] == e) {
+			if expires := len(e.tombstones)+e.subs.Len() > 0 || e.emptiedAt != 0; expires != (r.shards[p].expiring[key] == e) {
 				t.Fatalf("%v has something that expires: %v, but the expiry index disagrees", key, expires)
 			}
 		}
 		if got := r.Checksum(p); got != want {
-			t.Fatalf("the sum of partition %d is %x, that of its instances %x", p, got, want)
+			t.Fatalf("the checksum of partition %d is %x, want %x", p, got, want)
 		}
 	}
 	counts.Subscribers = r.Counts().Subscribers

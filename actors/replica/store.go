@@ -11,7 +11,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Views is this node's copy of the registry. Changes from other nodes are merged into it, and
+// Views is this node's copy of the registry, which comments and docs call "the replica". (The
+// copies on the other nodes are service.Replicas.) Changes from other nodes are merged into it, and
 // records from the local store are applied to it. Readers get immutable views. It is safe for
 // concurrent use.
 type Views struct {
@@ -45,7 +46,7 @@ type shard struct {
 type entry struct {
 	view         *naming.View          // the published view; nil if the service does not exist
 	tombstones   []naming.Registration // recently removed instances, sorted by ip and port
-	emptied      naming.Instant        // last removal of an instance; an empty service stays visible until this is reset to 0
+	emptiedAt    naming.Instant        // last removal of an instance; an empty service stays visible until this is reset to 0
 	changedRound uint64                // the round of its last change
 	subs         subscribers
 	connSubs     map[string]naming.Subscriber // by connection
@@ -85,9 +86,9 @@ func (s *Views) Watch(f func(naming.Key)) {
 func (s *Views) DataModel() naming.DataModel { return naming.DataModel(s.model.Load()) }
 
 // Serves returns the serving data model of one partition.
-func (s *Views) Serves(partition int) naming.DataModel { return s.shards[partition].serves() }
+func (s *Views) Serves(partition int) naming.DataModel { return s.shards[partition].servingModel() }
 
-func (sh *shard) serves() naming.DataModel { return naming.DataModel(sh.model.Load()) }
+func (sh *shard) servingModel() naming.DataModel { return naming.DataModel(sh.model.Load()) }
 
 func (s *Views) shard(key naming.Key) *shard {
 	return &s.shards[key.Partition()]
@@ -108,7 +109,7 @@ func (s *Views) View(key naming.Key) *naming.View {
 // says that readers can see a difference. The shard is locked.
 func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, visibleChange bool) bool {
 	old := e.view
-	if len(next.Instances) == 0 && next.Meta == nil && len(next.Overrides) == 0 && e.emptied == 0 {
+	if len(next.Instances) == 0 && next.Meta == nil && len(next.Overrides) == 0 && e.emptiedAt == 0 {
 		next = nil
 	}
 	before, after := 0, 0
@@ -137,7 +138,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	}
 	e.view = next
 	sh.markChanged(key, e)
-	sh.tidy(key, e)
+	sh.reindex(key, e)
 	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {
 		(*w)(key)
 	}
@@ -145,7 +146,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 }
 
 // Services implements [naming.Reader].
-func (s *Views) Services(namespace string) iter.Seq[naming.Key] { return s.names.of(namespace) }
+func (s *Views) Services(namespace string) iter.Seq[naming.Key] { return s.names.services(namespace) }
 
 // ServicePage implements [naming.Reader].
 func (s *Views) ServicePage(namespace, group string, nonEmpty bool, no, size int) ([]naming.Key, int) {
@@ -170,13 +171,13 @@ func (s *Views) Subscribe(key naming.Key, sub naming.Subscriber) {
 	sh.Lock()
 	e := sh.entry(key)
 	before := e.subs.Len()
-	fresh := e.subs.Subscribe(s.now(), sub)
+	isNew := e.subs.Subscribe(s.now(), sub)
 	s.subscribers.Add(int64(e.subs.Len() - before))
 	if before == 0 {
-		sh.tidy(key, e)
+		sh.reindex(key, e)
 	}
 	sh.Unlock()
-	if fresh {
+	if isNew {
 		s.onChange(Notice{Key: key, New: &sub})
 	}
 }
@@ -237,7 +238,7 @@ func (s *Views) UnsubscribeConn(key naming.Key, connection string) {
 		before := len(e.connSubs)
 		delete(e.connSubs, connection)
 		s.subscribers.Add(int64(len(e.connSubs) - before))
-		sh.tidy(key, e)
+		sh.reindex(key, e)
 	}
 }
 
@@ -262,7 +263,7 @@ func (s *Views) ExpireSubscribers(ttl time.Duration) {
 		for key, e := range sh.expiring {
 			if e.subs.Len() > 0 {
 				s.subscribers.Add(-int64(e.subs.Expire(now, ttl)))
-				sh.tidy(key, e)
+				sh.reindex(key, e)
 			}
 		}
 		sh.Unlock()
@@ -281,10 +282,10 @@ func (sh *shard) entry(key naming.Key) *entry {
 	return e
 }
 
-// tidy is called after an entry changes. It tracks whether something in the entry will expire, and
-// removes an entry that is no longer needed.
-func (sh *shard) tidy(key naming.Key, e *entry) {
-	if len(e.tombstones) > 0 || e.subs.Len() > 0 || e.emptied != 0 {
+// reindex is called after an entry changes. It adds the entry to sh.expiring or removes it from
+// there, and deletes an entry that is no longer needed.
+func (sh *shard) reindex(key naming.Key, e *entry) {
+	if len(e.tombstones) > 0 || e.subs.Len() > 0 || e.emptiedAt != 0 {
 		sh.expiring[key] = e
 		return
 	}

@@ -57,7 +57,7 @@ func TestPagesOfNames(t *testing.T) {
 		}
 	}
 	sorted := slices.SortedFunc(maps.Keys(all), naming.Key.Compare)
-	list := n.of("n")
+	list := n.services("n")
 	for range 2 { // the iterator is reusable
 		if got := slices.Collect(list); len(got) <= batch || !slices.Equal(got, sorted) {
 			t.Fatalf("%d names, want %d", len(got), len(sorted))
@@ -65,10 +65,10 @@ func TestPagesOfNames(t *testing.T) {
 	}
 	for range 200 {
 		group, no, size := []string{"", "a", "b", "c", "d"}[random.IntN(5)], random.IntN(12)-1, random.IntN(batch/4)-1
-		occupied := random.IntN(2) == 0
-		got, total := n.page("n", group, occupied, no, size)
-		if want, count := namingtest.PageOf(serviceList{sorted, all}, "n", group, occupied, no, size); total != count || !slices.Equal(got, want) {
-			t.Fatalf("page %d of %d in %q, occupied %v: %v of %d, want %v of %d", no, size, group, occupied, got, total, want, count)
+		nonEmpty := random.IntN(2) == 0
+		got, total := n.page("n", group, nonEmpty, no, size)
+		if want, count := namingtest.PageOf(serviceList{sorted, all}, "n", group, nonEmpty, no, size); total != count || !slices.Equal(got, want) {
+			t.Fatalf("page %d of %d in %q, nonEmpty %v: %v of %d, want %v of %d", no, size, group, nonEmpty, got, total, want, count)
 		}
 	}
 }
@@ -76,13 +76,13 @@ func TestPagesOfNames(t *testing.T) {
 // serviceList is a plain list of services, the reference for the index.
 type serviceList struct {
 	keys     []naming.Key
-	occupied map[naming.Key]bool
+	nonEmpty map[naming.Key]bool
 }
 
 func (l serviceList) Services(string) iter.Seq[naming.Key] { return slices.Values(l.keys) }
 func (l serviceList) View(k naming.Key) *naming.View {
 	var instances []*naming.Instance
-	if l.occupied[k] {
+	if l.nonEmpty[k] {
 		instances = append(instances, nil)
 	}
 	return &naming.View{Instances: instances}
@@ -101,7 +101,7 @@ func BenchmarkNames(b *testing.B) {
 		})
 		b.Run(fmt.Sprintf("scan of %d", size), func(b *testing.B) {
 			for b.Loop() {
-				naming.PageOf(n.of("public"), 1, 10)
+				naming.PageOf(n.services("public"), 1, 10)
 			}
 		})
 		b.Run(fmt.Sprintf("add to %d", size), func(b *testing.B) {
@@ -199,8 +199,8 @@ func TestConcurrentUse(t *testing.T) {
 		wg.Go(func() {
 			for i := range uint64(500) {
 				k := naming.Key{Namespace: "n", Group: "g", Name: fmt.Sprint(i % 50)}
-				date := func() uint64 { return i }
-				s.Merge(k, []naming.Registration{ephemeral(fmt.Sprint(g), "a", 2*i+1).Registration()}, FromOwner, date)
+				timestamp := func() uint64 { return i }
+				s.Merge(k, []naming.Registration{ephemeral(fmt.Sprint(g), "a", 2*i+1).Registration()}, FromOwner, timestamp)
 				s.Subscribe(k, subscriber(uint16(g+1)))
 				s.View(k)
 				for range s.Services("n") {
@@ -208,7 +208,7 @@ func TestConcurrentUse(t *testing.T) {
 				s.TakeChanged(k.Partition(), i%7 == 0)
 				s.Registrations(k.Partition())
 				if i < 250 {
-					s.Merge(k, []naming.Registration{(&rig{}).tombstone(fmt.Sprint(g), "a", 2*i+2)}, FromOwner, date)
+					s.Merge(k, []naming.Registration{(&rig{}).tombstone(fmt.Sprint(g), "a", 2*i+2)}, FromOwner, timestamp)
 				}
 			}
 		})

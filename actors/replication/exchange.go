@@ -21,15 +21,15 @@ type pull struct {
 	reverse   bool           // this exchange was triggered by the peer's
 }
 
-// exchange starts an anti-entropy exchange with the peer. Unless until is 0, no instance is timed
-// out before the exchange ends or until passes.
+// exchange starts an anti-entropy exchange with the peer. Unless until is 0, heartbeat timeouts are
+// suspended until the exchange ends or that deadline passes.
 func (l *link) exchange(until naming.Instant, reverse bool) {
 	l.mu.Lock()
 	p := &l.pull
 	p.remaining, p.reverse = make([]uint32, naming.Partitions), reverse
-	// Ask each peer in a different order, so that a node that lacks everything gets a part from
-	// each.
-	offset := salt(l.peer.ID)
+	// Request the partitions in a different order from each peer, so that an empty node spreads its
+	// initial sync over all of them.
+	offset := hashID(l.peer.ID)
 	for i := range p.remaining {
 		p.remaining[i] = (uint32(i) + offset) % naming.Partitions
 	}
@@ -40,8 +40,8 @@ func (l *link) exchange(until naming.Instant, reverse bool) {
 	l.sendDigest()
 }
 
-// salt hashes a node id, to make the links to different nodes differ.
-func salt(id string) uint32 {
+// hashID hashes a node id.
+func hashID(id string) uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(id)) // never fails
 	return h.Sum32()
@@ -92,7 +92,7 @@ func (l *link) serveDigest() bool {
 		return false
 	}
 	out := &actorpb.Known{Id: m.Id, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
-	size, total, mayLack := 0, 0, false
+	size, total, peerMayHaveMore := 0, 0, false
 	var compared []uint32
 	for i, p := range m.Partitions {
 		if p >= naming.Partitions || i >= len(m.Sums) {
@@ -105,7 +105,7 @@ func (l *link) serveDigest() bool {
 				// could see a change in flight and transfer them needlessly.
 				continue
 			}
-			mayLack = mayLack || m.Sums[i] != 0
+			peerMayHaveMore = peerMayHaveMore || m.Sums[i] != 0
 			now := l.r.cfg.Clock.Now()
 			for key, all := range l.r.cfg.Views.Registrations(int(p)) {
 				for chunk := range slices.Chunk(all, maxRegistrations) {
@@ -123,7 +123,7 @@ func (l *link) serveDigest() bool {
 	}
 	out.Last, out.Partitions = true, compared
 	l.r.cfg.Send(l.peer.ID, InboxReplica, out)
-	if mayLack && !m.Back {
+	if peerMayHaveMore && !m.Back {
 		l.compare(true)
 	}
 	return true

@@ -27,9 +27,9 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		large.Metadata = naming.Metadata{{Key: "k", Value: strings.Repeat("x", messageSize/4)}}
 		large.Version = a.time.Next()
 		large.HealthTime = large.Version.Time
-		lacks := map[int]bool{} // partitions
+		missing := map[int]bool{} // partitions that b has not been sent
 		for i := range 20 {
-			lacks[service(i).Partition()] = true
+			missing[service(i).Partition()] = true
 			a.views.Merge(service(i), []naming.Registration{large.Registration()}, replica.FromOwner, a.time.Timestamp)
 		}
 		var compared []uint32
@@ -41,7 +41,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 					if err != nil {
 						t.Error(err)
 					}
-					delete(lacks, key.Partition())
+					delete(missing, key.Partition())
 				}
 				compared = k.Partitions // the last part has the final list
 			}
@@ -52,12 +52,12 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		time.Sleep(clock.RetryInterval / 2)
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if len(lacks) == 0 {
+		if len(missing) == 0 {
 			t.Fatal("everything fits into one response")
 		}
 		for p := range naming.Partitions {
-			if done := slices.Contains(compared, uint32(p)); done == lacks[p] {
-				t.Fatalf("partition %d counts as compared: %v; b still lacks something of it: %v", p, done, lacks[p])
+			if done := slices.Contains(compared, uint32(p)); done == missing[p] {
+				t.Fatalf("partition %d counts as compared: %v; still missing on b: %v", p, done, missing[p])
 			}
 		}
 	})

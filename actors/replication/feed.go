@@ -26,8 +26,8 @@ type feed struct {
 
 // change is what one step of a service's grain has changed.
 type change struct {
-	key naming.Key
-	all []naming.Registration
+	key           naming.Key
+	registrations []naming.Registration
 	// encoded is shared by all links. It is nil if the change has a tombstone, whose age must be
 	// encoded at send time.
 	encoded  []byte
@@ -37,7 +37,7 @@ type change struct {
 
 // cacheable reports whether the encoding of a change is independent of the time.
 func (c *change) cacheable() bool {
-	return !slices.ContainsFunc(c.all, func(r naming.Registration) bool { return r.Health == naming.Expired })
+	return !slices.ContainsFunc(c.registrations, func(r naming.Registration) bool { return r.Health == naming.Expired })
 }
 
 // progress tracks how far a node has merged the feed.
@@ -49,7 +49,7 @@ type progress struct {
 
 type waiter struct {
 	seq    uint64
-	copies int  // provided by the caller itself
+	copies int  // copies that exist without replication; see await
 	all    bool // wait for every responsive node, not for a number of copies
 	since  time.Time
 	done   func()
@@ -68,7 +68,7 @@ func (f *feed) append(c change) uint64 {
 	f.head++
 	if len(f.readers) > 0 {
 		f.changes = append(f.changes, c)
-		f.size += len(c.all)
+		f.size += len(c.registrations)
 	}
 	return f.head
 }
@@ -87,14 +87,14 @@ func (f *feed) read(seq uint64, limit int) (out []change, missed bool) {
 
 // trim drops the changes that all readers have merged, and those beyond maxLag. f.mu is held.
 func (f *feed) trim() {
-	least := f.head
+	minAcked := f.head
 	for _, p := range f.readers {
-		least = min(least, max(p.acked, p.from-1))
+		minAcked = min(minAcked, max(p.acked, p.from-1))
 	}
 	first := f.head + 1 - uint64(len(f.changes))
 	n := 0
-	for ; n < len(f.changes) && (first+uint64(n) <= least || f.size > maxLag); n++ {
-		f.size -= len(f.changes[n].all)
+	for ; n < len(f.changes) && (first+uint64(n) <= minAcked || f.size > maxLag); n++ {
+		f.size -= len(f.changes[n].registrations)
 	}
 	clear(f.changes[:n])
 	f.changes = f.changes[n:]
@@ -147,8 +147,8 @@ func (f *feed) ack(l *link, seq uint64) {
 	f.releaseAndUnlock()
 }
 
-// await calls done once enough nodes have merged all changes up to seq. copies counts the node that
-// merges them from the response.
+// await calls done once enough nodes have merged all changes up to seq. copies is 1 if the command
+// was forwarded, because the forwarding node merges the changes from the response, and otherwise 0.
 func (f *feed) await(seq uint64, copies int, done func()) {
 	if f.minAcks > 1 {
 		copies = 0 // that node is also a reader, and must not count twice
@@ -227,8 +227,8 @@ func (f *feed) releaseAndUnlock() {
 	var ready []waiter
 	rest := f.waiting[:0]
 	for _, w := range f.waiting {
-		late := now.Sub(w.since) > clock.AckTimeout
-		if !late && f.mustWait(w) {
+		timedOut := now.Sub(w.since) > clock.AckTimeout
+		if !timedOut && f.mustWait(w) {
 			rest = append(rest, w)
 			continue
 		}

@@ -12,16 +12,16 @@ import (
 // A change is acknowledged once enough nodes have merged it, or no node is left that could.
 func TestFeedWaitsForCopies(t *testing.T) {
 	for name, tt := range map[string]struct {
-		minAcks, have          int
+		minAcks, copies        int
 		then                   func(f *feed, a, b *link) // a and b have merged nothing yet
 		waits, underReplicated bool
 	}{
 		"nobody has it":                  {minAcks: 1, waits: true},
 		"one has it":                     {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }},
 		"one of two":                     {minAcks: 2, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
-		"the forwarder has it":           {minAcks: 1, have: 1},
-		"the forwarder counts once":      {minAcks: 2, have: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
-		"the forwarder and one more":     {minAcks: 2, have: 1, then: func(f *feed, a, b *link) { f.ack(a, 1); f.ack(b, 1) }},
+		"the forwarder has it":           {minAcks: 1, copies: 1},
+		"the forwarder counts once":      {minAcks: 2, copies: 1, then: func(f *feed, a, _ *link) { f.ack(a, 1) }, waits: true},
+		"the forwarder and one more":     {minAcks: 2, copies: 1, then: func(f *feed, a, b *link) { f.ack(a, 1); f.ack(b, 1) }},
 		"one is suspect, the other not":  {minAcks: 1, then: func(f *feed, a, _ *link) { f.setSuspect(a, true) }, waits: true},
 		"both are suspect":               {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.setSuspect(b, true) }, underReplicated: true},
 		"one is suspect, the other gone": {minAcks: 1, then: func(f *feed, a, b *link) { f.setSuspect(a, true); f.leave(b) }, underReplicated: true},
@@ -42,7 +42,7 @@ func TestFeedWaitsForCopies(t *testing.T) {
 				f.join(a)
 				f.join(b)
 				acked := false
-				f.await(f.append(change{}), tt.have, func() { acked = true })
+				f.await(f.append(change{}), tt.copies, func() { acked = true })
 				if tt.then != nil {
 					tt.then(f, a, b)
 				}
@@ -57,7 +57,7 @@ func TestFeedWaitsForCopies(t *testing.T) {
 // awaitAll waits neither for a suspect node nor for one that catches up through anti-entropy.
 func TestFeedWaitsForAll(t *testing.T) {
 	for name, tt := range map[string]struct {
-		then  func(f *feed, b *link) // the node that lacks the change
+		then  func(f *feed, b *link) // b is the node that lacks the change
 		waits bool
 	}{
 		"one lacks it":   {func(*feed, *link) {}, true},
@@ -94,14 +94,14 @@ func TestFeedIsBounded(t *testing.T) {
 	f.join(fast)
 	next := f.join(slow)
 	for i := range maxLag/2 + 10 {
-		f.append(change{key: naming.Key{Name: "s"}, all: make([]naming.Registration, 2)})
+		f.append(change{key: naming.Key{Name: "s"}, registrations: make([]naming.Registration, 2)})
 		f.ack(fast, uint64(i)+2)
 	}
 	if len(f.changes) != maxLag/2 {
 		t.Errorf("%d changes of two instances are kept, not %d", len(f.changes), maxLag/2)
 	}
 	if _, missed := f.read(next, 1); !missed {
-		t.Error("a node that is too far behind missed nothing")
+		t.Error("read reports no missed changes to a node that is too far behind")
 	}
 	next = f.skip(slow)
 	f.sweep()

@@ -67,9 +67,9 @@ func newLink(r *Replicator, p Peer) *link {
 
 // run sends until quit is closed.
 func (l *link) run() {
-	t, pause := time.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
+	t, batchTimer := time.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
 	defer t.Stop()
-	defer pause.Stop()
+	defer batchTimer.Stop()
 	for {
 		for l.serveDigest() || l.send() {
 		}
@@ -82,9 +82,9 @@ func (l *link) run() {
 		case <-now:
 			runtime.Gosched() // let other goroutines add to the batch
 		case <-soon:
-			pause.Reset(batchDelay)
+			batchTimer.Reset(batchDelay)
 			select {
-			case <-pause.C:
+			case <-batchTimer.C:
 			case <-l.wake:
 			case <-now:
 			case <-l.quit:
@@ -129,8 +129,9 @@ func (l *link) send() bool {
 		if c.awaited {
 			awaited = m.To
 		}
-		// If that response is lost, the command is resent. If its caller has timed out,
-		// anti-entropy delivers the change.
+		// Skip the node that gets the change in the response to its command. If that response is
+		// lost, the command is resent. If its caller has timed out, anti-entropy delivers the
+		// change.
 		if c.skipNode == l.peer.ID && !urgent {
 			continue
 		}
@@ -211,7 +212,7 @@ func (l *link) rewind(now naming.Instant, after time.Duration) {
 // receiveAck handles an acknowledgement.
 func (l *link) receiveAck(m *actorpb.Merged) {
 	l.mu.Lock()
-	now, waits := l.r.cfg.Clock.Now(), !l.canSendLocked()
+	now, blocked := l.r.cfg.Clock.Now(), !l.canSendLocked()
 	l.unackedSince, l.sent = 0, now
 	switch {
 	case m.From > l.acked+1: // an earlier message was lost
@@ -223,10 +224,10 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 	if l.acked+1 < l.next {
 		l.unackedSince = now
 	}
-	acked, waits := l.acked, waits || l.urgent
+	acked, blocked := l.acked, blocked || l.urgent
 	l.mu.Unlock()
 	l.r.feed.ack(l, acked)
-	if waits {
+	if blocked {
 		l.wake.Send()
 	}
 }

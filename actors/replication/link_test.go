@@ -94,9 +94,9 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 			all = append(all, in.Registration())
 		}
 		key := a.owned()
-		taken := a.views.Merge(key, all, replica.FromOwner, a.time.Timestamp).Applied
+		applied := a.views.Merge(key, all, replica.FromOwner, a.time.Timestamp).Applied
 		merged := make(chan int)
-		a.Await(a.Publish(key, taken, true, ""), 0, func() { merged <- len(n.nodes["b"].views.View(key).Instances) })
+		a.Await(a.Publish(key, applied, true, ""), 0, func() { merged <- len(n.nodes["b"].views.View(key).Instances) })
 		if got := <-merged; got != len(all) {
 			t.Errorf("acknowledged with %d of %d instances", got, len(all))
 		}

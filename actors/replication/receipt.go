@@ -2,7 +2,8 @@ package replication
 
 import "nactor/actors/actorpb"
 
-// receipt is a range of a peer's changes that this node has merged. The zero value is empty.
+// receipt is a range of a peer's changes that this node has merged, and has to acknowledge. The
+// zero value is empty. It is unrelated to the receipts of durable commands, naming.Receipt.
 type receipt struct{ process, from, to uint64 }
 
 // join extends r by o. It returns false if the two are not contiguous.
@@ -43,17 +44,17 @@ func (r *Replicator) acknowledge(to string, merged receipt, newer [][]byte) {
 
 // acknowledgeAll sends the delayed acknowledgements.
 func (r *Replicator) acknowledgeAll() {
-	owed := map[string]receipt{}
+	pending := map[string]receipt{}
 	r.mu.Lock()
 	for id, l := range r.links {
 		l.mu.Lock()
 		if l.merged != (receipt{}) {
-			owed[id], l.merged = l.merged, receipt{}
+			pending[id], l.merged = l.merged, receipt{}
 		}
 		l.mu.Unlock()
 	}
 	r.mu.Unlock()
-	for id, merged := range owed {
+	for id, merged := range pending {
 		r.acknowledge(id, merged, nil)
 	}
 }

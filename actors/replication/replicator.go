@@ -54,7 +54,7 @@ type Replicator struct {
 	feed        *feed
 	process     uint64
 	ids         atomic.Uint64
-	graceUntil  atomic.Int64 // naming.Instant before which no instance is timed out
+	graceUntil  atomic.Int64 // naming.Instant until which heartbeat timeouts are suspended
 	recompareAt atomic.Int64 // when to run anti-entropy with all peers, or 0
 
 	mu          sync.Mutex
@@ -82,7 +82,7 @@ func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awai
 	r.mu.Unlock()
 	seq := uint64(0)
 	for part := range slices.Chunk(changes, maxRegistrations) {
-		c := change{key: key, all: part, awaited: awaited, skipNode: skipNode}
+		c := change{key: key, registrations: part, awaited: awaited, skipNode: skipNode}
 		if !noPeers && c.cacheable() {
 			c.encoded = r.encode(c)
 		}
@@ -105,7 +105,7 @@ func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awai
 
 // encode returns the wire form of a change.
 func (r *Replicator) encode(c change) []byte {
-	return actorpb.EncodeService(c.key, c.all, r.cfg.Clock.Now())
+	return actorpb.EncodeService(c.key, c.registrations, r.cfg.Clock.Now())
 }
 
 // Await implements service.Replicas.
@@ -129,8 +129,8 @@ func (r *Replicator) UnderReplicated() uint64 {
 }
 
 // SetPeers opens and closes links to match peers. gained says that this node is taking over
-// services. In that case, and when a node has joined, no instance is timed out until this node has
-// synced with the others.
+// services. In that case, and when a node has joined, heartbeat timeouts are suspended until this
+// node has synced with the others.
 func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	present := map[string]Peer{}
 	var ended, toSync []*link
@@ -304,9 +304,11 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 }
 
 // merge merges a peer's registrations, and returns the local ones that are newer. senderSynced says
-// that the peer is in sync with the cluster, and isResponse that the message responds to one of
-// this node's. Only for a response does the owner reassert its own health state, so that the peer
-// does not keep a different one. Otherwise two nodes that both believe they are the owner during a
+// that the peer is in sync with the cluster. isResponse says that the message is a response to a
+// message from this node.
+//
+// The owner reasserts its own health state, so that the peer does not keep a different one, but
+// only when it merges a response. Otherwise two nodes that both believe they are the owner during a
 // membership change would reassert theirs forever.
 func (r *Replicator) merge(from string, services [][]byte, senderSynced, isResponse bool) (newer [][]byte) {
 	now := r.cfg.Clock.Now()
@@ -353,18 +355,18 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 func (r *Replicator) Run(ctx context.Context) {
 	t := time.NewTicker(clock.AckDelay)
 	defer t.Stop()
-	compared := time.Now()
+	lastCompared := time.Now()
 	for {
 		select {
 		case now := <-t.C:
 			r.feed.sweep()
 			r.acknowledgeAll()
 			r.checkPeers()
-			again := r.recompareAt.Load()
-			soon := again != 0 && int64(r.cfg.Clock.Now()) >= again && r.recompareAt.CompareAndSwap(again, 0)
-			if soon || now.Sub(compared) > compareEvery {
-				compared = now
-				r.compare(soon)
+			recompareAt := r.recompareAt.Load()
+			due := recompareAt != 0 && int64(r.cfg.Clock.Now()) >= recompareAt && r.recompareAt.CompareAndSwap(recompareAt, 0)
+			if due || now.Sub(lastCompared) > compareEvery {
+				lastCompared = now
+				r.compare(due)
 			}
 		case <-ctx.Done():
 			r.mu.Lock()

@@ -36,7 +36,7 @@ func TestNodesConverge(t *testing.T) {
 					t.Error(err)
 				}
 				if !n.nodes["a"].Idle() || !n.nodes["a"].Synced() {
-					t.Error("a is not idle and settled")
+					t.Error("a is not idle and synced")
 				}
 			})
 		})
@@ -114,7 +114,7 @@ func TestDigestsInParts(t *testing.T) {
 				}
 				time.Sleep(clock.HandoverGrace)
 				if !b.Synced() {
-					t.Error("b is not settled after the sync")
+					t.Error("b is not synced after the grace period")
 				}
 			})
 		})
@@ -186,12 +186,12 @@ func TestUnresponsiveNode(t *testing.T) {
 		time.Sleep(clock.MaxStall)
 		synctest.Wait()
 		if a.unresponsive["b"] || a.Synced() {
-			t.Error("too soon")
+			t.Error("reported unresponsive or synced before the timeout")
 		}
 		time.Sleep(clock.HandoverGrace + clock.RetryInterval)
 		synctest.Wait()
 		if !a.unresponsive["b"] || !a.Synced() || a.SyncedWith("b") {
-			t.Errorf("unresponsive: %v, settled: %v", a.unresponsive["b"], a.Synced())
+			t.Errorf("unresponsive: %v, synced: %v", a.unresponsive["b"], a.Synced())
 		}
 		b := n.start("b", 0, []string{"a"})
 		b.setPeers("a", "b")

@@ -78,13 +78,13 @@ func (n *network) setLossy(lossy bool) {
 
 // start starts a node whose wall clock is ahead.
 func (n *network) start(id string, ahead time.Duration, owners []string) *node {
-	machine := clock.New()
+	monotonic := clock.New()
 	d := &node{
-		id: id, net: n, time: clock.NewCluster(id, time.Now().Add(ahead)), views: replica.New(machine.Now, nil), changed: func(naming.Key) {},
+		id: id, net: n, time: clock.NewCluster(id, time.Now().Add(ahead)), views: replica.New(monotonic.Now, nil), changed: func(naming.Key) {},
 		inboxes: map[string]chan struct{}{InboxReplica: make(chan struct{}, 1), InboxMerged: make(chan struct{}, 1)}, unresponsive: map[string]bool{},
 	}
 	d.Replicator = New(Config{
-		Logger: slog.New(slog.DiscardHandler), Clock: machine, Time: d.time, Views: d.views, MinAcks: 1, Self: id, Send: d.send,
+		Logger: slog.New(slog.DiscardHandler), Clock: monotonic, Time: d.time, Views: d.views, MinAcks: 1, Self: id, Send: d.send,
 		Owner:          func(p int) string { return owners[p%len(owners)] },
 		Changed:        func(key naming.Key) { d.changed(key) },
 		OnUnresponsive: func(id string, unresponsive bool) { d.unresponsive[id] = unresponsive },
@@ -157,9 +157,9 @@ func (d *node) publish(key naming.Key, i int, health naming.Health, done func())
 		r.Instance.Healthy, r.Instance.Version, r.Instance.HealthTime = health == naming.Healthy, v, v.Time
 	}
 	merged := d.views.Merge(key, []naming.Registration{r}, replica.FromOwner, d.time.Timestamp)
-	position := d.Publish(key, merged.Applied, done != nil, "")
+	seq := d.Publish(key, merged.Applied, done != nil, "")
 	if done != nil {
-		d.Await(position, 0, done)
+		d.Await(seq, 0, done)
 	}
 	return r
 }
@@ -174,7 +174,7 @@ func (n *network) converged() error {
 		for p := range naming.Partitions {
 			mine, theirs := d.views.Registrations(p), first.views.Registrations(p)
 			if len(mine) != len(theirs) || d.views.Checksum(p) != first.views.Checksum(p) {
-				return fmt.Errorf("%s knows %v in partition %d, and %s %v", d.id, mine, p, first.id, theirs)
+				return fmt.Errorf("%s has %v in partition %d, and %s %v", d.id, mine, p, first.id, theirs)
 			}
 		}
 	}

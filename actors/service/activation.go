@@ -16,24 +16,25 @@ const Kind = "service"
 const (
 	// IdleTime is how long a grain stays active after its last command.
 	IdleTime = 10 * time.Second
-	// MaxIdle bounds the memory of idle grains. One that is activated beyond it, as when a million
-	// services register at once, passivates as soon as its work is done.
+	// MaxIdle bounds the memory of idle grains. Once this many are active, as when a million
+	// services register at once, further grains passivate as soon as their work is done.
 	MaxIdle = 16_384
-	// largeService is the number of instances from which a grain always stays for IdleTime. Its
-	// activation costs a pass over them, and its memory is small beside theirs.
+	// largeService is the number of instances from which a grain stays active for IdleTime
+	// regardless of MaxIdle. Activating it takes a pass over all instances, and the grain needs
+	// little memory compared with them.
 	largeService = 256
 )
 
-// activation is a grain from its spawn to its stop. It outlasts restarts.
+// activation is the state of a grain from its spawn to its stop. It survives restarts.
 type activation struct {
 	pid      *actor.PID
-	idleTime time.Duration  // 0: it passivates as soon as its work is done
+	idleTime time.Duration  // 0 to passivate as soon as its work is done
 	idleAt   naming.Instant // when it passivates, unless another command comes
 
-	stopping bool // it has passivated or retired
-	writing  int  // pending calls that wait for a commit
-	moved    bool // another node owns the service: commands are rejected
-	wanted   bool // the service has moved back: it needs a new entry once this one is closed
+	stopping   bool // it has passivated or retired
+	committing int  // pending calls that wait for a commit
+	moved      bool // another node owns the service: commands are rejected
+	movedBack  bool // the service has moved back: it needs a new entry once this one is closed
 }
 
 // Kind returns the kind to register with the cluster. [Host.Lookup] resolves its identities.
@@ -47,7 +48,7 @@ func (h *Host) Lookup(identity string) *actor.PID {
 	if !ok {
 		return nil
 	}
-	e, err := h.hold(key)
+	e, err := h.reserve(key)
 	if err != nil {
 		return nil
 	}
@@ -56,7 +57,7 @@ func (h *Host) Lookup(identity string) *actor.PID {
 		return nil
 	}
 	if h.system.Root.Send(pid, keepActive{}); e.pending.Load() < 0 {
-		return nil // it has retired at once: the service has no instances
+		return nil // the grain retired immediately: the service has no instances
 	}
 	return pid
 }
@@ -70,15 +71,16 @@ func (keepActive) run(g *ServiceGrain) {
 }
 func (keepActive) fail(*ServiceGrain, error) {}
 
-// hold returns the entry of a service, created if necessary, with one more message announced.
-func (h *Host) hold(key naming.Key) (*entry, error) {
+// reserve returns the entry of a service, created if necessary, and reserves a mailbox slot in it
+// for one message; see [entry.reserveSlot]. It returns an error if the service is overloaded.
+func (h *Host) reserve(key naming.Key) (*entry, error) {
 	for e := h.directory.find(key); ; e = nil {
 		if e == nil {
 			e = h.directory.add(key)
 		}
-		switch pending, ok := e.announce(); {
+		switch pending, ok := e.reserveSlot(); {
 		case !ok:
-			runtime.Gosched() // it is being removed
+			runtime.Gosched() // the entry is being removed
 		case pending > maxPending:
 			e.pending.Add(-1)
 			return nil, naming.Unavailable("service %s is overloaded: %d requests are waiting; try again later", key.Grouped(), maxPending)
@@ -88,8 +90,8 @@ func (h *Host) hold(key naming.Key) (*entry, error) {
 	}
 }
 
-// send sends an announced message to a grain, activating it if it is passivated. It returns false,
-// and withdraws the announcement, if the service cannot run on this node.
+// send sends a message whose slot is reserved, and activates the grain if it is passivated. It
+// returns false, and releases the slot, if the service cannot run on this node.
 func (h *Host) send(e *entry, message any) bool {
 	_, command := message.(*call)
 	pid := h.activate(e, command)
@@ -99,15 +101,17 @@ func (h *Host) send(e *entry, message any) bool {
 	return pid != nil
 }
 
-// post announces and sends a task, even to an overloaded grain. It returns false if the entry is
-// closed.
+// post reserves a slot and sends a task, even to an overloaded grain. It returns false if the entry
+// is closed.
 func (h *Host) post(e *entry, t task) bool {
-	_, ok := e.announce()
+	_, ok := e.reserveSlot()
 	return ok && h.send(e, t)
 }
 
-// activate returns the PID for an announced message, or nil. Set stay if more commands are likely.
-func (h *Host) activate(e *entry, stay bool) *actor.PID {
+// activate returns the PID of a grain, which it spawns if necessary, or nil if the service cannot
+// run on this node. The caller has reserved a slot. Set keep if more commands are likely, to keep
+// the grain active for IdleTime.
+func (h *Host) activate(e *entry, keep bool) *actor.PID {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !h.admit(e) {
@@ -116,7 +120,7 @@ func (h *Host) activate(e *entry, stay bool) *actor.PID {
 	if e.active == nil {
 		a := &activation{}
 		v := e.checkpoint.View()
-		if n := h.activations.Add(1); stay && n <= MaxIdle || v != nil && len(v.Instances) >= largeService {
+		if n := h.activations.Add(1); keep && n <= MaxIdle || v != nil && len(v.Instances) >= largeService {
 			a.idleTime = IdleTime
 		}
 		// As Proto.Actor's own activator does, bind a copy of the kind's props to the identity.
@@ -134,8 +138,8 @@ func (h *Host) deactivate(e *entry) {
 	h.activations.Add(-1)
 }
 
-// admit reports whether a service may run on this node. If not, it withdraws the announced
-// message. e.mu is held.
+// admit reports whether a service may run on this node. If not, it releases the caller's slot. e.mu
+// is held.
 //
 // Ownership is checked after the entry was created. So a service that moves meanwhile is either
 // rejected here, or found by [Host.Release].
@@ -152,21 +156,21 @@ func (h *Host) admit(e *entry) bool {
 
 // remove takes a closed entry out of the directory.
 func (h *Host) remove(e *entry) {
-	defer h.directory.drop(e) // also after a panic: senders wait for it
+	defer h.directory.drop(e) // even after a panic, because reserve spins until then
 	h.reminders(e).cancel(e)
 	h.repairs.set(e.key, Repair{})
-	h.watch(e.key, nil)
+	h.updateHealthChecks(e.key, nil)
 }
 
-// notify sends an announced task to an active grain. A passivated one is activated for it only if
-// it has work to do.
+// notify sends a task, whose slot is reserved, to an active grain. A passivated grain is activated
+// only if it has work to do.
 func (h *Host) notify(e *entry, t task) {
 	if h.needsGrain(e) {
 		h.send(e, t)
 	}
 }
 
-// needsGrain reports whether an announced task is to be sent. If not, it is withdrawn.
+// needsGrain reports whether notify must send its task. If not, it releases the slot.
 func (h *Host) needsGrain(e *entry) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -176,19 +180,19 @@ func (h *Host) needsGrain(e *entry) bool {
 	if e.active != nil {
 		return true
 	}
-	e.pending.Add(-1) // so that review can close the entry
-	if h.review(e) {
+	e.pending.Add(-1) // so that checkPassivated can close the entry
+	if h.checkPassivated(e) {
 		return false
 	}
-	_, ok := e.announce()
+	_, ok := e.reserveSlot()
 	return ok
 }
 
-// review syncs the checkpoint of a passivated service with the replica and sets its next reminder.
-// It returns false if the service has work to do now and needs its grain. e.mu is held.
-func (h *Host) review(e *entry) (ok bool) {
+// checkPassivated syncs the checkpoint of a passivated service with the replica and sets its next
+// reminder. It returns false if the service has work to do now and needs its grain. e.mu is held.
+func (h *Host) checkPassivated(e *entry) (ok bool) {
 	defer func() {
-		if r := recover(); r != nil { // the grain will hit it again, under its supervisor
+		if r := recover(); r != nil { // the grain will panic too, under its supervisor
 			h.cfg.Logger.Error("passivated service could not be checked", "service", e.key.String(), "panic", r)
 		}
 	}()
@@ -198,12 +202,12 @@ func (h *Host) review(e *entry) (ok bool) {
 	}
 	if view != e.checkpoint.View() {
 		e.checkpoint = e.checkpoint.Sync(now, view)
-		h.watch(e.key, view)
+		h.updateHealthChecks(e.key, view)
 	}
-	switch due, waits := e.checkpoint.Deadline(h.env(now)); {
-	case waits && due <= now && h.cfg.CanCheckHealth(e.key):
+	switch due, hasDeadline := e.checkpoint.Deadline(h.env(now)); {
+	case hasDeadline && due <= now && h.cfg.CanCheckHealth(e.key):
 		return false
-	case waits:
+	case hasDeadline:
 		h.reminders(e).set(e, max(due, now.Add(reminderGap)))
 	case (view == nil || len(view.Instances) == 0) && e.close():
 		h.remove(e)

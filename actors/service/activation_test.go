@@ -112,7 +112,7 @@ func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 	})
 }
 
-func TestReactivationGrantsNoTimeout(t *testing.T) {
+func TestReactivationDoesNotResetTimeouts(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, standalone)
@@ -150,10 +150,10 @@ func TestMovesActivateNothing(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		r.do(naming.Beat{Addr: instance(1, true).Addr()})
 		lastBeat := r.clock.Now()
-		left := 0
-		r.Release(key.Partition(), func() { left++ })
-		if left != 1 || r.Stats().Grains != 0 || r.forwarded[instance(1, true).Addr()] != lastBeat {
-			t.Errorf("left %d times, %+v, forwarded %v", left, r.Stats(), r.forwarded)
+		released := 0
+		r.Release(key.Partition(), func() { released++ })
+		if released != 1 || r.Stats().Grains != 0 || r.forwarded[instance(1, true).Addr()] != lastBeat {
+			t.Errorf("released %d times, %+v, forwarded %v", released, r.Stats(), r.forwarded)
 		}
 
 		r.setSyncing(true)
@@ -167,7 +167,7 @@ func TestMovesActivateNothing(t *testing.T) {
 		r.setSyncing(false)
 		time.Sleep(naming.DefaultBeatTimeout - time.Second)
 		if v := r.views.View(key); len(v.Instances) != 1 || !v.Instances[0].Healthy {
-			t.Errorf("only the later instance has time left: %v", v.Instances)
+			t.Errorf("want only the later instance, still healthy: %v", v.Instances)
 		}
 		time.Sleep(naming.DefaultDeleteTimeout + naming.DefaultRules().EmptyServiceTTL)
 		if r.listed() != -1 || r.Stats().Grains != 0 {
@@ -191,7 +191,7 @@ func TestMessagesDoNotPostponeTimeouts(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 			if r.views.View(key).Find(instance(1, true).Addr()) != nil {
-				t.Errorf("%s keep it from expiring", name)
+				t.Errorf("%s keep the instance from expiring", name)
 			}
 		})
 	}
@@ -244,7 +244,7 @@ func TestLargeServiceStaysActive(t *testing.T) {
 	})
 }
 
-// Beyond the bound every command activates and passivates a grain, so this also races the two.
+// Beyond MaxIdle every command activates and passivates a grain, so this also races the two.
 func TestIdleGrainsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)

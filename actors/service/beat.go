@@ -8,9 +8,10 @@ type Heartbeat struct {
 	At naming.Instant
 }
 
-// withoutGrain executes the commands that need no activation: the heartbeat of a healthy instance,
-// a query, and on a standalone node a registration that repeats what is listed.
-func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
+// tryWithoutGrain executes the commands that need no activation: the heartbeat of a healthy
+// instance, a query, and on a standalone node a registration that changes nothing. It returns false
+// for any other.
+func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
 		return h.recordBeat(key, Heartbeat{c.Addr, h.cfg.Clock.Now()}, nil)
@@ -28,23 +29,23 @@ func (h *Host) withoutGrain(key naming.Key, cmd naming.Command) (naming.Result, 
 }
 
 // recordBeat records the heartbeat of a healthy instance on its clock in the replica, which the
-// grain reads when it checks timeouts. If same is not nil, the instance must equal it. It returns
+// grain reads when it checks timeouts. If want is not nil, the instance must equal it. It returns
 // false if the heartbeat needs the grain.
-func (h *Host) recordBeat(key naming.Key, beat Heartbeat, same *naming.Instance) (naming.Result, bool) {
-	in := h.beatTarget(key, beat.Addr, same)
+func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance) (naming.Result, bool) {
+	in := h.beatTarget(key, beat.Addr, want)
 	if in == nil {
 		return naming.Result{}, false
 	}
 	if beat.At.Since(in.Clock.TimeoutStart()) >= naming.BeatTimeout(in.Metadata)/2 {
-		// An active grain may be marking the instance unhealthy right now. The lock keeps a
-		// passivated one from starting to.
+		// The heartbeat is late, so an active grain may be marking the instance unhealthy right
+		// now. The lock keeps a passivated grain from being activated to do so.
 		e := h.directory.find(key)
 		if e == nil {
 			return naming.Result{}, false
 		}
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if in = h.beatTarget(key, beat.Addr, same); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
+		if in = h.beatTarget(key, beat.Addr, want); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
 			return naming.Result{}, false
 		}
 	}
@@ -53,9 +54,9 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, same *naming.Instance)
 }
 
 // beatTarget returns the healthy instance that a heartbeat is for, or nil.
-func (h *Host) beatTarget(key naming.Key, addr naming.Addr, same *naming.Instance) *naming.Instance {
+func (h *Host) beatTarget(key naming.Key, addr naming.Addr, want *naming.Instance) *naming.Instance {
 	in := h.cfg.Views.View(key).BeatTarget(addr)
-	if in == nil || in.Clock == nil || same != nil && !in.Same(same) {
+	if in == nil || in.Clock == nil || want != nil && !in.Same(want) {
 		return nil
 	}
 	return in
@@ -65,28 +66,28 @@ func (h *Host) beatTarget(key naming.Key, addr naming.Addr, same *naming.Instanc
 func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(g.key)) }
 
 // beats are heartbeats that other nodes have responded to.
-type beats struct{ late []Heartbeat }
+type beats struct{ list []Heartbeat }
 
 func (b *beats) run(g *ServiceGrain) {
 	if g.moved {
-		g.host.cfg.Forward(g.key, b.late)
+		g.host.cfg.Forward(g.key, b.list)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
-	g.count(now)
-	for _, beat := range b.late {
+	g.countMessage(now)
+	for _, beat := range b.list {
 		g.step(nil, naming.Beat{Addr: beat.Addr, Ago: max(0, now.Since(beat.At))})
 	}
 }
 func (*beats) fail(*ServiceGrain, error) {}
 
 // Beats records heartbeats that other nodes have responded to.
-func (h *Host) Beats(key naming.Key, late []Heartbeat) {
+func (h *Host) Beats(key naming.Key, list []Heartbeat) {
 	if h.cfg.Views.View(key) == nil {
 		return
 	}
 	var rest []Heartbeat
-	for _, beat := range late {
+	for _, beat := range list {
 		if _, ok := h.recordBeat(key, beat, nil); !ok {
 			rest = append(rest, beat)
 		}
@@ -94,7 +95,7 @@ func (h *Host) Beats(key naming.Key, late []Heartbeat) {
 	if len(rest) == 0 {
 		return
 	}
-	if e, err := h.hold(key); err == nil {
+	if e, err := h.reserve(key); err == nil {
 		h.send(e, &beats{rest})
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// call is a command in flight to a grain, with room for the response. Calls are pooled: the caller
-// owns one before sending it and after it completes, the grain in between. A caller that times out
+// call is a command in flight to a grain, and holds its response. Calls are pooled: the caller owns
+// one before sending it and after it completes, the grain in between. A caller that times out
 // abandons the call to the grain, and it does not return to the pool.
 type call struct {
 	cmd     naming.Command
@@ -52,11 +52,11 @@ func (h *Host) newCall(cmd naming.Command, version naming.Version) *call {
 // expiry returns the caller's deadline. The version of a forwarded command holds the time at which
 // the other node received it.
 func (h *Host) expiry(version naming.Version) time.Time {
-	left := naming.MaxRequestTime
+	remaining := naming.MaxRequestTime
 	if version != (naming.Version{}) {
-		left -= time.Duration(h.cfg.Time.Now() - version.Time)
+		remaining -= time.Duration(h.cfg.Time.Now() - version.Time)
 	}
-	return time.Now().Add(left)
+	return time.Now().Add(remaining)
 }
 
 // complete delivers the response. The grain must not touch the call afterwards.

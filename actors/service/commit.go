@@ -7,19 +7,20 @@ import (
 	"nactor/internal/naming"
 )
 
-// In a cluster the store decides every durable command, because this node's copy may be stale.
-// The grain executes the command on its state and submits the records together with the revision
-// that the state was loaded from. If the store has moved on, the grain reloads and executes the
-// command again. A command that writes nothing, such as the deregistration of an unknown
-// instance, goes the same way: its response holds only if the revision is current.
+// In a cluster the store validates every durable command (optimistic concurrency), because this
+// node's replica may be stale. The grain executes the command on its state and submits the records
+// together with the revision that the state was loaded from. If the store has a newer revision, the
+// grain reloads and executes the command again. A command that writes nothing, such as the
+// deregistration of an unknown instance, is validated too: its response is correct only if the
+// revision is current.
 
 // batch collects the next write.
 type batch struct {
-	records  []naming.Record
-	writers  []*call                 // get their responses once the store has accepted it
-	commands map[naming.Version]bool // versions of the writers that were forwarded
-	base     *naming.Revision        // the revision it was computed from
-	deferred []naming.Registration   // changes that are published only if the store accepts it
+	records           []naming.Record
+	writers           []*call                 // calls to respond to once the store has accepted the batch
+	forwardedVersions map[naming.Version]bool // versions of the writers that were forwarded
+	base              *naming.Revision        // the revision it was computed from
+	deferred          []naming.Registration   // changes that are published only if the store accepts it
 
 	removesOverride bool // a record removes an override that a published change replaces
 }
@@ -41,13 +42,13 @@ type committed struct {
 func (m *committed) run(g *ServiceGrain) { g.committed(m) }
 
 // fail responds to the calls that are still waiting after the grain has panicked.
-func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.waiters(c)) }
+func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.takeWaiters(c)) }
 
-// waiters removes and returns the calls that wait for a commit.
-func (g *ServiceGrain) waiters(c *commit) []*call {
+// takeWaiters removes and returns the calls that wait for a commit.
+func (g *ServiceGrain) takeWaiters(c *commit) []*call {
 	calls := c.calls
 	c.calls = nil
-	g.writing -= len(calls)
+	g.committing -= len(calls)
 	return calls
 }
 
@@ -73,7 +74,7 @@ func Durable(cmd naming.Command) bool {
 // storeDecides reports whether a command goes through the store. A write to the data model that is
 // not serving does not.
 func (g *ServiceGrain) storeDecides(cmd naming.Command) bool {
-	if in, ok := cmd.(naming.InDataModel); ok && in.DataModel != g.host.serves(g.entry) {
+	if in, ok := cmd.(naming.InDataModel); ok && in.DataModel != g.host.servingModel(g.entry) {
 		return false
 	}
 	return Durable(cmd)
@@ -85,7 +86,7 @@ func (g *ServiceGrain) admit(c *call) bool {
 		return true
 	}
 	if g.storeDecides(c.cmd) {
-		if !g.writes() {
+		if !g.hasPendingWrite() {
 			g.reload()
 		}
 		if c.version != (naming.Version{}) && !g.checkReceipt(c) {
@@ -109,7 +110,8 @@ func (g *ServiceGrain) checkReceipt(c *call) bool {
 		c.err = naming.Unavailable("service %s executed the request, but its response was lost; try again", g.key.Grouped())
 	case found:
 	case g.revision.MayHaveDropped(c.version):
-		// The sender knows whether it has tried before. If not, it retries with a later version.
+		// Only the sender knows whether an earlier attempt may have been executed. If none was, it
+		// retries with a later version.
 		g.host.cfg.Time.Observe(g.revision.Floor)
 		c.err = ErrMoved
 	default:
@@ -136,9 +138,9 @@ func editsEphemeral(cmd naming.Command, e naming.Effects) bool {
 	return e.Changed && !e.Empty
 }
 
-// attempt returns the call's command for one execution. A step modifies the instance that it is
-// given, so a call that may be retried hands out a copy.
-func (c *call) attempt() naming.Command {
+// commandForAttempt returns the call's command for one execution. A step modifies the instance that
+// it is given, so a call that may be retried returns a copy.
+func (c *call) commandForAttempt() naming.Command {
 	if c.expires.IsZero() {
 		return c.cmd
 	}
@@ -180,10 +182,10 @@ func (g *ServiceGrain) collect(records []naming.Record, c *call) {
 		c.expires = g.host.expiry(c.version)
 	}
 	if c.version != (naming.Version{}) && Durable(c.cmd) {
-		if g.commands == nil {
-			g.commands = map[naming.Version]bool{}
+		if g.forwardedVersions == nil {
+			g.forwardedVersions = map[naming.Version]bool{}
 		}
-		g.commands[c.version] = true
+		g.forwardedVersions[c.version] = true
 	}
 }
 
@@ -206,9 +208,9 @@ func (g *ServiceGrain) deferChanges(first int) {
 func (g *ServiceGrain) write() {
 	b := g.batch
 	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
-	g.writing += len(b.writers)
+	g.committing += len(b.writers)
 	if !g.host.cfg.Standalone {
-		r := b.condition(g.key, g.host.newVersion())
+		r := b.revisionRecord(g.key, g.host.newVersion())
 		b.records = append(b.records, r)
 		if !g.reloaded {
 			g.revision = r.Revision
@@ -222,19 +224,19 @@ func (g *ServiceGrain) write() {
 	g.host.cfg.Replicas.AwaitAll(func() { go host.post(self, m) })
 }
 
-// condition returns the revision record, which makes the batch conditional.
-func (b *batch) condition(key naming.Key, id naming.Version) naming.Record {
-	basis := &naming.Precondition{Revision: b.base.Version()}
+// revisionRecord returns the record that makes the batch a conditional write.
+func (b *batch) revisionRecord(key naming.Key, id naming.Version) naming.Record {
+	precondition := &naming.Precondition{Revision: b.base.Version()}
 	var receipts []naming.Receipt
 	for _, c := range b.writers {
 		if addr, ok := target(c.cmd); ok {
-			basis.ReadSet = append(basis.ReadSet, addr)
+			precondition.ReadSet = append(precondition.ReadSet, addr)
 		}
-		if b.commands[c.version] {
+		if b.forwardedVersions[c.version] {
 			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil && !c.result.Known})
 		}
 	}
-	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Precondition: basis}
+	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Precondition: precondition}
 }
 
 // target returns the address of the single instance that a command targets, if any.
@@ -259,7 +261,7 @@ func target(cmd naming.Command) (naming.Addr, bool) {
 // store submits the records of the current commit.
 func (g *ServiceGrain) store(records []naming.Record) {
 	host, self, c := g.host, g.entry, g.commit
-	// Post from a new goroutine, or the mailbox would run the grain on the store's.
+	// Post from a new goroutine, or the mailbox would run the grain on the store's goroutine.
 	g.host.cfg.Store.Commit(records, func(err error) { go host.post(self, &committed{c, err}) })
 }
 
@@ -288,15 +290,15 @@ func (g *ServiceGrain) replicated(m *replicated) {
 	g.store(m.records)
 }
 
-// committed responds to the calls of a commit, or queues them again if it was stale. After a
-// failure the state is reloaded from the replica, which has what the store has, also if a write
-// that timed out is applied later.
+// committed responds to the calls of a commit, or requeues them if its revision was stale. After a
+// failure the state is reloaded from the replica. That mirrors the store, even if a write that
+// timed out is applied later.
 func (g *ServiceGrain) committed(m *committed) {
 	if m.err == nil && len(m.deferred) > 0 && !g.moved {
 		g.changes = append(g.changes, m.deferred...)
 		g.publish()
 	}
-	calls := g.waiters(m.commit)
+	calls := g.takeWaiters(m.commit)
 	retry := errors.Is(m.err, naming.ErrStale) && g.commit == m.commit
 	for _, c := range calls {
 		if m.err != nil {
@@ -321,13 +323,13 @@ func (g *ServiceGrain) committed(m *committed) {
 	if m.err != nil || g.reloaded {
 		g.reload()
 	}
-	g.watch(g.host.cfg.Views.View(g.key))
+	g.updateHealthChecks(g.host.cfg.Views.View(g.key))
 	if g.leaving != nil {
-		g.depart()
+		g.handOver()
 	}
 	for range len(g.queue) { // some may have to wait again
 		c := g.queue[0]
 		g.queue = g.queue[1:]
-		g.take(c)
+		g.dispatch(c)
 	}
 }

@@ -81,13 +81,13 @@ func TestStaleOwner(t *testing.T) {
 // A registration that was retried at the next owner does not undo a later deregistration.
 func TestCommandTakesEffectOnce(t *testing.T) {
 	for name, executed := range map[string]func(*rig, naming.Version){
-		"here": func(r *rig, v naming.Version) {
+		"on this node": func(r *rig, v naming.Version) {
 			if _, err := r.Do(r.t.Context(), key, register(), v); err != nil {
 				r.t.Fatal(err)
 			}
 			r.do(deregister)
 		},
-		"elsewhere": func(r *rig, v naming.Version) { r.writeRemotely([]naming.Receipt{{Command: v, OK: true}}) },
+		"on another node": func(r *rig, v naming.Version) { r.writeRemotely([]naming.Receipt{{Command: v, OK: true}}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -113,7 +113,7 @@ func TestCommandWhoseReceiptWasDropped(t *testing.T) {
 	})
 }
 
-// A node that was paused does not compute a command again whose caller has given up.
+// A node that was paused does not retry a command whose caller has timed out.
 func TestExpiredCommandIsNotRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -130,7 +130,7 @@ func TestExpiredCommandIsNotRetried(t *testing.T) {
 }
 
 // A no-op command gets no response while the write that it relies on may still fail.
-func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
+func TestRepeatedCommandFailsWithTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.storeErr = errors.New("disk is full")
@@ -143,9 +143,10 @@ func TestRepeatedCommandSharesTheFateOfTheFirst(t *testing.T) {
 	})
 }
 
-// In 1.x a registration keeps the health of the instance that it replaces, and a removal ends
-// ephemeral instances at once. Neither may leak from a rejected attempt into the next.
-func TestRetryByTheRulesOf1X(t *testing.T) {
+// In 1.x a registration keeps the health of the instance that it replaces, and removing a service
+// removes its ephemeral instances immediately. Neither effect may leak from a rejected attempt into
+// the retry.
+func TestRetryInDataModelV1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.SetLayout(naming.Layout{Serves: naming.V1})
@@ -166,7 +167,8 @@ func TestRetryByTheRulesOf1X(t *testing.T) {
 	})
 }
 
-// Services share revisions, so the tick of an idle one has to keep up with a busy one.
+// Services share revisions. An idle service must still be able to expire an override while a busy
+// one keeps advancing their revision.
 func TestOverrideExpiresBesideABusyService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
@@ -176,8 +178,8 @@ func TestOverrideExpiresBesideABusyService(t *testing.T) {
 			r.views.Apply([]naming.Record{{Kind: naming.RecordRevision, Revision: r.views.StoredRevision(key).Next(key, r.time.Next(), nil)}})
 			time.Sleep(25 * time.Second)
 		}
-		if overlays := r.views.View(key).Overrides; len(overlays) > 0 {
-			t.Errorf("the override %v is kept", overlays)
+		if overrides := r.views.View(key).Overrides; len(overrides) > 0 {
+			t.Errorf("the override %v is kept", overrides)
 		}
 	})
 }

@@ -17,13 +17,14 @@ type entry struct {
 	key       naming.Key
 	partition int32
 
-	// pending counts messages from before they are sent until they are processed, so that a grain
-	// never stops with one on its way. It is negative once the entry is closed.
+	// pending counts the reserved mailbox slots. A message has one from before it is sent until it
+	// is processed, so that a grain never stops with a message in flight. It is negative once the
+	// entry is closed.
 	pending  atomic.Int64
 	reminder atomic.Int64 // when it is due, or 0; written by [reminders]
 
 	mu     sync.Mutex
-	owned  bool        // this node was found to own the service
+	owned  bool        // an ownership check has succeeded
 	active *activation // nil while passivated
 	// checkpoint belongs to the grain while it is active, and is guarded by mu otherwise.
 	checkpoint service.Checkpoint
@@ -36,20 +37,21 @@ type entry struct {
 
 const closed = -1 << 40
 
-// announce counts a message that is about to be sent. ok is false if the entry is closed.
-func (e *entry) announce() (pending int64, ok bool) {
+// reserveSlot reserves a mailbox slot for a message that is about to be sent, which keeps the grain
+// from stopping. ok is false if the entry is closed.
+func (e *entry) reserveSlot() (pending int64, ok bool) {
 	if pending = e.pending.Add(1); pending <= 0 {
 		e.pending.Add(-1)
 	}
 	return pending, pending > 0
 }
 
-// close closes the entry if no message is pending, and reports whether it did. No message can be
-// announced afterwards.
+// close closes the entry if no message is pending, and reports whether it did. No slot can be
+// reserved afterwards.
 func (e *entry) close() bool { return e.pending.CompareAndSwap(0, closed) }
 
-// count records a handled message.
-func (e *entry) count(now naming.Instant) {
+// countMessage records a handled message.
+func (e *entry) countMessage(now naming.Instant) {
 	e.handled.Add(1)
 	e.lastActive.Store(int64(now))
 }

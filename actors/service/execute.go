@@ -6,18 +6,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// take executes a call. A durable one waits for the commit in flight, whose outcome may affect it;
-// other calls never wait for the disk.
-func (g *ServiceGrain) take(c *call) {
+// dispatch executes, queues or rejects a call. A durable call is queued behind the commit in
+// flight, whose outcome may affect it; other calls never wait for the disk.
+func (g *ServiceGrain) dispatch(c *call) {
 	g.call = c
 	switch {
 	case g.moved:
 		c.err = ErrMoved
 		g.reply(c)
-	case (g.commit != nil || g.reloaded || g.commands[c.version]) && Durable(c.cmd):
+	case (g.commit != nil || g.reloaded || g.forwardedVersions[c.version]) && Durable(c.cmd):
 		g.queue = append(g.queue, c)
 	case g.admit(c):
-		g.step(c, c.attempt())
+		g.step(c, c.commandForAttempt())
 	default:
 		g.reply(c)
 	}
@@ -27,7 +27,7 @@ func (g *ServiceGrain) take(c *call) {
 // step applies a command to the state. c is nil when no caller waits for it.
 func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	now := g.host.cfg.Clock.Now()
-	if g.state.DataModel() != g.host.serves(g.entry) {
+	if g.state.DataModel() != g.host.servingModel(g.entry) {
 		g.reload() // the cluster has switched data models
 	}
 	env := g.host.env(now)
@@ -37,7 +37,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		if known, ok := g.outdated(c); ok {
 			c.changes = []naming.Registration{known}
 			// Publish it again: the previous owner may have died before it reached all nodes.
-			g.changes, g.held = append(g.changes, known), append(g.held, c)
+			g.changes, g.awaitingPublish = append(g.changes, known), append(g.awaitingPublish, c)
 			return
 		}
 	}
@@ -79,7 +79,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		g.deferChanges(first)
 	case len(g.changes) > first:
 		c.result.MemoryOnly = c.reply != nil
-		g.held = append(g.held, c)
+		g.awaitingPublish = append(g.awaitingPublish, c)
 	default:
 		g.reply(c)
 	}
@@ -131,8 +131,9 @@ func ephemeralTarget(cmd naming.Command) (naming.Addr, bool) {
 	return naming.Addr{}, false
 }
 
-// tombstone records a deregistration that found no instance, so that a registration still in
-// flight loses against it. A closed connection leaves none: it removes only what it registered.
+// tombstone records a deregistration that found no instance, so that a registration still in flight
+// loses against it. The deregistration for a closed connection leaves no tombstone, because it
+// removes only what that connection registered.
 func (g *ServiceGrain) tombstone(cmd naming.Command, env naming.Env, now naming.Instant) (naming.Registration, bool) {
 	c, ok := cmd.(naming.Deregister)
 	if !ok || !c.Ephemeral || c.Client != "" || g.state.Has(c.Addr) {

@@ -31,14 +31,16 @@ type Health interface {
 	Forget(naming.Key)
 }
 
-// Replicas are the copies of the registry on other nodes. Package replication implements it.
+// Replicas is replication to the copies of the registry on the other nodes. This node's own copy,
+// "the replica", is [replica.Views]. Package replication implements it.
 type Replicas interface {
 	// Publish replicates changes to a service that this node owns, and returns the sequence number
-	// of the last one. Set awaited if a caller will wait for them and has no other copy. skipNode,
+	// of the last one. Set awaited if a local caller will wait until they are replicated. skipNode,
 	// if not empty, is a node that gets all of them in the responses to its commands.
 	Publish(key naming.Key, changes []naming.Registration, awaited bool, skipNode string) (seq uint64)
 	// Await calls done once enough nodes have merged all changes up to seq. copies is the number of
-	// copies that the caller provides itself.
+	// other nodes that get the changes without replication: 1 for a forwarded command, whose sender
+	// merges them from the response, and otherwise 0.
 	Await(seq uint64, copies int, done func())
 	// AwaitAll calls done once every responsive node has merged all changes so far, or after
 	// [clock.AckTimeout].
@@ -129,9 +131,9 @@ func (h *Host) env(now naming.Instant) naming.Env {
 	}
 }
 
-// watch starts or updates the health checks of a view's persistent instances. A nil view stops
-// them.
-func (h *Host) watch(key naming.Key, v *naming.View) {
+// updateHealthChecks starts or updates the health checks of a view's persistent instances. A nil
+// view stops them.
+func (h *Host) updateHealthChecks(key naming.Key, v *naming.View) {
 	switch {
 	case h.cfg.Health == nil:
 	case v == nil:
@@ -144,10 +146,10 @@ func (h *Host) watch(key naming.Key, v *naming.View) {
 // Do executes a command on a service that this node owns. The version is the one that the
 // receiving node gave the command.
 func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
-	if result, ok := h.withoutGrain(key, cmd); ok || h.noop(key, cmd) {
+	if result, ok := h.tryWithoutGrain(key, cmd); ok || h.noop(key, cmd) {
 		return result, nil
 	}
-	e, err := h.hold(key)
+	e, err := h.reserve(key)
 	if err != nil {
 		return naming.Result{}, err
 	}
@@ -169,31 +171,31 @@ type Request struct {
 	Reply func(naming.Result, []naming.Registration, error)
 }
 
-// DoAll executes forwarded commands. All are announced before the first is sent, so that those to
-// one service are published together.
+// DoAll executes forwarded commands. It reserves slots for all before it sends the first, so that
+// the commands to one service are published together.
 func (h *Host) DoAll(requests []Request) {
-	to := make([]*entry, len(requests))
+	entries := make([]*entry, len(requests))
 	for i, r := range requests {
 		var result naming.Result
 		var err error
 		done := false
-		if _, query := r.Command.(naming.Inspect); query { // the others must stay in order
-			result, done = h.withoutGrain(r.Key, r.Command)
+		if _, query := r.Command.(naming.Inspect); query { // other commands must stay in order
+			result, done = h.tryWithoutGrain(r.Key, r.Command)
 		}
 		if !done && !h.noop(r.Key, r.Command) {
-			to[i], err = h.hold(r.Key)
+			entries[i], err = h.reserve(r.Key)
 		}
-		if to[i] == nil {
+		if entries[i] == nil {
 			r.Reply(result, nil, err)
 		}
 	}
 	for i, r := range requests {
-		if to[i] == nil {
+		if entries[i] == nil {
 			continue
 		}
 		c := h.newCall(r.Command, r.Version)
 		c.from, c.reply = r.From, r.Reply
-		if !h.send(to[i], c) {
+		if !h.send(entries[i], c) {
 			r.Reply(naming.Result{}, nil, ErrMoved)
 		}
 	}
@@ -201,31 +203,32 @@ func (h *Host) DoAll(requests []Request) {
 
 // noop reports whether a command is about an unknown service, and would leave it unknown.
 func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
-	harmless := false
+	noEffect := false
 	switch c := cmd.(type) {
 	case naming.Beat:
-		harmless = c.Instance == nil
+		noEffect = c.Instance == nil
 	case naming.Deregister, naming.EditMetadata:
-		harmless = h.cfg.Standalone // in a cluster this node may not know of the service yet
+		noEffect = h.cfg.Standalone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
-		harmless = h.cfg.Standalone && h.cfg.Views.DataModel() != naming.V1 // 1.x rejects it
+		noEffect = h.cfg.Standalone && h.cfg.Views.DataModel() != naming.V1 // 1.x rejects it
 	case naming.Tick, naming.Inspect:
-		harmless = true
+		noEffect = true
 	}
-	return harmless && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil
+	return noEffect && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil
 }
 
-// countdown returns a function whose nth call runs then. If n is 0, then runs immediately.
-func countdown(n int, then func()) (one func()) {
-	var left atomic.Int64
-	left.Store(int64(n) + 1)
-	one = func() {
-		if left.Add(-1) == 0 {
+// countdown returns a function that calls then on its nth call. If n is 0, countdown calls then
+// immediately.
+func countdown(n int, then func()) (decrement func()) {
+	var remaining atomic.Int64
+	remaining.Store(int64(n) + 1)
+	decrement = func() {
+		if remaining.Add(-1) == 0 {
 			then()
 		}
 	}
-	one()
-	return one
+	decrement()
+	return decrement
 }
 
 // Stats holds the host's metrics.

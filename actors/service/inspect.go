@@ -31,7 +31,7 @@ type Info struct {
 	V1, V2     int           // instances in each data model
 	V1State    *naming.View  // nil if the data model lacks the service or is not maintained
 	V2State    *naming.View  // likewise
-	Pending    bool          // an operator has repaired the non-serving data model
+	Pending    bool          // a [Repair] is in effect
 	Committing bool          // a commit is in flight
 	LastBeat   time.Duration // since the last heartbeat or registration; negative if this node saw none
 }
@@ -55,7 +55,7 @@ func (e *entry) row(now naming.Instant) Activation {
 func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 	now := h.cfg.Clock.Now()
 	info := &Info{
-		Activation: e.row(now), Serves: h.serves(e), LastBeat: -1,
+		Activation: e.row(now), Serves: h.servingModel(e), LastBeat: -1,
 		V1: countOf(v1).instances(), V2: countOf(v2).instances(), V1State: v1, V2State: v2,
 	}
 	v := h.cfg.Views.View(e.key)
@@ -119,7 +119,8 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	}
 }
 
-// inspectEntry describes a passivated service, or announces a message to an active one.
+// inspectEntry describes a passivated service. For an active one it reserves a mailbox slot and
+// returns the PID.
 func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -127,22 +128,22 @@ func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
 		v := h.cfg.Views.View(e.key)
 		return h.describe(e, h.derive(v, naming.V1), h.derive(v, naming.V2)), nil
 	}
-	if _, ok := e.announce(); !ok {
+	if _, ok := e.reserveSlot(); !ok {
 		return nil, nil
 	}
 	return nil, e.active.pid
 }
 
 // List returns the number of this node's services, active or passivated, whose identity contains
-// part, and the first limit of them by identity.
-func (h *Host) List(part string, limit int) (int, []Activation) {
+// substr, and the first limit of them by identity.
+func (h *Host) List(substr string, limit int) (int, []Activation) {
 	var out []Activation
 	now := h.cfg.Clock.Now()
 	for _, e := range h.directory.all() {
 		e.mu.Lock()
 		a := e.row(now)
 		e.mu.Unlock()
-		if strings.Contains(a.Identity, part) {
+		if strings.Contains(a.Identity, substr) {
 			out = append(out, a)
 		}
 	}

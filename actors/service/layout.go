@@ -29,8 +29,8 @@ func (h *Host) SetLayout(to naming.Layout) {
 	}
 }
 
-// serves returns the data model in which readers see a service.
-func (h *Host) serves(e *entry) naming.DataModel { return h.cfg.Views.Serves(int(e.partition)) }
+// servingModel returns the data model in which readers see a service.
+func (h *Host) servingModel(e *entry) naming.DataModel { return h.cfg.Views.Serves(int(e.partition)) }
 
 // derive converts a view to a data model. It returns nil if that model is not maintained.
 func (h *Host) derive(v *naming.View, x naming.DataModel) *naming.View {
@@ -40,7 +40,9 @@ func (h *Host) derive(v *naming.View, x naming.DataModel) *naming.View {
 	return v.As(x)
 }
 
-// Repair describes an operator's direct writes to a service in the non-serving data model.
+// Repair describes a repair: an operator's direct writes, through Nacos's upgrade API, to a service
+// in the data model that is not serving. A repair is not persisted, and clients do not see it.
+// Double write undoes it when the service next changes, or after [service.RepairTime].
 type Repair struct {
 	Writes      int // 0 if there were none
 	Count       Count

@@ -9,17 +9,17 @@ import (
 // Changed reports that another node, or the store, has changed a service that this node owns.
 // A passivated grain stays passivated unless the change leaves it work to do.
 func (h *Host) Changed(key naming.Key) {
-	if e, err := h.hold(key); err == nil {
+	if e, err := h.reserve(key); err == nil {
 		h.notify(e, changed{})
 	}
 }
 
-// changed tells a grain that the replica has something that the grain did not write.
+// changed notifies a grain that the replica has a change that the grain did not make.
 type changed struct{}
 
 func (changed) run(g *ServiceGrain) {
 	if g.moved || g.leaving != nil {
-		g.wanted = true
+		g.movedBack = true
 		return
 	}
 	g.touch(false)
@@ -41,10 +41,10 @@ func (h *Host) Adopt(partition int) {
 // have left. Passivated ones leave without an activation.
 func (h *Host) Release(partition int, done func()) {
 	entries := h.directory.partition(partition)
-	one := countdown(len(entries), done)
+	released := countdown(len(entries), done)
 	for _, e := range entries {
-		if h.releasePassivated(e) || !h.post(e, &leave{sync.OnceFunc(one)}) {
-			one()
+		if h.releasePassivated(e) || !h.post(e, &leave{sync.OnceFunc(released)}) {
+			released()
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (m *leave) run(g *ServiceGrain) {
 		return
 	}
 	if g.leaving = m; g.commit == nil {
-		g.depart()
+		g.handOver()
 	}
 }
 
@@ -95,8 +95,9 @@ func (m *leave) fail(g *ServiceGrain, _ error) {
 	m.done()
 }
 
-// depart publishes what was executed, and leaves what was not committed to the next owner.
-func (g *ServiceGrain) depart() {
+// handOver publishes the executed changes, and rejects the uncommitted calls with [ErrMoved] so
+// that they are retried at the next owner.
+func (g *ServiceGrain) handOver() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}

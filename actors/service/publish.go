@@ -17,12 +17,12 @@ func (g *ServiceGrain) flush() {
 	if len(g.changes) == 0 && (g.batch.empty() || g.commit != nil) {
 		return
 	}
-	g.since++
-	waits := len(g.held) + len(g.writers) + len(g.queue) + g.writing
-	if int(g.pending.Load()) > waits && len(g.held)+len(g.writers) < maxBatch && g.since < maxBatch {
+	g.sinceFlush++
+	blocked := len(g.awaitingPublish) + len(g.writers) + len(g.queue) + g.committing
+	if int(g.pending.Load()) > blocked && len(g.awaitingPublish)+len(g.writers) < maxBatch && g.sinceFlush < maxBatch {
 		return
 	}
-	g.since = 0
+	g.sinceFlush = 0
 	if len(g.changes) > 0 {
 		g.publish()
 	}
@@ -31,7 +31,8 @@ func (g *ServiceGrain) flush() {
 	}
 }
 
-// publish merges the changes into the replica, replicates them, and responds to the held calls.
+// publish merges the changes into the replica, replicates them, and responds to the calls that were
+// waiting for that.
 func (g *ServiceGrain) publish() {
 	cfg := &g.host.cfg
 	changes := g.changes
@@ -39,22 +40,22 @@ func (g *ServiceGrain) publish() {
 	merged := cfg.Views.Merge(g.key, changes, replica.FromOwner, cfg.Time.Timestamp)
 	g.changes = nil
 	if persistent {
-		g.watch(cfg.Views.View(g.key))
+		g.updateHealthChecks(cfg.Views.View(g.key))
 	}
 	if cfg.Standalone {
 		clear(changes)
 		g.changes = changes[:0]
-		for _, c := range g.held {
+		for _, c := range g.awaitingPublish {
 			g.reply(c)
 		}
-		clear(g.held)
-		g.held = g.held[:0]
+		clear(g.awaitingPublish)
+		g.awaitingPublish = g.awaitingPublish[:0]
 		return
 	}
 	g.removesOverride = slices.ContainsFunc(g.records, isOverrideRemoval)
-	// A node that forwarded a command merges the response, so it counts as a replica.
+	// A node that forwarded a command merges the changes in the response, so it counts as a copy.
 	var local, forwarded []*call
-	for _, c := range g.held {
+	for _, c := range g.awaitingPublish {
 		if c.reply == nil {
 			local = append(local, c)
 		} else {
@@ -63,10 +64,12 @@ func (g *ServiceGrain) publish() {
 	}
 	// Replicate even what this node already had: the previous owner may have died before it reached
 	// all nodes.
-	seq := cfg.Replicas.Publish(g.key, changes, len(local) > 0, informedNode(g.held, len(changes)))
+	seq := cfg.Replicas.Publish(g.key, changes, len(local) > 0, nodeWithAllChanges(g.awaitingPublish, len(changes)))
 	// From here on the calls wait for the replicas, not for the grain. Until here a panic fails them.
-	g.pending.Add(-int64(len(g.held)))
-	g.held = nil
+	g.pending.Add(-int64(len(g.awaitingPublish)))
+	g.awaitingPublish = nil
+	// The index is the number of copies that need no replication: 0 for local calls, and 1 for
+	// forwarded ones.
 	for copies, calls := range [][]*call{local, forwarded} {
 		if len(calls) > 0 {
 			cfg.Replicas.Await(seq, copies, func() {
@@ -81,8 +84,8 @@ func (g *ServiceGrain) publish() {
 	}
 }
 
-// informedNode returns the node that gets all n changes in the responses to its calls, or "".
-func informedNode(calls []*call, n int) string {
+// nodeWithAllChanges returns the node that gets all n changes in the responses to its calls, or "".
+func nodeWithAllChanges(calls []*call, n int) string {
 	for _, c := range calls {
 		if _, ok := ephemeralTarget(c.cmd); !ok || c.from != calls[0].from {
 			return "" // only responses to registrations carry all changes

@@ -13,8 +13,8 @@ import (
 // together then cost one pass over the instances.
 const reminderGap = 200 * time.Millisecond
 
-// reminders are timers that outlast passivation, at most one for each service. They share one
-// runtime timer, because one each would cost a tenth more memory.
+// reminders are timers that survive passivation, at most one for each service. They share one
+// runtime timer, because a timer for each service would take 10% more memory.
 type reminders struct {
 	now  func() naming.Instant
 	fire func(*entry)
@@ -95,7 +95,7 @@ func (h *Host) reminders(e *entry) *reminders { return h.directory.shard(int(e.p
 
 // remind is called when the reminder of a service is due.
 func (h *Host) remind(e *entry) {
-	if _, ok := e.announce(); ok {
+	if _, ok := e.reserveSlot(); ok {
 		h.notify(e, reminder{})
 	}
 }

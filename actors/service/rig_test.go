@@ -89,8 +89,8 @@ func start(t *testing.T, standalone bool) *rig {
 	r.Configure(service.Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: r.time, Store: r, Views: r.views, Rules: &rules,
 		Replicas: r, CanCheckHealth: r.checksHealth, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Standalone: standalone,
-		Forward: func(_ naming.Key, heard []service.Heartbeat) {
-			for _, h := range heard {
+		Forward: func(_ naming.Key, beats []service.Heartbeat) {
+			for _, h := range beats {
 				r.forwarded[h.Addr] = h.At
 			}
 		},
@@ -163,9 +163,9 @@ func (r *rig) Await(_ uint64, _ int, done func()) {
 	if r.holdAcks {
 		r.waiting = append(r.waiting, done)
 	}
-	alone := r.holdAcks
+	hold := r.holdAcks
 	r.mu.Unlock()
-	if !alone {
+	if !hold {
 		done()
 	}
 }

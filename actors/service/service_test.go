@@ -133,7 +133,7 @@ func TestHeartbeatOvertakenByDeregistration(t *testing.T) {
 				t.Error("it did not expire")
 			}
 			if r.do(beat); r.listed() != 1 {
-				t.Error("a client that resumes after expiring is not listed at its first heartbeat")
+				t.Error("a client that resumes after expiring is not listed after its first heartbeat")
 			}
 		})
 	}
@@ -351,17 +351,17 @@ func TestRelease(t *testing.T) {
 		r.slow = true
 		persistent := r.doAsync(naming.Register{Instance: instance(2, false)})
 		synctest.Wait()
-		left := make(chan struct{})
-		r.Release(key.Partition(), func() { close(left) })
+		released := make(chan struct{})
+		r.Release(key.Partition(), func() { close(released) })
 		second := r.doAsync(naming.Register{Instance: instance(3, false)})
 		synctest.Wait()
 		select {
-		case <-left:
+		case <-released:
 			t.Error("released during a write")
 		default:
 		}
 		r.release(&r.writes)
-		<-left
+		<-released
 		if err := <-persistent; err != nil {
 			t.Errorf("the write in flight returned %v", err)
 		}
@@ -377,8 +377,9 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// Instances still expire in a service that moves back before it has left.
-func TestBackBeforeItHasLeft(t *testing.T) {
+// Instances still expire in a service that moves back to this node before its handover has
+// finished.
+func TestAdoptDuringRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -463,7 +464,7 @@ func TestDeregisteredBesideAConnection(t *testing.T) {
 		}
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: "c"})
 		if r.listed() != 0 {
-			t.Error("it outlives its connection")
+			t.Error("the instance is listed after its connection closed")
 		}
 	})
 }

@@ -28,9 +28,9 @@ func (s supervisor) HandleFailure(_ *actor.ActorSystem, guardian actor.Superviso
 	guardian.RestartChildren(child)
 }
 
-// restarting is the last thing that a failed grain does. It fails the requests in progress, which
-// are not retried, and leaves a checkpoint for its successor. If it panics itself it is called
-// again, so each step first clears what it uses.
+// restarting handles the last message of a grain that has panicked. It fails the requests in
+// progress, which are not retried, and saves a checkpoint for the restarted grain. If it panics
+// itself it is called again, so each step first clears what it uses.
 func (g *ServiceGrain) restarting() {
 	g.restarts.Add(1)
 	lost, state, loaded := g.work, g.state, g.loaded
@@ -44,7 +44,7 @@ func (g *ServiceGrain) restarting() {
 	if lost.task != nil {
 		lost.task.fail(g, err)
 	}
-	g.failCalls(slices.Concat(lost.held, lost.writers, lost.queue))
+	g.failCalls(slices.Concat(lost.awaitingPublish, lost.writers, lost.queue))
 	if lost.leaving != nil {
 		lost.leaving.fail(g, err)
 	}

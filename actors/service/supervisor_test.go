@@ -11,8 +11,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// The supervisor restarts a grain under the same PID. It keeps its instances, their timeouts, and
-// the registration that waits behind a connection's, which no replica has.
+// The supervisor restarts a grain under the same PID. The grain keeps its instances and their
+// timeouts. It also keeps an HTTP registration that is shadowed by a connection's at the same
+// address, which no replica has.
 func TestSupervisorRestartsAGrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
@@ -31,11 +32,11 @@ func TestSupervisorRestartsAGrain(t *testing.T) {
 		}
 		r.do(naming.Deregister{Addr: connected.Addr(), Ephemeral: true, Client: "c"})
 		if r.listed() != 2 {
-			t.Error("the waiting registration is lost")
+			t.Error("the shadowed registration is lost")
 		}
 		time.Sleep(naming.DefaultBeatTimeout - 4*time.Second)
 		if r.views.View(key).Instances[0].Healthy {
-			t.Error("the restart granted a new timeout")
+			t.Error("the restart reset the heartbeat timeout")
 		}
 	})
 }
@@ -73,7 +74,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 			r.fail("health", 1)
 			return <-r.doAsync(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
-		"in a switch": func(r *rig) error {
+		"during a data model switch": func(r *rig) error {
 			r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 			r.fail("clock", 1)
 			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
@@ -122,7 +123,7 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 
 // However often a service fails, it keeps its instances, and times them out even if it gets no more
 // commands.
-func TestServiceFailsAgainAndAgain(t *testing.T) {
+func TestRepeatedPanics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.do(naming.Register{Instance: instance(1, true)})
@@ -164,7 +165,7 @@ func TestCommitOutlivesARestart(t *testing.T) {
 
 // A caller that waits for the store gets a response even if the grain fails again while handling
 // the outcome.
-func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
+func TestPanicWhileHandlingACommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
 		r.slow = true
@@ -185,20 +186,20 @@ func TestCommitOfAGrainThatCannotBegin(t *testing.T) {
 	})
 }
 
-func TestServiceThatFailsAsItLeavesIsGone(t *testing.T) {
+func TestPanicDuringRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		r.slow = true
 		r.doAsync(naming.Register{Instance: instance(1, false)})
 		synctest.Wait()
-		left := 0
-		r.Release(key.Partition(), func() { left++ })
+		released := 0
+		r.Release(key.Partition(), func() { released++ })
 		r.fail("health", 1)
 		r.release(&r.writes)
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if stats := r.Stats(); left != 1 || stats.Restarts != 1 || stats.Grains != 0 {
-			t.Errorf("it has left %d times: %+v", left, stats)
+		if stats := r.Stats(); released != 1 || stats.Restarts != 1 || stats.Grains != 0 {
+			t.Errorf("released %d times: %+v", released, stats)
 		}
 	})
 }

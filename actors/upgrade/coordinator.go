@@ -34,11 +34,11 @@ type UpgradeCoordinator struct {
 	node  *Upgrade
 	tally *switchover.Coordinator // counts the votes and picks the next action
 
-	members  []Member
-	version  uint64    // of the decision in the store, for compare-and-swap
-	ticked   bool      // members and version are known
-	decided  bool      // this activation has made a decision
-	reminded time.Time // when nodes were last reminded to apply it
+	members    []Member
+	version    uint64    // of the decision in the store, for compare-and-swap
+	ticked     bool      // members and version are known
+	decided    bool      // this activation has made a decision
+	remindedAt time.Time // when nodes were last reminded to apply it
 
 	closers    []func(error) // requests that wait for double write to be closed
 	closeEpoch uint64        // of the decision that closes it
@@ -66,8 +66,8 @@ type (
 		epoch uint64
 		err   error
 	}
-	// closing is an operator's request to close double write.
-	closing struct{ reply func(error) }
+	// closeRequest is an operator's request to close double write.
+	closeRequest struct{ reply func(error) }
 	// explain asks for the votes and the last decision.
 	explain struct {
 		query.Inspection
@@ -92,7 +92,7 @@ func (c *UpgradeCoordinator) Receive(ctx actor.Context) {
 	case *committed:
 		c.committed(m)
 		c.step(ctx)
-	case *closing:
+	case *closeRequest:
 		c.closeDoubleWrite(ctx, m.reply)
 	case *explain:
 		m.reply(c.tally.Explain(now))
@@ -112,8 +112,8 @@ func (c *UpgradeCoordinator) step(ctx actor.Context) {
 	if next.Poll != 0 { // all are ready: have them confirm it
 		c.sendAll(&actorpb.UpgradeAsk{Round: next.Poll})
 	}
-	if next.Remind && time.Since(c.reminded) > c.node.Rules.Confirm { // some have not applied the decision
-		c.reminded = time.Now()
+	if next.Remind && time.Since(c.remindedAt) > c.node.Rules.Confirm { // some have not applied the decision
+		c.remindedAt = time.Now()
 		last, _ := c.tally.State()
 		c.sendAll(&actorpb.UpgradeAsk{Epoch: last.Epoch})
 	}
@@ -191,7 +191,7 @@ func (c *UpgradeCoordinator) observe(t *tick) {
 	}
 }
 
-// closeDoubleWrite decides to close double write. The reply follows once the store holds that.
+// closeDoubleWrite decides to close double write. reply is called once the store has that decision.
 func (c *UpgradeCoordinator) closeDoubleWrite(ctx actor.Context, reply func(error)) {
 	s, err := c.tally.Close(c.node.Clock.Now(), time.Now())
 	if err != nil || s == nil {

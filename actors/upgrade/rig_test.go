@@ -106,7 +106,7 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 		Logger: slog.New(n), Clock: clock.New(), Self: name, Process: n.process, Version: version, Rules: switchover.DefaultRules(),
 		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.blockers.Load()) },
 		Announce:   func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
-		FaultPoint: n.reached,
+		FaultPoint: n.faultPoint,
 	})
 	if err := n.Start(r.t.Context()); err != nil {
 		r.t.Fatal(err)
@@ -243,7 +243,7 @@ func (n *testNode) WithAttrs([]slog.Attr) slog.Handler { return n }
 // WithGroup implements slog.Handler.
 func (n *testNode) WithGroup(string) slog.Handler { return n }
 
-func (n *testNode) reached(point string) {
+func (n *testNode) faultPoint(point string) {
 	n.r.mu.Lock()
 	onFaultPoint := n.r.onFaultPoint
 	n.r.mu.Unlock()

@@ -60,10 +60,11 @@ type Config struct {
 	Placement Placement
 	// Topology returns the current membership. It is called several times a second.
 	Topology func() *Topology
-	// Blockers returns what this node waits for besides its services, one sentence for each.
+	// Blockers returns the reasons why this node is not ready, other than differences in its
+	// services, as one sentence each.
 	Blockers func() []string
-	// Announce tells the other nodes whether this one is ready (nil if it does not say), and
-	// whether double write is closed.
+	// Announce tells the other nodes whether this one is ready (nil if unknown), and whether double
+	// write is closed.
 	Announce func(ready *bool, closed bool)
 	// FaultPoint is called at the points where tests inject failures. It may be nil.
 	FaultPoint func(point string)
@@ -262,17 +263,17 @@ func (u *Upgrade) runAnnouncer(ctx context.Context) {
 
 // applyDecision switches the services to the latest decision.
 func (u *Upgrade) applyDecision() {
-	next, now := u.Stored(), *u.applied.Load()
+	next, current := u.Stored(), *u.applied.Load()
 	u.logRejected(next)
-	if next.Epoch <= now.Epoch {
+	if next.Epoch <= current.Epoch {
 		return
 	}
-	began := time.Now()
+	started := time.Now()
 	u.Services.SetLayout(u.layout(next))
 	u.FaultPoint("upgrade.mid-flip")
 	u.applied.Store(&next)
 	u.appliedChanged.Notify()
-	took := time.Since(began)
+	took := time.Since(started)
 	u.Logger.Info("applied an upgrade decision", "mode", next.Mode, "epoch", next.Epoch, "doubleWrite", next.DoubleWrite, "cause", next.Cause, "took", took)
 	u.wake.Send()
 }
@@ -340,7 +341,7 @@ func (u *Upgrade) receive(from string, message proto.Message) {
 		}
 		u.sendToCoordinator(&explain{reply: func(e switchover.Explanation) { u.send(from, toExplanation(m.Id, e)) }})
 	case *actorpb.UpgradeClose:
-		u.sendToCoordinator(&closing{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
+		u.sendToCoordinator(&closeRequest{func(err error) { u.send(from, toAnswer(m.Id, err)) }})
 	case *actorpb.UpgradeAnswer:
 		u.requests.Deliver(m.Id, m)
 	}

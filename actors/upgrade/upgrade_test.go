@@ -49,7 +49,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		for _, n := range r.all() {
 			if n.State().Epoch != 0 {
-				t.Fatalf("%s applied epoch %d with a member of 1.X", n.name, n.State().Epoch)
+				t.Fatalf("%s applied epoch %d with a 1.X member", n.name, n.State().Epoch)
 			}
 		}
 		r.kill("c")
@@ -73,7 +73,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 		}
 		for _, line := range []string{lineWatch, lineFalse, lineTrue, lineUpgraded} {
 			if slices.Contains(old.log(), line) {
-				t.Errorf("the node of 1.X logs %q", line)
+				t.Errorf("the 1.X node logs %q", line)
 			}
 		}
 
@@ -81,7 +81,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 		old = r.start("b", v1x)
 		r.awaitDecision(downgradeTime, 2, switchover.V1)
 		if old.layout() != (naming.Layout{Serves: naming.V1}) {
-			t.Errorf("the node of 1.X keeps %v", old.layout())
+			t.Errorf("the 1.X node has the layout %v", old.layout())
 		}
 		time.Sleep(10 * time.Second)
 		for _, name := range []string{"a", "c"} {
@@ -93,7 +93,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 				t.Errorf("%s lacks %q in order:\n%s", name, line, strings.Join(n.log(), "\n"))
 			}
 			if n.ready == nil || *n.ready {
-				t.Errorf("%s says that it is ready beside a member of 1.X", name)
+				t.Errorf("%s announces that it is ready despite a 1.X member", name)
 			}
 		}
 
@@ -127,8 +127,7 @@ func TestUpgradeDowngradeAndClose(t *testing.T) {
 	})
 }
 
-// A node that was down applies the decision before it serves. A failed 1.X member is still a
-// member, so its failure makes no node ready for 2.0.
+// A failed 1.X member is still a member, so its failure makes no node ready for 2.0.
 func TestFailedMemberOf1X(t *testing.T) {
 	for _, version := range []string{v1x, ""} { // "": the version is not known yet
 		inRig(t, func(t *testing.T, r *rig) {
@@ -202,7 +201,7 @@ func TestStartWithStoredDecision(t *testing.T) {
 }
 
 // Whichever node dies at whichever point, the decision is made once and applied by all.
-func TestDeathBetweenTheSteps(t *testing.T) {
+func TestCrashAtEachFaultPoint(t *testing.T) {
 	for _, point := range []string{
 		"upgrade.vote", "upgrade.before-commit", "upgrade.after-commit", "upgrade.mid-broadcast", "upgrade.mid-flip", "upgrade.before-done",
 	} {
@@ -238,7 +237,7 @@ func TestDeathBetweenTheSteps(t *testing.T) {
 					r.awaitDecision(time.Second, 1, switchover.V2)
 				}
 				if point == "upgrade.before-commit" && len(before) != 0 {
-					t.Errorf("without %s it was decided: %+v", name, before)
+					t.Errorf("a decision was made while %s was down: %+v", name, before)
 				}
 				r.start(name, v2x)
 				r.awaitDecision(switchTime, 1, switchover.V2)
@@ -358,7 +357,7 @@ func TestSwitchBlockers(t *testing.T) {
 		}
 		time.Sleep(30 * time.Second)
 		if len(r.decided()) > 0 {
-			t.Fatal("it was decided")
+			t.Fatal("a decision was made despite the difference")
 		}
 		const text = "1 services differ between 1.x and 2.0, such as public##g@@s"
 		e, err := r.node("a").Explain(t.Context())
@@ -366,7 +365,7 @@ func TestSwitchBlockers(t *testing.T) {
 			t.Errorf("waits for %q, not %q; %v", e.WaitsFor, text, err)
 		}
 		if err := b.Close(t.Context()); naming.KindOf(err) != naming.KindInvalid || !strings.Contains(err.Error(), text) {
-			t.Errorf("double write closes: %v", err)
+			t.Errorf("Close: %v", err)
 		}
 		b.edit(func() { b.differs = nil })
 		r.awaitDecision(switchTime, 1, switchover.V2)

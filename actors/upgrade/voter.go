@@ -11,7 +11,7 @@ import (
 // voter checks whether this node is ready to run as 2.0, and votes.
 type voter struct {
 	*Upgrade
-	checked       time.Time // last regular check
+	checkedAt     time.Time // last regular check
 	seen          switchover.State
 	round         uint64 // the last poll that it responded to
 	logged        string // the last logged result: "true", "false" or ""
@@ -32,7 +32,7 @@ func (v *voter) check(now time.Time) {
 	if newDecision {
 		v.logDecision(v.seen, state)
 		v.seen = state
-		v.checked = time.Time{} // check now: the coordinator is waiting
+		v.checkedAt = time.Time{} // check now: the coordinator is waiting
 	}
 	if round := v.Upgrade.round.Load(); round != v.round && !newDecision {
 		v.round = round
@@ -48,10 +48,10 @@ func (v *voter) check(now time.Time) {
 	unblocked := len(v.blockers(state)) == 0
 	justUnblocked := unblocked && !v.unblocked
 	v.unblocked = unblocked
-	if !justUnblocked && now.Sub(v.checked) < v.Rules.Check {
+	if !justUnblocked && now.Sub(v.checkedAt) < v.Rules.Check {
 		return
 	}
-	v.checked = now
+	v.checkedAt = now
 	v.report(state, 0)
 }
 
@@ -114,10 +114,10 @@ func (v *voter) report(state switchover.State, round uint64) {
 
 // announceReady publishes this node's readiness, which operators see in the node list.
 func (v *voter) announceReady(ready bool, state switchover.State) {
-	now := announcement{&ready, state.Closed()}
-	if v.announced.ready == nil || *v.announced.ready != ready || v.announced.closed != now.closed {
-		v.announced = now
-		v.announce(now)
+	next := announcement{&ready, state.Closed()}
+	if v.announced.ready == nil || *v.announced.ready != ready || v.announced.closed != next.closed {
+		v.announced = next
+		v.announce(next)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// A report survives a round trip. An older node does not send Without1X, so it counts as expecting
-// 1.X nodes, which closes nothing.
+// A report survives a round trip. An older node does not send Without1X, so it counts as supporting
+// 1.X nodes, and double write stays open.
 func TestReportOnTheWire(t *testing.T) {
 	want := switchover.Report{
 		Node: "n", Process: "p", Applied: switchover.Initial(), Round: 7, Ready: true, Reasons: []string{"one", "two"}, Without1X: true,
