@@ -26,7 +26,7 @@ import (
 // Config configures this node's part in the cluster.
 type Config struct {
 	Logger *slog.Logger
-	Kinds  []*pacluster.Kind // their Props must not need a cluster identity in the context, nor run the actor on the sender's goroutine
+	Kinds  []*pacluster.Kind // their Props must not need a cluster identity in the context, or run the actor on the sender's goroutine
 	Hosts  []Host            // kinds that keep their own directory of grains
 
 	// The remaining fields are not used in standalone mode.

@@ -51,7 +51,7 @@ func TestStandalone(t *testing.T) {
 			}
 			got, err := c.System().Root.RequestFuture(pid, "who", time.Minute).Result()
 			if err != nil || !strings.HasPrefix(fmt.Sprint(got), "echo:"+identity+"$") {
-				t.Errorf("%q says it is %q, %v", identity, got, err)
+				t.Errorf("%q has the id %q, %v", identity, got, err)
 			}
 		}
 	})
@@ -66,7 +66,7 @@ func TestStandalone(t *testing.T) {
 		c.Retire("echo", "old", pid)
 		fresh := c.Activate("echo", "old")
 		if fresh.Equal(pid) {
-			t.Error("the same process again")
+			t.Error("Activate returned the retired PID")
 		}
 		c.Retire("echo", "old", pid) // late: must not touch the new one
 		if again := c.Activate("echo", "old"); !again.Equal(fresh) {
@@ -88,7 +88,7 @@ func TestStandalone(t *testing.T) {
 				t.Error("not activated")
 			}
 		case <-time.After(time.Minute):
-			t.Fatal("it waits for the first attempt")
+			t.Fatal("the second Activate blocks on the failed first one")
 		}
 	})
 	t.Run("unknown kind", func(t *testing.T) {

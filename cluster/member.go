@@ -121,7 +121,8 @@ const (
 	tagLeaderless        = "nl"
 )
 
-// maxRelease bounds the release in its tag, so that all tags fit beside the longest host name.
+// maxRelease limits the length of the release tag, so that all tags fit even with the longest host
+// name.
 const maxRelease = 24
 
 // tags is the inverse of parseMember.

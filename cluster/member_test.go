@@ -13,8 +13,8 @@ import (
 func TestAtPrefersLiveMember(t *testing.T) {
 	dead := &Member{ID: "a", Process: "a-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Failed}
 	up := &Member{ID: "b", Process: "b-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Alive}
-	late := &Member{ID: "c", Process: "c-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Left}
-	if got := newMembers([]*Member{dead, up, late}, "").At("10.0.0.1:8848"); got != up {
+	left := &Member{ID: "c", Process: "c-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Left}
+	if got := newMembers([]*Member{dead, up, left}, "").At("10.0.0.1:8848"); got != up {
 		t.Errorf("%+v", got)
 	}
 	if got := newMembers([]*Member{dead}, "").At("10.0.0.1:8848"); got != dead {
@@ -64,18 +64,18 @@ func TestProtocol(t *testing.T) {
 		got.Status = status
 		return got
 	}
-	today, first, later := protocol.Range{First: 1, Last: 2}, protocol.Range{First: 1, Last: 1}, protocol.Range{First: 3, Last: 3}
+	current, first, later := protocol.Range{First: 1, Last: 2}, protocol.Range{First: 1, Last: 1}, protocol.Range{First: 3, Last: 3}
 	for status, want := range map[Status]int{Alive: 1, Suspect: 1, Failed: 2, Left: 2} {
-		ms := newMembers([]*Member{member("a", today, Alive), member("b", first, status)}, "")
+		ms := newMembers([]*Member{member("a", current, Alive), member("b", first, status)}, "")
 		if got := ms.Protocol(); got != want {
-			t.Errorf("beside a node of the first release that is %s: version %d, want %d", status, got, want)
+			t.Errorf("with a node of the first release that is %s: version %d, want %d", status, got, want)
 		}
 	}
 	// A node of a much later release starts. Each side marks the other as incompatible.
 	for self, want := range map[string][]Status{"a": {Alive, Alive, Incompatible}, "c": {Incompatible, Incompatible, Alive}} {
 		joins := member("c", later, Alive)
 		joins.State = Joining
-		ms := newMembers([]*Member{member("a", today, Alive), member("b", today, Alive), joins}, self)
+		ms := newMembers([]*Member{member("a", current, Alive), member("b", current, Alive), joins}, self)
 		var got []Status
 		for _, id := range []string{"a", "b", "c"} {
 			got = append(got, ms.Find(id).Status)
@@ -90,20 +90,20 @@ func TestProtocol(t *testing.T) {
 }
 
 func TestWithLeader(t *testing.T) {
-	led, lost := Member{Status: Alive, State: Ready}, Member{Status: Alive, State: Ready, Leaderless: true}
+	withLeader, leaderless := Member{Status: Alive, State: Ready}, Member{Status: Alive, State: Ready, Leaderless: true}
 	for name, tt := range map[string]struct {
 		b, c Member
 		want int
 	}{
-		"both have a leader":             {led, led, 2},
-		"the leader is unreachable":      {led, Member{Status: Suspect, State: Ready}, 1},
-		"one lacks changes":              {led, Member{Status: Alive, State: Ready, Behind: true}, 1},
-		"nobody has a leader":            {lost, lost, 0},
-		"an older node and no other":     {led, Member{Status: Failed, State: Ready}, 0},
-		"an older node cannot report it": {led, lost, 0},
+		"both have a leader":             {withLeader, withLeader, 2},
+		"the leader is unreachable":      {withLeader, Member{Status: Suspect, State: Ready}, 1},
+		"one lacks changes":              {withLeader, Member{Status: Alive, State: Ready, Behind: true}, 1},
+		"nobody has a leader":            {leaderless, leaderless, 0},
+		"an older node and no other":     {withLeader, Member{Status: Failed, State: Ready}, 0},
+		"an older node cannot report it": {withLeader, leaderless, 0},
 	} {
 		var all []*Member
-		for id, m := range map[string]Member{"a": led, "b": tt.b, "c": tt.c} {
+		for id, m := range map[string]Member{"a": withLeader, "b": tt.b, "c": tt.c} {
 			m.ID = id
 			got, _ := parseMember(id, m.tags())
 			got.Status = m.Status

@@ -98,14 +98,14 @@ func TestMembersKeepCurrentProcess(t *testing.T) {
 		t.Errorf("a is %s", got)
 	}
 	if got := ms.Ring().Owners(); !slices.Equal(got, []string{"e"}) {
-		t.Errorf("owners %v, want only who is alive and ready", got)
+		t.Errorf("owners %v, want only the nodes that are alive and ready", got)
 	}
 }
 
 func TestHealthier(t *testing.T) {
-	full, late := &Member{ID: "full", Full: true}, &Member{ID: "late", Behind: true}
+	full, behind := &Member{ID: "full", Full: true}, &Member{ID: "late", Behind: true}
 	both, healthy := &Member{ID: "both", Full: true, Behind: true}, &Member{ID: "well"}
-	order := []*Member{healthy, full, late, both}
+	order := []*Member{healthy, full, behind, both}
 	for i, a := range order {
 		a.Status, a.State = Alive, Ready
 		for j, b := range order {
@@ -116,7 +116,7 @@ func TestHealthier(t *testing.T) {
 	}
 	healthy.State = Joining
 	if newMembers([]*Member{healthy}, "").Healthier(both) != nil {
-		t.Error("a node that does not serve takes another's place")
+		t.Error("a joining node is returned as healthier")
 	}
 }
 
@@ -157,7 +157,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	}
 	for _, tags := range []map[string]string{nil, {"id": "x"}, {"id": "x", "h": "y", "http": "0"}} {
 		if m, ok := parseMember("p", tags); ok {
-			t.Errorf("%v is taken for a member: %+v", tags, m)
+			t.Errorf("%v is parsed as a member: %+v", tags, m)
 		}
 	}
 }

@@ -214,7 +214,7 @@ func (m *Membership) Suspect(id string) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if _, watched := m.suspects[member.Process]; !watched {
+	if _, probing := m.suspects[member.Process]; !probing {
 		m.suspects[member.Process] = false
 		m.wg.Go(func() { m.probeSuspect(member) })
 	}
@@ -251,12 +251,12 @@ func (m *Membership) probeSuspect(member *Member) {
 		}
 		done := successes >= clearAfterDials || refused && !m.aliveInGossip(member.Process)
 		m.mu.Lock()
-		known := m.suspects[member.Process]
+		wasRefused := m.suspects[member.Process]
 		if m.suspects[member.Process] = refused; done {
 			delete(m.suspects, member.Process)
 		}
 		m.mu.Unlock()
-		if refused != known {
+		if refused != wasRefused {
 			m.wake.Send()
 		}
 		if done {
@@ -388,17 +388,17 @@ func (m *Membership) rebuild() {
 	}
 	m.mu.Unlock()
 	m.conflict.Store(conflict)
-	fresh := newMembers(all, m.self.ID)
-	if self := fresh.Find(m.self.ID); self != nil && self.Process != m.self.Process {
-		fresh.duplicate = self
+	next := newMembers(all, m.self.ID)
+	if self := next.Find(m.self.ID); self != nil && self.Process != m.self.Process {
+		next.duplicate = self
 	}
-	old := m.current.Swap(fresh)
-	if old != nil && old.equal(fresh) {
+	old := m.current.Swap(next)
+	if old != nil && old.equal(next) {
 		return
 	}
-	m.logChanges(old, fresh)
+	m.logChanges(old, next)
 	if m.cfg.Changed != nil {
-		m.cfg.Changed(fresh)
+		m.cfg.Changed(next)
 	}
 }
 
@@ -421,8 +421,8 @@ func lastSeen(known *Members, member *Member, now time.Time) time.Time {
 }
 
 // logChanges logs the members whose status or state has changed.
-func (m *Membership) logChanges(old, fresh *Members) {
-	for _, now := range fresh.list {
+func (m *Membership) logChanges(old, next *Members) {
+	for _, now := range next.list {
 		var before *Member
 		if old != nil {
 			before = old.Find(now.ID)
@@ -432,7 +432,7 @@ func (m *Membership) logChanges(old, fresh *Members) {
 		}
 		m.cfg.Logger.Info("member changed", "node", now.Addr(), "status", now.Status, "state", now.State, "version", now.Version, "id", now.ID)
 		if now.Status == Incompatible {
-			m.cfg.Logger.Warn("incompatible node cannot be in the same cluster as this node", "node", now.Addr(), "reason", cmp.Or(fresh.Incompatibility(now.ID), fresh.Incompatibility(m.cfg.Self.ID)))
+			m.cfg.Logger.Warn("incompatible node cannot be in the same cluster as this node", "node", now.Addr(), "reason", cmp.Or(next.Incompatibility(now.ID), next.Incompatibility(m.cfg.Self.ID)))
 		}
 	}
 }

@@ -77,11 +77,11 @@ func hedge(ctx context.Context, dial func(context.Context) (net.Conn, error)) (n
 	}()
 	c, err := dial(ctx)
 	cancel()
-	switch other := <-second; {
-	case other != nil && err != nil:
-		return other, nil
-	case other != nil:
-		other.Close()
+	switch hedged := <-second; {
+	case hedged != nil && err != nil:
+		return hedged, nil
+	case hedged != nil:
+		hedged.Close()
 	}
 	return c, err
 }

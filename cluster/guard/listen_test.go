@@ -77,7 +77,7 @@ func checkEcho(c net.Conn) error {
 	return nil
 }
 
-func reach(addr string, key Key) error {
+func dialAndEcho(addr string, key Key) error {
 	c, err := Dial(context.Background(), addr, key)
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func TestPeersReachEachOther(t *testing.T) {
 			l := listen(t, key, Filter{})
 			serveEcho(t, l)
 			for range 3 {
-				if err := reach(l.Addr().String(), key); err != nil {
+				if err := dialAndEcho(l.Addr().String(), key); err != nil {
 					t.Error(err)
 				}
 			}
@@ -110,24 +110,24 @@ func TestUnauthenticatedClients(t *testing.T) {
 	addr := l.Addr().String()
 
 	t.Run("another key", func(t *testing.T) {
-		err := reach(addr, keyB())
+		err := dialAndEcho(addr, keyB())
 		if !errors.Is(err, ErrKeyMismatch) || !strings.Contains(err.Error(), addr) ||
 			!strings.Contains(err.Error(), "the cluster key differs: set nactor.cluster.key to the same secret on every node") {
 			t.Error(err)
 		}
 		eventually(t, "counted", func() bool { return l.Rejected()[ReasonKey] == 1 })
 	})
-	t.Run("another key, not caring about ours", func(t *testing.T) {
+	t.Run("another key, without verifying the server", func(t *testing.T) {
 		cfg := keyB().ClientTLS()
 		cfg.VerifyConnection = nil
-		if err := reachTLS(t, addr, cfg); err == nil {
-			t.Error("it got in")
+		if err := dialTLSAndEcho(t, addr, cfg); err == nil {
+			t.Error("the connection was accepted")
 		}
 		eventually(t, "counted", func() bool { return l.Rejected()[ReasonKey] == 2 })
 	})
 	t.Run("TLS without a certificate", func(t *testing.T) {
-		if err := reachTLS(t, addr, &tls.Config{InsecureSkipVerify: true}); err == nil {
-			t.Error("it got in")
+		if err := dialTLSAndEcho(t, addr, &tls.Config{InsecureSkipVerify: true}); err == nil {
+			t.Error("the connection was accepted")
 		}
 		eventually(t, "counted", func() bool { return l.Rejected()[ReasonKey] == 3 })
 	})
@@ -135,22 +135,22 @@ func TestUnauthenticatedClients(t *testing.T) {
 		cfg := keyB().ClientTLS()
 		cfg.VerifyConnection = nil
 		cfg.Certificates[0].Certificate = keyA().s.cert.Certificate
-		if err := reachTLS(t, addr, cfg); err == nil {
-			t.Error("it got in")
+		if err := dialTLSAndEcho(t, addr, cfg); err == nil {
+			t.Error("the connection was accepted")
 		}
 		eventually(t, "counted", func() bool { return total(l.Rejected()) == 4 })
 	})
 	t.Run("TLS 1.2", func(t *testing.T) {
 		cfg := keyA().ClientTLS()
 		cfg.MinVersion, cfg.MaxVersion = 0, tls.VersionTLS12
-		if err := reachTLS(t, addr, cfg); err == nil {
-			t.Error("it got in")
+		if err := dialTLSAndEcho(t, addr, cfg); err == nil {
+			t.Error("the connection was accepted")
 		}
 		eventually(t, "counted", func() bool { return total(l.Rejected()) == 5 })
 	})
 	t.Run("plain", func(t *testing.T) {
-		if err := reach(addr, Key{}); err == nil {
-			t.Error("it got in")
+		if err := dialAndEcho(addr, Key{}); err == nil {
+			t.Error("the connection was accepted")
 		}
 		eventually(t, "counted", func() bool { return l.Rejected()[ReasonPlaintext] == 1 })
 	})
@@ -162,8 +162,8 @@ func TestUnauthenticatedClients(t *testing.T) {
 		c.Close()
 		eventually(t, "counted", func() bool { return l.Rejected()[ReasonClosed] == 1 })
 	})
-	t.Run("peers still get in", func(t *testing.T) {
-		if err := reach(addr, keyA()); err != nil {
+	t.Run("peers are still accepted", func(t *testing.T) {
+		if err := dialAndEcho(addr, keyA()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -179,7 +179,7 @@ func total(counts map[string]uint64) (n uint64) {
 	return n
 }
 
-func reachTLS(t *testing.T, addr string, cfg *tls.Config) error {
+func dialTLSAndEcho(t *testing.T, addr string, cfg *tls.Config) error {
 	t.Helper()
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -201,13 +201,13 @@ func TestWrongListeners(t *testing.T) {
 				c.Close()
 			}
 		})
-		if err := reach(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "set nactor.cluster.key on that node too") {
+		if err := dialAndEcho(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "set nactor.cluster.key on that node too") {
 			t.Error(err)
 		}
 	})
 	t.Run("a peer that hangs up", func(t *testing.T) {
 		l := listen(t, keyA(), Filter{Allowed: func(netip.Addr) bool { return false }})
-		if err := reach(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "is this node one of its members?") {
+		if err := dialAndEcho(l.Addr().String(), keyA()); err == nil || !strings.Contains(err.Error(), "is this node one of its members?") {
 			t.Error(err)
 		}
 	})
@@ -230,11 +230,11 @@ func TestAddresses(t *testing.T) {
 		var allow atomic.Bool
 		l := listen(t, keyA(), Filter{Allowed: func(a netip.Addr) bool { return allow.Load() && a == netip.MustParseAddr("127.0.0.1") }})
 		serveEcho(t, l)
-		if err := reach(l.Addr().String(), keyA()); err == nil || l.Rejected()[ReasonAddress] != 1 {
+		if err := dialAndEcho(l.Addr().String(), keyA()); err == nil || l.Rejected()[ReasonAddress] != 1 {
 			t.Error(err, l.Rejected())
 		}
 		allow.Store(true)
-		if err := reach(l.Addr().String(), keyA()); err != nil {
+		if err := dialAndEcho(l.Addr().String(), keyA()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -295,7 +295,7 @@ func TestHalfOpen(t *testing.T) {
 		defer c.Close()
 		idle[i] = c
 	}
-	if err := reach(l.Addr().String(), keyA()); err != nil {
+	if err := dialAndEcho(l.Addr().String(), keyA()); err != nil {
 		t.Error(err)
 	}
 	// The peer's connection is no longer pending. Of 501 connections, at most 256 remain.
@@ -451,7 +451,7 @@ func TestRaftStream(t *testing.T) {
 		_, outsider := stream(key)
 		var response raft.AppendEntriesResponse
 		if err := outsider.AppendEntries("x", at, request, &response); err == nil {
-			t.Errorf("%s: answered %v", name, response)
+			t.Errorf("%s: got the response %v", name, response)
 		}
 	}
 	if n := received.Load(); n != 0 {

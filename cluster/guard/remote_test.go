@@ -137,7 +137,7 @@ func start(key Key, guarded bool) *node {
 	}
 	opts = append(opts, remote.WithAdvertisedHost(n.addr), remote.WithEndpointWriterQueueSize(1024), remote.WithEndpointWriterBatchSize(64))
 	n.system = actor.NewActorSystemWithConfig(actor.Configure(
-		actor.WithDeadLetterThrottleInterval(time.Millisecond), // a goroutine of it waits that long
+		actor.WithDeadLetterThrottleInterval(time.Millisecond), // its goroutine lives that long
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet })))
 	rc := remote.Configure("127.0.0.1", int(l.Addr().(*net.TCPAddr).Port), opts...)
 	rc.MaxRetryCount = 1
@@ -276,7 +276,7 @@ func TestAttacks(t *testing.T) {
 func attacks(t *testing.T, key Key) {
 	n, _ := resetNodes(t, key)
 	c := n.client(t, key)
-	wants := func(reason string, err error) {
+	wantRejected := func(reason string, err error) {
 		t.Helper()
 		want := codes.PermissionDenied
 		switch reason {
@@ -305,9 +305,9 @@ func attacks(t *testing.T, key Key) {
 	}
 
 	_, err := c.ListProcesses(t.Context(), &remote.ListProcessesRequest{})
-	wants(ReasonMethod, err)
+	wantRejected(ReasonMethod, err)
 	_, err = c.GetProcessDiagnostics(t.Context(), &remote.GetProcessDiagnosticsRequest{})
-	wants(ReasonMethod, err)
+	wantRejected(ReasonMethod, err)
 
 	self := actor.NewPID(n.addr, inbox)
 	one := func(change func(*remote.MessageBatch, *remote.MessageEnvelope)) *remote.RemoteMessage {
@@ -328,23 +328,23 @@ func attacks(t *testing.T, key Key) {
 		m            *remote.RemoteMessage
 	}{
 		{"empty tables", ReasonIndex, batch(&remote.MessageBatch{Envelopes: []*remote.MessageEnvelope{{Target: 7, TypeId: 9}}})},
-		{"target beyond", ReasonIndex, one(func(_ B, e E) { e.Target = 1 })},
-		{"target before", ReasonIndex, one(func(_ B, e E) { e.Target = -1 })},
-		{"target far", ReasonIndex, one(func(_ B, e E) { e.Target = math.MaxInt32 })},
-		{"type beyond", ReasonIndex, one(func(_ B, e E) { e.TypeId = 1 })},
-		{"type before", ReasonIndex, one(func(_ B, e E) { e.TypeId = math.MinInt32 })},
-		{"sender beyond", ReasonIndex, one(func(_ B, e E) { e.Sender = 2 })},
-		{"sender before", ReasonIndex, one(func(_ B, e E) { e.Sender = -1 })},
-		{"target request", ReasonRequestID, one(func(_ B, e E) { e.TargetRequestId = 1 })},
-		{"sender request", ReasonRequestID, one(func(_ B, e E) { e.SenderRequestId = math.MaxUint32 })},
+		{"target index too large", ReasonIndex, one(func(_ B, e E) { e.Target = 1 })},
+		{"target index negative", ReasonIndex, one(func(_ B, e E) { e.Target = -1 })},
+		{"target index MaxInt32", ReasonIndex, one(func(_ B, e E) { e.Target = math.MaxInt32 })},
+		{"type index too large", ReasonIndex, one(func(_ B, e E) { e.TypeId = 1 })},
+		{"type index negative", ReasonIndex, one(func(_ B, e E) { e.TypeId = math.MinInt32 })},
+		{"sender index too large", ReasonIndex, one(func(_ B, e E) { e.Sender = 2 })},
+		{"sender index negative", ReasonIndex, one(func(_ B, e E) { e.Sender = -1 })},
+		{"target request id", ReasonRequestID, one(func(_ B, e E) { e.TargetRequestId = 1 })},
+		{"sender request id", ReasonRequestID, one(func(_ B, e E) { e.SenderRequestId = math.MaxUint32 })},
 		{"JSON", ReasonSerializer, one(func(_ B, e E) { e.SerializerId = 1 })},
-		{"serializer beyond", ReasonSerializer, one(func(_ B, e E) { e.SerializerId = 2 })},
-		{"serializer before", ReasonSerializer, one(func(_ B, e E) { e.SerializerId = -1 })},
+		{"serializer id too large", ReasonSerializer, one(func(_ B, e E) { e.SerializerId = 2 })},
+		{"serializer id negative", ReasonSerializer, one(func(_ B, e E) { e.SerializerId = -1 })},
 		{"stop", ReasonType, typed(&actor.Stop{})},
 		{"poison", ReasonType, typed(&actor.PoisonPill{})},
 		{"watch", ReasonType, typed(&actor.Watch{Watcher: self})},
 		{"unwatch", ReasonType, typed(&actor.Unwatch{Watcher: self})},
-		{"terminated of nobody", ReasonType, typed(&actor.Terminated{})},
+		{"terminated without a PID", ReasonType, typed(&actor.Terminated{})},
 		{"terminated", ReasonType, typed(&actor.Terminated{Who: actor.NewPID(clientAddr, "x")})},
 		{"touch", ReasonType, typed(&actor.Touch{})},
 		{"stop to the inbox", ReasonType, one(func(b B, e E) { b.TypeNames[0], e.MessageData = "actor.Stop", nil })},
@@ -358,8 +358,8 @@ func attacks(t *testing.T, key Key) {
 			b.Envelopes = append(b.Envelopes, &remote.MessageEnvelope{Target: 1})
 		})},
 		{"relay", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = clientAddr })},
-		{"relay to nowhere", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = "" })},
-		{"in the name of another", ReasonSender, one(func(b B, e E) { e.Sender, b.Senders[0].Address = 1, "10.9.9.9:1" })},
+		{"relay to an empty address", ReasonRelay, one(func(b B, _ E) { b.Targets[0].Address = "" })},
+		{"spoofed sender", ReasonSender, one(func(b B, e E) { e.Sender, b.Senders[0].Address = 1, "10.9.9.9:1" })},
 		{"too many", ReasonCount, batch(n.validBatch(maxEnvelopes + 1))},
 		{"too many, empty", ReasonCount, batch(&remote.MessageBatch{Envelopes: slices.Repeat([]*remote.MessageEnvelope{{}}, 200_000)})},
 		{"too many targets", ReasonCount, batch(&remote.MessageBatch{Targets: slices.Repeat([]*actor.PID{{}}, 200_000)})},
@@ -368,16 +368,16 @@ func attacks(t *testing.T, key Key) {
 		{"not protobuf", ReasonPayload, one(func(_ B, e E) { e.MessageData = []byte{0xff, 0xff} })},
 		{"not UTF-8", ReasonPayload, one(func(b B, e E) { b.TypeNames[0], e.MessageData = stringValue, []byte{0x0a, 1, 0xff} })},
 		{"second connect request", ReasonOrder, connectRequest(clientAddr)},
-		{"nothing", ReasonKind, &remote.RemoteMessage{}},
-		{"farewell", ReasonKind, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_DisconnectRequest{DisconnectRequest: &remote.DisconnectRequest{}}}},
+		{"empty message", ReasonKind, &remote.RemoteMessage{}},
+		{"disconnect request", ReasonKind, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_DisconnectRequest{DisconnectRequest: &remote.DisconnectRequest{}}}},
 	} {
-		t.Run(a.what, func(t *testing.T) { wants(a.reason, send(t, c, connectRequest(clientAddr), a.m)) })
+		t.Run(a.what, func(t *testing.T) { wantRejected(a.reason, send(t, c, connectRequest(clientAddr), a.m)) })
 	}
-	wants(ReasonOrder, send(t, c, batch(n.validBatch(1))))
-	wants(ReasonOrder, send(t, c, connectRequest("")))
-	wants(ReasonPeer, send(t, c, connectRequest(notMember)))
-	wants(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{}}}))
-	wants(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{
+	wantRejected(ReasonOrder, send(t, c, batch(n.validBatch(1))))
+	wantRejected(ReasonOrder, send(t, c, connectRequest("")))
+	wantRejected(ReasonPeer, send(t, c, connectRequest(notMember)))
+	wantRejected(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{}}}))
+	wantRejected(ReasonKind, send(t, c, &remote.RemoteMessage{MessageType: &remote.RemoteMessage_ConnectRequest{ConnectRequest: &remote.ConnectRequest{
 		ConnectionType: &remote.ConnectRequest_ClientConnection{ClientConnection: &remote.ClientConnection{}},
 	}}}))
 	if n.got.Load() != 0 {
@@ -614,7 +614,7 @@ func TestUnguardedRemotePanics(t *testing.T) {
 		func() {
 			defer func() {
 				if recover() == nil {
-					t.Errorf("%s: it did not fail", what)
+					t.Errorf("%s: no panic", what)
 				}
 			}()
 			n.serve(n.srv, &fakeStream{ctx: t.Context(), rest: []*remote.RemoteMessage{connectRequest(clientAddr), batch(b)}})
@@ -714,7 +714,7 @@ func TestFuzzedBatches(t *testing.T) {
 	}
 	t.Logf("%d of %d passed, %d messages; rejected %v", passed, batches, n.got.Load(), n.guard.Rejected())
 	if passed < batches/100 || passed > batches*9/10 {
-		t.Errorf("%d of %d batches passed: the generator is out of tune", passed, batches)
+		t.Errorf("%d of %d batches passed: the generator needs adjusting", passed, batches)
 	}
 	n.checkHealthy(t, Key{})
 }

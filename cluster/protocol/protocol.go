@@ -81,9 +81,12 @@ type Node struct {
 }
 
 // Negotiate returns the version that the live nodes use, or 0 if there are none. It picks the
-// version that most serving nodes support, then most joining nodes, then the newest. A joining node
-// can therefore lower the version, but cannot exclude a serving node. incompatible maps each node
-// that does not support the version to one that does and has no version in common with it.
+// version that the most serving nodes support. Ties go to the version that the most joining nodes
+// support, and then to the newest. A joining node can therefore lower the version, but cannot
+// exclude a serving node.
+//
+// incompatible has an entry for each node that does not support the version. Its value is a node
+// that supports the version and has none in common with the key.
 func Negotiate(nodes map[string]Node) (version int, incompatible map[string]string) {
 	bestScore := 0
 	for _, n := range nodes {

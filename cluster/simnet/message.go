@@ -29,7 +29,8 @@ type envelope struct {
 	due   time.Time
 }
 
-// lostInterval is how often a process redials a dead one and gets an OnLost callback.
+// lostInterval is the minimum time between OnLost callbacks while a process keeps sending to a dead
+// one.
 const lostInterval = 250 * time.Millisecond
 
 // Send sends a message to an inbox of another host without blocking. Messages may be lost, but are

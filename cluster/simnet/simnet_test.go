@@ -67,7 +67,7 @@ func TestMessages(t *testing.T) {
 
 		n.Blackhole("a", "b")
 		a.sendRange("b", 0, 2)
-		b.expect(t, "silenced")
+		b.expect(t, "blackholed")
 		n.Heal()
 
 		n.Drop(1)
@@ -90,22 +90,22 @@ func TestKill(t *testing.T) {
 		b.sendRange("a", 0, 1)
 		a.expect(t, "alive", 0)
 		if b.Refused("a") || !n.Connected("a", "b") {
-			t.Error("a living host refuses")
+			t.Error("a live host refuses connections")
 		}
 
 		a.sendRange("b", 0, 1)
 		a.Kill()
 		a.sendRange("b", 1, 2)
-		b.expect(t, "sent before the end", 0)
+		b.expect(t, "sent before the kill", 0)
 		if !b.Refused("a") || n.Connected("a", "b") {
-			t.Error("a dead host does not refuse")
+			t.Error("a dead host does not refuse connections")
 		}
 		if !slices.Equal(lost, []string{"a"}) {
 			t.Errorf("OnLost called for %v", lost)
 		}
 		n.Cut("a", "b")
 		if b.Refused("a") {
-			t.Error("one that is cut off refuses")
+			t.Error("an unreachable host refuses connections instead of timing out")
 		}
 		n.Heal()
 
@@ -143,7 +143,7 @@ func TestStreams(t *testing.T) {
 		n.Heal()
 		b.Kill()
 		if _, err := conn.Read(buf); err == nil {
-			t.Error("the connection outlives its end")
+			t.Error("the connection stays open after its peer was killed")
 		}
 		if _, err := a.DialTimeout(b.IP()+":1", time.Second); err == nil {
 			t.Error("a dead host accepts a connection")
