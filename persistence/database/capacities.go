@@ -14,9 +14,9 @@ func (c configStore) Capacity(scopes ...configs.Scope) (map[configs.Scope]config
 	for _, scope := range scopes {
 		out[scope] = configs.Capacity{}
 	}
-	for _, limited := range c.store.lists.Load().Capacities {
-		if _, requested := out[limited.Scope]; requested {
-			out[limited.Scope] = limited.Capacity
+	for _, entry := range c.store.lists.Load().Capacities {
+		if _, requested := out[entry.Scope]; requested {
+			out[entry.Scope] = entry.Capacity
 		}
 	}
 	return out, nil
@@ -24,8 +24,8 @@ func (c configStore) Capacity(scopes ...configs.Scope) (map[configs.Scope]config
 
 // Scopes implements [configs.ScopeLister].
 func (c configStore) Scopes() (scopes []configs.Scope, err error) {
-	for _, limited := range c.store.lists.Load().Capacities {
-		scopes = append(scopes, limited.Scope)
+	for _, entry := range c.store.lists.Load().Capacities {
+		scopes = append(scopes, entry.Scope)
 	}
 	return scopes, nil
 }

@@ -8,25 +8,25 @@ import (
 	"nactor/internal/configs"
 )
 
-// usesDBClock reports whether config timestamps are in the database's time zone, as Nacos writes
-// them since 2.4, rather than in the zone of the JDBC URL. The schema does not show that, since any
-// earlier Nacos may have created the tables. But history rows have both: gmt_create by the
-// database's clock and gmt_modified in the configured zone, so it checks which one the configs
-// match.
+// usesDBClock reports whether config timestamps are in the database's time zone, as Nacos has
+// written them since 2.4, rather than in the zone of the JDBC URL. The schema does not reveal this,
+// because an earlier Nacos may have created the tables. A history row has one timestamp of each
+// kind (gmt_create from the database's clock, gmt_modified in the configured zone), so usesDBClock
+// checks which of the two the config timestamps match.
 func (q session) usesDBClock(all columns) (bool, error) {
 	if q.platform != MySQL { // PostgreSQL uses one zone for both
 		return false, nil
 	}
-	type entry struct{ created, modified time.Time }
-	newest, keys := map[configs.Key]entry{}, []configs.Key(nil)
+	type timestamps struct{ created, modified time.Time }
+	newest, keys := map[configs.Key]timestamps{}, []configs.Key(nil)
 	if err := q.scanTimestamps(historyTable+" ORDER BY nid DESC LIMIT 100", nil, func(k configs.Key, created, modified time.Time) {
 		if _, seen := newest[k]; !seen {
-			newest[k], keys = entry{created, modified}, append(keys, k)
+			newest[k], keys = timestamps{created, modified}, append(keys, k)
 		}
 	}); err != nil {
 		return false, err
 	}
-	near := func(a, b time.Time) int {
+	score := func(a, b time.Time) int {
 		if a.Sub(b).Abs() < time.Minute {
 			return 1
 		}
@@ -36,7 +36,7 @@ func (q session) usesDBClock(all columns) (bool, error) {
 	if len(keys) > 0 {
 		where, args := whereKeys(keys)
 		if err := q.scanTimestamps(mainTable.name+" WHERE "+where, args, func(k configs.Key, _, modified time.Time) {
-			votes += near(modified, newest[k].created) - near(modified, newest[k].modified)
+			votes += score(modified, newest[k].created) - score(modified, newest[k].modified)
 		}); err != nil {
 			return false, err
 		}

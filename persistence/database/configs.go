@@ -133,17 +133,17 @@ func (q session) apply(changes configs.Changes, current map[configs.Name]*config
 		}
 	}
 	for _, p := range changes.History {
-		subject := current[configs.Name{Key: p.Key}]
+		config := current[configs.Name{Key: p.Key}]
 		for _, w := range changes.Write {
 			if p.Op == configs.Inserted && w.Name == (configs.Name{Key: p.Key}) {
-				subject = w
+				config = w
 			}
 		}
-		more, err := q.extInfo(subject)
+		extra, err := q.extInfo(config)
 		if err != nil {
 			return err
 		}
-		if err := q.insertHistory(p, more...); err != nil {
+		if err := q.insertHistory(p, extra...); err != nil {
 			return err
 		}
 	}
@@ -151,7 +151,7 @@ func (q session) apply(changes configs.Changes, current map[configs.Name]*config
 }
 
 // insertHistory adds a history entry.
-func (q session) insertHistory(p *configs.HistoryEntry, more ...field) error {
+func (q session) insertHistory(p *configs.HistoryEntry, extra ...field) error {
 	at, namespace := q.encodeTime(p.Modified), p.Namespace
 	if namespace == "" {
 		namespace = q.publicTenant
@@ -166,7 +166,7 @@ func (q session) insertHistory(p *configs.HistoryEntry, more ...field) error {
 	if err != nil {
 		return err
 	}
-	return q.insert(historyTable, append(row, more...))
+	return q.insert(historyTable, append(row, extra...))
 }
 
 // configIDs returns the ids of a config's rows in config_info. There may be one for each name of
@@ -218,7 +218,7 @@ func (q session) remove(n configs.Name) error {
 func (q session) publish(c, old *configs.Config) error {
 	at := c.Modified
 	if old != nil {
-		at = max(at, old.Modified+999) // Java nodes ignore content that looks older than theirs, and the column may have only whole seconds
+		at = max(at, old.Modified+999) // Java nodes ignore content whose timestamp is older than their copy's, and the column may store only whole seconds
 	}
 	for i, t := range q.tables(c.Variant) {
 		row := []field{

@@ -9,6 +9,6 @@
 //	                                    ▼
 //	readers, listeners ◄─────────── local copy
 //
-// The local copy keeps configs in an [alone.Store], and accounts, namespaces and capacities in
+// The local copy keeps configs in an [standalone.Store], and accounts, namespaces and capacities in
 // memory and in lists.json.
 package database

@@ -33,7 +33,7 @@ func (q session) grayStates() (grayStates, error) {
 	return all, nil
 }
 
-// changed returns the configs whose gray releases differ in next.
+// changed returns the configs whose gray releases differ between r and next.
 func (r grayStates) changed(next grayStates) (keys []configs.Key) {
 	for k, state := range next {
 		if r[k] != state {
@@ -48,9 +48,9 @@ func (r grayStates) changed(next grayStates) (keys []configs.Key) {
 	return keys
 }
 
-// migrateGray copies the gray releases of some configs to config_info_gray, where Nacos 2.5 reads
-// them, if older nodes have written newer ones to the legacy tables. Nacos does the same at
-// startup, but fails if the gray release already exists.
+// migrateGray copies the gray releases of the given configs from the legacy tables to
+// config_info_gray, where Nacos 2.5 reads them, if a pre-2.5 node has written a newer version.
+// Nacos does the same at startup, but fails if the gray release already exists.
 func (s *Store) migrateGray(ctx context.Context, keys []configs.Key) error {
 	m, err := s.connected()
 	if err != nil || len(m.legacyTables) == 0 {

@@ -49,14 +49,16 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		t.Errorf("the beta release: %+v, %v", c, err)
 	}
 	if _, total, err := store.History(a.Key, 0, 9); err != nil || total != 0 {
-		t.Errorf("%d releases are in the history of the configuration, %v", total, err)
+		t.Errorf("%d gray releases are in the config's history, %v", total, err)
 	}
 
 	for _, p := range []configs.Publish{{Name: a, Content: "two", Tags: &[]string{"label"}}, {Name: name("b"), Content: "new", Tags: &[]string{"label"}}, {Name: beta, Content: "for another", IPs: []string{"10.0.0.3"}}, {Name: configs.Name{Key: a.Key, Variant: configs.TagVariant("red")}, Content: "red"}} {
-		change(t, s, p.Name, func(now *configs.Config) (configs.Changes, error) { return p.Apply(now, time.Now().UnixMilli()) })
+		change(t, s, p.Name, func(current *configs.Config) (configs.Changes, error) {
+			return p.Apply(current, time.Now().UnixMilli())
+		})
 	}
-	change(t, s, blue, func(now *configs.Config) (configs.Changes, error) {
-		return configs.Remove(blue, now, 1, configs.Author{}), nil
+	change(t, s, blue, func(current *configs.Config) (configs.Changes, error) {
+		return configs.Remove(blue, current, 1, configs.Author{}), nil
 	})
 	now := "NOW()"
 	if !mysql {
@@ -107,28 +109,28 @@ func testGray(t *testing.T, server *databasetest.Server) {
 	// come back.
 	d.Exec(t, "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, content, md5, op_type, publish_type, gray_name) SELECT id, data_id, group_id, tenant_id, content, md5, 'D', 'gray', gray_name FROM config_info_gray WHERE gray_name = 'beta'",
 		"DELETE FROM config_info_gray WHERE gray_name = 'beta'")
-	proctest.Eventually(t, time.Minute, "it is deleted from the legacy table", func() bool { return d.QueryString(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
+	proctest.Eventually(t, time.Minute, "the gray release is deleted from the legacy table", func() bool { return d.QueryString(t, "SELECT COUNT(*) FROM config_info_beta") == "0" })
 	if c, err := s.Configurations().Get(beta); c != nil || err != nil {
-		t.Errorf("a beta release that was ended: %+v, %v", c, err)
+		t.Errorf("a stopped beta release still exists: %+v, %v", c, err)
 	}
 
 	if mysql { // Nacos's own table is case-insensitive
 		d.Exec(t, "ALTER TABLE config_info_gray CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci",
 			"INSERT INTO config_info_gray (data_id, group_id, tenant_id, content, gray_name, gray_rule) VALUES ('A', 'DEFAULT_GROUP', 'public', 'x', 'tag_x', '{}')")
 	}
-	change(t, s, a, func(now *configs.Config) (configs.Changes, error) {
-		return configs.Remove(a, now, 1, configs.Author{}), nil
+	change(t, s, a, func(current *configs.Config) (configs.Changes, error) {
+		return configs.Remove(a, current, 1, configs.Author{}), nil
 	})
 	if got := d.QueryString(t, "SELECT COUNT(*) FROM config_info_gray WHERE data_id = 'a' AND content <> 'x'"); got != "0" {
-		t.Errorf("%s releases of a removed configuration are left", got)
+		t.Errorf("%s gray releases of a removed config remain", got)
 	}
 	if mysql && d.QueryString(t, "SELECT data_id FROM config_info_gray") != "A" {
 		t.Error("a gray release was deleted with a config whose name differs in case")
 	}
 }
 
-// testClock checks that timestamps are written as Nacos 2.4 would write them in an older schema: by
-// the database's clock, except in the history.
+// testClock checks that timestamps are written as Nacos 2.4 would write them in an older schema:
+// using the database's clock, except in the history.
 func testClock(t *testing.T, server *databasetest.Server) {
 	if server.Platform != databasetest.MySQL {
 		return // the PostgreSQL plugin uses one zone for everything
@@ -140,23 +142,23 @@ func testClock(t *testing.T, server *databasetest.Server) {
 		"INSERT INTO config_info (data_id, group_id, content, encrypted_data_key) VALUES ('a', 'DEFAULT_GROUP', '1', '')",
 		"INSERT INTO his_config_info (id, data_id, group_id, content, op_type, gmt_modified) VALUES (0, 'a', 'DEFAULT_GROUP', '1', 'I', NOW() + INTERVAL 8 HOUR)")
 	o := options(t, d)
-	o.Servers[0] += "?offset=%2B08:00"        // a zone that the database is not in
-	for _, text := range []string{"2", "3"} { // the second run detects the same from the first run's history
+	o.Servers[0] += "?offset=%2B08:00"           // a zone that the database is not in
+	for _, content := range []string{"2", "3"} { // the second run detects the clock from the first run's history
 		s, stop := open(t, o)
 		if at := time.UnixMilli(get(t, s, "a").Modified); time.Since(at).Abs() > time.Hour {
 			t.Errorf("%s is the timestamp of a config that was published just now", at)
 		}
-		publish(t, s, "a", text)
+		publish(t, s, "a", content)
 		stop()
 		if ahead := d.QueryString(t, "SELECT COUNT(*) FROM config_info WHERE ABS(TIMESTAMPDIFF(MINUTE, gmt_modified, NOW())) > 60"); ahead != "0" {
-			t.Error("a timestamp is not by the database's clock")
+			t.Error("a timestamp does not use the database's clock")
 		}
 	}
 }
 
 func change(t *testing.T, s *database.Store, n configs.Name, compute func(*configs.Config) (configs.Changes, error)) {
 	t.Helper()
-	if err := s.Configurations().Change(t.Context(), []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return compute(now[0]) }); err != nil {
+	if err := s.Configurations().Change(t.Context(), []configs.Name{n}, func(current []*configs.Config) (configs.Changes, error) { return compute(current[0]) }); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -32,7 +32,7 @@ func (c configStore) History(key configs.Key, skip, limit int) (list []*configs.
 
 // HistoryKeys implements [configs.Store].
 func (c configStore) HistoryKeys() ([]configs.Key, error) {
-	keys := map[configs.Key]bool{} // the public namespace has two names
+	keys := map[configs.Key]bool{} // deduplicates the two names of the public namespace
 	err := c.store.query(context.Background(), longTimeout, func(q session) error {
 		return q.each(func(rows *sql.Rows) error {
 			var dataID string
@@ -122,6 +122,6 @@ func (q session) extInfo(c *configs.Config) ([]field, error) {
 		"type": c.Type, "config_tags": strings.Join(c.Tags, ","), "src_user": c.User, "c_desc": c.Desc, "c_use": c.Use, "effect": c.Effect, "c_schema": c.Schema,
 	}
 	maps.DeleteFunc(info, func(_, value string) bool { return value == "" })
-	text, err := json.Marshal(info)
-	return []field{{"ext_info", string(text)}}, err
+	data, err := json.Marshal(info)
+	return []field{{"ext_info", string(data)}}, err
 }

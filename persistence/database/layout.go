@@ -9,7 +9,7 @@ import (
 	"nactor/internal/configs"
 )
 
-// layout describes how the Nacos version that a database belongs to stores configs.
+// layout describes how a database stores configs, which depends on the Nacos version that uses it.
 type layout struct {
 	// configTables are the tables that configs are read from, config_info first.
 	configTables []*configTable
@@ -28,25 +28,25 @@ type layout struct {
 
 // detectLayout infers a database's Nacos version from its tables and columns.
 func (q session) detectLayout(all columns) (layout, error) {
-	g := layout{configTables: []*configTable{mainTable, betaTable, tagTable}, formalFilter: noFilter}
+	l := layout{configTables: []*configTable{mainTable, betaTable, tagTable}, formalFilter: noFilter}
 	var err error
-	if g.dbClock, err = q.usesDBClock(all); err != nil || !all.has(grayTable.name) { // before 2.5
-		return g, err
+	if l.dbClock, err = q.usesDBClock(all); err != nil || !all.has(grayTable.name) { // before 2.5
+		return l, err
 	}
-	g.configTables = []*configTable{mainTable, grayTable}
+	l.configTables = []*configTable{mainTable, grayTable}
 	for _, t := range []*configTable{betaTable, tagTable} {
 		if all.has(t.name) {
-			g.legacyTables = append(g.legacyTables, t)
+			l.legacyTables = append(l.legacyTables, t)
 		}
 	}
 	if _, hasColumn := all[column{historyTable, "publish_type"}]; hasColumn {
-		g.formalFilter = "(publish_type IS NULL OR publish_type <> 'gray')"
+		l.formalFilter = "(publish_type IS NULL OR publish_type <> 'gray')"
 	}
 	duplicates, err := q.queryInt("SELECT COUNT(*) FROM (SELECT id FROM config_info WHERE src_user = ? LIMIT 1) AS copies", migrateUser)
 	if duplicates > 0 { // 3.x
-		g.publicTenant = "public"
+		l.publicTenant = "public"
 	}
-	return g, err
+	return l, err
 }
 
 const noFilter = "1 = 1"
@@ -79,8 +79,8 @@ var (
 const noExtraColumns = "'', '', '', '', ''"
 
 // tables returns all tables that store a variant, starting with the one that it is read from.
-func (g *layout) tables(v configs.Variant) (all []*configTable) {
-	for _, t := range slices.Concat(g.configTables, g.legacyTables) {
+func (l *layout) tables(v configs.Variant) (all []*configTable) {
+	for _, t := range slices.Concat(l.configTables, l.legacyTables) {
 		if t.stores(v) {
 			all = append(all, t)
 		}
@@ -115,7 +115,7 @@ func (t *configTable) variantOf(grayName string) (v configs.Variant, known bool)
 	return configs.TagVariant(tag), isTag && tag != ""
 }
 
-// grayRule is Nacos 2.5's JSON for which clients get a gray release.
+// grayRule is the JSON with which Nacos 2.5 selects the clients that get a gray release.
 type grayRule struct {
 	Type     string `json:"type"`
 	Version  string `json:"version"`
@@ -133,11 +133,11 @@ func (t *configTable) ruleOf(c *configs.Config) string {
 	if tag := c.Variant.Tag(); tag != "" {
 		r = grayRule{"tag", "1.0.0", tag, math.MaxInt32 - 1}
 	}
-	text, err := json.Marshal(r)
+	data, err := json.Marshal(r)
 	if err != nil {
 		panic(err) // unreachable: only strings and an int
 	}
-	return string(text)
+	return string(data)
 }
 
 // betaIPs parses the addresses of a beta release.

@@ -19,7 +19,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// lists holds the small tables. A node keeps them in memory and persists them to a file.
+// lists holds the small tables: accounts, namespaces and capacities. A node keeps them in memory
+// and persists them to a file.
 type lists struct {
 	Accounts   auth.Tables        `json:"accounts"`
 	Namespaces []naming.Namespace `json:"namespaces"`
@@ -82,12 +83,12 @@ func (s *Store) updateLists(l *lists) error {
 	return nil
 }
 
-// passwordGrace is how long a password may have been changed before this node notices.
+// passwordGrace is the longest that this node may take to notice a password change.
 const passwordGrace = 2 * listsInterval
 
-// setPasswordTimes sets when each user's password was changed, which has no column. It uses the
-// time when this node noticed the change, minus passwordGrace, so that tokens from logins with the
-// new password stay valid.
+// setPasswordTimes sets the time of each user's last password change, for which the schema has no
+// column. It uses the time when this node noticed the change, minus passwordGrace, so that tokens
+// issued for the new password stay valid.
 func (l *lists) setPasswordTimes(old []auth.User) {
 	known := map[string]auth.User{}
 	for _, u := range old {
@@ -95,9 +96,9 @@ func (l *lists) setPasswordTimes(old []auth.User) {
 	}
 	for i := range l.Accounts.Users {
 		u := &l.Accounts.Users[i]
-		switch was, exists := known[u.Name]; {
-		case exists && was.Hash == u.Hash:
-			u.Since = was.Since
+		switch prev, exists := known[u.Name]; {
+		case exists && prev.Hash == u.Hash:
+			u.Since = prev.Since
 		case exists:
 			u.Since = time.Now().Add(-passwordGrace).Unix()
 		}

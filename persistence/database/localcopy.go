@@ -71,8 +71,8 @@ func (s *Store) enqueue(keys []configs.Key, lists bool) *refreshRound {
 }
 
 // refresh reloads configs, and optionally the lists, from the database into the local copy. Rounds
-// run one at a time and read only committed data, so the copy never goes back in time, whichever
-// node wrote.
+// run one at a time and read only committed data, so the copy never reverts to an older state,
+// whichever node made the change.
 func (s *Store) refresh(ctx context.Context, keys []configs.Key, lists bool) error {
 	r := s.enqueue(keys, lists)
 	select {
@@ -132,8 +132,8 @@ func (s *Store) reloadLists() error {
 	return s.updateLists(l)
 }
 
-// reloadConfigs reloads configs from one table, or from all if only is nil. The caller holds
-// refreshing.
+// reloadConfigs reloads configs from the table only, or from all tables if that is nil. The caller
+// must hold the refreshing semaphore.
 func (s *Store) reloadConfigs(keys []configs.Key, only *configTable, timeout time.Duration) error {
 	found, tables := map[configs.Name]*configs.Config{}, []*configTable{only}
 	if err := s.query(context.Background(), timeout, func(q session) error {
@@ -192,7 +192,7 @@ func (s *Store) diff(keys []configs.Key, tables []*configTable, found map[config
 
 // typeOf returns the type of a config. Its gray releases inherit it, because their tables have no
 // type column.
-func (s *Store) typeOf(k configs.Key, found map[configs.Name]*configs.Config) (kind string, err error) {
+func (s *Store) typeOf(k configs.Key, found map[configs.Name]*configs.Config) (configType string, err error) {
 	name := configs.Name{Key: k}
 	c := found[name]
 	if c == nil {

@@ -48,12 +48,12 @@ func applyCustomParams(c *mysql.Config) error {
 }
 
 func readCAFile(file string) (*x509.CertPool, error) {
-	text, err := os.ReadFile(file)
+	data, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the database's CA certificate: %w", err)
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(text) {
+	if !pool.AppendCertsFromPEM(data) {
 		return nil, fmt.Errorf("%s has no PEM certificate. If it is a Java key store, export its certificates and use that file instead: keytool -list -rfc -keystore %s > ca.pem", file, file)
 	}
 	return pool, nil

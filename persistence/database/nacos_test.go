@@ -15,8 +15,8 @@ import (
 	"nactor/persistence/database/databasetest"
 )
 
-// testNacos checks that the tables and rows of a Nacos before 2.4 are used unchanged, on MySQL with
-// utf8, which has no emoji.
+// testNacos checks that the tables and rows of a Nacos before 2.4 are used unchanged. On MySQL the
+// tables use utf8, which cannot store emoji.
 func testNacos(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "nacos")
 	o := options(t, d)
@@ -62,7 +62,7 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	store := s.Configurations()
 	e, err := store.Entry(app.Key)
 	if err != nil || e.Beta == nil || !slices.Equal(e.Beta.IPs, []string{"10.0.0.1", "10.0.0.2"}) || e.Beta.MD5 != configs.MD5("a: beta") || e.Beta.Type != "yaml" || e.ByTag["blue"] == nil {
-		t.Errorf("releases: %+v, %v", e, err)
+		t.Errorf("gray releases: %+v, %v", e, err)
 	}
 	if list, total, err := store.History(app.Key, 0, 10); err != nil || total != 2 || list[0].Op != configs.Updated || list[0].Modified != want.Modified {
 		t.Errorf("history: %+v, %d, %v", list, total, err)
@@ -75,9 +75,9 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 		t.Error(err)
 	}
 	blue := configs.Publish{Name: configs.Name{Key: app.Key, Variant: configs.TagVariant("blue")}, Content: "x", EncryptedDataKey: "key"}
-	err = store.Change(t.Context(), []configs.Name{blue.Name}, func(now []*configs.Config) (configs.Changes, error) { return blue.Apply(now[0], 1) })
+	err = store.Change(t.Context(), []configs.Name{blue.Name}, func(current []*configs.Config) (configs.Changes, error) { return blue.Apply(current[0], 1) })
 	if naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "ALTER TABLE config_info_tag ADD encrypted_data_key") {
-		t.Errorf("a key for which there is no column: %v", err)
+		t.Errorf("an encrypted data key without a column for it: %v", err)
 	}
 	accounts := s.Accounts().Accounts()
 	if !accounts.Admin("nacos") || !accounts.Allows("reader", auth.Read, auth.Resource{Namespace: "dev"}) || accounts.Allows("forgotten", auth.Read, auth.Resource{Namespace: "dev"}) {
@@ -95,15 +95,15 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	if tenant := d.QueryString(t, "SELECT tenant_id FROM config_info WHERE data_id = 'only'"); tenant != "public" {
 		t.Errorf("the row moved to namespace %q", tenant)
 	}
-	if err := store.Change(t.Context(), []configs.Name{name("both")}, func(now []*configs.Config) (configs.Changes, error) {
-		return configs.Remove(name("both"), now[0], 1, configs.Author{}), nil
+	if err := store.Change(t.Context(), []configs.Name{name("both")}, func(current []*configs.Config) (configs.Changes, error) {
+		return configs.Remove(name("both"), current[0], 1, configs.Author{}), nil
 	}); err != nil || get(t, s, "both") != nil {
-		t.Errorf("removed, and yet %+v, %v", get(t, s, "both"), err)
+		t.Errorf("the removed config still exists: %+v, %v", get(t, s, "both"), err)
 	}
 
 	long := configs.Publish{Name: app, Content: "a: 3", By: configs.Author{IP: "2001:0db8:85a3:0000:0000:8a2e:0370:7334"}}
-	if err := store.Change(t.Context(), []configs.Name{app}, func(now []*configs.Config) (configs.Changes, error) { return long.Apply(now[0], 1) }); err != nil {
-		t.Errorf("from a long address: %v", err)
+	if err := store.Change(t.Context(), []configs.Name{app}, func(current []*configs.Config) (configs.Changes, error) { return long.Apply(current[0], 1) }); err != nil {
+		t.Errorf("publish from a long IPv6 address: %v", err)
 	}
 	if d.Platform == databasetest.MySQL {
 		testMySQLNames(t, d, s)
@@ -119,7 +119,7 @@ func testMySQLNames(t *testing.T, d databasetest.Database, s *database.Store) {
 	d.Exec(t, "INSERT INTO config_info (data_id, group_id, content, encrypted_data_key) VALUES ('blank ', 'DEFAULT_GROUP', '1', '')")
 	publish(t, s, "blank", "2")
 	if got := d.QueryString(t, "SELECT GROUP_CONCAT(content) FROM config_info WHERE data_id = 'blank'"); got != "2" || get(t, s, "blank") == nil {
-		t.Errorf("a name with a blank at its end: %s, %v", got, get(t, s, "blank"))
+		t.Errorf("a name with a trailing space: %s, %v", got, get(t, s, "blank"))
 	}
 	d.Exec(t, "ALTER TABLE config_info CONVERT TO CHARACTER SET utf8 COLLATE utf8_general_ci")
 	if err := put(t.Context(), s, "APP.yaml", "x"); naming.KindOf(err) != naming.KindRejected || get(t, s, "app.yaml").Content != "a: 3" {

@@ -15,15 +15,15 @@ import (
 // says what to do.
 func testOpenErrors(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "refusals")
-	wrongPassword, wrongName, none := d, d, d
+	wrongPassword, wrongName, unknownUser := d, d, d
 	wrongPassword.Password, wrongName.Name = "wrong", "missing"
-	none.User = "nobody"
+	unknownUser.User = "nobody"
 	for _, test := range []struct {
 		database databasetest.Database
 		want     string
 	}{
 		{wrongPassword, "wrong user or password"},
-		{none, "wrong user or password"},
+		{unknownUser, "wrong user or password"},
 		{wrongName, "in this database|there is no such database"}, // MySQL does not reveal which databases exist
 	} {
 		wantOpenError(t, options(t, test.database), test.want)
@@ -87,7 +87,7 @@ func testManyRows(t *testing.T, server *databasetest.Server) {
 		s, stop := open(t, o)
 		all, err := s.Configurations().Load()
 		if err != nil || len(all) != rows+1 {
-			t.Fatalf("%d configurations, %v", len(all), err)
+			t.Fatalf("%d configs, %v", len(all), err)
 		}
 		if c, err := s.Configurations().Get(configs.Name{Key: configs.Key{Group: "G", DataID: "d2099"}}); err != nil || c.Content != "text 2099" {
 			t.Errorf("%+v, %v", c, err)

@@ -42,31 +42,31 @@ func testOutage(t *testing.T, server *databasetest.Server) {
 					t.Errorf("failed with %v", err)
 				}
 				if c := get(t, s, "always"); c == nil {
-					t.Error("a configuration is gone")
+					t.Error("a config is missing")
 				}
 			}
 		})
 	}
-	progress := func(when string) {
+	awaitProgress := func(when string) {
 		t.Helper()
 		for w := range acknowledged {
 			before := acknowledged[w].Load()
 			proctest.Eventually(t, time.Minute, when, func() bool { return acknowledged[w].Load() > before+1 })
 		}
 	}
-	progress("writing works")
+	awaitProgress("writing works")
 	server.Kill()
 	proctest.Eventually(t, time.Minute, "the outage is detected", func() bool { return s.Health() != nil })
 	server.Restart()
-	progress("writing works again")
+	awaitProgress("writing works again")
 	end()
 	writers.Wait()
 	proctest.Eventually(t, time.Minute, "healthy", s.Health)
 	for w := range acknowledged {
-		name, least := fmt.Sprint("writer", w), acknowledged[w].Load()
+		name, minValue := fmt.Sprint("writer", w), acknowledged[w].Load()
 		var last int64
-		if _, err := fmt.Sscan(get(t, s, name).Content, &last); err != nil || last < least {
-			t.Errorf("%s: %d was acknowledged, %d is there, %v", name, least, last, err)
+		if _, err := fmt.Sscan(get(t, s, name).Content, &last); err != nil || last < minValue {
+			t.Errorf("%s: %d was acknowledged, %d is stored, %v", name, minValue, last, err)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func testUnavailable(t *testing.T, server *databasetest.Server) {
 	if server.Platform == databasetest.MySQL { // as after a failover
 		s, stop := open(t, o)
 		d.Exec(t, "SET GLOBAL read_only = 1")
-		proctest.Eventually(t, time.Minute, "it is noticed", func() bool { return s.Health() != nil })
+		proctest.Eventually(t, time.Minute, "the read-only database is detected", func() bool { return s.Health() != nil })
 		if err := put(t.Context(), s, "a", "5"); naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "read-only") {
 			t.Errorf("published to a read-only database: %v", err)
 		}
@@ -136,10 +136,10 @@ func testUnavailable(t *testing.T, server *databasetest.Server) {
 
 	// Without a local copy the node cannot start; a damaged one is rebuilt.
 	server.Kill()
-	without := o
-	without.CopyDir = t.TempDir()
-	if s, err := database.Open(t.Context(), without); err == nil {
-		t.Error("a node without its database and without a copy has started")
+	noCopy := o
+	noCopy.CopyDir = t.TempDir()
+	if s, err := database.Open(t.Context(), noCopy); err == nil {
+		t.Error("a node started with neither a database nor a local copy")
 		s.Close()
 	}
 	identity := filepath.Join(o.CopyDir, "configurations", "identity.json")
@@ -148,13 +148,13 @@ func testUnavailable(t *testing.T, server *databasetest.Server) {
 		t.Fatal(err)
 	}
 	if s, err := database.Open(t.Context(), o); !errors.Is(err, persistence.ErrNewer) {
-		t.Errorf("the copy of a newer release, and no database: %v", err)
+		t.Errorf("a local copy from a newer release, with the database down: %v", err)
 		if err == nil {
 			s.Close()
 		}
 	}
 	if text, err := os.ReadFile(identity); !bytes.Equal(text, newer) {
-		t.Errorf("the copy of a newer release has changed: %s, %v", text, err)
+		t.Errorf("the local copy from a newer release was modified: %s, %v", text, err)
 	}
 	server.Restart()
 	_, stop = open(t, o)
@@ -175,8 +175,8 @@ func testUnavailable(t *testing.T, server *databasetest.Server) {
 
 func put(ctx context.Context, s *database.Store, dataID, text string) error {
 	p := configs.Publish{Name: name(dataID), Content: text}
-	return s.Configurations().Change(ctx, []configs.Name{p.Name}, func(now []*configs.Config) (configs.Changes, error) {
-		return p.Apply(now[0], time.Now().UnixMilli())
+	return s.Configurations().Change(ctx, []configs.Name{p.Name}, func(current []*configs.Config) (configs.Changes, error) {
+		return p.Apply(current[0], time.Now().UnixMilli())
 	})
 }
 

@@ -18,8 +18,8 @@ const (
 	reconcileInterval = 10 * time.Minute
 )
 
-// feed is this node's position in the database's change history. Open uses it first, then Run;
-// never both at once.
+// feed is this node's position in the database's change history. It is used by Open and then by
+// Run, never concurrently.
 type feed struct {
 	lastReconcile, lastLists time.Time // of the last full comparison, and the last read of the lists
 
@@ -31,15 +31,15 @@ type feed struct {
 	pendingGray []configs.Key // configs whose gray releases changed in the previous poll
 }
 
-// maxCommitDelay is how long a history entry may appear after one with a higher id. Java nodes time
-// out a transaction after 5 s.
+// maxCommitDelay is how long after an entry with a higher id a history entry may still become
+// visible. Transactions of Java nodes time out after 5 s.
 const maxCommitDelay = 10 * time.Second
 
 // Reread schedules a reload of configs that another node has changed or, without keys, of accounts
 // and namespaces. It does not block.
 func (s *Store) Reread(keys ...configs.Key) {
 	s.enqueue(keys, len(keys) == 0)
-	s.refreshWanted.Send()
+	s.refreshRequested.Send()
 }
 
 // Run applies other nodes' database changes to the local copy until ctx is done.
@@ -49,11 +49,11 @@ func (s *Store) Run(ctx context.Context) {
 	for {
 		var err error
 		select {
-		case <-s.refreshWanted:
+		case <-s.refreshRequested:
 			if err = s.refresh(ctx, nil, false); err == nil {
 				continue
 			}
-		case <-s.syncWanted:
+		case <-s.syncRequested:
 			r := s.takeSync()
 			s.feed.lastLists = time.Time{}
 			err = s.poll(ctx)
@@ -74,7 +74,7 @@ func (s *Store) Run(ctx context.Context) {
 func (s *Store) nextSync() *refreshRound {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.syncWanted.Send()
+	s.syncRequested.Send()
 	return s.sync
 }
 
@@ -114,8 +114,8 @@ func (s *Store) poll(ctx context.Context) error {
 	return s.refresh(ctx, keys, lists)
 }
 
-// read returns the configs that have changed since the previous call, and those whose gray releases
-// have.
+// read returns the configs that have changed since the previous call, and separately those whose
+// gray releases have changed.
 func (f *feed) read(q session) (keys, grayChanged []configs.Key, err error) {
 	now := time.Now()
 	if err := q.each(func(rows *sql.Rows) error {
@@ -187,9 +187,9 @@ func (s *Store) connect(ctx context.Context) (*primary, error) {
 		return nil, err
 	}
 	// Compute the MD5 instead of trusting the column, since the content may have been edited by
-	// hand. MySQL 9.6 no longer has the function.
+	// hand. MySQL 9.6 no longer has MD5(), so fall back to the column there.
 	m.md5Expr = "MD5(content)"
-	if _, missing := q.queryInt("SELECT LENGTH(MD5(''))"); missing != nil {
+	if _, md5Err := q.queryInt("SELECT LENGTH(MD5(''))"); md5Err != nil {
 		m.md5Expr = "COALESCE(md5, '')"
 	}
 	newest, err := q.queryInt("SELECT MAX(nid) FROM his_config_info")
@@ -211,13 +211,13 @@ func (s *Store) connect(ctx context.Context) (*primary, error) {
 // rejectIfEmptied rejects a database with no configs and no history if the local copy has configs.
 // It is the wrong database or has lost its data, and clients would lose all their configs.
 func (s *Store) rejectIfEmptied(q session) error {
-	has, err := q.queryInt("SELECT MAX(id) FROM config_info")
-	if err != nil || has > 0 {
+	maxID, err := q.queryInt("SELECT MAX(id) FROM config_info")
+	if err != nil || maxID > 0 {
 		return err
 	}
-	known, err := s.copy.Load()
-	if err == nil && len(known) > 0 {
-		err = abortError{fmt.Errorf("%s is empty, but the local copy has %d configs from it: check db.url, restore it from a backup, or remove %s to start empty", q.name, len(known), s.opt.CopyDir)}
+	cached, err := s.copy.Load()
+	if err == nil && len(cached) > 0 {
+		err = abortError{fmt.Errorf("%s is empty, but the local copy has %d configs from it: check db.url, restore it from a backup, or remove %s to start empty", q.name, len(cached), s.opt.CopyDir)}
 	}
 	return err
 }

@@ -30,20 +30,20 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 		t.Errorf("notified of %v, has %+v", keys, get(t, reader, "a"))
 	}
 	beta := configs.Publish{Name: configs.Name{Key: name("a").Key, Variant: configs.Beta}, Content: "beta", IPs: []string{"1.1.1.1"}}
-	if err := writer.Configurations().Change(t.Context(), []configs.Name{beta.Name}, func(now []*configs.Config) (configs.Changes, error) { return beta.Apply(now[0], 1) }); err != nil {
+	if err := writer.Configurations().Change(t.Context(), []configs.Name{beta.Name}, func(current []*configs.Config) (configs.Changes, error) { return beta.Apply(current[0], 1) }); err != nil {
 		t.Fatal(err)
 	}
 	<-notified
 	if c, err := reader.Configurations().Get(beta.Name); err != nil || c == nil || c.Content != "beta" || c.Type != configs.DefaultType {
 		t.Errorf("a beta release: %+v, %v", c, err)
 	}
-	remove := func(now []*configs.Config) (configs.Changes, error) {
-		return configs.Remove(name("a"), now[0], 1, configs.Author{}), nil
+	remove := func(current []*configs.Config) (configs.Changes, error) {
+		return configs.Remove(name("a"), current[0], 1, configs.Author{}), nil
 	}
 	if err := writer.Configurations().Change(t.Context(), []configs.Name{name("a")}, remove); err != nil {
 		t.Fatal(err)
 	}
-	// The tables are read one after the other, so the beta release may go one round earlier.
+	// The tables are read one after the other, so the beta release may disappear one round earlier.
 	for removed := false; !removed; {
 		<-notified
 		e, err := reader.Configurations().Entry(name("a").Key)
@@ -57,7 +57,7 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 	publish(t, writer, "b", "1")
 	d.Exec(t, "UPDATE config_info SET content = 'by hand' WHERE data_id = 'b'")
 	reader.Reread(name("b").Key)
-	proctest.Eventually(t, time.Minute, "what was changed by hand", func() bool { return get(t, reader, "b") != nil && get(t, reader, "b").Content == "by hand" })
+	proctest.Eventually(t, time.Minute, "the manual change is visible", func() bool { return get(t, reader, "b") != nil && get(t, reader, "b").Content == "by hand" })
 
 	createUser(t, writer, "admin", true)
 	createUser(t, writer, "ann", false)
@@ -80,7 +80,7 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 	if err := writer.Namespaces().UpdateNamespace(t.Context(), ns); err != nil {
 		t.Fatal(err)
 	}
-	proctest.Eventually(t, time.Minute, "users and namespaces", func() error {
+	proctest.Eventually(t, time.Minute, "users and namespaces are synced", func() error {
 		tables := reader.Accounts().Accounts().Tables()
 		if len(tables.Permissions) != 1 || !slices.ContainsFunc(tables.Users, func(u auth.User) bool { return u.Hash == "another" }) || !slices.Contains(reader.Namespaces().Namespaces(), ns) {
 			return fmt.Errorf("%+v, %v", tables, reader.Namespaces().Namespaces())
@@ -92,7 +92,7 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 		t.Fatal(err)
 	}
 	reader.Reread()
-	proctest.Eventually(t, time.Minute, "the time of the password", func() bool {
+	proctest.Eventually(t, time.Minute, "the password change time is recorded", func() bool {
 		u, _ := reader.Accounts().Accounts().User("ann")
 		return u.Hash == "third" && u.Since > 0
 	})
@@ -116,10 +116,10 @@ func testLateEntry(t *testing.T, server *databasetest.Server) {
 	other, stopOther := open(t, options(t, d))
 	defer stopOther()
 	publish(t, s, "first", "1")
-	proctest.Eventually(t, time.Minute, "the change that was committed first", func() bool { return get(t, other, "first") != nil })
+	proctest.Eventually(t, time.Minute, "the earlier commit is visible", func() bool { return get(t, other, "first") != nil })
 	slow.Commit(t)
 	for _, s := range []*database.Store{s, other} {
-		proctest.Eventually(t, time.Minute, "the late one", func() bool { return get(t, s, "late").Content == "after" })
+		proctest.Eventually(t, time.Minute, "the late commit is visible", func() bool { return get(t, s, "late").Content == "after" })
 	}
 }
 

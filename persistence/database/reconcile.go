@@ -42,7 +42,7 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 		}
 	}
 	unmatched := maps.Clone(known)
-	g := batch{store: s, table: t}
+	b := batch{store: s, table: t}
 	for last, more := int64(0), true; more; {
 		var page []rowSummary
 		if err := s.query(ctx, longTimeout, func(q session) (err error) { page, err = q.summaries(t, last); return err }); err != nil {
@@ -61,7 +61,7 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 			// The public namespace has two names, so a config can have a second, hidden row. That
 			// normally has the same content, and only its MD5 is compared.
 			if cached == nil || cached.MD5 != r.md5 || sameRow && cached.Modified != r.modified {
-				if err := g.add(r.name.Key, r.size); err != nil {
+				if err := b.add(r.name.Key, r.size); err != nil {
 					return err
 				}
 			}
@@ -69,11 +69,11 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 		more = len(page) == pageRows
 	}
 	for n := range unmatched { // deleted, or now in another row
-		if err := g.add(n.Key, 0); err != nil {
+		if err := b.add(n.Key, 0); err != nil {
 			return err
 		}
 	}
-	return g.flush()
+	return b.flush()
 }
 
 // summaries returns one page of a table's rows, those with an id greater than after.
@@ -102,22 +102,22 @@ type batch struct {
 	size  int
 }
 
-func (g *batch) add(k configs.Key, size int) error {
-	g.keys, g.size = append(g.keys, k), g.size+size
-	if len(g.keys) < batchKeys && g.size < batchBytes {
+func (b *batch) add(k configs.Key, size int) error {
+	b.keys, b.size = append(b.keys, k), b.size+size
+	if len(b.keys) < batchKeys && b.size < batchBytes {
 		return nil
 	}
-	return g.flush()
+	return b.flush()
 }
 
 // flush reloads the collected configs into the local copy.
-func (g *batch) flush() error {
-	if len(g.keys) == 0 {
+func (b *batch) flush() error {
+	if len(b.keys) == 0 {
 		return nil
 	}
-	g.store.refreshing <- struct{}{}
-	err := g.store.reloadConfigs(g.keys, g.table, longTimeout) // megabytes; a timeout would restart the whole comparison
-	<-g.store.refreshing
-	g.keys, g.size = g.keys[:0], 0
+	b.store.refreshing <- struct{}{}
+	err := b.store.reloadConfigs(b.keys, b.table, longTimeout) // megabytes; a timeout would restart the whole comparison
+	<-b.store.refreshing
+	b.keys, b.size = b.keys[:0], 0
 	return err
 }

@@ -31,8 +31,8 @@ func testRecorded(t *testing.T, server *databasetest.Server) {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		version, whole := strings.CutSuffix(file.Name(), ".sql")
-		if !whole || strings.HasSuffix(version, "-changed") {
+		version, isSQL := strings.CutSuffix(file.Name(), ".sql")
+		if !isSQL || strings.HasSuffix(version, "-changed") {
 			continue
 		}
 		t.Run(version, func(t *testing.T) {
@@ -57,7 +57,7 @@ func testRecorded(t *testing.T, server *databasetest.Server) {
 			for _, table := range []string{"config_info", "config_info_beta", "config_info_tag", "config_info_gray", "config_tags_relation", "his_config_info", "tenant_info", "users", "roles", "permissions", "group_capacity"} {
 				got, want := contents(t, ours, table), contents(t, theirs, table)
 				if got != want {
-					t.Errorf("%s has\n%s\nof Nacos\n%s", table, got, want)
+					t.Errorf("%s has\n%s\nwant, as in Nacos\n%s", table, got, want)
 				}
 			}
 		})
@@ -96,9 +96,9 @@ func contents(t *testing.T, d databasetest.Database, table string) string {
 		FROM (SELECT CONVERT(CONCAT_WS(' | ', %s) USING utf8mb4) COLLATE utf8mb4_bin AS entry FROM %s) AS entries`, columns, table))
 }
 
-// makeChanges makes the changes recorded in VERSION-changed.sql. keys is set if the tables have an
-// encrypted_data_key column.
-func makeChanges(t *testing.T, s *database.Store, keys bool) {
+// makeChanges makes the changes recorded in VERSION-changed.sql. hasDataKey is set if the tables
+// have an encrypted_data_key column.
+func makeChanges(t *testing.T, s *database.Store, hasDataKey bool) {
 	t.Helper()
 	key := func(namespace, dataID string) configs.Key {
 		return configs.Key{Namespace: namespace, Group: "DEFAULT_GROUP", DataID: dataID}
@@ -112,17 +112,19 @@ func makeChanges(t *testing.T, s *database.Store, keys bool) {
 		{Name: configs.Name{Key: key("", "app.yaml"), Variant: configs.TagVariant("blue")}, Content: "a: blue 2"},
 		{Name: configs.Name{Key: key("", "other"), Variant: configs.TagVariant("red")}, Content: "red"},
 	}
-	if keys {
+	if hasDataKey {
 		publications = append(publications,
 			configs.Publish{Name: configs.Name{Key: key("", "cipher-aes-a")}, Content: "ENCRYPTED 3", EncryptedDataKey: "KEY-3"},
 			configs.Publish{Name: configs.Name{Key: key("", "cipher-aes-b")}, Content: "ENCRYPTED B", EncryptedDataKey: "KEY-4"})
 	}
 	for _, p := range publications {
-		change(t, s, p.Name, func(now *configs.Config) (configs.Changes, error) { return p.Apply(now, time.Now().UnixMilli()) })
+		change(t, s, p.Name, func(current *configs.Config) (configs.Changes, error) {
+			return p.Apply(current, time.Now().UnixMilli())
+		})
 	}
 	for _, n := range []configs.Name{{Key: key("", "empty-type")}, {Key: key("dev", "other"), Variant: configs.Beta}} {
-		change(t, s, n, func(now *configs.Config) (configs.Changes, error) {
-			return configs.Remove(n, now, time.Now().UnixMilli(), configs.Author{}), nil
+		change(t, s, n, func(current *configs.Config) (configs.Changes, error) {
+			return configs.Remove(n, current, time.Now().UnixMilli(), configs.Author{}), nil
 		})
 	}
 	if ok, err := s.Namespaces().CreateNamespace(t.Context(), naming.Namespace{ID: "test", Name: "Test", Description: "t"}); !ok || err != nil {

@@ -3,7 +3,7 @@ package database
 import "slices"
 
 // Early Nactor releases treated Nacos 2.4 and 2.5 databases like those of 2.0. This file repairs
-// the results, so that Nacos can use the database again.
+// the resulting damage, so that Nacos can use the database again.
 
 // repairColumns adds a column that Nacos 2.5 needs to start.
 func (s *Store) repairColumns(q session, all columns) {
@@ -18,9 +18,9 @@ func (s *Store) repairColumns(q session, all columns) {
 	all[column{betaTable.name, dataKeyColumn}] = 1024
 }
 
-// repairTimestamps resets config timestamps that are hours ahead of the database's clock. Until the
-// clock catches up, Nacos would ignore its own changes as older. Legacy tables go first, because
-// Nacos copies rows that are newer there.
+// repairTimestamps resets config timestamps that are hours ahead of the database's clock. Otherwise
+// Nacos would ignore its own changes as outdated until the clock catches up. Legacy tables are
+// repaired first, because Nacos copies a row from them if it is newer.
 func (q session) repairTimestamps() error {
 	if !q.dbClock {
 		return nil

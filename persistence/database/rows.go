@@ -41,8 +41,8 @@ func (t *configTable) whereName(n configs.Name) (condition string, args []any) {
 	return condition, args
 }
 
-// whereKeys ORs one condition per key. Unlike with a list of tuples, all databases use the index
-// for that.
+// whereKeys joins one condition per key with OR. All databases use the index for that, which is not
+// true of IN with a list of tuples.
 func whereKeys(keys []configs.Key) (condition string, args []any) {
 	all := make([]string, len(keys))
 	for i, k := range keys {
@@ -72,16 +72,16 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 	found := map[configs.Name]*configs.Config{}
 	err := q.each(func(rows *sql.Rows) error {
 		c := &configs.Config{}
-		var group, tenant, user, ip, app, rule, kind, desc, use, effect, schema sql.NullString
+		var group, tenant, user, ip, app, rule, configType, desc, use, effect, schema sql.NullString
 		var grayName string
 		var created, modified time.Time
-		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &c.Content, &created, &modified, &user, &ip, &app, &grayName, &rule, &c.EncryptedDataKey, &kind, &desc, &use, &effect, &schema); err != nil {
+		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &c.Content, &created, &modified, &user, &ip, &app, &grayName, &rule, &c.EncryptedDataKey, &configType, &desc, &use, &effect, &schema); err != nil {
 			return err
 		}
 		key, ok := q.rowKey(c.DataID, group, tenant)
 		variant, known := t.variantOf(grayName)
 		name := configs.Name{Key: key, Variant: variant}
-		if first := found[name]; !ok || !known || first != nil && first.User != migrateUser { // "" sorts before "public", and hides it
+		if first := found[name]; !ok || !known || first != nil && first.User != migrateUser { // the row under "" sorts first and takes precedence over "public"
 			return nil
 		}
 		if !slices.Contains(keys, key) { // the collation may be case-insensitive
@@ -90,7 +90,7 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 			}
 			return nil
 		}
-		c.Name, c.MD5, c.Type, c.AppName = name, configs.MD5(c.Content), kind.String, app.String
+		c.Name, c.MD5, c.Type, c.AppName = name, configs.MD5(c.Content), configType.String, app.String
 		if c.Type == "" {
 			c.Type = configs.DefaultType
 		}

@@ -23,7 +23,7 @@ type server struct {
 
 // Timeouts of database operations.
 const (
-	defaultTimeout = 3 * time.Second  // while a client waits; the same as in Nacos
+	defaultTimeout = 3 * time.Second  // for operations that a client waits for; same as in Nacos
 	longTimeout    = 30 * time.Second // for everything else, such as creating tables and computing checksums
 )
 
@@ -88,8 +88,8 @@ func newPostgreSQL(o *Options, dsn string) (*server, error) {
 	}
 	c.ConnectTimeout = o.ConnectTimeout
 	// Avoid prepared statements: they are lost behind a pooler such as PgBouncer, which gives each
-	// transaction a different connection. Without them the session's zone matters, so it must be
-	// that of the times we send.
+	// transaction a different connection. Without them the session's time zone affects timestamps,
+	// so it must be UTC, like the values that are sent.
 	c.DefaultQueryExecMode, c.RuntimeParams["timezone"] = pgx.QueryExecModeExec, "UTC"
 	s.DB = stdlib.OpenDB(*c)
 	return s, nil
@@ -129,8 +129,8 @@ func (s *server) checkWritable(ctx context.Context, timeout time.Duration) error
 	return nil
 }
 
-// isOff reports whether a boolean setting is off. MariaDB 12 returns words instead of numbers, and
-// has several for on.
+// isOff reports whether a boolean setting is off. MariaDB 12 returns keywords instead of numbers,
+// and several of them mean on.
 func isOff(setting string) bool { return setting == "0" || strings.EqualFold(setting, "off") }
 
 // chooseServer returns the first writable server.

@@ -36,7 +36,7 @@ type Options struct {
 
 	MaxOpen, MaxIdle int           // connections; default 20 and 2
 	ConnectTimeout   time.Duration // default 3 s
-	QueryTimeout     time.Duration // while a client waits; default 3 s
+	QueryTimeout     time.Duration // for operations that a client waits for; default 3 s
 	// The maximum idle time and lifetime of a connection; 0 for no limit.
 	IdleTime, LifeTime time.Duration
 
@@ -77,12 +77,12 @@ type Store struct {
 	copy       configs.Store     // the config store in bolt
 	refreshing chan struct{}     // semaphore held by the running refresh
 
-	lists         atomic.Pointer[lists]
-	refreshWanted wake.Signal // the next round has work for Run
+	lists            atomic.Pointer[lists]
+	refreshRequested wake.Signal // the next round has work for Run
 
 	changed wake.Broadcast // fires when the lists change
 
-	syncWanted wake.Signal // a caller is waiting for sync
+	syncRequested wake.Signal // a caller is waiting for sync
 
 	mu   sync.Mutex    // guards next and sync
 	next *refreshRound // the next refresh, not yet started
@@ -94,7 +94,7 @@ type Store struct {
 // [Store.Run] must run for as long as the store is used.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	o.setDefaults()
-	s := &Store{opt: o, refreshing: make(chan struct{}, 1), next: newRefreshRound(), refreshWanted: wake.New(), sync: newRefreshRound(), syncWanted: wake.New()}
+	s := &Store{opt: o, refreshing: make(chan struct{}, 1), next: newRefreshRound(), refreshRequested: wake.New(), sync: newRefreshRound(), syncRequested: wake.New()}
 	s.lists.Store(&lists{accounts: auth.NewAccounts(auth.Tables{})})
 	if err := s.openServers(); err != nil {
 		return nil, err

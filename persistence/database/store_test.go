@@ -50,7 +50,7 @@ func testPlatform(t *testing.T, platform string) {
 func options(t *testing.T, d databasetest.Database) database.Options {
 	return database.Options{
 		Platform: database.Platform(d.Platform), Servers: []string{d.DSN()}, CopyDir: t.TempDir(), Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		ConnectTimeout: time.Minute, QueryTimeout: time.Minute, // only detect a hang
+		ConnectTimeout: time.Minute, QueryTimeout: time.Minute, // generous: these only detect a hang
 		Fatal: func(err error) { t.Error(err) },
 	}
 }

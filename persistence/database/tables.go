@@ -34,7 +34,7 @@ func (all columns) has(table string) bool {
 	return false
 }
 
-// ensureTables creates any missing tables and returns the columns of all.
+// ensureTables creates any missing tables and returns the columns of all tables.
 func (q session) ensureTables() (columns, error) {
 	all, err := q.readColumns()
 	if err != nil {

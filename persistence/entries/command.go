@@ -59,7 +59,7 @@ const (
 	Version    = 1
 	MaxBatches = 8192
 	MaxBatch   = 6 << 20 // bytes
-	GroupSize  = 1 << 20 // bytes at which a command takes no more batches
+	GroupSize  = 1 << 20 // a command takes no more batches once it has this many bytes
 	MaxSize    = 8 << 20 // bytes; fits GroupSize plus one more batch
 	MaxNodeID  = 256
 	deleteBit  = 0x80

@@ -37,7 +37,7 @@ func TestCommandRoundTrip(t *testing.T) {
 	}
 	for i := range b {
 		if _, err := Decode(b[:i]); err == nil {
-			t.Errorf("%d bytes of %d were read", i, len(b))
+			t.Errorf("a command truncated to %d of %d bytes was accepted", i, len(b))
 		}
 	}
 	if _, err := Decode(append(b, 0)); err == nil {
@@ -48,8 +48,8 @@ func TestCommandRoundTrip(t *testing.T) {
 		t.Error(err)
 	}
 	for what, c := range map[string]file.Batch{
-		"raft's own":          {Changes: []file.Change{{Bucket: file.BucketSettings, Key: file.KeyApplied, Payload: []byte("x")}}},
-		"no bucket":           {Changes: []file.Change{{Bucket: file.BucketMeta, Key: []byte("schema"), Payload: []byte("x")}}},
+		"reserved raft key":   {Changes: []file.Change{{Bucket: file.BucketSettings, Key: file.KeyApplied, Payload: []byte("x")}}},
+		"unknown bucket":      {Changes: []file.Change{{Bucket: file.BucketMeta, Key: []byte("schema"), Payload: []byte("x")}}},
 		"no key":              {Changes: []file.Change{{Bucket: file.BucketSettings, Key: nil, Payload: []byte("x")}}},
 		"invalid service key": {Changes: []file.Change{{Bucket: file.BucketServices, Key: []byte("x"), Payload: []byte("x")}}},
 		"no address":          {Changes: []file.Change{{Bucket: file.BucketInstances, Key: []byte("a@@b@@c"), Payload: []byte("x")}}},

@@ -6,8 +6,8 @@ import (
 	"reflect"
 )
 
-// WithUnknown returns the JSON next, plus those fields of the JSON old that the type of shape (a
-// pointer) does not have.
+// WithUnknown returns the JSON document next, with the unknown fields of the document old added to
+// it. A field is unknown if the type that shape points to does not have it.
 func WithUnknown(old, next []byte, shape any) []byte {
 	strict := json.NewDecoder(bytes.NewReader(old))
 	strict.DisallowUnknownFields()
@@ -47,11 +47,11 @@ func addUnknown(old, known, next any) any {
 		old, _ := old.(map[string]any)
 		known, _ := known.(map[string]any)
 		for name, value := range old {
-			now, inNext := next[name]
-			was, inKnown := known[name]
+			current, inNext := next[name]
+			prev, inKnown := known[name]
 			switch {
 			case inNext && inKnown:
-				next[name] = addUnknown(value, was, now)
+				next[name] = addUnknown(value, prev, current)
 			case !inNext && !inKnown:
 				next[name] = value
 			}
@@ -62,10 +62,10 @@ func addUnknown(old, known, next any) any {
 		if len(old) != len(known) {
 			return next
 		}
-		for i, now := range next {
-			for j, was := range known {
-				if sameElement(was, now) {
-					next[i] = addUnknown(old[j], was, now)
+		for i, current := range next {
+			for j, prev := range known {
+				if sameElement(prev, current) {
+					next[i] = addUnknown(old[j], prev, current)
 					break
 				}
 			}
@@ -76,13 +76,13 @@ func addUnknown(old, known, next any) any {
 
 // sameElement reports whether two array elements are versions of the same item. Clusters are
 // matched by name and users by username; anything else matches only if it is unchanged.
-func sameElement(was, now any) bool {
-	a, _ := was.(map[string]any)
-	b, _ := now.(map[string]any)
+func sameElement(prev, current any) bool {
+	a, _ := prev.(map[string]any)
+	b, _ := current.(map[string]any)
 	for _, id := range []string{"name", "username"} {
 		if _, isRole := a["role"]; !isRole && a[id] != nil {
 			return a[id] == b[id]
 		}
 	}
-	return reflect.DeepEqual(was, now)
+	return reflect.DeepEqual(prev, current)
 }

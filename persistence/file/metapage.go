@@ -42,8 +42,8 @@ func newestMeta(r io.ReaderAt) (newest metaPage, torn bool, err error) {
 }
 
 func readMeta(r io.ReaderAt, page int64, pageSize uint32) (metaPage, error) {
-	// magic 4, version 4, page size 4, flags 4, root page 8, root sequence 8, freelist 8,
-	// high water mark 8, transaction 8, FNV-1a of all before 8.
+	// Fields and their sizes in bytes: magic 4, version 4, page size 4, flags 4, root page 8, root
+	// sequence 8, freelist 8, high water mark 8, transaction 8, FNV-1a of the preceding fields 8.
 	const magic, version, sum, size = 0xED0CDAED, 2, 56, 64
 	b := make([]byte, pageHeader+size)
 	if _, err := r.ReadAt(b, page*int64(pageSize)); err != nil {

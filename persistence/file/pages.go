@@ -135,15 +135,15 @@ func leafElements(b []byte, id uint64, low, high []byte, f leafFunc) error {
 		e := pageHeader + i*elementSize
 		flags, at := u32(b[e:]), uint64(e)+uint64(u32(b[e+4:]))
 		ksize, vsize := uint64(u32(b[e+8:])), uint64(u32(b[e+12:]))
-		both, ok := span(b, count, at, ksize+vsize)
+		keyValue, ok := span(b, count, at, ksize+vsize)
 		if !ok || flags > 1 {
 			return Damaged("element %d of page %d is damaged", i, id)
 		}
-		key := both[:ksize]
+		key := keyValue[:ksize]
 		if err := checkOrder(id, key, low, high, i > 0); err != nil {
 			return err
 		}
-		if err := f(key, both[ksize:], flags == 1); err != nil {
+		if err := f(key, keyValue[ksize:], flags == 1); err != nil {
 			return err
 		}
 		low = key
@@ -159,12 +159,13 @@ func span(b []byte, count int, at, n uint64) ([]byte, bool) {
 	return b[at : at+n : at+n], true
 }
 
-// checkOrder checks a key against the previous one or, for the first key of a page, against the
-// page's entry in its parent. That must be equal, not just lower: bbolt finds the entry by the
-// first key when it rewrites the page, and would add a second entry next to a damaged one.
-func checkOrder(id uint64, key, low, high []byte, after bool) error {
+// checkOrder checks a key against the previous key or, for the first key of a page, against the
+// page's key in its parent. The parent's key must be equal, not just lower: when bbolt rewrites the
+// page it looks up the parent's entry by the first key, and would add a second entry next to a
+// damaged one.
+func checkOrder(id uint64, key, low, high []byte, hasPrevious bool) error {
 	c := bytes.Compare(key, low)
-	if after && c <= 0 || !after && low != nil && c != 0 || high != nil && bytes.Compare(key, high) >= 0 {
+	if hasPrevious && c <= 0 || !hasPrevious && low != nil && c != 0 || high != nil && bytes.Compare(key, high) >= 0 {
 		return Damaged("the keys of page %d are out of order", id)
 	}
 	return nil

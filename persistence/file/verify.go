@@ -96,7 +96,7 @@ func checkRecords(p *pageReader, buckets map[string][]byte, expected [][]byte, h
 		return Damaged("it has %d buckets instead of %d", len(buckets), len(expected)+1)
 	}
 	var count, sum uint64
-	var newer error // the sum shows whether a record is really newer or corrupt
+	var newer error // reported only if the sum matches; otherwise the record is corrupt
 	for _, bucket := range expected {
 		header, ok := buckets[string(bucket)]
 		if !ok {

@@ -44,7 +44,7 @@ type Machine struct {
 	index         atomic.Uint64 // of the last applied entry
 	failed        atomic.Pointer[error]
 	closing       sync.WaitGroup
-	allowShortLog bool // log and snapshots were damaged and may end before the database
+	allowShortLog bool // the log or snapshots were damaged and may be behind the database
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)

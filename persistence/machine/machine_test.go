@@ -148,10 +148,10 @@ func TestMachineIsDeterministic(t *testing.T) {
 			}
 			rest = rest[n:]
 		}
-		half := rapid.IntRange(0, len(log)).Draw(rt, "half")
+		snapshotAt := rapid.IntRange(0, len(log)).Draw(rt, "half")
 		other := newMachine(t, t.TempDir())
-		if half > 0 {
-			other.ApplyBatch(log[:half])
+		if snapshotAt > 0 {
+			other.ApplyBatch(log[:snapshotAt])
 		}
 		if err := three.Restore(io.NopCloser(bytes.NewReader(other.persist(t)))); err != nil {
 			rt.Fatal(err)
@@ -179,7 +179,7 @@ func TestMachineIsDeterministic(t *testing.T) {
 }
 
 // A corrupt snapshot is rejected, and the database stays unchanged.
-func TestDamagedStreamIsRejected(t *testing.T) {
+func TestDamagedSnapshotIsRejected(t *testing.T) {
 	from, to := newMachine(t, t.TempDir()), newMachine(t, t.TempDir())
 	changes, err := records.Plan(storetest.Batch(0, 20))
 	if err != nil {
@@ -198,10 +198,10 @@ func TestDamagedStreamIsRejected(t *testing.T) {
 		}
 	}
 	for n := 0; n < len(intact); n += 1 + len(intact)/60 {
-		wantRejected(fmt.Sprint("cut at ", n), intact[:n], file.ErrCorrupt)
+		wantRejected(fmt.Sprint("truncated at ", n), intact[:n], file.ErrCorrupt)
 		b := bytes.Clone(intact)
 		if b[n] ^= 4; n != len(snapshotMagic) {
-			wantRejected(fmt.Sprint("bit of ", n), b, file.ErrCorrupt)
+			wantRejected(fmt.Sprint("bit flipped in byte ", n), b, file.ErrCorrupt)
 		}
 	}
 	wantRejected("more", append(bytes.Clone(intact), 0), file.ErrCorrupt)
@@ -223,7 +223,7 @@ func TestReadDuringRestore(t *testing.T) {
 	}
 	m.Apply(&raft.Log{Index: 1, Term: 1, Data: encodeCommand(entries.Origin{Node: "a", Start: 1, Number: 1}, file.Batch{Changes: changes})})
 	stream := m.persist(t)
-	held, err := m.Snapshot()
+	pending, err := m.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,10 +244,10 @@ func TestReadDuringRestore(t *testing.T) {
 		}
 	}
 	out := &sink{}
-	if err := held.Persist(out); err != nil || !bytes.Equal(out.Bytes(), stream) {
-		t.Errorf("the snapshot from before: %v", err)
+	if err := pending.Persist(out); err != nil || !bytes.Equal(out.Bytes(), stream) {
+		t.Errorf("the snapshot taken before the restores: %v", err)
 	}
-	held.Release()
+	pending.Release()
 }
 
 func FuzzRaftCommand(f *testing.F) {

@@ -37,8 +37,8 @@ func (m *Machine) Position() (term uint64, members raft.Configuration, err error
 }
 
 // CatchUpWithSnapshots restores the newest intact snapshot of the member in dir, if it is ahead of
-// the database. It returns the last log index that the database then covers. It only reads dir,
-// which raft's own snapshot store would write to.
+// the database. It returns the last log index that the database then covers. It reads the files
+// directly, because raft's snapshot store would write to dir.
 func (m *Machine) CatchUpWithSnapshots(dir string) (covered uint64, err error) {
 	base := filepath.Join(dir, SnapshotDir, "snapshots")
 	list, err := os.ReadDir(base)
@@ -67,8 +67,8 @@ func (m *Machine) CatchUpWithSnapshots(dir string) (covered uint64, err error) {
 	return m.AppliedIndex(), nil
 }
 
-// Seed makes the database the start of a new raft log: it applies the entry that names the first
-// members, and takes the snapshot from which later members get all data.
+// Seed starts a new raft log from the database: it applies the entry with the initial members, and
+// takes the snapshot from which members that join later get all data.
 func (m *Machine) Seed(index, term uint64, members raft.Configuration) error {
 	if err := m.applyAll([]*raft.Log{{Index: index, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}}); err != nil {
 		return err

@@ -97,7 +97,7 @@ func readSnapshot(from io.Reader, put func(bucket, key, value []byte) error) (co
 	if _, err := snapshotApplied(r); err != nil {
 		return 0, 0, err
 	}
-	var newer error // the checksum shows whether a record is really newer or corrupt
+	var newer error // reported only if the checksum matches; otherwise the record is corrupt
 	for {
 		number, err := r.ReadByte()
 		if err != nil {

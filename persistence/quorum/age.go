@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// LastChange returns when the last entry that this node applied was appended, and how many later
-// commands in its log are still waiting to be committed.
+// LastChange returns the append time of the last entry that this node applied, and the number of
+// later commands in its log that are not committed yet.
 func (r *Store) LastChange() (at time.Time, unapplied int) {
 	applied := r.machine.AppliedIndex()
 	var e raft.Log

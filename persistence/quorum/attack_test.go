@@ -18,15 +18,15 @@ import (
 	"nactor/persistence/storetest"
 )
 
-// stranger sends raft messages to the nodes without being a member.
-type stranger struct {
+// rogueNode sends raft messages to the nodes without being a member.
+type rogueNode struct {
 	*raft.NetworkTransport
 	id string
 }
 
-type strangerStream struct{ stream }
+type rogueStream struct{ stream }
 
-func (s strangerStream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (s rogueStream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	c, err := s.stream.Dial(to, timeout)
 	if err == nil {
 		_, err = c.Write([]byte{'R'})
@@ -34,7 +34,7 @@ func (s strangerStream) Dial(to raft.ServerAddress, timeout time.Duration) (net.
 	return c, err
 }
 
-func (c *testCluster) stranger(id string) stranger {
+func (c *testCluster) rogueNode(id string) rogueNode {
 	t := c.t
 	t.Helper()
 	l, err := c.listen()
@@ -42,19 +42,19 @@ func (c *testCluster) stranger(id string) stranger {
 		t.Fatal(err)
 	}
 	n := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: strangerStream{l}, MaxPool: 1, MaxRPCsInFlight: 1, Timeout: 2 * time.Second, Logger: hclog.NewNullLogger(),
+		Stream: rogueStream{l}, MaxPool: 1, MaxRPCsInFlight: 1, Timeout: 2 * time.Second, Logger: hclog.NewNullLogger(),
 	})
 	t.Cleanup(func() { n.Close(); n.CloseStreams() })
-	return stranger{n, id}
+	return rogueNode{n, id}
 }
 
-func (s stranger) header() raft.RPCHeader {
+func (s rogueNode) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: 3, ID: []byte(s.id), Addr: []byte(s.id)}
 }
 
 // A few packets must not raise the term so far that no election can follow, depose a leader, or
 // crash a process.
-func TestStrangers(t *testing.T) {
+func TestRogueMessagesAreRejected(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -67,7 +67,7 @@ func TestStrangers(t *testing.T) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
-		nobody, member := c.stranger("stranger"), c.stranger(c.nodes[0].NodeID())
+		nonMember, member := c.rogueNode("stranger"), c.rogueNode(c.nodes[0].NodeID())
 		entry := func(change func(*raft.Log)) []*raft.Log {
 			e := &raft.Log{Index: 1000, Term: term, Data: []byte("x")}
 			change(e)
@@ -75,29 +75,29 @@ func TestStrangers(t *testing.T) {
 		}
 		for i, n := range c.nodes {
 			at, id := raft.ServerAddress(n.addr), raft.ServerID(n.NodeID())
-			for _, jump := range []uint64{1, 1 << 40, math.MaxUint64} {
-				wantRejected("AppendEntries", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump}, &raft.AppendEntriesResponse{}))
-				wantRejected("AppendEntries with an entry", nobody.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nobody.header(), Term: jump, Entries: entry(func(*raft.Log) {})}, &raft.AppendEntriesResponse{}))
-				wantRejected("RequestVote", nobody.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: nobody.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
-				wantRejected("RequestPreVote", nobody.RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: nobody.header(), Term: jump}, &raft.RequestPreVoteResponse{}))
-				wantRejected("InstallSnapshot", nobody.InstallSnapshot(id, at, &raft.InstallSnapshotRequest{RPCHeader: nobody.header(), Term: jump, SnapshotVersion: 1, Size: 3}, &raft.InstallSnapshotResponse{}, bytes.NewReader([]byte("abc"))))
+			for _, claimedTerm := range []uint64{1, 1 << 40, math.MaxUint64} {
+				wantRejected("AppendEntries", nonMember.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nonMember.header(), Term: claimedTerm}, &raft.AppendEntriesResponse{}))
+				wantRejected("AppendEntries with an entry", nonMember.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: nonMember.header(), Term: claimedTerm, Entries: entry(func(*raft.Log) {})}, &raft.AppendEntriesResponse{}))
+				wantRejected("RequestVote", nonMember.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: nonMember.header(), Term: claimedTerm, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
+				wantRejected("RequestPreVote", nonMember.RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: nonMember.header(), Term: claimedTerm}, &raft.RequestPreVoteResponse{}))
+				wantRejected("InstallSnapshot", nonMember.InstallSnapshot(id, at, &raft.InstallSnapshotRequest{RPCHeader: nonMember.header(), Term: claimedTerm, SnapshotVersion: 1, Size: 3}, &raft.InstallSnapshotResponse{}, bytes.NewReader([]byte("abc"))))
 			}
-			wantRejected("TimeoutNow", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: nobody.header()}, &raft.TimeoutNowResponse{}))
-			wantRejected("no id", nobody.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3}}, &raft.TimeoutNowResponse{}))
+			wantRejected("TimeoutNow", nonMember.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: nonMember.header()}, &raft.TimeoutNowResponse{}))
+			wantRejected("no id", nonMember.TimeoutNow(id, at, &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3}}, &raft.TimeoutNowResponse{}))
 			if i == 0 {
 				continue
 			}
 			// With a member's id.
-			for _, jump := range []uint64{1 << 40, math.MaxUint64} {
-				wantRejected("a term", member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: jump}, &raft.AppendEntriesResponse{}))
-				wantRejected("a term", member.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: member.header(), Term: jump, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
+			for _, claimedTerm := range []uint64{1 << 40, math.MaxUint64} {
+				wantRejected("implausible term", member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: claimedTerm}, &raft.AppendEntriesResponse{}))
+				wantRejected("implausible term", member.RequestVote(id, at, &raft.RequestVoteRequest{RPCHeader: member.header(), Term: claimedTerm, LeadershipTransfer: true}, &raft.RequestVoteResponse{}))
 			}
 			for what, e := range map[string][]*raft.Log{
-				"no configuration": entry(func(e *raft.Log) { e.Type = raft.LogConfiguration }),
-				"unknown type":     entry(func(e *raft.Log) { e.Type = 77 }),
-				"term of later":    entry(func(e *raft.Log) { e.Term = term + 5 }),
-				"index 0":          entry(func(e *raft.Log) { e.Index = 0 }),
-				"nothing":          {nil},
+				"malformed configuration": entry(func(e *raft.Log) { e.Type = raft.LogConfiguration }),
+				"unknown type":            entry(func(e *raft.Log) { e.Type = 77 }),
+				"future term":             entry(func(e *raft.Log) { e.Term = term + 5 }),
+				"index 0":                 entry(func(e *raft.Log) { e.Index = 0 }),
+				"nothing":                 {nil},
 			} {
 				wantRejected(what, member.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: member.header(), Term: term, Entries: e}, &raft.AppendEntriesResponse{}))
 			}
@@ -112,8 +112,8 @@ func TestStrangers(t *testing.T) {
 		}
 		storetest.MustCommit(t, c.nodes[1], storetest.Instance(storetest.Key, 2))
 		for _, n := range c.nodes {
-			if now := n.raft.CurrentTerm(); now != term {
-				t.Errorf("term %d, was %d", now, term)
+			if current := n.raft.CurrentTerm(); current != term {
+				t.Errorf("term %d, was %d", current, term)
 			}
 		}
 	})

@@ -77,15 +77,15 @@ func TestLeaderDies(t *testing.T) {
 		close(stop)
 		writers.Wait()
 		c.start(leader)
-		held := map[naming.Addr]bool{}
+		stored := map[naming.Addr]bool{}
 		for _, n := range c.nodes {
 			proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
-			clear(held)
+			clear(stored)
 			for _, in := range storetest.ServicesOf(t, n)[storetest.Key].Instances {
-				held[in.Addr()] = true
+				stored[in.Addr()] = true
 			}
 			acknowledged.Range(func(a, _ any) bool {
-				if !held[a.(naming.Addr)] {
+				if !stored[a.(naming.Addr)] {
 					t.Errorf("node %s lost %v", n.addr, a)
 				}
 				return true
@@ -111,7 +111,7 @@ func TestMinorityRejectsWrites(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 		if d := time.Since(begin); d > waitTimeout/2 {
-			t.Errorf("after %v", d)
+			t.Errorf("the write was rejected only after %v", d)
 		}
 		if _, ok := last.Saved(storetest.Key); ok {
 			t.Error("the rejected write was applied")
@@ -137,7 +137,7 @@ func TestAllRestart(t *testing.T) {
 		for i, n := range c.nodes { // at new addresses
 			c.start(n)
 			if n.NodeID() != ids[i] || !n.HasState() {
-				t.Error("it is another node")
+				t.Error("the node lost its id or state in the restart")
 			}
 			if err := n.Bootstrap([]Server{{n.NodeID(), n.addr}}); err == nil {
 				t.Error("the cluster was bootstrapped twice")
@@ -184,7 +184,7 @@ func TestMembers(t *testing.T) {
 		storetest.MustCommit(t, c.follower(), storetest.Batch(0, 100)...)
 		fourth := c.add(t.TempDir(), nil)
 		if fourth.HasState() {
-			t.Error("it has state")
+			t.Error("a new node has raft state")
 		}
 		if err := c.follower().AddVoter(ctx, "nobody", "127.0.0.1:1"); naming.KindOf(err) != naming.KindUnavailable {
 			t.Errorf("a node that does not respond: %v", err)
@@ -238,24 +238,24 @@ func TestSnapshots(t *testing.T) {
 		small := func(o *Options) { o.SnapshotEntries, o.TrailingEntries, o.SnapshotBytes = 8, 4, 20_000 }
 		c := newTestCluster(t, 3, small)
 		c.leader()
-		away := c.follower()
-		away.crash(t)
+		offline := c.follower()
+		offline.crash(t)
 		for i := range 60 {
 			storetest.MustCommit(t, c.follower(), storetest.Batch(i*10, 10)...)
 		}
 		for _, n := range c.nodes {
-			if n != away {
-				proctest.Eventually(t, waitTimeout, "a shorter log", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
+			if n != offline {
+				proctest.Eventually(t, waitTimeout, "the log is truncated", func() bool { first, _ := n.log.FirstIndex(); return first > 20 })
 			}
 		}
-		c.start(away)
+		c.start(offline)
 		fresh := c.add(t.TempDir(), small)
 		if err := c.leader().AddVoter(t.Context(), fresh.NodeID(), fresh.addr); err != nil {
 			t.Fatal(err)
 		}
 		want := storetest.ServicesOf(t, c.leader())
 		c.awaitState(want)
-		for _, n := range []*testNode{away, fresh} {
+		for _, n := range []*testNode{offline, fresh} {
 			n.mu.Lock()
 			if len(n.applied) == 0 {
 				t.Error("no callback for the data in the snapshot")
@@ -269,12 +269,12 @@ func TestSnapshots(t *testing.T) {
 			c.start(n)
 		}
 		c.awaitState(want)
-		storetest.MustCommit(t, away, storetest.Instance(storetest.Key, 1000))
+		storetest.MustCommit(t, offline, storetest.Instance(storetest.Key, 1000))
 	})
 }
 
 // Nodes change different switches and namespaces concurrently, and no change is lost.
-func TestSettingsOfACluster(t *testing.T) {
+func TestClusterSettings(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -314,12 +314,12 @@ func TestSettingsOfACluster(t *testing.T) {
 			})
 		}
 		if n := calls.Load(); n/1000 != 1 || n%1000 < 7 {
-			t.Errorf("the namespace was made %d times, %d calls", n/1000, n%1000)
+			t.Errorf("the namespace was created %d times, %d calls", n/1000, n%1000)
 		}
 	})
 }
 
-func TestDocumentsOfACluster(t *testing.T) {
+func TestClusterDocuments(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -342,9 +342,9 @@ func TestDocumentsOfACluster(t *testing.T) {
 			})
 		}
 		var won atomic.Int64
-		var all3 sync.WaitGroup
+		var wg sync.WaitGroup
 		for i, n := range c.nodes {
-			all3.Go(func() {
+			wg.Go(func() {
 				v, err := n.PutDocument(t.Context(), "upgrade", 0, []byte(fmt.Sprint(i)))
 				switch {
 				case err == nil && v == 1:
@@ -359,9 +359,9 @@ func TestDocumentsOfACluster(t *testing.T) {
 				}
 			})
 		}
-		all3.Wait()
+		wg.Wait()
 		if won.Load() != 1 {
-			t.Errorf("%d of three made the same version", won.Load())
+			t.Errorf("%d of three nodes wrote the same version, want 1", won.Load())
 		}
 		if v, err := c.nodes[1].PutDocument(t.Context(), "upgrade", 1, []byte("end")); v != 2 || err != nil {
 			t.Fatal(v, err)
@@ -377,7 +377,7 @@ func TestDocumentsOfACluster(t *testing.T) {
 }
 
 // A full disk rejects writes before they do harm, and a leader with one transfers leadership.
-func TestFullDiskOfALeader(t *testing.T) {
+func TestLeaderDiskFull(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		var full sync.Map
@@ -399,15 +399,15 @@ func TestFullDiskOfALeader(t *testing.T) {
 		}
 		storetest.MustCommit(t, follower, storetest.Instance(storetest.Key, 3))
 		if c.leader() == leader {
-			t.Error("it is still the leader")
+			t.Error("the node with the full disk is still the leader")
 		}
 		full.Delete(leader.dir)
-		proctest.Eventually(t, waitTimeout, "free space again", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
+		proctest.Eventually(t, waitTimeout, "writes resume once there is free space", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 4)) == nil })
 		c.awaitState(storetest.ServicesOf(t, leader))
 	})
 }
 
-func TestCloseOfACluster(t *testing.T) {
+func TestCloseLeader(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -432,11 +432,11 @@ func TestLeaderIsRemoved(t *testing.T) {
 			t.Parallel()
 			inVirtualTime(t, func(t *testing.T) {
 				c := newTestCluster(t, 3, func(o *Options) { o.Timeout = 2 * time.Second })
-				leader, asked := c.leader(), c.follower()
+				leader, receiver := c.leader(), c.follower()
 				if by == "itself" {
-					asked = leader
+					receiver = leader
 				}
-				if err := asked.Remove(t.Context(), leader.NodeID()); err != nil {
+				if err := receiver.Remove(t.Context(), leader.NodeID()); err != nil {
 					t.Fatal(err)
 				}
 				rest := c.nodes[0]
@@ -453,7 +453,7 @@ func TestLeaderIsRemoved(t *testing.T) {
 				if err := rest.AddVoter(t.Context(), leader.NodeID(), leader.addr); err != nil {
 					t.Fatal(err)
 				}
-				proctest.Eventually(t, waitTimeout, "it is back", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
+				proctest.Eventually(t, waitTimeout, "the re-added node accepts writes", func() bool { return storetest.Commit(leader, storetest.Instance(storetest.Key, 3)) == nil })
 			})
 		})
 	}

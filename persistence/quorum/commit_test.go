@@ -18,7 +18,7 @@ import (
 	"nactor/test/proctest"
 )
 
-func TestBeforeThereIsACluster(t *testing.T) {
+func TestBeforeBootstrap(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := emptyCluster(t)
@@ -32,23 +32,23 @@ func TestBeforeThereIsACluster(t *testing.T) {
 		if _, ok := n.Leader(); ok {
 			t.Error("there is a leader")
 		}
-		me := Server{n.NodeID(), n.addr}
+		self := Server{n.NodeID(), n.addr}
 		for what, servers := range map[string][]Server{
-			"nobody": nil, "others": {{"x", "a:1"}}, "twice": {me, me}, "no address": {me, {"x", ""}}, "no id": {me, {"", "a:1"}},
+			"nobody": nil, "others": {{"x", "a:1"}}, "twice": {self, self}, "no address": {self, {"x", ""}}, "no id": {self, {"", "a:1"}},
 		} {
 			if err := n.Bootstrap(servers); naming.KindOf(err) != naming.KindInvalid {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
-		if err := n.Bootstrap([]Server{me}); err != nil {
+		if err := n.Bootstrap([]Server{self}); err != nil {
 			t.Fatal(err)
 		}
 		proctest.Eventually(t, waitTimeout, "a write", func() bool { return storetest.Commit(n, storetest.Instance(storetest.Key, 1)) == nil })
 		proctest.Eventually(t, waitTimeout, "caught up", n.CaughtUp)
-		if err := n.Remove(t.Context(), me.ID); naming.KindOf(err) != naming.KindInvalid {
-			t.Errorf("the last one: %v", err)
+		if err := n.Remove(t.Context(), self.ID); naming.KindOf(err) != naming.KindInvalid {
+			t.Errorf("remove the last member: %v", err)
 		}
-		if s := n.Status(); s.State != "Leader" || s.Leader != me || s.Term == 0 || s.AppliedIndex == 0 || s.CommitIndex < s.AppliedIndex || !reflect.DeepEqual(s.Peers, []Server{me}) || s.Err != nil {
+		if s := n.Status(); s.State != "Leader" || s.Leader != self || s.Term == 0 || s.AppliedIndex == 0 || s.CommitIndex < s.AppliedIndex || !reflect.DeepEqual(s.Peers, []Server{self}) || s.Err != nil {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -75,7 +75,7 @@ func TestLeaderRejectsUnparsableRecords(t *testing.T) {
 
 // A node's batches are applied in order and each callback runs once. A batch is rejected
 // immediately if it is too large or the queue is full.
-func TestQueueOfAMember(t *testing.T) {
+func TestWriteQueue(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -92,14 +92,14 @@ func TestQueueOfAMember(t *testing.T) {
 		}
 		storetest.MustCommit(t, n, large[:5]...)
 
-		held, release := make(chan struct{}), make(chan struct{})
-		n.Commit(nil, func(error) { close(held); <-release })
-		<-held
-		const more = 9
+		blocked, release := make(chan struct{}), make(chan struct{})
+		n.Commit(nil, func(error) { close(blocked); <-release })
+		<-blocked
+		const excess = 9
 		var last, ok, rejected atomic.Int64
 		var callbacks sync.WaitGroup
-		callbacks.Add(entries.MaxBatches + more)
-		for i := range entries.MaxBatches + more {
+		callbacks.Add(entries.MaxBatches + excess)
+		for i := range entries.MaxBatches + excess {
 			r := storetest.Service(storetest.Key, i)
 			n.Commit([]naming.Record{r}, func(err error) {
 				switch {
@@ -116,8 +116,8 @@ func TestQueueOfAMember(t *testing.T) {
 				callbacks.Done()
 			})
 		}
-		if rejected.Load() != more {
-			t.Errorf("%d were rejected immediately, want %d", rejected.Load(), more)
+		if rejected.Load() != excess {
+			t.Errorf("%d were rejected immediately, want %d", rejected.Load(), excess)
 		}
 		close(release)
 		callbacks.Wait()
@@ -126,13 +126,13 @@ func TestQueueOfAMember(t *testing.T) {
 		}
 		s, _ := n.Saved(storetest.Key)
 		if want := storetest.Service(storetest.Key, entries.MaxBatches-1).Service; !reflect.DeepEqual(s.Meta, want) {
-			t.Errorf("%+v is not the last one's", s.Meta)
+			t.Errorf("%+v is not from the last batch", s.Meta)
 		}
 	})
 }
 
 // A follower with a full disk accepts no entries, does no harm, and recovers by itself.
-func TestFullDiskOfAFollower(t *testing.T) {
+func TestFollowerDiskFull(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		var full sync.Map
@@ -156,7 +156,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 10+i))
 		}
 		if s, _ := n.Saved(storetest.Key); len(s.Instances) != 1 {
-			t.Errorf("it took %d", len(s.Instances)-1)
+			t.Errorf("the follower with the full disk applied %d entries", len(s.Instances)-1)
 		}
 		if err := storetest.Commit(n, storetest.Instance(storetest.Key, 2)); !strings.Contains(fmt.Sprint(err), "disk is full") {
 			t.Error(err)
@@ -169,9 +169,9 @@ func TestFullDiskOfAFollower(t *testing.T) {
 	})
 }
 
-// A leader may die with entries that only it had. A node that had no space for them is not lagging,
-// even if it is the leader now.
-func TestNotBehindWhatWasLost(t *testing.T) {
+// A leader may die with entries that only it had. A node that rejected them for lack of disk space
+// must not count as lagging, even if it is the leader now.
+func TestLostEntriesAreNotLag(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)

@@ -54,8 +54,8 @@ func (r *Store) truncateLog() error {
 	if err != nil {
 		return err
 	}
-	// Keep at least one entry: raft appends while it deletes, and the log must not be emptied under
-	// it.
+	// Keep at least one entry: raft appends concurrently with the deletion, so the log must never
+	// become empty.
 	if err := r.setTrailing(max(trailing, 1)); err != nil {
 		return err
 	}
@@ -74,7 +74,8 @@ func (r *Store) shrinkLog() error {
 	if err := r.checkSpace(2 * r.log.Size()); err != nil {
 		return err
 	}
-	// Steady writes stay below this limit. A burst, or an older release, may have left more.
+	// Steady writes keep the file below this limit. A burst of writes, or an older release, may
+	// have left a larger one.
 	return r.log.Shrink(3 * r.opt.SnapshotBytes)
 }
 

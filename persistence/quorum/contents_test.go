@@ -16,7 +16,7 @@ import (
 )
 
 // A config published on any node is visible on all nodes, and their watchers are notified.
-func TestConfigurationsOfACluster(t *testing.T) {
+func TestClusterConfigs(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -29,7 +29,7 @@ func TestConfigurationsOfACluster(t *testing.T) {
 		for i, n := range c.nodes {
 			p := configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: "x"}
 			s := n.Configurations()
-			if err := s.Change(t.Context(), []configs.Name{p.Name}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
+			if err := s.Change(t.Context(), []configs.Name{p.Name}, func(current []*configs.Config) (configs.Changes, error) { return p.Apply(current[0], 1) }); err != nil {
 				t.Fatal(err)
 			}
 			if got, err := s.Get(p.Name); got == nil || err != nil {
@@ -49,7 +49,7 @@ func TestConfigurationsOfACluster(t *testing.T) {
 
 // The largest content can be replaced on any node, although the write holds both the old and the
 // new content.
-func TestLargestConfigurationOfACluster(t *testing.T) {
+func TestClusterLargestConfig(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
@@ -58,7 +58,7 @@ func TestLargestConfigurationOfACluster(t *testing.T) {
 		for i := range c.nodes {
 			p := configs.Publish{Name: n, Content: strings.Repeat(fmt.Sprint(i), configs.MaxContent)}
 			s := c.nodes[i].Configurations()
-			if err := s.Change(t.Context(), []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
+			if err := s.Change(t.Context(), []configs.Name{n}, func(current []*configs.Config) (configs.Changes, error) { return p.Apply(current[0], 1) }); err != nil {
 				t.Fatal(err)
 			}
 			if got, err := s.Get(n); err != nil || got.Content != p.Content {
@@ -69,7 +69,7 @@ func TestLargestConfigurationOfACluster(t *testing.T) {
 }
 
 // A cluster can write the largest allowed import, with its history.
-func TestLargestImportOfACluster(t *testing.T) {
+func TestClusterLargestImport(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 1, nil)
@@ -81,8 +81,8 @@ func TestLargestImportOfACluster(t *testing.T) {
 			p := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: strings.Repeat("x", size)}
 			list, names = append(list, p), append(names, p.Name)
 		}
-		if err := s.Change(t.Context(), names, func(now []*configs.Config) (configs.Changes, error) {
-			changes, _, err := configs.PlanImport(list, now, configs.Abort, 1)
+		if err := s.Change(t.Context(), names, func(current []*configs.Config) (configs.Changes, error) {
+			changes, _, err := configs.PlanImport(list, current, configs.Abort, 1)
 			return changes, err
 		}); err != nil {
 			t.Fatal(err)
@@ -91,11 +91,11 @@ func TestLargestImportOfACluster(t *testing.T) {
 			if got, err := s.Get(p.Name); err != nil || got == nil || got.Content != p.Content {
 				t.Errorf("%s is not what was imported: %v", p.DataID, err)
 			}
-			past, _, err := s.History(p.Key, 0, 1)
-			if err != nil || len(past) != 1 {
-				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(past), err)
+			history, _, err := s.History(p.Key, 0, 1)
+			if err != nil || len(history) != 1 {
+				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(history), err)
 			}
-			if first, err := s.HistoryEntry("G", p.DataID, past[0].ID); err != nil || first.Content != p.Content {
+			if first, err := s.HistoryEntry("G", p.DataID, history[0].ID); err != nil || first.Content != p.Content {
 				t.Errorf("the history of %s lacks its content: %v", p.DataID, err)
 			}
 		}
@@ -104,7 +104,7 @@ func TestLargestImportOfACluster(t *testing.T) {
 
 // Changes from all nodes are applied, each node sees its own immediately, and only one of several
 // conflicting changes succeeds.
-func TestAccountsOfACluster(t *testing.T) {
+func TestClusterAccounts(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)

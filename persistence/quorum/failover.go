@@ -30,7 +30,8 @@ func (r *Store) replaceCrashedLeader() {
 		if !known || time.Since(lastContact) < stagger || !errors.Is(r.ping(r.ctx, leader), syscall.ECONNREFUSED) {
 			continue
 		}
-		// Followers take turns, or they would split the vote. One with a shorter log loses.
+		// Followers campaign one after another, to avoid a split vote. One with a shorter log loses
+		// the election.
 		others := slices.DeleteFunc(r.Peers(), func(s Server) bool { return s.ID == leader.ID })
 		rank := slices.IndexFunc(others, func(s Server) bool { return s.ID == r.id.Store })
 		select {

@@ -20,7 +20,7 @@ func (c *campaigns) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestCrashedLeaderIsNotWaitedFor(t *testing.T) {
+func TestFastFailoverAfterLeaderCrash(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		var started campaigns

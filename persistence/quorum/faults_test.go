@@ -48,10 +48,10 @@ func mustFailToStart(t *testing.T, c *testCluster, n *testNode, name string, wan
 	err := c.tryStart(n)
 	if err == nil {
 		n.Close()
-		t.Fatal("it was opened")
+		t.Fatal("the node started, want an error")
 	}
 	if !errors.Is(err, want) || !strings.HasPrefix(err.Error(), filepath.Join(n.dir, name)+": ") {
-		t.Errorf("%v, want %v, with the file", err, want)
+		t.Errorf("%v, want %v, naming the file", err, want)
 	}
 	if want != persistence.ErrNewer && want != persistence.ErrMode && !strings.Contains(err.Error(), "--replace-node") {
 		t.Errorf("%v: gives no advice", err)
@@ -90,13 +90,13 @@ func TestDamagedLogIsDetected(t *testing.T) {
 		want   error
 	}{
 		"both meta pages zeroed":       {func(f []byte) []byte { clear(f[:2*filetest.PageSize]); return f }, persistence.ErrCorrupt},
-		"a bit of a value":             {func(f []byte) []byte { f[leaf(f)+filetest.PageSize/2+8] ^= 1; return f }, persistence.ErrCorrupt},
+		"bit flipped in a value":       {func(f []byte) []byte { f[leaf(f)+filetest.PageSize/2+8] ^= 1; return f }, persistence.ErrCorrupt},
 		"a leaf zeroed":                {func(f []byte) []byte { clear(f[leaf(f):][:filetest.PageSize]); return f }, persistence.ErrCorrupt},
 		"second half of a leaf zeroed": {func(f []byte) []byte { clear(f[leaf(f)+filetest.PageSize/2:][:filetest.PageSize/2]); return f }, persistence.ErrCorrupt},
-		"file cut in half": {func(f []byte) []byte {
+		"file truncated by half": {func(f []byte) []byte {
 			return f[:filetest.UsedPages(t, f)[len(filetest.UsedPages(t, f))-1]*filetest.PageSize/2]
 		}, persistence.ErrCorrupt},
-		"file cut to 0": {func([]byte) []byte { return nil }, persistence.ErrLost},
+		"file emptied": {func([]byte) []byte { return nil }, persistence.ErrLost},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := os.WriteFile(path, d.damage(bytes.Clone(intact)), 0o600); err != nil {
@@ -143,7 +143,7 @@ func TestDamagedLogIsDetected(t *testing.T) {
 }
 
 // With one bit flipped anywhere in the log file, it is either rejected or intact.
-func TestWrongBitsOfALog(t *testing.T) {
+func TestLogBitFlips(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c, n, want := raftSample(t, nil)
@@ -258,7 +258,7 @@ func TestReplaceNode(t *testing.T) {
 		storetest.MustCommit(t, broken, storetest.Batch(0, 50)...)
 		want, old := storetest.ServicesOf(t, broken), broken.NodeID()
 		if _, err := ReplaceNode(broken.dir); !errors.Is(err, persistence.ErrLocked) {
-			t.Errorf("a node that runs: %v", err)
+			t.Errorf("replace a running node: %v", err)
 		}
 		broken.crash(t)
 		if err := os.Truncate(filepath.Join(broken.dir, raftlog.File), 5000); err != nil {
@@ -276,7 +276,7 @@ func TestReplaceNode(t *testing.T) {
 		}
 		c.start(broken)
 		if broken.NodeID() == old || broken.HasState() {
-			t.Error("it is the same node")
+			t.Error("the replaced node kept its id or state")
 		}
 		if err := errors.Join(c.leader().AddVoter(t.Context(), broken.NodeID(), broken.addr), c.leader().Remove(t.Context(), old)); err != nil {
 			t.Fatal(err)
@@ -324,14 +324,13 @@ func TestModesDoNotMix(t *testing.T) {
 	})
 }
 
-// breakable lets a test break a file that a node has open, by replacing the file descriptor under
-// bbolt.
-type breakable struct {
+// faultyDisk lets a test break a file that a node has open, by replacing bbolt's file descriptor.
+type faultyDisk struct {
 	mu    sync.Mutex
 	files map[string]*os.File
 }
 
-func (b *breakable) open(name string, flag int, perm os.FileMode) (*os.File, error) {
+func (b *faultyDisk) open(name string, flag int, perm os.FileMode) (*os.File, error) {
 	f, err := os.OpenFile(name, flag, perm)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -339,7 +338,7 @@ func (b *breakable) open(name string, flag int, perm os.FileMode) (*os.File, err
 	return f, err
 }
 
-func (b *breakable) put(t *testing.T, name, device string) {
+func (b *faultyDisk) redirect(t *testing.T, name, device string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -354,20 +353,20 @@ func (b *breakable) put(t *testing.T, name, device string) {
 }
 
 // After one disk failure a node never acknowledges a write again. The others keep working.
-func TestFirstFaultOfAMember(t *testing.T) {
+func TestDiskFailureOfMemberLatches(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{raftlog.File, file.DatabaseFile} {
 		for _, device := range []string{"/dev/full", "/dev/null"} {
-			for _, leads := range []bool{true, false} {
-				name := file + " " + filepath.Base(device) + map[bool]string{true: " leader", false: " follower"}[leads]
+			for _, isLeader := range []bool{true, false} {
+				name := file + " " + filepath.Base(device) + map[bool]string{true: " leader", false: " follower"}[isLeader]
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
 					inVirtualTime(t, func(t *testing.T) {
 						var mu sync.Mutex
 						fatal := map[string][]error{}
-						disks := map[string]*breakable{}
+						disks := map[string]*faultyDisk{}
 						c := newTestCluster(t, 3, func(o *Options) {
-							dir, disk := o.Dir, &breakable{files: map[string]*os.File{}}
+							dir, disk := o.Dir, &faultyDisk{files: map[string]*os.File{}}
 							o.OpenFile, disks[dir] = disk.open, disk
 							o.Fatal = func(err error) {
 								mu.Lock()
@@ -376,19 +375,19 @@ func TestFirstFaultOfAMember(t *testing.T) {
 							}
 						})
 						victim := c.leader()
-						if !leads {
+						if !isLeader {
 							victim = c.follower()
 						}
 						storetest.MustCommit(t, victim, storetest.Instance(storetest.Key, 1))
 						c.awaitState(storetest.ServicesOf(t, victim))
 						path := filepath.Join(victim.dir, file)
-						disks[victim.dir].put(t, path, device)
+						disks[victim.dir].redirect(t, path, device)
 						err := storetest.Commit(victim, storetest.Instance(storetest.Key, 2))
 						if err == nil {
-							t.Error("it was acknowledged")
+							t.Error("a write was acknowledged despite the disk failure")
 						}
 						proctest.Eventually(t, waitTimeout, "Fatal", func() bool { mu.Lock(); defer mu.Unlock(); return len(fatal[victim.dir]) == 1 })
-						disks[victim.dir].put(t, path, path) // the disk recovers
+						disks[victim.dir].redirect(t, path, path) // the disk recovers
 						if err := storetest.Commit(victim, storetest.Instance(storetest.Key, 3)); err == nil || naming.KindOf(err) == naming.KindUnavailable {
 							t.Errorf("a later write: %v", err)
 						}
@@ -425,12 +424,12 @@ func TestDamagedSnapshots(t *testing.T) {
 		return dirs
 	}
 	for name, damage := range map[string]func(dir string) error{
-		"cut":          func(d string) error { return os.Truncate(filepath.Join(d, "state.bin"), 100) },
-		"emptied":      func(d string) error { return os.Truncate(filepath.Join(d, "state.bin"), 0) },
-		"gone":         func(d string) error { return os.Remove(filepath.Join(d, "state.bin")) },
-		"without meta": func(d string) error { return os.Remove(filepath.Join(d, "meta.json")) },
-		"meta cut":     func(d string) error { return os.Truncate(filepath.Join(d, "meta.json"), 20) },
-		"a wrong bit": func(d string) error {
+		"cut":            func(d string) error { return os.Truncate(filepath.Join(d, "state.bin"), 100) },
+		"emptied":        func(d string) error { return os.Truncate(filepath.Join(d, "state.bin"), 0) },
+		"gone":           func(d string) error { return os.Remove(filepath.Join(d, "state.bin")) },
+		"without meta":   func(d string) error { return os.Remove(filepath.Join(d, "meta.json")) },
+		"meta truncated": func(d string) error { return os.Truncate(filepath.Join(d, "meta.json"), 20) },
+		"bit flipped": func(d string) error {
 			path := filepath.Join(d, "state.bin")
 			b, err := os.ReadFile(path)
 			if err == nil {
@@ -445,8 +444,8 @@ func TestDamagedSnapshots(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				c, n, want := raftSample(t, small)
 				dirs := snapshots(t, n)
-				half := filepath.Join(n.dir, machine.SnapshotDir, "snapshots", "9-9-9.tmp")
-				if err := os.Mkdir(half, 0o700); err != nil {
+				partial := filepath.Join(n.dir, machine.SnapshotDir, "snapshots", "9-9-9.tmp")
+				if err := os.Mkdir(partial, 0o700); err != nil {
 					t.Fatal(err)
 				}
 				for _, d := range dirs {
@@ -457,8 +456,8 @@ func TestDamagedSnapshots(t *testing.T) {
 				c.start(n)
 				c.awaitState(want)
 				storetest.MustCommit(t, n, storetest.Instance(storetest.Key, 1000))
-				if _, err := os.Stat(half); err == nil {
-					t.Error("half a snapshot is still there")
+				if _, err := os.Stat(partial); err == nil {
+					t.Error("the partial snapshot was not removed")
 				}
 				aside, err := filepath.Glob(filepath.Join(n.dir, machine.SnapshotDir, "damaged", "*"))
 				if err != nil || len(aside) != len(dirs) {
@@ -492,7 +491,7 @@ func TestInterruptedRestore(t *testing.T) {
 		c.start(n)
 		c.awaitState(want)
 		if _, err := os.Stat(filepath.Join(n.dir, machine.RestoreFile)); err == nil {
-			t.Error("half a database is still there")
+			t.Error("the partial database was not removed")
 		}
 	})
 }

@@ -76,7 +76,7 @@ func (l *raftLogger) Accept(name string, level hclog.Level, message string, args
 	l.to.Log(context.Background(), to, name+message, args...)
 }
 
-// warn logs a warning that any remote peer can trigger, rate-limited.
+// warn logs a rate-limited warning. It is for events that any remote peer can trigger.
 func (l *raftLogger) warn(message string, args ...any) {
 	l.Accept("", hclog.Warn, message, args...)
 }

@@ -146,8 +146,8 @@ func (r *Store) Peers() []Server {
 	var out []Server
 	for _, m := range r.configuration().Servers {
 		s := Server{string(m.ID), string(m.Address)}
-		if now, ok := r.opt.AddressOf(s.ID); ok {
-			s.Addr = now
+		if current, ok := r.opt.AddressOf(s.ID); ok {
+			s.Addr = current
 		}
 		out = append(out, s)
 	}
@@ -258,9 +258,9 @@ func (r *Store) changeMember(ctx context.Context, body []byte, local func(contex
 	}
 }
 
-// hasVoter reports whether a node is a member with the given address. If AddressOf knows that
-// address, the raft configuration is not updated: raft has a data race when a member's address
-// changes.
+// hasVoter reports whether a node is a member with the given address. An address that AddressOf
+// returns counts too, so that the raft configuration need not be updated: raft has a data race when
+// a member's address changes.
 func (r *Store) hasVoter(id, addr string) bool {
 	return slices.Contains(r.Peers(), Server{id, addr})
 }
@@ -292,18 +292,19 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 		func() bool { return r.hasVoter(id, addr) })
 }
 
-// correctOwnAddress records the current address of the only member before others rely on it. An
-// offline recovery does not know the address.
+// correctOwnAddress updates this node's address in the raft configuration if it is the only member,
+// before other nodes rely on that address. It may be wrong after an offline recovery, which cannot
+// know it.
 func (r *Store) correctOwnAddress(ctx context.Context) error {
-	now, known := r.opt.AddressOf(r.id.Store)
-	correct := func() bool {
+	current, known := r.opt.AddressOf(r.id.Store)
+	upToDate := func() bool {
 		servers := r.configuration().Servers
-		return len(servers) != 1 || string(servers[0].Address) == now
+		return len(servers) != 1 || string(servers[0].Address) == current
 	}
-	if !known || correct() {
+	if !known || upToDate() {
 		return nil
 	}
-	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(now), 0, r.opt.Timeout) }, correct)
+	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(current), 0, r.opt.Timeout) }, upToDate)
 }
 
 // awaitMembers starts a membership change and waits until it is applied locally. It does not use

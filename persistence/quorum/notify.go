@@ -78,8 +78,8 @@ func (r *Store) notifyWatchers() {
 // broadcastCommit sends the commit index to the followers as soon as it advances, while this node
 // is the leader. Raft would send it with its next message, up to 100 ms later, and a follower
 // cannot acknowledge its own write until then. The message is an empty AppendEntries, which the
-// leader of a term may safely send at any time: it says that the leader has this entry and that it
-// is committed. It runs until Close.
+// leader of a term may safely send at any time: it only states that the leader has this entry and
+// that it is committed. broadcastCommit runs until Close.
 func (r *Store) broadcastCommit() {
 	var busy sync.Map // ids of members with a request in flight
 	for {
@@ -107,7 +107,8 @@ func (r *Store) broadcastCommit() {
 					RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.id.Store), Addr: []byte(r.id.Store)},
 					Term:      last.Term, PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,
 				}
-				// Raft's own messages follow, and raft reports their errors.
+				// Ignore the error: raft's own messages follow, and raft reports it if they fail
+				// too.
 				_ = r.transport.AppendEntries(raft.ServerID(m.ID), raft.ServerAddress(m.Addr), q, new(raft.AppendEntriesResponse))
 			})
 		}

@@ -107,16 +107,16 @@ func TestKillAllMembers(t *testing.T) {
 			}
 			for n := range acknowledged {
 				if addr := storetest.Instance(storetest.Key, n).Addr; !present[addr] || saved.Overrides[addr] == nil {
-					t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, n, len(acknowledged))
+					t.Fatalf("round %d: write %d of %d was acknowledged and is lost", round, n, len(acknowledged))
 				}
 			}
 			if len(saved.Instances) != len(saved.Overrides) {
-				t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
+				t.Errorf("round %d: %d instances and %d overrides: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
 			}
 			for _, n := range c.nodes {
 				n.crash(t)
 			}
-			t.Logf("round %d: %d acknowledged, %d there", round, len(acknowledged), len(saved.Instances))
+			t.Logf("round %d: %d acknowledged, %d stored", round, len(acknowledged), len(saved.Instances))
 		})
 	}
 }

@@ -31,8 +31,8 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 		return err
 	}
 	if id == r.id.Store {
-		// The next leader removes this node. If this one did and then died, the other of two could
-		// be left with the old configuration and no quorum.
+		// Let the next leader remove this node. If it removed itself and then died, the other
+		// member of a two-node cluster could be left with the old configuration and no quorum.
 		r.transferLeadership()
 		return errNotLeader
 	}
@@ -40,7 +40,7 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
 
-// checkQuorumWithout returns an error if the cluster would have no quorum without a member.
+// checkQuorumWithout returns an error if the cluster would have no quorum without the given member.
 func (r *Store) checkQuorumWithout(ctx context.Context, id string) error {
 	rest := slices.DeleteFunc(r.Peers(), func(s Server) bool { return s.ID == id })
 	if len(rest) == 0 {
@@ -69,8 +69,8 @@ func (r *Store) ping(ctx context.Context, s Server) error {
 	if s.ID == r.id.Store {
 		return nil
 	}
-	if now, ok := r.opt.AddressOf(s.ID); ok {
-		s.Addr = now
+	if current, ok := r.opt.AddressOf(s.ID); ok {
+		s.Addr = current
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()

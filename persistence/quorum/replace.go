@@ -22,21 +22,21 @@ func IsMember(dir string) bool {
 // node with damaged files can then rejoin as a new, empty node. It relies on the rest of the
 // cluster having this node's data, which holds because acknowledged writes are on a quorum. It
 // returns [persistence.ErrLocked] or an operating system error.
-func ReplaceNode(dir string) (aside string, err error) {
+func ReplaceNode(dir string) (archiveDir string, err error) {
 	d, err := file.LockDir(dir)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if aside, err = os.MkdirTemp(dir, "replaced-"); err != nil {
+	if archiveDir, err = os.MkdirTemp(dir, "replaced-"); err != nil {
 		return "", fmt.Errorf("create a directory for the node's old data: %w", err)
 	}
-	// Move the identity last: after an interruption the rest is rejected as lost, and can be moved
-	// aside again.
+	// Move the identity file last. If the move is interrupted, Open then fails with ErrLost instead
+	// of starting empty, and ReplaceNode can be run again.
 	for _, name := range []string{raftlog.File, file.DatabaseFile, machine.SnapshotDir, machine.RestoreFile, file.IdentityFile} {
-		if err := os.Rename(filepath.Join(dir, name), filepath.Join(aside, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return aside, fmt.Errorf("move the node's data aside: %w", err)
+		if err := os.Rename(filepath.Join(dir, name), filepath.Join(archiveDir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return archiveDir, fmt.Errorf("move the node's data aside: %w", err)
 		}
 	}
-	return aside, errors.Join(files.SyncDir(aside), files.SyncDir(dir))
+	return archiveDir, errors.Join(files.SyncDir(archiveDir), files.SyncDir(dir))
 }

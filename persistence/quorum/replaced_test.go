@@ -25,7 +25,7 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 		c.addrs[dead.NodeID()] = fresh.addr
 		c.mu.Unlock()
 
-		sender := c.stranger(leader.NodeID())
+		sender := c.rogueNode(leader.NodeID())
 		at := raft.ServerAddress(fresh.addr)
 		vote := func() {
 			t.Helper()
@@ -33,12 +33,12 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 			resp := &raft.RequestVoteResponse{}
 			err := sender.RequestVote("", at, &raft.RequestVoteRequest{RPCHeader: sender.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, resp)
 			if err == nil || !strings.Contains(err.Error(), "not a member") || resp.Granted {
-				t.Errorf("it votes: %v %v", resp, err)
+				t.Errorf("the new node voted: %v %v", resp, err)
 			}
 			preResp := &raft.RequestPreVoteResponse{}
 			err = sender.RequestPreVote("", at, &raft.RequestPreVoteRequest{RPCHeader: sender.header(), Term: term, LastLogIndex: 1 << 40, LastLogTerm: term}, preResp)
 			if err == nil || !strings.Contains(err.Error(), "not a member") || preResp.Granted {
-				t.Errorf("it votes: %v %v", preResp, err)
+				t.Errorf("the new node granted a pre-vote: %v %v", preResp, err)
 			}
 		}
 		vote()
@@ -81,7 +81,7 @@ func TestCheckRemovable(t *testing.T) {
 			t.Errorf("too few are left: %v", err)
 		}
 		if len(leader.Peers()) != 3 {
-			t.Error("it changed something")
+			t.Error("the check changed the members")
 		}
 	})
 }

@@ -18,9 +18,9 @@ import (
 
 // simNet connects simulated nodes. An isolated node responds to no one.
 type simNet struct {
-	mu    sync.Mutex
-	nodes map[string]*simNode
-	cut   map[string]bool
+	mu       sync.Mutex
+	nodes    map[string]*simNode
+	isolated map[string]bool
 }
 
 type simNode struct {
@@ -30,7 +30,7 @@ type simNode struct {
 	dir   string
 
 	mu       sync.Mutex
-	reported map[naming.Addr]string // how each instance was reported: awaited, unsolicited or restored
+	reported map[naming.Addr]string // how each instance was reported: "asked" (a caller waited), "unasked" (unsolicited) or "restored"
 }
 
 // reportFor returns how OnApply or OnRestore reported an instance.
@@ -48,9 +48,9 @@ type simForwarder struct {
 
 func (f simForwarder) Call(ctx context.Context, _, address string, request []byte) ([]byte, error) {
 	f.net.mu.Lock()
-	to, cut := f.net.nodes[address], f.net.cut[address] || f.net.cut[f.from]
+	to, isolated := f.net.nodes[address], f.net.isolated[address] || f.net.isolated[f.from]
 	f.net.mu.Unlock()
-	if to == nil || cut {
+	if to == nil || isolated {
 		<-ctx.Done() // packets vanish
 		return nil, errors.New("no response")
 	}
@@ -58,15 +58,15 @@ func (f simForwarder) Call(ctx context.Context, _, address string, request []byt
 }
 
 // isolate cuts a node off, or connects it again.
-func (n *simNet) isolate(address string, cut bool) {
+func (n *simNet) isolate(address string, isolated bool) {
 	n.mu.Lock()
-	n.cut[address] = cut
+	n.isolated[address] = isolated
 	n.mu.Unlock()
 	for a, one := range n.nodes {
 		for b, other := range n.nodes {
 			switch {
 			case a == b:
-			case n.cut[a] || n.cut[b]:
+			case n.isolated[a] || n.isolated[b]:
 				one.trans.Disconnect(raft.ServerAddress(b))
 			default:
 				one.trans.Connect(raft.ServerAddress(b), other.trans)
@@ -78,7 +78,7 @@ func (n *simNet) isolate(address string, cut bool) {
 func (n *simNet) leader() *simNode {
 	for {
 		for a, node := range n.nodes {
-			if !n.cut[a] && node.IsLeader() && node.VerifyLeader() == nil {
+			if !n.isolated[a] && node.IsLeader() && node.VerifyLeader() == nil {
 				return node
 			}
 		}
@@ -96,7 +96,7 @@ func (n *simNet) follower() (name string, node *simNode) {
 
 // startSim starts a cluster of three nodes.
 func startSim(t *testing.T, root string) *simNet {
-	net := &simNet{nodes: map[string]*simNode{}, cut: map[string]bool{}}
+	net := &simNet{nodes: map[string]*simNode{}, isolated: map[string]bool{}}
 	var servers []Server
 	for _, name := range []string{"a", "b", "c"} {
 		_, trans := raft.NewInmemTransport(raft.ServerAddress(name))
@@ -188,7 +188,7 @@ func TestLateWriteIsReported(t *testing.T) {
 		name := string(follower.trans.LocalAddr())
 		net.isolate(name, true)
 		net.mu.Lock()
-		net.cut[name] = false
+		net.isolated[name] = false
 		net.mu.Unlock()
 		if err := storetest.Commit(follower, late); naming.KindOf(err) != naming.KindUnavailable {
 			t.Fatalf("the write did not time out: %v", err)
@@ -203,7 +203,7 @@ func TestLateWriteIsReported(t *testing.T) {
 
 // A node that reaches the first commit index it saw has not caught up if much was written in the
 // meantime.
-func TestCatchingUpIncludesWhatWasWrittenMeanwhile(t *testing.T) {
+func TestCatchUpIncludesConcurrentWrites(t *testing.T) {
 	root := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		net := startSim(t, root)
@@ -246,13 +246,13 @@ func TestCancelRacesWithResults(t *testing.T) {
 			}
 		}()
 		if w.claim(n + 1) {
-			t.Fatal("somebody waits for another write")
+			t.Fatal("a write that nobody waits for was claimed")
 		}
-		gaveUp := w.cancel()
-		if gaveUp == <-claimed {
-			t.Fatalf("write %d: given up and claimed are both %v", n, gaveUp)
+		canceled := w.cancel()
+		if canceled == <-claimed {
+			t.Fatalf("write %d: canceled and claimed are both %v", n, canceled)
 		}
-		if !gaveUp {
+		if !canceled {
 			<-results
 		}
 		if w.claim(n) || w.cancel() {
@@ -283,7 +283,7 @@ func TestLeaderIsCutOff(t *testing.T) {
 					begin := time.Now()
 					err := storetest.Commit(n, r)
 					if d := time.Since(begin); d > 3100*time.Millisecond {
-						t.Errorf("a result after %v", d)
+						t.Errorf("a write took %v", d)
 					}
 					mu.Lock()
 					switch {
@@ -341,18 +341,18 @@ func TestLeaderIsCutOff(t *testing.T) {
 				}
 			}
 		}
-		held := map[naming.Addr]bool{}
+		stored := map[naming.Addr]bool{}
 		for _, in := range want[storetest.Key].Instances {
-			held[in.Addr()] = true
+			stored[in.Addr()] = true
 		}
 		for a := range acknowledged {
-			if !held[a] {
+			if !stored[a] {
 				t.Errorf("%v was acknowledged and is lost", a)
 			}
 		}
 		t.Logf("%d acknowledged, %d rejected", len(acknowledged), rejected)
 		if len(acknowledged) < 500 || rejected == 0 {
-			t.Error("too few")
+			t.Error("too few acknowledged or rejected writes")
 		}
 	})
 }
@@ -403,7 +403,7 @@ func TestLeaderless(t *testing.T) {
 
 		name, _ = net.follower()
 		net.mu.Lock()
-		net.cut[name] = true // raft's messages still arrive
+		net.isolated[name] = true // raft's messages still arrive
 		net.mu.Unlock()
 		expect("a follower cannot forward writes", name)
 	})

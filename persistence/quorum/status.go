@@ -72,8 +72,8 @@ func (r *Store) Behind() time.Duration {
 	b := &r.lag
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	// Entries that this node had no space for may have been lost with the old leader, so the latest
-	// index can go down.
+	// The latest index can decrease: entries that this node rejected for lack of disk space may
+	// have been lost with the old leader.
 	latest := b.latest.Load()
 	if r.IsLeader() {
 		latest = r.raft.CommitIndex()
@@ -102,9 +102,9 @@ type catchUp struct {
 	rounds int    // completed rounds
 }
 
-// catchUpRounds is the number of rounds. The first takes up to 10 s, because raft backs off from a
-// member that was down; the second brings what was written in that time, and the third leaves
-// little. Continuing until nothing is left would never end under continuous writes.
+// catchUpRounds is the number of catch-up rounds. The first takes up to 10 s, because raft backs
+// off from a member that was down. The second fetches what was written during the first, and after
+// the third little lag remains. Waiting for zero lag would never end under continuous writes.
 const catchUpRounds = 3
 
 // CaughtUp reports whether this node has completed its last round of catching up. It must be

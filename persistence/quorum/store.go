@@ -66,9 +66,9 @@ type Options struct {
 	OnLeader func(id string)
 
 	// Heartbeat is how long a follower waits for the leader before it starts an election (default 1
-	// s). Lease is how long a leader stays one without contact to a quorum (default half of
-	// Heartbeat). They must be equal on all members: one with a shorter timeout would win every
-	// election, even with a full disk.
+	// s). Lease is how long a leader keeps its leadership without contact with a quorum (default
+	// half of Heartbeat). All members must use the same values: one with a shorter timeout would
+	// win every election, even with a full disk.
 	Heartbeat, Lease time.Duration
 	// Timeout is how long a write waits for a leader and a quorum (default 3 s).
 	Timeout time.Duration
@@ -87,8 +87,8 @@ type Options struct {
 	Simulation *Simulation
 }
 
-// Simulation is what a [Store] runs on in a test with virtual time. All fields are required. The
-// stores outlive Close, as a disk does.
+// Simulation is the network and storage of a [Store] in a test with virtual time. All fields are
+// required. The stores outlive Close, as a disk does.
 type Simulation struct {
 	Transport raft.Transport // must be a [raft.WithPreVote]; Close closes it if it is a [raft.WithClose]
 	Forwarder transport.Forwarder
@@ -179,7 +179,7 @@ type Store struct {
 	catchUp        catchUp
 	lag            lagTracker
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
-	abstains       atomic.Bool               // from elections, until a torn log is repaired
+	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
 	failure        atomic.Pointer[error]
 	failed         chan struct{} // closed when failure is set
 	compact        wake.Signal

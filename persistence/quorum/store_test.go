@@ -156,17 +156,17 @@ func (n *testNode) isClosed() bool {
 	}
 }
 
-// awaitState waits until all running nodes have the wanted state.
+// awaitState waits until all running nodes have the state want.
 func (c *testCluster) awaitState(want map[naming.Key]naming.Saved) {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		if !n.isClosed() {
-			proctest.Eventually(c.t, waitTimeout, "all nodes hold the same", func() bool { return reflect.DeepEqual(storetest.ServicesOf(c.t, n), want) })
+			proctest.Eventually(c.t, waitTimeout, "all nodes have the same state", func() bool { return reflect.DeepEqual(storetest.ServicesOf(c.t, n), want) })
 		}
 	}
 }
 
-func TestAnyNodeTakesWrites(t *testing.T) {
+func TestAnyNodeAcceptsWrites(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)

@@ -43,8 +43,9 @@ func (r *Store) awaitRepair() {
 	}
 }
 
-// hasEntryOfTerm reports whether the log has an entry of the current term. Only then does it have
-// everything that earlier leaders committed: a new leader's commit index may still be lower.
+// hasEntryOfTerm reports whether the log has an entry of the current term. Only then is it certain
+// to have everything that earlier leaders committed, because a new leader's commit index can lag
+// behind that of its predecessors.
 func (r *Store) hasEntryOfTerm() bool {
 	stats, term := r.raft.Stats(), strconv.FormatUint(r.raft.CurrentTerm(), 10)
 	return stats["last_log_term"] == term || stats["last_snapshot_term"] == term

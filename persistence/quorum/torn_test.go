@@ -91,7 +91,7 @@ func TestTornLogOfTheOnlyMember(t *testing.T) {
 		n.tear(t)
 		c.start(n)
 		if n.raft.LastIndex() < applied {
-			t.Errorf("raft goes on at entry %d, and the database has %d", n.raft.LastIndex(), applied)
+			t.Errorf("the log resumes at entry %d, but the database has applied %d", n.raft.LastIndex(), applied)
 		}
 		storetest.MustCommit(t, c.leader(), storetest.Instance(storetest.Key, 2))
 		if saved, _ := n.Saved(storetest.Key); len(saved.Instances) != 3 {

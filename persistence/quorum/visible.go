@@ -7,8 +7,8 @@ import (
 	"nactor/internal/wake"
 )
 
-// visible is the last log entry whose changes have reached OnApply. The database is ahead of it
-// for a moment after each transaction.
+// visible tracks the last log entry whose changes have been passed to OnApply. The database is
+// briefly ahead of it after each transaction.
 type visible struct {
 	index    atomic.Uint64
 	advanced wake.Broadcast

@@ -28,7 +28,7 @@ type raftJob struct {
 	done    func(error)
 }
 
-// waiter is where the writer waits for its command to be applied locally.
+// waiter delivers a command's results to the writer goroutine once it has been applied locally.
 type waiter struct {
 	mu     sync.Mutex
 	number uint64 // sequence number of the awaited command, or 0

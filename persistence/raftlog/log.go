@@ -47,8 +47,8 @@ type Log struct {
 	size        atomic.Int64  // bytes of the entries in the log
 	first, last atomic.Uint64 // 0 if the log is empty
 	written     atomic.Int64  // bytes stored since the process started
-	// newest caches the last entry. While nothing is written raft reads it many times a second for
-	// its term, and it may be megabytes in size.
+	// newest caches the last entry. An idle raft reads it many times a second to get its term, and
+	// it may be megabytes in size.
 	newest atomic.Pointer[raft.Log]
 
 	failed      atomic.Pointer[error]

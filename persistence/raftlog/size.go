@@ -33,9 +33,9 @@ func (l *Log) Newest(size int64, limit uint64) (n uint64, err error) {
 // shrinkFile is the copy that Shrink writes.
 const shrinkFile = File + ".shrink"
 
-// Shrink rewrites the file without its free pages if it is larger than limit and mostly free:
-// bbolt reuses pages, but never returns them. Reads and writes wait meanwhile. After a failed rename
-// it does nothing.
+// Shrink rewrites the file without its free pages if it is larger than limit and mostly free: bbolt
+// reuses pages, but never returns them to the file system. Reads and writes block meanwhile. Once a
+// rename has failed, later calls do nothing.
 func (l *Log) Shrink(limit int64) error {
 	info, err := os.Stat(l.path)
 	if err != nil || l.pinned.Load() || info.Size() <= max(limit, 4*l.Size()) {

@@ -18,11 +18,12 @@ func (l *Log) Term() (uint64, error) { return l.GetUint64(keyTerm) }
 // SetTerm sets the term of a log that raft is not using. Unlike SetUint64, it returns on errors.
 func (l *Log) SetTerm(term uint64) error { return l.Set(keyTerm, logKey(term)) }
 
-// markTorn records that the last transaction may be lost. It has to be the first write, as that
-// overwrites the torn page and with it the evidence.
+// markTorn records that the last transaction may be lost. It must be the first write after opening,
+// because that write overwrites the torn page and with it the evidence.
 //
-// The lost transaction may be a vote. Raft stores a term before it votes in it, so such a vote was
-// for the current term: recording one for this node keeps it from voting twice.
+// The lost transaction may have been a vote. Raft persists a term before it votes in it, so such a
+// vote was cast in the current term. markTorn therefore records a vote for this node in that term,
+// which keeps it from voting twice.
 func (l *Log) markTorn(self string) error {
 	term, err := l.Term()
 	if err != nil {

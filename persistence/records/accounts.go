@@ -63,8 +63,8 @@ func decodeAccounts(value []byte, version uint64) (t auth.Tables, err error) {
 
 // Accounts implements [auth.Store].
 func (a *Accounts) Accounts() *auth.Accounts {
-	now, _ := a.current.Load()
-	return now
+	current, _ := a.current.Load()
+	return current
 }
 
 // Changed implements [auth.Store].
@@ -89,5 +89,5 @@ func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
 	})
 }
 
-// Reload makes the accounts in this node's database current.
+// Reload reloads the accounts from this node's database.
 func (a *Accounts) Reload() error { return a.documents.NotifyDocument(accountsDocument) }

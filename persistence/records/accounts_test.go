@@ -34,6 +34,6 @@ func TestAccounts(t *testing.T) {
 	}
 	closeLog(t, b)
 	if again := openAccounts(t, open(t, dir)); !again.Accounts().Admin("nacos") {
-		t.Error("gone after a restart")
+		t.Error("the administrator is missing after a restart")
 	}
 }

@@ -243,8 +243,8 @@ func (c *ConfigStore) Change(ctx context.Context, names []configs.Name, compute 
 // Sync implements [configs.Store].
 func (c *ConfigStore) Sync(ctx context.Context) error { return Barrier(ctx, c.log) }
 
-// configRevisions is the number of revision slots that all configs share. It is part of the storage
-// format.
+// configRevisions is the number of revision slots that configs are hashed into. It is part of the
+// storage format.
 const configRevisions = 4096
 
 // configRevision returns the key of the revision that changes when a config is removed or gets a
@@ -260,28 +260,28 @@ const maxReadBytes = 64 << 20
 // maxBatchContent is how many bytes of content, history included, are written in one batch.
 const maxBatchContent = 5 << 20
 
-// compute builds a batch that applies only if nothing that it read has changed. The history entry
-// of a new config repeats its content. If both do not fit into one batch, the history is returned
-// as rest, to be written afterwards.
+// compute builds a batch that applies only if none of the records that it read has changed. The
+// history entry of a new config duplicates its content; if the two do not fit into one batch, the
+// history is returned as rest, to be written afterwards.
 func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
 	settings := tx.Bucket(file.BucketSettings)
-	now := make([]*configs.Config, len(names))
+	current := make([]*configs.Config, len(names))
 	size := 0
 	for i, n := range names {
 		key := configKey(n)
 		value := settings.Get(key)
 		b.Expects = append(b.Expects, file.ExpectationOf(file.BucketSettings, key, value), file.Expectation(tx, file.BucketSettings, configRevision(n.Key)))
-		if now[i], err = decodeConfig(n, key, value); err != nil {
+		if current[i], err = decodeConfig(n, key, value); err != nil {
 			return b, rest, err
 		}
-		if now[i] != nil {
-			size += len(now[i].Content)
+		if current[i] != nil {
+			size += len(current[i].Content)
 		}
 		if size > maxReadBytes {
 			return b, rest, naming.Rejected("the existing content exceeds %d bytes; change fewer configs at once", maxReadBytes)
 		}
 	}
-	changes, err := compute(now)
+	changes, err := compute(current)
 	if err != nil {
 		return b, rest, err
 	}
@@ -359,11 +359,11 @@ func (c *ConfigStore) plan(settings *bbolt.Bucket, changes configs.Changes) (out
 		out = append(out, file.Change{Bucket: file.BucketSettings, Key: configKey(w.Name), Payload: payload})
 	}
 	for _, p := range changes.History {
-		past, err := c.addHistory(settings, p)
+		history, err := c.addHistory(settings, p)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, past...)
+		out = append(out, history...)
 	}
 	return out, nil
 }
@@ -432,9 +432,9 @@ func newestHistoryID(settings *bbolt.Bucket, prefix []byte) (id int64, err error
 	return id, nil
 }
 
-// nextID returns an id that is greater than all that this node generated before, and greater than
-// after, which may come from a node whose clock is ahead. Nodes do not coordinate, so the low bits
-// are random.
+// nextID returns an id that is greater than all ids that this node has generated, and greater than
+// the argument, which may come from a node whose clock is ahead. Nodes do not coordinate, so the
+// low bits are random.
 func (c *ConfigStore) nextID(after int64) int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -496,14 +496,14 @@ func (c *ConfigStore) History(key configs.Key, skip, limit int) (list []*configs
 
 // findHistory returns the newest matching history entry of a config, in any namespace. It decodes
 // only entries whose keys end with suffix.
-func (c *ConfigStore) findHistory(group, dataID string, suffix []byte, wanted func(*configs.HistoryEntry) bool) (found *configs.HistoryEntry, err error) {
+func (c *ConfigStore) findHistory(group, dataID string, suffix []byte, match func(*configs.HistoryEntry) bool) (found *configs.HistoryEntry, err error) {
 	err = c.log.View(func(tx *bbolt.Tx) error {
 		return ForEachWithPrefix(tx.Bucket(file.BucketSettings), []byte(HistoryPrefix+dataID+"\x00"+group+"\x00"), func(k, v []byte) error {
 			if !bytes.HasSuffix(k, suffix) {
 				return nil
 			}
 			p, err := decodeHistory(k, v, false)
-			if err != nil || !wanted(p) || found != nil && found.ID > p.ID {
+			if err != nil || !match(p) || found != nil && found.ID > p.ID {
 				return err
 			}
 			found, err = decodeHistory(k, v, true)

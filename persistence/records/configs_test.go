@@ -40,7 +40,7 @@ func TestHistoryIsBounded(t *testing.T) {
 			t.Fatalf("after %d changes there are %d entries", changes, stored())
 		}
 		p := configs.Publish{Name: n, Content: fmt.Sprint(changes)}
-		if err := s.Change(t.Context(), []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) }); err != nil {
+		if err := s.Change(t.Context(), []configs.Name{n}, func(current []*configs.Config) (configs.Changes, error) { return p.Apply(current[0], 1) }); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -105,8 +105,8 @@ func (d *DocumentLog) PutDocument(ctx context.Context, name string, version uint
 }
 
 // UpdateDocument replaces a document with the result of compute, and notifies the watchers on this
-// node before it returns. compute runs again if it was given a stale version; its error is returned
-// only for the current one. If ctx ends first, the change may still take effect.
+// node before it returns. compute is retried if it was given a stale version, and its error is
+// returned only if the version was current. If ctx ends first, the change may still take effect.
 func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute func(value []byte, version uint64) ([]byte, error)) error {
 	if name == "" || len(name) > maxDocumentName || strings.Contains(name, "\x00") {
 		return naming.Invalid("invalid document name %.200q: it must have 1 to %d bytes", name, maxDocumentName)
@@ -114,19 +114,19 @@ func (d *DocumentLog) UpdateDocument(ctx context.Context, name string, compute f
 	key := documentKey(name)
 	return runDetached(ctx, func() error {
 		err := update(ctx, context.WithoutCancel(ctx), d.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
-			now, err := readDocument(tx, name)
+			current, err := readDocument(tx, name)
 			if err != nil {
 				return b, err
 			}
 			b.Expects = []file.Expect{file.Expectation(tx, file.BucketSettings, key)}
-			value, err := compute(now.Value, now.Version)
+			value, err := compute(current.Value, current.Version)
 			if err != nil {
 				return b, err
 			}
 			if len(value) > maxDocument {
 				return b, naming.Invalid("document %s is too large: %d bytes, the limit is %d", name, len(value), maxDocument)
 			}
-			payload, err := marshal(documentRecord{now.Version + 1, value})
+			payload, err := marshal(documentRecord{current.Version + 1, value})
 			b.Changes = []file.Change{{Bucket: file.BucketSettings, Key: key, Payload: payload}}
 			return b, err
 		})

@@ -80,7 +80,7 @@ var parsers fastjson.ParserPool
 
 // readHeader decodes the fields that this release knows into h, and reports whether it knew them
 // all.
-func readHeader(line []byte, h header) (all bool, err error) {
+func readHeader(line []byte, h header) (allKnown bool, err error) {
 	p := parsers.Get()
 	defer parsers.Put(p)
 	v, err := p.ParseBytes(line)
@@ -91,22 +91,22 @@ func readHeader(line []byte, h header) (all bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	all = true
+	allKnown = true
 	fields.Visit(func(name []byte, v *fastjson.Value) {
-		switch place := h.fieldPtr(name).(type) {
+		switch field := h.fieldPtr(name).(type) {
 		case *string:
-			*place = string(v.GetStringBytes())
+			*field = string(v.GetStringBytes())
 		case *int64:
-			*place = v.GetInt64()
+			*field = v.GetInt64()
 		case *[]string:
 			for _, item := range v.GetArray() {
-				*place = append(*place, string(item.GetStringBytes()))
+				*field = append(*field, string(item.GetStringBytes()))
 			}
 		default:
-			all = false
+			allKnown = false
 		}
 	})
-	return all, nil
+	return allKnown, nil
 }
 
 // splitContent decodes a record's header into h and returns the content, which is valid only during

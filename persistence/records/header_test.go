@@ -32,7 +32,7 @@ func TestHeaderRoundTrip(t *testing.T) {
 		}
 		later := strings.Replace(string(line), "{", `{"later":{"a":[1]},`, 1)
 		if all, err := readHeader([]byte(later), got); all || err != nil {
-			t.Errorf("a field of a later release is known: %v", err)
+			t.Errorf("a field of a later release was not reported as unknown: %v", err)
 		}
 	}
 }

@@ -21,7 +21,8 @@ type testLog struct {
 	db      *bbolt.DB
 	writeMu sync.Mutex // held during a write
 
-	// unseen runs once before the next batch: the writes of another node that are earlier in the log.
+	// unseen runs once before the next batch. It simulates writes by another node that come earlier
+	// in the log.
 	unseen func()
 }
 

@@ -81,8 +81,8 @@ func encode(r naming.Record) ([]byte, error) {
 func marshal(v any) ([]byte, error) {
 	if s, ok := v.(interface{ visitStrings(func(...string)) }); ok {
 		bad, found := "", false
-		s.visitStrings(func(visitStrings ...string) {
-			for _, t := range visitStrings {
+		s.visitStrings(func(values ...string) {
+			for _, t := range values {
 				if !utf8.ValidString(t) {
 					bad, found = t, true
 				}

@@ -19,8 +19,8 @@ import (
 // test/proctest/released/README.md describes the fixtures.
 func TestReleasedRecords(t *testing.T) {
 	// The settings bucket also holds configs, documents and accounts.
-	counts := func(services, instances, overlays, settings int) map[string]int {
-		return map[string]int{"services": services, "instances": instances, "overlays": overlays, "namespaces": 3, "settings": settings}
+	counts := func(services, instances, overrides, settings int) map[string]int {
+		return map[string]int{"services": services, "instances": instances, "overlays": overrides, "namespaces": 3, "settings": settings}
 	}
 	for fixture, want := range map[string]map[string]int{
 		"old-standalone":        counts(28, 99, 36, 1),
@@ -91,7 +91,7 @@ func reencode(bucket, key, payload []byte) ([]byte, error) {
 	}
 	head, content, hasContent := bytes.Cut(payload, []byte("\n"))
 	shape := shapeOf(bucket, key)
-	if shape == nil { // raft's
+	if shape == nil { // one of raft's records
 		return payload, nil
 	}
 	if err := json.Unmarshal(head, shape); err != nil {

@@ -115,8 +115,9 @@ func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 	}
 	expects := []file.Expect{file.ExpectationOf(file.BucketSettings, key, value)}
 	if stored.Version() != last.Precondition.Revision {
-		// The basis is already stale. Submit the batch anyway, with a precondition that fails: by
-		// the time the log rejects it this node is up to date, so the retry cannot spin.
+		// The batch was computed from a stale revision. Submit it anyway, with a precondition that
+		// fails: by the time the log rejects it this node is up to date, so the retry does not
+		// become a busy loop.
 		expects[0].Sum = ^expects[0].Sum
 		return expects, nil
 	}

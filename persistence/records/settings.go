@@ -21,7 +21,7 @@ type Settings struct {
 	onChange []func(*naming.Switches)
 
 	sum    uint64           // hash of the stored switches; guarded by lock
-	stored *naming.Switches // the switches that sum was taken of
+	stored *naming.Switches // the switches as stored, without debug values
 	debug  [][2]string      // entries set for this node only, in order; guarded by lock
 
 	switches   atomic.Pointer[naming.Switches]
@@ -70,8 +70,8 @@ func (s *Settings) load(force bool) error {
 	before := s.stored
 	s.sum, s.stored = sum, switches
 	s.debug = slices.DeleteFunc(s.debug, func(d [2]string) bool {
-		hides, err := before.Masks(switches, d[0], d[1])
-		return hides || err != nil
+		masked, err := before.Masks(switches, d[0], d[1])
+		return masked || err != nil
 	})
 	for _, d := range s.debug {
 		changed, err := switches.Set(d[0], d[1])

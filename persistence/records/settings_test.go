@@ -155,17 +155,17 @@ func TestDebugSwitches(t *testing.T) {
 	ctx := t.Context()
 	b := open(t, t.TempDir())
 	for _, c := range []struct {
-		name            string
-		debug, then     [2]string
-		elsewhere, lost bool
+		name         string
+		debug, then  [2]string
+		remote, lost bool
 	}{
 		{"another entry", [2]string{"check", "false"}, [2]string{"healthCheckTimes", "5"}, false, false},
-		{"another entry elsewhere", [2]string{"check", "false"}, [2]string{"healthCheckTimes", "6"}, true, false},
-		{"the entry", [2]string{"check", "false"}, [2]string{"check", "true"}, false, true},
-		{"the entry elsewhere", [2]string{"healthCheckTimes", "9"}, [2]string{"healthCheckTimes", "7"}, true, true},
-		{"a batch hides all", [2]string{"batch", `{"checkTimes":9}`}, [2]string{"pushEnabled", "false"}, true, true},
-		{"all are set", [2]string{"lightBeatEnabled", "false"}, [2]string{"batch", `{"checkTimes":3}`}, true, false},
-		{"all are set, this one too", [2]string{"healthCheckTimes", "9"}, [2]string{"batch", `{"checkTimes":4}`}, true, true},
+		{"another entry on another node", [2]string{"check", "false"}, [2]string{"healthCheckTimes", "6"}, true, false},
+		{"the same entry", [2]string{"check", "false"}, [2]string{"check", "true"}, false, true},
+		{"the same entry on another node", [2]string{"healthCheckTimes", "9"}, [2]string{"healthCheckTimes", "7"}, true, true},
+		{"a debug batch masks any entry", [2]string{"batch", `{"checkTimes":9}`}, [2]string{"pushEnabled", "false"}, true, true},
+		{"a batch that leaves the entry unchanged", [2]string{"lightBeatEnabled", "false"}, [2]string{"batch", `{"checkTimes":3}`}, true, false},
+		{"a batch that changes the entry", [2]string{"healthCheckTimes", "9"}, [2]string{"batch", `{"checkTimes":4}`}, true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, other := settings(t, b), settings(t, b)
@@ -176,7 +176,7 @@ func TestDebugSwitches(t *testing.T) {
 				}
 			}
 			set(s, c.debug, true)
-			if c.elsewhere {
+			if c.remote {
 				set(other, c.then, false)
 				if err := s.Reload(ctx); err != nil {
 					t.Fatal(err)

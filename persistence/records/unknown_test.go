@@ -93,11 +93,11 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	}
 	want("the service", payloadOf(t, log, file.BucketServices, []byte(storetest.Key.String())), `"later":{"a":1}`, `"later":12345678901234567890`, `"later":true`, `"a":"2"`)
 	want("the instance", payloadOf(t, log, file.BucketInstances, addr), `"later":"x"`)
-	want("the overlay", payloadOf(t, log, file.BucketOverrides, addr), `"later":"x"`)
+	want("the override", payloadOf(t, log, file.BucketOverrides, addr), `"later":"x"`)
 	want("the namespace", payloadOf(t, log, file.BucketNamespaces, []byte("dev")), `"later":1`, `"name":"2"`)
 	want("the switches", payloadOf(t, log, file.BucketSettings, file.KeySwitches), `"later":1`, `"checkTimes":2`)
 	want("the limits", payloadOf(t, log, file.BucketSettings, capacityKey(configs.Scope{Group: "G"})), `"later":1`, `"quota":2`)
-	want("the configuration", payloadOf(t, log, file.BucketSettings, configKey(name)), `"later":1`, "}\na\nb2")
+	want("the config", payloadOf(t, log, file.BucketSettings, configKey(name)), `"later":1`, "}\na\nb2")
 	value, _, err = log.Document(accountsDocument)
 	if err != nil {
 		t.Fatal(err)

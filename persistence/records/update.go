@@ -17,8 +17,8 @@ import (
 // replica, which may be stale, and returns a batch with preconditions on what it read. The log
 // accepts the batch only if they still hold; otherwise compute runs again on the newer state.
 //
-// A batch without changes is submitted too, and so are the preconditions that come with an error
-// from compute: "nothing to change" and "already exists" are true only if the replica was current.
+// The preconditions are submitted even if the batch has no changes or compute returns an error,
+// because "nothing to change" and "already exists" are correct only if the replica was current.
 //
 // ctx limits the retries, and wait limits how long to wait for a submitted batch.
 func update(ctx, wait context.Context, log Log, compute func(*bbolt.Tx) (file.Batch, error)) error {

@@ -35,16 +35,16 @@ var (
 
 type write func(*writer) error
 
-func publishing(n configs.Name, content, cas string) write {
+func publishOp(n configs.Name, hasContent, cas string) write {
 	return func(w *writer) error {
-		p := configs.Publish{Name: n, Content: content, CAS: cas}
-		return w.configs.Change(w.ctx, []configs.Name{n}, func(now []*configs.Config) (configs.Changes, error) { return p.Apply(now[0], 1) })
+		p := configs.Publish{Name: n, Content: hasContent, CAS: cas}
+		return w.configs.Change(w.ctx, []configs.Name{n}, func(current []*configs.Config) (configs.Changes, error) { return p.Apply(current[0], 1) })
 	}
 }
 
 func removeApp(w *writer) error {
-	return w.configs.Change(w.ctx, []configs.Name{app}, func(now []*configs.Config) (configs.Changes, error) {
-		return configs.Remove(app, now[0], 1, configs.Author{}), nil
+	return w.configs.Change(w.ctx, []configs.Name{app}, func(current []*configs.Config) (configs.Changes, error) {
+		return configs.Remove(app, current[0], 1, configs.Author{}), nil
 	})
 }
 
@@ -58,22 +58,22 @@ func createNamespace(w *writer) error {
 
 func removeNamespace(w *writer) error { return w.settings.RemoveNamespace(w.ctx, "dev") }
 
-func changing(c auth.Change) write {
+func accountOp(c auth.Change) write {
 	return func(w *writer) error { return w.accounts.Change(w.ctx, c) }
 }
 
-func limiting(edit func(*configs.Capacity)) write {
+func capacityOp(edit func(*configs.Capacity)) write {
 	return func(w *writer) error { return w.configs.UpdateCapacity(w.ctx, configs.Scope{}, edit) }
 }
 
-func content(n configs.Name, want string) func(*writer) bool {
+func hasContent(n configs.Name, want string) func(*writer) bool {
 	return func(w *writer) bool {
 		c, err := w.configs.Get(n)
 		return err == nil && (c == nil && want == "" || c != nil && c.Content == want)
 	}
 }
 
-func namespaces(n int) func(*writer) bool {
+func hasNamespaces(n int) func(*writer) bool {
 	return func(w *writer) bool { return len(w.settings.Namespaces()) == n }
 }
 
@@ -87,24 +87,24 @@ func (w *writer) must(all ...write) {
 
 // A write from a stale replica has the same effect and result as on the current state.
 func TestStaleWriter(t *testing.T) {
-	createUser, removeUser := changing(auth.CreateUser{User: auth.User{Name: "u"}}), changing(auth.RemoveUser{Name: "u"})
+	createUser, removeUser := accountOp(auth.CreateUser{User: auth.User{Name: "u"}}), accountOp(auth.RemoveUser{Name: "u"})
 	for _, tt := range []struct {
 		name          string
 		known, unseen []write
 		write         write
 		want          func(*writer) bool
 	}{
-		{"remove a config that seems missing", nil, []write{publishing(app, "a", "")}, removeApp, content(app, "")},
-		{"remove a config with an unseen gray release", []write{publishing(app, "a", "")}, []write{publishing(tag, "b", "")}, removeApp, content(tag, "")},
-		{"roll back to what seems published", []write{publishing(app, "a", "")}, []write{publishing(app, "b", "")}, publishing(app, "a", ""), content(app, "a")},
-		{"casMd5 that seems outdated", []write{publishing(app, "a", "")}, []write{publishing(app, "b", "")}, publishing(app, "c", configs.MD5("b")), content(app, "c")},
-		{"remove a namespace that seems missing", nil, []write{createNamespace}, removeNamespace, namespaces(0)},
-		{"create a namespace that seems to exist", []write{createNamespace}, []write{removeNamespace}, createNamespace, namespaces(1)},
+		{"remove a config that seems missing", nil, []write{publishOp(app, "a", "")}, removeApp, hasContent(app, "")},
+		{"remove a config with an unseen gray release", []write{publishOp(app, "a", "")}, []write{publishOp(tag, "b", "")}, removeApp, hasContent(tag, "")},
+		{"roll back to what seems published", []write{publishOp(app, "a", "")}, []write{publishOp(app, "b", "")}, publishOp(app, "a", ""), hasContent(app, "a")},
+		{"casMd5 that seems outdated", []write{publishOp(app, "a", "")}, []write{publishOp(app, "b", "")}, publishOp(app, "c", configs.MD5("b")), hasContent(app, "c")},
+		{"remove a namespace that seems missing", nil, []write{createNamespace}, removeNamespace, hasNamespaces(0)},
+		{"create a namespace that seems to exist", []write{createNamespace}, []write{removeNamespace}, createNamespace, hasNamespaces(1)},
 		{"create a user that seems to exist", []write{createUser}, []write{removeUser}, createUser,
 			func(w *writer) bool { return len(w.accounts.Accounts().Tables().Users) == 1 }},
-		{"add a role to a user that seems missing", nil, []write{createUser}, changing(auth.AddRole{Role: auth.Role{Name: "r", User: "u"}}),
+		{"add a role to a user that seems missing", nil, []write{createUser}, accountOp(auth.AddRole{Role: auth.Role{Name: "r", User: "u"}}),
 			func(w *writer) bool { return len(w.accounts.Accounts().Tables().Roles) == 1 }},
-		{"change another limit", nil, []write{limiting(func(c *configs.Capacity) { c.Quota = 1 })}, limiting(func(c *configs.Capacity) { c.MaxSize = 2 }),
+		{"change another limit", nil, []write{capacityOp(func(c *configs.Capacity) { c.Quota = 1 })}, capacityOp(func(c *configs.Capacity) { c.MaxSize = 2 }),
 			func(w *writer) bool {
 				limits, err := w.configs.Capacity(configs.Scope{})
 				return err == nil && limits[configs.Scope{}] == configs.Capacity{Quota: 1, MaxSize: 2}
@@ -125,24 +125,24 @@ func TestStaleWriter(t *testing.T) {
 
 // A client gives up on a write, retries it through another node, and undoes it. The first write
 // arrives afterwards and finds the record unchanged.
-func TestDelayedWriteAfterAChangeBack(t *testing.T) {
-	switching := func(value string) write {
+func TestDelayedWriteAfterUndo(t *testing.T) {
+	switchOp := func(value string) write {
 		return func(w *writer) error { return w.settings.SetSwitch(w.ctx, "pushEnabled", value, false) }
 	}
 	for name, tt := range map[string]struct {
 		do, undo write
 		undone   func(*writer) bool
 	}{
-		"config":    {publishing(app, "a", ""), removeApp, content(app, "")},
-		"namespace": {createNamespace, removeNamespace, namespaces(0)},
-		"switch":    {switching("false"), switching("true"), func(w *writer) bool { return w.settings.Switches().PushEnabled }},
+		"config":    {publishOp(app, "a", ""), removeApp, hasContent(app, "")},
+		"namespace": {createNamespace, removeNamespace, hasNamespaces(0)},
+		"switch":    {switchOp("false"), switchOp("true"), func(w *writer) bool { return w.settings.Switches().PushEnabled }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := open(t, t.TempDir())
 			delayed, other := newWriter(t, l), newWriter(t, l)
 			other.must(tt.undo)
 			l.unseen = func() { other.must(tt.do, tt.undo) }
-			delayed.ctx = expiring{delayed.ctx, l}
+			delayed.ctx = expiringContext{delayed.ctx, l}
 			if err := tt.do(delayed); naming.KindOf(err) != naming.KindUnavailable || !tt.undone(newWriter(t, l)) {
 				t.Errorf("the delayed write took effect: %v", err)
 			}
@@ -150,14 +150,14 @@ func TestDelayedWriteAfterAChangeBack(t *testing.T) {
 	}
 }
 
-// expiring is a context that ends when the log has applied its unseen writes. Done stays open, so
-// that the write is waited for.
-type expiring struct {
+// expiringContext is a context that ends when the log has applied its unseen writes. Its Done
+// channel stays open, so that the caller waits for the submitted write.
+type expiringContext struct {
 	context.Context
 	log *testLog
 }
 
-func (c expiring) Err() error {
+func (c expiringContext) Err() error {
 	if c.log.unseen == nil {
 		return context.DeadlineExceeded
 	}

@@ -18,10 +18,10 @@ import (
 	"nactor/persistence/standalone"
 )
 
-// The new cluster starts this far ahead of the old one, which may have continued without the
-// survivor. No entry of one can then be mistaken for an entry of the other, and a node that has
-// part of the old log gets a snapshot. The terms of many recoveries stay within what the transport
-// accepts.
+// The new cluster's index and term start this far ahead of the survivor's, because the old cluster
+// may have continued without it. Entries of the two clusters then cannot be confused, and a node
+// that has part of the old log gets a snapshot. termGap is small enough that the transport still
+// accepts the term after many recoveries.
 const (
 	indexGap = 1_000_000_000
 	termGap  = 1000
@@ -39,7 +39,7 @@ type Options struct {
 // Recover replaces the store in dir with one that has the same data under a new node id, and
 // returns the directory to which it moved the old files. If it is interrupted, dir is either
 // unchanged or cannot be opened until [Finish] has run. It returns the same errors as [Export].
-func Recover(dir string, o Options) (kept string, err error) {
+func Recover(dir string, o Options) (archiveDir string, err error) {
 	lock, err := lockDir(dir)
 	if err != nil {
 		return "", err

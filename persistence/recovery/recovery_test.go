@@ -98,12 +98,12 @@ func TestExport(t *testing.T) {
 		instances, damage int
 		err               error
 	}{
-		"intact":                {nil, 3, 0, nil},
-		"identity lost":         {[]string{file.IdentityFile}, 3, 0, nil},
-		"database lost":         {[]string{file.DatabaseFile}, 3, 1, nil},
-		"log lost":              {[]string{raftlog.File}, 2, 1, nil},
-		"database and snapshot": {[]string{file.DatabaseFile, machine.SnapshotDir}, 0, 0, file.ErrCorrupt},
-		"database and log":      {[]string{file.DatabaseFile, raftlog.File}, 0, 0, ErrNoData},
+		"intact":                     {nil, 3, 0, nil},
+		"identity lost":              {[]string{file.IdentityFile}, 3, 0, nil},
+		"database lost":              {[]string{file.DatabaseFile}, 3, 1, nil},
+		"log lost":                   {[]string{raftlog.File}, 2, 1, nil},
+		"database and snapshot lost": {[]string{file.DatabaseFile, machine.SnapshotDir}, 0, 0, file.ErrCorrupt},
+		"database and log lost":      {[]string{file.DatabaseFile, raftlog.File}, 0, 0, ErrNoData},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := survivor(t)
@@ -127,8 +127,8 @@ func TestExport(t *testing.T) {
 
 func TestAbortedRecoveryChangesNothing(t *testing.T) {
 	dir := survivor(t)
-	before, no := filesOf(t, dir), errors.New("no")
-	if _, err := Recover(dir, Options{Prepare: func(*Found, document.Store) error { return no }}); !errors.Is(err, no) {
+	before, errAborted := filesOf(t, dir), errors.New("no")
+	if _, err := Recover(dir, Options{Prepare: func(*Found, document.Store) error { return errAborted }}); !errors.Is(err, errAborted) {
 		t.Error(err)
 	}
 	lock, err := file.LockDir(dir)
@@ -156,23 +156,23 @@ func TestInterruptedRecovery(t *testing.T) {
 			}
 			return os.Rename(from, to)
 		}
-		kept, err := Recover(dir, options)
+		archiveDir, err := Recover(dir, options)
 		rename, done = os.Rename, err == nil
 		if !done {
-			_, opens := file.OpenIdentity(dir, nil)
-			if staged, _ := exists(dir, workDir, newDir); opens == nil && steps > 0 && staged {
+			_, openErr := file.OpenIdentity(dir, nil)
+			if staged, _ := exists(dir, workDir, newDir); openErr == nil && steps > 0 && staged {
 				t.Errorf("after %d steps a half-replaced store can be opened", steps)
 			}
-			if kept, err = Finish(dir); steps == 0 {
-				if must(t, err); kept != "" || !maps.Equal(before, filesOf(t, dir)) {
+			if archiveDir, err = Finish(dir); steps == 0 {
+				if must(t, err); archiveDir != "" || !maps.Equal(before, filesOf(t, dir)) {
 					t.Error("files were changed before the commit")
 				}
 				continue
 			}
 		}
 		must(t, err)
-		if !maps.Equal(before, filesOf(t, kept)) {
-			t.Errorf("after %d steps the kept files differ from the old ones", steps)
+		if !maps.Equal(before, filesOf(t, archiveDir)) {
+			t.Errorf("after %d steps the archived files differ from the old ones", steps)
 		}
 		found, instances, err := export(t, dir)
 		must(t, err)

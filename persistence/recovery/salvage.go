@@ -34,8 +34,8 @@ type Found struct {
 	LastChange time.Time         // later changes in the cluster are missing
 	Damage     []string          // what could not be read
 
-	// Term and Index are those of a member's last raft entry. Of two members, the one with the higher
-	// term, or else the higher index, has the newer data.
+	// Term and Index identify a member's last raft entry. The member with the highest term, then
+	// the highest index, has the newest data.
 	Term, Index uint64
 
 	currentTerm uint64 // may be ahead of the last entry

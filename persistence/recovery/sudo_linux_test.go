@@ -17,17 +17,17 @@ func TestInterruptedUnderSudo(t *testing.T) {
 		t.Skip("needs root")
 	}
 	const nobody = 65534
-	dir, no := survivor(t), errors.New("no")
+	dir, errAborted := survivor(t), errors.New("no")
 	must(t, os.Chmod(filepath.Dir(dir), 0o755), filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Chown(path, nobody, nobody))
 	}))
-	if err := stage(dir, Options{Prepare: func(*Found, document.Store) error { return no }}); !errors.Is(err, no) {
+	if err := stage(dir, Options{Prepare: func(*Found, document.Store) error { return errAborted }}); !errors.Is(err, errAborted) {
 		t.Fatal(err)
 	}
 	must(t, syscall.Seteuid(nobody))
-	kept, err := Finish(dir)
+	archiveDir, err := Finish(dir)
 	must(t, syscall.Seteuid(0), err)
-	if left, _ := exists(dir, workDir); left || kept != "" {
-		t.Errorf("%s is left: %v; kept %q", workDir, left, kept)
+	if left, _ := exists(dir, workDir); left || archiveDir != "" {
+		t.Errorf("%s is left: %v; kept %q", workDir, left, archiveDir)
 	}
 }

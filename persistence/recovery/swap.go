@@ -18,9 +18,9 @@ import (
 // workDir is garbage; after it, no release can open the directory, and finish can be repeated until
 // it completes.
 const (
-	workDir    = "recovery-in-progress"
-	newDir     = "new"
-	keptPrefix = "before-recovery-"
+	workDir       = "recovery-in-progress"
+	newDir        = "new"
+	archivePrefix = "before-recovery-"
 )
 
 // rename is replaced in tests, which stop a recovery at each step.
@@ -48,7 +48,7 @@ func commit(dir string) error {
 // Finish completes a recovery of dir that was interrupted after its commit, and returns the
 // directory with the old files. If the recovery was interrupted before its commit, Finish cleans up
 // and returns "".
-func Finish(dir string) (kept string, err error) {
+func Finish(dir string) (archiveDir string, err error) {
 	if ok, err := exists(dir, workDir); !ok {
 		return "", err
 	}
@@ -60,7 +60,7 @@ func Finish(dir string) (kept string, err error) {
 	return finish(dir)
 }
 
-func finish(dir string) (kept string, err error) {
+func finish(dir string) (archiveDir string, err error) {
 	work := filepath.Join(dir, workDir)
 	if committed, err := interrupted(dir); err != nil {
 		return "", err
@@ -71,20 +71,20 @@ func finish(dir string) (kept string, err error) {
 	if err := swap(dir, work); err != nil {
 		return "", fmt.Errorf("move the recovered files into %s: %w; fix that and run the command again", dir, err)
 	}
-	name := filepath.Join(dir, keptPrefix+time.Now().UTC().Format("20060102-150405"))
-	kept = name
+	name := filepath.Join(dir, archivePrefix+time.Now().UTC().Format("20060102-150405"))
+	archiveDir = name
 	for i := 2; ; i++ {
-		if taken, err := exists(kept); err != nil {
+		if taken, err := exists(archiveDir); err != nil {
 			return "", err
 		} else if !taken {
 			break
 		}
-		kept = fmt.Sprintf("%s-%d", name, i)
+		archiveDir = fmt.Sprintf("%s-%d", name, i)
 	}
-	if err := rename(work, kept); err != nil {
+	if err := rename(work, archiveDir); err != nil {
 		return "", err
 	}
-	return kept, files.SyncDir(dir)
+	return archiveDir, files.SyncDir(dir)
 }
 
 func swap(dir, work string) error {

@@ -122,8 +122,8 @@ type forecast struct {
 // duration. On a fast disk that rounds down to no wait.
 const lingerDivisor = 4
 
-// collectGroup returns first, the batches queued after it and those that are forecast, up to the
-// size limit of one transaction.
+// collectGroup returns first and the batches queued after it, up to the size limit of one
+// transaction. It waits briefly for the batches that next predicts.
 func (b *Store) collectGroup(first job, next forecast) (group []job, cost int64) {
 	group, cost = []job{first}, first.Size()
 	linger := time.NewTimer(time.Until(next.until))

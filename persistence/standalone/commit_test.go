@@ -31,18 +31,18 @@ func lastTx(t testing.TB, b *Store) (id int) {
 	return id
 }
 
-// hold blocks the committer until release is called, so that later commits queue up.
-func hold(b *Store) (release func()) {
-	held, c := make(chan struct{}), make(chan struct{})
-	b.Commit(nil, func(error) { close(held); <-c })
-	<-held
+// blockCommitter blocks the committer until release is called, so that later commits queue up.
+func blockCommitter(b *Store) (release func()) {
+	blocked, c := make(chan struct{}), make(chan struct{})
+	b.Commit(nil, func(error) { close(blocked); <-c })
+	<-blocked
 	return func() { close(c) }
 }
 
 func TestWaitingCommitsShareATransaction(t *testing.T) {
 	b := open(t, t.TempDir())
 	const n = 500
-	release := hold(b)
+	release := blockCommitter(b)
 	before := lastTx(t, b)
 	var wg sync.WaitGroup
 	var last atomic.Int64
@@ -66,7 +66,7 @@ func TestWaitingCommitsShareATransaction(t *testing.T) {
 }
 
 // The committer waits for forecast batches, but only until the deadline.
-func TestExpectedCommitsAreWaitedFor(t *testing.T) {
+func TestCommitterWaitsForForecastBatches(t *testing.T) {
 	b := &Store{jobs: make(chan job)}
 	var sending sync.WaitGroup
 	sending.Go(func() {
@@ -75,11 +75,11 @@ func TestExpectedCommitsAreWaitedFor(t *testing.T) {
 		}
 	})
 	if group, _ := b.collectGroup(job{}, forecast{batches: 3, until: time.Now().Add(time.Hour)}); len(group) != 3 {
-		t.Errorf("a group of %d, 3 were expected", len(group))
+		t.Errorf("a group of %d batches, want 3", len(group))
 	}
 	sending.Wait()
 	if group, _ := b.collectGroup(job{}, forecast{batches: 3, until: time.Now()}); len(group) != 1 {
-		t.Errorf("a group of %d of one", len(group))
+		t.Errorf("a group of %d batches, want 1", len(group))
 	}
 }
 
@@ -91,7 +91,7 @@ func TestOnApplyRunsBeforeDone(t *testing.T) {
 			events = append(events, r.Addr.IP)
 		}
 	}})
-	release := hold(b)
+	release := blockCommitter(b)
 	var wg sync.WaitGroup
 	var want []string
 	for i := range 3 {
@@ -105,7 +105,7 @@ func TestOnApplyRunsBeforeDone(t *testing.T) {
 	release()
 	wg.Wait()
 	if err := storetest.Commit(b, naming.Record{Key: storetest.Key}); err == nil {
-		t.Error("a record of no kind was written")
+		t.Error("a record without a kind was written")
 	}
 	closeStore(t, b)
 	if !slices.Equal(events, want) {
@@ -116,7 +116,7 @@ func TestOnApplyRunsBeforeDone(t *testing.T) {
 func TestGroupsAreBounded(t *testing.T) {
 	b := open(t, t.TempDir())
 	const n = 2500 // of about 8 KiB on the disk each
-	release := hold(b)
+	release := blockCommitter(b)
 	before := lastTx(t, b)
 	var wg sync.WaitGroup
 	wg.Add(n)
@@ -133,12 +133,12 @@ func TestGroupsAreBounded(t *testing.T) {
 // Batches that do not fit in the queue are rejected immediately; accepted ones are written.
 func TestFullQueueRejects(t *testing.T) {
 	b := open(t, t.TempDir())
-	release := hold(b)
-	const more = 7
+	release := blockCommitter(b)
+	const excess = 7
 	var results sync.WaitGroup
 	var ok, rejected atomic.Int64
-	results.Add(queueLength + more)
-	for range queueLength + more {
+	results.Add(queueLength + excess)
+	for range queueLength + excess {
 		b.Commit(nil, func(err error) {
 			switch {
 			case err == nil:
@@ -149,8 +149,8 @@ func TestFullQueueRejects(t *testing.T) {
 			results.Done()
 		})
 	}
-	if rejected.Load() != more {
-		t.Errorf("%d were rejected immediately, want %d", rejected.Load(), more)
+	if rejected.Load() != excess {
+		t.Errorf("%d were rejected immediately, want %d", rejected.Load(), excess)
 	}
 	release()
 	results.Wait()
@@ -162,7 +162,7 @@ func TestFullQueueRejects(t *testing.T) {
 func TestCloseWritesWhatWasAccepted(t *testing.T) {
 	dir := t.TempDir()
 	b := open(t, dir)
-	release := hold(b)
+	release := blockCommitter(b)
 	var done atomic.Int64
 	for i := range 100 {
 		b.Commit([]naming.Record{storetest.Instance(storetest.Key, i)}, func(err error) {
@@ -239,15 +239,15 @@ func TestUnstorableRecords(t *testing.T) {
 	for name, r := range map[string]naming.Record{
 		"no kind":              {Key: storetest.Key},
 		"no instance":          {Kind: naming.RecordInstance, Key: storetest.Key},
-		"no overlay":           {Kind: naming.RecordOverride, Key: storetest.Key},
+		"no override":          {Kind: naming.RecordOverride, Key: storetest.Key},
 		"no service":           {Kind: naming.RecordService, Key: storetest.Key},
 		"zero byte in cluster": in(func(r *naming.Record) { r.Addr.Cluster = "a\x00b" }),
 		"zero byte in ip":      in(func(r *naming.Record) { r.Addr.IP = "\x00" }),
 		"zero byte in name":    in(func(r *naming.Record) { r.Key.Name = "a\x00b" }),
 		"ambiguous name":       in(func(r *naming.Record) { r.Key.Group = "a@@b" }),
 		"very long name":       in(func(r *naming.Record) { r.Key.Name = strings.Repeat("x", 40000) }),
-		"no UTF-8":             in(func(r *naming.Record) { r.Instance.Metadata = naming.Metadata{{Key: "k", Value: "\xff"}} }),
-		"no number":            in(func(r *naming.Record) { r.Instance.Weight = math.NaN() }),
+		"invalid UTF-8":        in(func(r *naming.Record) { r.Instance.Metadata = naming.Metadata{{Key: "k", Value: "\xff"}} }),
+		"NaN weight":           in(func(r *naming.Record) { r.Instance.Weight = math.NaN() }),
 	} {
 		if err := storetest.Commit(b, storetest.Instance(storetest.Key, 2), r); naming.KindOf(err) != naming.KindInvalid {
 			t.Errorf("%s: %v", name, err)
@@ -306,10 +306,10 @@ func TestDeletedDatabaseRejectsWrites(t *testing.T) {
 	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 3))
 }
 
-// faulty opens a store whose database file a test can break: it swaps what is behind the
-// file descriptor that bbolt holds, so that real system calls fail. Behind /dev/full
-// writes fail (ENOSPC); behind /dev/null they succeed and fdatasync fails (EINVAL).
-func faulty(t *testing.T, dir string, fatal func(error)) (b *Store, put func(device string)) {
+// openFaulty opens a store whose database file a test can break. redirect points bbolt's file
+// descriptor at a device, so that real system calls fail. With /dev/full writes fail (ENOSPC); with
+// /dev/null they succeed and fdatasync fails (EINVAL).
+func openFaulty(t *testing.T, dir string, fatal func(error)) (b *Store, redirect func(device string)) {
 	t.Helper()
 	closeStore(t, open(t, dir))
 	var file *os.File
@@ -338,22 +338,22 @@ func TestFirstFaultLatches(t *testing.T) {
 		t.Run(device, func(t *testing.T) {
 			dir := t.TempDir()
 			var fatal []error
-			b, put := faulty(t, dir, func(err error) { fatal = append(fatal, err) })
+			b, redirect := openFaulty(t, dir, func(err error) { fatal = append(fatal, err) })
 			storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1))
 
-			release := hold(b)
+			release := blockCommitter(b)
 			results := make(chan error, 10)
 			for i := range 10 {
 				b.Commit([]naming.Record{storetest.Instance(storetest.Key, 10+i)}, func(err error) { results <- err })
 			}
-			put(device)
+			redirect(device)
 			release()
 			for range 10 {
 				if err := <-results; !errors.Is(err, cause) || !strings.Contains(err.Error(), dir) {
 					t.Fatalf("%v, want %v", err, cause)
 				}
 			}
-			put(dir + "/" + file.DatabaseFile) // the disk recovers
+			redirect(dir + "/" + file.DatabaseFile) // the disk recovers
 			for i := range 3 {
 				if err := storetest.Commit(b, storetest.Instance(storetest.Key, 20+i)); !errors.Is(err, cause) {
 					t.Fatalf("a later write: %v", err)

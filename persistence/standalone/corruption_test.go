@@ -22,7 +22,7 @@ import (
 
 // sample creates a store with enough records for a tree of several levels. It returns the final
 // file, and a copy taken halfway.
-func sample(t testing.TB, dir string) (whole, half []byte) {
+func sample(t testing.TB, dir string) (final, halfway []byte) {
 	t.Helper()
 	read := func() []byte {
 		f, err := os.ReadFile(filepath.Join(dir, file.DatabaseFile))
@@ -32,18 +32,18 @@ func sample(t testing.TB, dir string) (whole, half []byte) {
 		return f
 	}
 	b := open(t, dir)
-	for part := range 10 {
+	for round := range 10 {
 		var batch []naming.Record
 		for i := range 50 {
-			batch = append(batch, storetest.Instance(storetest.Key, part*50+i))
+			batch = append(batch, storetest.Instance(storetest.Key, round*50+i))
 		}
-		storetest.MustCommit(t, b, append(batch, storetest.Service(storetest.Key, part), storetest.Override(storetest.Key, part))...)
-		if part == 5 {
-			half = read()
+		storetest.MustCommit(t, b, append(batch, storetest.Service(storetest.Key, round), storetest.Override(storetest.Key, round))...)
+		if round == 5 {
+			halfway = read()
 		}
 	}
 	closeStore(t, b)
-	return read(), half
+	return read(), halfway
 }
 
 // Every kind of damage is detected and reported, and the file is left untouched. bbolt alone would
@@ -75,7 +75,7 @@ func TestDamageIsDetected(t *testing.T) {
 			f[element+4]-- // the size of its key
 			return f
 		},
-		"a page that is not there": func(t *testing.T, f []byte) []byte {
+		"a reference to a missing page": func(t *testing.T, f []byte) []byte {
 			f[filetest.UsedPage(t, f, filetest.BranchPage)+filetest.PageHeader+8+7] = 0x40
 			return f
 		},
@@ -99,8 +99,8 @@ func TestDamageIsDetected(t *testing.T) {
 			f[filetest.FullLeaf(t, f)+15] = 0x7f
 			return f
 		},
-		"file cut in half":           func(_ *testing.T, f []byte) []byte { return f[:len(f)/2] },
-		"file cut to a page":         func(_ *testing.T, f []byte) []byte { return f[:filetest.PageSize] },
+		"file truncated by half":     func(_ *testing.T, f []byte) []byte { return f[:len(f)/2] },
+		"file truncated to one page": func(_ *testing.T, f []byte) []byte { return f[:filetest.PageSize] },
 		"text instead of a database": func(*testing.T, []byte) []byte { return []byte("hello") },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -159,7 +159,7 @@ func TestTornMetaPage(t *testing.T) {
 				t.Errorf("%d instances, want %d", got, c.want)
 			}
 			if !strings.Contains(log.String(), "torn") {
-				t.Errorf("the log does not say so: %s", &log)
+				t.Errorf("the torn page was not logged: %s", &log)
 			}
 			storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1000))
 			closeStore(t, b)
@@ -198,7 +198,7 @@ func checkRejectedOrIntact(t *testing.T, dir, what string, f []byte, want map[na
 }
 
 // bbolt overwrites the pages in the freelist. This store writes no freelist, but a tool may have.
-func TestWrongFreeList(t *testing.T) {
+func TestCorruptFreelist(t *testing.T) {
 	dir := t.TempDir()
 	sample(t, dir)
 	tamper(t, dir, func(*bbolt.Tx) error { return nil })
@@ -209,7 +209,7 @@ func TestWrongFreeList(t *testing.T) {
 	}
 	at := int(binary.NativeEndian.Uint64(f[filetest.MetaOffset(f)+filetest.PageHeader+32:])) * filetest.PageSize
 	if binary.NativeEndian.Uint16(f[at+8:]) != filetest.FreelistPage || binary.NativeEndian.Uint16(f[at+10:]) == 0 {
-		t.Fatal("there is no list")
+		t.Fatal("the file has no freelist")
 	}
 	for name, damage := range map[string]func(page []byte){
 		"a used page": func(page []byte) {
@@ -234,7 +234,7 @@ func TestWrongFreeList(t *testing.T) {
 }
 
 // One bit is flipped, anywhere in the pages in use.
-func TestWrongBits(t *testing.T) {
+func TestBitFlips(t *testing.T) {
 	dir := t.TempDir()
 	f, _ := sample(t, dir)
 	b := open(t, dir)
@@ -244,7 +244,7 @@ func TestWrongBits(t *testing.T) {
 	if testing.Short() {
 		n = 50
 	}
-	used := filetest.UsedPages(t, f)[2:] // without the meta pages: TestTornMetaPage
+	used := filetest.UsedPages(t, f)[2:] // TestTornMetaPage covers the meta pages
 	rng := randtest.New(t)
 	for range n {
 		at, bit := used[rng.IntN(len(used))]*filetest.PageSize+rng.IntN(filetest.PageSize), rng.IntN(8)
@@ -260,9 +260,9 @@ func TestWrongBits(t *testing.T) {
 }
 
 // Whole pages are zeroed, stale (a lost write) or misplaced.
-func TestWrongPages(t *testing.T) {
+func TestCorruptPages(t *testing.T) {
 	dir := t.TempDir()
-	f, half := sample(t, dir)
+	f, halfway := sample(t, dir)
 	b := open(t, dir)
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
@@ -277,10 +277,10 @@ func TestWrongPages(t *testing.T) {
 			t.Fatalf("page %d", page)
 		}
 	}
-	pages := min(len(f), len(half)) / filetest.PageSize
-	for page := 2; page < pages; page++ { // the first two are TestTornMetaPage's
+	pages := min(len(f), len(halfway)) / filetest.PageSize
+	for page := 2; page < pages; page++ { // TestTornMetaPage covers the first two
 		try("lost page", page, make([]byte, filetest.PageSize))
-		try("old page", page, half[page*filetest.PageSize:(page+1)*filetest.PageSize])
+		try("old page", page, halfway[page*filetest.PageSize:(page+1)*filetest.PageSize])
 		other := max(2, (page+1)%pages)
 		try("misplaced page", page, f[other*filetest.PageSize:(other+1)*filetest.PageSize])
 	}
@@ -349,7 +349,7 @@ func TestTamperedContentIsDetected(t *testing.T) {
 		"newer record": {func(tx *bbolt.Tx) error {
 			return filetest.NewerRecord(tx, file.BucketServices, []byte(storetest.Key.String()), file.RecordVersion+1)
 		}, persistence.ErrNewer},
-		"a bit of a record's version": {func(tx *bbolt.Tx) error {
+		"bit flipped in a record's version": {func(tx *bbolt.Tx) error {
 			b := tx.Bucket(file.BucketServices)
 			v := bytes.Clone(b.Get([]byte(storetest.Key.String())))
 			v[0] |= 2

@@ -41,11 +41,11 @@ func mustFailToOpen(t *testing.T, dir string, want error) string {
 	b, err := Open(Options{Dir: dir})
 	if err == nil {
 		b.Close()
-		t.Fatal("it was opened")
+		t.Fatal("Open succeeded, want an error")
 	}
 	path := filepath.Join(dir, file.DatabaseFile)
 	if !errors.Is(err, want) || len(err.Error()) < len(path) || err.Error()[:len(path)] != path {
-		t.Errorf("%v, want %v, with the file", err, want)
+		t.Errorf("%v, want %v, naming the file", err, want)
 	}
 	if after := contents(t, dir); after != before {
 		t.Error("files were changed")

@@ -15,7 +15,7 @@ import (
 // After random batches and restarts, the store has the same content as a map.
 func TestModel(t *testing.T) {
 	keys := []naming.Key{storetest.Key, {Namespace: "public", Group: "DEFAULT_GROUP", Name: "s!"}, {Namespace: "p", Group: "g", Name: "s"}}
-	make := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Override}
+	constructors := []func(naming.Key, int) naming.Record{storetest.Service, storetest.Instance, storetest.Override}
 	randtest.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		if err != nil {
@@ -34,17 +34,17 @@ func TestModel(t *testing.T) {
 		}
 		reopen()
 		defer func() { b.Close() }()
-		type place struct {
+		type recordID struct {
 			kind naming.RecordKind
 			key  naming.Key
 			addr naming.Addr
 		}
-		model := map[place]naming.Record{}
+		model := map[recordID]naming.Record{}
 		for range rapid.IntRange(1, 8).Draw(rt, "batches") {
 			var batch []naming.Record
 			for range rapid.IntRange(0, 5).Draw(rt, "records") {
-				r := rapid.SampledFrom(make).Draw(rt, "kind")(rapid.SampledFrom(keys).Draw(rt, "key"), rapid.IntRange(0, 3).Draw(rt, "i"))
-				at := place{r.Kind, r.Key, r.Addr}
+				r := rapid.SampledFrom(constructors).Draw(rt, "kind")(rapid.SampledFrom(keys).Draw(rt, "key"), rapid.IntRange(0, 3).Draw(rt, "i"))
+				at := recordID{r.Kind, r.Key, r.Addr}
 				if r.Delete = rapid.Bool().Draw(rt, "delete"); r.Delete {
 					delete(model, at)
 				} else {
@@ -60,19 +60,19 @@ func TestModel(t *testing.T) {
 			}
 		}
 		reopen()
-		got := map[place]naming.Record{}
+		got := map[recordID]naming.Record{}
 		for s, err := range b.Services() {
 			if err != nil {
 				rt.Fatal(err)
 			}
 			if s.Meta != nil {
-				got[place{kind: naming.RecordService, key: s.Key}] = naming.Record{Kind: naming.RecordService, Key: s.Key, Service: s.Meta}
+				got[recordID{kind: naming.RecordService, key: s.Key}] = naming.Record{Kind: naming.RecordService, Key: s.Key, Service: s.Meta}
 			}
 			for _, in := range s.Instances {
-				got[place{naming.RecordInstance, s.Key, in.Addr()}] = naming.Record{Kind: naming.RecordInstance, Key: s.Key, Addr: in.Addr(), Instance: in}
+				got[recordID{naming.RecordInstance, s.Key, in.Addr()}] = naming.Record{Kind: naming.RecordInstance, Key: s.Key, Addr: in.Addr(), Instance: in}
 			}
 			for addr, o := range s.Overrides {
-				got[place{naming.RecordOverride, s.Key, addr}] = naming.Record{Kind: naming.RecordOverride, Key: s.Key, Addr: addr, Override: o}
+				got[recordID{naming.RecordOverride, s.Key, addr}] = naming.Record{Kind: naming.RecordOverride, Key: s.Key, Addr: addr, Override: o}
 			}
 		}
 		if !reflect.DeepEqual(got, model) {

@@ -65,11 +65,11 @@ func writeForever(dir string) {
 }
 
 func TestSecondProcessIsRejected(t *testing.T) {
-	for _, who := range []string{"hold", "bbolt"} {
-		t.Run(who, func(t *testing.T) {
+	for _, role := range []string{"hold", "bbolt"} {
+		t.Run(role, func(t *testing.T) {
 			dir := t.TempDir()
 			closeStore(t, open(t, dir))
-			cmd, lines := storetest.Child(t, who, dir)
+			cmd, lines := storetest.Child(t, role, dir)
 			if !lines.Scan() || lines.Text() != "open" {
 				t.Fatal(lines.Text())
 			}
@@ -138,13 +138,13 @@ func TestKill(t *testing.T) {
 		}
 		for i := range acknowledged {
 			if addr := storetest.Instance(storetest.Key, i).Addr; !present[addr] || saved.Overrides[addr] == nil {
-				t.Fatalf("round %d: write %d of %d was acknowledged and is gone", round, i, len(acknowledged))
+				t.Fatalf("round %d: write %d of %d was acknowledged and is lost", round, i, len(acknowledged))
 			}
 		}
 		if len(saved.Instances) != len(saved.Overrides) {
-			t.Errorf("round %d: %d instances and %d overlays: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
+			t.Errorf("round %d: %d instances and %d overrides: a batch was torn", round, len(saved.Instances), len(saved.Overrides))
 		}
 		closeStore(t, b)
-		t.Logf("round %d: %d acknowledged, %d there", round, len(acknowledged), len(saved.Instances))
+		t.Logf("round %d: %d acknowledged, %d stored", round, len(acknowledged), len(saved.Instances))
 	}
 }

@@ -105,14 +105,14 @@ func TestClosedStoreRejectsWrites(t *testing.T) {
 }
 
 func TestLostDatabase(t *testing.T) {
-	for name, spoil := range map[string]func(string) error{
+	for name, damage := range map[string]func(string) error{
 		"removed": os.Remove,
 		"emptied": func(p string) error { return os.Truncate(p, 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			closeStore(t, open(t, dir))
-			if err := spoil(filepath.Join(dir, file.DatabaseFile)); err != nil {
+			if err := damage(filepath.Join(dir, file.DatabaseFile)); err != nil {
 				t.Fatal(err)
 			}
 			if text := mustFailToOpen(t, dir, persistence.ErrLost); !strings.Contains(text, "restore it from a backup, or move "+dir+" away") {
@@ -188,11 +188,11 @@ func TestOpenFailsIfDirCannotBeCreated(t *testing.T) {
 
 func TestSaved(t *testing.T) {
 	b := open(t, t.TempDir())
-	near := storetest.Key
-	near.Name += "!"
-	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2), storetest.Override(storetest.Key, 3), storetest.Instance(near, 4), storetest.Service(near, 1))
+	similar := storetest.Key
+	similar.Name += "!"
+	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 1), storetest.Instance(storetest.Key, 2), storetest.Override(storetest.Key, 3), storetest.Instance(similar, 4), storetest.Service(similar, 1))
 	want := storetest.ServicesOf(t, b)
-	for _, k := range []naming.Key{storetest.Key, near} {
+	for _, k := range []naming.Key{storetest.Key, similar} {
 		if got, ok := b.Saved(k); !ok || !reflect.DeepEqual(got, want[k]) {
 			t.Errorf("%+v, want %+v", got, want[k])
 		}
@@ -202,7 +202,7 @@ func TestSaved(t *testing.T) {
 	}
 	closeStore(t, b)
 	if _, ok := b.Saved(storetest.Key); ok {
-		t.Error("a closed store reads")
+		t.Error("a read from a closed store succeeded")
 	}
 }
 

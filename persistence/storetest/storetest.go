@@ -105,7 +105,7 @@ func CheckKeepsUnknown(t *testing.T, s rawStore) {
 	if err := s.View(func(tx *bbolt.Tx) error {
 		payload, err := file.Unseal(file.BucketServices, key, tx.Bucket(file.BucketServices).Get(key))
 		if !bytes.Contains(payload, []byte(`"later":1`)) || !bytes.Contains(payload, []byte(`"threshold"`)) {
-			t.Errorf("%s is stored", payload)
+			t.Errorf("unexpected stored payload: %s", payload)
 		}
 		return err
 	}); err != nil {

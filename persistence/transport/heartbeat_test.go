@@ -31,7 +31,7 @@ func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer tr.Close()
-			tr.SetHeartbeatHandler(func(raft.RPC) { t.Error("raft's handler runs beside its main loop") })
+			tr.SetHeartbeatHandler(func(raft.RPC) { t.Error("raft's handler ran concurrently with its main loop") })
 			tr.Start()
 
 			m := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("leader")}, Term: term}

@@ -21,7 +21,7 @@ const (
 // Limits on what unauthenticated peers can hold open.
 const (
 	maxPending       = 128 // connections that have sent nothing; the oldest is evicted
-	maxRaft          = 256 // raft connections, each with a 256 KiB buffer; the longest idle is evicted
+	maxRaft          = 256 // raft connections, each with a 256 KiB buffer; the least recently used is evicted
 	maxForward       = 64
 	handshakeTimeout = 5 * time.Second
 )
@@ -169,7 +169,7 @@ func (m *mux) admit(s *muxConn) error {
 	case !ok:
 		return fmt.Errorf("unknown connection kind %d", s.kind)
 	}
-	if len(open) >= limit { // members send ten messages a second, so they are not the idlest
+	if len(open) >= limit { // members send ten messages a second, so their connections are not evicted
 		idlest := s
 		for c := range open {
 			if c.lastRead.Load() < idlest.lastRead.Load() {
@@ -217,8 +217,9 @@ func (c *muxConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// closeIdle closes the pooled connections to a peer that has timed out. In a partition each of them
-// would take a full timeout to fail, and TCP's backoff would keep it stalled after the partition.
+// closeIdle closes the pooled connections to a peer that has timed out. During a partition each of
+// them would take a full timeout to fail, and after it TCP's retransmission backoff would keep them
+// stalled.
 func (m *mux) closeIdle(to raft.ServerAddress) {
 	var idle []*muxConn
 	m.mu.Lock()

@@ -25,7 +25,8 @@ const recheckEvery = 50 * time.Millisecond
 
 // awaitPeer delays the error of a replication RPC until the follower responds to a heartbeat, or
 // this node no longer replicates to it. Raft doubles its backoff with each error, up to 10 s, and
-// nothing interrupts it. This way an outage of any length counts as one error.
+// the backoff cannot be interrupted. Delaying the error makes an outage of any length count as one
+// error.
 func (t *Transport) awaitPeer(id raft.ServerID, term uint64) {
 	responded := t.responses.of(id).Next()
 	recheck := time.NewTicker(recheckEvery)

@@ -19,7 +19,8 @@ import (
 
 // maxTermJump is how far a message's term may be ahead of this node's. An election adds one, so
 // even a member that was down for years is not that far behind. Without a limit, a single message
-// could raise the term until no election can follow, and permanently, since terms are persisted.
+// could raise the term to its maximum. No election could follow, even after a restart, since terms
+// are persisted.
 const maxTermJump = 1_000_000
 
 // Size limits of incoming messages.
@@ -226,8 +227,8 @@ func (t *Transport) abstains() bool { return t.node.Abstains != nil && t.node.Ab
 
 // checkTerm rejects a term that is too high to result from elections.
 func (t *Transport) checkTerm(term uint64) error {
-	if now := t.node.Term(); term > now && term-now > maxTermJump {
-		return fmt.Errorf("term %d is too far from this node's, %d", term, now)
+	if current := t.node.Term(); term > current && term-current > maxTermJump {
+		return fmt.Errorf("term %d is too far from this node's, %d", term, current)
 	}
 	return nil
 }
@@ -309,8 +310,8 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 		return raft.ErrTransportShutdown
 	}
 	defer t.inFlight.Done()
-	if now, ok := t.node.AddressOf(id); ok {
-		at = raft.ServerAddress(now)
+	if current, ok := t.node.AddressOf(id); ok {
+		at = raft.ServerAddress(current)
 	}
 	if err := call(at); err != nil {
 		return err

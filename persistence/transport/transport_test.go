@@ -66,16 +66,16 @@ func TestForwardFrames(t *testing.T) {
 	}
 	for i := range intact {
 		if _, err := readFrame(bytes.NewReader(intact[:i]), 100); err == nil {
-			t.Errorf("%d bytes were read", i)
+			t.Errorf("a frame truncated to %d bytes was accepted", i)
 		}
 		bad := slices.Clone(intact)
 		bad[i] ^= 1
 		if _, err := readFrame(bytes.NewReader(bad), 100); err == nil {
-			t.Errorf("a wrong byte %d was read", i)
+			t.Errorf("a frame with byte %d corrupted was accepted", i)
 		}
 	}
 	if _, err := readFrame(bytes.NewReader(intact), 5); err == nil {
-		t.Error("a frame over the limit was read")
+		t.Error("a frame over the limit was accepted")
 	}
 }
 
@@ -100,12 +100,12 @@ func TestPendingConnectionsAreBounded(t *testing.T) {
 		}
 		begin := time.Now()
 		if _, err := first.Read(make([]byte, 1)); err == nil || time.Since(begin) > 0 {
-			t.Errorf("the oldest one is still held: %v", err)
+			t.Errorf("the oldest connection is still open: %v", err)
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if n := len(m.pending); n > maxPending {
-			t.Errorf("%d connections are held", n)
+			t.Errorf("%d connections are pending", n)
 		}
 	})
 }

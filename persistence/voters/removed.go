@@ -73,8 +73,8 @@ func (c *Cluster) LastTwo(id string) bool { return len(c.Voters) == 2 && c.isVot
 
 // Removable returns the nodes whose address or id is name, or an error if an operator may not
 // remove them. A node that may be alive cannot be removed. self is the node that handles the
-// request; it may be removed only if allowSelf is set. canRemove returns an error if the raft
-// cluster cannot do without a member.
+// request; it may be removed only if allowSelf is set. canRemove returns an error if removing a
+// member would cost the quorum.
 func (c *Cluster) Removable(name, self string, allowSelf bool, canRemove func(id string) error, removed *RemovedNodes, now time.Time) (out []Removed, err error) {
 	known := map[string]string{} // id → address
 	for _, v := range c.Voters {

@@ -34,12 +34,12 @@ func (n *Node) mayBeAlive() bool { return n.up() || n.Status == "suspect" }
 type Cluster struct {
 	Nodes       []Node
 	Voters      []Voter
-	Listed      func(address string) bool // whether it is in this node's member list
-	HasList     bool                      // false for a node that only has --join
-	Removed     func(id string) bool      // whether an operator permanently removed it
-	Address     func(store string) string // maps a raft address to Node.Address
-	GracePeriod time.Duration             // how long to wait for a dead voter
-	Started     time.Time                 // when this node started
+	Listed      func(address string) bool    // whether it is in this node's member list
+	HasList     bool                         // false for a node that only has --join
+	Removed     func(id string) bool         // whether an operator permanently removed it
+	Address     func(raftAddr string) string // maps a raft address to Node.Address
+	GracePeriod time.Duration                // how long to wait for a dead voter
+	Started     time.Time                    // when this node started
 }
 
 func (c *Cluster) node(id string) *Node {
@@ -98,8 +98,8 @@ func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	return v, ""
 }
 
-// minVoters is the cluster size at or below which dead voters stay, unless the operator took them
-// off the member list: a removed voter would not count toward the quorum when it comes back.
+// minVoters is the cluster size at or below which dead voters are kept, unless the operator took
+// them off the member list. A removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
 
 // memberState is what is known about a voter.
@@ -138,9 +138,9 @@ func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 	return out
 }
 
-// obsolete returns why this voter should be removed from a cluster with that many voters, or "" if
-// it should stay. A node that left but is still listed is expected back, though only for
-// gracePeriod if enough other voters remain.
+// obsolete returns why this voter should be removed from a cluster of the given size, or "" if it
+// should stay. A node that left but is still in the member list is expected to return, but is
+// removed after gracePeriod if enough other voters remain.
 func (m memberState) obsolete(voters int, gracePeriod time.Duration) string {
 	switch {
 	case m.removed:

@@ -11,16 +11,16 @@ func TestObsolete(t *testing.T) {
 	const gracePeriod = 10 * time.Minute
 	long := gracePeriod + time.Second
 	for _, c := range []struct {
-		what   string
-		v      memberState
-		voters int
-		gone   bool
+		what    string
+		v       memberState
+		voters  int
+		removed bool
 	}{
 		{"alive", memberState{status: "alive", listed: true, hasList: true}, 5, false},
 		{"suspect, and another node has its address", memberState{status: "suspect", replaced: true}, 5, false},
 		{"an operator has removed it", memberState{removed: true, status: "failed", listed: true, hasList: true}, 3, true},
 		{"it was removed and is back", memberState{removed: true, status: "alive", listed: true, hasList: true}, 3, true},
-		{"another one has its place", memberState{status: "failed", replaced: true, listed: true, hasList: true}, 3, true},
+		{"another node has its address", memberState{status: "failed", replaced: true, listed: true, hasList: true}, 3, true},
 		{"the same, after the leader was restarted", memberState{replaced: true, listed: true, hasList: true}, 3, true},
 		{"just failed", memberState{status: "failed", hasList: true}, 5, false},
 		{"just failed, without a list", memberState{status: "failed"}, 5, false},
@@ -30,12 +30,12 @@ func TestObsolete(t *testing.T) {
 		{"failed long ago, one of three", memberState{status: "failed", downFor: long, listed: true, hasList: true}, 3, false},
 		{"failed long ago, one of three, taken off the list", memberState{status: "failed", downFor: long, hasList: true}, 3, true},
 		{"failed long ago, one of three, without a list", memberState{status: "failed", downFor: long}, 3, false},
-		{"never seen, yet", memberState{downFor: gracePeriod, hasList: true}, 5, false},
+		{"never seen, within the grace period", memberState{downFor: gracePeriod, hasList: true}, 5, false},
 		{"never seen, enough are left", memberState{downFor: long, listed: true, hasList: true}, 4, true},
 		{"never seen, one of three", memberState{downFor: long, listed: true, hasList: true}, 3, false},
 		{"never seen, one of three, taken off the list", memberState{downFor: long, hasList: true}, 3, true},
 	} {
-		if reason := c.v.obsolete(c.voters, gracePeriod); (reason != "") != c.gone {
+		if reason := c.v.obsolete(c.voters, gracePeriod); (reason != "") != c.removed {
 			t.Errorf("%s: %q", c.what, reason)
 		}
 	}
@@ -75,14 +75,14 @@ func TestRemovedNodes(t *testing.T) {
 	}
 }
 
-func aNode(id, status string) Node {
+func newNode(id, status string) Node {
 	return Node{Voter: Voter{id, "store-" + id}, Address: id + ":1", Status: status}
 }
 
-func aCluster(nodes ...Node) *Cluster {
+func newCluster(nodes ...Node) *Cluster {
 	c := &Cluster{
 		Nodes: nodes, Listed: func(string) bool { return true }, HasList: true, Removed: func(string) bool { return false },
-		Address: func(store string) string { return strings.TrimPrefix(store, "store-") + ":1" }, GracePeriod: time.Minute,
+		Address: func(raftAddr string) string { return strings.TrimPrefix(raftAddr, "store-") + ":1" }, GracePeriod: time.Minute,
 	}
 	for _, n := range nodes {
 		c.Voters = append(c.Voters, n.Voter)
@@ -93,20 +93,20 @@ func aCluster(nodes ...Node) *Cluster {
 // A cluster is bootstrapped with all listed nodes or not at all.
 func TestInitial(t *testing.T) {
 	list := []string{"a:1", "b:1"}
-	a, b := aNode("a", "alive"), aNode("b", "alive")
-	settled := b
-	settled.Established = true
+	a, b := newNode("a", "alive"), newNode("b", "alive")
+	established := b
+	established.Established = true
 	for _, c := range []struct {
 		what  string
 		nodes []Node
 		self  string
 		want  int
 	}{
-		{"all are alive", []Node{a, b, aNode("c", "alive")}, "a", 2},
+		{"all are alive", []Node{a, b, newNode("c", "alive")}, "a", 2},
 		{"one is missing", []Node{a}, "a", 0},
-		{"one is dead", []Node{a, aNode("b", "failed")}, "a", 0},
-		{"one comes from a cluster", []Node{a, settled}, "a", 0},
-		{"this one is not listed", []Node{a, b, aNode("c", "alive")}, "c", 0},
+		{"one is dead", []Node{a, newNode("b", "failed")}, "a", 0},
+		{"one was in a cluster before", []Node{a, established}, "a", 0},
+		{"this node is not listed", []Node{a, b, newNode("c", "alive")}, "c", 0},
 	} {
 		if got := Initial(list, c.nodes, c.self); len(got) != c.want {
 			t.Errorf("%s: %v", c.what, got)
@@ -115,11 +115,11 @@ func TestInitial(t *testing.T) {
 }
 
 func TestMissing(t *testing.T) {
-	c := aCluster(aNode("a", "alive"), aNode("moved", "alive"))
+	c := newCluster(newNode("a", "alive"), newNode("moved", "alive"))
 	c.Nodes[1].Addr = "elsewhere"
-	leaving, barred := aNode("leaving", "alive"), aNode("barred", "alive")
-	leaving.Leaving, barred.Excluded = true, true
-	c.Nodes = append(c.Nodes, aNode("new", "alive"), aNode("dead", "failed"), leaving, barred)
+	leaving, excluded := newNode("leaving", "alive"), newNode("barred", "alive")
+	leaving.Leaving, excluded.Excluded = true, true
+	c.Nodes = append(c.Nodes, newNode("new", "alive"), newNode("dead", "failed"), leaving, excluded)
 	var got []string
 	for _, n := range c.Missing() {
 		got = append(got, n.ID)
@@ -134,13 +134,13 @@ func TestObsoleteAfterGracePeriod(t *testing.T) {
 	var w Tracker
 	at := time.Unix(0, 0)
 	for _, step := range []struct {
-		after  time.Duration
-		status string
-		gone   bool
+		after   time.Duration
+		status  string
+		removed bool
 	}{{0, "failed", false}, {59 * time.Second, "failed", false}, {time.Second, "alive", false}, {time.Second, "failed", false}, {59 * time.Second, "failed", false}, {2 * time.Second, "failed", true}} {
 		at = at.Add(step.after)
-		c := aCluster(aNode("a", "alive"), aNode("b", "alive"), aNode("c", "alive"), aNode("d", step.status))
-		if v, reason := w.Obsolete(c, at); (reason != "") != step.gone || step.gone && v.ID != "d" {
+		c := newCluster(newNode("a", "alive"), newNode("b", "alive"), newNode("c", "alive"), newNode("d", step.status))
+		if v, reason := w.Obsolete(c, at); (reason != "") != step.removed || step.removed && v.ID != "d" {
 			t.Errorf("after %v: %v %q", at.Sub(time.Unix(0, 0)), v, reason)
 		}
 	}
@@ -148,7 +148,7 @@ func TestObsoleteAfterGracePeriod(t *testing.T) {
 
 // An operator can remove only dead nodes that the quorum does not need.
 func TestRemovable(t *testing.T) {
-	c := aCluster(aNode("a", "alive"), aNode("b", "suspect"), aNode("c", "failed"), aNode("needed", "failed"))
+	c := newCluster(newNode("a", "alive"), newNode("b", "suspect"), newNode("c", "failed"), newNode("needed", "failed"))
 	canRemove := func(id string) error {
 		if id == "needed" {
 			return errors.New("too few are left")
@@ -172,7 +172,7 @@ func TestRemovable(t *testing.T) {
 
 // "Stop it first" would be bad advice for one of the last two members.
 func TestRemovableOfTwo(t *testing.T) {
-	c := aCluster(aNode("a", "alive"), aNode("b", "alive"))
+	c := newCluster(newNode("a", "alive"), newNode("b", "alive"))
 	_, err := c.Removable("b:1", "a", true, nil, &RemovedNodes{}, time.Unix(5, 0))
 	if err == nil || !strings.Contains(err.Error(), "--server b:1") {
 		t.Error(err)

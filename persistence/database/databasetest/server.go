@@ -31,13 +31,13 @@ type Server struct {
 
 	t      testing.TB
 	dir    string
-	run    []string // the command that runs it
+	args   []string // the server's command line
 	log    bytes.Buffer
 	cmd    *exec.Cmd
 	exited chan struct{} // closed when the process has exited
 }
 
-// Start starts a server. One that is not installed is a missing prerequisite: see
+// Start starts a server. If the server is not installed, it reports a missing prerequisite with
 // [proctest.Require].
 func Start(t testing.TB, platform string) *Server {
 	t.Helper()
@@ -62,19 +62,19 @@ func Start(t testing.TB, platform string) *Server {
 	return s
 }
 
-// find returns the programs that install and run the server.
-func (s *Server) find() (programs [2]string, err error) {
+// find returns the binaries that initialize and run the server.
+func (s *Server) find() (binaries [2]string, err error) {
 	if s.Platform == MySQL {
 		for i, name := range []string{"/usr/bin/mariadb-install-db", "/usr/sbin/mariadbd"} {
-			if programs[i], err = exec.LookPath(name); err != nil {
-				return programs, fmt.Errorf("MariaDB is not installed (Debian: mariadb-server): %w", err)
+			if binaries[i], err = exec.LookPath(name); err != nil {
+				return binaries, fmt.Errorf("MariaDB is not installed (Debian: mariadb-server): %w", err)
 			}
 		}
-		return programs, nil
+		return binaries, nil
 	}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is valid
 	if len(found) == 0 {
-		return programs, errors.New("PostgreSQL is not installed (Debian: postgresql): there is no /usr/lib/postgresql/*/bin/postgres")
+		return binaries, errors.New("PostgreSQL is not installed (Debian: postgresql): there is no /usr/lib/postgresql/*/bin/postgres")
 	}
 	newest := found[len(found)-1]
 	return [2]string{filepath.Join(filepath.Dir(newest), "initdb"), newest}, nil
@@ -82,13 +82,13 @@ func (s *Server) find() (programs [2]string, err error) {
 
 // install initializes the server's data directory. Commits survive a crash of the process, but not
 // of the machine.
-func (s *Server) install(programs [2]string, port int) error {
+func (s *Server) install(binaries [2]string, port int) error {
 	data := filepath.Join(s.dir, "data")
 	// At startup, a server deletes the temporary tables in its tmpdir, even those of other servers.
 	fast := []string{"--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
-	setup := append([]string{programs[0], "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"}, fast...)
-	s.run = append([]string{
-		programs[1], "--no-defaults", "--datadir=" + data, "--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
+	setup := append([]string{binaries[0], "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"}, fast...)
+	s.args = append([]string{
+		binaries[1], "--no-defaults", "--datadir=" + data, "--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
 		"--innodb-flush-log-at-trx-commit=2", "--skip-name-resolve",
 	}, fast...)
 	if s.Platform == PostgreSQL {
@@ -96,8 +96,8 @@ func (s *Server) install(programs [2]string, port int) error {
 		if err := os.WriteFile(password, []byte(adminPassword), 0o644); err != nil {
 			return err
 		}
-		setup = []string{programs[0], "--pgdata=" + data, "--username=" + adminUser, "--pwfile=" + password, "--auth=scram-sha-256", "--encoding=UTF8", "--locale=C", "--no-sync"}
-		s.run = []string{programs[1], "-D", data, "-k", s.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(port), "-c", "fsync=off"}
+		setup = []string{binaries[0], "--pgdata=" + data, "--username=" + adminUser, "--pwfile=" + password, "--auth=scram-sha-256", "--encoding=UTF8", "--locale=C", "--no-sync"}
+		s.args = []string{binaries[1], "-D", data, "-k", s.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(port), "-c", "fsync=off"}
 	}
 	if err := os.Chown(s.dir, s.user(), -1); err != nil {
 		return err
@@ -131,7 +131,7 @@ func (s *Server) command(args []string) *exec.Cmd {
 // Restart starts the server again after [Server.Kill], and waits until it responds.
 func (s *Server) Restart() {
 	s.t.Helper()
-	cmd, exited := s.command(s.run), make(chan struct{})
+	cmd, exited := s.command(s.args), make(chan struct{})
 	s.log.Reset()
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	if err := proctest.StartChild(cmd); err != nil {
@@ -153,12 +153,12 @@ func (s *Server) Restart() {
 		}
 		select {
 		case <-exited:
-			s.t.Fatalf("%s exited:\n%s", s.run[0], &s.log)
+			s.t.Fatalf("%s exited:\n%s", s.args[0], &s.log)
 		default:
 		}
 		if time.Since(begin) > time.Minute {
 			s.Kill()
-			s.t.Fatalf("%s does not respond: %v\n%s", s.run[0], err, &s.log)
+			s.t.Fatalf("%s does not respond: %v\n%s", s.args[0], err, &s.log)
 		}
 	}
 }
