@@ -168,7 +168,7 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 	if err != nil {
 		return false, err
 	}
-	line := newProgress(cmd.ErrOrStderr())
+	progress := newProgress(cmd.ErrOrStderr())
 	for _, kind := range kinds {
 		n := 0
 		for o, err := range from(ctx, kind) {
@@ -188,9 +188,9 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 				return false, err
 			}
 			n++
-			line.show("%s: %d", kind, n)
+			progress.show("%s: %d", kind, n)
 		}
-		line.clear()
+		progress.clear()
 		fmt.Fprintf(cmd.OutOrStdout(), "%-16s%10d\n", kind, n)
 	}
 	return incomplete, b.Close()
@@ -236,7 +236,7 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 				if err != nil {
 					return fmt.Errorf("nothing was restored from %s: %w", args[0], err)
 				}
-				m.rules.WithHistory = m.rules.WithHistory || o.History != nil
+				m.putOptions.WithHistory = m.putOptions.WithHistory || o.History != nil
 			}
 			return m.run(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 				return readKind(f, kind)

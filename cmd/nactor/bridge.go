@@ -19,8 +19,8 @@ import (
 
 const (
 	bridgePath = "/v1/core/ops/bridge"
-	// previewTimeout exceeds the longest time that a server may spend reading a large remote
-	// server.
+	// previewTimeout exceeds the longest time that a server may take to read all data of a large
+	// remote Nacos.
 	previewTimeout = 6 * time.Minute
 )
 
@@ -112,16 +112,16 @@ func printPreview(w io.Writer, body []byte) error {
 		return fmt.Errorf("invalid preview response: %w", err)
 	}
 	p := resp.Data
-	for _, part := range []struct {
-		what string
+	for _, section := range []struct {
+		label string
 		bridge.PreviewList
 	}{
 		{"services would be mirrored to this server", p.ServicesLocal}, {"services would be mirrored to the remote server", p.ServicesRemote},
 		{"configs would be copied to this server", p.ConfigsLocal}, {"configs would be overwritten on this server", p.ConfigsReplaced},
 		{"configs would be copied to the remote server", p.ConfigsRemote},
 	} {
-		fmt.Fprintf(w, "%d %s\n", part.Count, part.what)
-		for _, name := range part.Names {
+		fmt.Fprintf(w, "%d %s\n", section.Count, section.label)
+		for _, name := range section.Names {
 			fmt.Fprintf(w, "  %s\n", sanitize(name))
 		}
 	}
@@ -154,8 +154,8 @@ func bridgeStatusCommand() *cobra.Command {
 
 type bridgeResponse struct{ Data bridge.Status }
 
-// bridgeStatus returns the status as the bridge leader reports it or, if the leader is unreachable,
-// as server does.
+// bridgeStatus returns the status from the bridge leader or, if the leader is unreachable, from the
+// given server.
 func bridgeStatus(ctx context.Context, server *target) ([]byte, error) {
 	body, err := server.get(ctx, bridgePath, nil)
 	if err != nil {
@@ -182,11 +182,11 @@ func printBridge(w io.Writer, body []byte) error {
 	}
 	fmt.Fprintf(w, "Bridge to %s, Nacos %s\n", sanitize(s.To), cmp.Or(sanitize(s.Version), "(not reached yet)"))
 	for _, filter := range []struct {
-		what  string
+		label string
 		names []string
 	}{{"namespaces", s.Namespaces}, {"groups", s.Groups}, {"services", s.Services}} {
 		if len(filter.names) > 0 {
-			fmt.Fprintf(w, "Only %s %s\n", filter.what, sanitize(strings.Join(filter.names, ", ")))
+			fmt.Fprintf(w, "Only %s %s\n", filter.label, sanitize(strings.Join(filter.names, ", ")))
 		}
 	}
 	if s.Problem != "" {

@@ -20,8 +20,8 @@ import (
 	api "nactor/internal/nacosclient"
 )
 
-// retryTimeout is how long a copy retries a server that has responded before, so that it survives a
-// leader election or a restart.
+// retryTimeout is how long import, backup and restore retry a server that has responded before, so
+// that they survive a leader election or a restart.
 const retryTimeout = 20 * time.Second
 
 // source yields the objects of a kind, and a [backup.OmittedError] for data that it cannot provide.
@@ -29,18 +29,18 @@ type source func(context.Context, backup.Kind) iter.Seq2[*backup.Object, error]
 
 // copier copies the contents of a source to a running server, for import and restore.
 type copier struct {
-	server target
-	all    []backup.Kind // the kinds that the source can contain
-	kinds  []string
-	rules  api.PutOptions
-	token  func() string // for the destination; nil uses the saved token
+	server     target
+	all        []backup.Kind // the kinds that the source can contain
+	kinds      []string
+	putOptions api.PutOptions
+	token      func() string // for the destination; nil uses the saved token
 }
 
 func (m *copier) addFlags(c *cobra.Command) {
 	m.server.addFlag(c)
 	f := c.Flags()
-	f.BoolVar(&m.rules.Overwrite, "overwrite", false, "overwrite objects that differ (default: skip and report them)")
-	f.BoolVar(&m.rules.DryRun, "dry-run", false, "show what would be done, without writing anything")
+	f.BoolVar(&m.putOptions.Overwrite, "overwrite", false, "overwrite objects that differ (default: skip and report them)")
+	f.BoolVar(&m.putOptions.DryRun, "dry-run", false, "show what would be done, without writing anything")
 	kindsFlag(c, &m.kinds, m.all)
 }
 
@@ -48,7 +48,8 @@ func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
 	c.Flags().StringSliceVar(kinds, "only", nil, fmt.Sprintf("include only these `kinds` (comma-separated): %s", strings.Trim(fmt.Sprint(all), "[]")))
 }
 
-// parseKinds returns the kinds selected by --only, in the order of all. No names select all kinds.
+// parseKinds returns the kinds selected by --only, in the order of all. An empty list selects all
+// kinds.
 func parseKinds(names []string, all []backup.Kind) ([]backup.Kind, error) {
 	if len(names) == 0 {
 		return all, nil
@@ -79,10 +80,10 @@ func (m *copier) run(cmd *cobra.Command, from source) error {
 	if err != nil {
 		return err
 	}
-	m.rules.WithHistory = m.rules.WithHistory && slices.Contains(kinds, backup.Histories)
+	m.putOptions.WithHistory = m.putOptions.WithHistory && slices.Contains(kinds, backup.Histories)
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
-	r := newReport(cmd, m.rules)
+	r := newReport(cmd, m.putOptions)
 	return r.summarize(ctx, m.copyAll(ctx, kinds, from, r))
 }
 
@@ -115,7 +116,7 @@ func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, fro
 		}
 	}
 	r.beginKind(kind)
-	for result, err := range to.Put(ctx, objects, m.rules) {
+	for result, err := range to.Put(ctx, objects, m.putOptions) {
 		if err != nil {
 			return err
 		}
@@ -127,9 +128,9 @@ func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, fro
 
 // report collects and prints the outcome of a copy.
 type report struct {
-	out      io.Writer
-	progress progress
-	rules    api.PutOptions
+	out        io.Writer
+	progress   progress
+	putOptions api.PutOptions
 
 	kind                                             backup.Kind
 	created, updated, unchanged, different, rejected int
@@ -140,7 +141,7 @@ type report struct {
 }
 
 func newReport(cmd *cobra.Command, rules api.PutOptions) *report {
-	r := &report{out: cmd.OutOrStdout(), progress: newProgress(cmd.ErrOrStderr()), rules: rules}
+	r := &report{out: cmd.OutOrStdout(), progress: newProgress(cmd.ErrOrStderr()), putOptions: rules}
 	fmt.Fprintf(r.out, reportLine, "", "created", "updated", "unchanged", "different", "refused")
 	return r
 }
@@ -230,7 +231,7 @@ func (r *report) summarize(ctx context.Context, err error) error {
 		return fmt.Errorf("%w\nThe copy is incomplete. Run the same command again to resume", err)
 	}
 	switch {
-	case r.rules.DryRun:
+	case r.putOptions.DryRun:
 		fmt.Fprintf(r.out, "Dry run: nothing was written, %d would be.\n", r.written)
 	case r.written == 0:
 		fmt.Fprintln(r.out, "Nothing to do.")

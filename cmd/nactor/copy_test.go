@@ -26,20 +26,20 @@ type fakeServer struct {
 
 func startFakeServer(t *testing.T, token string, objects ...*backup.Object) (*fakeServer, string) {
 	t.Helper()
-	k := &fakeServer{token: token, objects: objects}
-	s := httptest.NewServer(k)
+	fake := &fakeServer{token: token, objects: objects}
+	s := httptest.NewServer(fake)
 	t.Cleanup(s.Close)
-	return k, strings.TrimPrefix(s.URL, "http://")
+	return fake, strings.TrimPrefix(s.URL, "http://")
 }
 
-func (k *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (fake *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	fake.mu.Lock()
+	defer fake.mu.Unlock()
 	if r.URL.Path != "/nacos/v1/core/ops/contents" {
 		http.NotFound(w, r)
 		return
 	}
-	if k.token != "" && r.Header.Get("Authorization") != "Bearer "+k.token {
+	if fake.token != "" && r.Header.Get("Authorization") != "Bearer "+fake.token {
 		http.Error(w, "unknown user!", http.StatusForbidden)
 		return
 	}
@@ -48,7 +48,7 @@ func (k *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if r.Method == http.MethodGet {
 		var list []*backup.Object
-		for _, o := range k.objects {
+		for _, o := range fake.objects {
 			if string(o.Kind()) == r.FormValue("kind") && o.ID() > r.FormValue("after") {
 				list = append(list, o)
 			}
@@ -61,10 +61,10 @@ func (k *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		i := slices.IndexFunc(k.objects, func(have *backup.Object) bool { return have.Kind() == o.Kind() && have.ID() == o.ID() })
-		have := []byte(nil)
+		i := slices.IndexFunc(fake.objects, func(existing *backup.Object) bool { return existing.Kind() == o.Kind() && existing.ID() == o.ID() })
+		existing := []byte(nil)
 		if i >= 0 {
-			have, _ = json.Marshal(k.objects[i])
+			existing, _ = json.Marshal(fake.objects[i])
 		}
 		switch {
 		case strings.Contains(o.ID(), "bad"):
@@ -73,10 +73,10 @@ func (k *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		case i < 0:
 			resp.Data = backup.Result{Outcome: backup.Created}
 			if r.FormValue("dryRun") != "true" {
-				k.objects = append(k.objects, &o)
-				k.puts++
+				fake.objects = append(fake.objects, &o)
+				fake.puts++
 			}
-		case string(have) != string(b):
+		case string(existing) != string(b):
 			resp.Data = backup.Result{Differs: []string{"it is another one"}}
 		default:
 			resp.Data = backup.Result{}
@@ -94,7 +94,7 @@ func TestImport(t *testing.T) {
 	t.Setenv("NACTOR_TOKEN", "new")
 	t.Setenv("NACTOR_FROM_TOKEN", "old")
 	_, src := startFakeServer(t, "old", configObject("a", "1"), configObject("b", "1"), &backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
-	k, dst := startFakeServer(t, "new")
+	fake, dst := startFakeServer(t, "new")
 	for _, tt := range []struct {
 		args string
 		code int
@@ -107,8 +107,8 @@ func TestImport(t *testing.T) {
 		{"", exitOK, []string{"configurations 0 0 2 0 0", "Nothing to do"}, 2},
 	} {
 		code, out, errs := runCLI(append([]string{"import", "--from", "http://" + src + "/nacos/", "--server", dst}, strings.Fields(tt.args)...)...)
-		if code != tt.code || k.puts != tt.puts {
-			t.Errorf("%q: exit code %d, %d written: %s%s", tt.args, code, k.puts, out, errs)
+		if code != tt.code || fake.puts != tt.puts {
+			t.Errorf("%q: exit code %d, %d written: %s%s", tt.args, code, fake.puts, out, errs)
 		}
 		for _, want := range tt.out {
 			if !strings.Contains(squeeze(out), want) {
@@ -162,9 +162,9 @@ func TestCopyErrorMessages(t *testing.T) {
 
 func TestBackupAndRestore(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	full, src := startFakeServer(t, "", configObject("a", "1"), configObject("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
+	srcServer, src := startFakeServer(t, "", configObject("a", "1"), configObject("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
 		&backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "ephemeral", Ephemeral: 3}})
-	k, dst := startFakeServer(t, "")
+	fake, dst := startFakeServer(t, "")
 	file := filepath.Join(t.TempDir(), "backup.gz")
 	if err := os.WriteFile(file, []byte("an older one"), 0o644); err != nil {
 		t.Fatal(err)
@@ -175,29 +175,29 @@ func TestBackupAndRestore(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Error(info.Mode(), err)
 	}
-	whole, err := os.ReadFile(file)
+	intact, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(file, whole[:len(whole)-30], 0o600); err != nil {
+	if err := os.WriteFile(file, intact[:len(intact)-30], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errs := runCLI("restore", file, "--server", dst); code != exitFailure || k.puts != 0 || !strings.Contains(errs, "nothing was restored") {
-		t.Errorf("truncated file: exit code %d, %d written: %s", code, k.puts, errs)
+	if code, _, errs := runCLI("restore", file, "--server", dst); code != exitFailure || fake.puts != 0 || !strings.Contains(errs, "nothing was restored") {
+		t.Errorf("truncated file: exit code %d, %d written: %s", code, fake.puts, errs)
 	}
-	if err := os.WriteFile(file, whole, 0o600); err != nil {
+	if err := os.WriteFile(file, intact, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, errs := runCLI("restore", file, "--server", dst); code != exitOK || k.puts != 3 {
-		t.Errorf("exit code %d, %d written: %s%s", code, k.puts, out, errs)
+	if code, out, errs := runCLI("restore", file, "--server", dst); code != exitOK || fake.puts != 3 {
+		t.Errorf("exit code %d, %d written: %s%s", code, fake.puts, out, errs)
 	}
 	// A failed backup leaves the existing file intact.
-	full.token = "other"
+	srcServer.token = "other"
 	if code, _, _ := runCLI("backup", file, "--server", src); code != exitFailure {
 		t.Error(code)
 	}
-	if now, err := os.ReadFile(file); err != nil || string(now) != string(whole) {
-		t.Error("the older backup is gone", err)
+	if current, err := os.ReadFile(file); err != nil || string(current) != string(intact) {
+		t.Error("the previous backup was overwritten", err)
 	}
 	if left, _ := filepath.Glob(file + ".*"); len(left) > 0 {
 		t.Errorf("%v are left behind", left)

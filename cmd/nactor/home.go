@@ -86,15 +86,14 @@ func (h *homeLock) release() {
 	_ = h.lock.Close()
 }
 
-// backdateBy helps to detect a stale snapshot of ephemeral instances. The snapshot that a server
-// writes on shutdown is valid only if no other server has run since. Releases before 8325df055b83
-// do not know the file and leave it in place, so instances deregistered in the meantime would
-// reappear.
+// backdateBy helps to detect a stale snapshot of ephemeral instances.
 //
-// Every release does write pidFile on startup and on exit. So on exit both files get the same
-// modification time, backdateBy in the past, and any later server leaves pidFile at least that much
-// newer than the snapshot. Release 8325df055b83 does not backdate, but it writes the two files less
-// than backdateBy apart.
+// The snapshot that a server writes on shutdown is valid only if no other server has run since.
+// Releases before 8325df055b83 ignore the file and leave it in place, so instances that were
+// deregistered while they ran would reappear. However, every release writes pidFile on startup and
+// on exit. So on exit this release sets the modification time of both files to backdateBy in the
+// past, and any later server leaves pidFile at least that much newer than the snapshot. Release
+// 8325df055b83 does not backdate, but it writes the two files less than backdateBy apart.
 const backdateBy = 5 * time.Second
 
 func backdate(dir string) {

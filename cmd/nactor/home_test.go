@@ -17,15 +17,15 @@ func TestStaleInstances(t *testing.T) {
 		stop     func(t *testing.T, dir string, home *homeLock)
 		restored bool
 	}{
-		{"by this release", func(t *testing.T, _ string, home *homeLock) { home.release() }, true},
-		{"an older one ran since", func(t *testing.T, dir string, home *homeLock) {
+		{"written by this release", func(t *testing.T, _ string, home *homeLock) { home.release() }, true},
+		{"an older release ran since", func(t *testing.T, dir string, home *homeLock) {
 			home.release()
-			ended := time.Now().Add(time.Second)
-			if err := os.Chtimes(filepath.Join(dir, pidFile), ended, ended); err != nil {
+			exitTime := time.Now().Add(time.Second)
+			if err := os.Chtimes(filepath.Join(dir, pidFile), exitTime, exitTime); err != nil {
 				t.Fatal(err)
 			}
 		}, false},
-		{"by 8325df055b83", func(t *testing.T, dir string, home *homeLock) {
+		{"written by release 8325df055b83", func(t *testing.T, dir string, home *homeLock) {
 			home.release()
 			before := time.Now().Add(-time.Second) // it closes the store between the two files
 			if err := os.Chtimes(filepath.Join(dir, node.InstancesFile), before, before); err != nil {

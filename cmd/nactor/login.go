@@ -58,8 +58,8 @@ func login(ctx context.Context, c *client, user, password string, out io.Writer)
 	if err := saveToken(session.AccessToken, c.Name()); err != nil {
 		return err
 	}
-	// The token is valid on all nodes. A user who may not list them gets it saved for this node
-	// only.
+	// The token is valid on all nodes, so save it for each. If the user may not list the nodes, it
+	// is saved for this one only.
 	var nodes struct{ Data []struct{ Address string } }
 	if body, err := c.get(ctx, "/v1/core/cluster/nodes", nil); err == nil && json.Unmarshal(body, &nodes) == nil {
 		for _, n := range nodes.Data {

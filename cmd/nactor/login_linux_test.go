@@ -17,13 +17,13 @@ func TestNewPasswordIsConfirmed(t *testing.T) {
 		typed string
 		code  int
 	}{{"a good one\na good one\n", exitOK}, {"a good one\na god one\n", exitUsage}} {
-		keyboard, screen := openTerminal(t)
-		if _, err := keyboard.WriteString(tt.typed); err != nil {
+		ptmx, tty := openTerminal(t)
+		if _, err := ptmx.WriteString(tt.typed); err != nil {
 			t.Fatal(err)
 		}
 		var cmd cobra.Command
 		var prompts strings.Builder
-		cmd.SetIn(screen)
+		cmd.SetIn(tty)
 		cmd.SetErr(&prompts)
 		password, err := readNewPassword(&cmd, "Password: ")
 		if exitCode(err) != tt.code || password != "a good one" || prompts.String() != "Password: \nConfirm password: \n" {
@@ -33,7 +33,7 @@ func TestNewPasswordIsConfirmed(t *testing.T) {
 }
 
 // openTerminal returns both ends of a new pseudo-terminal.
-func openTerminal(t *testing.T) (keyboard, screen *os.File) {
+func openTerminal(t *testing.T) (ptmx, tty *os.File) {
 	t.Helper()
 	open := func(name string) *os.File {
 		f, err := os.OpenFile(name, os.O_RDWR|unix.O_NOCTTY, 0)
@@ -41,13 +41,13 @@ func openTerminal(t *testing.T) (keyboard, screen *os.File) {
 		t.Cleanup(func() { f.Close() })
 		return f
 	}
-	keyboard = open("/dev/ptmx")
-	number, err := unix.IoctlGetInt(int(keyboard.Fd()), unix.TIOCGPTN)
+	ptmx = open("/dev/ptmx")
+	number, err := unix.IoctlGetInt(int(ptmx.Fd()), unix.TIOCGPTN)
 	if err == nil {
-		err = unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0)
+		err = unix.IoctlSetPointerInt(int(ptmx.Fd()), unix.TIOCSPTLCK, 0)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return keyboard, open(fmt.Sprintf("/dev/pts/%d", number))
+	return ptmx, open(fmt.Sprintf("/dev/pts/%d", number))
 }

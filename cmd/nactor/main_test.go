@@ -109,19 +109,19 @@ func TestExitCodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	_, taken := net.Listen("tcp", ln.Addr().String())
-	_, foreign := net.Listen("tcp", "192.0.2.1:0") // a documentation address, never local
+	_, errInUse := net.Listen("tcp", ln.Addr().String())
+	_, errNotLocal := net.Listen("tcp", "192.0.2.1:0") // a documentation address, never local
 	for _, tt := range []struct {
 		err  error
 		want int
 	}{
 		{nil, exitOK},
 		{errors.New("x"), exitFailure},
-		{fmt.Errorf("http: %w", taken), exitBind},
-		{fmt.Errorf("http: %w", foreign), exitBind},
+		{fmt.Errorf("http: %w", errInUse), exitBind},
+		{fmt.Errorf("http: %w", errNotLocal), exitBind},
 		{fmt.Errorf("udp: %w", os.NewSyscallError("bind", syscall.EADDRINUSE)), exitBind},
 		{errors.Join(errors.New("x"), &exitError{exitStorage, errors.New("y")}), exitStorage},
-		{&exitError{exitData, taken}, exitData},
+		{&exitError{exitData, errInUse}, exitData},
 		{fmt.Errorf("data/naming.db: %w: restore it", persistence.ErrCorrupt), exitData},
 		{fmt.Errorf("x: %w", persistence.ErrNewer), exitData},
 		{fmt.Errorf("x: %w", persistence.ErrLost), exitData},

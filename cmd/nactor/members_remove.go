@@ -50,7 +50,7 @@ a new node.`,
 	return c
 }
 
-// memberState returns the state of the named member as the server of c sees it.
+// memberState returns the state of the named member, as reported by the server that c connects to.
 func memberState(cmd *cobra.Command, c *client, name string) (string, error) {
 	body, err := c.get(cmd.Context(), "/v1/core/cluster/nodes", nil)
 	if err != nil {

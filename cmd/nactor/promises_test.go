@@ -32,49 +32,50 @@ func TestPromises(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	promised := strings.Split(strings.TrimSpace(string(b)), "\n")
-	offered := map[string]bool{}
-	offer := func(words ...string) { offered[strings.Join(words, " ")] = true }
-	offerCommands(rootCommand(), "nactor", offer)
-	offerCommands(bench.Command(), "nactor-bench", offer)
+	released := strings.Split(strings.TrimSpace(string(b)), "\n")
+	supported := map[string]bool{}
+	add := func(words ...string) { supported[strings.Join(words, " ")] = true }
+	collectCommands(rootCommand(), "nactor", add)
+	collectCommands(bench.Command(), "nactor-bench", add)
 	for _, k := range settings.Keys() {
-		offer("setting", k.Name)
+		add("setting", k.Name)
 	}
-	offerRoutes(t, offer)
-	offerMetrics(t, offer)
-	for _, p := range promised {
-		if !offered[p] {
+	collectRoutes(t, add)
+	collectMetrics(t, add)
+	for _, p := range released {
+		if !supported[p] {
 			t.Errorf("%s was removed, which breaks programs that rely on it", p)
 		}
-		offered[p] = true
+		supported[p] = true
 	}
 	if *update {
-		if err := os.WriteFile(file, []byte(strings.Join(slices.Sorted(maps.Keys(offered)), "\n")+"\n"), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(strings.Join(slices.Sorted(maps.Keys(supported)), "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-func offerCommands(c *cobra.Command, name string, offer func(...string)) {
-	offer("command", name)
+func collectCommands(c *cobra.Command, name string, add func(...string)) {
+	add("command", name)
 	if name == "nactor bench" { // it forwards all arguments
 		c = bench.Command()
 	}
 	flags := func(f *pflag.Flag) {
-		offer("command", name, "--"+f.Name)
+		add("command", name, "--"+f.Name)
 		if f.Shorthand != "" {
-			offer("command", name, "-"+f.Shorthand)
+			add("command", name, "-"+f.Shorthand)
 		}
 	}
 	c.LocalFlags().VisitAll(flags)
 	c.InheritedFlags().VisitAll(flags)
 	for _, sub := range c.Commands() {
-		offerCommands(sub, name+" "+sub.Name(), offer)
+		collectCommands(sub, name+" "+sub.Name(), add)
 	}
 }
 
-// offerRoutes reads the OpenAPI spec. The tests of package http call every operation in it.
-func offerRoutes(t *testing.T, offer func(...string)) {
+// collectRoutes collects the routes from the OpenAPI spec. The tests of package http call every
+// operation in it.
+func collectRoutes(t *testing.T, add func(...string)) {
 	type parameter struct {
 		Ref  string `yaml:"$ref"`
 		Name string
@@ -88,18 +89,18 @@ func offerRoutes(t *testing.T, offer func(...string)) {
 	}
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
-			offer("route", strings.ToUpper(method), path)
+			add("route", strings.ToUpper(method), path)
 			for _, p := range op.Parameters {
 				if p.Ref != "" {
 					p = doc.Components.Parameters[strings.TrimPrefix(p.Ref, "#/components/parameters/")]
 				}
-				offer("route", strings.ToUpper(method), path, p.Name)
+				add("route", strings.ToUpper(method), path, p.Name)
 			}
 		}
 	}
 }
 
-func offerMetrics(t *testing.T, offer func(...string)) {
+func collectMetrics(t *testing.T, add func(...string)) {
 	label := regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
 	for line := range bytes.Lines(scrapeMetrics(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
 		name, rest, found := strings.Cut(string(line), "{")
@@ -107,15 +108,15 @@ func offerMetrics(t *testing.T, offer func(...string)) {
 			continue
 		}
 		name, _, _ = strings.Cut(name, " ")
-		offer("metric", name)
+		add("metric", name)
 		if !found {
 			continue
 		}
 		for _, l := range label.FindAllStringSubmatch(rest, -1) {
-			offer("metric", name, l[1])
+			add("metric", name, l[1])
 		}
 		if name == "nacos_monitor" { // the labels identify the metric
-			offer("metric", strings.TrimSpace(string(line[:bytes.IndexByte(line, '}')+1])))
+			add("metric", strings.TrimSpace(string(line[:bytes.IndexByte(line, '}')+1])))
 		}
 	}
 }

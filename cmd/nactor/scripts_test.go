@@ -158,7 +158,7 @@ func TestStartAndShutdown(t *testing.T) {
 			list, err := io.ReadAll(resp.Body)
 			resp.Body.Close()
 			if err != nil || !strings.Contains(string(list), `"ip":"10.0.0.5"`) {
-				t.Errorf("what was registered is not listed: %s %v", list, err)
+				t.Errorf("the registered instance is not listed: %s %v", list, err)
 			}
 
 			if code, found, errs := runCLI("doctor", "--home", h.dir); code != 0 || !strings.Contains(found, "the single node is ready") ||
@@ -177,7 +177,7 @@ func TestStartAndShutdown(t *testing.T) {
 				fmt.Sprintf("The nacosServer(%d) is running...\nSend shutdown request to nacosServer(%d) OK\n", pid, pid),
 				fmt.Sprintf("nacosServer(%d) has stopped", pid))
 			if pid, _, _ := runningServer(filepath.Join(h.dir, "data")); pid != 0 {
-				t.Error("still served by", pid)
+				t.Error("the server is still running, pid", pid)
 			}
 			h.run(shell, bin, "shutdown.sh").want(t, 255, "No nacosServer running.")
 
@@ -226,15 +226,15 @@ func TestStalePID(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	waitGone(t, h)
+	waitUnlocked(t, h)
 	h.write("data/nactor.pid", strconv.Itoa(os.Getpid())+"\n")
 	h.run("sh", "/", shutdown).want(t, 255, "No nacosServer running.")
 	h.run("sh", "/", start, "-m", "standalone").want(t, 0)
 	h.run("sh", "/", shutdown).want(t, 0)
 }
 
-// waitGone waits until the home is unlocked.
-func waitGone(t *testing.T, h *scriptHome) {
+// waitUnlocked waits until the home is unlocked.
+func waitUnlocked(t *testing.T, h *scriptHome) {
 	t.Helper()
 	proctest.Eventually(t, time.Minute, "the killed server releases its lock", func() bool {
 		pid, _, _ := runningServer(filepath.Join(h.dir, "data"))

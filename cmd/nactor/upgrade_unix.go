@@ -126,8 +126,8 @@ var replaceEnv = &replace.Env{
 	SavedToken: tokenFor,
 	Explain:    func(c *api.Client, err error) error { return (&client{c, c.Name()}).withLoginHint(err) },
 	CopyUsers: func(ctx context.Context, from *api.Client, to string, token func() string) error {
-		m := copier{all: backup.Kinds, server: target{to}, rules: api.PutOptions{Overwrite: true}, token: token}
-		return m.copyAll(ctx, []backup.Kind{backup.Users, backup.Permissions}, from.Contents, &report{out: io.Discard, rules: m.rules})
+		m := copier{all: backup.Kinds, server: target{to}, putOptions: api.PutOptions{Overwrite: true}, token: token}
+		return m.copyAll(ctx, []backup.Kind{backup.Users, backup.Permissions}, from.Contents, &report{out: io.Discard, putOptions: m.putOptions})
 	},
 	PrintFindings: printFindings,
 }

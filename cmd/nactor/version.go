@@ -16,8 +16,8 @@ import (
 var (
 	// A test checks that this matches the VERSION file.
 	version = "0.2.0"
-	// git archive substitutes the commit, see .gitattributes. A comment at the end of these lines
-	// would be misaligned afterwards, and fail the gofmt check.
+	// git archive substitutes the commit here; see .gitattributes. Do not add trailing comments to
+	// these lines: the substitution would misalign them and fail the gofmt check.
 	revision = "$Format:%H$"
 )
 

@@ -31,8 +31,8 @@ const (
 	clockSkewWrong = 30 * time.Second
 )
 
-// lowFileLimit is the open file limit below which a few thousand clients exhaust it: each needs a
-// descriptor.
+// lowFileLimit is the open file limit below which doctor warns. Each client needs a descriptor, so
+// a few thousand clients would exhaust a lower limit.
 const lowFileLimit = 10_000
 
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.

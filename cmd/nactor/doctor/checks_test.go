@@ -11,14 +11,14 @@ import (
 
 // healthy returns a cluster of count nodes that passes all checks.
 func healthy(count int) []member {
-	sees := map[string]string{}
+	peerStates := map[string]string{}
 	for i := range count {
-		sees[fmt.Sprintf("10.0.0.%d:8848", i+1)] = "UP"
+		peerStates[fmt.Sprintf("10.0.0.%d:8848", i+1)] = "UP"
 	}
 	all := make([]member, count)
 	for i := range all {
 		all[i] = member{
-			address: fmt.Sprintf("10.0.0.%d:8848", i+1), listed: true, version: "2.0.3", state: "UP", peerStates: sees, release: "1.0 (abc)",
+			address: fmt.Sprintf("10.0.0.%d:8848", i+1), listed: true, version: "2.0.3", state: "UP", peerStates: peerStates, release: "1.0 (abc)",
 			metrics: map[string]float64{"process_max_fds": 500_000, "process_open_fds": 100, "nactor_database_up": 1}, serverState: serverState{AuthEnabled: "true"},
 		}
 	}
@@ -51,15 +51,15 @@ func TestRunChecks(t *testing.T) {
 		{"authentication on some nodes only", 3, func(all []member) { all[1].AuthEnabled = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
 		{"a different token key", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
 		{"not logged in", 1, func(all []member) { all[0].denied, all[0].listed = true, false }, "note members only administrators can list the members"},
-		{"another server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
-		{"few files", 3, func(all []member) {
+		{"not a Nacos server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
+		{"a low open file limit", 3, func(all []member) {
 			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 10}
 		}, "note open files 10.0.0.2:8848 is limited to 1024"},
-		{"no files left", 3, func(all []member) {
+		{"file descriptors nearly exhausted", 3, func(all []member) {
 			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 1000}
 		}, "wrong open files 10.0.0.2:8848 has 1000"},
-		{"no memory", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_request_memory_refused_total": 7} }, "note memory 10.0.0.2:8848 has rejected 7 large requests"},
-		{"no database", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_database_up": 0} }, "wrong database 10.0.0.2:8848 cannot reach its database"},
+		{"requests rejected for lack of memory", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_request_memory_refused_total": 7} }, "note memory 10.0.0.2:8848 has rejected 7 large requests"},
+		{"database unreachable", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_database_up": 0} }, "wrong database 10.0.0.2:8848 cannot reach its database"},
 		{"authentication off", 1, func(all []member) { all[0].AuthEnabled = "false" }, "note sign-in authentication is off"},
 		{"no administrator", 1, func(all []member) { all[0].NeedsAdmin = "true" }, "wrong sign-in there is no administrator"},
 		{"nacos/nacos", 3, func(all []member) { all[0].defaultPassword = true }, "wrong sign-in the user nacos has the Nacos default password"},

@@ -40,8 +40,8 @@ func (p *platform) openAccess() {
 }
 
 // javaSecret returns the Java nodes' token key for as long as their tokens can be valid. While a
-// rollback to Java is possible, this cluster also signs with it, because clients keep a token for
-// hours and every node must accept it.
+// rollback to Java is possible, this cluster also signs tokens with it, because clients keep a
+// token for hours and every node must accept it.
 func (p *platform) javaSecret() (key auth.Secret, sign bool) {
 	if p.migration.java == nil || len(p.migration.java.JavaNodes()) == 0 && !p.migration.java.Observer.Lead().Decided() {
 		return nil, false // this cluster has never had Java nodes

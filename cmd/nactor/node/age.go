@@ -27,9 +27,9 @@ func (rd *readiness) age() (a backup.Age) {
 	return a
 }
 
-// lastResort reports whether neither this node nor any other ready node has a leader. Otherwise
-// there is a better source: this node's data may be far from complete, and may include users that
-// have been deleted.
+// lastResort reports whether neither this node nor any other ready node has a leader. If one does,
+// it is a better source for a backup: this node's data may be far from complete, and may include
+// users that have been deleted.
 func (rd *readiness) lastResort() bool {
 	m := rd.membership.gossip()
 	if _, hasLeader := rd.storage.raft.Leader(); hasLeader || m == nil {

@@ -29,8 +29,9 @@ func (p *platform) openConfigs() (err error) {
 	return nil
 }
 
-// guardedConfigs rejects config writes that Java nodes would miss: while the last Java node is down
-// and may return with its old configs, and while the Java nodes are about to take the lead.
+// guardedConfigs rejects config writes that Java nodes would miss. That is the case while the last
+// Java node is down and may return with its old configs, and while the Java nodes are about to take
+// over the lead.
 type guardedConfigs struct {
 	configs.Store
 	p *platform
@@ -38,7 +39,7 @@ type guardedConfigs struct {
 
 // Change implements configs.Store.
 func (s guardedConfigs) Change(ctx context.Context, names []configs.Name, change func([]*configs.Config) (configs.Changes, error)) error {
-	if address := s.p.migration.java.awaited(); address != "" {
+	if address := s.p.migration.java.awaitedNode(); address != "" {
 		return naming.Unavailable("the Java node %s is down and may come back with its old configs, so configs are read-only: "+
 			"start it, or run nactor upgrade replace on its machine, or confirm as an administrator that it will not come back: curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'",
 			address, s.p.cfg.Port)
@@ -51,14 +52,14 @@ func (s guardedConfigs) Change(ctx context.Context, names []configs.Name, change
 
 // configListeners lists the config listeners of all nodes. It implements [http.ConfigListeners].
 type configListeners struct {
-	local *service.Service
-	asker *query.Querier
+	local   *service.Service
+	querier *query.Querier
 }
 
 // configListeners also registers the handler for other nodes' listener queries.
 func (p *platform) configListeners() configListeners {
 	l := configListeners{p.configs, p.registry.services.Querier}
-	l.asker.HandleConfigs(func(filter *actorpb.ConfigListener) (out []*actorpb.ConfigListener) {
+	l.querier.HandleConfigs(func(filter *actorpb.ConfigListener) (out []*actorpb.ConfigListener) {
 		if filter.GetIp() != "" {
 			for k, md5 := range l.local.ListenedBy(filter.Ip) {
 				out = append(out, &actorpb.ConfigListener{Ip: filter.Ip, Namespace: k.Namespace, Group: k.Group, DataId: k.DataID, Md5: md5})
@@ -79,7 +80,7 @@ func keyOf(l *actorpb.ConfigListener) configs.Key {
 
 // queryPeers queries the other nodes, skipping those that do not respond in time.
 func (l configListeners) queryPeers(ctx context.Context, filter *actorpb.ConfigListener, add func(*actorpb.ConfigListener)) {
-	query.All(ctx, l.asker, "", func(id uint64) proto.Message {
+	query.All(ctx, l.querier, "", func(id uint64) proto.Message {
 		return &actorpb.ConfigListenersQuery{Id: id, Like: filter}
 	}, func(_ string, m *actorpb.ConfigListenersAnswer) {
 		for _, x := range m.Listeners {

@@ -8,11 +8,11 @@ import (
 
 const (
 	healthInterval = 250 * time.Millisecond
-	// maxLag is the replication lag that a node tolerates. A busy machine is no reason to move
-	// services.
+	// maxLag is the replication lag that a node tolerates, so that a briefly overloaded machine
+	// does not cause services to move.
 	maxLag = 5 * time.Second
 	// unwritableGrace is how long a node gossips that its store is unwritable before it becomes
-	// unready. The other nodes may share the full disk, and need time to report the same.
+	// unready. The other nodes may be on the same full disk, and need time to report that too.
 	unwritableGrace = time.Second
 	// recoveryTime is how long the store must stay writable before the node reports it healthy
 	// again. Otherwise free space that hovers around the limit would move services and clients back
@@ -57,9 +57,9 @@ func (l *lagTracker) update(now time.Time, lag time.Duration, leaderless, full b
 		l.leaderless = now
 	}
 	switch {
-	case full: // a full store cannot catch up
+	case full: // with a full disk it cannot catch up
 		l.behind = lag > 0
-	case l.behind: // it must catch up completely
+	case l.behind: // once behind, it must catch up completely
 		l.behind = lag > healthInterval/2
 	default: // a partition may begin while a write is in flight, so only time with a leader counts
 		l.behind = min(lag, now.Sub(l.leaderless)) > maxLag
@@ -166,7 +166,7 @@ func (rd *readiness) becomeUnready(setHealth func(*cluster.Member)) {
 				rd.setStatus("WRITE_ONLY", reason)
 			}
 		}
-		err := rd.registry.services.AwaitSync(rd.tasks.ctx, func() ([]string, bool) { return rd.membership.owners(), true }) // it may have stalled in the meantime
+		err := rd.registry.services.AwaitSync(rd.tasks.ctx, func() ([]string, bool) { return rd.membership.owners(), true }) // resync, in case it stalled meanwhile
 		if err == nil {
 			err = rd.startServing(rd.tasks.ctx)
 		}

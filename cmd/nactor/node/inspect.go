@@ -46,10 +46,10 @@ func (in *inspector) Actors(ctx context.Context, q http.ActorQuery) (page []http
 			continue
 		}
 		wg.Go(func() { // concurrently: a node that is down uses up the whole timeout
-			count, some := list(ctx, f)
+			count, actors := list(ctx, f)
 			mu.Lock()
 			defer mu.Unlock()
-			total, all = total+count, append(all, some...)
+			total, all = total+count, append(all, actors...)
 		})
 	}
 	wg.Wait()
@@ -141,7 +141,7 @@ func (in *inspector) coordinator(ctx context.Context) (http.ActorDetail, error) 
 	if err != nil {
 		return http.ActorDetail{}, err
 	}
-	if !a.Partial && !a.Active { // asking for the votes would activate it
+	if !a.Partial && !a.Active { // querying the votes would activate it
 		return http.ActorDetail{Actor: in.row(a)}, nil
 	}
 	e, err := in.upgrade.Explain(ctx)

@@ -8,8 +8,9 @@ import (
 	"nactor/persistence/records"
 )
 
-// isolationTime is how long a leaderless node must keep reaching a node that has a leader before it
-// becomes unready. After a partition, gossip may recover before raft does.
+// isolationTime is how long a leaderless node waits before it becomes unready, while it can reach a
+// node that has a leader. The delay is needed because gossip may recover from a partition before
+// raft does.
 const isolationTime = 3 * time.Second
 
 // isolation detects that a node is cut off from the raft leader, but not from other nodes that have

@@ -31,7 +31,8 @@ type javaNodes struct {
 
 var _ http.JavaNodes = (*javaNodes)(nil)
 
-// openJavaNodes creates the observer, which reads from the store whether Java or Nactor leads.
+// openJavaNodes creates the observer, which reads from the store whether the Java nodes or the
+// Nactor nodes lead, that is, own the services.
 func (mg *migration) openJavaNodes() error {
 	j := &javaNodes{mg: mg}
 	j.resolve()
@@ -97,7 +98,7 @@ func (j *javaNodes) copyConfigs(ctx context.Context) {
 }
 
 // switchesInterval is how often switches are synced. It is short because an operator who sets a
-// switch on this node reads it back soon.
+// switch through this node expects to read it back soon.
 const switchesInterval = 2 * time.Second
 
 // resolveInterval is how often the host names in the member list are resolved.
@@ -185,9 +186,9 @@ func (j *javaNodes) StoreConfigs() bool {
 	return j.Lead() && j.mg.cfg.Storage == settings.Embedded
 }
 
-// awaited returns the address of a Java node that went down without being replaced and may come
+// awaitedNode returns the address of a Java node that went down without being replaced and may come
 // back, or "" if there is none.
-func (j *javaNodes) awaited() string {
+func (j *javaNodes) awaitedNode() string {
 	if j == nil {
 		return ""
 	}
@@ -212,8 +213,8 @@ func (j *javaNodes) onLeadChange() {
 	j.mg.registry.applySwitches(j.mg.storage.settings.Switches())
 }
 
-// checkHandover returns an error if the Java nodes must not take the lead now: the cluster is in
-// 2.0 mode, or they lack some of its users or configs.
+// checkHandover returns an error if the Java nodes must not take over the lead now: the cluster is
+// in 2.0 mode, or they are missing some of its users or configs.
 func (j *javaNodes) checkHandover(ctx context.Context) error {
 	if state := j.mg.upgrade.Stored(); state.Mode != switchover.V1 {
 		if state.Closed() {
@@ -261,9 +262,9 @@ func (mg *migration) reconcile(ctx context.Context) error {
 	}
 }
 
-// at returns the Java node at address, or nil if there is none. While the Java nodes lead, one that
-// has stopped responding still counts.
-func (j *javaNodes) at(address string) *observer.Peer {
+// peerAt returns the Java node at address, or nil if there is none. While the Java nodes lead, one
+// that has stopped responding still counts.
+func (j *javaNodes) peerAt(address string) *observer.Peer {
 	for _, s := range j.Peers() {
 		if s.Address == address && (s.Kind == observer.Java || j.Lead() && !s.LastSeen.IsZero() && s.Kind != observer.Nactor) {
 			return &s
@@ -297,7 +298,7 @@ func (j *javaNodes) member(s *observer.Peer) http.Member {
 func (j *javaNodes) upgradeMembers() []upgrade.Member {
 	var out []upgrade.Member
 	for _, address := range j.memberList() {
-		s := j.at(address)
+		s := j.peerAt(address)
 		if s == nil {
 			continue
 		}

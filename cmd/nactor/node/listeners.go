@@ -113,12 +113,12 @@ func (l *listeners) listenGRPC() (err error) {
 }
 
 // listen binds a client port. Its errors name the setting to change.
-func (l *listeners) listen(what string, port int, t settings.TLS) (net.Listener, error) {
+func (l *listeners) listen(purpose string, port int, t settings.TLS) (net.Listener, error) {
 	var tlsConfig *tls.Config
 	if t.Enabled {
 		var err error
 		if tlsConfig, err = tlsport.Load(t.Files, l.logs.Main); err != nil {
-			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", what, err)}
+			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", purpose, err)}
 		}
 	}
 	ln, err := net.Listen("tcp", net.JoinHostPort(l.cfg.BindAddress, strconv.Itoa(port)))
@@ -128,11 +128,11 @@ func (l *listeners) listen(what string, port int, t settings.TLS) (net.Listener,
 	case err == nil:
 		return ln, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another server.port", what, port, err)
+		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another server.port", purpose, port, err)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; set another server.port", what, port, err)
+		return nil, fmt.Errorf("listen for %s on port %d: %w; set another server.port", purpose, port, err)
 	}
-	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or unset it to listen on all addresses", what, err)
+	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or unset it to listen on all addresses", purpose, err)
 }
 
 // isLocal reports whether a connection comes from this machine. If the server is bound to one

@@ -74,7 +74,7 @@ func (mb *membership) Members() []http.Member {
 		}
 	}
 	for _, p := range mb.cfg.Peers {
-		if s := mb.migration.java.at(p.String()); s != nil && !added[s.Address] {
+		if s := mb.migration.java.peerAt(p.String()); s != nil && !added[s.Address] {
 			out = append(out, mb.migration.java.member(s))
 			added[s.Address] = true
 		}

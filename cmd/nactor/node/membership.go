@@ -54,7 +54,7 @@ func (mb *membership) self() cluster.Member {
 		Release:      mb.release["version"],
 		Full:         mb.storage.store.Writable() != nil,
 		Cluster:      mb.storage.clusterID(),
-		Bootstrapped: mb.storage.raft.EverHadLeader(), // in the first message, or a new node could bootstrap a second cluster with restarting ones
+		Bootstrapped: mb.storage.raft.EverHadLeader(), // must be in the first gossip message, or a new node could bootstrap a second cluster with restarting nodes
 	}
 }
 
@@ -149,7 +149,7 @@ func (mb *membership) seeds() []string {
 // membersChanged applies a new membership view.
 func (mb *membership) membersChanged(ms *cluster.Members) {
 	if ms.Duplicate() != nil {
-		return // becomeReady waits to see if it is a previous incarnation; a copy must not act as this node
+		return // a copied node must not act as the original; becomeReady checks for a previous incarnation
 	}
 	id := mb.storage.id()
 	ring := ms.Ring()
@@ -179,12 +179,12 @@ func (mb *membership) owners() []string {
 	return ids
 }
 
-// missing returns the configured members that are up neither as Nactor nor as Java nodes.
+// missing returns the configured members at whose address neither a Nactor nor a Java node is up.
 func (mb *membership) missing() []string {
 	var out []string
 	ms := mb.gossip().Members()
 	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
-		if m := ms.At(p.String()); (m == nil || !m.Up()) && mb.migration.java.at(p.String()) == nil {
+		if m := ms.At(p.String()); (m == nil || !m.Up()) && mb.migration.java.peerAt(p.String()) == nil {
 			out = append(out, p.String())
 		}
 	}

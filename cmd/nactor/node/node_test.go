@@ -25,19 +25,19 @@ func TestFailedStartStopsAllComponents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		last := errors.New("the last step fails")
-		o := Options{Config: cfg, Logs: logging.Discard(), Serving: func(string) error { return last }}
+		errLastStep := errors.New("the last step fails")
+		o := Options{Config: cfg, Logs: logging.Discard(), Serving: func(string) error { return errLastStep }}
 		for _, offset := range offsets {
 			taken, err := net.Listen("tcp", address(offset))
 			if err != nil {
-				t.Fatalf("%s: an earlier start has kept a port: %v", mode, err)
+				t.Fatalf("%s: an earlier start leaked a port: %v", mode, err)
 			}
-			if _, err := Start(t.Context(), o); err == nil || errors.Is(err, last) {
+			if _, err := Start(t.Context(), o); err == nil || errors.Is(err, errLastStep) {
 				t.Errorf("%s, %s taken: %v", mode, address(offset), err)
 			}
 			taken.Close()
 		}
-		if _, err := Start(t.Context(), o); !errors.Is(err, last) {
+		if _, err := Start(t.Context(), o); !errors.Is(err, errLastStep) {
 			t.Fatalf("%s: %v", mode, err)
 		}
 		o.Serving = nil

@@ -65,7 +65,7 @@ type platformData interface {
 	Accounts() auth.Store
 	// Settings combines the switches of local with the platform's namespaces.
 	Settings(local naming.Settings) naming.Settings
-	// reload applies the accounts that this node has after a config sync.
+	// reload reloads the accounts from this node's store, after a config sync.
 	reload() error
 }
 
@@ -215,7 +215,7 @@ func (p *platform) javaMembers() []string {
 	if s := p.registry.live.Load(); s == nil || p.migration.java == nil { // migration.java is safe to read once live is set
 		return nil
 	}
-	return slices.DeleteFunc(p.migration.java.memberList(), func(address string) bool { return p.migration.java.at(address) == nil })
+	return slices.DeleteFunc(p.migration.java.memberList(), func(address string) bool { return p.migration.java.peerAt(address) == nil })
 }
 
 // serverHeader returns the headers that identify a request as coming from a Nacos server.

@@ -41,8 +41,8 @@ func (rp *raftPeers) stop(context.Context) error {
 	return nil
 }
 
-// maybeBootstrap bootstraps the raft cluster if it is this node's turn. The first Nactor node among
-// Java nodes bootstraps a single-node cluster.
+// maybeBootstrap bootstraps the raft cluster if the conditions for that are met. The first Nactor
+// node in a cluster of Java nodes bootstraps a single-node cluster.
 func (rp *raftPeers) maybeBootstrap(ctx context.Context) {
 	if !rp.migration.java.ShouldBootstrap(ctx) {
 		rp.bootstrap()

@@ -162,8 +162,8 @@ func (rd *readiness) awaitSync(ctx context.Context) error {
 	return errors.New("waiting for the initial sync from the other nodes")
 }
 
-// leaveCluster hands off this node's services. Meanwhile, requests are still served by the new
-// owners.
+// leaveCluster hands off this node's services. Meanwhile it still accepts requests, and the new
+// owners execute them.
 func (rd *readiness) leaveCluster(ctx context.Context) {
 	m := rd.membership.gossip()
 	if m == nil {

@@ -144,7 +144,7 @@ func (r *registry) rules(sw *naming.Switches) naming.Rules {
 // lead, because those nodes run them.
 func (r *registry) checkSwitches() *naming.Switches {
 	sw := r.storage.settings.Switches()
-	if r.live.Load() == nil || !r.migration.java.Lead() { // checks are set up before the lead is known
+	if r.live.Load() == nil || !r.migration.java.Lead() { // health checks are set up before it is known who leads
 		return sw
 	}
 	off := *sw

@@ -52,8 +52,8 @@ func (rp *raftPeers) nextRemoved(last string) string {
 	return ids[(slices.Index(ids, last)+1)%len(ids)]
 }
 
-// checkRemoved returns an error if this node was removed permanently. Its own store may not have
-// the removal, so it also checks what the other members gossip.
+// checkRemoved returns an error if this node was removed permanently. The removal may not have been
+// replicated to this node, so it also checks what the other members gossip.
 func (rp *raftPeers) checkRemoved() error {
 	if rp.selfRemovals.Load() > 0 {
 		return nil
@@ -65,7 +65,7 @@ func (rp *raftPeers) checkRemoved() error {
 		}
 	}
 	switch r := rp.storage.removedNodes().Find(self); {
-	case r != nil && !rp.clusterState().LastTwo(self): // of the last two, the other needs this node to commit the removal
+	case r != nil && !rp.clusterState().LastTwo(self): // with two voters left, the other needs this node to commit the removal
 		source = "by an operator at " + r.At.Format(time.RFC3339)
 	case source != "":
 		source = "reported by " + source

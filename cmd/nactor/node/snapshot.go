@@ -61,9 +61,9 @@ const (
 const (
 	// minFlushInterval is how often changes are normally flushed, and so how much a kill can lose.
 	minFlushInterval = 200 * time.Millisecond
-	// flushPauseFactor is the ratio of the pause after a flush to its duration, so that a server
-	// with heavy churn flushes less often. maxFlushInterval caps the pause, so that a removal is
-	// flushed before its tombstone expires.
+	// flushPauseFactor is the pause after a flush, as a multiple of the flush's duration, so that a
+	// server with heavy churn flushes less often. maxFlushInterval caps the pause, so that a
+	// removal is flushed before its tombstone expires.
 	flushPauseFactor = 50
 	maxFlushInterval = naming.DefaultDeleteTimeout / 3
 	// maxAppended is how far the file may grow beyond twice its initial size before it is
@@ -149,7 +149,7 @@ func (sn *snapshot) logChanges() {
 	defer file.close()
 	for {
 		start := time.Now()
-		err := sn.storage.store.Writable() // leave a nearly full disk to the store
+		err := sn.storage.store.Writable() // reserve the last disk space for the store
 		if err == nil {
 			err = file.flush()
 		}

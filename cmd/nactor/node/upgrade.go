@@ -116,8 +116,8 @@ func (mg *migration) adoptClusterMode(ctx context.Context) error {
 	return nil
 }
 
-// awaitSwitch keeps a new cluster that has 1.x support turned off from serving before its first
-// decision. Until then it runs in 1.x mode, in which operator overrides of ephemeral instances are
+// awaitSwitch delays readiness of a new cluster with 1.x support turned off until its first upgrade
+// decision. Before that it runs in 1.x mode, in which operator overrides of ephemeral instances are
 // not persisted.
 func (mg *migration) awaitSwitch(ctx context.Context) error {
 	t := time.NewTicker(readyPollInterval / 5)
@@ -233,28 +233,29 @@ func (d *doubleWriteSettings) SetSwitch(ctx context.Context, entry, value string
 			return naming.Unavailable("this node has not applied the latest decision of the cluster: %w; try again", err)
 		}
 	}
-	wanted, err := d.Switches().Set(entry, value)
+	requested, err := d.Switches().Set(entry, value)
 	if err == nil && entry == entryDoubleWrite {
 		err = checkBool(value)
 	}
 	state := d.mg.upgrade.State()
-	closes := err == nil && !wanted.DoubleWriteEnabled && !state.Closed()
+	closes := err == nil && !requested.DoubleWriteEnabled && !state.Closed()
 	switch {
 	case err != nil:
 		return err
 	case debug && (closes || entry == entryDoubleWrite):
 		return naming.Invalid("%s applies to the whole cluster: set it without debug", entryDoubleWrite)
 	case entry == entryBatch:
-		// Close first: if that is rejected, nothing has changed, and the rest can be retried.
+		// Close double write first: if that is rejected nothing has changed, and if the other
+		// switches fail they can be retried.
 		if closes {
 			if err := d.mg.upgrade.Close(ctx); err != nil {
 				return err
 			}
 		}
 		return d.Settings.SetSwitch(ctx, entry, value, debug)
-	case wanted.DoubleWriteEnabled && state.Closed():
+	case requested.DoubleWriteEnabled && state.Closed():
 		return naming.Invalid("double write was closed permanently at %s: the cluster cannot be downgraded to 1.x", state.DecidedAt.Format(time.RFC3339))
-	case wanted.DoubleWriteEnabled:
+	case requested.DoubleWriteEnabled:
 		return nil
 	}
 	return d.mg.upgrade.Close(ctx)
