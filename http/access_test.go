@@ -43,7 +43,7 @@ type caller struct {
 	from    *net.TCPAddr
 	user    string // whose token is sent; "" for none
 	headers []string
-	may     []accessLevel // in addition to unsupported and public
+	allowed []accessLevel // in addition to unsupported and public
 }
 
 // Every route is tried with every kind of caller. testdata/routes.txt lists the access levels.
@@ -53,32 +53,32 @@ func TestAccess(t *testing.T) {
 	wrong, nacos := []string{"Authorization: Bearer abc"}, []string{"User-Agent: Nacos-Server:v2.0.3", "serverIdentity: security"}
 	for required, callers := range map[bool][]caller{
 		true: {
-			{"nobody", remoteAddr, "", nil, nil},
-			{"nobody on this machine", localAddr, "", nil, nil},
-			{"a wrong token", remoteAddr, "", wrong, nil},
-			{"a server of Nacos, as it says", remoteAddr, "", nacos, nil},
-			{"a server that shows our identity", remoteAddr, "", []string{"Who-Am-I: one of you"}, []accessLevel{clusterOnly}},
+			{"anonymous", remoteAddr, "", nil, nil},
+			{"anonymous on localhost", localAddr, "", nil, nil},
+			{"invalid token", remoteAddr, "", wrong, nil},
+			{"spoofed Nacos server", remoteAddr, "", nacos, nil},
+			{"server with our identity header", remoteAddr, "", []string{"Who-Am-I: one of you"}, []accessLevel{clusterOnly}},
 			{"plain", remoteAddr, accesstest.Plain, nil, []accessLevel{authenticated}},
-			{"reader", remoteAddr, accesstest.Reader, nil, []accessLevel{authenticated, clientRead, clientList, configRead, account}}, // the examples are about its account
+			{"reader", remoteAddr, accesstest.Reader, nil, []accessLevel{authenticated, clientRead, clientList, configRead, account}}, // the examples use its account
 			{"writer", remoteAddr, accesstest.Writer, nil, clients},
 			{"administrator", remoteAddr, accesstest.Admin, nil, all},
 		},
 		false: {
-			{"nobody", remoteAddr, "", nil, clients},
-			{"a wrong token", remoteAddr, "", wrong, clients},
-			{"a server of Nacos, as it says", remoteAddr, "", nacos, clients},
+			{"anonymous", remoteAddr, "", nil, clients},
+			{"invalid token", remoteAddr, "", wrong, clients},
+			{"spoofed Nacos server", remoteAddr, "", nacos, clients},
 			{"writer", remoteAddr, accesstest.Writer, nil, clients},
 			{"administrator", remoteAddr, accesstest.Admin, nil, all},
-			{"this machine", localAddr, "", nil, all},
-			{"a proxy on this machine", localAddr, "", []string{"X-Forwarded-For: 10.0.0.9"}, clients},
-			{"a check that this server makes", localAddr, "", []string{HealthCheckHeader + ": true"}, clients},
-			{"a picture in a page", localAddr, "", []string{"User-Agent: Mozilla/5.0"}, clients},
-			{"an address that somebody typed", localAddr, "", []string{"User-Agent: Mozilla/5.0", "Sec-Fetch-Site: none"}, all},
-			{"a name that leads to this machine", localAddr, "", []string{"Host: evil.example:8848"}, clients},
+			{"localhost", localAddr, "", nil, all},
+			{"proxy on localhost", localAddr, "", []string{"X-Forwarded-For: 10.0.0.9"}, clients},
+			{"this server's health check", localAddr, "", []string{HealthCheckHeader + ": true"}, clients},
+			{"image on another site", localAddr, "", []string{"User-Agent: Mozilla/5.0"}, clients},
+			{"URL typed in the address bar", localAddr, "", []string{"User-Agent: Mozilla/5.0", "Sec-Fetch-Site: none"}, all},
+			{"DNS rebinding", localAddr, "", []string{"Host: evil.example:8848"}, clients},
 		},
 	} {
 		for _, who := range callers {
-			t.Run(fmt.Sprintf("sign-in required %t/%s", required, who.name), func(t *testing.T) { who.tryAll(t, required) })
+			t.Run(fmt.Sprintf("auth required %t/%s", required, who.name), func(t *testing.T) { who.tryAll(t, required) })
 		}
 	}
 }
@@ -90,19 +90,19 @@ func (who caller) tryAll(t *testing.T, required bool) {
 	var token func(string) string
 	var accounts *auth.Accounts
 	for _, rt := range routes() {
-		if r == nil || r.server.cfg.Access.Accounts() != accounts { // the one before has changed them
+		if r == nil || r.server.cfg.Access.Accounts() != accounts { // the previous route changed the accounts
 			r, token = authRig(t, func(c *access.Config) { c.Required = required })
 			accounts = r.server.cfg.Access.Accounts()
 		}
 		r.reset()
 		r.from = who.from
 		a := r.example(d, rt, who.withToken(token)...)
-		may := rt.access == unsupported || rt.access == public || slices.Contains(who.may, rt.access)
-		if may != (a.code != 403) {
+		allowed := rt.access == unsupported || rt.access == public || slices.Contains(who.allowed, rt.access)
+		if allowed != (a.code != 403) {
 			t.Errorf("%s %s (%s): %v", rt.method, rt.path, rt.access, a)
 		}
-		if n := len(r.commands) + len(r.set) + len(r.namespaces); !may && (n > 0 || r.server.cfg.Access.Accounts() != accounts) {
-			t.Errorf("%s %s is refused, and yet done", rt.method, rt.path)
+		if n := len(r.commands) + len(r.switchesSet) + len(r.namespaces); !allowed && (n > 0 || r.server.cfg.Access.Accounts() != accounts) {
+			t.Errorf("%s %s was rejected but executed", rt.method, rt.path)
 		}
 	}
 }
@@ -127,14 +127,14 @@ func (r *rig) example(d *document, rt route, headers ...string) response {
 }
 
 // Any user may read the push statistics, but only an administrator may reset them.
-func TestWhoResetsPushStatistics(t *testing.T) {
+func TestOnlyAdminResetsPushStatistics(t *testing.T) {
 	r, token := authRig(t, func(c *access.Config) { c.Required = true })
 	r.from = remoteAddr
 	for user, want := range map[string]int{accesstest.Reader: 403, accesstest.Writer: 403, accesstest.Admin: 200} {
 		who := caller{user: user}
 		for query, want := range map[string]int{"": 200, "?reset=true": want} {
 			if a := r.send("GET", "/v1/ns/operator/push/state"+query, "", who.withToken(token)...); a.code != want {
-				t.Errorf("%s asks for %q: %v", user, query, a)
+				t.Errorf("%s with query %q: %v", user, query, a)
 			}
 		}
 	}
@@ -156,8 +156,8 @@ func TestCORSPreflightIsNotGranted(t *testing.T) {
 func TestCrossSiteRequests(t *testing.T) {
 	d := readDocument(t)
 	for _, tt := range []struct {
-		headers []string
-		refused bool
+		headers  []string
+		rejected bool
 	}{
 		{[]string{"Sec-Fetch-Site: cross-site"}, true},
 		{[]string{"Sec-Fetch-Site: same-site"}, true},
@@ -177,12 +177,12 @@ func TestCrossSiteRequests(t *testing.T) {
 			}
 			r.reset()
 			a := r.example(d, rt, tt.headers...)
-			// A wrong password of the examples is refused too.
-			if denied := a.code == 403 && rt.path != usersPath+"/login" || strings.Contains(a.body, errCrossSite.Error()); denied != tt.refused {
+			// A login with the examples' wrong password also gets 403.
+			if denied := a.code == 403 && rt.path != usersPath+"/login" || strings.Contains(a.body, errCrossSite.Error()); denied != tt.rejected {
 				t.Errorf("%s %s with %q: %v", rt.method, rt.path, tt.headers, a)
 			}
-			if tt.refused && len(r.commands)+len(r.set)+len(r.namespaces) > 0 {
-				t.Errorf("%s %s with %q is refused, and yet done", rt.method, rt.path, tt.headers)
+			if tt.rejected && len(r.commands)+len(r.switchesSet)+len(r.namespaces) > 0 {
+				t.Errorf("%s %s with %q was rejected but executed", rt.method, rt.path, tt.headers)
 			}
 		}
 	}
@@ -212,6 +212,6 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 	r.reset()
 	a := r.send("PUT", "/v1/ns/instance/beat?serviceName=new&ip=10.0.0.1&port=80&beat="+url.QueryEscape(`{"ip":"10.0.0.1","port":80,"metadata":{"a":"b"}}`), "", bearer)
 	if a.code != 200 || len(r.commands) != 1 || !strings.HasSuffix(r.commands[0], " nil") {
-		t.Errorf("a heartbeat must pass without its instance: %v, %+v", a, r.commands)
+		t.Errorf("want the heartbeat accepted but no instance registered: %v, %+v", a, r.commands)
 	}
 }

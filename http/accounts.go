@@ -169,12 +169,12 @@ func (r *request) listUsers() error {
 }
 
 func (r *request) searchUsers() error {
-	part := r.springString("username")
+	substr := r.springString("username")
 	if r.err != nil {
 		return r.err
 	}
 	return r.marshal(mapNonEmpty(r.s.cfg.Access.Accounts().Tables().Users, func(u auth.User) string {
-		if strings.Contains(u.Name, part) {
+		if strings.Contains(u.Name, substr) {
 			return u.Name
 		}
 		return ""
@@ -227,12 +227,12 @@ func (r *request) listRoles() error {
 }
 
 func (r *request) searchRoles() error {
-	part := r.springString("role")
+	substr := r.springString("role")
 	if r.err != nil {
 		return r.err
 	}
 	return r.marshal(mapNonEmpty(r.s.cfg.Access.Accounts().Tables().Roles, func(role auth.Role) string {
-		if strings.Contains(role.Name, part) {
+		if strings.Contains(role.Name, substr) {
 			return role.Name
 		}
 		return ""

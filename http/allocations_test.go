@@ -8,10 +8,10 @@ import "testing"
 // registry keeps, are allocated.
 func TestAllocations(t *testing.T) {
 	s, _ := benchServer(t)
-	most := map[string]float64{"light beat": 2, "full beat": 2, "list of 10": 0, "register": 3, "configuration": 0}
+	limits := map[string]float64{"light beat": 2, "full beat": 2, "list of 10": 0, "register": 3, "configuration": 0}
 	for _, tt := range benchRequests {
-		if n := testing.AllocsPerRun(1000, s.prepared(t, tt.raw)); n > most[tt.name] {
-			t.Errorf("%s: %v allocations, at most %v are needed", tt.name, n, most[tt.name])
+		if n := testing.AllocsPerRun(1000, s.prepared(t, tt.raw)); n > limits[tt.name] {
+			t.Errorf("%s: %v allocations, want at most %v", tt.name, n, limits[tt.name])
 		}
 	}
 }

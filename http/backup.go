@@ -53,7 +53,7 @@ func (r *request) contentsAge() error { return r.result(r.age()) }
 // putContent restores one backup object.
 func (r *request) putContent() error {
 	r.auditSubject = "something" // the body may contain a password hash or a whole config
-	rules := server.PutOptions{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
+	opts := server.PutOptions{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
 	if r.err == nil {
 		r.err = r.checkConfigsReady()
 	}
@@ -74,7 +74,7 @@ func (r *request) putContent() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
-	done, err := r.backupServer().Put(ctx, &o, rules)
+	done, err := r.backupServer().Put(ctx, &o, opts)
 	if err != nil {
 		return err
 	}

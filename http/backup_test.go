@@ -11,9 +11,9 @@ import (
 
 // Each case restores an object that exists with other content. It changes only with overwrite, and
 // never in a dry run.
-func TestPutContentByTheRules(t *testing.T) {
+func TestPutContentOverwriteAndDryRun(t *testing.T) {
 	const instance = `"instances":[{"ip":"10.0.0.1","port":80,"clusterName":"DEFAULT","weight":`
-	for _, tt := range []struct{ kind, first, second, shown string }{
+	for _, tt := range []struct{ kind, first, second, wantListed string }{
 		{"namespaces", `{"namespace":{"id":"dev","name":"A"}}`, `{"namespace":{"id":"dev","name":"B"}}`, `"name":"B"`},
 		{"users", `{"user":{"username":"ann","password":"$2a$10$Jx/NwLUG4Ua6.6R/sfQwYuGOEK9XZbDgWdVsemTPF.dhWmXNp.kpO"}}`,
 			`{"user":{"username":"ann","password":"$2a$10$EuWPZHzz32dJN7jexM34MOeYirDdFAZm2kuWj7VEOJhhZkDrxfvUu","roles":["ROLE_ADMIN","R"]}}`,
@@ -35,30 +35,30 @@ func TestPutContentByTheRules(t *testing.T) {
 					t.Errorf("%q: %d %s, want %s", query, a.code, a.body, want)
 				}
 			}
-			shows := func(want bool) {
+			checkListed := func(want bool) {
 				t.Helper()
-				if a := r.send("GET", contentsPath+"?kind="+tt.kind, ""); strings.Contains(a.body, tt.shown) != want {
-					t.Errorf("%d %s: has %s: %v", a.code, a.body, tt.shown, !want)
+				if a := r.send("GET", contentsPath+"?kind="+tt.kind, ""); strings.Contains(a.body, tt.wantListed) != want {
+					t.Errorf("%d %s: contains %s: %v", a.code, a.body, tt.wantListed, !want)
 				}
 			}
 			put("?dryRun=true", tt.first, `"outcome":"`)
 			if a := r.send("GET", contentsPath+"?kind="+tt.kind, ""); !strings.HasSuffix(a.body, `"data":[]}`) {
-				t.Errorf("a dry run has written %s", a.body)
+				t.Errorf("the dry run wrote %s", a.body)
 			}
 			put("", tt.first, `"outcome":"`)
 			put("", tt.second, `{"differs":["`)
-			shows(false)
+			checkListed(false)
 			put("?dryRun=true&overwrite=true", tt.second, `{"outcome":"updated"}`)
-			shows(false)
+			checkListed(false)
 			put("?overwrite=true", tt.second, `{"outcome":"updated"}`)
-			shows(true)
+			checkListed(true)
 			put("?overwrite=true", tt.second, `"data":{}`)
 		})
 	}
 }
 
-// An ephemeral instance that an operator has taken out of traffic is out of it after a restore, too,
-// whether it registers before or after.
+// An operator's override of an ephemeral instance survives a restore, whether the instance
+// registers before or after the restore.
 func TestOverridesAreRestored(t *testing.T) {
 	const (
 		instance = "/v1/ns/instance?serviceName=s&groupName=G&ip=10.0.0.1&port=80"
@@ -78,7 +78,7 @@ func TestOverridesAreRestored(t *testing.T) {
 		if registered {
 			to.send("POST", instance, "")
 		}
-		for _, want := range []string{`"outcome":`, `"data":{}`} { // the second time there is nothing to do
+		for _, want := range []string{`"outcome":`, `"data":{}`} { // the second restore is a no-op
 			if a := to.send("POST", contentsPath, string(page.Data[0])); a.code != 200 || !strings.Contains(a.body, want) {
 				t.Errorf("%s: %v, want %s", name, a, want)
 			}
@@ -93,8 +93,8 @@ func TestOverridesAreRestored(t *testing.T) {
 	}
 }
 
-// A node that is not ready returns its contents only on request, if it has ever had any, and if no
-// other node can do better.
+// A node that is not ready serves a backup only with stale=true, and only if it has had data before
+// and no other node has fresher data.
 func TestStaleContents(t *testing.T) {
 	for _, tt := range []struct {
 		state, query string

@@ -52,15 +52,15 @@ func TestBadInputEverywhere(t *testing.T) {
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			r := handlerRig(t, func(c *Config) { c.Version = kinds[kind].version })
-			asked, refused := 0, unsupportedRoutes()
+			requests, unsupportedList := 0, unsupportedRoutes()
 			for _, rt := range routes() {
 				// Skip routes that read no parameters, and aliases.
-				if slices.ContainsFunc(refused, func(f route) bool { return f.path == rt.path && f.method == rt.method }) ||
+				if slices.ContainsFunc(unsupportedList, func(f route) bool { return f.path == rt.path && f.method == rt.method }) ||
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
 				}
 				if kind != "2.0" && !strings.HasPrefix(rt.path, inst) && !strings.HasPrefix(rt.path, svc) && !strings.HasPrefix(rt.path, "/v1/ns/catalog") {
-					continue // has one form only
+					continue // same response on every kind of node
 				}
 				base := url.Values{}
 				names := map[string]bool{}
@@ -80,21 +80,22 @@ func TestBadInputEverywhere(t *testing.T) {
 						if len(value) > 10_000 && !slices.Contains(structured, name) {
 							continue
 						}
-						asked++
-						r.hostile(kind, rt, base, name, value)
+						requests++
+						r.sendHostile(kind, rt, base, name, value)
 						if t.Failed() {
 							t.Fatalf("%s %s: %s=%.80q", rt.method, rt.path, name, value)
 						}
 					}
 				}
 			}
-			t.Logf("%d requests", asked)
+			t.Logf("%d requests", requests)
 		})
 	}
 }
 
-// hostile sends one request with one bad parameter, in the query and in the body by turns.
-func (r *rig) hostile(kind string, rt route, base url.Values, name, value string) {
+// sendHostile sends a request with one bad parameter. The length of the value decides whether it
+// goes in the query or in the body.
+func (r *rig) sendHostile(kind string, rt route, base url.Values, name, value string) {
 	t := r.t
 	t.Helper()
 	r.reset()
@@ -105,7 +106,7 @@ func (r *rig) hostile(kind string, rt route, base url.Values, name, value string
 		t.Fatal(err)
 	}
 	before := r.Counts()
-	r.commands, r.kept, r.refused = nil, nil, 0
+	r.commands, r.describers, r.rejected = nil, nil, 0
 
 	args := maps.Clone(base)
 	args.Set(name, value)
@@ -116,10 +117,10 @@ func (r *rig) hostile(kind string, rt route, base url.Values, name, value string
 	var ctx fasthttp.RequestCtx
 	ctx.Init(newTestRequest(rt.method, rt.path, query, body), peer, nil)
 	r.server.fast.Handler(&ctx)
-	code, answer := ctx.Response.StatusCode(), slices.Clone(ctx.Response.Body())
-	checkHostile(t, &ctx, answer)
-	if code >= 400 && (len(r.commands) > r.refused || r.Counts() != before || len(r.set)+len(r.namespaces) > 0) {
-		t.Errorf("%d and yet done: %q, %q, %v", code, r.commands, r.set, r.namespaces)
+	code, respBody := ctx.Response.StatusCode(), slices.Clone(ctx.Response.Body())
+	checkHostile(t, &ctx, respBody)
+	if code >= 400 && (len(r.commands) > r.rejected || r.Counts() != before || len(r.switchesSet)+len(r.namespaces) > 0) {
+		t.Errorf("status %d, but the request was executed: %q, %q, %v", code, r.commands, r.switchesSet, r.namespaces)
 	}
 	check(t, r.registry, r.logs, &ctx)
 }
@@ -137,6 +138,6 @@ func checkHostile(t testing.TB, ctx *fasthttp.RequestCtx, body []byte) {
 		t.Errorf("%s: %.200s", ct, body)
 	}
 	if !utf8.Valid(body) || bytes.ContainsFunc(body, func(c rune) bool { return unicode.IsControl(c) && c != '\n' }) {
-		t.Errorf("repeats what no text has: %.200q", body)
+		t.Errorf("response echoes invalid UTF-8 or control characters: %.200q", body)
 	}
 }

@@ -159,7 +159,7 @@ func TestBadInput(t *testing.T) {
 }
 
 // Unusual but valid input is accepted.
-func TestOddInput(t *testing.T) {
+func TestUnusualInput(t *testing.T) {
 	r := start(t)
 	const at = "&ip=1.1.1.1&port=80"
 	for _, tt := range []struct{ form, want string }{
@@ -189,7 +189,7 @@ func TestOddInput(t *testing.T) {
 			t.Errorf("%s: %s, want %s", tt.form, got, tt.want)
 		}
 	}
-	// The query comes first; GET has no body.
+	// The query takes precedence over the form, and the body of a GET is ignored.
 	r.send("POST", inst+"?serviceName=q&ip=2.2.2.2", "serviceName=f&ip=1.1.1.1&port=80")
 	if got := r.seen(); len(got) != 1 || !strings.Contains(got[0], "@@q Register {2.2.2.2 80 ") {
 		t.Errorf("query and form: %q", got)
@@ -197,7 +197,7 @@ func TestOddInput(t *testing.T) {
 	if a := r.send("GET", inst+"/list", "serviceName=s"); a.code != 400 {
 		t.Errorf("GET with a form: %v", a)
 	}
-	// Forms of several parts.
+	// Multipart forms.
 	multi := "--b\r\nContent-Disposition: form-data; name=\"serviceName\"\r\n\r\nm\r\n--b\r\nContent-Disposition: form-data; name=\"ip\"\r\n\r\n1.1.1.1\r\n--b\r\nContent-Disposition: form-data; name=\"port\"\r\n\r\n80\r\n--b--\r\n"
 	if a := r.send("POST", inst, multi, "Content-Type: multipart/form-data; boundary=b"); a.body != "ok" {
 		t.Errorf("multipart: %v", a)

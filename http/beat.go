@@ -194,7 +194,7 @@ func (r *request) beatInstance(full *beatInfo, addr naming.Addr) (*naming.Instan
 	return in, naming.CheckMetadata(in.Metadata)
 }
 
-// The functions below coerce JSON scalars to the wanted type, as leniently as Jackson does.
+// The functions below coerce JSON scalars to the target type, as leniently as Jackson does.
 
 func jsonScalar(v *fastjson.Value) ([]byte, bool) {
 	switch v.Type() {

@@ -40,7 +40,7 @@ func serveBench(b *testing.B, h fasthttp.RequestHandler, raw string) {
 	exchange(b, ln.Dial, raw)
 }
 
-// exchange sends one request after the other over one connection.
+// exchange sends the request repeatedly over one connection.
 func exchange(b *testing.B, dial func() (net.Conn, error), raw string) {
 	c, err := dial()
 	if err != nil {
@@ -81,14 +81,14 @@ func benchServer(b testing.TB, change ...func(*Config)) (*Server, int) {
 		v.Instances = append(v.Instances, &naming.Instance{IP: fmt.Sprintf("10.0.0.%d", i), Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true})
 	}
 	st := noopRegistry{f, v}
-	texts, err := service.New(service.Config{Store: &configstest.Memory{}})
+	configService, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
 		b.Fatal(err)
 	}
-	if err := texts.Publish(b.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "g", "a")}, Content: strings.Repeat("name: app\n", 20)}); err != nil {
+	if err := configService.Publish(b.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "g", "a")}, Content: strings.Repeat("name: app\n", 20)}); err != nil {
 		b.Fatal(err)
 	}
-	cfg := Config{Configs: texts, Registry: st, Reader: st, Subscriptions: f, Settings: settings{f}, Members: node{f}, Access: openControl(b)}
+	cfg := Config{Configs: configService, Registry: st, Reader: st, Subscriptions: f, Settings: settings{f}, Members: node{f}, Access: openControl(b)}
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -99,9 +99,9 @@ func benchServer(b testing.TB, change ...func(*Config)) (*Server, int) {
 	return s, len(ctx.Response.Body())
 }
 
-// BenchmarkFront measures in-memory round trips, compared with a bare handler that writes as many
+// BenchmarkServer measures in-memory round trips, compared with a bare handler that writes as many
 // bytes.
-func BenchmarkFront(b *testing.B) {
+func BenchmarkServer(b *testing.B) {
 	s, listSize := benchServer(b)
 	sizes := map[string]int{"light beat": 64, "full beat": 64, "list of 10": listSize, "register": 2, "configuration": 200}
 	for _, tt := range benchRequests {
@@ -112,12 +112,12 @@ func BenchmarkFront(b *testing.B) {
 				ctx.Response.SetBodyRaw(body)
 			}, tt.raw)
 		})
-		b.Run(tt.name+"/front", func(b *testing.B) { serveBench(b, s.fast.Handler, tt.raw) })
+		b.Run(tt.name+"/server", func(b *testing.B) { serveBench(b, s.fast.Handler, tt.raw) })
 	}
 }
 
-// BenchmarkSignedIn measures round trips with a token, with and without authentication.
-func BenchmarkSignedIn(b *testing.B) {
+// BenchmarkAuth measures round trips with a token, with and without authentication.
+func BenchmarkAuth(b *testing.B) {
 	control, token := accesstest.Control(b, nil)
 	open, _ := benchServer(b)
 	guarded, _ := benchServer(b, func(c *Config) { c.Access = control })
@@ -128,7 +128,8 @@ func BenchmarkSignedIn(b *testing.B) {
 	}
 }
 
-// BenchmarkBeatJSON measures reading the JSON of a beat, and the strict check in it.
+// BenchmarkBeatJSON measures parsing a heartbeat's JSON, and the strict validation that is part of
+// it.
 func BenchmarkBeatJSON(b *testing.B) {
 	json := []byte(`{"ip":"10.0.0.1","port":80,"weight":1,"serviceName":"DEFAULT_GROUP@@s","cluster":"DEFAULT","metadata":{"preserved.register.source":"SPRING_CLOUD"},"scheduled":false}`)
 	b.Run("whole", func(b *testing.B) {
@@ -149,15 +150,15 @@ func BenchmarkBeatJSON(b *testing.B) {
 	})
 }
 
-// BenchmarkHandler measures the handler alone, without reading and writing HTTP.
+// BenchmarkHandler measures only the handler, without reading and writing HTTP.
 func BenchmarkHandler(b *testing.B) {
 	s, _ := benchServer(b)
 	for _, tt := range benchRequests {
 		b.Run(tt.name, func(b *testing.B) {
-			answer := s.prepared(b, tt.raw)
+			serve := s.prepared(b, tt.raw)
 			b.ReportAllocs()
 			for b.Loop() {
-				answer()
+				serve()
 			}
 		})
 	}
@@ -170,12 +171,12 @@ func (s *Server) prepared(t testing.TB, raw string) func() {
 		t.Fatal(err)
 	}
 	ctx.Init(req, peer, nil)
-	answer := func() {
+	serve := func() {
 		ctx.Response.Reset()
 		s.fast.Handler(ctx)
 	}
-	if answer(); ctx.Response.StatusCode() != fasthttp.StatusOK {
+	if serve(); ctx.Response.StatusCode() != fasthttp.StatusOK {
 		t.Fatalf("%d %s", ctx.Response.StatusCode(), ctx.Response.Body())
 	}
-	return answer
+	return serve
 }

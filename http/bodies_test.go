@@ -18,9 +18,9 @@ import (
 	"nactor/internal/budget"
 )
 
-// startPublish sends the headers of a 1 MB publish request, followed by more. The returned function
-// reads the status line.
-func startPublish(t *testing.T, r *rig, query, more string) (c net.Conn, answer func() string) {
+// startPublish sends the headers of a 1 MB publish request, followed by the bytes in more. The
+// returned function reads the status line.
+func startPublish(t *testing.T, r *rig, query, more string) (c net.Conn, status func() string) {
 	t.Helper()
 	c, err := r.ln.Dial()
 	if err != nil {
@@ -43,7 +43,7 @@ func startPublish(t *testing.T, r *rig, query, more string) (c net.Conn, answer 
 	}
 }
 
-// awaitReserved waits until memory is reserved, or is not.
+// awaitReserved waits until some memory is reserved or, if want is false, until none is.
 func awaitReserved(t *testing.T, memory *budget.Budget, want bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); (memory.Used() > 0) != want; time.Sleep(time.Millisecond) {
@@ -58,11 +58,11 @@ func awaitReserved(t *testing.T, memory *budget.Budget, want bool) {
 func TestMemoryForBodies(t *testing.T) {
 	memory := budget.New(10_000_000)
 	r := start(t, func(c *Config) { c.Memory = memory })
-	const text = "content="
-	first, answered := startPublish(t, r, "", "\r\n"+text)
+	const prefix = "content="
+	first, firstStatus := startPublish(t, r, "", "\r\n"+prefix)
 	awaitReserved(t, memory, true)
-	if _, refused := startPublish(t, r, "", "\r\n"); refused() != "HTTP/1.1 503 Service Unavailable" {
-		t.Error("a body that does not fit is not refused before it comes")
+	if _, secondStatus := startPublish(t, r, "", "\r\n"); secondStatus() != "HTTP/1.1 503 Service Unavailable" {
+		t.Error("a body over the budget was not rejected before it was sent")
 	}
 	if a := r.send("POST", "/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=1", ""); a.code != fasthttp.StatusOK {
 		t.Errorf("a registration: %v", a)
@@ -70,15 +70,15 @@ func TestMemoryForBodies(t *testing.T) {
 	if _, err := first.Write([]byte(strings.Repeat("x", 1_000_000))); err != nil {
 		t.Fatal(err)
 	}
-	if got := answered(); got != "HTTP/1.1 200 OK" { // no 100 Continue, since the client did not ask for it
+	if got := firstStatus(); got != "HTTP/1.1 200 OK" { // no 100 Continue, since the client did not ask for it
 		t.Error(got)
 	}
-	gone, _ := startPublish(t, r, "", "\r\n"+text)
+	aborted, _ := startPublish(t, r, "", "\r\n"+prefix)
 	awaitReserved(t, memory, true)
-	gone.Close()
+	aborted.Close()
 	awaitReserved(t, memory, false)
-	if _, asked := startPublish(t, r, "", "Expect: 100-continue\r\n\r\n"); asked() != "HTTP/1.1 100 Go on" {
-		t.Error("a client that asks is not told to go on")
+	if _, interimStatus := startPublish(t, r, "", "Expect: 100-continue\r\n\r\n"); interimStatus() != "HTTP/1.1 100 Go on" {
+		t.Error("no interim response to Expect: 100-continue")
 	}
 }
 
@@ -86,11 +86,11 @@ func TestMemoryForBodies(t *testing.T) {
 func TestTokenBeforeBody(t *testing.T) {
 	control, token := accesstest.Control(t, func(c *access.Config) { c.Required = true })
 	r := start(t, func(c *Config) { c.Access = control })
-	if _, answer := startPublish(t, r, "&accessToken=abc", "\r\n"); answer() != "HTTP/1.1 403 Forbidden" {
-		t.Error("the text is read before the token is looked at")
+	if _, status := startPublish(t, r, "&accessToken=abc", "\r\n"); status() != "HTTP/1.1 403 Forbidden" {
+		t.Error("an invalid token was not rejected before the body was read")
 	}
-	if _, answer := startPublish(t, r, "&accessToken="+token(accesstest.Writer), "\r\ncontent="+strings.Repeat("x", 1_000_000)); answer() != "HTTP/1.1 200 OK" {
-		t.Error("a good token is refused")
+	if _, status := startPublish(t, r, "&accessToken="+token(accesstest.Writer), "\r\ncontent="+strings.Repeat("x", 1_000_000)); status() != "HTTP/1.1 200 OK" {
+		t.Error("a valid token was rejected")
 	}
 }
 
@@ -106,8 +106,8 @@ func TestImportWithSmallBudget(t *testing.T) {
 // A connection does not retain the buffer of a large response.
 func TestLargeBuffersAreNotRetained(t *testing.T) {
 	r := start(t)
-	text := strings.Repeat("x", 1<<20)
-	if a := r.send("POST", "/v1/cs/configs", "dataId=large&group=g&content="+text); a.code != fasthttp.StatusOK {
+	content := strings.Repeat("x", 1<<20)
+	if a := r.send("POST", "/v1/cs/configs", "dataId=large&group=g&content="+content); a.code != fasthttp.StatusOK {
 		t.Fatal(a)
 	}
 	heap := func() uint64 {
@@ -131,11 +131,11 @@ func TestLargeBuffersAreNotRetained(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n, err := io.Copy(io.Discard, resp.Body); int(n) != len(text) || err != nil {
+		if n, err := io.Copy(io.Discard, resp.Body); int(n) != len(content) || err != nil {
 			t.Fatal(n, err)
 		}
 	}
-	if after := heap(); after > before+n*uint64(len(text))/2 {
-		t.Errorf("%d idle connections keep %d MB", n, (after-before)>>20)
+	if after := heap(); after > before+n*uint64(len(content))/2 {
+		t.Errorf("%d idle connections retain %d MB", n, (after-before)>>20)
 	}
 }

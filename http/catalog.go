@@ -107,9 +107,9 @@ func (r *request) catalogServices() error {
 }
 
 // hasInstance reports whether a service has an instance at "ip" or "ip:port".
-func hasInstance(v *naming.View, at string) bool {
+func hasInstance(v *naming.View, addr string) bool {
 	return slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool {
-		return in.IP == at || in.IP+":"+itoa(in.Port) == at
+		return in.IP == addr || in.IP+":"+itoa(in.Port) == addr
 	})
 }
 

@@ -25,26 +25,26 @@ type clientSummary struct {
 
 // showClients lists, by IP address, the clients of the services that the caller may read.
 func (r *request) showClients() error {
-	part := r.springOr("ip", "")
+	ipFilter := r.springOr("ip", "")
 	no, size := r.page(1, 50)
 	if r.err != nil {
 		return r.err
 	}
 	seen := map[string]*clientSummary{}
-	at := func(ip string) *clientSummary {
+	summaryOf := func(ip string) *clientSummary {
 		if seen[ip] == nil {
 			seen[ip] = &clientSummary{IP: ip}
 		}
 		return seen[ip]
 	}
 	for _, p := range r.s.publishedInstances(r.canRead) {
-		if strings.Contains(p.IP, part) {
-			at(p.IP).Registered++
+		if strings.Contains(p.IP, ipFilter) {
+			summaryOf(p.IP).Registered++
 		}
 	}
 	for _, s := range r.subscriptions() {
-		if ip := s.Addr.Addr().String(); strings.Contains(ip, part) {
-			c := at(ip)
+		if ip := s.Addr.Addr().String(); strings.Contains(ip, ipFilter) {
+			c := summaryOf(ip)
 			c.Subscribed, c.Agent, c.App = c.Subscribed+1, cmp.Or(s.Agent, c.Agent), cmp.Or(s.App, c.App)
 		}
 	}

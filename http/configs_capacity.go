@@ -24,7 +24,7 @@ type capacityResponse struct {
 	Tenant       *string `json:"tenant,omitempty"`
 }
 
-// capacityScope reads whose limits the request is about: a group ("" for the whole cluster) or a
+// capacityScope reads the scope of a capacity request: a group ("" for the whole cluster) or a
 // namespace. If the parameters are invalid, problem is the message for the response envelope.
 func (r *request) capacityScope() (s configs.Scope, problem string) {
 	group, tenant := r.paramOrNil("group"), r.paramOrNil("tenant")

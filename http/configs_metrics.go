@@ -5,7 +5,8 @@ import "github.com/prometheus/client_golang/prometheus"
 // configMonitor collects the nacos_monitor gauges of the config module.
 type configMonitor struct{ s *Server }
 
-// Describe implements [prometheus.Collector]. [monitor] describes them.
+// Describe implements [prometheus.Collector]. It sends nothing, because [monitor] describes the
+// nacos_monitor gauges.
 func (configMonitor) Describe(chan<- *prometheus.Desc) {}
 
 var listenedDesc = prometheus.NewDesc("nacos_config_subscriber", "Config subscriptions on this node, one per client and config.", []string{"version"}, nil)

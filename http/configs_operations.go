@@ -20,8 +20,8 @@ import (
 type configOperation struct {
 	method, path string
 	param, value string // both "" if the route has only this operation
-	// resources returns the configs that need a permission; * is a wildcard. A list may filter its
-	// results further.
+	// resources returns the configs on which the caller needs permission; * is a wildcard. A list
+	// handler may filter its results further.
 	resources func(*request) []configs.Key
 	handle    func(*request) error
 }

@@ -24,7 +24,7 @@ func (r *rig) longPoll(t *testing.T, probe string, headers ...string) <-chan res
 	go func() {
 		out <- r.send("POST", listenerPath, "Listening-Configs="+url.QueryEscape(probe), append(headers, longPollHeader+": 30000")...)
 	}()
-	eventually(t, "the client waits", func() bool { return r.server.cfg.Configs.ListenCount() > before })
+	eventually(t, "the long poll is waiting", func() bool { return r.server.cfg.Configs.ListenCount() > before })
 	return out
 }
 
@@ -39,23 +39,23 @@ func (r *rig) publish(t *testing.T, form string, headers ...string) {
 func TestLongPolling(t *testing.T) {
 	r := start(t)
 	r.publish(t, "dataId=a.txt&group=G&content=one")
-	const quiet = "b.txt\x02G\x02\x01"
+	const unchanged = "b.txt\x02G\x02\x01"
 	one := configs.MD5("one")
-	held := r.longPoll(t, quiet+"a.txt\x02G\x02"+one+"\x02public\x01")
-	other := r.longPoll(t, quiet+"a.txt\x02G\x02"+one+"\x01", "X-Real-IP: 9.9.9.9")
+	poll := r.longPoll(t, unchanged+"a.txt\x02G\x02"+one+"\x02public\x01")
+	betaPoll := r.longPoll(t, unchanged+"a.txt\x02G\x02"+one+"\x01", "X-Real-IP: 9.9.9.9")
 	r.publish(t, "dataId=a.txt&group=G&content=beta", "betaIps: 9.9.9.9")
-	if a := <-other; a.code != 200 || a.body != "a.txt%02G%01\n" {
-		t.Errorf("who is given the beta release: %v", a)
+	if a := <-betaPoll; a.code != 200 || a.body != "a.txt%02G%01\n" {
+		t.Errorf("beta client: %v", a)
 	}
 	r.publish(t, "dataId=a.txt&group=G&content=two")
-	if a := <-held; a.code != 200 || a.body != "a.txt%02G%02public%01\n" || string(a.head.Peek("Cache-Control")) != "no-cache,no-store" {
-		t.Errorf("everybody else: %v", a)
+	if a := <-poll; a.code != 200 || a.body != "a.txt%02G%02public%01\n" || string(a.head.Peek("Cache-Control")) != "no-cache,no-store" {
+		t.Errorf("other client: %v", a)
 	}
-	held = r.longPoll(t, "a.txt\x02G\x02"+configs.MD5("two")+"\x01")
+	poll = r.longPoll(t, "a.txt\x02G\x02"+configs.MD5("two")+"\x01")
 	if a := r.send("DELETE", configsPath+"?dataId=a.txt&group=G", ""); a.body != "true" {
 		t.Fatal(a)
 	}
-	if a := <-held; a.body != "a.txt%02G%01\n" {
+	if a := <-poll; a.body != "a.txt%02G%01\n" {
 		t.Errorf("removed: %v", a)
 	}
 }
@@ -81,47 +81,47 @@ func TestBetaAddresses(t *testing.T) {
 	r.publish(t, "dataId=a&group=G&content=beta", "betaIps: 7.7.7.7; 8.8.8.8，9.9.9.9")
 	for _, ip := range []string{"7.7.7.7", "8.8.8.8", "9.9.9.9"} {
 		if a := r.send("GET", configsPath+"?dataId=a&group=G", "", "X-Real-IP: "+ip); a.body != "beta" {
-			t.Errorf("%s is given %v", ip, a)
+			t.Errorf("%s got %v", ip, a)
 		}
 	}
 	if a := r.send("POST", configsPath, "dataId=a&group=G&content=new", "betaIps: ,"); a.code == 200 || !strings.Contains(a.body, "betaIps is empty") {
 		t.Errorf("a list without addresses: %v", a)
 	}
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.body != "all" {
-		t.Errorf("everybody is given %v", a)
+		t.Errorf("a client outside the beta got %v", a)
 	}
 }
 
 // Shutdown ends long polls, so that clients try another server.
-func TestLongPollingEndsWithTheServer(t *testing.T) {
-	var held <-chan response
-	t.Run("server", func(t *testing.T) { held = start(t).longPoll(t, "a.txt\x02G\x02\x01") })
-	if a := <-held; a.code != 200 || a.body != "" {
+func TestShutdownEndsLongPolls(t *testing.T) {
+	var poll <-chan response
+	t.Run("server", func(t *testing.T) { poll = start(t).longPoll(t, "a.txt\x02G\x02\x01") })
+	if a := <-poll; a.code != 200 || a.body != "" {
 		t.Error(a)
 	}
 }
 
-// The largest text that can be published can be published however it is escaped.
+// Content of the maximum size can be published even if it is fully escaped.
 func TestLargestConfig(t *testing.T) {
 	r := start(t)
-	text := strings.Repeat("ä", configs.MaxContent/2)
-	r.publish(t, "dataId=a&group=G&content="+url.QueryEscape(text))
-	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 200 || a.body != text {
+	content := strings.Repeat("ä", configs.MaxContent/2)
+	r.publish(t, "dataId=a&group=G&content="+url.QueryEscape(content))
+	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 200 || a.body != content {
 		t.Errorf("%d, %d bytes", a.code, len(a.body))
 	}
-	if a := r.send("POST", configPathV2, "dataId=b&group=G&content="+url.QueryEscape(text)); a.code != 200 {
-		t.Errorf("over the API v2: %.200v", a)
+	if a := r.send("POST", configPathV2, "dataId=b&group=G&content="+url.QueryEscape(content)); a.code != 200 {
+		t.Errorf("v2 API: %.200v", a)
 	}
-	if a := r.send("POST", configsPath, "dataId=a&group=G&content="+url.QueryEscape(text+"a")); a.code != 500 || a.body != "caused: invalid content, over 2097152 bytes;" {
-		t.Errorf("one too many: %.200v", a)
+	if a := r.send("POST", configsPath, "dataId=a&group=G&content="+url.QueryEscape(content+"a")); a.code != 500 || a.body != "caused: invalid content, over 2097152 bytes;" {
+		t.Errorf("one byte over the limit: %.200v", a)
 	}
 	if a := r.send("POST", "/v1/ns/instance", "serviceName="+strings.Repeat("a", 2<<20)); a.code != 413 {
-		t.Errorf("elsewhere: %.200v", a)
+		t.Errorf("large body on another route: %.200v", a)
 	}
 }
 
 // A starting node rejects config reads: on "not found" a client would discard its cached copy.
-func TestConfigsOfAStartingNode(t *testing.T) {
+func TestStartingNodeRejectsConfigReads(t *testing.T) {
 	r := handlerRig(t)
 	r.registry.status = Status{State: "STARTING", Reason: "the store is catching up with its leader"}
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 503 || !strings.Contains(a.body, "catching up") {
@@ -129,7 +129,7 @@ func TestConfigsOfAStartingNode(t *testing.T) {
 	}
 }
 
-// A write that depends on other data than it changes needs an up-to-date node.
+// A write that is based on a local read of other data first waits for the node to be up to date.
 func TestWritesThatSyncFirst(t *testing.T) {
 	stale := func(what string) func(context.Context) error {
 		return func(context.Context) error { return naming.Unavailable("stale %s", what) }
@@ -193,7 +193,7 @@ func TestEncryptedConfig(t *testing.T) {
 }
 
 // Permissions also apply to lists, archives and lookups by ID.
-func TestConfigsOfOthers(t *testing.T) {
+func TestConfigPermissions(t *testing.T) {
 	r, token := authRig(t, nil)
 	for _, c := range []auth.Change{
 		auth.AddRole{Role: auth.Role{Name: "M", User: accesstest.Plain}},
@@ -223,7 +223,7 @@ func TestConfigsOfOthers(t *testing.T) {
 		{"POST /v1/cs/configs?import=true&namespace=n&tenant=s2", "", 403}, // not ns2
 		{"POST /v1/cs/configs?import=true&namespace=n&tenant=ns2", "", 403},
 		{"GET /v1/cs/history?search=accurate&dataId=hidden&group=G", "", 403},
-		{"GET /v1/cs/history/previous?dataId=hidden&group=G&tenant=ns2&id=" + id, "", 200}, // of another namespace: nothing
+		{"GET /v1/cs/history/previous?dataId=hidden&group=G&tenant=ns2&id=" + id, "", 200}, // in another namespace: empty response
 		{"POST /v1/cs/configs", "dataId=other&group=G&tenant=ns2&content=y", 403},
 		{"POST /v1/cs/configs", "dataId=mine&group=G&tenant=ns2&content=y", 200},
 		{"POST /v1/cs/configs/listener", "Listening-Configs=mine%02G%02%02ns2%01hidden%02G%02%01", 403},
@@ -258,7 +258,7 @@ func TestDatabase(t *testing.T) {
 		}
 	}
 	if a := r.send("GET", "/v1/cs/communication/dataChange?dataId=a&group=G&tenant=public", ""); a.body != "true" || !slices.Equal(reread, []configs.Key{{Group: "G", DataID: "a"}}) {
-		t.Errorf("%v; read again: %v", a, reread)
+		t.Errorf("%v; reloaded: %v", a, reread)
 	}
 }
 
@@ -277,15 +277,15 @@ func TestOnlyListedNodesTriggerReread(t *testing.T) {
 func TestFunctions(t *testing.T) {
 	for functions, codes := range map[string][2]int{"": {200, 200}, "naming": {200, 404}, "config": {501, 200}} {
 		r := handlerRig(t, func(c *Config) { c.Functions = functions })
-		services, configurations := r.send("GET", "/v1/ns/service/list?pageNo=1&pageSize=1", ""), r.send("GET", "/v1/cs/health", "")
-		if got := [2]int{services.code, configurations.code}; got != codes {
+		services, configHealth := r.send("GET", "/v1/ns/service/list?pageNo=1&pageSize=1", ""), r.send("GET", "/v1/cs/health", "")
+		if got := [2]int{services.code, configHealth.code}; got != codes {
 			t.Errorf("%q: %v, want %v", functions, got, codes)
 		}
 	}
 }
 
 // The result of an update is found however far back in the history it is.
-func TestChangeLongAgo(t *testing.T) {
+func TestHistoryDetailOfOldEntry(t *testing.T) {
 	r := start(t)
 	for i := range maxHistoryPage + 3 {
 		if a := r.send("POST", "/v1/cs/configs", "dataId=d&group=g&content=text"+itoa(i)); a.code != 200 {

@@ -11,7 +11,7 @@ import (
 type row struct {
 	method, path, form string
 	code               int
-	body               string // of a row that begins with "…": the rest of it is in the body
+	body               string // with the prefix "…", a substring of the body
 }
 
 func (r *rig) rows(rows []row) {
@@ -27,7 +27,7 @@ func (r *rig) rows(rows []row) {
 			r.t.Errorf("%s %s: no nosniff", tt.method, tt.path)
 		}
 		if len(a.head.Peek("Server")) > 0 {
-			r.t.Errorf("%s %s: names its server software", tt.method, tt.path)
+			r.t.Errorf("%s %s: has a Server header", tt.method, tt.path)
 		}
 	}
 }
@@ -38,12 +38,12 @@ const (
 )
 
 // debug=true sets a switch on this node only.
-func TestSwitchOfOneNode(t *testing.T) {
+func TestNodeLocalSwitch(t *testing.T) {
 	r := handlerRig(t)
 	r.send("PUT", "/v1/ns/operator/switches?entry=pushEnabled&value=false", "")
 	r.send("PUT", "/v1/ns/ops/switches/", "entry=pushEnabled&value=true&debug=true")
-	if want := []string{"pushEnabled=false false", "pushEnabled=true true"}; !slices.Equal(r.set, want) {
-		t.Errorf("switches set: %q, want %q", r.set, want)
+	if want := []string{"pushEnabled=false false", "pushEnabled=true true"}; !slices.Equal(r.switchesSet, want) {
+		t.Errorf("switches set: %q, want %q", r.switchesSet, want)
 	}
 }
 

@@ -20,49 +20,49 @@ import (
 // The fast path and the router give identical responses and run the same commands.
 func TestFastPath(t *testing.T) {
 	for _, required := range []bool{false, true} {
-		t.Run(fmt.Sprintf("sign-in required %t", required), func(t *testing.T) {
+		t.Run(fmt.Sprintf("auth required %t", required), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, 2))
 			control := func(c *access.Config) { c.Required = required }
-			short, token := authRig(t, control)
-			long, _ := authRig(t, control)
-			long.server.cfg.Access, long.server.cfg.Configs = short.server.cfg.Access, short.server.cfg.Configs
+			fast, token := authRig(t, control)
+			routed, _ := authRig(t, control)
+			routed.server.cfg.Access, routed.server.cfg.Configs = fast.server.cfg.Access, fast.server.cfg.Configs
 			for _, id := range []string{"a", "b"} {
-				if err := short.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "g", id)}, Content: "text of " + id}); err != nil {
+				if err := fast.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "g", id)}, Content: "text of " + id}); err != nil {
 					t.Fatal(err)
 				}
 			}
 			bearers := []string{"", token(accesstest.Reader), token(accesstest.Writer), token(accesstest.Writer), token(accesstest.Writer), "abc"}
-			left := 0 // to the ordinary way
-			router := short.server.fast.Handler
-			handler := short.server.withFastPath(func(ctx *fasthttp.RequestCtx) { left++; router(ctx) })
-			good := 0
+			viaRouter := 0 // requests that left the fast path
+			router := fast.server.fast.Handler
+			handler := fast.server.withFastPath(func(ctx *fasthttp.RequestCtx) { viaRouter++; router(ctx) })
+			succeeded := 0
 			const n = 2000
 			for i := range n {
 				raw := randomRequest(random, bearers)
-				if i < len(rare) {
-					raw = rare[i]
+				if i < len(rareRequests) {
+					raw = rareRequests[i]
 				}
-				got := short.answerRaw(handler, raw)
-				want := long.answerRaw(long.server.fast.Handler, forceRouter(raw))
+				got := fast.serveRaw(handler, raw)
+				want := routed.serveRaw(routed.server.fast.Handler, forceRouter(raw))
 				if got != want {
-					t.Fatalf("%s\nthe short way:\n%s\nthe ordinary way:\n%s", raw, got, want)
+					t.Fatalf("%s\nfast path:\n%s\nrouter:\n%s", raw, got, want)
 				}
-				if a, b := short.seen(), long.seen(); !slices.Equal(a, b) {
-					t.Fatalf("%s\nthe short way does %v, the ordinary way %v", raw, a, b)
+				if a, b := fast.seen(), routed.seen(); !slices.Equal(a, b) {
+					t.Fatalf("%s\ncommands on the fast path: %v, via the router: %v", raw, a, b)
 				}
 				if strings.HasPrefix(got, "HTTP/1.1 200") {
-					good++
+					succeeded++
 				}
 			}
-			if left > n/2 || good < n/10 {
-				t.Errorf("of %d requests %d went the ordinary way and %d were answered well: the test shows little", n, left, good)
+			if viaRouter > n/2 || succeeded < n/10 {
+				t.Errorf("weak test: of %d requests, %d went via the router and %d succeeded", n, viaRouter, succeeded)
 			}
 		})
 	}
 }
 
-// rare is what is seldom among random requests.
-var rare = []string{
+// rareRequests are cases that the random generator is unlikely to produce.
+var rareRequests = []string{
 	"POST /nacos/v1/ns/instance?serviceName=a&port=80&weight=1&ip= HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 11\r\n\r\nip=10.0.0.1",
 	"POST /nacos/v1/ns/instance?serviceName=a&port=80&ip=10.0.0.1 HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: multipart/form-data; boundary=x\r\nContent-Length: 0\r\n\r\n",
 }
@@ -74,21 +74,22 @@ func forceRouter(raw string) string {
 	return path + "?" + strings.Repeat("&", maxFastParams) + "&" + query + " HTTP/" + rest
 }
 
-var times = regexp.MustCompile(`"lastRefTime":\d+|"timestamp":"[^"]*"|created'>[^<]*|(Date|Last-Modified): .*`)
+var timestamps = regexp.MustCompile(`"lastRefTime":\d+|"timestamp":"[^"]*"|created'>[^<]*|(Date|Last-Modified): .*`)
 
-// answerRaw returns the whole answer, but for the times in it.
-func (r *rig) answerRaw(h fasthttp.RequestHandler, raw string) string {
+// serveRaw serves a raw request and returns the whole response without its timestamps.
+func (r *rig) serveRaw(h fasthttp.RequestHandler, raw string) string {
 	var req fasthttp.Request
 	if err := req.Read(bufio.NewReaderSize(strings.NewReader(raw), 16<<10)); err != nil {
-		return "refused before either way"
+		return "unparsable request"
 	}
 	var ctx fasthttp.RequestCtx
 	ctx.Init(&req, remoteAddr, nil)
 	h(&ctx)
-	return times.ReplaceAllString(ctx.Response.String(), "")
+	return timestamps.ReplaceAllString(ctx.Response.String(), "")
 }
 
-// randomRequest returns a frequent request as clients send it, with something odd in some.
+// randomRequest returns a request to a hot route as clients send it, sometimes with an unusual
+// part.
 func randomRequest(random *rand.Rand, bearers []string) string {
 	pick := func(of ...string) string { return of[random.IntN(len(of))] }
 	odd := func(usual, odd string) string {
@@ -138,7 +139,7 @@ func randomRequest(random *rand.Rand, bearers []string) string {
 		odd(method, "GET"), odd(path, path+"/"), odd(query, query+"#x"), form, odd("", pick("Accept: text/html\r\n", "Content-Encoding: gzip\r\n", "Origin: http://evil.example\r\n", "X-Real-Ip: 10.0.0.1\r\n")), len(body), body)
 }
 
-// randomBeat returns the JSON of a heartbeat, in some with something odd at a random place.
+// randomBeat returns the JSON of a heartbeat, sometimes with stray bytes at a random position.
 func randomBeat(random *rand.Rand, ip string) string {
 	s := `{"ip":"` + ip + `","port":80`
 	for _, m := range []string{`"weight":1`, `"weight":1.0`, `"weight":"1"`, `"weight":0.5`, `"port":81.0`, `"cluster":"DEFAULT"`, `"cluster":null`, `"metadata":{}`, `"metadata": { "a":"1" , "b":"é"}`, `"metadata":{"a":1}`, `"metadata":{"a":[]}`,
@@ -155,7 +156,7 @@ func randomBeat(random *rand.Rand, ip string) string {
 	return s[:at] + []string{" ", "\t", `"`, `\u0061`, "{", "}", "0", ".", ",", ":", "\x01", "\xff", "%00"}[random.IntN(13)] + s[at:]
 }
 
-// A beat that is read as a plain one is read the same by a whole JSON parser.
+// Whatever parsePlainBeat accepts, the full JSON parser parses to the same result.
 func TestPlainBeat(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	plain := 0
@@ -169,10 +170,10 @@ func TestPlainBeat(t *testing.T) {
 		plain++
 		want, err := parseBeat(&p, b)
 		if err != nil || string(got.ip) != string(want.ip) || got.port != want.port || string(got.cluster) != string(want.cluster) || got.weight != want.weight || got.ephemeral != want.ephemeral {
-			t.Fatalf("%s: %+v, by the whole parser %+v, %v", b, got, want, err)
+			t.Fatalf("%s: %+v, full parser: %+v, %v", b, got, want, err)
 		}
 	}
 	if plain < 2000 {
-		t.Errorf("only %d plain beats: the test shows little", plain)
+		t.Errorf("weak test: only %d plain beats", plain)
 	}
 }

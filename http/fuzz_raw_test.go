@@ -27,37 +27,37 @@ func FuzzHTTPRaw(f *testing.F) {
 	} {
 		f.Add([]byte(s))
 	}
-	fake, logged, s := offline(f)
+	fake, logged, s := unstartedServer(f)
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		fake.reset()
 		c := &scriptedConn{in: bytes.NewReader(raw)}
-		_ = s.fast.ServeConn(c) // what was wrong with the bytes
+		_ = s.fast.ServeConn(c) // the error only describes the invalid input
 		if text := logged.String(); strings.Contains(text, "panic") {
 			t.Fatalf("panic: %s", text)
 		}
 		if bytes.Contains(raw, []byte("HEAD ")) {
-			return // its answer has no end that can be seen
+			return // a HEAD response has no body, so the parser below cannot delimit it
 		}
-		answers := 0
-		for out := bufio.NewReader(&c.out); ; answers++ {
+		responses := 0
+		for out := bufio.NewReader(&c.out); ; responses++ {
 			if _, err := out.Peek(1); errors.Is(err, io.EOF) {
 				break
 			}
 			resp, err := nethttp.ReadResponse(out, nil)
 			if err != nil {
-				t.Fatalf("answer %d: %v", answers, err)
+				t.Fatalf("response %d: %v", responses, err)
 			}
 			if _, err := io.Copy(io.Discard, resp.Body); err != nil {
-				t.Fatalf("answer %d: %v", answers, err)
+				t.Fatalf("response %d: %v", responses, err)
 			}
 			switch resp.StatusCode {
 			case 100, 200, 400, 403, 404, 405, 408, 413, 415, 417, 431, 500, 501, 503, 505:
 			default:
-				t.Fatalf("answer %d: status %d", answers, resp.StatusCode)
+				t.Fatalf("response %d: status %d", responses, resp.StatusCode)
 			}
 		}
-		if answers == 0 && len(fake.commands) > 0 {
-			t.Fatalf("done without an answer: %q", fake.commands)
+		if responses == 0 && len(fake.commands) > 0 {
+			t.Fatalf("commands executed without a response: %q", fake.commands)
 		}
 	})
 }

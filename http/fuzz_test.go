@@ -15,18 +15,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// handler is a server without connections.
+// handler returns the handler of an unstarted server.
 func handler(t testing.TB) (*registry, *logs, fasthttp.RequestHandler) {
-	f, l, s := offline(t)
+	f, l, s := unstartedServer(t)
 	return f, l, s.fast.Handler
 }
 
-// offline is a server that listens nowhere.
-func offline(t testing.TB) (*registry, *logs, *Server) {
+// unstartedServer returns a server without a listener.
+func unstartedServer(t testing.TB) (*registry, *logs, *Server) {
 	t.Helper()
 	f, l := newRegistry(), &logs{}
 	s := New(Config{
-		Registry: f, Reader: f, DataModels: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: upgraded{}, Bridge: fakeBridge{f}, Access: openControl(t),
+		Registry: f, Reader: f, DataModels: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: fakeUpgrade{}, Bridge: fakeBridge{f}, Access: openControl(t),
 		Logger:      slog.New(slog.NewTextHandler(l, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
 	})
@@ -53,7 +53,7 @@ func (f *registry) reset() {
 	clear(f.services)
 	clear(f.views)
 	clear(f.subs)
-	f.commands, f.kept, f.refused, f.set, f.namespaces = nil, nil, 0, nil, nil
+	f.commands, f.describers, f.rejected, f.switchesSet, f.namespaces = nil, nil, 0, nil, nil
 	f.switches = naming.DefaultSwitches()
 	f.layout = naming.Layout{Serves: naming.V2, DoubleWrite: true}
 }
@@ -88,7 +88,7 @@ var seeds = []struct{ method, path, query, body string }{
 	{"GET", "/v1/core/cluster/nodes", "withInstances=false&pageNo=1&pageSize=10&keyword=", ""},
 }
 
-// FuzzParams sends any query and form to any route and checks what must always hold.
+// FuzzParams sends arbitrary queries and forms to every route and checks the invariants.
 func FuzzParams(f *testing.F) {
 	list := routes()
 	find := func(method, path string) int {
@@ -129,8 +129,8 @@ func check(t testing.TB, fake *registry, logged *logs, ctx *fasthttp.RequestCtx)
 	default:
 		t.Fatalf("status %d", code)
 	}
-	if code == 400 && len(fake.commands) > fake.refused {
-		t.Fatalf("refused and yet done: %q", fake.commands)
+	if code == 400 && len(fake.commands) > fake.rejected {
+		t.Fatalf("rejected but executed: %q", fake.commands)
 	}
 	if code >= 400 && len(body) > 4096 {
 		t.Fatalf("an error of %d bytes", len(body))
@@ -147,8 +147,8 @@ func check(t testing.TB, fake *registry, logged *logs, ctx *fasthttp.RequestCtx)
 		poison(k)
 		poison(v)
 	}
-	for i, now := range fake.kept {
-		if got := now(); got != fake.commands[i] {
+	for i, describeNow := range fake.describers {
+		if got := describeNow(); got != fake.commands[i] {
 			t.Fatalf("a command changed with the request's buffers:\nwas %s\nis  %s", fake.commands[i], got)
 		}
 	}
@@ -188,7 +188,7 @@ func FuzzBeat(f *testing.F) {
 			h(&ctx)
 			check(t, fake, logged, &ctx)
 			if code := ctx.Response.StatusCode(); code == 200 && strings.TrimSpace(b) != "" && !json.Valid([]byte(b)) {
-				t.Fatalf("taken for JSON: %q", b)
+				t.Fatalf("invalid JSON was accepted: %q", b)
 			}
 		}
 	})

@@ -11,15 +11,15 @@ import (
 
 // golden is one request of a scenario file, with its response.
 type golden struct {
-	at           string // file and line
-	head, source string // what the first comment of the file and the one above say
-	method, path string // without the context path, without a slash at the end
+	pos          string // file and line
+	head, source string // the file's first comment, and the last one before the request
+	method, path string // without the context path or a trailing slash
 	params       url.Values
 	code         int
-	body         string // its first line
+	body         string // first line only
 }
 
-// fails reports whether the response is an error. Those of the core API have status 200.
+// fails reports whether the response is an error. Errors of the core API have status 200.
 func (g *golden) fails() bool {
 	return g.code >= 400 || strings.HasPrefix(g.body, `{"code":`) && !strings.HasPrefix(g.body, `{"code":200`)
 }
@@ -48,14 +48,14 @@ func goldens(t *testing.T) []*golden {
 			case ">":
 				method, target, form := parseRequestLine(rest)
 				path, query, _ := strings.Cut(target, "?")
-				g = &golden{at: file + ":" + strconv.Itoa(i+1), head: head, source: source, method: method, path: trimSlash(path)}
+				g = &golden{pos: file + ":" + strconv.Itoa(i+1), head: head, source: source, method: method, path: trimSlash(path)}
 				list = append(list, g)
 				if form != "" {
 					query = form
 				}
 				var err error
 				if g.params, err = url.ParseQuery(strings.ReplaceAll(query, ";", "%3B")); err != nil {
-					t.Errorf("%s: %v", g.at, err)
+					t.Errorf("%s: %v", g.pos, err)
 				}
 			case "<":
 				code, _, _ := strings.Cut(rest, " ")
@@ -76,15 +76,15 @@ func goldens(t *testing.T) []*golden {
 func TestGoldensOfEveryRoute(t *testing.T) {
 	d := readDocument(t)
 	all := goldens(t)
-	refused := map[string]bool{} // never a success
+	alwaysRejected := map[string]bool{}
 	for _, rt := range unsupportedRoutes() {
-		refused[rt.method+" "+rt.path] = rt.path != "/v1/core/cluster/report"
+		alwaysRejected[rt.method+" "+rt.path] = rt.path != "/v1/core/cluster/report"
 	}
 	for _, rt := range routes() {
-		if isRecordedV2(rt) { // TestRecordedV2 looks after these
+		if isRecordedV2(rt) { // covered by TestRecordedV2
 			continue
 		}
-		path := strings.Replace(rt.path, "/v1/ns/ops/", "/v1/ns/operator/", 1) // told for both
+		path := strings.Replace(rt.path, "/v1/ns/ops/", "/v1/ns/operator/", 1) // scenarios are replayed under both paths
 		name := rt.method + " " + path
 		params := d.paths[rt.path][rt.method].params
 		var succeeds, fails bool
@@ -98,48 +98,48 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 			}
 			succeeds = succeeds || g.method == rt.method && !g.fails()
 		}
-		if !succeeds && !refused[name] {
+		if !succeeds && !alwaysRejected[name] {
 			t.Errorf("%s has no golden success", name)
 		}
-		if succeeds && refused[name] {
-			t.Errorf("%s is not refused", name)
+		if succeeds && alwaysRejected[name] {
+			t.Errorf("%s succeeds, want it rejected", name)
 		}
 		if !fails {
 			t.Errorf("%s has no golden error", name)
 		}
-		if refused[name] {
+		if alwaysRejected[name] {
 			continue
 		}
 		for _, p := range params {
-			missing, noNumber := !p.required, p.schema["type"] != "integer" && p.schema["type"] != "number"
+			absenceCovered, nonNumberCovered := !p.required, p.schema["type"] != "integer" && p.schema["type"] != "number"
 			for _, g := range all {
 				if g.path != path || g.method != rt.method {
 					continue
 				}
 				value := g.params.Get(p.name)
-				missing = missing || value == "" && g.fails()
+				absenceCovered = absenceCovered || value == "" && g.fails()
 				if _, err := strconv.ParseFloat(value, 64); value != "" && err != nil {
-					noNumber = true
+					nonNumberCovered = true
 				}
 			}
-			if !missing {
+			if !absenceCovered {
 				t.Errorf("%s has no golden error without %s", name, p.name)
 			}
-			if !noNumber {
-				t.Errorf("%s has no golden answer to a %s that is no number", name, p.name)
+			if !nonNumberCovered {
+				t.Errorf("%s has no golden response for a non-numeric %s", name, p.name)
 			}
 		}
 	}
 }
 
-// sourced matches the source citation of a golden value; see testdata/README.
-var sourced = regexp.MustCompile(`§\d|\b[Oo]urs\b|\bNacos 2\.0\.3\b|\b2\.0\.3 [A-Z]|\b1\.4\.2 [A-Z]|description`)
+// sourceCitation matches the source citation of a golden value; see testdata/README.
+var sourceCitation = regexp.MustCompile(`§\d|\b[Oo]urs\b|\bNacos 2\.0\.3\b|\b2\.0\.3 [A-Z]|\b1\.4\.2 [A-Z]|description`)
 
-func TestGoldensNameTheirSource(t *testing.T) {
+func TestGoldensCiteSource(t *testing.T) {
 	for _, g := range goldens(t) {
-		// The older stories name it at the beginning, for all of it.
-		if !sourced.MatchString(g.source) && (strings.HasPrefix(g.at, "testdata/v1") || !sourced.MatchString(g.head)) {
-			t.Errorf("%s: neither %q nor %q names a source", g.at, g.source, g.head)
+		// Scenarios outside testdata/v1* may cite one source at the top, for the whole file.
+		if !sourceCitation.MatchString(g.source) && (strings.HasPrefix(g.pos, "testdata/v1") || !sourceCitation.MatchString(g.head)) {
+			t.Errorf("%s: neither %q nor %q names a source", g.pos, g.source, g.head)
 		}
 	}
 }
@@ -161,8 +161,8 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	r.registry.status = Status{State: "DOWN"}
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path, "")
-		told := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") // why it is down
-		if gated := needsNamingData(rt.path) && !told; gated != (a.body == "server is DOWNnow, please try again later!") {
+		upgradeStatus := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") // still served, since it explains why the node is down
+		if gated := needsNamingData(rt.path) && !upgradeStatus; gated != (a.body == "server is DOWNnow, please try again later!") {
 			t.Errorf("%s %s: %v", rt.method, rt.path, a)
 		}
 	}

@@ -35,7 +35,8 @@ type ActorQuery struct {
 	Size              int    // 0 to 1000
 }
 
-// Actor is a row in the list of actors. What a node of an older release does not report is omitted.
+// Actor is a row in the list of actors. Fields that a node of an older release does not report are
+// omitted.
 type Actor struct {
 	Identity   string  `json:"identity"`
 	Kind       string  `json:"kind"`
@@ -58,7 +59,7 @@ type ActorDetail struct {
 
 // ServiceDetail is the state of a service grain.
 type ServiceDetail struct {
-	Mode               string `json:"mode"`            // data model that serves: v1 or v2
+	Mode               string `json:"mode"`            // serving data model: v1 or v2
 	Revision           uint64 `json:"revision,string"` // of the view on the actor's node
 	V1Instances        int    `json:"v1Instances"`
 	V2Instances        int    `json:"v2Instances"`

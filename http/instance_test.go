@@ -56,7 +56,7 @@ func TestBeat(t *testing.T) {
 	const light = "/v1/ns/instance/beat?namespaceId=public&serviceName=DEFAULT_GROUP%40%40s&clusterName=DEFAULT&ip=1.1.1.1&port=80"
 	const full = `namespaceId=public&serviceName=DEFAULT_GROUP@@s&beat={"ip":"1.1.1.1","port":80,"weight":2,"serviceName":"DEFAULT_GROUP@@s","cluster":"c","metadata":{"b":"2","a":"1"},"scheduled":false}`
 	if a := r.send("PUT", light, ""); a.code != 200 || a.body != `{"clientBeatInterval":5000,"code":20404,"lightBeatEnabled":true}` {
-		t.Errorf("light beat of a stranger: %v", a)
+		t.Errorf("light beat of an unknown instance: %v", a)
 	}
 	if a := r.send("PUT", "/v1/ns/instance/beat", full); a.body != `{"clientBeatInterval":5000,"code":10200,"lightBeatEnabled":true}` {
 		t.Errorf("full beat: %v", a)
@@ -69,12 +69,13 @@ func TestBeat(t *testing.T) {
 		t.Errorf("second full beat: %v", a)
 	}
 	if got := r.seen(); len(got) != 1 || got[0] != "public@@DEFAULT_GROUP@@s Beat {1.1.1.1 80 c} nil" {
-		t.Errorf("second full beat: %q; want it light", got)
+		t.Errorf("second full beat: %q; want a light beat command", got)
 	}
 	if a := r.send("PUT", light, ""); !strings.Contains(a.body, "10200") {
 		t.Errorf("light beat: %v", a)
 	}
-	// Another instance of a known service: found missing, then registered.
+	// For a new instance of a known service, the light beat command finds nothing and a full one
+	// follows.
 	r.seen()
 	if a := r.send("PUT", "/v1/ns/instance/beat", `serviceName=s&beat={"ip":"2.2.2.2","port":"81","ephemeral":true}`); !strings.Contains(a.body, "10200") {
 		t.Errorf("beat of a second instance: %v", a)

@@ -19,14 +19,14 @@ type JavaNodes interface {
 	// Lead reports whether the Java nodes are authoritative for naming data. It is called for every
 	// write.
 	Lead() bool
-	// StoreConfigs reports whether they lead and keep configs in embedded storage, rather
+	// StoreConfigs reports whether the Java nodes lead and keep configs in embedded storage, rather
 	// than in a database shared with this cluster.
 	StoreConfigs() bool
 	// StoreAccounts reports the same for users, if authentication is enabled.
 	StoreAccounts() bool
 	// CanServe reports whether they can serve requests for this node while it starts.
 	CanServe() bool
-	// SetLead hands the lead to the Java nodes or to this cluster. It returns a
+	// SetLead makes either the Java nodes or this cluster authoritative. It returns a
 	// [naming.KindInvalid] error if that is not possible.
 	SetLead(ctx context.Context, java bool) error
 	// NodesFor returns the addresses of the live Java nodes, starting with the one responsible for a
@@ -287,10 +287,10 @@ func (r *request) storeState() error {
 	return nil
 }
 
-// leadTimeout limits the wait for the new leading side to have all data.
+// leadTimeout limits the wait for the side that becomes authoritative to sync all data.
 const leadTimeout = 30 * time.Second
 
-// setLead hands the lead to the Java nodes or to this cluster.
+// setLead makes either the Java nodes or this cluster authoritative for naming data.
 func (r *request) setLead() error {
 	by := r.springString("by")
 	if r.err != nil {

@@ -19,16 +19,16 @@ import (
 type fakeJavaNodes struct {
 	mu          sync.Mutex
 	nactorLeads bool     // Java nodes no longer lead
-	substitutes bool     // they serve while this node starts, and always serve configs
+	canServe    bool     // they serve while this node starts, and always serve configs
 	nodes       []string // addresses
 	written     []string
 	sent        []string // commands that they forwarded
 }
 
 func (j *fakeJavaNodes) Lead() bool                            { j.mu.Lock(); defer j.mu.Unlock(); return !j.nactorLeads }
-func (j *fakeJavaNodes) CanServe() bool                        { return j.substitutes }
-func (j *fakeJavaNodes) StoreConfigs() bool                    { return j.substitutes }
-func (j *fakeJavaNodes) StoreAccounts() bool                   { return j.substitutes }
+func (j *fakeJavaNodes) CanServe() bool                        { return j.canServe }
+func (j *fakeJavaNodes) StoreConfigs() bool                    { return j.canServe }
+func (j *fakeJavaNodes) StoreAccounts() bool                   { return j.canServe }
 func (j *fakeJavaNodes) SetLead(context.Context, bool) error   { return nil }
 func (j *fakeJavaNodes) NodesFor(naming.Key) []string          { return j.nodes }
 func (j *fakeJavaNodes) Written(k naming.Key, _ bool)          { j.written = append(j.written, k.Name) }
@@ -65,14 +65,14 @@ func javaNode(t *testing.T, status int, body string) (address string, seen func(
 
 // A node that starts at a Java node's address has no data yet. Peers that sync from it must not
 // conclude that all services are gone.
-func TestStartingNodeIsNotCopied(t *testing.T) {
+func TestStartingNodeRejectsPeerSync(t *testing.T) {
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nactorLeads: true} })
 	r.from = remoteAddr
 	for state, want := range map[string]int{"STARTING": 503, "UP": 200} {
 		r.registry.status = Status{State: state}
 		for _, path := range []string{"/v1/ns/distro/datums", "/v1/ns/distro/datum", "/v1/ns/service/names", "/v1/ns/catalog/services?pageNo=1&pageSize=10&hasIpCount=false"} {
 			if a := r.send("GET", path, "", "User-Agent: Nacos-Server:1.4.2"); a.code != want {
-				t.Errorf("%s: %s answers %v, want %d", state, path, a, want)
+				t.Errorf("%s: %s returned %v, want %d", state, path, a, want)
 			}
 		}
 	}
@@ -80,54 +80,54 @@ func TestStartingNodeIsNotCopied(t *testing.T) {
 
 // Client writes are forwarded unchanged to a Java node.
 func TestWritesAreForwardedToJava(t *testing.T) {
-	confused, _ := javaNode(t, 400, "receive invalid redirect request from peer 10.0.0.9")
+	redirectLoop, _ := javaNode(t, 400, "receive invalid redirect request from peer 10.0.0.9")
 	stopping, _ := javaNode(t, 500, `{"error":"Internal Server Error"}`)
 	good, seen := javaNode(t, 200, "ok")
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
+	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	nobody.Close()
-	j := &fakeJavaNodes{nodes: []string{nobody.Addr().String(), confused, stopping, good}}
+	closed.Close()
+	j := &fakeJavaNodes{nodes: []string{closed.Addr().String(), redirectLoop, stopping, good}}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	if a := r.send("POST", inst+"?ip=1.1.1.1&port=80", "serviceName=s", "User-Agent: Nacos-Go-Client:v1"); a.code != 200 || a.body != "ok" {
 		t.Errorf("%v", a)
 	}
 	want := []string{"POST /nacos/v1/ns/instance?ip=1.1.1.1&port=80 Nacos-Go-Client:v1 serviceName=s"}
 	if !slices.Equal(seen(), want) || len(r.commands) > 0 {
-		t.Errorf("the Java node was sent %q, and here was done %q", seen(), r.commands)
+		t.Errorf("forwarded to Java: %q, executed locally: %q", seen(), r.commands)
 	}
 	if !slices.Equal(j.written, []string{"s"}) {
-		t.Errorf("to be copied: %q", j.written)
+		t.Errorf("services marked for sync: %q", j.written)
 	}
 	if a := r.send("GET", inst+"/list?serviceName=s", ""); a.code != 200 || len(seen()) != 1 {
-		t.Errorf("a query is answered here: %v", a)
+		t.Errorf("want the query served locally: %v", a)
 	}
 }
 
 // A Java node serves reads while this node starts, and configs and namespaces afterwards too.
-func TestJavaNodesAnswerForThisOne(t *testing.T) {
+func TestJavaNodesServeForStartingNode(t *testing.T) {
 	good, seen := javaNode(t, 200, "from Java")
-	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{good}, substitutes: true} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{good}, canServe: true} })
 	r.status = Status{State: "STARTING"}
 	for _, target := range []string{inst + "/list?serviceName=s", "/v1/cs/configs?dataId=d&group=g", "/v1/console/namespaces"} {
 		if a := r.send("GET", target, ""); a.code != 200 || a.body != "from Java" {
-			t.Errorf("%s while it starts: %v", target, a)
+			t.Errorf("%s while starting: %v", target, a)
 		}
 	}
 	r.status = Status{State: "UP"}
 	if a := r.send("GET", "/v1/cs/configs?dataId=d&group=g", ""); a.body != "from Java" {
-		t.Errorf("a configuration: %v", a)
+		t.Errorf("config: %v", a)
 	}
 	if a := r.send("GET", inst+"/list?serviceName=s", ""); a.body == "from Java" || len(seen()) != 4 {
-		t.Errorf("services are copied by then: %v", a)
+		t.Errorf("want services served locally once the node is up: %v", a)
 	}
 }
 
 // 1.x Java nodes lack the v2 API, so requests that would be forwarded are rejected.
 func TestJavaNodesHaveNoAPIv2(t *testing.T) {
 	java, seen := javaNode(t, 404, "")
-	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{java}, substitutes: true} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{java}, canServe: true} })
 	for _, target := range []string{"POST /v2/ns/instance?serviceName=s&ip=1.1.1.1&port=80", "GET /v2/cs/config?dataId=d&group=g", "GET /v2/console/namespace/list"} {
 		method, path, _ := strings.Cut(target, " ")
 		if a := r.send(method, path, ""); a.code != 503 || !strings.Contains(a.body, `"code":30000`) || !strings.Contains(a.body, "use /nacos/v1") {
@@ -135,58 +135,58 @@ func TestJavaNodesHaveNoAPIv2(t *testing.T) {
 		}
 	}
 	if a := r.send("GET", "/v2/ns/instance/list?serviceName=s", ""); a.code != 200 || len(r.commands)+len(seen()) > 0 {
-		t.Errorf("%v; done here: %q, sent to Java: %q", a, r.commands, seen())
+		t.Errorf("%v; executed locally: %q, sent to Java: %q", a, r.commands, seen())
 	}
 }
 
 // A Java node's rejection is final; no other node is tried.
-func TestJavaNodesRefuse(t *testing.T) {
-	refuses, _ := javaNode(t, 500, "caused: specified service not exist;")
+func TestJavaRejectionIsFinal(t *testing.T) {
+	rejecting, _ := javaNode(t, 500, "caused: specified service not exist;")
 	other, seen := javaNode(t, 200, "ok")
-	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{refuses, other}} })
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{rejecting, other}} })
 	if a := r.send("DELETE", svc+"?serviceName=s", ""); a.code != 500 || !strings.Contains(a.body, "not exist") || len(seen()) > 0 {
-		t.Errorf("%v, and another node was asked %q", a, seen())
+		t.Errorf("%v, requests to the other node: %q", a, seen())
 	}
 }
 
-// The last Java node goes while a client waits.
+// The last Java node leaves while a client's write is waiting to be forwarded.
 func TestTakeOverWhileAClientWaits(t *testing.T) {
 	j := &fakeJavaNodes{}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	j.nodes = nil
-	answered := make(chan response)
-	go func() { answered <- r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "") }()
+	responses := make(chan response)
+	go func() { responses <- r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "") }()
 	j.mu.Lock()
 	j.nactorLeads = true
 	j.mu.Unlock()
-	if a := <-answered; a.code != 200 || len(r.seen()) != 1 {
+	if a := <-responses; a.code != 200 || len(r.seen()) != 1 {
 		t.Errorf("%v", a)
 	}
 }
 
 // A write that a Java node forwards is not sent back. The User-Agent alone does not make a caller a
 // Java node.
-func TestJavaNodesSendWritesHere(t *testing.T) {
+func TestWritesForwardedByJava(t *testing.T) {
 	good, seen := javaNode(t, 200, "ok")
 	j := &fakeJavaNodes{nodes: []string{good}}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	agent := "User-Agent: Nacos-Server:1.4.2"
 	r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "", agent)
 	if len(seen()) != 1 || len(j.sent) != 0 {
-		t.Errorf("a stranger: Java was sent %q, here was done %q", seen(), j.sent)
+		t.Errorf("unlisted caller: forwarded to Java: %q, executed locally: %q", seen(), j.sent)
 	}
 	r.from = remoteAddr
 	r.send("POST", inst+"?serviceName=s&ip=1.1.1.1&port=80", "", agent)
 	if len(seen()) != 1 || len(j.sent) != 1 || len(r.commands) > 0 {
-		t.Errorf("a Java node: Java was sent %q, here was done %q and %q", seen(), j.sent, r.commands)
+		t.Errorf("Java node: forwarded to Java: %q, executed locally: %q and %q", seen(), j.sent, r.commands)
 	}
 }
 
 // A write that a Java node forwards with the server identity is already authorized. Account
 // requests are forwarded if Java nodes store the accounts.
-func TestJavaNodesAdmit(t *testing.T) {
+func TestAuthorizedByJava(t *testing.T) {
 	good, seen := javaNode(t, 200, "from Java")
-	j := &fakeJavaNodes{nodes: []string{good}, substitutes: true}
+	j := &fakeJavaNodes{nodes: []string{good}, canServe: true}
 	r, _ := authRig(t, nil)
 	r.server.cfg.JavaNodes = j
 	agent, identity := "User-Agent: Nacos-Server:1.4.2", "Who-Am-I: one of you"
@@ -203,12 +203,12 @@ func TestJavaNodesAdmit(t *testing.T) {
 	r.from = localAddr
 	beat(403, agent, identity)
 	r.from = remoteAddr
-	j.substitutes = false
+	j.canServe = false
 	beat(403, agent, identity)
 	if len(seen()) != 0 || len(j.sent) != 1 {
-		t.Errorf("Java was sent %q, here was done %q", seen(), j.sent)
+		t.Errorf("forwarded to Java: %q, executed locally: %q", seen(), j.sent)
 	}
-	j.substitutes = true
+	j.canServe = true
 	for target, byJava := range map[string]bool{"/v1/auth/users/login": true, "/v1/auth/roles": true, firstAdminPath: false} {
 		if a := r.send("POST", target, "a=b"); (a.body == "from Java") != byJava {
 			t.Errorf("%s: %v", target, a)
@@ -226,11 +226,11 @@ func TestPeerRoutesNeedListedNode(t *testing.T) {
 		}
 		r.from = localAddr
 		if a := r.send(rt.method, rt.path, "{}"); a.code != 501 && a.code != 503 {
-			t.Errorf("%s %s to a stranger: %v", rt.method, rt.path, a)
+			t.Errorf("%s %s from an unlisted address: %v", rt.method, rt.path, a)
 		}
 		r.from = remoteAddr
 		if a := r.send(rt.method, rt.path, "{}", "X-Forwarded-For: 10.0.0.7"); a.code != 501 && a.code != 503 {
-			t.Errorf("%s %s to a stranger behind a proxy on the machine of a node: %v", rt.method, rt.path, a)
+			t.Errorf("%s %s through a proxy on a listed node's host: %v", rt.method, rt.path, a)
 		}
 		want := 200
 		if strings.HasSuffix(rt.path, "checksum") {
@@ -240,11 +240,11 @@ func TestPeerRoutesNeedListedNode(t *testing.T) {
 			want = 503
 		}
 		if a := r.send(rt.method, rt.path, "{}", "Content-Encoding: gzip"); a.code != want {
-			t.Errorf("%s %s to a Java node: %v", rt.method, rt.path, a)
+			t.Errorf("%s %s from a Java node: %v", rt.method, rt.path, a)
 		}
 	}
 	if a := r.send("POST", "/v1/core/cluster/report", "{}"); a.code != 503 || string(a.head.Peek("Accept-Charset")) != "Connection refused" {
-		t.Errorf("a report: %v", a)
+		t.Errorf("member report: %v", a)
 	}
 }
 
@@ -260,6 +260,6 @@ func TestJavaNodesSetSwitches(t *testing.T) {
 		}
 	}
 	if got := seen(); len(got) != 1 || !strings.Contains(got[0], "entry=pushEnabled&value=false ") || len(j.written) > 0 {
-		t.Errorf("Java was sent %q, to be copied is %q", got, j.written)
+		t.Errorf("forwarded to Java: %q, marked for sync: %q", got, j.written)
 	}
 }

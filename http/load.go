@@ -17,9 +17,9 @@ type hostStats struct {
 
 // cpuMeter computes CPU utilization from successive readings of /proc/stat.
 type cpuMeter struct {
-	mu        sync.Mutex
-	busy, all float64 // ticks
-	busyShare float64
+	mu          sync.Mutex
+	busy, all   float64 // ticks
+	utilization float64
 }
 
 var hostCPU cpuMeter
@@ -46,10 +46,10 @@ func (m *cpuMeter) read(stat []byte) float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if all-m.all >= 50 {
-		m.busyShare = (all - idle - m.busy) / (all - m.all)
+		m.utilization = (all - idle - m.busy) / (all - m.all)
 		m.busy, m.all = all-idle, all
 	}
-	return min(max(m.busyShare, 0), 1)
+	return min(max(m.utilization, 0), 1)
 }
 
 // memoryLimit returns the container's memory limit, or the host's memory if that is less.

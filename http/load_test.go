@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestProcessors(t *testing.T) {
+func TestCPUMeter(t *testing.T) {
 	var m cpuMeter
 	for _, step := range []struct {
 		stat string
 		want float64
 	}{
-		{"cpu  10 10 10 60 10 0 0 0 99 99\ncpu0 1\n", 0.3}, // since the host's start
-		{"cpu  10 10 10 60 11 0 0 0 0 0\n", 0.3},           // too soon to say
+		{"cpu  10 10 10 60 10 0 0 0 99 99\ncpu0 1\n", 0.3}, // since boot
+		{"cpu  10 10 10 60 11 0 0 0 0 0\n", 0.3},           // too few ticks: previous value
 		{"cpu  90 20 10 60 20 0 0 0 0 0\n", 0.9},
 		{"cpu  90 20 10 160 20 0 0 0 0 0\n", 0},
 		{"cpu  x\n", -1},

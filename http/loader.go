@@ -126,11 +126,11 @@ func (r *request) clusterLoad() error {
 		Metric  map[string]string `json:"metric"`
 	}
 	list, avg := r.loads()
-	details, most, least, total := []detail{}, 0, -1, 0
+	details, maxSDK, minSDK, total := []detail{}, 0, -1, 0
 	for _, l := range list {
-		most, total = max(most, l.SDK), total+l.SDK
-		if least < 0 || l.SDK < least {
-			least = l.SDK
+		maxSDK, total = max(maxSDK, l.SDK), total+l.SDK
+		if minSDK < 0 || l.SDK < minSDK {
+			minSDK = l.SDK
 		}
 		details = append(details, detail{l.Address, map[string]string{
 			"conCount": strconv.Itoa(l.All), "sdkConCount": strconv.Itoa(l.SDK), "limitRule": l.Limits,
@@ -141,7 +141,7 @@ func (r *request) clusterLoad() error {
 	members := len(r.s.cfg.Members.Members())
 	return r.marshal(map[string]any{
 		"detail": details, "memberCount": members, "metricsCount": len(details), "completed": len(details) == members,
-		"max": most, "min": least, "avg": avg, "threshold": float64(avg) * 1.1, "total": total,
+		"max": maxSDK, "min": minSDK, "avg": avg, "threshold": float64(avg) * 1.1, "total": total,
 	})
 }
 
@@ -198,8 +198,8 @@ func (r *request) reloadClient() error {
 // (RemoteUtils.LOADER_FACTOR).
 const loaderFactor = 0.1
 
-// rebalanceClients evens out the client counts: the fullest node redirects clients to the emptiest,
-// the second fullest to the second emptiest, and so on.
+// rebalanceClients evens out the client counts: the most loaded node redirects clients to the least
+// loaded, the second most loaded to the second least, and so on.
 func (r *request) rebalanceClients() error {
 	factor := loaderFactor
 	if s := strings.TrimSpace(r.springOr("loaderFactor", "")); s != "" && r.err == nil {
@@ -214,24 +214,24 @@ func (r *request) rebalanceClients() error {
 	}
 	list, avg := r.loads()
 	over, low := int(float64(avg)*(1+factor)), int(float64(avg)*(1-factor))
-	var full, empty []ClientLoad
+	var overloaded, underloaded []ClientLoad
 	for _, l := range list {
 		if l.SDK > over {
-			full = append(full, l)
+			overloaded = append(overloaded, l)
 		}
 		if l.SDK < low {
-			empty = append(empty, l)
+			underloaded = append(underloaded, l)
 		}
 	}
-	slices.SortStableFunc(full, func(a, b ClientLoad) int { return b.SDK - a.SDK })
-	slices.SortStableFunc(empty, func(a, b ClientLoad) int { return a.SDK - b.SDK })
+	slices.SortStableFunc(overloaded, func(a, b ClientLoad) int { return b.SDK - a.SDK })
+	slices.SortStableFunc(underloaded, func(a, b ClientLoad) int { return a.SDK - b.SDK })
 	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 	defer cancel()
 	outcome := "Ok"
-	for i := range min(len(full), len(empty)) {
-		keep := max(over, int(float64(full[i].SDK)*(1-loaderFactor)))
-		if err := r.s.cfg.Loader.Shrink(ctx, full[i].Address, keep, empty[i].Address); err != nil {
-			r.s.cfg.Logger.Warn("failed to rebalance clients", "node", full[i].Address, "error", err)
+	for i := range min(len(overloaded), len(underloaded)) {
+		keep := max(over, int(float64(overloaded[i].SDK)*(1-loaderFactor)))
+		if err := r.s.cfg.Loader.Shrink(ctx, overloaded[i].Address, keep, underloaded[i].Address); err != nil {
+			r.s.cfg.Logger.Warn("failed to rebalance clients", "node", overloaded[i].Address, "error", err)
 			outcome = "Fail"
 		}
 	}

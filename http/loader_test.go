@@ -59,7 +59,7 @@ func TestLoader(t *testing.T) {
 	for _, tt := range []struct {
 		target string
 		code   int
-		body   string // … in front: a part of it
+		body   string // with the prefix "…", a substring
 		calls  string
 	}{
 		{"current", 200, `{"1700000000000_10.0.0.9_40000":{"traced":false,"abilities":null,"metaInfo":{"connectType":"GRPC","clientIp":"10.0.0.9","remoteIp":"10.0.0.9","remotePort":40000,"localPort":9848,` +
@@ -76,8 +76,8 @@ func TestLoader(t *testing.T) {
 		{"reloadCurrent?count=x", 500, "…NumberFormatException", ""},
 		{"reloadClient?connectionId=c1&redirectAddress=10.0.0.2:8848", 200, "success", `reset c1 to "10.0.0.2:8848"`},
 		{"reloadClient", 500, "…'connectionId' is not present", ""},
-		{"smartReloadCluster", 200, "Ok", `shrink 10.0.0.2:8848 to 27, to "10.0.0.1:8848"`}, // a tenth at most
-		{"smartReloadCluster?loaderFactor=1", 200, "Ok", ""},                                // nobody is twice as full
+		{"smartReloadCluster", 200, "Ok", `shrink 10.0.0.2:8848 to 27, to "10.0.0.1:8848"`}, // sheds at most 10%
+		{"smartReloadCluster?loaderFactor=1", 200, "Ok", ""},                                // no node has twice the average
 		{"smartReloadCluster?loaderFactor=x", 400, "…loaderFactor", ""},
 		{"smartReloadCluster?loaderFactor=NaN", 400, "…loaderFactor", ""},
 	} {
@@ -88,18 +88,18 @@ func TestLoader(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d %s", tt.target, a.code, a.body, tt.code, tt.body)
 		}
 		if calls := strings.Join(c.calls, "; "); calls != tt.calls {
-			t.Errorf("%s: told %q, want %q", tt.target, calls, tt.calls)
+			t.Errorf("%s: loader calls %q, want %q", tt.target, calls, tt.calls)
 		}
 	}
 	c.loads[0].Address = "10.0.0.3:8848"
 	if a := r.send("GET", "/v2/core/loader/smartReloadCluster", ""); a.code != 200 || a.body != "Fail" {
-		t.Errorf("a node that does not answer: %d %s", a.code, a.body)
+		t.Errorf("unresponsive node: %d %s", a.code, a.body)
 	}
-	bare := start(t)
-	if a := bare.send("GET", "/v2/core/loader/cluster", ""); a.code != 200 || !strings.Contains(a.body, `"detail":[]`) || !strings.Contains(a.body, `"avg":0`) {
-		t.Errorf("without clients of 2.x: %d %s", a.code, a.body)
+	withoutLoader := start(t)
+	if a := withoutLoader.send("GET", "/v2/core/loader/cluster", ""); a.code != 200 || !strings.Contains(a.body, `"detail":[]`) || !strings.Contains(a.body, `"avg":0`) {
+		t.Errorf("without 2.x clients: %d %s", a.code, a.body)
 	}
-	if a := bare.send("GET", "/v2/core/loader/current", ""); a.code != 200 || a.body != "{}" {
-		t.Errorf("without clients of 2.x: %d %s", a.code, a.body)
+	if a := withoutLoader.send("GET", "/v2/core/loader/current", ""); a.code != 200 || a.body != "{}" {
+		t.Errorf("without 2.x clients: %d %s", a.code, a.body)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Instances with the same metadata share it, and none is given another's.
+// Instances with identical metadata share its memory, and a cache collision never returns the wrong
+// metadata.
 func TestMetadataIsShared(t *testing.T) {
 	r := start(t)
 	register := func(port int, metadata string) naming.Metadata {
@@ -17,7 +18,7 @@ func TestMetadataIsShared(t *testing.T) {
 		}
 		return r.registry.View(naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}).Find(naming.Addr{IP: "10.0.0.1", Port: port}).Metadata
 	}
-	for i := range 1000 { // more than are kept
+	for i := range 1000 { // more than the cache holds
 		text := fmt.Sprintf("key=%d", i)
 		first, second := register(1, text), register(2, text)
 		if v, _ := first.Get("key"); v != fmt.Sprint(i) || &first[0] != &second[0] {
@@ -26,6 +27,6 @@ func TestMetadataIsShared(t *testing.T) {
 	}
 	long := "key=" + strings.Repeat("x", maxCachedMetadata)
 	if first, second := register(1, long), register(2, long); !first.Equal(second) || &first[0] == &second[0] {
-		t.Error("a long text is kept")
+		t.Error("metadata over the size limit was cached")
 	}
 }

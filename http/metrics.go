@@ -14,8 +14,8 @@ import (
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 )
 
-// metrics holds the server's request metrics and serves the registry, including what Nacos's
-// dashboards read.
+// metrics holds the server's request metrics and serves the Prometheus registry, including the
+// metrics that Nacos's dashboards read.
 type metrics struct {
 	requests *prometheus.SummaryVec
 	serve    fasthttp.RequestHandler

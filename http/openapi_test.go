@@ -24,14 +24,14 @@ type document struct {
 	raw   []byte
 	root  map[string]any
 	paths map[string]map[string]operation
-	users []auth.Change // those of the examples; to make them takes long
+	users []auth.Change // users of the examples; created once, as hashing is slow
 }
 
-// operation is one method of a path, its references resolved.
+// operation is one method of a path, with its references resolved.
 type operation struct {
 	id        string
 	params    []parameter
-	body      string                    // the example; "": none
+	body      string                    // example request body, or ""
 	responses map[string]map[string]any // by status; content by media type
 }
 
@@ -89,7 +89,7 @@ func (d *document) operation(path string, v map[string]any) operation {
 	return op
 }
 
-// object returns a mapping; a reference is followed.
+// object returns v as a mapping, resolving a $ref.
 func (d *document) object(v any) map[string]any {
 	o, _ := v.(map[string]any)
 	ref, ok := o["$ref"].(string)
@@ -100,7 +100,7 @@ func (d *document) object(v any) map[string]any {
 	for _, name := range strings.Split(strings.TrimPrefix(ref, "#/"), "/") {
 		next, ok := at[name].(map[string]any)
 		if !ok {
-			d.t.Fatalf("%s leads nowhere", ref)
+			d.t.Fatalf("unresolved reference %s", ref)
 		}
 		at = next
 	}
@@ -136,12 +136,12 @@ func (d *document) mismatch(schema any, v any) string {
 			}
 		}
 	case map[string]any:
-		return d.members(s, v)
+		return d.objectMismatch(s, v)
 	}
 	return ""
 }
 
-func (d *document) members(s, v map[string]any) string {
+func (d *document) objectMismatch(s, v map[string]any) string {
 	required, _ := s["required"].([]any)
 	for _, name := range required {
 		if _, ok := v[name.(string)]; !ok {
@@ -166,7 +166,7 @@ func (d *document) members(s, v map[string]any) string {
 	return ""
 }
 
-// ofType reports whether a JSON value is of a type, or one of several.
+// ofType reports whether a JSON value matches a schema's type, which may be a list of types.
 func ofType(types, v any) bool {
 	if list, ok := types.([]any); ok {
 		return slices.ContainsFunc(list, func(t any) bool { return ofType(t, v) })
@@ -206,7 +206,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 				t.Errorf("docs/api/openapi.yaml has %s %s, which is not served", method, path)
 			}
 			if ids[op.id] {
-				t.Errorf("two operations are called %s", op.id)
+				t.Errorf("duplicate operationId %s", op.id)
 			}
 			ids[op.id] = true
 		}
@@ -255,14 +255,14 @@ func TestOpenAPI(t *testing.T) {
 	for _, path := range slices.Sorted(maps.Keys(d.paths)) {
 		for method, op := range d.paths[path] {
 			for kind := range kinds {
-				t.Run(op.id+" "+kind, func(t *testing.T) { d.drive(t, kind, method, path, op) })
+				t.Run(op.id+" "+kind, func(t *testing.T) { d.callOperation(t, kind, method, path, op) })
 			}
 		}
 	}
 }
 
-// drive calls one operation on a kind of node.
-func (d *document) drive(t *testing.T, kind, method, path string, op operation) {
+// callOperation calls one operation on a kind of node.
+func (d *document) callOperation(t *testing.T, kind, method, path string, op operation) {
 	r := seededRig(t, d, kind)
 	call := func(without string) response {
 		args := url.Values{}
@@ -272,9 +272,9 @@ func (d *document) drive(t *testing.T, kind, method, path string, op operation) 
 			}
 		}
 		if kind != "2.0" && strings.Contains(path, "/upgrade/ops/") && args.Has("ver") {
-			args.Set("ver", "v1") // a node of 1.X has no other
+			args.Set("ver", "v1") // a 1.X node has only the v1 data model
 		}
-		if args.Has("code") { // nobody can know it beforehand
+		if args.Has("code") { // the setup code is random
 			args.Set("code", r.server.cfg.Access.NewSetupCode())
 		}
 		return r.send(method, expandPath(path, args), op.body, "User-Agent: Nacos-Java-Client:v1.4.2")
@@ -291,8 +291,8 @@ func (d *document) drive(t *testing.T, kind, method, path string, op operation) 
 	}
 	a := call("")
 	d.checkResponse(t, op, a)
-	_, works := op.responses["200"]
-	if _, other := op.responses["501"]; works && a.code != 200 && !(other && a.code == 501) {
+	_, canSucceed := op.responses["200"]
+	if _, mayBe501 := op.responses["501"]; canSucceed && a.code != 200 && !(mayBe501 && a.code == 501) {
 		t.Errorf("%v", a)
 	}
 }

@@ -66,8 +66,8 @@ func (r *request) operatorMetrics() error {
 	return nil
 }
 
-// ownedCounts counts what this node is responsible for in the v1 data model, as in Nacos. Both are
-// 0 if that model is not maintained.
+// ownedCounts counts the services and instances that this node is responsible for in the v1 data
+// model, as in Nacos. Both are 0 if that model is not maintained.
 type ownedCounts struct{ services, instances int }
 
 // countsTTL is how long counts are cached, as in Nacos.
@@ -142,7 +142,8 @@ func (r *request) clusterState() error {
 	return nil
 }
 
-// pushBaseline holds the counts that push/state subtracts. reset=true moves it.
+// pushBaseline holds the counts that push/state subtracts from the totals. reset=true sets it to
+// the current totals.
 type pushBaseline struct {
 	sync.Mutex
 	sent, failed int64

@@ -19,8 +19,8 @@ const (
 	// chunkSize is how many bytes must be transferred per timeout. With the default timeouts that
 	// is 13 KB/s for requests and half as much for responses.
 	chunkSize = 64 << 10
-	// maxCredit is for how many timeouts a client may stall after it has been fast. Rate-limited
-	// clients send a burst and then pause.
+	// maxCredit caps the time that a fast client can bank, as a multiple of the timeout.
+	// Rate-limited clients send a burst and then pause.
 	maxCredit = 6
 	// slack is how late a deadline may fire.
 	slack = time.Second

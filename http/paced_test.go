@@ -13,24 +13,24 @@ import (
 func TestPaced(t *testing.T) { synctest.Test(t, testPaced) }
 
 func testPaced(t *testing.T) {
-	const timeout, pieces = 5 * time.Second, 6
+	const timeout, chunks = 5 * time.Second, 6
 	for _, write := range []bool{false, true} {
-		here, there := net.Pipe()
-		defer here.Close()
-		c := &pacedConn{Conn: here, reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
-		move, set := c.Read, c.SetReadDeadline
-		other := there.Write
+		local, remote := net.Pipe()
+		defer local.Close()
+		c := &pacedConn{Conn: local, reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
+		transfer, setDeadline := c.Read, c.SetReadDeadline
+		peerTransfer := remote.Write
 		if write {
-			move, set, other = c.Write, c.SetWriteDeadline, there.Read
+			transfer, setDeadline, peerTransfer = c.Write, c.SetWriteDeadline, remote.Read
 		}
-		if err := set(time.Now().Add(timeout)); err != nil {
+		if err := setDeadline(time.Now().Add(timeout)); err != nil {
 			t.Fatal(err)
 		}
-		go func() { // longer than the time-out in all, and then never again
-			for range pieces {
+		go func() { // takes longer than the timeout in total, then stalls
+			for range chunks {
 				time.Sleep(timeout * 3 / 4)
 				for left := chunkSize; left > 0; {
-					n, err := other(make([]byte, left))
+					n, err := peerTransfer(make([]byte, left))
 					if err != nil {
 						return
 					}
@@ -38,9 +38,9 @@ func testPaced(t *testing.T) {
 				}
 			}
 		}()
-		total, buffer := 0, make([]byte, 2*pieces*chunkSize)
+		total, buffer := 0, make([]byte, 2*chunks*chunkSize)
 		for {
-			n, err := move(buffer)
+			n, err := transfer(buffer)
 			total += n
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				break
@@ -49,8 +49,8 @@ func testPaced(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if total != pieces*chunkSize {
-			t.Errorf("write %t: %d bytes passed, want %d", write, total, pieces*chunkSize)
+		if total != chunks*chunkSize {
+			t.Errorf("write %t: %d bytes transferred, want %d", write, total, chunks*chunkSize)
 		}
 	}
 }

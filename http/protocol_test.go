@@ -22,7 +22,7 @@ import (
 // fasthttp must not loosen any of these.
 func TestRawRequests(t *testing.T) {
 	t.Parallel()
-	patient, impatient := start(t), start(t, func(c *Config) { c.ReadTimeout = 300 * time.Millisecond })
+	defaultTimeout, shortTimeout := start(t), start(t, func(c *Config) { c.ReadTimeout = 300 * time.Millisecond })
 	const (
 		list = "/nacos/v1/ns/instance/list?serviceName=s"
 		host = "Host: node\r\n"
@@ -59,13 +59,13 @@ func TestRawRequests(t *testing.T) {
 		{"overlong chunk", post("Transfer-Encoding: chunked\r\n", "FFFFFFFFFFFFFFFFF\r\n"), "400 malformed request"},
 		{"HTTP/9.9", strings.Replace(get(host), "1.1", "9.9", 1), "505 HTTP version not supported"},
 		{"unknown method", "FROB " + list + " HTTP/1.1\r\n" + host + "\r\n", "405 unknown method"},
-		{"small letters", "get " + list + " HTTP/1.1\r\n" + host + "\r\n", "405 unknown method"},
+		{"lowercase method", "get " + list + " HTTP/1.1\r\n" + host + "\r\n", "405 unknown method"},
 		{"another host", "GET http://evil" + list + " HTTP/1.1\r\n" + host + "\r\n", "400 the request target names another host"},
 		{"absolute", "GET http://node" + list + " HTTP/1.1\r\n" + host + "\r\n", "200 "},
 		{"long header", get(host + "X: " + strings.Repeat("x", 17<<10) + "\r\n"), "431 request line and headers are larger than 16384 bytes"},
 		{"long query", "GET " + list + strings.Repeat("x", 17<<10) + " HTTP/1.1\r\n" + host + "\r\n", "431 request line and headers are larger than 16384 bytes"},
-		{"ask first, too large", post("Content-Length: 2000000\r\nExpect: 100-continue\r\n", ""), "413 request body is larger than 1048576 bytes"},
-		{"ask first, a text that fits", "POST /nacos/v1/cs/configs HTTP/1.1\r\n" + host + "Content-Length: 2000000\r\nExpect: 100-continue\r\n\r\n", "408 the request did not arrive in time"},
+		{"Expect, body too large", post("Content-Length: 2000000\r\nExpect: 100-continue\r\n", ""), "413 request body is larger than 1048576 bytes"},
+		{"Expect, config content within the limit", "POST /nacos/v1/cs/configs HTTP/1.1\r\n" + host + "Content-Length: 2000000\r\nExpect: 100-continue\r\n\r\n", "408 the request did not arrive in time"},
 		{"gzip", post("Content-Encoding: gzip\r\nContent-Length: 1\r\n", "x"), "415 request bodies must not be compressed"},
 		{"raw braces", "GET " + list + `&x={"a":"b;c"} HTTP/1.1` + "\r\n" + host + "\r\n", "200 "},
 		{"TLS", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "408 the request did not arrive in time"},
@@ -74,22 +74,22 @@ func TestRawRequests(t *testing.T) {
 		{"garbage", "\x00\x01\x02 <script>alert(1)</script>\r\n\r\n", "400 malformed request"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := patient
-			if strings.HasPrefix(tt.want, "408 ") { // a busy machine may be late with the others
-				r = impatient
+			r := defaultTimeout
+			if strings.HasPrefix(tt.want, "408 ") { // other cases could hit the short timeout on a busy machine
+				r = shortTimeout
 			}
 			want := strings.Split(tt.want, "\n")
 			for i, line := range strings.Split(strings.TrimSuffix(r.raw(tt.in), "\n"), "\n") {
 				if i >= len(want) || !strings.HasPrefix(line, want[i]) || line != want[i] && want[i] != "200 " {
-					t.Errorf("answer %d: %.200s, want %v", i, line, want)
+					t.Errorf("response %d: %.200s, want %v", i, line, want)
 				}
 				if strings.Contains(line, "<script>") {
-					t.Errorf("repeats what came: %s", line)
+					t.Errorf("response echoes the input: %s", line)
 				}
 			}
 		})
 	}
-	for _, r := range []*rig{patient, impatient} {
+	for _, r := range []*rig{defaultTimeout, shortTimeout} {
 		if got := r.seen(); len(got) > 0 {
 			t.Errorf("commands: %q", got)
 		}
@@ -106,7 +106,7 @@ func TestLargeBody(t *testing.T) {
 		t.Errorf("10 MiB: %v", a)
 	}
 	if a := r.send("POST", "/v1/cs/configs", "dataId=d&group=g&content="+strings.Repeat("x", 10<<20)); a.code != 413 || a.body != "request body is larger than 6356992 bytes" {
-		t.Errorf("a text of 10 MiB: %v", a)
+		t.Errorf("10 MiB of content: %v", a)
 	}
 	if a := r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80&x="+strings.Repeat("x", 1000<<10)); a.code != 200 {
 		t.Errorf("1 MB: %v", a)
@@ -131,7 +131,7 @@ func TestLargeBodyOverTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Write(body); err != nil {
-		t.Errorf("the server stopped listening: %v", err)
+		t.Errorf("the server stopped reading: %v", err)
 	}
 	var resp fasthttp.Response
 	if err := resp.Read(bufio.NewReader(c)); err != nil || resp.StatusCode() != 413 {
@@ -186,15 +186,15 @@ func TestGate(t *testing.T) {
 	check("GET", list, "200 ")
 }
 
-func TestShutdownAnswers(t *testing.T) {
+func TestShutdownCompletesRequests(t *testing.T) {
 	r := start(t)
 	r.block = make(chan struct{})
-	answers := make(chan response, 1)
-	go func() { answers <- r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80") }()
+	responses := make(chan response, 1)
+	go func() { responses <- r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80") }()
 	eventually(t, "the request waits in the registry", func() bool { return r.blocked.Load() == 1 })
 	down := make(chan error, 1)
 	go func() { down <- r.server.Shutdown(context.Background()) }()
-	eventually(t, "nothing is accepted any more", func() bool {
+	eventually(t, "the listener is closed", func() bool {
 		c, err := r.ln.Dial()
 		if err == nil {
 			c.Close()
@@ -203,11 +203,11 @@ func TestShutdownAnswers(t *testing.T) {
 	})
 	select {
 	case err := <-down:
-		t.Fatalf("shut down with a request under way: %v", err)
+		t.Fatalf("shut down with a request in flight: %v", err)
 	default:
 	}
 	close(r.block)
-	a := <-answers
+	a := <-responses
 	if a.body != "ok" || !a.head.ConnectionClose() {
 		t.Errorf("%v, closes %t", a, a.head.ConnectionClose())
 	}
@@ -216,7 +216,7 @@ func TestShutdownAnswers(t *testing.T) {
 	}
 }
 
-func TestShutdownCutsOff(t *testing.T) {
+func TestShutdownTimeout(t *testing.T) {
 	r := start(t)
 	r.block = make(chan struct{})
 	c, err := r.ln.Dial()
@@ -234,12 +234,12 @@ func TestShutdownCutsOff(t *testing.T) {
 	}
 	close(r.block)
 	if n, err := c.Read(make([]byte, 1)); err == nil {
-		t.Errorf("%d bytes after the end", n)
+		t.Errorf("read %d bytes after shutdown", n)
 	}
 }
 
 func TestShutdownClosesIdle(t *testing.T) {
-	r := start(t, func(c *Config) { c.IdleTimeout = time.Hour }) // waiting for it would hang
+	r := start(t, func(c *Config) { c.IdleTimeout = time.Hour }) // Shutdown would hang if it waited for this
 	c, err := r.ln.Dial()
 	if err != nil {
 		t.Fatal(err)
@@ -272,7 +272,7 @@ func (l *emfileListener) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-func TestOutOfFiles(t *testing.T) {
+func TestAcceptSurvivesEMFILE(t *testing.T) {
 	r := start(t)
 	inner := fasthttputil.NewInmemoryListener()
 	ln := &emfileListener{Listener: inner}
@@ -287,7 +287,7 @@ func TestOutOfFiles(t *testing.T) {
 	c.SetReadDeadline(time.Now().Add(time.Minute))
 	var resp fasthttp.Response
 	if err := resp.Read(bufio.NewReader(c)); err != nil || string(resp.Body()) != "OK" {
-		t.Errorf("after a shortage: %s, %v", resp.Body(), err)
+		t.Errorf("after EMFILE: %s, %v", resp.Body(), err)
 	}
 }
 

@@ -70,7 +70,7 @@ func TestSubscribe(t *testing.T) {
 	sw.PushEnabled = false
 	r.switches = sw
 	if count(at, golang) != 0 {
-		t.Error("subscribed although nothing is pushed")
+		t.Error("subscribed although push is disabled")
 	}
 }
 
@@ -112,7 +112,7 @@ func TestPushAllowed(t *testing.T) {
 		{"127.0.0.1", "10.254.253.252", false},
 	} {
 		if got := allowed(netip.MustParseAddr(tt.client), netip.MustParseAddr(tt.peer)); got != tt.want {
-			t.Errorf("push to %s asked for by %s: %t", tt.client, tt.peer, got)
+			t.Errorf("push to %s requested by %s: %t", tt.client, tt.peer, got)
 		}
 	}
 }

@@ -19,30 +19,30 @@ import (
 // configDifferences lists the requests whose responses deliberately differ from Nacos 2.0.3's, by
 // reason.
 var configDifferences = map[string][]string{
-	"public is the public namespace, whatever it is called":              {"get-tenant-public-published-there", "show-all-tenant-public-published-there"},
-	"an update keeps what it does not say":                               {"show-all-after-plain-update", "show-all-after-empty-tags", "exportV2-selected"},
-	"a name has no blanks around it":                                     {"publish-name-datatrim", "get-name-trim"},
-	"Accept is passed over":                                              {"publish-accept-text-only"},
-	"lists are in the order of names":                                    {"search-accurate", "search-accurate-console"},
-	"a configuration with two of the tags is listed once":                {"search-accurate-tags"},
-	"lists tell the type":                                                {"search-blur", "search-blur-star", "beta-query"},
-	"a beta release can be given to other addresses":                     {"beta-query-after-republish", "beta-get-after-full-publish"},
-	"what is not there has no type":                                      {"beta-only-get-other", "tag-get-unknown-param", "tag-get-after-delete"},
-	"who does not wait is told what has changed, whatever its version":   {"listen-short-poll-new-client"},
-	"toml is a type, as since Nacos 2.3":                                 {"get-type-toml"},
-	"an import says why it leaves a file out, and takes the others":      {"import-v1", "import-v1-again-abort", "import-bad-name"},
-	"who has gone is no listener":                                        {"listeners-of-config", "listeners-of-ip", "listeners-of-ip-all"},
-	"a publication that changes nothing leaves no trace in the history":  {"history-list"},
-	"an entry is looked for in the history of the configuration":         {"history-detail-wrong-group"},
-	"words about what is wrong with a parameter":                         {"export-without-ids", "import-bad-policy", "import-no-file"},
-	"capacities work; with Derby they fail":                              {"capacity-group", "capacity-set-none", "capacity-set"},
-	"there is no address server":                                         {"health"},
-	"traffic between Nacos's servers":                                    {"comm-configWatchers", "comm-watcherConfigs", "ops-localCache", "metrics-current", "metrics-cluster"},
-	"log levels are set elsewhere":                                       {"ops-log"},
-	"no request brings SQL along":                                        {"ops-derby", "ops-derby-group-capacity", "ops-derby-history", "ops-derby-tags", "ops-derby-bad-sql", "ops-derby-write"},
-	"there are no aggregated configurations":                             {"aggr-single-publish-refused"},
-	"a method that a path does not take is 405":                          {"method-put"},
-	"the state tells what the server is for, and whether there is login": {"server-state"},
+	"tenant=public is the default namespace":                           {"get-tenant-public-published-there", "show-all-tenant-public-published-there"},
+	"an update keeps the fields that it omits":                         {"show-all-after-plain-update", "show-all-after-empty-tags", "exportV2-selected"},
+	"names are trimmed":                                                {"publish-name-datatrim", "get-name-trim"},
+	"Accept is ignored":                                                {"publish-accept-text-only"},
+	"lists are sorted by name":                                         {"search-accurate", "search-accurate-console"},
+	"a config with two of the tags is listed once":                     {"search-accurate-tags"},
+	"lists include the type":                                           {"search-blur", "search-blur-star", "beta-query"},
+	"republishing a beta release updates its addresses":                {"beta-query-after-republish", "beta-get-after-full-publish"},
+	"a missing config has no type":                                     {"beta-only-get-other", "tag-get-unknown-param", "tag-get-after-delete"},
+	"a short poll returns the changes to any client version":           {"listen-short-poll-new-client"},
+	"toml is a type, as it is since Nacos 2.3":                         {"get-type-toml"},
+	"an import skips a bad file with a reason and imports the rest":    {"import-v1", "import-v1-again-abort", "import-bad-name"},
+	"disconnected clients are not listed as listeners":                 {"listeners-of-config", "listeners-of-ip", "listeners-of-ip-all"},
+	"a no-op publish adds no history entry":                            {"history-list"},
+	"a history entry is looked up only within the given config":        {"history-detail-wrong-group"},
+	"different error messages for invalid parameters":                  {"export-without-ids", "import-bad-policy", "import-no-file"},
+	"the capacity API works; in Nacos with Derby it fails":             {"capacity-group", "capacity-set-none", "capacity-set"},
+	"there is no address server":                                       {"health"},
+	"server-to-server API of Nacos":                                    {"comm-configWatchers", "comm-watcherConfigs", "ops-localCache", "metrics-current", "metrics-cluster"},
+	"log levels are set elsewhere":                                     {"ops-log"},
+	"there is no SQL endpoint":                                         {"ops-derby", "ops-derby-group-capacity", "ops-derby-history", "ops-derby-tags", "ops-derby-bad-sql", "ops-derby-write"},
+	"there are no aggregated configs":                                  {"aggr-single-publish-refused"},
+	"an unsupported method gets 405":                                   {"method-put"},
+	"the state includes the function mode and whether auth is enabled": {"server-state"},
 }
 
 // notReplayed lists requests that other tests cover.
@@ -50,7 +50,7 @@ var notReplayed = map[string]string{
 	"listen-hold-until-timeout":       "takes 10 s",
 	"publish-form-body-2097152-bytes": "TestLargestConfig",
 	"publish-form-body-2097153-bytes": "TestLargestConfig",
-	"import-file-over-1MiB":           "a file may be larger; package configs has what may not",
+	"import-file-over-1MiB":           "larger files are allowed; package configs tests the limits",
 }
 
 // recordedConfig is a request to a real Nacos 2.0.3, with its response.
@@ -76,8 +76,8 @@ func TestRecordedConfigs(t *testing.T) {
 		}
 	}
 	r := start(t)
-	ids := map[string]string{} // of the recorded server, and ours
-	played := 0
+	ids := map[string]string{} // recorded ID to our ID
+	replayed := 0
 	for line := range bytes.Lines(file) {
 		var q recordedConfig
 		if err := json.Unmarshal(line, &q); err != nil {
@@ -86,22 +86,22 @@ func TestRecordedConfigs(t *testing.T) {
 		if notReplayed[q.Name] != "" {
 			continue
 		}
-		played++
-		got := r.play(t, q, ids)
+		replayed++
+		got := r.replay(t, q, ids)
 		why := differs[q.Name]
-		bad := q.diff(t, got, ids)
-		if (bad == "") != (why == "") {
-			t.Errorf("%s: %s %s %.200s\n%s (%s)\ngot  %d %s %.1500s\nwant %d %s %.1500s%v", q.Name, q.Method, q.Path, q.RequestBody, bad, why, got.code, got.ct, got.body, q.Status, q.Headers["Content-Type"], q.Body, q.ZipEntries)
+		diff := q.diff(t, got, ids)
+		if (diff == "") != (why == "") {
+			t.Errorf("%s: %s %s %.200s\n%s (%s)\ngot  %d %s %.1500s\nwant %d %s %.1500s%v", q.Name, q.Method, q.Path, q.RequestBody, diff, why, got.code, got.ct, got.body, q.Status, q.Headers["Content-Type"], q.Body, q.ZipEntries)
 		}
 	}
-	if played < 190 {
-		t.Errorf("only %d requests", played)
+	if replayed < 190 {
+		t.Errorf("only %d requests", replayed)
 	}
 }
 
-var namedID = regexp.MustCompile(`(\bn?ids?=|"cfgId": "?)(\d+)`)
+var idParam = regexp.MustCompile(`(\bn?ids?=|"cfgId": "?)(\d+)`)
 
-func (r *rig) play(t *testing.T, q recordedConfig, ids map[string]string) response {
+func (r *rig) replay(t *testing.T, q recordedConfig, ids map[string]string) response {
 	body := q.RequestBody
 	if q.RequestBodyBase64 != "" {
 		b, err := base64.StdEncoding.DecodeString(q.RequestBodyBase64)
@@ -110,16 +110,16 @@ func (r *rig) play(t *testing.T, q recordedConfig, ids map[string]string) respon
 		}
 		body = string(b)
 	}
-	ours := func(s string) string {
-		m := namedID.FindStringSubmatch(s)
-		if own := ids[m[2]]; own != "" {
-			return m[1] + own
+	toOurID := func(s string) string {
+		m := idParam.FindStringSubmatch(s)
+		if ourID := ids[m[2]]; ourID != "" {
+			return m[1] + ourID
 		}
 		return s
 	}
-	path := namedID.ReplaceAllStringFunc(q.Path, ours)
+	path := idParam.ReplaceAllStringFunc(q.Path, toOurID)
 	if strings.HasPrefix(body, "[") {
-		body = namedID.ReplaceAllStringFunc(body, ours)
+		body = idParam.ReplaceAllStringFunc(body, toOurID)
 	}
 	var headers []string
 	t.Helper()
@@ -135,7 +135,7 @@ var significantHeaders = []string{"Config-Type", "Content-MD5", "isBeta", "Vipse
 // diff describes how a response differs from the recorded one, or returns "". It also updates ids.
 func (q recordedConfig) diff(t *testing.T, got response, ids map[string]string) string {
 	if got.code != q.Status {
-		return "another status"
+		return "status differs"
 	}
 	for _, h := range significantHeaders {
 		if have := headerOf(got, h); have != q.Headers[h] {
@@ -147,7 +147,7 @@ func (q recordedConfig) diff(t *testing.T, got response, ids map[string]string) 
 		const meta = ".metadata.yml"
 		var a, b any
 		if yaml.Unmarshal([]byte(have[meta]), &a) == nil && yaml.Unmarshal([]byte(q.ZipEntries[meta]), &b) == nil && reflect.DeepEqual(a, b) {
-			have[meta], q.ZipEntries[meta] = "", "" // with other blanks
+			have[meta], q.ZipEntries[meta] = "", "" // differs only in whitespace
 		}
 		if !reflect.DeepEqual(have, q.ZipEntries) {
 			return fmt.Sprintf("the archive has %q", have)
@@ -157,15 +157,15 @@ func (q recordedConfig) diff(t *testing.T, got response, ids map[string]string) 
 	var want, have any
 	if json.Unmarshal([]byte(q.Body), &want) == nil && json.Unmarshal([]byte(got.body), &have) == nil {
 		mapIDs(want, have, ids)
-		return differ("", want, have)
+		return diffJSON("", want, have)
 	}
 	if got.body != q.Body {
-		return "another text"
+		return "body differs"
 	}
 	return ""
 }
 
-// headerOf returns a header whatever the case of its name.
+// headerOf returns a header, matching its name case-insensitively.
 func headerOf(a response, name string) string {
 	for k, v := range a.head.All() {
 		if strings.EqualFold(string(k), name) {
@@ -196,7 +196,7 @@ func entries(t *testing.T, archive string) map[string]string {
 	return out
 }
 
-var timed = regexp.MustCompile(`(?i)time|lastModified`)
+var timeField = regexp.MustCompile(`(?i)time|lastModified`)
 
 // mapIDs maps the recorded server's IDs to ours.
 func mapIDs(want, have any, ids map[string]string) {
@@ -218,40 +218,41 @@ func mapIDs(want, have any, ids map[string]string) {
 	}
 }
 
-// differ compares JSON, but for times and ids.
-func differ(at string, want, have any) string {
+// diffJSON describes the first difference between two JSON values, or returns "". It ignores
+// timestamps and IDs.
+func diffJSON(at string, want, have any) string {
 	switch w := want.(type) {
 	case map[string]any:
 		h, ok := have.(map[string]any)
 		if !ok || len(h) != len(w) {
-			return at + ": other members"
+			return at + ": fields differ"
 		}
 		for k, v := range w {
 			if k == "id" {
 				continue
 			}
-			if _, there := h[k]; !there {
+			if _, found := h[k]; !found {
 				return at + "." + k + " is missing"
 			}
-			if bad := differ(at+"."+k, v, h[k]); bad != "" && !timed.MatchString(k) {
-				return bad
+			if diff := diffJSON(at+"."+k, v, h[k]); diff != "" && !timeField.MatchString(k) {
+				return diff
 			}
 		}
 		return ""
 	case []any:
 		h, ok := have.([]any)
 		if !ok || len(h) != len(w) {
-			return at + ": another number"
+			return at + ": length differs"
 		}
 		for i := range w {
-			if bad := differ(fmt.Sprintf("%s[%d]", at, i), w[i], h[i]); bad != "" {
-				return bad
+			if diff := diffJSON(fmt.Sprintf("%s[%d]", at, i), w[i], h[i]); diff != "" {
+				return diff
 			}
 		}
 		return ""
 	case string:
 		h, ok := have.(string)
-		if ok && strings.TrimSpace(w) == strings.TrimSpace(h) { // Derby fills up with blanks
+		if ok && strings.TrimSpace(w) == strings.TrimSpace(h) { // Derby pads with spaces
 			return ""
 		}
 	}

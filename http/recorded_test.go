@@ -32,19 +32,19 @@ type recorded struct {
 
 // authDifferences has the status of the responses that deliberately differ, by line of the file.
 var authDifferences = map[int]int{
-	// A method that a path does not take is 405.
+	// An unsupported method gets 405.
 	10: 405,
-	// A name and a password win over a token that is sent besides.
+	// Username and password take precedence over a token in the same request.
 	12: 403,
 	// A token must expire.
 	25: 403,
-	// No empty names, no empty passwords.
+	// Empty usernames and passwords are rejected.
 	38: 400, 39: 400, 50: 400,
-	// So there are fewer users.
+	// As a result, the user lists are shorter.
 	41: 200, 42: 200, 43: 200, 48: 200, 148: 200,
-	// Dead in Nacos.
+	// The endpoint does not work in Nacos.
 	52: 404,
-	// _ is no wildcard.
+	// _ is not a wildcard.
 	63: 200,
 	// An action is r, w or rw.
 	71: 400,
@@ -52,37 +52,37 @@ var authDifferences = map[int]int{
 	106: 403, 108: 403, 111: 403, 112: 403, 114: 403, 115: 403, 117: 403,
 	// There is no SQL endpoint.
 	113: 404,
-	// Of the server under test.
+	// The response describes the server under test.
 	119: 200,
-	// Another console.
+	// Nactor has its own console.
 	121: 200, 122: 200, 123: 404,
-	// No header makes an administrator.
+	// No header grants administrator access.
 	127: 403, 130: 403,
-	// HEAD is GET.
+	// HEAD is authorized like GET.
 	132: 403, 149: 403,
 	// Paths must match exactly.
 	133: 404, 134: 404,
-	// Late1 was made outside of the recording.
+	// The user Late1 was created outside the recording.
 	136: 403, 138: 403,
 	// A denied request has no effect.
 	141: 200, 142: 403,
 	// A deleted user has no permissions.
 	145: 403,
-	// The last administrator stays one.
+	// The last administrator cannot lose the role.
 	150: 400, 151: 200, 152: 200,
-	// A permission is no regular expression.
+	// A permission is not a regular expression.
 	153: 403,
 	// The permission is checked on the service that is changed.
 	155: 403, 156: 200,
 }
 
-// The recording is played to this server, in order.
-func TestRecordedAnswers(t *testing.T) {
+// The recorded requests are replayed in order and must get the same responses.
+func TestRecordedAuth(t *testing.T) {
 	file, err := os.ReadFile("testdata/recorded/auth-2.0.3.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	secret := make(auth.Secret, 51) // as long as that of the recorded server: HS384 is taken, HS512 is not
+	secret := make(auth.Secret, 51) // same length as the recorded server's: enough for HS384, not HS512
 	control := access.New(access.Config{
 		Required: true, Store: authtest.New(t, auth.FirstAdmin{User: authtest.User(t, "nacos", "nacos")}),
 		Secret: func() (auth.Secret, error) { return secret, nil }, BcryptCost: bcrypt.MinCost,
@@ -94,11 +94,11 @@ func TestRecordedAnswers(t *testing.T) {
 		if err := json.Unmarshal(line, &q); err != nil {
 			t.Fatal(err)
 		}
-		if q.Method == "" { // the head of the file, and gRPC
+		if q.Method == "" { // the file's header, or a gRPC request
 			continue
 		}
 		fill := func(s string) string {
-			return tokenMark.ReplaceAllStringFunc(s, func(m string) string { return recordedToken(secret, tokenMark.FindStringSubmatch(m)[1]) })
+			return tokenPlaceholder.ReplaceAllStringFunc(s, func(m string) string { return recordedToken(secret, tokenPlaceholder.FindStringSubmatch(m)[1]) })
 		}
 		var headers []string
 		for k, v := range q.Headers {
@@ -108,7 +108,7 @@ func TestRecordedAnswers(t *testing.T) {
 		got, want := fmt.Sprintf("%d %s", a.code, recordedBody(a.body)), fmt.Sprintf("%d %s", q.Status, recordedBody(q.Body))
 		if status := authDifferences[i+1]; status != 0 {
 			if got == want {
-				t.Errorf("line %d does not differ any more", i+1)
+				t.Errorf("line %d no longer differs", i+1)
 			}
 			got, want = strconv.Itoa(a.code), strconv.Itoa(status)
 		}
@@ -123,29 +123,30 @@ func TestRecordedAnswers(t *testing.T) {
 }
 
 var (
-	tokenMark = regexp.MustCompile(`\{jwt ([^}]*)\}`)
-	varying   = regexp.MustCompile(`("password":"|created'>|"accessToken":")[^"<]*`)
+	tokenPlaceholder = regexp.MustCompile(`\{jwt ([^}]*)\}`)
+	varying          = regexp.MustCompile(`("password":"|created'>|"accessToken":")[^"<]*`)
 )
 
-// recordedBody is a body without what differs from call to call.
+// recordedBody strips the values that vary between calls from a body.
 func recordedBody(s string) string { return varying.ReplaceAllString(normalize(s), "$1") }
 
-// recordedToken makes the token that a mark in the file stands for: a user and what is odd.
-func recordedToken(secret auth.Secret, mark string) string {
-	user, odd, _ := strings.Cut(mark, " ")
+// recordedToken builds the token for a placeholder, which has a username and optionally a variant,
+// such as "expired".
+func recordedToken(secret auth.Secret, placeholder string) string {
+	user, variant, _ := strings.Cut(placeholder, " ")
 	key, algorithm, exp := []byte(secret), sha256.New, fmt.Sprintf(`,"exp":%d`, time.Now().Add(5*time.Hour).Unix())
 	name := "HS256"
-	switch odd {
+	switch variant {
 	case "expired":
 		exp = `,"exp":1000000000`
 	case "without exp":
 		exp = ""
 	case "HS384":
-		name, algorithm = odd, sha512.New384
+		name, algorithm = variant, sha512.New384
 	case "HS512":
-		name, algorithm = odd, sha512.New
+		name, algorithm = variant, sha512.New
 	case "none":
-		name = odd
+		name = variant
 	case "other key":
 		key = bytes.Repeat([]byte("x"), 51)
 	}

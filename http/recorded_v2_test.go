@@ -27,9 +27,9 @@ import (
 type recordedV2 struct {
 	name, method, target, body string
 	headers                    []string
-	given                      string // instead: what happens before the next one
+	event                      string // if set, not a request but an event before the next one
 	status                     int
-	answer                     string
+	wantBody                   string
 }
 
 func readRecordedV2(t *testing.T) (list []recordedV2) {
@@ -45,7 +45,7 @@ func readRecordedV2(t *testing.T) (list []recordedV2) {
 		mark, rest, _ := strings.Cut(expandRepeats(strings.TrimSuffix(line, "\n")), " ")
 		switch mark {
 		case "@":
-			list = append(list, recordedV2{given: rest})
+			list = append(list, recordedV2{event: rest})
 			continue
 		case "#":
 			q = recordedV2{name: rest}
@@ -61,14 +61,14 @@ func readRecordedV2(t *testing.T) (list []recordedV2) {
 			}
 		case "=":
 			if as, ok := strings.CutPrefix(rest, "as "); ok {
-				q.status, q.answer = named[as].status, named[as].answer
+				q.status, q.wantBody = named[as].status, named[as].wantBody
 			} else {
-				q.status, q.answer = 200, envelope+rest+"}"
+				q.status, q.wantBody = 200, envelope+rest+"}"
 			}
 		case "<":
 			status, body, _ := strings.Cut(rest, " ")
 			q.status, _ = strconv.Atoi(status)
-			q.answer = body
+			q.wantBody = body
 		default:
 			t.Fatalf("a line begins with %q", mark)
 		}
@@ -82,24 +82,24 @@ func readRecordedV2(t *testing.T) (list []recordedV2) {
 // The recorded v2 requests are replayed in order and must get the same responses.
 func TestRecordedV2(t *testing.T) {
 	differs := map[string]string{}
-	stays := map[string]bool{}
+	onMainServer := map[string]bool{}
 	for why, names := range v2Differences {
 		for _, name := range names {
-			name, stay := strings.CutPrefix(name, "+")
-			differs[name], stays[name] = why, stay
+			name, onMain := strings.CutPrefix(name, "+")
+			differs[name], onMainServer[name] = why, onMain
 		}
 	}
 	r := handlerRig(t)
 	tokens := strings.NewReplacer()
-	unasked := map[string]bool{}
+	uncovered := map[string]bool{}
 	for _, rt := range routes() {
 		if isRecordedV2(rt) {
-			unasked[rt.method+" "+rt.path] = true
+			uncovered[rt.method+" "+rt.path] = true
 		}
 	}
-	played := 0
+	replayed := 0
 	for _, q := range readRecordedV2(t) {
-		switch q.given {
+		switch q.event {
 		case "a client connects":
 			r.connect()
 			continue
@@ -111,13 +111,13 @@ func TestRecordedV2(t *testing.T) {
 		for _, h := range q.headers {
 			headers = append(headers, tokens.Replace(h))
 		}
-		at := r
-		if differs[q.name] != "" && !stays[q.name] && q.method != "GET" { // it does something that the recorded server has not done
-			at = handlerRig(t)
+		server := r
+		if differs[q.name] != "" && !onMainServer[q.name] && q.method != "GET" { // keep a write that Nacos rejected off the main server
+			server = handlerRig(t)
 		}
-		got := at.send(q.method, tokens.Replace(r.fillIDs(q.target)), q.body, headers...)
+		got := server.send(q.method, tokens.Replace(r.fillIDs(q.target)), q.body, headers...)
 		if rt := routeOf(q.method, q.target); rt != nil && got.code == 200 {
-			delete(unasked, rt.method+" "+rt.path)
+			delete(uncovered, rt.method+" "+rt.path)
 		}
 		if q.name == "" {
 			if got.code != 200 {
@@ -125,30 +125,30 @@ func TestRecordedV2(t *testing.T) {
 			}
 			continue
 		}
-		played++
-		bad, why := q.diff(got), differs[q.name]
-		if (bad == "") != (why == "") {
-			t.Errorf("%s: %s %.300s %.200s\n%s (%s)\ngot  %d %.1500s\nwant %d %.1500s", q.name, q.method, q.target, q.body, bad, why, got.code, got.body, q.status, q.answer)
+		replayed++
+		diff, why := q.diff(got), differs[q.name]
+		if (diff == "") != (why == "") {
+			t.Errorf("%s: %s %.300s %.200s\n%s (%s)\ngot  %d %.1500s\nwant %d %.1500s", q.name, q.method, q.target, q.body, diff, why, got.code, got.body, q.status, q.wantBody)
 		}
 		delete(differs, q.name)
 	}
 	for name := range differs {
 		t.Errorf("%s was not recorded", name)
 	}
-	for route := range unasked {
-		t.Errorf("%s was not asked, or does not work", route)
+	for route := range uncovered {
+		t.Errorf("%s has no successful request in the recording", route)
 	}
-	if played < 490 {
-		t.Errorf("only %d requests", played)
+	if replayed < 490 {
+		t.Errorf("only %d requests", replayed)
 	}
 }
 
-// isRecordedV2 reports whether a route is among those that the recording is about.
+// isRecordedV2 reports whether the recording covers a route.
 func isRecordedV2(rt route) bool {
 	return isV2(rt.path) || strings.HasPrefix(rt.path, targetsPath)
 }
 
-// routeOf returns the route of a recorded request; nil: there is none.
+// routeOf returns the route of a recorded request, or nil if there is none.
 func routeOf(method, target string) *route {
 	path, _, _ := strings.Cut(target, "?")
 	parts := strings.Split(trimSlash(path), "/")
@@ -161,22 +161,22 @@ func routeOf(method, target string) *route {
 	return nil
 }
 
-var marked = regexp.MustCompile(`\{(id|past:(\d))\}`)
+var idPlaceholder = regexp.MustCompile(`\{(id|past:(\d))\}`)
 
-// fillIDs writes the id of the configuration app.yaml for {id}, and for {past:0} that of the newest entry in the history of
-// the one that is asked for, and so on.
+// fillIDs replaces {id} with the ID of the config app.yaml, and {past:n} with the ID of the
+// requested config's nth history entry, where 0 is the newest.
 func (r *rig) fillIDs(target string) string {
-	return marked.ReplaceAllStringFunc(target, func(mark string) string {
+	return idPlaceholder.ReplaceAllStringFunc(target, func(mark string) string {
 		if mark == "{id}" {
 			return strconv.FormatInt(r.server.cfg.Configs.Entry(configs.Key{Group: "DEFAULT_GROUP", DataID: "app.yaml"}).Main.ID, 10)
 		}
 		_, query, _ := strings.Cut(target, "?")
 		params, _ := url.ParseQuery(query)
 		key := configs.Key{Group: params.Get("group"), DataID: params.Get("dataId")}
-		n, _ := strconv.Atoi(marked.FindStringSubmatch(mark)[2])
+		n, _ := strconv.Atoi(idPlaceholder.FindStringSubmatch(mark)[2])
 		list, _, err := r.server.cfg.Configs.History(key, n, 1)
 		if err != nil || len(list) == 0 {
-			r.t.Fatalf("%s is not there: %v", mark, err)
+			r.t.Fatalf("%s not found: %v", mark, err)
 		}
 		return strconv.FormatInt(list[0].ID, 10)
 	})
@@ -227,45 +227,46 @@ var quoted = regexp.MustCompile(`'(\w+)'`)
 // compares the status, the code and the name of a missing parameter, not the message.
 func (q recordedV2) diff(got response) string {
 	if got.code != q.status {
-		return "another status"
+		return "status differs"
 	}
 	var want, have any
-	if json.Unmarshal([]byte(q.answer), &want) != nil {
-		if q.status == 200 && got.body != q.answer {
-			return "another text"
+	if json.Unmarshal([]byte(q.wantBody), &want) != nil {
+		if q.status == 200 && got.body != q.wantBody {
+			return "body differs"
 		}
 		return ""
 	}
 	if err := json.Unmarshal([]byte(got.body), &have); err != nil {
-		return "no JSON"
+		return "not JSON"
 	}
 	if w, ok := want.(map[string]any); ok && (q.status != 200 || w["code"] != nil && w["code"] != 0.0) {
 		h, _ := have.(map[string]any)
 		if w["code"] != h["code"] {
-			return "another code"
+			return "code differs"
 		}
 		if w["code"] == float64(codeMissingParameter) {
 			if a, b := quoted.FindString(fmt.Sprint(w["data"])), quoted.FindString(fmt.Sprint(h["data"])); a != b {
-				return "another parameter is missing"
+				return "a different parameter is reported missing"
 			}
 		}
 		return ""
 	}
 	if a, b := canonical(want), canonical(have); a != b {
-		return "other data:\ngot  " + b + "\nwant " + a
+		return "data differs:\ngot  " + b + "\nwant " + a
 	}
 	return ""
 }
 
 // ignoredFields differ from run to run, or deliberately in all responses.
 var ignoredFields = map[string]string{
-	"lastRefTime": "time", "lastUpdatedTime": "time", "lastModified": "time", "lastModifiedTime": "time", "createdTime": "time", "id": "given by the store",
-	"instanceId": "told everywhere; Nacos has none for instances of the API v2", "instanceIdGenerator": "as instanceId",
+	"lastRefTime": "time", "lastUpdatedTime": "time", "lastModified": "time", "lastModifiedTime": "time", "createdTime": "time", "id": "assigned by the store",
+	"instanceId": "always set; Nacos omits it for instances of the v2 API", "instanceIdGenerator": "as instanceId",
 	"contextType": "of no use to clients", "cpu": "of the host", "load": "of the host", "mem": "of the host",
-	"extInfo": "tells the type alone", "originalExtInfo": "as extInfo", "updateExtInfo": "as extInfo", "encryptedDataKey": "told of encrypted texts alone",
+	"extInfo": "has only the type", "originalExtInfo": "as extInfo", "updateExtInfo": "as extInfo", "encryptedDataKey": "set only for encrypted content",
 }
 
-// canonical is JSON without what may differ, its lists in one order: that of Nacos varies.
+// canonical renders JSON without the ignored fields and with lists sorted, since Nacos's order
+// varies.
 func canonical(v any) string {
 	switch v := v.(type) {
 	case map[string]any:
@@ -285,7 +286,7 @@ func canonical(v any) string {
 		slices.SortFunc(list, cmp.Compare)
 		return "[" + strings.Join(list, ",") + "]"
 	case string:
-		return strconv.Quote(strings.TrimSpace(v)) // Derby fills up with blanks
+		return strconv.Quote(strings.TrimSpace(v)) // Derby pads with spaces
 	}
 	return fmt.Sprint(v)
 }
@@ -293,12 +294,12 @@ func canonical(v any) string {
 // v2Differences lists the requests whose responses deliberately differ, by reason. A write that the
 // recorded server rejected is sent to a separate server, unless its name starts with +.
 var v2Differences = map[string][]string{
-	"names may have more characters, and be longer, than Nacos takes since 2.3": {
+	"names may be longer and use more characters than Nacos allows since 2.3": {
 		"namespace.create: id of 65", "namespace.create: bad name", "namespace.get: bad", "namespace.update: bad name", "service.create: bad name (space)",
 		"service.create: bad group", "instance.register: metadata too long", "instance.register: bad cluster", "config.search: content in blur with *",
 		"history.list: bad dataId", "namespace.delete: bad",
 	},
-	"what is of a wrong type, or malformed, is the client's mistake: 400": {
+	"malformed or mistyped input is a client error: 400": {
 		"service.create: selector no JSON", "catalog.instances: bad page", "operator.switches.put: bad value", "config.search: page 0",
 		"ops.log: missing body", "ops.log: empty object", "ops.log: bad level", "ops.log: form", "service.create: bad threshold",
 		"service.create: bad metadata", "service.list: pageNo=x", "service.update: bad metadata", "instance.register: weight=x",
@@ -307,51 +308,51 @@ var v2Differences = map[string][]string{
 		"operator.switches.put: bad debug", "operator.metrics: bad", "config.search: bad page", "history.list: bad page", "history.get: bad nid",
 		"history.detail: bad nid", "history.previous: bad id",
 	},
-	"a method that a path does not take is 405": {
+	"an unsupported method gets 405": {
 		"console.liveness: POST", "catalog.instances: POST", "prometheus: POST", "wrong method",
 	},
-	"public is the default namespace everywhere, and taken": {
+	"public always means the default namespace, and the ID is reserved": {
 		"namespace.create: public", "namespace.get: public", "namespace.list: normal", "config.get: namespaceId=public",
 		"config.get: namespaceId=public (2)", "config.search: tenant=public", "last: history.detail, namespaceId=public",
 	},
-	"group@@name is taken apart everywhere, and groupName counts everywhere": {
+	"all endpoints split group@@name and honor groupName": {
 		"service.get: name with @@", "service.list: normal", "service.list: selector", "service.list: empty groupName", "instance.list: name with @@",
 		"instance.beat: name alone", "instance.beat: name and groupName", "instance.patch: name alone", "catalog.instances: name and groupName",
 		"client.publish.list: ephemeral ip:port", "prometheus: service",
 	},
-	"a service has no kind: its instances have": {
+	"ephemeral is a property of instances, not of services": {
 		"service.get: ephemeral without instances", "instance.register: persistent for a service that has ephemeral ones",
 		"last: ephemeral instance for it",
 	},
-	"the names of the API v1 count where those of the API v2 are not given, and the other way round": {
+	"v1 and v2 parameter names are fallbacks for each other": {
 		"instance.list: v1 name of the parameter (clusters)", "config.search: namespaceId (ignored)",
 	},
-	"a healthyOnly that is no boolean is false, as in the API v1": {
+	"a non-boolean healthyOnly is false, as in the v1 API": {
 		"instance.list: bad healthyOnly",
 	},
-	"the first of two values counts": {
+	"the first value of a repeated parameter wins": {
 		"instance.list: clusterName twice",
 	},
-	"a patch changes what it says; Nacos demands all of it": {
+	"a patch may omit fields; Nacos requires all": {
 		"instance.patch: only weight",
 	},
-	"a page has instances, if none": {
+	"an empty page has an empty instance list": {
 		"catalog.instances: page 9", "catalog.instances: absent", "signin: catalog.instances, reader of dev, in dev",
 	},
-	"instances are in the order of their addresses": {
+	"instances are sorted by address": {
 		"catalog.instances: name alone",
 	},
-	"filters work, and false is no filter": {
+	"filters work, and false disables a filter": {
 		"catalog.instances: healthyOnly=true enabledOnly=true", "catalog.instances: healthyOnly=false (only the unhealthy)",
 		"client.publishers: without ip and port", "client.publishers: only ip",
 	},
-	"a service that was created stays until it is removed": {
+	"an explicitly created service stays until it is removed": {
 		"service.list: services whose instances are gone", "path with a slash at the end",
 	},
 	"the health of persistent instances can be set": {
 		"+health.put: normal", "+health.put: /instance, false", "+health.put: persistent instance in a cluster without checker", "+(v1) the same",
 	},
-	"who was refused is no client": {
+	"a rejected registration creates no client": {
 		"client.list: normal", "operator.metrics: all", "operator.metrics: /ops",
 	},
 	"the address of a connection is known": {
@@ -360,42 +361,42 @@ var v2Differences = map[string][]string{
 	"there is a switch for double write": {
 		"operator.switches: normal", "operator.switches: /ops",
 	},
-	"a blank text is there, and refused": {
+	"blank content is rejected as invalid, not as missing": {
 		"config.publish: blank content",
 	},
-	"a release for a tag can be removed, and one that is not there too": {
+	"a tag release can be removed, and removal is idempotent": {
 		"+config.delete: tag", "config.get: tag after delete", "config.delete: absent tag", "config.delete: tag=t1 again",
 	},
-	"what is not said of a search is no condition": {
+	"omitted search parameters match everything": {
 		"config.search: missing config_detail",
 	},
-	"releases for some clients leave nothing in the history": {
+	"gray releases add no history entries": {
 		"history.list: normal", "history.list: page 2 of 1 each", "history.get: newest", "history.list: after delete", "history.detail: nid of opType D",
 		"history.detail: nid of opType I", "history.detail: nid of opType I (2)",
 	},
-	"Derby cannot tell an update": {
+	"Nacos with Derby fails to show an update": {
 		"history.detail: nid of opType U", "history.detail: nid of opType U (2)",
 	},
-	"the page before the first is the first": {
+	"page 0 is treated as page 1": {
 		"history.list: page 0",
 	},
-	"an entry is looked for in the history of the configuration": {
+	"a history entry is looked up only within the given config": {
 		"history.get: of another dataId", "history.detail: of another dataId", "history.previous: that id, another dataId",
 	},
-	"the server under test has another cluster": {
+	"the server under test has different members": {
 		"cluster.self: normal", "cluster.list: normal", "cluster.list: address", "cluster.list: state up", "cluster.list: state DOWN",
 		"cluster.list: after lookup",
 	},
-	"no node has such a state": {
+	"an unknown state matches no node": {
 		"cluster.list: bad state",
 	},
-	"nodes find each other, and choose who leads: there is nothing to command": {
+	"node discovery and leader election are automatic": {
 		"cluster.list.put: normal (itself)", "cluster.list.put: empty list", "cluster.list.put: missing body", "cluster.list.put: bad body",
 		"cluster.list.put: form", "cluster.list.put: address of no member", "cluster.lookup: missing", "cluster.lookup: bad type",
 		"cluster.lookup: normal (file)", "cluster.nodes.delete: normal", "cluster.nodes.delete: missing", "ops.raft: doSnapshot", "ops.raft: missing body",
 		"ops.raft: transferLeader to itself",
 	},
-	"the rights are those of the API v1: a login for what is open, and reading without being an administrator": {
+	"permissions follow the v1 API: Nacos's open routes need a login, and reads need no administrator": {
 		"signin: prometheus by namespace without anything (open)", "signin: prometheus by service without anything (open)",
 		"signin: namespace.list without a token (open)", "signin: namespace.get, reader of dev", "signin: client.list, reader of dev",
 		"signin: cluster.self, reader of dev", "signin: cluster.self.health with a wrong identity", "signin: ops.ids without a token (open)",

@@ -39,7 +39,7 @@ type request struct {
 	// wraps the response in that API's envelope. See v2.go.
 	v2, enveloped bool
 
-	// dataModel is the data model that the request selects, or 0 for the one that serves.
+	// dataModel is the data model that the request selects, or 0 for the serving one.
 	dataModel naming.DataModel
 
 	// err is the first parameter error. Later reads continue and return zero values, so a handler

@@ -10,7 +10,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// settings are the registry seen as naming.Settings, which has a Namespaces of its own.
+// settings adapts the registry to naming.Settings. It is a separate type because both have a
+// Namespaces method.
 type settings struct{ f *registry }
 
 func (s settings) Switches() *naming.Switches {
@@ -30,7 +31,7 @@ func (s settings) SetSwitch(_ context.Context, entry, value string, debug bool) 
 		return err
 	}
 	s.f.switches = next
-	s.f.set = append(s.f.set, fmt.Sprintf("%s=%s %t", entry, value, debug))
+	s.f.switchesSet = append(s.f.switchesSet, fmt.Sprintf("%s=%s %t", entry, value, debug))
 	return nil
 }
 
@@ -80,7 +81,7 @@ func (s settings) RemoveNamespace(_ context.Context, id string) error {
 	return nil
 }
 
-// node is the registry seen as Members and Inspector.
+// node adapts the registry to Members and Inspector.
 type node struct{ f *registry }
 
 func (n node) Self() Member {
@@ -119,7 +120,7 @@ func (n node) Status() Status {
 	return n.f.status
 }
 
-// someActors returns a passivated service, and one of an older node.
+// someActors returns a passivated service, and a service as a node of an older release reports it.
 func someActors() []ActorDetail {
 	state := &ServiceState{Serves: true, Instances: []ActorInstance{{IP: "10.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Client: "c"}}}
 	return []ActorDetail{{
@@ -176,7 +177,7 @@ func (b fakeBridge) SetBridge(_ context.Context, settings []byte) error {
 
 func (b fakeBridge) PreviewBridge(ctx context.Context, _ []byte) (any, error) {
 	if end, _ := ctx.Deadline(); time.Until(end) < time.Minute {
-		return nil, naming.Unavailable("there is no time to read all that a large server lists")
+		return nil, naming.Unavailable("the timeout is too short to list everything on a large server")
 	}
 	none := map[string]int{"count": 0}
 	return map[string]any{"version": "2.0.3", "servicesHere": none, "servicesThere": none, "configurationsHere": none, "configurationsThere": none, "configurationsReplaced": none}, b.failure()

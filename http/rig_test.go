@@ -31,39 +31,39 @@ import (
 
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m,
-		// A clock for the Date header, one a process.
+		// The process-wide clock for the Date header.
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.updateServerDate.func1"),
-		// The client to Java nodes looks for idle connections for 10 s more.
+		// The cleaners of the client for Java nodes run for up to 10 s after it is closed.
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*Client).mCleaner"),
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*HostClient).connsCleaner"),
-		// Sleeps 10 s at a time and ends when it wakes up after its server has stopped.
+		// Sleeps 10 s at a time, and exits at the first wakeup after its server has stopped.
 		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*workerPool).Start.func2"),
 	)
 }
 
 // registry is an in-memory fake of a node. It records every command.
 type registry struct {
-	mu       sync.Mutex
-	layout   naming.Layout // of new services; the zero value is v2 only
-	now      naming.Instant
-	services map[naming.Key]*states.Service
-	views    map[naming.Key]*naming.View
-	subs     map[naming.Key][]naming.Subscriber
-	commands []string
-	kept     []func() string // what each command looks like now
-	refused  int             // of the commands
-	revision uint64
-	fail     error
-	most     int // instances of a service; 0: no limit
-	panics   bool
-	block    chan struct{} // Do waits until it is closed
-	blocked  atomic.Int32  // calls that wait
+	mu           sync.Mutex
+	layout       naming.Layout // of new services; the zero value is v2 only
+	now          naming.Instant
+	services     map[naming.Key]*states.Service
+	views        map[naming.Key]*naming.View
+	subs         map[naming.Key][]naming.Subscriber
+	commands     []string
+	describers   []func() string // describe each command again, to detect aliased buffers
+	rejected     int             // number of commands that failed
+	revision     uint64
+	fail         error
+	maxInstances int // per service; 0 for no limit
+	panics       bool
+	block        chan struct{} // Do waits until it is closed
+	blocked      atomic.Int32  // number of blocked calls
 
-	switches   *naming.Switches
-	set        []string
-	namespaces []naming.Namespace
-	status     Status
-	actors     []ActorDetail
+	switches    *naming.Switches
+	switchesSet []string
+	namespaces  []naming.Namespace
+	status      Status
+	actors      []ActorDetail
 }
 
 func newRegistry() *registry {
@@ -75,7 +75,7 @@ func newRegistry() *registry {
 
 func (f *registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if _, ok := ctx.(*fasthttp.RequestCtx); ok {
-		panic("a RequestCtx left the front")
+		panic("a RequestCtx escaped package http")
 	}
 	if f.block != nil {
 		f.blocked.Add(1)
@@ -84,7 +84,7 @@ func (f *registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.commands = append(f.commands, describe(key, cmd))
-	f.kept = append(f.kept, func() string { return describe(key, cmd) })
+	f.describers = append(f.describers, func() string { return describe(key, cmd) })
 	if f.panics {
 		panic("registry on fire")
 	}
@@ -93,19 +93,19 @@ func (f *registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	}
 	s := f.services[key]
 	if s == nil {
-		begun := states.Service{State: *states.New(f.layout.Serving(), key)}
-		s = &begun
+		created := states.Service{State: *states.New(f.layout.Serving(), key)}
+		s = &created
 	}
 	e := f.step(key, s, cmd)
 	if e.Err != nil {
-		f.refused++
+		f.rejected++
 	}
 	return e.Result, e.Err
 }
 
 func (f *registry) step(key naming.Key, s *states.Service, cmd naming.Command) naming.Effects {
 	rules := naming.DefaultRules()
-	rules.HealthCheck, rules.MaxInstances = f.switches.HealthCheckEnabled, f.most
+	rules.HealthCheck, rules.MaxInstances = f.switches.HealthCheckEnabled, f.maxInstances
 	e := s.Step(naming.Env{Now: f.now, Rules: &rules, DoubleWrite: f.layout.DoubleWrite}, cmd)
 	if e.Err != nil {
 		return naming.Effects{Err: e.Err}
@@ -168,14 +168,14 @@ func (f *registry) ServicesIn(ctx context.Context, ns string, x naming.DataModel
 	return out, nil
 }
 
-// by1X reports whether the 1.x structure serves.
+// by1X reports whether the v1 data model serves.
 func (f *registry) by1X() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.layout.Serves == naming.V1
 }
 
-// describe prints a command with all it points to.
+// describe formats a command, dereferencing its pointers.
 func describe(key naming.Key, cmd naming.Command) string {
 	inst := func(in *naming.Instance) string {
 		if in == nil {
@@ -210,7 +210,7 @@ func (f *registry) seen() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	out := f.commands
-	f.commands, f.kept = nil, nil
+	f.commands, f.describers = nil, nil
 	return out
 }
 
@@ -269,8 +269,8 @@ func (f *registry) Subscribe(key naming.Key, s naming.Subscriber) {
 	f.subs[key] = append(f.subs[key], s)
 }
 
-// elsewhere is who is subscribed on other nodes.
-var elsewhere = naming.Subscription{Key: naming.Key{Namespace: "public", Group: "far", Name: "away"}, Subscriber: naming.Subscriber{
+// remoteSubscription is a subscription on another node.
+var remoteSubscription = naming.Subscription{Key: naming.Key{Namespace: "public", Group: "far", Name: "away"}, Subscriber: naming.Subscriber{
 	Addr: netip.MustParseAddrPort("10.0.0.7:54321"), Agent: "Nacos-Go-Client:v1.1.6"}}
 
 // grpcSubscription returns a subscription of one 2.x client, on the connection with the given port.
@@ -290,8 +290,8 @@ func (f *registry) SubscribersLike(_ context.Context, like naming.Key, everywher
 			}
 		}
 	}
-	if everywhere && elsewhere.Key.Like(like) {
-		out = append(out, elsewhere, elsewhere)
+	if everywhere && remoteSubscription.Key.Like(like) {
+		out = append(out, remoteSubscription, remoteSubscription)
 	}
 	if everywhere && grpcSubscription(1).Key.Like(like) {
 		out = append(out, grpcSubscription(40001), grpcSubscription(40002))
@@ -312,12 +312,12 @@ type rig struct {
 	server *Server
 	ln     *fasthttputil.InmemoryListener
 	logs   *logs
-	store  *configstest.Memory // of configurations
+	store  *configstest.Memory // config store
 	served chan error
 	from   *net.TCPAddr // the peer address for a handlerRig
 }
 
-// logs keeps what was logged.
+// logs captures log output.
 type logs struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -360,18 +360,18 @@ func handlerRig(t testing.TB, change ...func(*Config)) *rig {
 	r := &rig{t: t, registry: newRegistry(), logs: &logs{}, from: peer}
 	cfg := Config{
 		Registry: r.registry, Reader: r.registry, DataModels: r.registry, Subscriptions: r.registry, Audience: r.registry, Settings: settings{r.registry},
-		Members: node{r.registry}, Inspector: node{r.registry}, ReloadConfigs: func(...configs.Key) {}, Upgrade: upgraded{}, Bridge: fakeBridge{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
+		Members: node{r.registry}, Inspector: node{r.registry}, ReloadConfigs: func(...configs.Key) {}, Upgrade: fakeUpgrade{}, Bridge: fakeBridge{r.registry}, Pushes: func() PushStats { return PushStats{Sent: 7, Failed: 2, AvgCost: 3e6, MaxCost: 9e6} },
 		Logger:      slog.New(slog.NewTextHandler(r.logs, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
 		In1XMode:    r.by1X,
 	}
 	cfg.Access = openControl(t)
 	r.store = &configstest.Memory{}
-	configurations, err := service.New(service.Config{Store: r.store})
+	configService, err := service.New(service.Config{Store: r.store})
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Configs = configurations
+	cfg.Configs = configService
 	for _, c := range change {
 		c(&cfg)
 	}
@@ -415,7 +415,7 @@ func (r *rig) send(method, path, body string, headers ...string) response {
 	return response{resp.StatusCode(), string(resp.Header.ContentType()), string(resp.Body()), &resp.Header}
 }
 
-// handle hands a request to the handler, as it is read from a connection.
+// handle serializes and reparses a request, as a connection would, and passes it to the handler.
 func (r *rig) handle(req *fasthttp.Request) *fasthttp.Response {
 	r.t.Helper()
 	var b bytes.Buffer
@@ -435,7 +435,7 @@ func (r *rig) handle(req *fasthttp.Request) *fasthttp.Response {
 	return &ctx.Response
 }
 
-// do sends one request over a connection of its own.
+// do sends one request over a new connection.
 func (r *rig) do(req *fasthttp.Request, resp *fasthttp.Response) error {
 	c, err := r.ln.Dial()
 	if err != nil {
@@ -455,7 +455,8 @@ func (r *rig) do(req *fasthttp.Request, resp *fasthttp.Response) error {
 	return resp.Read(bufio.NewReader(c))
 }
 
-// raw sends bytes and returns what comes back until the connection ends or falls silent.
+// raw sends bytes and returns the responses, one per line, until the connection closes or no more
+// data is buffered.
 func (r *rig) raw(b string) string {
 	r.t.Helper()
 	c, err := r.ln.Dial()

@@ -6,8 +6,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// accessLevel says who may use a route. With authentication off, everyone may use the levels from
-// clientWrite on.
+// accessLevel says who may use a route. With authentication off, everyone may use clientWrite and
+// the levels listed after it.
 type accessLevel uint8
 
 const (

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Every route and who may use it. A new route is added here by hand, on purpose.
+// testdata/routes.txt lists every route with its access level. It is deliberately maintained by
+// hand.
 func TestRoutes(t *testing.T) {
 	var b strings.Builder
 	for _, rt := range routes() {

@@ -49,7 +49,7 @@ func New(cfg Config) *Server {
 		RetryIfErr: func(*fasthttp.Request, int, error) (bool, bool) { return false, false },
 	}
 	r := router.New()
-	// Paths must match exactly, so that each has one interpretation. Nothing is redirected.
+	// Paths must match exactly, so that each has only one interpretation. There are no redirects.
 	r.RedirectTrailingSlash, r.RedirectFixedPath = false, false
 	r.HandleMethodNotAllowed, r.HandleOPTIONS = false, false
 	for _, rt := range routes() {

@@ -17,7 +17,7 @@ func TestTargets(t *testing.T) {
 
 // A caller who may read nothing gets 403 rather than an empty list, on which Prometheus would drop
 // its targets.
-func TestTargetsOfOthers(t *testing.T) {
+func TestTargetPermissions(t *testing.T) {
 	r, _ := authRigV2(t)
 	ann := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("ann:secret2"))
 	nacos := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("nacos:secret1"))
@@ -43,6 +43,6 @@ func TestTargetsOfOthers(t *testing.T) {
 		}
 	}
 	if a := r.send("GET", "/v2/ns/service/list", "", nacos); a.code != 403 {
-		t.Errorf("name and password in a header count elsewhere: %v", a)
+		t.Errorf("Basic auth was accepted outside the Prometheus routes: %v", a)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Services without a healthy instance come first, then those with unhealthy ones.
-func TestTroubles(t *testing.T) {
+func TestUnhealthyServices(t *testing.T) {
 	r := start(t)
 	for _, instance := range []string{"fine&ip=1.1.1.1&healthy=true", "half&ip=1.1.1.1&healthy=true", "half&ip=1.1.1.2&healthy=false", "dead&ip=1.1.1.1&healthy=false"} {
 		if a := r.send("POST", "/v1/ns/instance?port=80&ephemeral=false&serviceName="+instance, ""); a.code != 200 {
@@ -44,12 +44,12 @@ func TestTroubles(t *testing.T) {
 		t.Errorf("the unhealthy instances of all clusters: %v", a)
 	}
 	if a := r.send("GET", "/v1/ns/catalog/services?pageNo=1&pageSize=9&health=bad", ""); a.code != 400 {
-		t.Errorf("no such health: %v", a)
+		t.Errorf("invalid health filter: %v", a)
 	}
 }
 
 // Unhealthy services are filtered by permission, and administrators can list denied requests.
-func TestTroublesNeedRights(t *testing.T) {
+func TestUnhealthyServicesNeedPermission(t *testing.T) {
 	r, token := authRig(t, nil)
 	as := func(user string) string { return "Authorization: Bearer " + token(user) }
 	if a := r.send("POST", "/v1/ns/instance?port=80&ephemeral=false&serviceName=dead&ip=1.1.1.1&healthy=false", "", as(accesstest.Writer)); a.code != 200 {
@@ -57,7 +57,7 @@ func TestTroublesNeedRights(t *testing.T) {
 	}
 	for user, want := range map[string]string{accesstest.Plain: `"serviceCount":0,"withoutHealthyCount":0,"unhealthyInstanceCount":0,"services":[]`, accesstest.Reader: `"name":"dead"`} {
 		if a := r.send("GET", "/v1/console/troubles", "", as(user)); !strings.Contains(a.body, want) {
-			t.Errorf("%s is told %v", user, a)
+			t.Errorf("%s got %v", user, a)
 		}
 	}
 	for range 2 {

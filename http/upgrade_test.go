@@ -12,10 +12,10 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// upgraded is a cluster in the middle of an upgrade.
-type upgraded struct{}
+// fakeUpgrade is a cluster in the middle of an upgrade.
+type fakeUpgrade struct{}
 
-func (upgraded) UpgradeMetrics() UpgradeMetrics {
+func (fakeUpgrade) UpgradeMetrics() UpgradeMetrics {
 	return UpgradeMetrics{
 		All20X: true, DoubleWrite: true, DelayTasks: 1, Services1: 12, Instances1: 345, Services2: 11, Instances2: 344, Subscribers2: 2,
 		OwnServices1: 4, OwnInstances1: 115, Ephemeral2: 9, Persistent2: 2, EphemeralInst2: 300, PersistentInst2: 44,
@@ -23,14 +23,14 @@ func (upgraded) UpgradeMetrics() UpgradeMetrics {
 	}
 }
 
-func (upgraded) ExplainUpgrade(context.Context) (switchover.Explanation, error) {
+func (fakeUpgrade) ExplainUpgrade(context.Context) (switchover.Explanation, error) {
 	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting, WaitsFor: []string{"10.0.0.2:8848 runs 1.4.2: run nactor upgrade replace there, or, if it is Nactor, remove nactor.as-version from its settings and restart it"},
 		Members: []switchover.MemberExplanation{{ID: "a", Address: "10.0.0.1:8848", Reasons: []string{"1 services differ"},
 			Differing: []switchover.Differing{{Service: "public##g@@s", Differences: []string{"service is missing in v1"}}}}}}, nil
 }
 
 // The upgrade status is served while the node starts.
-func TestUpgradeIsToldWhileStarting(t *testing.T) {
+func TestUpgradeStatusWhileStarting(t *testing.T) {
 	r := start(t)
 	r.registry.status = Status{State: "STARTING"}
 	if got := r.send("GET", "/v1/ns/upgrade/ops/explain", "").body; !strings.Contains(got, `"waitsFor":["10.0.0.2:8848 runs`) || !strings.Contains(got, `"mode":"v1"`) {
@@ -40,25 +40,25 @@ func TestUpgradeIsToldWhileStarting(t *testing.T) {
 
 // Concurrent status requests count the services only once.
 func TestServicesAreCountedOnce(t *testing.T) {
-	var own cached[int]
-	var asked atomic.Int32
+	var counts cached[int]
+	var calls atomic.Int32
 	block := make(chan struct{})
 	count := func() int {
-		asked.Add(1)
+		calls.Add(1)
 		<-block
 		return 4
 	}
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
-			if n := own.get(countsTTL, count); n != 4 {
+			if n := counts.get(countsTTL, count); n != 4 {
 				t.Errorf("%d services", n)
 			}
 		})
 	}
 	close(block)
 	all.Wait()
-	if n := asked.Load(); n != 1 {
+	if n := calls.Load(); n != 1 {
 		t.Errorf("counted %d times", n)
 	}
 }
@@ -66,18 +66,18 @@ func TestServicesAreCountedOnce(t *testing.T) {
 // A value that is slow to compute is cached longer.
 func TestSlowValuesAreCachedLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var found cached[int]
-		looks := 0
+		var cache cached[int]
+		calls := 0
 		for range 60 {
-			found.get(2*time.Second, func() int {
-				looks++
+			cache.get(2*time.Second, func() int {
+				calls++
 				time.Sleep(500 * time.Millisecond)
-				return looks
+				return calls
 			})
 			time.Sleep(time.Second)
 		}
-		if looks < 5 || looks > 7 {
-			t.Errorf("%d looks of half a second in a minute", looks)
+		if calls < 5 || calls > 7 {
+			t.Errorf("computed %d times in a minute at 500 ms each, want 5 to 7", calls)
 		}
 	})
 }

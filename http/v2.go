@@ -212,7 +212,7 @@ func withRejectCode(code int, handle func(*request) error) func(*request) error 
 	}
 }
 
-// missing returns the error for a missing parameter. For the v1 API that is v1.
+// missing returns the error for a missing parameter. On the v1 API it returns the given v1 error.
 func (r *request) missing(param string, v1 error) error {
 	if !r.v2 {
 		return v1

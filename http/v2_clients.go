@@ -111,7 +111,7 @@ func (s *Server) countClients() (n clientCounts) {
 }
 
 // operatorMetricsV2 reports client counts in place of the 1.x counts. Any node serves any client,
-// so each is responsible for all of them.
+// so each node counts itself responsible for all clients.
 func (r *request) operatorMetricsV2() error {
 	onlyStatus := r.springBool("onlyStatus", true)
 	if r.err != nil {

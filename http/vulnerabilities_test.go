@@ -10,25 +10,25 @@ import (
 
 // Past and present vulnerabilities of Nacos, which Nactor must not have. Those of the token key are
 // tested in package auth, of gRPC in package grpc, and of the inter-node ports in cluster/guard.
-func TestHoles(t *testing.T) {
+func TestKnownVulnerabilities(t *testing.T) {
 	const users = "/v1/auth/users?pageNo=1&pageSize=9"
 	for _, tt := range []struct {
-		hole, request string
+		name, request string
 		user          string // the caller; "" for anonymous
 		headers       []string
 		code          int
 	}{
-		{"CVE-2021-29441: a User-Agent opens every door", "GET " + users, "", []string{"User-Agent: Nacos-Server"}, 403},
+		{"CVE-2021-29441: auth bypass by User-Agent", "GET " + users, "", []string{"User-Agent: Nacos-Server"}, 403},
 		{"the same by Client-Version", "GET " + users, "", []string{"Client-Version: Nacos-Server:v2.0.3"}, 403},
-		{"NVDB-CNVDB-2023674205: a header that everybody knows opens every door", "GET " + users, "", []string{"serverIdentity: security"}, 403},
-		{"#4701: a slash at the end misses the table of the filter", "GET /v1/auth/users/?pageNo=1&pageSize=9", "", nil, 403},
-		{"HEAD is missing in the table of the filter", "HEAD " + users, "", nil, 403},
-		{"so it carries out what a GET does", "HEAD /v2/core/loader/reloadCurrent?count=0", "", nil, 403},
-		{"a path that two readers read in two ways", "GET //v1/auth/users?pageNo=1&pageSize=9", "", nil, 404},
+		{"NVDB-CNVDB-2023674205: auth bypass by the default identity header", "GET " + users, "", []string{"serverIdentity: security"}, 403},
+		{"#4701: a trailing slash bypasses the auth filter", "GET /v1/auth/users/?pageNo=1&pageSize=9", "", nil, 403},
+		{"HEAD bypasses the auth filter", "HEAD " + users, "", nil, 403},
+		{"the same for a GET with side effects", "HEAD /v2/core/loader/reloadCurrent?count=0", "", nil, 403},
+		{"a path that the filter and the router parse differently", "GET //v1/auth/users?pageNo=1&pageSize=9", "", nil, 404},
 		{"the same with a semicolon", "GET /v1/auth/users;a=b?pageNo=1&pageSize=9", "", nil, 404},
 		{"the same encoded", "GET /v1/auth/%75sers?pageNo=1&pageSize=9", "", nil, 404},
 		{"the same with dots", "GET /v1/ns/../auth/users?pageNo=1&pageSize=9", "", nil, 501},
-		{"CVE-2021-29442: SQL for everybody", "GET /v1/cs/ops/derby?sql=select+1", accesstest.Admin, nil, 404},
+		{"CVE-2021-29442: unauthenticated SQL", "GET /v1/cs/ops/derby?sql=select+1", accesstest.Admin, nil, 404},
 		{"the same by upload", "POST /v1/cs/ops/data/removal", accesstest.Admin, nil, 404},
 		{"CVE-2020-19676: services without a login", "GET /v1/ns/service/list?pageNo=1&pageSize=9", "", nil, 403},
 		{"#2284: the same in the catalog", "GET /v1/ns/catalog/services?pageNo=1&pageSize=9", "", nil, 403},
@@ -36,12 +36,12 @@ func TestHoles(t *testing.T) {
 		{"instances without a login", "GET /v1/ns/instance/statuses?key=G@@s", "", nil, 403},
 		{"members without a login", "GET /v1/core/cluster/nodes", "", nil, 403},
 		{"members are removed without a login", "POST /v1/core/cluster/server/leave", "", nil, 403},
-		{"levels of logs are set without a login", "PUT /v1/ns/operator/log?logName=naming-raft&logLevel=OFF", "", nil, 403},
-		{"AVD-2021-896025: everybody knows a password", "POST /v1/auth/users/login?username=nacos&password=nacos", "", nil, 403},
+		{"log levels are set without a login", "PUT /v1/ns/operator/log?logName=naming-raft&logLevel=OFF", "", nil, 403},
+		{"AVD-2021-896025: default password", "POST /v1/auth/users/login?username=nacos&password=nacos", "", nil, 403},
 		{"a permission on one object, a change of another", "POST /v1/ns/instance?serviceName=OTHER@@s&groupName=MINE&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 403},
 		{"the same in a batch", "PUT /v1/ns/instance/metadata/batch?serviceName=OTHER@@s&groupName=MINE&namespaceId=ns2&metadata=a%3Db", accesstest.Plain, nil, 403},
-		{"while one's own is allowed", "POST /v1/ns/instance?serviceName=MINE@@s&groupName=OTHER&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 200},
-		{"administration by a token in a cookie or any other header", "GET " + users, "", []string{"accessToken: {admin}", "Cookie: accessToken={admin}"}, 403},
+		{"a change of the permitted object succeeds", "POST /v1/ns/instance?serviceName=MINE@@s&groupName=OTHER&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 200},
+		{"an admin token in a cookie or any other header", "GET " + users, "", []string{"accessToken: {admin}", "Cookie: accessToken={admin}"}, 403},
 	} {
 		r, token := authRig(t, nil)
 		r.from = remoteAddr
@@ -62,13 +62,13 @@ func TestHoles(t *testing.T) {
 		}
 		method, path, _ := strings.Cut(tt.request, " ")
 		if a := r.send(method, path, "", headers...); a.code != tt.code || a.code != 200 && len(r.commands) > 0 {
-			t.Errorf("%s: %s: %v", tt.hole, tt.request, a)
+			t.Errorf("%s: %s: %v", tt.name, tt.request, a)
 		}
 	}
 }
 
 // Nacos responds 403 to a change of another user's password, but changes it anyway.
-func TestPasswordsOfOthers(t *testing.T) {
+func TestCannotChangeOthersPassword(t *testing.T) {
 	r, token := authRig(t, nil)
 	as := func(user string) string { return "Authorization: Bearer " + token(user) }
 	before := r.server.cfg.Access.Accounts()
@@ -83,7 +83,8 @@ func TestPasswordsOfOthers(t *testing.T) {
 	}
 }
 
-// Lists show services that the caller may read, and namespaces in which it may do anything.
+// Lists show only the services that the caller may read, and the namespaces in which it has any
+// permission.
 func TestListsAreFilteredByPermission(t *testing.T) {
 	r, token := authRig(t, nil)
 	admin := "Authorization: Bearer " + token(accesstest.Admin)
@@ -102,7 +103,7 @@ func TestListsAreFilteredByPermission(t *testing.T) {
 		t.Error(a)
 	}
 
-	// Whoever may read some services of a namespace, or of a group, gets pages without the others.
+	// A caller who may read only some services of a namespace or group gets pages of just those.
 	for _, c := range []auth.Change{
 		auth.AddRole{Role: auth.Role{Name: "M", User: accesstest.Plain}},
 		auth.AddPermission{Permission: auth.Permission{Role: "M", Resource: "ns2:MINE:*", Action: "r"}},

@@ -14,7 +14,7 @@ import (
 	"nactor/internal/naming"
 )
 
-var update = flag.Bool("update", false, "write the stories in testdata anew; look at what changes")
+var update = flag.Bool("update", false, "regenerate the responses in the scenario files; review the diff")
 
 // The data model layouts that a scenario can select.
 var opsLayouts = map[string]naming.Layout{
@@ -24,9 +24,9 @@ var opsLayouts = map[string]naming.Layout{
 	"v2":                     {Serves: naming.V2},
 }
 
-// TestStories replays each scenario file in testdata/*/; see testdata/README for the format.
+// TestScenarios replays each scenario file in testdata/*/; see testdata/README for the format.
 // Requests under /v1/ns/operator are replayed again under the alias /v1/ns/ops.
-func TestStories(t *testing.T) {
+func TestScenarios(t *testing.T) {
 	const path, alias = "/v1/ns/operator/", "/v1/ns/ops/"
 	for _, file := range scenarioFiles(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
@@ -70,39 +70,39 @@ type scenarioRunner struct {
 	headers []string // of the next request
 }
 
-func runScenario(t *testing.T, story string) string {
+func runScenario(t *testing.T, scenario string) string {
 	r := &scenarioRunner{rig: handlerRig(t, func(c *Config) {
 		c.OpenAPI, c.Loader = []byte("openapi: 3.1.0\nand so on\n"), newFakeLoader()
-		if strings.Contains(story, "@ a node of 1.X\n") {
+		if strings.Contains(scenario, "@ a node of 1.X\n") {
 			c.Version = "1.4.2"
 		}
 	})}
 	r.actors = someActors()
-	said := false
-	for _, line := range strings.SplitAfter(story, "\n") {
+	inResponse := false
+	for _, line := range strings.SplitAfter(scenario, "\n") {
 		text := strings.TrimSuffix(line, "\n")
 		mark, rest, _ := strings.Cut(text, " ")
 		switch mark {
 		case "@":
-			said = false
+			inResponse = false
 			r.applyEvent(rest)
 			r.out.WriteString(line)
 		case "+":
-			said = false
+			inResponse = false
 			r.headers = append(r.headers, rest)
 			r.out.WriteString(line)
 		case ">":
-			said = true
+			inResponse = true
 			r.out.WriteString(line)
 			r.request(rest)
 		case "#":
-			said = false
+			inResponse = false
 			r.out.WriteString(line)
 		default:
 			if text == "" {
-				said = false
+				inResponse = false
 			}
-			if !said {
+			if !inResponse {
 				r.out.WriteString(line)
 			}
 		}
@@ -130,13 +130,13 @@ func (r *scenarioRunner) applyEvent(what string) {
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		r.most = n
+		r.maxInstances = n
 	case kind == "unavailable":
 		if r.fail = nil; rest != "no more" {
 			r.fail = naming.Unavailable("%s", rest)
 		}
 	default:
-		r.t.Fatalf("%q is nothing that can happen", what)
+		r.t.Fatalf("unknown event %q", what)
 	}
 }
 
@@ -154,7 +154,7 @@ func (r *scenarioRunner) request(request string) {
 		fmt.Fprintf(&r.out, "Allow: %s\n", allow)
 	}
 	if a.code == 200 && path == "/actuator/prometheus" {
-		for _, l := range strings.Split(a.body, "\n") { // the others are those of the process
+		for _, l := range strings.Split(a.body, "\n") { // skip the process metrics, which vary
 			if strings.HasPrefix(l, "nacos_monitor") {
 				r.out.WriteString(l + "\n")
 			}
@@ -167,11 +167,11 @@ func (r *scenarioRunner) request(request string) {
 }
 
 // Response fields that vary between runs.
-var changing = regexp.MustCompile(`"(accessToken|lastRefTime|timestamp|cpu|load|mem|at|lastModified)":("[^"]*"|[-\d.E]+)`)
+var volatileFields = regexp.MustCompile(`"(accessToken|lastRefTime|timestamp|cpu|load|mem|at|lastModified)":("[^"]*"|[-\d.E]+)`)
 
 // normalize zeroes the fields that vary between runs.
 func normalize(body string) string {
-	return changing.ReplaceAllStringFunc(body, func(s string) string {
+	return volatileFields.ReplaceAllStringFunc(body, func(s string) string {
 		name, value, _ := strings.Cut(s, ":")
 		if value[0] == '"' {
 			return name + `:""`
@@ -206,7 +206,7 @@ func parseRequestLine(request string) (method, path, body string) {
 	return method, path, body
 }
 
-// The node that has to be asked may be unreachable.
+// The node that owns the service may be unreachable.
 func TestUpgradeOpsUnavailable(t *testing.T) {
 	r := start(t)
 	r.layout = naming.Layout{Serves: naming.V2, DoubleWrite: true}
@@ -223,7 +223,7 @@ func TestUpgradeOpsUnavailable(t *testing.T) {
 	}
 }
 
-// While a node starts it says what the upgrade waits for, and no more.
+// A starting node serves only the upgrade status, not the other upgrade operations.
 func TestUpgradeOpsAreGated(t *testing.T) {
 	r := start(t)
 	r.registry.status = Status{State: "STARTING"}
