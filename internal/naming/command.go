@@ -20,8 +20,8 @@ type Deregister struct {
 }
 
 // Beat is a heartbeat. A full heartbeat carries the Instance, which is registered if it is unknown;
-// Instance is nil for a light beat. Ago is the age of a heartbeat that another node has already
-// responded to.
+// Instance is nil for a light beat. Ago is the age of a forwarded heartbeat, which another node has
+// already responded to.
 type Beat struct {
 	Addr
 	Instance *Instance
@@ -97,8 +97,8 @@ func (Tick) isCommand()          {}
 type Env struct {
 	Now   Instant
 	Rules *Rules
-	// Version is the command's version, assigned by the node that received it. If it is zero, the
-	// step calls NewVersion when it needs one.
+	// Version is the command's version, assigned by the node that received it. If it is zero,
+	// NewVersion is called when a version is needed.
 	Version    Version
 	NewVersion func() Version
 	// ProcessAlive reports whether a process that holds client connections is in the cluster. If it
@@ -134,7 +134,7 @@ func (e *Env) NewHealthTime() uint64 {
 // Result is the response to a command.
 type Result struct {
 	Known      bool          // Beat: the instance is registered, possibly by this beat
-	Interval   time.Duration // Beat: the instance's own heartbeat interval; 0 means the responding node's switch
+	Interval   time.Duration // Beat: the instance's own interval; 0 means use the clientBeatInterval switch
 	Updated    []*Instance   // EditMetadata: the affected instances
 	View       *View         // Inspect: the service in the requested data model
 	MemoryOnly bool          // forwarded commands: nothing was persisted
@@ -151,7 +151,7 @@ type Effects struct {
 	Empty   bool // the service no longer exists
 }
 
-// EventKind names what happened to a service.
+// EventKind is the type of an [Event].
 type EventKind uint8
 
 const (

@@ -57,8 +57,9 @@ const mirrorPrefix = "bridge_"
 // instances that it mirrors from another registry.
 func MirrorClient(process string) *Client { return &Client{ID: mirrorPrefix + process, Node: process} }
 
-// IsMirror reports whether c belongs to mirrored instances. A mirrored instance is listed only
-// while its address has no local registration, and takes over as soon as that registration ends.
+// IsMirror reports whether c is a bridge's client, whose instances are mirrored. A mirrored
+// instance is listed only while its address has no local registration, and takes over as soon as
+// that registration ends.
 func (c *Client) IsMirror() bool { return c != nil && strings.HasPrefix(c.ID, mirrorPrefix) }
 
 // Connections is how a server with long-lived client connections reports them to the registry.

@@ -11,13 +11,13 @@ import (
 // its version, "@time.node".
 func TestFit(t *testing.T) {
 	for _, tt := range []struct{ name, all, kept, surplus string }{
-		{"nothing", "", "", ""},
-		{"every ip:port once", "1a@2.0 2a 3b@1.0", "1a@2.0 2a 3b@1.0", ""},
-		{"both kinds of an ip:port", "1a@1.0 1a 1b", "1a@1.0 1a", "1b"},
-		{"ephemeral: the last registered, here the first", "1a@2.0 1b@1.0", "1a@2.0", ""},
-		{"here the one in the middle", "1a@1.0 1b@3.0 1c@2.0", "1b@3.0", ""},
-		{"at the same time: by node", "1a@1.1 1b@1.2", "1b@1.2", ""},
-		{"persistent: the first", "1a 1b 1c 2a", "1a 2a", "1b 1c"},
+		{"empty", "", "", ""},
+		{"distinct ip:ports", "1a@2.0 2a 3b@1.0", "1a@2.0 2a 3b@1.0", ""},
+		{"ephemeral and persistent at one ip:port", "1a@1.0 1a 1b", "1a@1.0 1a", "1b"},
+		{"ephemeral: the latest wins, listed first", "1a@2.0 1b@1.0", "1a@2.0", ""},
+		{"ephemeral: the latest wins, listed in the middle", "1a@1.0 1b@3.0 1c@2.0", "1b@3.0", ""},
+		{"ephemeral: the node breaks a tie", "1a@1.1 1b@1.2", "1b@1.2", ""},
+		{"persistent: the first wins", "1a 1b 1c 2a", "1a 2a", "1b 1c"},
 		{"both kinds, mixed", "1a 1b@1.0 1b 1c@2.0 2a", "1a 1c@2.0 2a", "1b"},
 	} {
 		var all []*Instance
@@ -47,10 +47,10 @@ func TestFit(t *testing.T) {
 			surplus = append(surplus, a.IP+a.Cluster)
 		}
 		if format(kept) != tt.kept || strings.Join(surplus, " ") != tt.surplus {
-			t.Errorf("%s: 2.0 holds %q without %q, want %q without %q", tt.name, format(kept), surplus, tt.kept, tt.surplus)
+			t.Errorf("%s: 2.0 keeps %q and drops %q, want %q and %q", tt.name, format(kept), surplus, tt.kept, tt.surplus)
 		}
 		if kept, surplus := V1.Fit(all); format(kept) != tt.all || surplus != nil {
-			t.Errorf("%s: 1.x holds %q without %v", tt.name, format(kept), surplus)
+			t.Errorf("%s: 1.x keeps %q and drops %v", tt.name, format(kept), surplus)
 		}
 		if !slices.Equal(all, before) {
 			t.Errorf("%s: the list was changed", tt.name)

@@ -21,7 +21,7 @@ const (
 	KindUnavailable
 )
 
-// Error is a failure with a message for people and a kind for machines. The message is
+// Error is a failure with a human-readable message and a machine-readable kind. The message is
 // Nacos's own where Nacos has one.
 type Error struct {
 	Kind    Kind

@@ -113,7 +113,7 @@ func beatSetting(md Metadata, key string, def, minimum time.Duration) time.Durat
 // Rules are the settings that govern a service, derived from switches and properties. Immutable.
 type Rules struct {
 	HealthCheck     bool          // if false, missed heartbeats have no effect
-	CheckSince      Instant       // no timeout starts earlier: another node received the heartbeats until then
+	CheckSince      Instant       // no timeout starts earlier, because another node received the heartbeats until then
 	Expire          bool          // if false, unhealthy instances are kept (nacos.naming.expireInstance)
 	EmptyServiceTTL time.Duration // how long an empty service without metadata is kept
 	OverrideTTL     time.Duration // how long the override of a removed instance is kept

@@ -11,7 +11,7 @@ func FuzzIdentity(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		k, ok := ParseIdentity(s)
 		if ok && k.String() != s {
-			t.Fatalf("%q reads as %#v, which is written %q", s, k, k.String())
+			t.Fatalf("%q parses to %#v, which formats as %q", s, k, k.String())
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestNewKey(t *testing.T) {
 			t.Errorf("NewKey(%q, %q, %q) = %v, %v; want %v", tt.ns, tt.group, tt.name, k, err, tt.want)
 		default:
 			if back, ok := ParseIdentity(k.String()); !ok || back != k {
-				t.Errorf("identity %q reads as %v", k, back)
+				t.Errorf("identity %q parses to %v", k, back)
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func FuzzServiceName(f *testing.F) {
 			return
 		}
 		if back, ok := ParseIdentity(k.String()); !ok || back != k {
-			t.Fatalf("NewKey(%q, %q, %q) = %#v, whose identity reads as %#v", ns, group, name, k, back)
+			t.Fatalf("NewKey(%q, %q, %q) = %#v, whose identity parses to %#v", ns, group, name, k, back)
 		}
 	})
 }

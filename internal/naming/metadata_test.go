@@ -39,7 +39,7 @@ func TestMetadataAgainstMaps(t *testing.T) {
 		maps.Copy(merged, b)
 		maps.DeleteFunc(without, func(k, _ string) bool { _, ok := b[k]; return ok })
 		if got := x.Merge(y); !got.Equal(MetadataOf(merged)) {
-			t.Fatalf("%v with %v over it: %v", x, y, got)
+			t.Fatalf("%v merged with %v: %v", x, y, got)
 		}
 		if got := x.Without(y); !got.Equal(MetadataOf(without)) {
 			t.Fatalf("%v without %v: %v", x, y, got)
@@ -57,7 +57,7 @@ func TestBeatSettings(t *testing.T) {
 	}{
 		{"3000", 3 * time.Second},
 		{"4500", 4500 * time.Millisecond},
-		{"abc", DefaultBeatTimeout}, // Nacos reads 0 and removes the instance
+		{"abc", DefaultBeatTimeout}, // Nacos parses this as 0 and removes the instance
 		{"", DefaultBeatTimeout},
 		{"3000.5", DefaultBeatTimeout},
 		{" 3000", DefaultBeatTimeout},
@@ -95,7 +95,7 @@ func TestBeatSettings(t *testing.T) {
 		t.Errorf("interval %v, timeouts %v and %v", interval, BeatTimeout(short), DeleteTimeout(short))
 	}
 	if BeatTimeout(nil) != 15*time.Second || DeleteTimeout(nil) != 30*time.Second || BeatInterval(nil) != 0 {
-		t.Error("defaults")
+		t.Error("wrong defaults")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxEcho bounds how much of a bad value an error repeats.
+// maxEcho limits how many bytes of an invalid value an error message quotes.
 const maxEcho = 256
 
 // ParseMetadata parses a metadata parameter as Nacos does: as a JSON object, or else as

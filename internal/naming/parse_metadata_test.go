@@ -66,7 +66,7 @@ func TestParseMetadata(t *testing.T) {
 func TestPlainObject(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	literals := []string{`"a"`, `"b"`, `"1"`, `""`, `"é"`, `" "`, `"{"`}
-	odd := []string{"", "", " ", "\n", "{", "}", `"`, `\`, `\n`, "\x01", "\xff", ":", ",", "1", "null", `{"a":"1"}`}
+	noise := []string{"", "", " ", "\n", "{", "}", `"`, `\`, `\n`, "\x01", "\xff", ":", ",", "1", "null", `{"a":"1"}`}
 	fast := 0
 	for range 10_000 {
 		s := `{` + literals[random.IntN(len(literals))] + `:` + literals[random.IntN(len(literals))]
@@ -75,7 +75,7 @@ func TestPlainObject(t *testing.T) {
 		}
 		s += `}`
 		at := random.IntN(len(s) + 1)
-		s = s[:at] + odd[random.IntN(len(odd))] + s[at:]
+		s = s[:at] + noise[random.IntN(len(noise))] + s[at:]
 		pairs, ok := plainObject(s)
 		if !ok {
 			continue

@@ -11,8 +11,8 @@ import (
 // model is serving.
 type Registry interface {
 	// Do sends cmd to the owner of the service and returns the response. On success the change is
-	// visible through this node's [Reader], and persisted if it is of a durable kind. The registry
-	// takes ownership of cmd and everything it points to.
+	// visible through this node's [Reader] and, if it affects durable state, has been persisted.
+	// The registry takes ownership of cmd and everything it points to.
 	//
 	// Errors of kind [KindInvalid], [KindRejected] or [KindNotFound] mean that the command was
 	// rejected and changed nothing. [KindUnavailable] means that the owner is overloaded, the disk

@@ -2,9 +2,9 @@ package naming
 
 import "slices"
 
-// Revision names a state of a service's durable records. In a cluster every write expects the
-// revision that it was computed from and replaces it, so the store rejects a write from a stale
-// copy. A revision is immutable; nil is that of a service that was never written.
+// Revision identifies a state of a service's durable records. In a cluster every write is a
+// compare-and-swap on the revision that it was computed from, so the store rejects a write from a
+// stale copy. A revision is immutable; it is nil for a service that was never written.
 type Revision struct {
 	Slot int     // see [Key.Slot]
 	ID   Version // unique, so a state that changes and changes back has a new revision
@@ -12,8 +12,8 @@ type Revision struct {
 	// Receipts record the latest forwarded commands, ordered by version. A retry or a delayed
 	// copy of a command finds its receipt and is not executed again.
 	Receipts []Receipt
-	// Floor is the time of the newest receipt that was dropped. A command that old may have been
-	// executed already.
+	// Floor is the time of the newest receipt that was dropped. A command at or before that time
+	// may already have been executed.
 	Floor uint64
 }
 
@@ -24,7 +24,8 @@ type Receipt struct {
 }
 
 // RevisionSlots bounds the number of revisions. A revision has to outlive its service, so services
-// share a fixed set of them. Sharing costs a retry when two of them are written at once.
+// share a fixed set of them. If two services in one slot are written concurrently, one write is
+// retried.
 const RevisionSlots = 64 * Partitions
 
 // Slot returns which revision a service uses. It is part of the storage format.
@@ -33,7 +34,7 @@ func (k Key) Slot() int { return int(Mix(k.Hash()) % RevisionSlots) }
 // ErrStale rejects a write whose base revision is no longer the stored one. Nothing was written.
 var ErrStale = Unavailable("the service was changed through another node; nothing was written, try again")
 
-// Receipts are kept for longer than a command can be retried, but only a limited number of them.
+// Receipts are kept for longer than a command can be retried, up to a maximum count.
 const (
 	receiptTime = 2 * MaxRequestTime
 	maxReceipts = 128
@@ -62,7 +63,8 @@ func (r *Revision) Receipt(command Version) (Receipt, bool) {
 // MayHaveDropped reports whether a command is old enough for its receipt to have been dropped.
 func (r *Revision) MayHaveDropped(command Version) bool { return r != nil && command.Time <= r.Floor }
 
-// Next returns the revision that follows r after a write to a service, with more receipts.
+// Next returns the revision that follows r after a write to a service. It adds the given receipts
+// and drops old ones.
 func (r *Revision) Next(key Key, id Version, added []Receipt) *Revision {
 	next := &Revision{Slot: key.Slot(), ID: id}
 	var all []Receipt

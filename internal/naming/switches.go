@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// HealthParams bound the adaptive interval of one kind of server-side check, in ms.
+// HealthParams bound the adaptive interval of one kind of server-side health check, in ms.
 type HealthParams struct {
 	Max    int     `json:"max"`
 	Min    int     `json:"min"`

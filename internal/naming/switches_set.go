@@ -34,24 +34,25 @@ func (s *Switches) Set(entry, value string) (*Switches, error) {
 	return c, nil
 }
 
-// Masks reports whether setting entry would overwrite a field that changed between s and now.
+// Masks reports whether setting entry would overwrite a field that differs between the old switches
+// s and the current switches now.
 func (s *Switches) Masks(now *Switches, entry, value string) (bool, error) {
 	if s == nil || s == now {
 		return false, nil
 	}
-	over, err := s.Set(entry, value)
+	oldWithEntry, err := s.Set(entry, value)
 	if err != nil {
 		return false, err
 	}
-	overNow, err := now.Set(entry, value)
+	nowWithEntry, err := now.Set(entry, value)
 	if err != nil {
 		return false, err
 	}
-	was, is := reflect.ValueOf(s).Elem(), reflect.ValueOf(now).Elem()
-	wasOver, isOver := reflect.ValueOf(over).Elem(), reflect.ValueOf(overNow).Elem()
+	oldFields, nowFields := reflect.ValueOf(s).Elem(), reflect.ValueOf(now).Elem()
+	oldResult, nowResult := reflect.ValueOf(oldWithEntry).Elem(), reflect.ValueOf(nowWithEntry).Elem()
 	same := func(a, b reflect.Value) bool { return reflect.DeepEqual(a.Interface(), b.Interface()) }
-	for i := range was.NumField() {
-		if !same(was.Field(i), is.Field(i)) && same(wasOver.Field(i), isOver.Field(i)) {
+	for i := range oldFields.NumField() {
+		if !same(oldFields.Field(i), nowFields.Field(i)) && same(oldResult.Field(i), nowResult.Field(i)) {
 			return true, nil
 		}
 	}
@@ -92,9 +93,9 @@ var switchEntries = map[string]func(*Switches, string) error{
 		s.Masters = javaSplit(v, ",")
 		return nil
 	},
-	"distro":      strictSwitch(func(s *Switches) *bool { return &s.DistroEnabled }),
-	"check":       strictSwitch(func(s *Switches) *bool { return &s.HealthCheckEnabled }),
-	"pushEnabled": strictSwitch(func(s *Switches) *bool { return &s.PushEnabled }),
+	"distro":      boolSwitch(func(s *Switches) *bool { return &s.DistroEnabled }),
+	"check":       boolSwitch(func(s *Switches) *bool { return &s.HealthCheckEnabled }),
+	"pushEnabled": boolSwitch(func(s *Switches) *bool { return &s.PushEnabled }),
 	"serviceStatusSynchronizationPeriodMillis": func(s *Switches, v string) error {
 		return setInt(&s.ServiceStatusSynchronizationPeriodMillis, v, 5000, "serviceStatusSynchronizationPeriodMillis is too small(<5000)")
 	},
@@ -110,30 +111,30 @@ var switchEntries = map[string]func(*Switches, string) error{
 		s.CheckTimes = int(n)
 		return nil
 	},
-	"disableAddIP":             strictSwitch(func(s *Switches) *bool { return &s.DisableAddIP }),
-	"sendBeatOnly":             strictSwitch(func(s *Switches) *bool { return &s.SendBeatOnly }),
+	"disableAddIP":             boolSwitch(func(s *Switches) *bool { return &s.DisableAddIP }),
+	"sendBeatOnly":             boolSwitch(func(s *Switches) *bool { return &s.SendBeatOnly }),
 	"limitedUrlMap":            setLimitedURLs,
 	"enableStandalone":         func(*Switches, string) error { return nil }, // cannot be changed in Nacos either
 	"overriddenServerStatus":   setServerStatus,
-	"defaultInstanceEphemeral": strictSwitch(func(s *Switches) *bool { return &s.DefaultInstanceEphemeral }),
+	"defaultInstanceEphemeral": boolSwitch(func(s *Switches) *bool { return &s.DefaultInstanceEphemeral }),
 	"distroServerExpiredMillis": func(s *Switches, v string) error {
 		return setInt(&s.DistroServerExpiredMillis, v, -1<<63, "")
 	},
-	"lightBeatEnabled":             looseSwitch(func(s *Switches) *bool { return &s.LightBeatEnabled }),
-	"autoChangeHealthCheckEnabled": looseSwitch(func(s *Switches) *bool { return &s.AutoChangeHealthCheckEnabled }),
-	"doubleWriteEnabled":           looseSwitch(func(s *Switches) *bool { return &s.DoubleWriteEnabled }),
+	"lightBeatEnabled":             lenientBoolSwitch(func(s *Switches) *bool { return &s.LightBeatEnabled }),
+	"autoChangeHealthCheckEnabled": lenientBoolSwitch(func(s *Switches) *bool { return &s.AutoChangeHealthCheckEnabled }),
+	"doubleWriteEnabled":           lenientBoolSwitch(func(s *Switches) *bool { return &s.DoubleWriteEnabled }),
 }
 
-// strictSwitch parses a boolean: "true" in any letter case is true, anything else is false.
-func strictSwitch(field func(*Switches) *bool) func(*Switches, string) error {
+// boolSwitch parses a boolean: "true" in any letter case is true, anything else is false.
+func boolSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	return func(s *Switches, v string) error {
 		*field(s) = strings.EqualFold(v, "true")
 		return nil
 	}
 }
 
-// looseSwitch is like strictSwitch, but also accepts y, yes, on and t.
-func looseSwitch(field func(*Switches) *bool) func(*Switches, string) error {
+// lenientBoolSwitch is like boolSwitch, but also accepts y, yes, on and t.
+func lenientBoolSwitch(field func(*Switches) *bool) func(*Switches, string) error {
 	return func(s *Switches, v string) error {
 		*field(s) = slices.Contains([]string{"y", "yes", "on", "true", "t"}, strings.ToLower(v))
 		return nil

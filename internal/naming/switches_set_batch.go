@@ -2,15 +2,15 @@ package naming
 
 import "encoding/json"
 
-// Nacos's bounds of the intervals of server-side checks, in ms.
+// Nacos's lower bounds for the min and max intervals of server-side health checks, in ms.
 const (
 	minCheckMin = 500
 	minCheckMax = 3000
 )
 
-// minCache keeps clients from polling constantly, or from failing: some cannot parse a negative
-// number.
-const minCache = 1000
+// minCacheMillis is the lower bound for the clients' cache times. It keeps clients from polling
+// constantly, or from failing: some cannot parse a negative number.
+const minCacheMillis = 1000
 
 // setBatch replaces all switches with those in a JSON object; omitted ones get their defaults. As
 // in Nacos, enableStandalone, healthCheckWhiteList and pushCSharpVersion are not changed. Nactor
@@ -54,8 +54,8 @@ func (s *Switches) checkBatch() error {
 		return Invalid("malformed factor")
 	case s.ClientBeatInterval < 1:
 		return Invalid("clientBeatInterval must be positive")
-	case s.DefaultCacheMillis < minCache || s.DefaultPushCacheMillis < minCache:
-		return Invalid("min default cache time  is too small(<%d)", minCache)
+	case s.DefaultCacheMillis < minCacheMillis || s.DefaultPushCacheMillis < minCacheMillis:
+		return Invalid("min default cache time  is too small(<%d)", minCacheMillis)
 	}
 	for _, status := range s.LimitedURLMap {
 		if status <= 0 || status > 999 {

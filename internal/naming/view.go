@@ -195,8 +195,7 @@ func (v *View) Find(addr Addr) *Instance {
 	return nil
 }
 
-// FindClient returns the instance that the client at ip:port published, in whichever
-// cluster, or nil.
+// FindClient returns the instance that the client at ip:port registered, in any cluster, or nil.
 func (v *View) FindClient(ip string, port int, ephemeral bool) *Instance {
 	for _, in := range AtHost(v.Instances, ip, port) {
 		if in.Ephemeral == ephemeral {

@@ -45,11 +45,11 @@ func TestSelect(t *testing.T) {
 		{"above it", "a+ b+ c-", meta(0.5), nil, true, "01", false, false},
 		{"threshold 0, one healthy", "a+ b-", meta(0), nil, true, "0", false, false},
 		{"threshold 0, none healthy", "a- b-", meta(0), nil, true, "01", true, false},
-		{"nobody set metadata", "a- b-", nil, nil, true, "", false, false},
+		{"no service metadata", "a- b-", nil, nil, true, "", false, false},
 		{"threshold 1, all healthy", "a+ b+", meta(1), nil, false, "01", true, false},
 		{"a negative threshold is 0", "a- b-", meta(-1), nil, false, "01", true, false},
 		{"a threshold of NaN protects nothing", "a- b-", meta(math.NaN()), nil, true, "", false, false},
-		{"protection looks at the clusters asked for", "a+ a+ b-", meta(0.5), []string{"b"}, true, "2", true, false},
+		{"protection considers only the requested clusters", "a+ a+ b-", meta(0.5), []string{"b"}, true, "2", true, false},
 		{"thresholds are floats in Java", "a+ a+ a+ a+ a+ a+ a+ b- b- b-", meta(0.7), nil, true, "0123456789", true, false},
 	} {
 		v := view(tt.spec, tt.meta)
@@ -145,10 +145,10 @@ func TestEphemeralService(t *testing.T) {
 		view *View
 		want bool
 	}{
-		{"a registration made it", &View{Instances: []*Instance{ephemeral}}, true},
-		{"and it is empty since", &View{}, true},
-		{"an operator made it", &View{Meta: &ServiceMeta{}}, false},
-		{"the same, in use", &View{Meta: &ServiceMeta{}, Instances: []*Instance{ephemeral}}, true},
+		{"created by a registration", &View{Instances: []*Instance{ephemeral}}, true},
+		{"created by a registration, now empty", &View{}, true},
+		{"created by an operator", &View{Meta: &ServiceMeta{}}, false},
+		{"created by an operator, with an ephemeral instance", &View{Meta: &ServiceMeta{}, Instances: []*Instance{ephemeral}}, true},
 		{"one instance is persistent", &View{Instances: []*Instance{ephemeral, persistent}}, false},
 	} {
 		if got := tt.view.Ephemeral(); got != tt.want {

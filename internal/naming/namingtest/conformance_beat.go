@@ -9,10 +9,10 @@ import (
 const ms = time.Millisecond
 
 var beatBehaviors = []behavior{
-	{name: "a light beat of an unknown instance is not known", run: func(s *suite) {
+	{name: "a light beat of an unknown instance is reported as unknown", run: func(s *suite) {
 		s.want("known", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Known, false)
 		if s.view() != nil {
-			s.Fatal("a light beat made a service")
+			s.Fatal("a light beat created a service")
 		}
 		s.do(naming.Register{Instance: ephemeral("2.2.2.2")})
 		s.want("known", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Known, false)
@@ -39,7 +39,7 @@ var beatBehaviors = []behavior{
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Register{Instance: in})
 		s.want("interval", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Interval, time.Duration(0))
-		s.want("interval of its own", s.do(naming.Beat{Addr: addr("2.2.2.2")}).Interval, 2*time.Second)
+		s.want("the instance's own interval", s.do(naming.Beat{Addr: addr("2.2.2.2")}).Interval, 2*time.Second)
 	}},
 	{name: "a beat makes an instance healthy", run: func(s *suite) {
 		in := ephemeral("1.1.1.1")

@@ -22,8 +22,8 @@ var instanceBehaviors = []behavior{
 		if !slices.Contains(s.Namespaces(), s.key.Namespace) {
 			s.Errorf("namespaces %v lack %s", s.Namespaces(), s.key.Namespace)
 		}
-		s.want("services more than before", s.Counts().Services-before.Services, 1)
-		s.want("instances more than before", s.Counts().Instances-before.Instances, 1)
+		s.want("services added", s.Counts().Services-before.Services, 1)
+		s.want("instances added", s.Counts().Instances-before.Instances, 1)
 	}},
 	{name: "registering again replaces the values", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
@@ -33,7 +33,7 @@ var instanceBehaviors = []behavior{
 		got := s.only()
 		s.want("weight, enabled, metadata", []any{got.Weight, got.Enabled, got.Metadata}, []any{3.0, false, in.Metadata})
 	}},
-	{name: "registering the same again changes nothing", run: func(s *suite) {
+	{name: "registering the same values again changes nothing", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		before := s.view()
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
@@ -43,13 +43,13 @@ var instanceBehaviors = []behavior{
 		gone := naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true}
 		s.do(gone)
 		if s.view() != nil {
-			s.Fatal("deregistering something unknown made a service")
+			s.Fatal("deregistering an unknown instance created a service")
 		}
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Register{Instance: ephemeral("2.2.2.2")})
 		s.do(gone)
 		s.do(gone)
-		s.want("who is left", s.only().IP, "2.2.2.2")
+		s.want("remaining instance", s.only().IP, "2.2.2.2")
 	}},
 	{name: "a deregistration with the wrong ephemeral flag does nothing", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
@@ -89,7 +89,7 @@ var instanceBehaviors = []behavior{
 		s.count(2)
 		s.wantList(false, "2.2.2.2")
 	}},
-	{name: "a list may name clusters", run: func(s *suite) {
+	{name: "a list can be filtered by cluster", run: func(s *suite) {
 		b := ephemeral("2.2.2.2")
 		b.Cluster = "b"
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
@@ -125,7 +125,7 @@ var instanceBehaviors = []behavior{
 		s.do(naming.Register{Instance: ephemeral("0.0.0.0")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
 		if len(v.Instances) != 1 || v.Instances[0] != in || in.Weight != 2 || len(v.Overrides) != overrides {
-			s.Fatal("a view that was handed out was changed")
+			s.Fatal("a published view was modified")
 		}
 	}},
 	{name: "a persistent instance never expires", needsClock: true, run: func(s *suite) {

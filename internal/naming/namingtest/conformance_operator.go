@@ -45,7 +45,7 @@ var operatorBehaviors = []behavior{
 		}
 		s.wantError(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true}, naming.KindRejected, message)
 	}},
-	{name: "PATCH changes what is given", run: func(s *suite) {
+	{name: "PATCH changes only the given fields", run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Weight, in.Metadata = 5, md("k", "1")
 		s.do(naming.Register{Instance: in})
@@ -67,7 +67,7 @@ var operatorBehaviors = []behavior{
 		s.do(naming.Register{Instance: ephemeral("2.2.2.2")})
 		s.wantError(naming.Patch{Addr: addr("1.1.1.1")}, kind, unknownInstance)
 	}},
-	{name: "metadata of many instances at once", run: func(s *suite) {
+	{name: "batch metadata edit", run: func(s *suite) {
 		for _, ip := range []string{"1.1.1.1", "2.2.2.2", "3.3.3.3"} {
 			s.do(naming.Register{Instance: ephemeral(ip)})
 		}

@@ -22,7 +22,7 @@ var serviceBehaviors = []behavior{
 		if s.Advance != nil {
 			s.Advance(time.Hour)
 			if s.view() == nil {
-				s.Fatal("it is gone after an hour")
+				s.Fatal("the service expired after an hour")
 			}
 		}
 	}},
@@ -38,7 +38,7 @@ var serviceBehaviors = []behavior{
 		s.wantError(naming.UpdateService{}, naming.KindRejected, "service DEFAULT_GROUP@@s not found!")
 		s.wantError(naming.UpdateCluster{Cluster: naming.ClusterMeta{Name: "DEFAULT"}}, naming.KindRejected, "service not found:DEFAULT_GROUP@@s")
 		if s.view() != nil {
-			s.Fatal("a rejected command made a service")
+			s.Fatal("a rejected command created a service")
 		}
 	}},
 	{name: "an update keeps the clusters", run: func(s *suite) {
@@ -70,15 +70,15 @@ var serviceBehaviors = []behavior{
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Register{Instance: persistent("1.1.1.2")})
 		s.do(naming.RemoveService{})
-		s.want("the service is there", s.view() != nil, false)
+		s.want("the service exists", s.view() != nil, false)
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.count(1)
-		s.want("there is metadata", s.view().Meta != nil, false)
+		s.want("has metadata", s.view().Meta != nil, false)
 	}},
 	{name: "removing an unknown service is rejected", model: V1, run: func(s *suite) {
 		s.wantError(naming.RemoveService{}, naming.KindInvalid, "specified service not exist, serviceName : DEFAULT_GROUP@@s")
 	}},
-	{name: "removing an unknown service is fine", model: V2, run: func(s *suite) {
+	{name: "removing an unknown service succeeds", model: V2, run: func(s *suite) {
 		s.do(naming.RemoveService{})
 	}},
 	{name: "names that 1.x rejects", model: V1, run: func(s *suite) {
@@ -98,12 +98,12 @@ var serviceBehaviors = []behavior{
 		}
 		s.Advance(2 * time.Second)
 		if s.view() != nil {
-			s.Fatal("still there after 61 s")
+			s.Fatal("not expired after 61 s")
 		}
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.count(1)
 	}},
-	{name: "revisions only grow", run: func(s *suite) {
+	{name: "revisions are monotonic", run: func(s *suite) {
 		last := uint64(0)
 		for i := range 5 {
 			in := ephemeral("1.1.1.1")

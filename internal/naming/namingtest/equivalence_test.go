@@ -30,7 +30,7 @@ func TestDataModelsAgree(t *testing.T) {
 		both := func(cmd naming.Command) {
 			a, b := v1.step(cmd), v2.step(cmd)
 			if (a.Err == nil) != (b.Err == nil) {
-				t.Fatalf("%T: v1 says %v, v2 says %v", cmd, a.Err, b.Err)
+				t.Fatalf("%T: v1 returns %v, v2 returns %v", cmd, a.Err, b.Err)
 			}
 			if a.Result.Known != b.Result.Known || a.Result.Interval != b.Result.Interval || len(a.Result.Updated) != len(b.Result.Updated) {
 				t.Fatalf("%T: v1 returns %+v, v2 %+v", cmd, a.Result, b.Result)
@@ -76,7 +76,7 @@ func readersAgree(t *rapid.T, a, b *naming.View) {
 	t.Helper()
 	if a == nil || b == nil {
 		if a != b {
-			t.Fatalf("one of them has no service: %s; %s", describe(a), describe(b))
+			t.Fatalf("only one data model has the service: %s; %s", describe(a), describe(b))
 		}
 		return
 	}
@@ -84,7 +84,7 @@ func readersAgree(t *rapid.T, a, b *naming.View) {
 		for _, healthyOnly := range []bool{false, true} {
 			x, y := a.Select(clusters, healthyOnly), b.Select(clusters, healthyOnly)
 			if x.Protected != y.Protected || !slices.EqualFunc(x.Instances, y.Instances, sameInstance) {
-				t.Fatalf("clusters %v, healthy only %v: one shows %d (protected %v), the other %d (protected %v)\n%s\n%s",
+				t.Fatalf("clusters %v, healthy only %v: one returns %d (protected %v), the other %d (protected %v)\n%s\n%s",
 					clusters, healthyOnly, len(x.Instances), x.Protected, len(y.Instances), y.Protected, describe(a), describe(b))
 			}
 		}

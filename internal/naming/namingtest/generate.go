@@ -125,17 +125,17 @@ func Pauses() *rapid.Generator[time.Duration] {
 
 // Commands generates every command but Tick, for instances at the given addresses.
 func Commands(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[naming.Command] {
-	some := func(g *rapid.Generator[naming.Command], n int) (gs []*rapid.Generator[naming.Command]) {
+	repeat := func(g *rapid.Generator[naming.Command], n int) (gs []*rapid.Generator[naming.Command]) {
 		for range n {
 			gs = append(gs, g)
 		}
 		return gs
 	}
 	command := func(f func(t *rapid.T) naming.Command) *rapid.Generator[naming.Command] { return rapid.Custom(f) }
-	all := some(command(func(t *rapid.T) naming.Command {
+	all := repeat(command(func(t *rapid.T) naming.Command {
 		return naming.Register{Instance: Instances(addrs).Draw(t, "instance")}
 	}), 4)
-	all = append(all, some(command(func(t *rapid.T) naming.Command {
+	all = append(all, repeat(command(func(t *rapid.T) naming.Command {
 		return naming.Beat{Addr: addrs.Draw(t, "addr")}
 	}), 4)...)
 	all = append(all,

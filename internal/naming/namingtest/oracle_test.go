@@ -34,7 +34,7 @@ func TestOracleSettings(t *testing.T) {
 		t.Error(ok, err)
 	}
 	if ok, _ := s.CreateNamespace(ctx, naming.Namespace{ID: "dev"}); ok {
-		t.Error("an id was taken twice")
+		t.Error("a duplicate ID was accepted")
 	}
 	if err := s.UpdateNamespace(ctx, naming.Namespace{ID: "dev", Name: "d"}); err != nil || s.Namespaces()[0].Name != "d" {
 		t.Error(err, s.Namespaces())

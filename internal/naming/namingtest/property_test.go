@@ -77,7 +77,7 @@ func (w *world) view() *naming.View { return w.View() }
 // randomRun generates a random sequence of commands and pauses.
 func randomRun(t *rapid.T, addrs *rapid.Generator[naming.Addr], do func(naming.Command), pause func(time.Duration)) {
 	for range rapid.SampledFrom([]int{1, 2, 4, 8, 16, 32, 64}).Draw(t, "steps") {
-		if rapid.IntRange(0, 2).Draw(t, "what") == 0 {
+		if rapid.IntRange(0, 2).Draw(t, "pause or command") == 0 {
 			pause(Pauses().Draw(t, "pause"))
 		} else {
 			do(Commands(addrs).Draw(t, "command"))
@@ -123,10 +123,10 @@ func TestEffectsAreComplete(t *testing.T) {
 				}
 				old := shadow[id(ev.Instance)]
 				if old == nil && ev.Kind != naming.InstanceRegistered {
-					t.Fatalf("%v of an instance that is not there: %+v", ev.Kind, ev.Instance)
+					t.Fatalf("%v of an unknown instance: %+v", ev.Kind, ev.Instance)
 				}
 				if ev.Kind == naming.HealthChanged && old.Healthy == ev.Instance.Healthy {
-					t.Fatalf("health changed to what it was: %+v", ev.Instance)
+					t.Fatalf("HealthChanged without a change: %+v", ev.Instance)
 				}
 				if ev.Kind == naming.InstanceDeregistered || ev.Kind == naming.InstanceExpired {
 					delete(shadow, id(ev.Instance))
@@ -138,8 +138,8 @@ func TestEffectsAreComplete(t *testing.T) {
 			if after != nil {
 				n = len(after.Instances)
 				for _, in := range after.Instances {
-					if told := shadow[id(in)]; told == nil || !sameInstance(told, in) {
-						t.Fatalf("the view has %+v, the events %+v", in, told)
+					if fromEvents := shadow[id(in)]; fromEvents == nil || !sameInstance(fromEvents, in) {
+						t.Fatalf("the view has %+v, the events %+v", in, fromEvents)
 					}
 				}
 				if !slices.IsSortedFunc(after.Instances, func(a, b *naming.Instance) int {
@@ -206,7 +206,7 @@ func TestBeatsInTime(t *testing.T) {
 				elapsed := w.now.Since(lastBeat[id{ev.Instance.Addr(), ev.Instance.Client != nil}])
 				if ev.Instance.Client != nil {
 					if ev.Kind == naming.InstanceExpired && (processAlive(ev.Instance.Client.Node) || elapsed < naming.ConnectionGrace) {
-						t.Fatalf("gone %v after it was published over a connection: %+v", elapsed, ev.Instance)
+						t.Fatalf("expired %v after it was registered over a connection: %+v", elapsed, ev.Instance)
 					}
 					continue
 				}
@@ -214,7 +214,7 @@ func TestBeatsInTime(t *testing.T) {
 					t.Fatalf("unhealthy %v after its last beat: %+v", elapsed, ev.Instance)
 				}
 				if ev.Kind == naming.InstanceExpired && elapsed < naming.DeleteTimeout(ev.Instance.Metadata) {
-					t.Fatalf("gone %v after its last beat: %+v", elapsed, ev.Instance)
+					t.Fatalf("expired %v after its last beat: %+v", elapsed, ev.Instance)
 				}
 			}
 		}
@@ -248,7 +248,7 @@ func TestBeatsInTime(t *testing.T) {
 				elapsed := w.now.Since(lastBeat[id{in.Addr(), in.Client != nil}])
 				if in.Client != nil {
 					if !processAlive(in.Client.Node) && elapsed >= naming.ConnectionGrace+naming.ConnectionCheck {
-						t.Fatalf("still there %v after it was published over a connection that has gone: %+v", elapsed, in)
+						t.Fatalf("still listed %v after it was registered over a dead connection: %+v", elapsed, in)
 					}
 					continue
 				}
@@ -256,7 +256,7 @@ func TestBeatsInTime(t *testing.T) {
 					continue
 				}
 				if elapsed >= naming.DeleteTimeout(in.Metadata) || in.Healthy && elapsed >= naming.BeatTimeout(in.Metadata) {
-					t.Fatalf("still there (healthy: %v) %v after its last beat: %+v", in.Healthy, elapsed, in)
+					t.Fatalf("still listed (healthy: %v) %v after its last beat: %+v", in.Healthy, elapsed, in)
 				}
 			}
 		})
@@ -284,13 +284,13 @@ func TestSync(t *testing.T) {
 				version    naming.Version
 				healthTime uint64
 			}
-			of := func(in *naming.Instance) registration {
+			registrationOf := func(in *naming.Instance) registration {
 				return registration{in.Addr(), in.Ephemeral, in.Version, in.HealthTime}
 			}
 			last := map[registration]naming.Instant{}
 			for _, in := range synced.Instances() {
 				if in.Ephemeral {
-					last[of(in)] = in.Clock.TimeoutStart()
+					last[registrationOf(in)] = in.Clock.TimeoutStart()
 				}
 			}
 			w.now++ // makes this reset distinguishable from earlier ones
@@ -316,9 +316,9 @@ func TestSync(t *testing.T) {
 				if !in.Healthy && in.Client == nil {
 					reset = w.now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 				}
-				kept, known := last[of(in)]
+				kept, known := last[registrationOf(in)]
 				if got := in.Clock.TimeoutStart(); known && got != kept || !known && got != max(0, reset) {
-					t.Fatalf("clock at %v of %+v, before %v, now it is %v", got, in, kept, w.now)
+					t.Fatalf("timeout start is %v for %+v; it was %v, and the time is %v", got, in, kept, w.now)
 				}
 			}
 		})
@@ -332,9 +332,9 @@ func withoutClocks(v *naming.View) *naming.View {
 	}
 	v.Instances = slices.Clone(v.Instances)
 	for i, in := range v.Instances {
-		own := *in
-		own.Clock = nil
-		v.Instances[i] = &own
+		copied := *in
+		copied.Clock = nil
+		v.Instances[i] = &copied
 	}
 	return v
 }
@@ -350,14 +350,14 @@ func TestEverythingExpires(t *testing.T) {
 			return
 		}
 		if len(v.Instances) == 0 && v.Meta == nil {
-			t.Fatal("an empty service is still there")
+			t.Fatal("an empty service has not expired")
 		}
 		for _, in := range v.Instances {
 			if in.Client != nil && processAlive(in.Client.Node) {
 				continue
 			}
 			if in.Ephemeral && (in.Client != nil || !skipsBeatCheck(v, in)) {
-				t.Fatalf("still there: %+v", in)
+				t.Fatalf("not expired: %+v", in)
 			}
 		}
 		for addr := range v.Overrides {

@@ -20,43 +20,43 @@ type replica struct {
 // apply applies the effects of a step.
 func (r *replica) apply(s naming.DataModel, e naming.Effects) {
 	r.Write(e.Records)
-	r.registrations = slices.DeleteFunc(r.registrations, func(was naming.Registration) bool { // a record supersedes the replicated health
-		return !was.Ephemeral && slices.ContainsFunc(e.Records, func(r naming.Record) bool {
-			return r.Kind == naming.RecordInstance && r.Addr == was.Addr
+	r.registrations = slices.DeleteFunc(r.registrations, func(old naming.Registration) bool { // a record supersedes the replicated health
+		return !old.Ephemeral && slices.ContainsFunc(e.Records, func(r naming.Record) bool {
+			return r.Kind == naming.RecordInstance && r.Addr == old.Addr
 		})
 	})
 	for _, event := range e.Events {
-		if told, ok := event.Registration(); ok && event.Instance != nil {
-			r.merge(s, told)
+		if update, ok := event.Registration(); ok && event.Instance != nil {
+			r.merge(s, update)
 		}
 	}
 }
 
-func (r *replica) merge(s naming.DataModel, told naming.Registration) {
-	i := slices.IndexFunc(r.registrations, func(was naming.Registration) bool {
-		return was.Ephemeral == told.Ephemeral && (was.Addr == told.Addr || told.Ephemeral && s.SameInstance(was.Addr, told.Addr))
+func (r *replica) merge(s naming.DataModel, update naming.Registration) {
+	i := slices.IndexFunc(r.registrations, func(old naming.Registration) bool {
+		return old.Ephemeral == update.Ephemeral && (old.Addr == update.Addr || update.Ephemeral && s.SameInstance(old.Addr, update.Addr))
 	})
 	if i < 0 {
-		r.registrations = append(r.registrations, told)
-	} else if c := told.Version.Compare(r.registrations[i].Version); c > 0 || c == 0 && told.HealthTime > r.registrations[i].HealthTime {
-		r.registrations[i] = told
+		r.registrations = append(r.registrations, update)
+	} else if c := update.Version.Compare(r.registrations[i].Version); c > 0 || c == 0 && update.HealthTime > r.registrations[i].HealthTime {
+		r.registrations[i] = update
 	}
 }
 
 // view returns the other node's view.
 func (r *replica) view(s naming.DataModel) *naming.View {
 	saved := r.Saved(testKey)
-	for _, told := range r.registrations {
-		i := slices.IndexFunc(saved.Instances, func(in *naming.Instance) bool { return !in.Ephemeral && in.Addr() == told.Addr })
-		if told.Health == naming.Expired || !told.Ephemeral && i < 0 {
+	for _, update := range r.registrations {
+		i := slices.IndexFunc(saved.Instances, func(in *naming.Instance) bool { return !in.Ephemeral && in.Addr() == update.Addr })
+		if update.Health == naming.Expired || !update.Ephemeral && i < 0 {
 			continue
 		}
-		if told.Ephemeral {
+		if update.Ephemeral {
 			i = len(saved.Instances)
-			saved.Instances = append(saved.Instances, told.Instance)
+			saved.Instances = append(saved.Instances, update.Instance)
 		}
 		in := *saved.Instances[i]
-		in.Healthy, in.Version, in.HealthTime = told.Health == naming.Healthy, told.Version, told.HealthTime
+		in.Healthy, in.Version, in.HealthTime = update.Health == naming.Healthy, update.Version, update.HealthTime
 		saved.Instances[i] = &in
 	}
 	return saved.View(s)
@@ -68,12 +68,12 @@ func (w *world) checkReplicated(t *rapid.T) {
 	want, got := w.view(), w.replica.view(w.model)
 	if want == nil {
 		if got.Meta != nil || len(got.Instances)+len(got.Overrides) > 0 {
-			t.Fatalf("the service is gone, but another node shows %s", describe(got))
+			t.Fatalf("the service is gone, but another node has %s", describe(got))
 		}
 		return
 	}
 	if !sameView(got, want) {
-		t.Fatalf("another node shows %s, want %s", describe(got), describe(want))
+		t.Fatalf("another node has %s, want %s", describe(got), describe(want))
 	}
 	for i, in := range want.Instances {
 		if in.Ephemeral && (got.Instances[i].Version != in.Version || got.Instances[i].HealthTime != in.HealthTime) {

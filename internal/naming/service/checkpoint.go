@@ -2,29 +2,29 @@ package service
 
 import "nactor/internal/naming"
 
-// Checkpoint is what remains of a service while its grain is passivated. It refers to a view of
-// the replica, in which every ephemeral instance has its heartbeat clock, so most services need
-// no memory beyond it. The zero value is a service that does not exist.
+// Checkpoint is the state kept for a service while its grain is passivated. It refers to the
+// replica's view, in which every ephemeral instance has its heartbeat clock, so most services need
+// no additional memory. The zero value is a service that does not exist.
 type Checkpoint struct {
-	view    *naming.View
-	touched naming.Instant
-	private *private // nil for most services
+	view       *naming.View
+	lastChange naming.Instant
+	extra      *extraState // nil for most services
 }
 
-// private is the part of a [State] that is not in its view.
-type private struct {
-	overlays map[naming.Addr]override
-	waiting  map[naming.Addr]standbys
-	left     map[naming.Addr]naming.Version
+// extraState is the part of a [State] that is not in its view.
+type extraState struct {
+	overrides    map[naming.Addr]override
+	standbys     map[naming.Addr]standbys
+	deregistered map[naming.Addr]naming.Version
 }
 
 // Checkpoint syncs the state with the replica's view, as [State.Sync] does, and returns what is
 // needed to restore it. The state must not be used afterwards.
 func (s *State) Checkpoint(now naming.Instant, view *naming.View) Checkpoint {
 	s.Sync(now, view)
-	c := Checkpoint{view: view, touched: s.lastChange}
+	c := Checkpoint{view: view, lastChange: s.lastChange}
 	if len(s.overrides)+len(s.standbys)+len(s.deregistered) > 0 {
-		c.private = &private{s.overrides, s.standbys, s.deregistered}
+		c.extra = &extraState{s.overrides, s.standbys, s.deregistered}
 	}
 	return c
 }
@@ -60,10 +60,10 @@ func (c Checkpoint) Deadline(env naming.Env) (naming.Instant, bool) {
 func (c Checkpoint) state() State {
 	var s State
 	if v := c.view; v != nil {
-		s = State{key: v.Key, model: v.DataModel, exists: true, meta: v.Meta, instances: v.Instances, lastChange: c.touched}
+		s = State{key: v.Key, model: v.DataModel, exists: true, meta: v.Meta, instances: v.Instances, lastChange: c.lastChange}
 	}
-	if p := c.private; p != nil {
-		s.overrides, s.standbys, s.deregistered = p.overlays, p.waiting, p.left
+	if p := c.extra; p != nil {
+		s.overrides, s.standbys, s.deregistered = p.overrides, p.standbys, p.deregistered
 	}
 	return s
 }

@@ -54,7 +54,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 				c := naming.Update{Addr: inst(ip.Draw(t, "ip"), true).Addr(), Ephemeral: true, Override: naming.Override{Weight: 2}}
 				apply(func() naming.Command { return c })
 			},
-			"connections come or go": func(*rapid.T) { alive = !alive },
+			"connection liveness toggles": func(*rapid.T) { alive = !alive },
 			"wait": func(t *rapid.T) {
 				for range rapid.IntRange(1, 70).Draw(t, "seconds") {
 					env.Now = env.Now.Add(time.Second)
@@ -62,7 +62,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 					if due, ok := passivated.Deadline(env); ok && due <= env.Now {
 						before := describe(passivated.View())
 						if stepPassivated(naming.Tick{}); describe(passivated.View()) == before {
-							t.Fatalf("activated for nothing: %s", before)
+							t.Fatalf("activated although the tick changed nothing: %s", before)
 						}
 					}
 				}

@@ -18,41 +18,41 @@ func TestAddressWithSeveralClients(t *testing.T) {
 		in.Client, in.Metadata = client, md("note", note)
 		return naming.Register{Instance: in}
 	}
-	connects, registers := register(connection, "connection"), register(nil, "heartbeats")
-	leaves := naming.Deregister{Addr: addr, Ephemeral: true}
-	hangsUp := naming.Deregister{Addr: addr, Ephemeral: true, Client: connection.ID}
-	beats := naming.Beat{Addr: addr}
+	registerConn, registerHTTP := register(connection, "connection"), register(nil, "heartbeats")
+	deregisterHTTP := naming.Deregister{Addr: addr, Ephemeral: true}
+	closeConn := naming.Deregister{Addr: addr, Ephemeral: true, Client: connection.ID}
+	beat := naming.Beat{Addr: addr}
 	second := &naming.Client{ID: "d", Node: "here"}
-	connectsToo, hangsUpToo := register(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
+	registerConn2, closeConn2 := register(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
 	bridge := naming.MirrorClient("here")
-	bridges, bridgeEnds, tick := register(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
+	registerMirror, deregisterMirror, tick := register(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
 	for _, tt := range []struct {
 		name  string
 		steps []naming.Command // 7 s apart
 		want  string           // whose instance is listed, or ""
 	}{
-		{"upgrade to 2.x", []naming.Command{registers, connects, leaves}, "connection"},
-		{"upgrade to 2.x, and the old client registers again", []naming.Command{registers, connects, registers, leaves}, "connection"},
-		{"downgrade to 1.x", []naming.Command{connects, registers, beats, hangsUp}, "heartbeats"},
-		{"downgrade to 1.x, but heartbeats have timed out", []naming.Command{connects, registers, naming.Tick{}, naming.Tick{}, hangsUp}, ""},
-		{"both stay", []naming.Command{registers, connects, beats}, "connection"},
-		{"both leave", []naming.Command{registers, connects, leaves, hangsUp}, ""},
-		{"both leave, the connection first", []naming.Command{registers, connects, hangsUp, leaves}, ""},
-		{"of two connections the first ends", []naming.Command{connects, connectsToo, hangsUp}, "second"},
-		{"of two connections the second ends", []naming.Command{connects, connectsToo, hangsUpToo}, "connection"},
-		{"both connections end", []naming.Command{connects, connectsToo, hangsUp, hangsUpToo}, ""},
-		{"both connections end, the second first", []naming.Command{connects, connectsToo, hangsUpToo, hangsUp}, ""},
-		{"migration from another registry", []naming.Command{bridges, registers}, "heartbeats"},
-		{"finished migration", []naming.Command{bridges, registers, bridgeEnds}, "heartbeats"},
-		{"migration with a connection", []naming.Command{bridges, connects, bridges}, "connection"},
-		{"rollback to another registry", []naming.Command{registers, bridges, leaves}, "bridge"},
-		{"rollback with a connection", []naming.Command{connects, bridges, hangsUp}, "bridge"},
-		{"rollback without a local deregistration", []naming.Command{registers, bridges, tick, tick, tick, tick, tick}, "bridge"},
-		{"deregistered locally, alive remotely", []naming.Command{bridges, leaves}, "bridge"},
-		{"unhealthy locally, and the bridge reports it alive remotely", []naming.Command{registers, bridges, tick, tick, bridges}, "bridge"},
-		{"it is registered three times, and leaves twice", []naming.Command{registers, connects, bridges, hangsUp, leaves}, "bridge"},
-		{"deregistered on both sides", []naming.Command{registers, bridges, leaves, bridgeEnds}, ""},
-		{"deregistered remotely first", []naming.Command{registers, bridges, bridgeEnds, leaves}, ""},
+		{"upgrade to 2.x", []naming.Command{registerHTTP, registerConn, deregisterHTTP}, "connection"},
+		{"upgrade to 2.x, and the old client registers again", []naming.Command{registerHTTP, registerConn, registerHTTP, deregisterHTTP}, "connection"},
+		{"downgrade to 1.x", []naming.Command{registerConn, registerHTTP, beat, closeConn}, "heartbeats"},
+		{"downgrade to 1.x, but heartbeats have timed out", []naming.Command{registerConn, registerHTTP, naming.Tick{}, naming.Tick{}, closeConn}, ""},
+		{"both stay", []naming.Command{registerHTTP, registerConn, beat}, "connection"},
+		{"both deregister", []naming.Command{registerHTTP, registerConn, deregisterHTTP, closeConn}, ""},
+		{"both deregister, the connection first", []naming.Command{registerHTTP, registerConn, closeConn, deregisterHTTP}, ""},
+		{"of two connections the first ends", []naming.Command{registerConn, registerConn2, closeConn}, "second"},
+		{"of two connections the second ends", []naming.Command{registerConn, registerConn2, closeConn2}, "connection"},
+		{"both connections end", []naming.Command{registerConn, registerConn2, closeConn, closeConn2}, ""},
+		{"both connections end, the second first", []naming.Command{registerConn, registerConn2, closeConn2, closeConn}, ""},
+		{"migration from another registry", []naming.Command{registerMirror, registerHTTP}, "heartbeats"},
+		{"finished migration", []naming.Command{registerMirror, registerHTTP, deregisterMirror}, "heartbeats"},
+		{"migration with a connection", []naming.Command{registerMirror, registerConn, registerMirror}, "connection"},
+		{"rollback to another registry", []naming.Command{registerHTTP, registerMirror, deregisterHTTP}, "bridge"},
+		{"rollback with a connection", []naming.Command{registerConn, registerMirror, closeConn}, "bridge"},
+		{"rollback without a local deregistration", []naming.Command{registerHTTP, registerMirror, tick, tick, tick, tick, tick}, "bridge"},
+		{"deregistered locally, alive remotely", []naming.Command{registerMirror, deregisterHTTP}, "bridge"},
+		{"unhealthy locally, and the bridge reports it alive remotely", []naming.Command{registerHTTP, registerMirror, tick, tick, registerMirror}, "bridge"},
+		{"three registrations and two deregistrations", []naming.Command{registerHTTP, registerConn, registerMirror, closeConn, deregisterHTTP}, "bridge"},
+		{"deregistered on both sides", []naming.Command{registerHTTP, registerMirror, deregisterHTTP, deregisterMirror}, ""},
+		{"deregistered remotely first", []naming.Command{registerHTTP, registerMirror, deregisterMirror, deregisterHTTP}, ""},
 	} {
 		for _, model := range both {
 			s, got := New(model, key), ""
@@ -94,8 +94,8 @@ func TestAddressOfALostConnection(t *testing.T) {
 					t.Fatal(e.Err)
 				}
 			}
-			own := *connected
-			do(0, naming.Register{Instance: &own})
+			copied := *connected
+			do(0, naming.Register{Instance: &copied})
 			do(0, naming.Register{Instance: inst("1.1.1.1", true)})
 			alive = false
 			return s, do
@@ -103,14 +103,14 @@ func TestAddressOfALostConnection(t *testing.T) {
 		s, do := begin()
 		do(time.Second, naming.Deregister{Addr: addr, Ephemeral: true})
 		if s.Len() != 0 {
-			t.Errorf("%v: it stays listed when its client deregisters it", model)
+			t.Errorf("%v: the instance is still listed after its client deregistered it", model)
 		}
 		s, do = begin()
 		s.standbys = nil // another owner took over
 		for d := time.Second; d < 2*naming.ConnectionGrace; d += 5 * time.Second {
 			do(d, naming.Beat{Addr: addr, Instance: inst("1.1.1.1", true)})
 			if do(d+4*time.Second, naming.Tick{}); s.Len() != 1 {
-				t.Errorf("%v: it is not listed after %v, although heartbeats come", model, d+4*time.Second)
+				t.Errorf("%v: the instance is not listed after %v despite heartbeats", model, d+4*time.Second)
 			}
 		}
 	}
@@ -124,10 +124,10 @@ func TestHeartbeatForMirroredInstance(t *testing.T) {
 		in.Client = naming.MirrorClient("here")
 		s.Step(at(0), naming.Register{Instance: in})
 		if e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr()}); e.Result.Known {
-			t.Errorf("%v: its heartbeats are known", model)
+			t.Errorf("%v: a heartbeat for a mirrored instance returns Known", model)
 		}
 		if e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr(), Instance: inst("1.1.1.1", true)}); !e.Result.Known || s.Instances()[0].Client != nil {
-			t.Errorf("%v: a heartbeat does not register it: %+v", model, s.Instances()[0])
+			t.Errorf("%v: a heartbeat does not register the instance locally: %+v", model, s.Instances()[0])
 		}
 	}
 }
@@ -144,7 +144,7 @@ func TestRegistrationOlderThanMirror(t *testing.T) {
 			s.Step(env, naming.Register{Instance: in})
 		}
 		if in := s.Instances()[0]; in.Client != nil || in.Version.Time <= 9 {
-			t.Errorf("%v: %+v is listed, of version %v", model, in.Client, in.Version)
+			t.Errorf("%v: %+v is listed, with version %v", model, in.Client, in.Version)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Differences describes how the data model that an operator has repaired differs from the
-// conversion of the serving one, with one sentence per difference.
+// Differences describes how the non-serving data model, after an operator's repair, differs from
+// the serving one. It returns one sentence per difference.
 func (s *Service) Differences() []string {
 	if s.repaired == nil {
 		return nil

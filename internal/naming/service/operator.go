@@ -34,7 +34,7 @@ func (t *step) update(c naming.Update) {
 }
 
 // patch changes the given fields and keeps the visible values of the others. (Nacos 2.0.3 resets
-// weight and enabled to 1 and true, which nobody wants.)
+// weight and enabled to 1 and true; that is deliberately not reproduced.)
 func (t *step) patch(c naming.Patch) {
 	at := t.at(c.Addr)
 	switch {

@@ -7,7 +7,8 @@ import (
 )
 
 // Service is a service in both data models. The serving model executes commands and serves reads.
-// The other is derived from it on demand, and stored only while an operator's repair lasts.
+// The other is derived from it on demand. It is stored only for a short time after an operator
+// writes to it directly, which is called a repair.
 type Service struct {
 	State // the serving data model
 

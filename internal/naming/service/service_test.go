@@ -33,19 +33,19 @@ func wantInstances(t *testing.T, s *Service, model naming.DataModel, want ...str
 		}
 	}
 	if !slices.Equal(got, want) {
-		t.Fatalf("%v serves: %v holds %q, want %q", s.DataModel(), model, got, want)
+		t.Fatalf("%v serves: %v has %q, want %q", s.DataModel(), model, got, want)
 	}
 }
 
 func TestWriteToDataModel(t *testing.T) {
 	for _, serves := range both {
 		for _, model := range both {
-			for _, open := range []bool{true, false} {
+			for _, doubleWrite := range []bool{true, false} {
 				s, env := newService(serves), at(0)
-				env.DoubleWrite = open
+				env.DoubleWrite = doubleWrite
 				e := s.Step(env, naming.InDataModel{DataModel: model, Command: register("1.1.1.1")})
-				if available := open || model == serves; (e.Err == nil) != available || e.Err != nil && naming.KindOf(e.Err) != naming.KindInvalid {
-					t.Errorf("%v serves, double write %v, a write to %v: %v", serves, open, model, e.Err)
+				if available := doubleWrite || model == serves; (e.Err == nil) != available || e.Err != nil && naming.KindOf(e.Err) != naming.KindInvalid {
+					t.Errorf("%v serves, double write %v, a write to %v: %v", serves, doubleWrite, model, e.Err)
 				}
 				if visible := model == serves; e.Changed != visible || s.Exists() != visible || len(e.Events) > 0 != visible {
 					t.Errorf("%v serves, a write to %v: %+v", serves, model, e)
@@ -71,20 +71,20 @@ func TestRepair(t *testing.T) {
 			t.Errorf("%d repairs, differences %q", s.Repairs(), d)
 		}
 		if due, ok := s.Deadline(); !ok || due > naming.Instant(3*time.Second+RepairTime) {
-			t.Errorf("no tick is scheduled for its expiry: %v, %v", due, ok)
+			t.Errorf("no tick is scheduled for the expiry of the repair: %v, %v", due, ok)
 		}
 		if e := s.Step(atDoubleWrite(15*time.Second), naming.Tick{}); len(e.Events) != 1 || e.Events[0].Kind != naming.HealthChanged {
 			t.Errorf("a repair counts as a heartbeat: %v", e.Events)
 		}
 		if s.Repairs() != 0 {
-			t.Error("it outlives a change of the service")
+			t.Error("the repair outlives a change to the service")
 		}
 		s.Step(atDoubleWrite(16*time.Second), naming.InDataModel{DataModel: other, Command: register("2.2.2.2")})
 		wantInstances(t, s, other, "1.1.1.1", "2.2.2.2")
 		wantInstances(t, s, serves, "1.1.1.1")
 		s.Step(atDoubleWrite(16*time.Second), naming.InDataModel{DataModel: other, Command: naming.Deregister{Addr: inst("2.2.2.2", true).Addr(), Ephemeral: true}})
 		if s.Repairs() != 0 {
-			t.Errorf("repaired, and yet there are differences: %q", s.Differences())
+			t.Errorf("differences remain after the repair was undone: %q", s.Differences())
 		}
 	}
 }
@@ -100,11 +100,11 @@ func TestServiceOnlyInOtherModel(t *testing.T) {
 	}
 	s.Step(atDoubleWrite(RepairTime), naming.Tick{})
 	if s.ViewIn(naming.V2, true) != nil {
-		t.Error("it lasts too long")
+		t.Error("the service outlives RepairTime")
 	}
 	s.Step(atDoubleWrite(RepairTime), create)
 	s.Sync(0, naming.V2, nil)
 	if s.Exists() || s.Repairs() != 0 {
-		t.Error("a switch made it visible")
+		t.Error("a switch made the service visible")
 	}
 }

@@ -20,7 +20,7 @@ type State struct {
 	overrides     map[naming.Addr]override
 	viewOverrides map[naming.Addr]*naming.Override // cache for View; nil if stale
 
-	// standbys are the unlisted registrations of listed addresses; see publish.go for the ranking.
+	// standbys are the unlisted registrations of listed addresses; see register.go for the ranking.
 	// They are not replicated.
 	standbys map[naming.Addr]standbys
 	// deregistered has the version of each deregistration after which a mirrored instance took
@@ -104,8 +104,8 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 	}
 	for addr, o := range view.Overrides {
 		since := now
-		if was, ok := old.overrides[addr]; ok && was.orphaned {
-			since = was.since
+		if prev, ok := old.overrides[addr]; ok && prev.orphaned {
+			since = prev.since
 		}
 		if s.overrides == nil {
 			s.overrides = make(map[naming.Addr]override, len(view.Overrides))
@@ -120,13 +120,14 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 // withClock gives a heartbeat clock to an instance that another node may have registered.
 func withClock(in, before *naming.Instance, now naming.Instant) *naming.Instance {
 	if in.Clock == nil {
-		own := *in
-		own.Clock = &naming.BeatClock{}
-		in = &own
+		copied := *in
+		copied.Clock = &naming.BeatClock{}
+		in = &copied
 	}
-	// before has the later version if a standalone node did not publish a renewal.
+	// Reset the timeout if the registration or its health is new. The old copy can have the later
+	// version, because a standalone node does not publish renewals.
 	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.HealthTime != in.HealthTime {
-		if !in.Healthy && in.Client == nil { // long unresponsive; if alive, it beats several times in half the timeout
+		if !in.Healthy && in.Client == nil { // unhealthy: half the timeout is enough for a live one to beat several times
 			now = now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
 		}
 		in.Clock.ResetTimeout(now)

@@ -74,13 +74,13 @@ func TestEmptyServiceExpires(t *testing.T) {
 		s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
 		s.Step(at(0), naming.Deregister{Addr: inst("1.1.1.1", true).Addr(), Ephemeral: true})
 		if e := s.Step(at(59*time.Second), naming.Tick{}); e.Empty {
-			t.Fatal("gone too early")
+			t.Fatal("expired too early")
 		}
 		if when, ok := s.Deadline(); !ok || when != naming.Instant(60*time.Second) {
 			t.Fatalf("deadline %v %v", when, ok)
 		}
 		if e := s.Step(at(60*time.Second), naming.Tick{}); !e.Empty || !e.Changed {
-			t.Fatalf("still there: %+v", e)
+			t.Fatalf("not expired: %+v", e)
 		}
 		if _, ok := s.Deadline(); ok {
 			t.Fatal("a removed service has a deadline")
@@ -159,10 +159,10 @@ func TestTimeoutAfterTakeover(t *testing.T) {
 		in.Healthy = healthy
 		s.Sync(naming.Instant(moved), &naming.View{Key: key, Instances: []*naming.Instance{in}})
 		if s.Step(at(moved+want-1), naming.Tick{}); s.Len() != 1 {
-			t.Errorf("healthy %v: it has gone too early", healthy)
+			t.Errorf("healthy %v: expired too early", healthy)
 		}
 		if s.Step(at(moved+want), naming.Tick{}); s.Len() != 0 {
-			t.Errorf("healthy %v: it is still there after %v", healthy, want)
+			t.Errorf("healthy %v: not expired after %v", healthy, want)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func (t *step) expire() {
 }
 
 // checkHealth compares an ephemeral instance's last heartbeat with its timeouts, and schedules a
-// tick for the next one.
+// tick for the next timeout.
 func (t *step) checkHealth(in *naming.Instance) healthAction {
 	now, rules := t.env.Now, t.env.Rules
 	if in.Client != nil {

@@ -145,7 +145,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%T: %v, want %s", tt.cmd, e.Err, tt.text)
 		}
 		if e.Changed || e.Events != nil || e.Records != nil {
-			t.Errorf("%T failed and did something: %+v", tt.cmd, e)
+			t.Errorf("%T failed but had effects: %+v", tt.cmd, e)
 		}
 	}
 }

@@ -91,6 +91,6 @@ func TestBeatDoesNotAllocate(t *testing.T) {
 	env := at(0)
 	var beat naming.Command = naming.Beat{Addr: naming.Addr{IP: "1.1.1.1", Port: 500}}
 	if n := testing.AllocsPerRun(100, func() { s.Step(env, beat) }); n != 0 {
-		t.Errorf("%v allocations a beat", n)
+		t.Errorf("%v allocations per heartbeat", n)
 	}
 }

@@ -69,8 +69,8 @@ func New(rules Rules, first uint64) *Coordinator {
 // State returns the stored state. It returns false if that has not been loaded yet.
 func (c *Coordinator) State() (State, bool) { return c.state, c.loaded }
 
-// Members updates the member list. Call it much more often than [Rules].Steady: nothing is assumed
-// about the time between two calls.
+// Members updates the member list. Call it much more often than [Rules].Steady, because a longer
+// gap between two calls restarts the uptime of 1.X members.
 func (c *Coordinator) Members(now naming.Instant, list []Member) {
 	gap := now.Since(c.membersAt) > c.rules.Steady
 	c.now, c.membersAt = now, now
@@ -208,7 +208,7 @@ func (c *Coordinator) Step(now naming.Instant, at time.Time) Actions {
 // upgraded returns the decision to switch to 2.0. A cluster's first decision also closes double
 // write if its members do not support upgrading from 1.X.
 func (c *Coordinator) upgraded(at time.Time) State {
-	if _, without := c.from1X(); without {
+	if _, unsupported := c.from1X(); unsupported {
 		return c.state.next(V2, false, at, fmt.Sprintf("all %d members are ready, and have %s=false", len(c.members), from1X))
 	}
 	return c.state.next(V2, true, at, fmt.Sprintf("all %d members are ready", len(c.members)))
@@ -220,29 +220,29 @@ const from1X = "nacos.core.support.upgrade.from.1x"
 
 // from1X reports whether any member has the property set to true, and whether any has it false.
 // After the first decision the property is irrelevant and both results are false.
-func (c *Coordinator) from1X() (with, without bool) {
+func (c *Coordinator) from1X() (supported, unsupported bool) {
 	for _, s := range c.members {
 		if s.report != nil && c.state.Epoch == 0 {
-			with, without = with || !s.report.Without1X, without || s.report.Without1X
+			supported, unsupported = supported || !s.report.Without1X, unsupported || s.report.Without1X
 		}
 	}
-	return with, without
+	return supported, unsupported
 }
 
-// from1XConflict returns a message if members disagree on the property, and "" otherwise. Neither
-// side wins: closing double write is irreversible, and not closing it makes the property
-// permanently ineffective.
+// from1XConflict returns a message if members disagree on the property, and "" otherwise. The
+// conflict is left to the operator, because both outcomes are final: closed double write cannot be
+// reopened, and the property is ignored after the first decision.
 func (c *Coordinator) from1XConflict() string {
-	if with, without := c.from1X(); !with || !without {
+	if supported, unsupported := c.from1X(); !supported || !unsupported {
 		return ""
 	}
-	var on []string
+	var addresses []string
 	for _, s := range c.sorted() {
 		if s.report != nil && s.report.Without1X {
-			on = append(on, s.Address)
+			addresses = append(addresses, s.Address)
 		}
 	}
-	return fmt.Sprintf("%s is false on %s, but not on all: set the same value on all members, and restart those that you changed", from1X, strings.Join(on, ", "))
+	return fmt.Sprintf("%s is false on %s, but not on all: set the same value on all members, and restart those that you changed", from1X, strings.Join(addresses, ", "))
 }
 
 func (c *Coordinator) decide(s State) *State {
@@ -318,8 +318,8 @@ func (c *Coordinator) blocked(now naming.Instant) bool {
 			return true
 		}
 	}
-	with, without := c.from1X()
-	return len(c.members) == 0 || with && without
+	supported, unsupported := c.from1X()
+	return len(c.members) == 0 || supported && unsupported
 }
 
 func (c *Coordinator) blockers(now naming.Instant) []string {

@@ -20,7 +20,7 @@ type node struct {
 	id, version string
 	process     int
 	up, ready   bool
-	without     bool // its from.1x property is false
+	without1X   bool // its from.1x property is false
 	applied     switchover.State
 	checked     naming.Instant
 	// confirmed has, for each poll, the epoch that the node had applied when it responded as ready.
@@ -36,7 +36,7 @@ func (n *node) processID() string { return strconv.Itoa(n.process) }
 
 func (n *node) votes() bool { return n.up && !switchover.Is1X(n.version) }
 
-// coordinator is a Coordinator with its own view of the world.
+// coordinator is a Coordinator with a log of its inputs and outputs.
 type coordinator struct {
 	*switchover.Coordinator
 	log     eventLog
@@ -69,14 +69,14 @@ type world struct {
 	coordinators [2]*coordinator    // either may be nil
 	inFlight     []message
 	writes       []*write
-	first        uint64 // base of the next coordinator's poll rounds
+	firstRound   uint64 // base of the next coordinator's poll rounds
 	restarts     int    // last process ID handed out
-	without      bool   // the operator intends from.1x=false
+	without1X    bool   // the operator intends from.1x=false
 	seen         *coverage
 }
 
 // coverage counts events over all runs, to make sure that each checked situation actually occurs.
-type coverage struct{ switches, downgrades, closes, without, divided, rejected, falseFailures, late, rivals, live int }
+type coverage struct{ switches, downgrades, closes, closedAtFirstDecision, conflicts, rejected, falseFailures, lateWrites, twoCoordinators, converged int }
 
 const (
 	names       = "abcd"
@@ -84,10 +84,10 @@ const (
 )
 
 func newWorld(t *rapid.T, seen *coverage) *world {
-	w := &world{t: t, history: []switchover.State{switchover.Initial()}, seen: seen, without: rapid.IntRange(0, 5).Draw(t, "without") == 5}
+	w := &world{t: t, history: []switchover.State{switchover.Initial()}, seen: seen, without1X: rapid.IntRange(0, 5).Draw(t, "without 1.X") == 5}
 	services := rapid.IntRange(0, 1).Draw(t, "services")
 	for _, c := range names[:rapid.IntRange(1, 3).Draw(t, "nodes")] {
-		w.nodes = append(w.nodes, &node{id: string(c), version: "2.0.3", up: true, ready: true, without: w.without, applied: w.store(), confirmed: map[uint64]uint64{}, services: services})
+		w.nodes = append(w.nodes, &node{id: string(c), version: "2.0.3", up: true, ready: true, without1X: w.without1X, applied: w.store(), confirmed: map[uint64]uint64{}, services: services})
 	}
 	w.elect(0)
 	return w
@@ -97,16 +97,16 @@ func (w *world) store() switchover.State { return w.history[len(w.history)-1] }
 
 func (w *world) at() time.Time { return time.Unix(1_600_000_000, 0).Add(time.Duration(w.now)) }
 
-// any draws a number below n.
-func (w *world) any(n int, label string) int { return rapid.IntRange(0, n-1).Draw(w.t, label) }
+// intN draws a number below n.
+func (w *world) intN(n int, label string) int { return rapid.IntRange(0, n-1).Draw(w.t, label) }
 
 func (w *world) flip(label string) bool { return rapid.Bool().Draw(w.t, label) }
 
-func (w *world) anyNode() *node { return w.nodes[w.any(len(w.nodes), "node")] }
+func (w *world) anyNode() *node { return w.nodes[w.intN(len(w.nodes), "node")] }
 
 // anyCoordinator draws a coordinator, and skips the action if that slot is empty.
 func (w *world) anyCoordinator() *coordinator {
-	c := w.coordinators[w.any(len(w.coordinators), "coordinator")]
+	c := w.coordinators[w.intN(len(w.coordinators), "coordinator")]
 	if c == nil {
 		w.t.Skip("no coordinator")
 	}
@@ -115,20 +115,20 @@ func (w *world) anyCoordinator() *coordinator {
 
 // elect starts a coordinator in slot i, replacing any that is there.
 func (w *world) elect(i int) {
-	w.first += 1 << 32
-	w.coordinators[i] = &coordinator{Coordinator: switchover.New(switchover.DefaultRules(), w.first)}
+	w.firstRound += 1 << 32
+	w.coordinators[i] = &coordinator{Coordinator: switchover.New(switchover.DefaultRules(), w.firstRound)}
 	if w.coordinators[1-i] != nil {
-		w.seen.rivals++
+		w.seen.twoCoordinators++
 	}
 }
 
-// start starts a new process for a node. Its copy of the store may be back versions behind.
-func (w *world) start(n *node, version string, back int) {
+// start starts a new process for a node. Its copy of the store is up to lag versions behind.
+func (w *world) start(n *node, version string, lag int) {
 	w.restarts++
 	n.process = w.restarts
 	n.version, n.up, n.ready, n.checked = version, true, true, w.now
-	n.without = w.without != (w.any(8, "mistaken") == 7)
-	n.applied, n.confirmed = w.history[max(0, len(w.history)-1-back)], map[uint64]uint64{}
+	n.without1X = w.without1X != (w.intN(8, "misconfigured") == 7)
+	n.applied, n.confirmed = w.history[max(0, len(w.history)-1-lag)], map[uint64]uint64{}
 }
 
 // setMembers gives a coordinator a member list.
@@ -145,9 +145,9 @@ func (w *world) actualMembers() []switchover.Member {
 	return out
 }
 
-// read gives a coordinator the stored state of back versions ago.
-func (w *world) read(c *coordinator, back int) {
-	version := max(0, len(w.history)-1-back)
+// read gives a coordinator the stored state as of lag versions ago.
+func (w *world) read(c *coordinator, lag int) {
+	version := max(0, len(w.history)-1-lag)
 	s := w.history[version]
 	c.version = max(c.version, uint64(version))
 	c.log = append(c.log, entry{at: w.now, store: &s})
@@ -163,7 +163,7 @@ func (w *world) report(n *node, round uint64) switchover.Report {
 	if n.ready && round != 0 {
 		n.confirmed[round] = n.applied.Epoch
 	}
-	return switchover.Report{Node: n.id, Process: n.processID(), Applied: n.applied, Round: round, Ready: n.ready, Without1X: n.without, Services: n.services}
+	return switchover.Report{Node: n.id, Process: n.processID(), Applied: n.applied, Round: round, Ready: n.ready, Without1X: n.without1X, Services: n.services}
 }
 
 func (w *world) deliver(c *coordinator, r switchover.Report) {
@@ -179,11 +179,11 @@ func (w *world) send(to int, r switchover.Report) {
 }
 
 // step runs one step of a coordinator and returns the round of its poll, if any.
-func (w *world) step(c *coordinator) (ask uint64) {
+func (w *world) step(c *coordinator) (round uint64) {
 	a := c.Step(w.now, w.at())
 	state, known := c.log.state()
 	if !known && a != (switchover.Actions{}) {
-		w.t.Fatalf("a coordinator that knows nothing wants %+v", a)
+		w.t.Fatalf("a coordinator without a loaded state returns %+v", a)
 	}
 	behind := ""
 	for _, m := range c.log.members() {
@@ -212,8 +212,8 @@ func (d eventLog) hasApplied(m switchover.Member, epoch uint64) bool {
 	for _, e := range d {
 		switch {
 		case e.members != nil:
-			is := find(e.members, m.ID)
-			if present = is != nil && is.Process == m.Process; !present {
+			member := find(e.members, m.ID)
+			if present = member != nil && member.Process == m.Process; !present {
 				hasApplied = false
 			}
 		case e.report != nil && present && e.report.Node == m.ID && e.report.Process == m.Process:
@@ -240,7 +240,7 @@ func (w *world) decided(c *coordinator, s *switchover.State, operator bool) {
 				continue // it has died since, so its response is lost
 			}
 			if epoch, ok := w.nodes[i].confirmed[c.log.lastPoll()]; !ok || epoch != before.Epoch {
-				w.t.Fatalf("decided %+v, but %s has not said it is ready at epoch %d", *s, m.ID, before.Epoch)
+				w.t.Fatalf("decided %+v, but %s has not confirmed readiness at epoch %d", *s, m.ID, before.Epoch)
 			}
 		}
 	}
@@ -259,7 +259,7 @@ func (w *world) try(x *write) {
 	before := w.store()
 	w.history = append(w.history, x.state)
 	if x.responded {
-		w.seen.late++
+		w.seen.lateWrites++
 	}
 	switch {
 	case x.state.Epoch != before.Epoch+1:
@@ -269,7 +269,7 @@ func (w *world) try(x *write) {
 	case x.state.Mode == switchover.V1 && x.state.Closed():
 		w.t.Fatalf("%+v is invalid", x.state)
 	case x.state.Closed() && before.Mode == switchover.V1:
-		w.seen.without++
+		w.seen.closedAtFirstDecision++
 	case x.state.Closed():
 		w.seen.closes++
 	case x.state.Mode == switchover.V2:
@@ -279,11 +279,11 @@ func (w *world) try(x *write) {
 	}
 }
 
-// respond reports to a coordinator that its write failed; with lie, even if it succeeded. A success
-// is not reported: the coordinator reads it from the store.
-func (w *world) respond(x *write, lie bool) {
+// respond reports to a coordinator that its write failed; if falseFailure is set, it does so even
+// if the write succeeded. A success is not reported: the coordinator reads it from the store.
+func (w *world) respond(x *write, falseFailure bool) {
 	x.responded = true
-	if x.written && !lie || !slices.Contains(w.coordinators[:], x.by) {
+	if x.written && !falseFailure || !slices.Contains(w.coordinators[:], x.by) {
 		return
 	}
 	if x.written {
@@ -306,48 +306,48 @@ func (w *world) poll(c *coordinator, round uint64) {
 	}
 }
 
-var passes = []time.Duration{time.Millisecond, 200 * time.Millisecond, time.Second, 2 * time.Second, 2500 * time.Millisecond, 5 * time.Second, 13 * time.Second}
+var pauses = []time.Duration{time.Millisecond, 200 * time.Millisecond, time.Second, 2 * time.Second, 2500 * time.Millisecond, 5 * time.Second, 13 * time.Second}
 
 // actions returns the events that can happen, in any order.
 func (w *world) actions() map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
-		"pass": func(*rapid.T) { w.now = w.now.Add(passes[w.any(len(passes), "time")]) },
+		"pass time": func(*rapid.T) { w.now = w.now.Add(pauses[w.intN(len(pauses), "time")]) },
 		"join": func(*rapid.T) {
 			if len(w.nodes) == len(names) {
-				w.t.Skip("enough")
+				w.t.Skip("the cluster is full")
 			}
 			for _, c := range names {
 				if !slices.ContainsFunc(w.nodes, func(n *node) bool { return n.id == string(c) }) {
 					n := &node{id: string(c)}
-					w.start(n, w.version(), w.any(2, "back"))
+					w.start(n, w.version(), w.intN(2, "lag"))
 					w.nodes = append(w.nodes, n)
 					return
 				}
 			}
 		},
-		"die":     func(*rapid.T) { w.anyNode().up = false },
-		"return":  func(*rapid.T) { w.anyNode().up = true }, // the same process, after a partition
-		"restart": func(*rapid.T) { w.start(w.anyNode(), w.version(), w.any(2, "back")) },
+		"die":                   func(*rapid.T) { w.anyNode().up = false },
+		"return from partition": func(*rapid.T) { w.anyNode().up = true }, // the same process, after a partition
+		"restart":               func(*rapid.T) { w.start(w.anyNode(), w.version(), w.intN(2, "lag")) },
 		"leave": func(*rapid.T) {
 			if len(w.nodes) > 1 {
-				i := w.any(len(w.nodes), "node")
+				i := w.intN(len(w.nodes), "node")
 				w.nodes = slices.Delete(slices.Clone(w.nodes), i, i+1)
 			}
 		},
-		"ready":  func(*rapid.T) { n := w.anyNode(); n.ready = !n.ready },
-		"follow": func(*rapid.T) { w.anyNode().applied = w.store() },
-		"check": func(*rapid.T) {
+		"ready":            func(*rapid.T) { n := w.anyNode(); n.ready = !n.ready },
+		"get stored state": func(*rapid.T) { w.anyNode().applied = w.store() },
+		"check readiness": func(*rapid.T) {
 			if n := w.anyNode(); n.votes() {
-				w.send(w.any(len(w.coordinators), "coordinator"), w.report(n, 0))
+				w.send(w.intN(len(w.coordinators), "coordinator"), w.report(n, 0))
 			}
 		},
 		"deliver": func(*rapid.T) {
 			if len(w.inFlight) == 0 {
-				w.t.Skip("no mail")
+				w.t.Skip("no message in flight")
 			}
-			i := w.any(len(w.inFlight), "letter")
+			i := w.intN(len(w.inFlight), "message")
 			l := w.inFlight[i]
-			if !w.flip("again") {
+			if !w.flip("duplicate") {
 				w.inFlight = slices.Delete(w.inFlight, i, i+1)
 			}
 			if c := w.coordinators[l.to]; c != nil {
@@ -356,7 +356,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 		},
 		"flush": func(*rapid.T) { // deliver all messages for one coordinator
-			i := w.any(len(w.coordinators), "coordinator")
+			i := w.intN(len(w.coordinators), "coordinator")
 			inFlight, c := w.inFlight, w.coordinators[i]
 			w.inFlight = slices.DeleteFunc(slices.Clone(inFlight), func(l message) bool { return l.to == i })
 			for _, l := range inFlight {
@@ -368,14 +368,14 @@ func (w *world) actions() map[string]func(*rapid.T) {
 				w.poll(c, w.step(c))
 			}
 		},
-		"brink":  func(*rapid.T) { w.reachConfirming(w.anyCoordinator()) },
-		"elect":  func(*rapid.T) { w.elect(w.any(len(w.coordinators), "coordinator")) },
-		"retire": func(*rapid.T) { w.coordinators[w.any(len(w.coordinators), "coordinator")] = nil },
-		"tell":   func(*rapid.T) { c := w.anyCoordinator(); w.setMembers(c, w.actualMembers()); w.poll(c, w.step(c)) },
-		"mislead": func(*rapid.T) { // a stale list, with a member added, removed, of unknown version, or down
+		"advance to confirming": func(*rapid.T) { w.reachConfirming(w.anyCoordinator()) },
+		"elect":                 func(*rapid.T) { w.elect(w.intN(len(w.coordinators), "coordinator")) },
+		"retire coordinator":    func(*rapid.T) { w.coordinators[w.intN(len(w.coordinators), "coordinator")] = nil },
+		"update members":        func(*rapid.T) { c := w.anyCoordinator(); w.setMembers(c, w.actualMembers()); w.poll(c, w.step(c)) },
+		"member list is stale": func(*rapid.T) { // a stale list, with a member added, removed, of unknown version, or down
 			c := w.anyCoordinator()
 			list := slices.Clone(c.log.members())
-			switch i, n := w.any(5, "how"), w.anyNode().member(); {
+			switch i, n := w.intN(5, "fault"), w.anyNode().member(); {
 			case i == 0:
 				n.Version = ""
 				fallthrough
@@ -392,13 +392,13 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 			w.setMembers(c, list)
 		},
-		"read": func(*rapid.T) { c := w.anyCoordinator(); w.read(c, w.any(3, "back")); w.poll(c, w.step(c)) },
+		"read": func(*rapid.T) { c := w.anyCoordinator(); w.read(c, w.intN(3, "lag")); w.poll(c, w.step(c)) },
 		"step": func(*rapid.T) { c := w.anyCoordinator(); w.poll(c, w.step(c)) },
 		"close": func(*rapid.T) {
 			c := w.anyCoordinator()
 			s, err := c.Close(w.now, w.at())
 			if known, _ := c.State(); err == nil && s == nil && !known.Closed() {
-				w.t.Fatalf("closed already, it says: %+v", known)
+				w.t.Fatalf("Close reports that double write is already closed, but the state is: %+v", known)
 			}
 			w.decided(c, s, true)
 		},
@@ -406,8 +406,8 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			if len(w.writes) == 0 {
 				w.t.Skip("no write")
 			}
-			x := w.writes[w.any(len(w.writes), "write")]
-			if how := w.any(3, "how"); how == 0 && !x.responded {
+			x := w.writes[w.intN(len(w.writes), "write")]
+			if how := w.intN(3, "fault"); how == 0 && !x.responded {
 				w.respond(x, true)
 			} else if !x.tried {
 				w.try(x)
@@ -416,26 +416,26 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}
 			w.dropFinished()
 		},
-		"calm": func(*rapid.T) { w.runHealthy(rapid.IntRange(1, 12).Draw(w.t, "seconds")) },
+		"advance without faults": func(*rapid.T) { w.runHealthy(rapid.IntRange(1, 12).Draw(w.t, "seconds")) },
 	}
 }
 
-// reachConfirming drives a coordinator to the phase in which all members are polled again. Most of
-// what can go wrong starts there.
+// reachConfirming drives a coordinator to the phase in which all members are polled again. Most
+// races begin in that phase.
 func (w *world) reachConfirming(c *coordinator) {
 	for _, n := range w.nodes {
 		if !n.votes() {
 			w.start(n, "2.0.3", 0)
 		}
 		n.ready = true
-		if w.any(4, "lags") != 3 {
+		if w.intN(4, "lags") != 3 {
 			n.applied = w.store()
 		}
 	}
 	w.read(c, 0)
 	for range 2 {
 		w.now = w.now.Add(switchover.DefaultRules().Check)
-		if c.log.members() == nil || w.flip("news") {
+		if c.log.members() == nil || w.flip("update members") {
 			w.setMembers(c, w.actualMembers())
 		}
 		for _, n := range w.nodes {
@@ -446,7 +446,7 @@ func (w *world) reachConfirming(c *coordinator) {
 }
 
 func (w *world) version() string {
-	if w.any(4, "version") == 0 {
+	if w.intN(4, "version") == 0 {
 		return "1.4.2"
 	}
 	return "2.0.3"
@@ -511,17 +511,17 @@ const convergeSeconds = 15 + 1 + 2*5 + 4
 
 // checkConverges checks that the cluster reaches the right mode once the faults stop.
 func (w *world) checkConverges() {
-	if w.flip("lost") {
+	if w.flip("writes lost") {
 		w.writes = nil // the store never responds
 	}
 	if w.coordinators[0] == nil && w.coordinators[1] == nil {
 		w.elect(0)
-	} else if w.flip("alone") && w.coordinators[0] != nil {
+	} else if w.flip("single coordinator") && w.coordinators[0] != nil {
 		w.coordinators[1] = nil
 	}
 	old := -1
 	if w.flip("1.X stays") {
-		old = w.any(len(w.nodes), "who")
+		old = w.intN(len(w.nodes), "1.X node")
 	}
 	for i, n := range w.nodes {
 		switch {
@@ -535,18 +535,18 @@ func (w *world) checkConverges() {
 		n.ready = true
 	}
 	first := old < 0 && w.store().Epoch == 0 && len(w.writes) == 0
-	if first && w.flip("divided") && w.checkConflict() {
+	if first && w.flip("from.1x conflict") && w.checkConflict() {
 		return
 	}
 	for _, n := range w.nodes { // the operator fixes the property, as the status asks
-		if n.without != w.without && w.store().Epoch == 0 && n.votes() {
+		if n.without1X != w.without1X && w.store().Epoch == 0 && n.votes() {
 			w.start(n, n.version, 0)
-			n.without = w.without
+			n.without1X = w.without1X
 		}
 	}
 	w.runHealthy(convergeSeconds)
-	if first && w.store().Epoch == 1 && w.store().Closed() != w.without {
-		w.t.Fatalf("without 1.X: %v, and the cluster is at %+v", w.without, w.store())
+	if first && w.store().Epoch == 1 && w.store().Closed() != w.without1X {
+		w.t.Fatalf("without 1.X: %v, and the cluster is at %+v", w.without1X, w.store())
 	}
 	reached := w.store()
 	w.runHealthy(8)
@@ -554,7 +554,7 @@ func (w *world) checkConverges() {
 	if old >= 0 && !reached.Closed() {
 		want = switchover.V1
 	}
-	w.seen.live++
+	w.seen.converged++
 	if reached.Mode != want || !reached.Same(w.store()) {
 		w.t.Fatalf("after %d s without faults the cluster is at %+v, and then %+v; want %s", convergeSeconds, reached, w.store(), want)
 	}
@@ -563,7 +563,7 @@ func (w *world) checkConverges() {
 			continue
 		}
 		if p := c.Phase(); p == switchover.Committing || p == switchover.Switching || c.settled == 0 && len(w.nodes) > 1 {
-			w.t.Fatalf("it has settled, and a coordinator is still %s: %+v", p, c.Explain(w.now))
+			w.t.Fatalf("the cluster has converged, but a coordinator is still %s: %+v", p, c.Explain(w.now))
 		}
 	}
 }
@@ -571,24 +571,24 @@ func (w *world) checkConverges() {
 // checkConflict checks that nothing is decided while members disagree on the from.1x property. It
 // returns false if they agree.
 func (w *world) checkConflict() bool {
-	isOn := func(n *node) bool { return n.without }
-	isOff := func(n *node) bool { return !n.without }
+	isOn := func(n *node) bool { return n.without1X }
+	isOff := func(n *node) bool { return !n.without1X }
 	if !slices.ContainsFunc(w.nodes, isOn) || !slices.ContainsFunc(w.nodes, isOff) {
 		return false
 	}
 	w.runHealthy(convergeSeconds)
 	if w.store().Epoch != 0 {
-		w.t.Fatalf("members differ, and the cluster is at %+v", w.store())
+		w.t.Fatalf("members disagree on from.1x, but the cluster is at %+v", w.store())
 	}
 	for _, c := range w.coordinators {
 		if c == nil {
 			continue
 		}
 		if waits := c.WaitsFor(w.now); len(waits) != 1 || !strings.Contains(waits[0], "upgrade.from.1x is false on") {
-			w.t.Fatalf("members differ, and it waits for %q", waits)
+			w.t.Fatalf("members disagree on from.1x, but the coordinator waits for %q", waits)
 		}
 	}
-	w.seen.divided++
+	w.seen.conflicts++
 	return true
 }
 
@@ -609,7 +609,7 @@ func TestModel(t *testing.T) {
 		w.checkConverges()
 	})
 	t.Logf("%+v", *seen)
-	if !t.Failed() && slices.Contains([]int{seen.switches, seen.downgrades, seen.closes, seen.without, seen.divided, seen.rejected, seen.falseFailures, seen.late, seen.rivals, seen.live}, 0) {
+	if !t.Failed() && slices.Contains([]int{seen.switches, seen.downgrades, seen.closes, seen.closedAtFirstDecision, seen.conflicts, seen.rejected, seen.falseFailures, seen.lateWrites, seen.twoCoordinators, seen.converged}, 0) {
 		t.Errorf("some situations never occurred: %+v", *seen)
 	}
 }

@@ -41,7 +41,7 @@ func TestScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := play(t, string(want))
+			got := runScenario(t, string(want))
 			switch {
 			case got == string(want):
 			case *update:
@@ -65,7 +65,7 @@ func firstDifference(got, want string) string {
 	return fmt.Sprintf("%d lines, want %d", len(g), len(w))
 }
 
-func play(t *testing.T, text string) string {
+func runScenario(t *testing.T, text string) string {
 	s := &scenario{t: t, c: switchover.New(switchover.DefaultRules(), 0)}
 	var out []string
 	for block := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {

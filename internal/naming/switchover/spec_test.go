@@ -84,7 +84,7 @@ func (d eventLog) mayDecide(now naming.Instant, next switchover.State, operator 
 	state, known := d.state()
 	switch {
 	case !known:
-		return "it does not know what was decided before"
+		return "the stored state has not been loaded"
 	case next.Epoch != state.Epoch+1:
 		return fmt.Sprintf("epoch %d comes after %d", next.Epoch, state.Epoch)
 	case state.Closed():
@@ -100,7 +100,7 @@ func (d eventLog) mayDecide(now naming.Instant, next switchover.State, operator 
 	case next.Mode == switchover.V2 && state.Mode == switchover.V1 && !operator:
 		return d.maySwitch(now, state.Epoch == 0, next.Closed())
 	}
-	return fmt.Sprintf("nothing leads from %+v to %+v", state, next)
+	return fmt.Sprintf("there is no transition from %+v to %+v", state, next)
 }
 
 // mayClose requires that no member is 1.X, whether up or down.
@@ -112,7 +112,7 @@ func (d eventLog) mayClose() string {
 		}
 	}
 	if len(members) == 0 {
-		return "nobody is known"
+		return "no member is known"
 	}
 	return ""
 }
@@ -141,7 +141,7 @@ func (d eventLog) mayDowngrade() string {
 			return ""
 		}
 	}
-	return "no member of 1.X has been up for long enough"
+	return "no 1.X member has been up for long enough"
 }
 
 // maySwitch requires that all members are up, run 2.X and have confirmed the last poll. The switch
@@ -157,11 +157,11 @@ func (d eventLog) maySwitch(now naming.Instant, first, closed bool) string {
 			return m.ID + " " + why
 		}
 		if d.without1X(m) != closed && first || closed && !first {
-			return fmt.Sprintf("double write must not be closed: %v; without 1.X, says %s: %v", closed, m.ID, d.without1X(m))
+			return fmt.Sprintf("the decision has closed=%v, but %s reports Without1X=%v", closed, m.ID, d.without1X(m))
 		}
 	}
 	if len(members) == 0 {
-		return "nobody is known"
+		return "no member is known"
 	}
 	return ""
 }
@@ -182,7 +182,7 @@ func (d eventLog) isReady(now naming.Instant, member switchover.Member) string {
 	maxAge := rules.Check * 5 / 2
 	var (
 		present, known, ready, confirmed bool
-		epoch, question                  uint64
+		epoch, round                     uint64
 		reportedAt, polledAt             naming.Instant
 	)
 	for _, e := range d {
@@ -193,24 +193,24 @@ func (d eventLog) isReady(now naming.Instant, member switchover.Member) string {
 			ready = ready && present
 			confirmed = confirmed && present && m.Up
 		case e.store != nil && (!known || e.store.Epoch > epoch):
-			known, epoch, question, ready, confirmed = true, e.store.Epoch, 0, false, false
+			known, epoch, round, ready, confirmed = true, e.store.Epoch, 0, false, false
 		case e.poll != 0:
-			question, polledAt, confirmed = e.poll, e.at, false
+			round, polledAt, confirmed = e.poll, e.at, false
 		case e.failed:
-			question, confirmed = 0, false
+			round, confirmed = 0, false
 		case e.report == nil || !present || e.report.Node != member.ID || e.report.Process != member.Process:
 		default:
 			reportedAt, ready = e.at, e.report.Ready && e.report.Applied.Epoch == epoch
-			confirmed = ready && (confirmed || e.report.Round == question && question != 0 && e.at.Since(polledAt) <= rules.Confirm)
+			confirmed = ready && (confirmed || e.report.Round == round && round != 0 && e.at.Since(polledAt) <= rules.Confirm)
 		}
 	}
 	switch {
 	case !ready:
-		return "has not said that it is ready"
+		return "has not reported ready"
 	case now.Since(reportedAt) > maxAge:
 		return fmt.Sprintf("last reported %v ago", now.Since(reportedAt))
 	case !confirmed:
-		return fmt.Sprintf("has not confirmed poll %d", question)
+		return fmt.Sprintf("has not confirmed poll %d", round)
 	}
 	return ""
 }

@@ -19,7 +19,7 @@ func TestIs1X(t *testing.T) {
 		"": false, "?": false, "unknown": false, "v1.4.2": false, "1-4": false,
 	} {
 		if got := switchover.Is1X(version); got != want {
-			t.Errorf("Old(%q) = %v, want %v", version, got, want)
+			t.Errorf("Is1X(%q) = %v, want %v", version, got, want)
 		}
 	}
 }
@@ -27,7 +27,7 @@ func TestIs1X(t *testing.T) {
 func TestInitial(t *testing.T) {
 	s, err := switchover.Decode(nil)
 	if err != nil || s != switchover.Initial() || s.Mode != switchover.V1 || s.Closed() || s.Epoch != 0 {
-		t.Errorf("nothing in the store is %+v, %v", s, err)
+		t.Errorf("empty input decodes to %+v, %v", s, err)
 	}
 }
 
@@ -88,7 +88,7 @@ func FuzzDecode(f *testing.F) {
 		s, err := switchover.Decode(b)
 		if err != nil {
 			if s != (switchover.State{}) {
-				t.Fatalf("%v, and yet %+v", err, s)
+				t.Fatalf("error %v with non-zero state %+v", err, s)
 			}
 			return
 		}
@@ -124,7 +124,7 @@ func TestSame(t *testing.T) {
 	}
 	for _, o := range []switchover.State{{Epoch: 4, Mode: switchover.V2, DoubleWrite: true}, {Epoch: 3, Mode: switchover.V1, DoubleWrite: true}, {Epoch: 3, Mode: switchover.V2}} {
 		if s.Same(o) {
-			t.Errorf("%+v is another decision", o)
+			t.Errorf("%+v counts as the same decision", o)
 		}
 	}
 }
@@ -138,6 +138,6 @@ func TestExplanationIsACopy(t *testing.T) {
 	e.Members[0].Reasons[0], e.Members[0].Differing[0].Service = "mine", "mine"
 	*e.Members[0].Ready = true
 	if m := c.Explain(0).Members[0]; m.Reasons[0] != "one" || m.Differing[0].Service != "s" || *m.Ready {
-		t.Errorf("the coordinator now says %+v", m)
+		t.Errorf("the coordinator's state was modified: %+v", m)
 	}
 }

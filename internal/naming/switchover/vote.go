@@ -43,8 +43,8 @@ type Rules struct {
 	Confirm time.Duration // timeout of a poll
 }
 
-// DefaultRules returns the default timings. Check is as in Nacos, which has no equivalent of the
-// others.
+// DefaultRules returns the default timings. Check is as in Nacos; Steady and Confirm have no Nacos
+// equivalent.
 func DefaultRules() Rules {
 	return Rules{Check: 5 * time.Second, Steady: 2 * time.Second, Confirm: time.Second}
 }

@@ -29,7 +29,7 @@ func AppendCatalogService(dst []byte, v *naming.View, v1 bool) []byte {
 		dst = append(dst, `,"metadata":`...)
 		dst = AppendMetadata(dst, c.Metadata)
 		if v1 {
-			// Both fields report the check port: nothing sets the second one.
+			// Both fields report the check port, because the second is never set separately.
 			dst = appendIntField(dst, `,"sitegroup":"","defCkport":`, int64(c.CheckPort))
 			dst = appendIntField(dst, `,"defIPPort":`, int64(c.CheckPort))
 			occupied := slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Cluster == name })

@@ -82,7 +82,7 @@ func appendSelected(dst []byte, v *naming.View, q Query) ([]byte, bool) {
 	}
 	sel := v.Select(clusters, q.HealthyOnly)
 	if sel.All {
-		// The filters left everything in, so this is the unfiltered list.
+		// The filters removed nothing, so this is the unfiltered list.
 		if b := v.Rendering(slotHosts); b != nil {
 			return append(dst, b...), false
 		}

@@ -32,7 +32,7 @@ func AppendListV1(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 		protected = sel.Protected
 		begin := len(dst)
 		if protected {
-			dst = appendHosts(dst, key, sel.Instances, true) // copies of Nacos's plain Instance
+			dst = appendHosts(dst, key, sel.Instances, true) // Nacos returns copies here, without the 1.x fields
 		} else {
 			dst = appendCoreHosts(dst, key, sel.Instances)
 		}

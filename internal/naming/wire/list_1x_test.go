@@ -68,7 +68,7 @@ func TestListCacheV1(t *testing.T) {
 							t.Errorf("1.4.2, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
 						if got, want := AppendListV1(nil, key, cached, q.Query), AppendListV1(nil, key, fresh, q.Query); !bytes.Equal(got, want) || !json.Valid(got) {
-							t.Errorf("by 1.X, %+v:\ngot  %s\nwant %s", q, got, want)
+							t.Errorf("1.X mode, %+v:\ngot  %s\nwant %s", q, got, want)
 						}
 					}
 				}
@@ -98,7 +98,7 @@ func TestChecksum(t *testing.T) {
 			t.Errorf("%s: %q, then %q", what, sum, checksum(v))
 		}
 		if other, taken := seen[sum]; taken {
-			t.Errorf("%s makes no difference to %s", what, other)
+			t.Errorf("changing %s gives the same checksum as changing %s", what, other)
 		}
 		seen[sum] = what
 	}
@@ -138,7 +138,7 @@ func TestFilter(t *testing.T) {
 }
 
 func BenchmarkListV1(b *testing.B) {
-	v := ten()
+	v := viewWithTenInstances()
 	v.Meta = &naming.ServiceMeta{}
 	var dst []byte
 	b.Run("kept", func(b *testing.B) {

@@ -2,8 +2,8 @@ package wire
 
 import "nactor/internal/naming"
 
-// AppendOpsList appends the response to GET /upgrade/ops/instance/list: that of [AppendList], plus
-// the 1.0 fields that the documentation of these endpoints shows.
+// AppendOpsList appends the response to GET /upgrade/ops/instance/list. It is the response of
+// [AppendList] plus the Nacos 1.0 fields that appear in the documentation of these endpoints.
 func AppendOpsList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = appendStringField(dst, `{"dom":`, key.Name)
 	dst = append(dst, `,"useSpecifiedURL":false,"env":"","name":"`...)

@@ -41,10 +41,10 @@ func FuzzSelector(f *testing.F) {
 			Labels           []string
 		}
 		if err := json.Unmarshal(written, &parsed); err != nil || parsed.Type != sel.Type || parsed.Expression != sel.Expression {
-			t.Fatalf("%q is %+v, written %s: %v", s, sel, written, err)
+			t.Fatalf("%q is %+v, encoded as %s: %v", s, sel, written, err)
 		}
 		if again, err := ParseSelector(string(written)); err != nil || again != sel {
-			t.Fatalf("%q is %+v, written %s, which reads as %+v, %v", s, sel, written, again, err)
+			t.Fatalf("%q is %+v, encoded as %s, which parses to %+v, %v", s, sel, written, again, err)
 		}
 		var terms []string
 		for i, label := range parsed.Labels {

@@ -265,7 +265,7 @@ func TestSplitClusters(t *testing.T) {
 	}
 }
 
-func ten() *naming.View {
+func viewWithTenInstances() *naming.View {
 	v := view()
 	for i := range 10 {
 		in := instance("10.0.0."+string(rune('0'+i)), "DEFAULT", true, naming.Metadata{{Key: "preserved.register.source", Value: "SPRING_CLOUD"}})
@@ -275,7 +275,7 @@ func ten() *naming.View {
 }
 
 func BenchmarkList(b *testing.B) {
-	v := ten()
+	v := viewWithTenInstances()
 	var dst []byte
 	b.Run("kept", func(b *testing.B) {
 		b.ReportAllocs()
@@ -300,7 +300,7 @@ func BenchmarkList(b *testing.B) {
 }
 
 func BenchmarkPush(b *testing.B) {
-	v := ten()
+	v := viewWithTenInstances()
 	var dst []byte
 	b.ReportAllocs()
 	for b.Loop() {

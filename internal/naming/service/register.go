@@ -22,7 +22,7 @@ func (t *step) register(in *naming.Instance) {
 	if t.model == naming.V1 {
 		in.Weight = weight1X(in.Weight)
 		if old != nil && !in.Ephemeral {
-			in.Healthy = old.Healthy // the health check knows better
+			in.Healthy = old.Healthy // keep the result of the health check
 		}
 	}
 	t.setVersion(in)
