@@ -52,7 +52,7 @@ func TestAllows(t *testing.T) {
 		{user: "plain", permission: "*:*:*", action: Read, ns: "x", group: "G", name: "s", want: true},
 		{user: "plain", permission: "dev:*", action: Read, ns: "dev", group: "G", name: "s", want: true},
 		{user: "plain", permission: "dev:*", action: Read, ns: "de", group: "G", name: "s"},
-		{user: "plain", permission: "dev:a.c:*", action: Read, ns: "dev", group: "abc", name: "s", about: "a dot is a dot"},
+		{user: "plain", permission: "dev:a.c:*", action: Read, ns: "dev", group: "abc", name: "s", about: "a dot is not a wildcard"},
 		{user: "plain", permission: "x(:*:*", action: Read, ns: "dev", group: "G", name: "s", about: "a bracket breaks nothing"},
 		{user: "plain", permission: "dev:G:naming/*", action: Read, ns: "dev", group: "G:naming/x", name: "s", about: "a group with a colon is another group"},
 		{user: "plain", permission: "dev:G:config/*", action: Read, ns: "dev", group: "G", name: "s"},
@@ -125,12 +125,12 @@ func TestChangeEffects(t *testing.T) {
 	if b := newTestAccounts(t, CreateUser{User{Name: "second"}, true}, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
 		t.Error("cannot demote one of two administrators")
 	}
-	left := NewAccounts(Tables{Roles: []Role{{AdminRole, "ghost"}, {"R", "late"}}, Permissions: []Permission{{"R", "*", "r"}}})
-	if left.HasAdmin() || left.Admin("ghost") {
+	orphaned := NewAccounts(Tables{Roles: []Role{{AdminRole, "ghost"}, {"R", "late"}}, Permissions: []Permission{{"R", "*", "r"}}})
+	if orphaned.HasAdmin() || orphaned.Admin("ghost") {
 		t.Error("a role without its user is an administrator")
 	}
-	if late, err := left.Apply(CreateUser{User: User{Name: "late"}}); err != nil || late.Allows("late", Read, public) {
-		t.Error("rows that were left behind count for a new user")
+	if late, err := orphaned.Apply(CreateUser{User: User{Name: "late"}}); err != nil || late.Allows("late", Read, public) {
+		t.Error("orphaned rows apply to a new user")
 	}
 }
 

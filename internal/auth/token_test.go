@@ -44,7 +44,7 @@ func TestParseSecret(t *testing.T) {
 		{"one letter", strings.Repeat("a", 64), 0, "too repetitive"},
 		{"padded", random, 32, ""},
 		{"without padding", strings.TrimRight(random, "="), 32, ""},
-		{"no base64", "a-secret_that is no base64 but long enough!", 43, ""},
+		{"not base64", "a-secret_that is no base64 but long enough!", 43, ""},
 	} {
 		s, err := ParseSecret(tt.text)
 		if tt.err == "" && (err != nil || len(s) != tt.size) || tt.err != "" && (err == nil || !strings.Contains(err.Error(), tt.err)) {
@@ -56,7 +56,7 @@ func TestParseSecret(t *testing.T) {
 func TestTokens(t *testing.T) {
 	s, now := secret(t), time.Unix(1_800_000_000, 0)
 	encoding := base64.RawURLEncoding
-	make := func(algorithm func() hash.Hash, head, payload string) string {
+	sign := func(algorithm func() hash.Hash, head, payload string) string {
 		body := encoding.EncodeToString([]byte(head)) + "." + encoding.EncodeToString([]byte(payload))
 		mac := hmac.New(algorithm, s)
 		mac.Write([]byte(body))
@@ -75,22 +75,22 @@ func TestTokens(t *testing.T) {
 	}{
 		{"good", good, nil},
 		{"HS384", javaHS384, nil},
-		{"HS512 needs a longer key", make(sha512.New, `{"alg":"HS512"}`, claims), ErrTokenInvalid},
-		{"with a type", make(sha256.New, `{"typ":"JWT","alg":"HS256"}`, claims), nil},
-		{"another algorithm than it says", make(sha512.New384, `{"alg":"HS256"}`, claims), ErrTokenInvalid},
+		{"HS512 needs a longer key", sign(sha512.New, `{"alg":"HS512"}`, claims), ErrTokenInvalid},
+		{"with a type", sign(sha256.New, `{"typ":"JWT","alg":"HS256"}`, claims), nil},
+		{"algorithm differs from the header", sign(sha512.New384, `{"alg":"HS256"}`, claims), ErrTokenInvalid},
 		{"none", encoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + encoding.EncodeToString([]byte(claims)) + ".", ErrTokenInvalid},
 		{"another key", other.Sign(Claims{"nacos", now.Add(time.Hour)}), ErrTokenInvalid},
 		{"expired", s.Sign(Claims{"nacos", now}), ErrTokenExpired},
-		{"no expiry", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
-		{"no subject", make(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
-		{"none, but signed", make(sha256.New, `{"alg":"none"}`, claims), ErrTokenInvalid},
-		{"RS256", make(sha256.New, `{"alg":"RS256"}`, claims), ErrTokenInvalid},
-		{"no algorithm", make(sha256.New, `{}`, claims), ErrTokenInvalid},
-		{"null claims", make(sha256.New, `{"alg":"HS256"}`, `null`), ErrTokenInvalid},
-		{"expiry in milliseconds", make(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos","exp":1800000001000}`), ErrTokenInvalid},
+		{"no expiry", sign(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
+		{"no subject", sign(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
+		{"none, but signed", sign(sha256.New, `{"alg":"none"}`, claims), ErrTokenInvalid},
+		{"RS256", sign(sha256.New, `{"alg":"RS256"}`, claims), ErrTokenInvalid},
+		{"no algorithm", sign(sha256.New, `{}`, claims), ErrTokenInvalid},
+		{"null claims", sign(sha256.New, `{"alg":"HS256"}`, `null`), ErrTokenInvalid},
+		{"expiry in milliseconds", sign(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos","exp":1800000001000}`), ErrTokenInvalid},
 		{"expired, with another key", other.Sign(Claims{"nacos", now}), ErrTokenInvalid},
 		{"too long", s.Sign(Claims{strings.Repeat("n", maxToken), now.Add(time.Hour)}), ErrTokenInvalid},
-		{"cut short", good[:len(good)-1], ErrTokenInvalid},
+		{"truncated", good[:len(good)-1], ErrTokenInvalid},
 		{"garbage", "abc", ErrTokenInvalid}, {"dots", "..", ErrTokenInvalid}, {"nothing", "", ErrTokenInvalid},
 	} {
 		if c, err := s.Verify(tt.token, now); !errors.Is(err, tt.want) || err == nil && c.User != "nacos" {
@@ -106,7 +106,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, token string) {
 		c, err := s.Verify(token, time.Unix(1e9, 0))
 		if err == nil && c != (Claims{"nacos", time.Unix(2e9, 0)}) {
-			t.Errorf("a token that nobody signed: %q", token)
+			t.Errorf("an unsigned token was accepted: %q", token)
 		}
 		_, _ = ParseSecret(token)
 	})
@@ -125,17 +125,17 @@ func TestThrottle(t *testing.T) {
 		}
 	}
 	if th.Wait(ThrottleKey{"ann", "10.0.0.2"}, now) != 0 || th.Wait(ThrottleKey{"bob", "10.0.0.1"}, now) != 0 {
-		t.Error("others wait too")
+		t.Error("another user or address is throttled too")
 	}
 	if !th.KnownWrong(ann, guess(6), now) || !th.KnownWrong(ann, guess(5), now) || th.KnownWrong(ann, guess(0), now) || th.KnownWrong(ThrottleKey{"bob", "10.0.0.1"}, guess(6), now) {
-		t.Error("which wrong passwords are known")
+		t.Error("KnownWrong must match only the last two guesses of the same key")
 	}
 	if th.Wait(ann, now.Add(4*time.Second)) > 0 {
-		t.Error("the wait does not end")
+		t.Error("the backoff does not end")
 	}
 	th.Succeeded(ann)
 	if th.Wait(ann, now) != 0 {
-		t.Error("a success does not end it")
+		t.Error("a successful login does not clear the backoff")
 	}
 	// An address that tries many users is throttled as a whole.
 	for n := range 60 {

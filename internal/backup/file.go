@@ -68,13 +68,14 @@ func (b *Writer) write(l line) error {
 func (b *Writer) Add(o *Object) error {
 	b.trailer.Objects++
 	if o.Limits != nil {
-		// Release 8325df055b83 rejects the whole file if it contains an unknown kind. It reads this
-		// as an unknown switch, reports that, and restores the rest.
+		// Release 8325df055b83 rejects the whole file if it contains an unknown kind. So limits are
+		// also written as a switch: that release reports an unknown switch and restores the rest.
 		o = &Object{Limits: o.Limits, Switch: &Switch{Entry: "limits " + o.ID() + ", which only a newer release restores"}}
 	}
 	if o.History != nil {
-		// 04ea347dc3c0 rejects a file with an unknown kind too. It takes this for a service that has
-		// nothing persistent, and skips it without counting any instance.
+		// Release 04ea347dc3c0 also rejects a file with an unknown kind. So history is also written
+		// as a service with nothing persistent, which that release skips without counting any
+		// instance.
 		o = &Object{History: o.History, Service: &Service{Ephemeral: -1}}
 	}
 	return b.write(line{Object: o})

@@ -84,17 +84,17 @@ func TestCorruptFile(t *testing.T) {
 		"unpacked": text, "from Windows": "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") + "\r\n", "written by PowerShell": utf16,
 	} {
 		if got, err := readAll([]byte(file)); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("a backup that is %s: %d objects, %v", name, len(got), err)
+			t.Errorf("%s: %d objects, %v", name, len(got), err)
 		}
 	}
 	lines := strings.SplitAfter(text, "\n")
 	for name, tt := range map[string]struct{ text, err string }{
 		"changed":              {strings.Replace(text, "6000", "7000", 1), "checksum"},
 		"without a line":       {strings.Replace(text, lines[2], "", 1), "checksum"},
-		"without its end":      {strings.Join(lines[:len(lines)-2], ""), "incomplete, 7 objects"},
-		"longer":               {text + lines[1], "after the trailer"},
-		"later":                {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
-		"of something":         {"{\"novelty\":1}\n", "not a backup"},
+		"without the trailer":  {strings.Join(lines[:len(lines)-2], ""), "incomplete, 7 objects"},
+		"with trailing data":   {text + lines[1], "after the trailer"},
+		"newer version":        {strings.Replace(text, `"version":1`, `"version":2`, 1), "newer release"},
+		"other JSON":           {"{\"novelty\":1}\n", "not a backup"},
 		"with an unknown kind": {lines[0] + "{\"novelty\":1}\n", "newer release"},
 		"not JSON":             {lines[0] + "x\n", "line 2 is corrupt"},
 	} {
@@ -103,7 +103,7 @@ func TestCorruptFile(t *testing.T) {
 		io.WriteString(w, tt.text)
 		w.Close()
 		if _, err := readAll(b.Bytes()); err == nil || !strings.Contains(err.Error(), tt.err) {
-			t.Errorf("a backup that is %s: %v", name, err)
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

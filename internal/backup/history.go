@@ -6,8 +6,8 @@ import (
 	"nactor/internal/configs"
 )
 
-// History is a run of entries from one config's history, oldest first. The config itself may have
-// been deleted.
+// History is a sequence of consecutive entries from one config's history, oldest first. The config
+// itself may have been deleted.
 type History struct {
 	Namespace string          `json:"namespace,omitempty"` // empty for the public namespace
 	Group     string          `json:"group"`

@@ -55,15 +55,15 @@ func TestChoose(t *testing.T) {
 		caller Caller
 		want   string
 	}{
-		{"everybody", all, Caller{IP: "2.2.2.2"}, "main"},
+		{"an ordinary client", all, Caller{IP: "2.2.2.2"}, "main"},
 		{"a listed address", all, Caller{IP: "1.1.1.1"}, "beta"},
-		{"a listed address that asks for a tag", all, Caller{IP: "1.1.1.1", Tag: "blue"}, "beta"},
+		{"a listed address that requests a tag", all, Caller{IP: "1.1.1.1", Tag: "blue"}, "beta"},
 		{"a tag", all, Caller{Tag: "blue"}, "blue"},
-		{"a tag without a release", all, Caller{Tag: "red"}, ""},
+		{"a tag without a gray release", all, Caller{Tag: "red"}, ""},
 		{"a client tag", all, Caller{ClientTag: "blue"}, "blue"},
-		{"a client tag without a release", all, Caller{ClientTag: "red"}, "main"},
-		{"nothing is there", nil, Caller{}, ""},
-		{"only a beta release is there", none.Set(Beta, beta), Caller{IP: "2.2.2.2"}, ""},
+		{"a client tag without a gray release", all, Caller{ClientTag: "red"}, "main"},
+		{"no entry", nil, Caller{}, ""},
+		{"only a beta release", none.Set(Beta, beta), Caller{IP: "2.2.2.2"}, ""},
 		{"the beta release has ended", all.Set(Beta, nil), Caller{IP: "1.1.1.1"}, "main"},
 	} {
 		if got := tt.entry.MD5(tt.caller); got != tt.want {
@@ -71,7 +71,7 @@ func TestChoose(t *testing.T) {
 		}
 	}
 	if e := all.Set(Main, nil).Set(Beta, nil).Set(TagVariant("blue"), nil); e != nil {
-		t.Errorf("nothing is left, and yet %+v", e)
+		t.Errorf("an entry without variants is %+v, want nil", e)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestPublishKeepsUnsetAttributes(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	if c, err = (&Publish{Name: name, Content: "1", Type: &yaml}).Apply(current, 3); err != nil || !c.Empty() {
-		t.Errorf("the same again: %+v, %v", c, err)
+		t.Errorf("unchanged content: %+v, %v", c, err)
 	}
 	encrypted := *current
 	encrypted.EncryptedDataKey = "key"

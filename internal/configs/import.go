@@ -36,20 +36,20 @@ const maxImportBytes = 5 << 20
 
 // PlanImport returns the store changes for importing list at time at. current[i] is the existing
 // config with the name of list[i], or nil.
-func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, m ImportResult, err error) {
+func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, result ImportResult, err error) {
 	size := 0
 	for i, p := range list {
 		if current[i] != nil && policy != Overwrite {
 			if policy == Abort {
-				m = ImportResult{Failed: []Key{p.Key}}
+				result = ImportResult{Failed: []Key{p.Key}}
 				for j, other := range list {
 					if j != i {
-						m.Skipped = append(m.Skipped, other.Key)
+						result.Skipped = append(result.Skipped, other.Key)
 					}
 				}
-				return Changes{}, m, nil
+				return Changes{}, result, nil
 			}
-			m.Skipped = append(m.Skipped, p.Key)
+			result.Skipped = append(result.Skipped, p.Key)
 			continue
 		}
 		one, err := p.Apply(current[i], at)
@@ -65,12 +65,12 @@ func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c 
 			}
 		}
 		c.Write, c.History = append(c.Write, one.Write...), append(c.History, one.History...)
-		m.Imported++
+		result.Imported++
 	}
 	if size > maxImportBytes {
 		return Changes{}, ImportResult{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxImportBytes)
 	}
-	return c, m, nil
+	return c, result, nil
 }
 
 // Copy returns a request to publish c under another name.

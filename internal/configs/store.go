@@ -38,8 +38,9 @@ type Store interface {
 
 	// Change is a read-modify-write transaction. It calls change with the current configs for names
 	// (nil for missing ones) and applies the result. On a conflict it calls change again, so change
-	// must have no side effects. A result counts only if it was computed from the current state,
-	// even if it is an error or empty. Once Change returns, the other methods see the changes.
+	// must have no side effects. That also applies to an error or an empty result: it is returned
+	// only if it was computed from the current state. Once Change returns, the other methods see
+	// the changes.
 	//
 	// It returns the error of change, or one of kind [naming.KindUnavailable] if writes are
 	// unavailable or ctx ends first; the change may then still take effect.

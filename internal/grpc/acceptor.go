@@ -14,9 +14,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// setupTimeout is how long a request waits for the client's ConnectionSetupRequest, which arrives
-// on the stream and may lag behind it. It is generous because on an overloaded machine rejected
-// SDKs would reconnect and add to the load.
+// setupTimeout is how long a request waits for the client's ConnectionSetupRequest, which is sent
+// on the stream and may arrive later. It is generous because on an overloaded machine rejected SDKs
+// would reconnect and add to the load.
 const setupTimeout = 2 * time.Second
 
 // mode1XMessage is Nacos's error message for naming requests while the cluster is in 1.X mode.
@@ -115,15 +115,15 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Pa
 		c.rejected1X.Store(true)
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}
-	a, err := h.handle(c, ctx, req)
+	resp, err := h.handle(c, ctx, req)
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect
-		a, err = response{ErrorCode: codeOf(err), Message: err.Error()}, nil
+		resp, err = response{ErrorCode: codeOf(err), Message: err.Error()}, nil
 	}
 	if err != nil {
 		return errorReply(req.RequestID, codeOf(err), err.Error())
 	}
-	a.RequestID = req.RequestID
-	return reply(h.responseType, a)
+	resp.RequestID = req.RequestID
+	return reply(h.responseType, resp)
 }
 
 // awaitClient returns the transport's client, waiting up to setupTimeout for its setup request. It
@@ -195,11 +195,11 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 			if t.client.Load() != nil {
 				continue // already set up on another stream of this connection
 			}
-			set := setupRequest{}
-			if decode(in, &set) != nil {
+			setup := setupRequest{}
+			if decode(in, &setup) != nil {
 				continue
 			}
-			created, err := s.addClient(t, set, in.GetMetadata().GetHeaders()["app"])
+			created, err := s.addClient(t, setup, in.GetMetadata().GetHeaders()["app"])
 			if err != nil || s.cfg.Starting() {
 				s.cfg.Logger.Warn("rejected a 2.x client connection", "from", t.remote, "reason", err)
 				_ = stream.SendMsg(s.resetMessage("", ""))

@@ -62,7 +62,7 @@ func TestAccess(t *testing.T) {
 		{"nobody", nil, auth.ErrUnknownUser, false, false},
 		{"a wrong token", map[string]string{"accessToken": "abc"}, auth.ErrTokenInvalid, false, false},
 		{"a wrong password", map[string]string{"username": accesstest.Admin, "password": "x"}, auth.ErrUnknownUser, false, false},
-		{"a wrong bearer with a right token", map[string]string{"Authorization": "Bearer x", "accessToken": token(accesstest.Admin)}, auth.ErrTokenInvalid, false, false},
+		{"an invalid bearer token with a valid accessToken", map[string]string{"Authorization": "Bearer x", "accessToken": token(accesstest.Admin)}, auth.ErrTokenInvalid, false, false},
 		{"plain", with(accesstest.Plain), auth.ErrNotAllowed, false, false},
 		{"reader", with(accesstest.Reader), auth.ErrNotAllowed, true, false},
 		{"writer", with(accesstest.Writer), nil, true, true},
@@ -160,7 +160,7 @@ func TestRevokedRoleStopsPushes(t *testing.T) {
 		c.mu.Lock()
 		for key, sub := range c.subs {
 			if sub.dirty {
-				t.Errorf("%s is still to be pushed", key)
+				t.Errorf("a push of %s is pending", key)
 			}
 		}
 		c.mu.Unlock()

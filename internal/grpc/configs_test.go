@@ -106,7 +106,7 @@ func TestConfigPush(t *testing.T) {
 		}
 		p.call(typeConfigListen, `{"listen":false,"configListenContexts":[{`+name+`}]}`)
 		if n := r.server.cfg.Configs.ListenCount(); n != 0 {
-			t.Errorf("%d are listened to", n)
+			t.Errorf("%d listeners remain", n)
 		}
 	})
 }

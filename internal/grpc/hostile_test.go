@@ -98,14 +98,14 @@ func TestMalformed(t *testing.T) {
 		"a message that is oversized once decompressed": func(t *testing.T, p *peer) {
 			in := newPayload(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 16<<20)+`"}`))
 			if _, err := invoke(p, in, grpc.UseCompressor(gzip.Name)); err == nil {
-				t.Error("taken")
+				t.Error("the message was accepted")
 			}
 		},
 		"an oversized message on the stream": func(t *testing.T, p *peer) {
 			p.send("NotifySubscriberResponse", `{"requestId":"`+strings.Repeat("x", 2<<20)+`"}`)
 			p.awaitStreamEnd()
 		},
-		"a setup twice": func(t *testing.T, p *peer) {
+		"a second setup request": func(t *testing.T, p *peer) {
 			before := r.server.Len()
 			p.send(typeSetup, `{"clientVersion":"again"}`)
 			another, err := p.conn.NewStream(t.Context(), &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/BiRequestStream/requestBiStream")
@@ -121,7 +121,7 @@ func TestMalformed(t *testing.T) {
 			}
 			for _, c := range r.server.Clients() {
 				if c.Version != "Test:v1" {
-					t.Errorf("a client calls itself %q", c.Version)
+					t.Errorf("a client has version %q", c.Version)
 				}
 			}
 		},
@@ -138,7 +138,7 @@ func TestMalformed(t *testing.T) {
 				t.Errorf("got %s", kind)
 			}
 		},
-		"another method": func(t *testing.T, p *peer) {
+		"unknown methods": func(t *testing.T, p *peer) {
 			for _, method := range []string{"/RequestStream/requestStream", "/Request/x", "/x/request", "Request/request", "//", "/"} {
 				err := p.conn.Invoke(t.Context(), method, &grpcpb.Payload{}, &grpcpb.Payload{})
 				if code := status.Code(err); code != codes.Unimplemented && code != codes.Internal {

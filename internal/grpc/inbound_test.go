@@ -73,13 +73,13 @@ func TestInboundTrackerFollowsEveryStream(t *testing.T) {
 			b, want = b[n:], want[n:]
 		}
 		if open := len(in.partial); (open == 1) != unfinished || open > 1 || int(in.pending.Load()) != open {
-			t.Fatalf("seed %d: %d messages are unfinished, %d wait", seed, open, in.pending.Load())
+			t.Fatalf("seed %d: %d messages are incomplete, %d pending", seed, open, in.pending.Load())
 		}
 		if !unfinished && (memory.Used() != 0 || in.freeBytes != 0) {
-			t.Errorf("seed %d: %d bytes stay reserved, %d small ones", seed, memory.Used(), in.freeBytes)
+			t.Errorf("seed %d: %d bytes stay reserved, %d uncharged", seed, memory.Used(), in.freeBytes)
 		}
 		if in.close(); memory.Used() != 0 {
-			t.Errorf("seed %d: %d bytes stay reserved after the end", seed, memory.Used())
+			t.Errorf("seed %d: %d bytes stay reserved after close", seed, memory.Used())
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestIncompleteMessages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if n := conn.Rejected(); n != 98 { // a message of 10 MB takes 80 of the 200
+	if n := conn.Rejected(); n != 98 { // each 10 MiB message costs 80 MiB of the 200 MiB budget
 		t.Errorf("%d of 100 are rejected", n)
 	}
 	w.assertServed()

@@ -145,7 +145,7 @@ func TestBlockedSubscriber(t *testing.T) {
 		for range 20 {
 			start := time.Now()
 			if w.assertServed(); time.Since(start) >= ackTimeout {
-				t.Errorf("another subscriber is pushed after %v", time.Since(start))
+				t.Errorf("the push to another subscriber took %v", time.Since(start))
 			}
 		}
 		c.mu.Lock()
@@ -212,7 +212,7 @@ func TestNeverAcknowledges(t *testing.T) {
 		}
 		eventually(t, "all acknowledgements are counted", func() bool { return r.server.Pushes().Acked == states })
 		if s := r.server.Pushes(); s.Sent != states+1 || s.Failed != 0 || s.MaxLatency <= 0 || s.TotalLatency < s.MaxLatency {
-			t.Errorf("counted %+v", s)
+			t.Errorf("push stats: %+v", s)
 		}
 	})
 }
@@ -293,7 +293,7 @@ func TestLimits(t *testing.T) {
 			want int
 		}{{Limits{}, 0}, {Limits{Total: 5}, 0}, {Limits{Total: 3}, 2}, {Limits{PerAddress: 4}, 1}, {Limits{Total: 2, PerAddress: 4}, 3}, {Limits{Apps: map[string]int{"app": 1}}, 4}, {Limits{Addresses: map[string]int{"127.0.0.1": 0}}, 5}} {
 			if n := count(&tt.l); n != tt.want {
-				t.Errorf("%+v: %d are too many, want %d", tt.l, n, tt.want)
+				t.Errorf("%+v: %d excess clients, want %d", tt.l, n, tt.want)
 			}
 		}
 		count(&Limits{Total: 4})

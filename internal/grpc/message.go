@@ -157,16 +157,16 @@ func newPayload(kind string, body []byte) *grpcpb.Payload {
 }
 
 // reply encodes a response as a payload.
-func reply(kind string, a response) *grpcpb.Payload {
-	if a.Success = a.ErrorCode == 0; a.Success {
-		a.ResultCode = resultOK
+func reply(kind string, resp response) *grpcpb.Payload {
+	if resp.Success = resp.ErrorCode == 0; resp.Success {
+		resp.ResultCode = resultOK
 	} else {
-		a.ResultCode = resultFail
+		resp.ResultCode = resultFail
 	}
-	body, err := json.Marshal(a)
+	body, err := json.Marshal(resp)
 	if err != nil {
 		// This can only happen if ServiceInfo is invalid JSON.
-		return errorReply(a.RequestID, codeServerError, "cannot encode the response: "+err.Error())
+		return errorReply(resp.RequestID, codeServerError, "cannot encode the response: "+err.Error())
 	}
 	return newPayload(kind, body)
 }

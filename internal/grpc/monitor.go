@@ -36,12 +36,12 @@ func (s *Server) monitor() {
 		case <-s.quit:
 			return
 		}
-		by1X, wasPushing := s.cfg.In1XMode(), pushing
+		in1XMode, wasPushing := s.cfg.In1XMode(), pushing
 		pushing = s.cfg.Switches().PushEnabled
 		now := time.Now()
 		for _, c := range s.allClients() {
 			switch {
-			case !by1X && c.rejected1X.Swap(false):
+			case !in1XMode && c.rejected1X.Swap(false):
 				// Some SDKs do not retry a rejected request unless they reconnect.
 				c.reset("", "")
 			case !wasPushing && pushing:

@@ -251,15 +251,15 @@ func (c *client) nextPush(now time.Time) (*grpcpb.Payload, time.Duration) {
 
 // firstDue returns the first subscription in the queue that is due for a push, or nil and how long
 // to wait. It also handles ack timeouts. c.mu must be held.
-func (c *client) firstDue(a *pushQueue, now time.Time) (*subscription, time.Duration) {
-	for len(*a) > 0 {
-		next := (*a)[0]
+func (c *client) firstDue(q *pushQueue, now time.Time) (*subscription, time.Duration) {
+	for len(*q) > 0 {
+		next := (*q)[0]
 		if wait := next.dueAt().Sub(now); wait > 0 {
 			return nil, wait
 		}
 		if next.pendingID == "" && next.config != nil && !next.dirty && !c.listener.Stale(next.config.name.key()) {
 			next.forceAt, next.backoff = time.Time{}, 0
-			a.update(next)
+			q.update(next)
 			continue
 		}
 		if next.pendingID == "" {
@@ -270,7 +270,7 @@ func (c *client) firstDue(a *pushQueue, now time.Time) (*subscription, time.Dura
 		}
 		delete(c.acks, next.pendingID)
 		next.pendingID, next.dirty, next.notBefore = "", true, now.Add(retryDelay)
-		a.update(next)
+		q.update(next)
 	}
 	return nil, time.Hour
 }

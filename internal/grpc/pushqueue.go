@@ -59,36 +59,36 @@ func (s *subscription) dueAt() time.Time {
 // first. It is a heap because a client may have thousands. It implements [heap.Interface].
 type pushQueue []*subscription
 
-func (a pushQueue) Len() int           { return len(a) }
-func (a pushQueue) Less(i, j int) bool { return a[i].dueAt().Before(a[j].dueAt()) }
-func (a pushQueue) Swap(i, j int) {
-	a[i], a[j] = a[j], a[i]
-	a[i].index, a[j].index = i, j
+func (q pushQueue) Len() int           { return len(q) }
+func (q pushQueue) Less(i, j int) bool { return q[i].dueAt().Before(q[j].dueAt()) }
+func (q pushQueue) Swap(i, j int) {
+	q[i], q[j] = q[j], q[i]
+	q[i].index, q[j].index = i, j
 }
 
-func (a *pushQueue) Push(s any) {
+func (q *pushQueue) Push(s any) {
 	sub := s.(*subscription)
-	sub.index = len(*a)
-	*a = append(*a, sub)
+	sub.index = len(*q)
+	*q = append(*q, sub)
 }
 
-func (a *pushQueue) Pop() any {
-	last := len(*a) - 1
-	sub := (*a)[last]
-	(*a)[last] = nil
-	*a = (*a)[:last]
+func (q *pushQueue) Pop() any {
+	last := len(*q) - 1
+	sub := (*q)[last]
+	(*q)[last] = nil
+	*q = (*q)[:last]
 	sub.index = -1
 	return sub
 }
 
 // update inserts, moves or removes s according to its current state.
-func (a *pushQueue) update(s *subscription) {
+func (q *pushQueue) update(s *subscription) {
 	switch queued := s.pendingID != "" || s.dirty || !s.forceAt.IsZero(); {
 	case queued && s.index < 0:
-		heap.Push(a, s)
+		heap.Push(q, s)
 	case queued:
-		heap.Fix(a, s.index)
+		heap.Fix(q, s.index)
 	case s.index >= 0:
-		heap.Remove(a, s.index)
+		heap.Remove(q, s.index)
 	}
 }

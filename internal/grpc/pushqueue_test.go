@@ -59,7 +59,7 @@ func TestPushWindow(t *testing.T) {
 	}
 	c.serviceChanged(keys[0])
 	if push, _ := c.nextPush(now.Add(time.Hour)); push == nil {
-		t.Fatal("not pushed at once after a quiet time")
+		t.Fatal("not pushed at once after a quiet period")
 	}
 }
 
@@ -114,7 +114,7 @@ func TestPushQueue(t *testing.T) {
 		}
 		for k := range changed {
 			if sub := c.subs[k]; sub.index < 0 {
-				t.Fatalf("a change of %s is forgotten", k.Name)
+				t.Fatalf("a change of %s was lost", k.Name)
 			}
 		}
 		for i, sub := range c.serviceQueue {
@@ -199,7 +199,7 @@ func TestPushAfterSubscription(t *testing.T) {
 	c.addSubscription(key, "", "")
 	c.removeSubscription(key)
 	if push, _ := c.nextPush(time.Now().Add(time.Hour)); push != nil {
-		t.Fatal("pushed after the end of the subscription")
+		t.Fatal("pushed after unsubscribing")
 	}
 }
 

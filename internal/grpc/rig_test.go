@@ -109,7 +109,7 @@ func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 			t.Error(err)
 		}
 		if n := r.open(); n != 0 {
-			t.Errorf("%d connections are open after the end", n)
+			t.Errorf("%d connections are open after shutdown", n)
 		}
 	})
 	return r
@@ -162,8 +162,8 @@ func (c *fakeConnection) Publish(ctx context.Context, key naming.Key, instances 
 		}
 	}
 	for _, in := range instances {
-		own := *in
-		if _, err := c.r.Do(ctx, key, naming.Register{Instance: &own}); err != nil {
+		copied := *in
+		if _, err := c.r.Do(ctx, key, naming.Register{Instance: &copied}); err != nil {
 			return err
 		}
 	}

@@ -204,7 +204,7 @@ func TestPush(t *testing.T) {
 		p.send("NotifySubscriberResponse", `{"requestId":"`+id+`","resultCode":200}`)
 		id, ip = state()
 		if ip != "10.0.0.19" {
-			t.Errorf("pushed after the acknowledgement is %s", ip)
+			t.Errorf("the push after the ack has %s", ip)
 		}
 		// A client that stays connected through a downgrade still gets pushes when 1.x clients
 		// change the service.
@@ -219,7 +219,7 @@ func TestPush(t *testing.T) {
 		}
 		r.notify(key)
 		if _, ip := state(); ip != "10.0.0.20" {
-			t.Errorf("pushed in mode v1 is %s", ip)
+			t.Errorf("the push in 1.X mode has %s", ip)
 		}
 	})
 }
@@ -244,10 +244,10 @@ func TestPushRetry(t *testing.T) {
 		t.Fatalf("pushed twice, or next check in %v", delay)
 	}
 	if push, delay := c.nextPush(now.Add(ackTimeout + time.Second)); push != nil || delay > retryDelay {
-		t.Fatalf("repeated at once, or next check in %v", delay)
+		t.Fatalf("retried immediately, or next check in %v", delay)
 	}
 	if push, _ := c.nextPush(now.Add(ackTimeout + time.Second + retryDelay)); push == nil {
-		t.Fatal("not repeated")
+		t.Fatal("not retried")
 	}
 	if len(c.acks) != 1 {
 		t.Errorf("%d pending acks", len(c.acks))
@@ -262,7 +262,7 @@ func TestPushRetry(t *testing.T) {
 	}
 	c.removeSubscription(key)
 	if len(c.acks)+len(c.subs) != 0 {
-		t.Errorf("%d, %d are left", len(c.acks), len(c.subs))
+		t.Errorf("%d pending acks and %d subscriptions remain", len(c.acks), len(c.subs))
 	}
 }
 

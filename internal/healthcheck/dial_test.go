@@ -144,7 +144,7 @@ func TestHTTP(t *testing.T) {
 		{"/hints", 0, passed, false},
 		{"/endless", 0, passed, false},
 		{"/headers", 0, failed, false},
-		{other.URL, 0, failedImmediately, false},                      // a path at our address
+		{other.URL, 0, failedImmediately, false},                      // treated as a path on the instance
 		{"/" + other.URL[len("http:"):], 0, failedImmediately, false}, // "///host:port"
 		{other.URL[len("http:"):], 0, failedImmediately, false},       // "//host:port"
 		{"/%zz", 0, failed, false},                                    // invalid path
@@ -181,12 +181,12 @@ func TestHTTPBadServers(t *testing.T) {
 		want  outcome
 		after time.Duration
 	}{
-		{"silence", func(c net.Conn) { io.Copy(io.Discard, c) }, outcome{result: failed, busy: true}, responseTimeout},
-		{"nonsense", func(c net.Conn) {
+		{"no response", func(c net.Conn) { io.Copy(io.Discard, c) }, outcome{result: failed, busy: true}, responseTimeout},
+		{"garbage", func(c net.Conn) {
 			go io.Copy(io.Discard, c)
 			io.WriteString(c, "SSH-2.0-OpenSSH\r\n\r\n")
 		}, outcome{result: failed}, 0},
-		{"hints for ever", func(c net.Conn) {
+		{"endless 103 responses", func(c net.Conn) {
 			go io.Copy(io.Discard, c)
 			for {
 				if _, err := io.WriteString(c, "HTTP/1.1 103 Early Hints\r\n\r\n"); err != nil {

@@ -13,7 +13,8 @@ import (
 	"unicode"
 )
 
-// Timeouts, as in Nacos's MySQLConcurrency processor. connectTimeout and responseTimeout apply as well.
+// Timeouts, as in Nacos's MysqlHealthCheckProcessor. connectTimeout and responseTimeout apply as
+// well.
 const (
 	loginTimeout = time.Second
 	queryTimeout = time.Second
@@ -109,7 +110,7 @@ func firstWord(s string) string {
 		s = strings.TrimLeft(s, " \t\r\n(")
 		end := ""
 		switch {
-		case strings.HasPrefix(s, "/*!"): // a version comment, which MySQLConcurrency executes
+		case strings.HasPrefix(s, "/*!"): // a version comment, which MySQL executes
 			s = strings.TrimLeft(s[3:], "0123456789")
 			continue
 		case strings.HasPrefix(s, "/*"):

@@ -60,7 +60,7 @@ func TestMySQL(t *testing.T) {
 		{"no role", func(s *mysqltest.Server) {
 			s.Results = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a", "b"}}}
 		}, "u", "p", readOnlyCommand, failedImmediately, "the result has no rows"},
-		{"narrow role", func(s *mysqltest.Server) {
+		{"role result with one column", func(s *mysqltest.Server) {
 			s.Results = map[string]mysqltest.Result{readOnlyCommand: {Columns: []string{"a"}, Rows: [][]string{{"ON"}}}}
 		}, "u", "p", readOnlyCommand, failedImmediately, "run the command: the result has too few columns"},
 		{"row", nil, "u", "p", "select 1", passed, ""},
@@ -76,14 +76,14 @@ func TestMySQL(t *testing.T) {
 		{"no password", nil, "u", "", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
 		{"other user", nil, "v", "p", "select 1", failedImmediately, "log in: 1045 Access denied for user 'v'@'127.0.0.1' (using password: YES)"},
 		{"zero byte", nil, "u\x00", "p", "select 1", failedImmediately, "log in: the user name or password contains a NUL byte"},
-		{"open to all", func(s *mysqltest.Server) { s.User, s.Password = "", "" }, "", "", "select 1", passed, ""},
-		{"other default", func(s *mysqltest.Server) { s.Default = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
-		{"unknown default", func(s *mysqltest.Server) { s.Default = "auth_gssapi_client" }, "u", "p", "select 1", passed, ""},
-		{"unknown login", func(s *mysqltest.Server) { s.Plugin = "dialog" }, "u", "p", "select 1", failedImmediately, "log in: unsupported authentication plugin dialog"},
+		{"empty user and password", func(s *mysqltest.Server) { s.User, s.Password = "", "" }, "", "", "select 1", passed, ""},
+		{"other default plugin", func(s *mysqltest.Server) { s.Default = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
+		{"unknown default plugin", func(s *mysqltest.Server) { s.Default = "auth_gssapi_client" }, "u", "p", "select 1", passed, ""},
+		{"unknown user plugin", func(s *mysqltest.Server) { s.Plugin = "dialog" }, "u", "p", "select 1", failedImmediately, "log in: unsupported authentication plugin dialog"},
 		{"sha2", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "p", "select 1", passed, ""},
 		{"sha2, bad password", func(s *mysqltest.Server) { s.Plugin = mysqltest.Caching }, "u", "q", "select 1", failedImmediately, "log in: 1045 Access denied for user 'u'@'127.0.0.1' (using password: YES)"},
-		{"sha2, long", func(s *mysqltest.Server) { s.Plugin, s.ColdCache = mysqltest.Caching, true }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
-		{"sha2, long, TLS", func(s *mysqltest.Server) { s.Plugin, s.ColdCache, s.TLS = mysqltest.Caching, true, secured }, "u", "p", "select 1", passed, ""},
+		{"sha2, full authentication", func(s *mysqltest.Server) { s.Plugin, s.ColdCache = mysqltest.Caching, true }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
+		{"sha2, full authentication, TLS", func(s *mysqltest.Server) { s.Plugin, s.ColdCache, s.TLS = mysqltest.Caching, true, secured }, "u", "p", "select 1", passed, ""},
 		{"sha256", func(s *mysqltest.Server) { s.Plugin = mysqltest.SHA256 }, "u", "p", "select 1", failedImmediately, "log in: the server requires a cleartext password but does not offer TLS"},
 		{"sha256, TLS", func(s *mysqltest.Server) { s.Plugin, s.TLS = mysqltest.SHA256, secured }, "u", "p", "select 1", passed, ""},
 		{"TLS", func(s *mysqltest.Server) { s.TLS, s.RequireTLS = secured, true }, "u", "p", "select 1", passed, ""},
@@ -114,7 +114,7 @@ func TestMySQL(t *testing.T) {
 	}
 	s := mysqltest.Server{User: "u", Password: "p", Results: results}
 	p.probeRetrying(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
-	proctest.Eventually(t, time.Minute, "the client quits, or the server counts it as aborted", func() bool { _, quits := s.Connections(); return quits > 0 })
+	proctest.Eventually(t, time.Minute, "the client sends COM_QUIT", func() bool { _, quits := s.Connections(); return quits > 0 })
 }
 
 // The fake server also works with a real driver.
@@ -200,7 +200,7 @@ func TestMySQLFaults(t *testing.T) {
 		{"refused", fails(syscall.ECONNREFUSED), failedImmediately, false, 0},
 		{"no route", fails(syscall.EHOSTUNREACH), failed, false, 0},
 		{"no descriptor", fails(syscall.EMFILE), inconclusive, false, 0},
-		{"silent", pipeTo(sleep), failed, true, responseTimeout},
+		{"no greeting", pipeTo(sleep), failed, true, responseTimeout},
 		{"slow greeting", pipeTo(trickle(packet(0, strings.Repeat("\x0a", 80)))), failed, true, loginTimeout},
 		{"hangs in the query", served(sleep), failed, true, responseTimeout},
 		{"slow response", served(trickle(packet(1, strings.Repeat("\x01", 80)))), failed, true, queryTimeout},
@@ -252,18 +252,18 @@ func TestMySQLStop(t *testing.T) {
 	})
 }
 
-// Checks of hanging MySQLConcurrency servers are limited, so that other checks continue.
+// Checks of hanging MySQL servers are limited, so that other checks continue.
 func TestMySQLConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Concurrency: 8, MySQLConcurrency: 3})
-		var now, peak, tcp atomic.Int64
+		var running, peak, tcp atomic.Int64
 		w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
 			if strings.HasSuffix(a, ":80") {
 				tcp.Add(1)
 				return eofConn{}, nil
 			}
-			peak.Store(max(peak.Load(), now.Add(1)))
-			defer now.Add(-1)
+			peak.Store(max(peak.Load(), running.Add(1)))
+			defer running.Add(-1)
 			return hangs(ctx, a)
 		}
 		meta := withChecker(naming.HealthChecker{Type: "MYSQL", Command: "select 1"})
@@ -283,7 +283,7 @@ func TestMySQLConcurrency(t *testing.T) {
 			t.Errorf("%d checks at once", peak.Load())
 		}
 		if n := tcp.Load(); n < 55 {
-			t.Errorf("%d checks by TCP in a minute, want 60", n)
+			t.Errorf("%d TCP checks in a minute, want 60", n)
 		}
 		if d, _ := w.drain(); len(d) < 500 {
 			t.Errorf("%d checks in two minutes: slots are left unused", len(d))
@@ -293,7 +293,7 @@ func TestMySQLConcurrency(t *testing.T) {
 		advance(time.Minute)
 		w.Prober.mu.Lock()
 		defer w.Prober.mu.Unlock()
-		if w.mysqlRunning != 0 || len(w.mysqlWaiting) != 0 || len(w.due.heap)+int(now.Load()) != 40 {
+		if w.mysqlRunning != 0 || len(w.mysqlWaiting) != 0 || len(w.due.heap)+int(running.Load()) != 40 {
 			t.Errorf("%d running, %d waiting, %d in the queue", w.mysqlRunning, len(w.mysqlWaiting), len(w.due.heap))
 		}
 	})
@@ -365,7 +365,7 @@ func (r recorder) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Runs against a real MySQLConcurrency server, if one is installed.
+// Runs against a real MySQL server, if one is installed.
 func TestRealMySQL(t *testing.T) {
 	addr := realMySQL(t)
 	p := networkProber(t)

@@ -15,7 +15,7 @@ import (
 	"unicode"
 )
 
-// This file implements the part of the MySQLConcurrency protocol that a check needs: log in, run one query,
+// This file implements the part of the MySQL protocol that a check needs: log in, run one query,
 // quit. The common drivers trust the server, and one malicious packet can make them allocate more
 // memory than the machine has. Here anyone who can register an instance chooses the server, so
 // every length is checked.
@@ -24,12 +24,12 @@ import (
 const maxSQLResponse = 1 << 20
 
 const (
-	maxSQLColumns = 4096 // MySQLConcurrency's own limit
+	maxSQLColumns = 4096 // MySQL's own limit
 	maxSQLError   = 256  // bytes kept of an error message
 	maxAuthSteps  = 8    // server packets during authentication
 )
 
-// Capability flags (CLIENT_* in MySQLConcurrency).
+// Capability flags (CLIENT_* in MySQL).
 const (
 	sqlLongPassword = 1 << 0
 	sqlProtocol41   = 1 << 9
@@ -76,7 +76,7 @@ type sqlError struct {
 
 func (e *sqlError) Error() string { return fmt.Sprintf("%d %s", e.code, e.message) }
 
-// sqlConn is a connection to a MySQLConcurrency server.
+// sqlConn is a connection to a MySQL server.
 type sqlConn struct {
 	conn      net.Conn
 	secure    bool // TLS is in use

@@ -61,7 +61,7 @@ func TestHealthThresholds(t *testing.T) {
 		times, checks int
 	}{
 		{"timeout", hangs, 3, 3},
-		{"timeout, another switch", hangs, 6, 6},
+		{"timeout, checkTimes 6", hangs, 6, 6},
 		{"error", fails(errors.New("no route to host")), 3, 3},
 		{"refused", fails(&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}), 3, 1},
 	} {
@@ -168,12 +168,12 @@ func TestSwitchedOff(t *testing.T) {
 		if d, r := w.drain(); len(d)+len(r) != 0 {
 			t.Errorf("switched off: %v %v", d, r)
 		}
-		white := off
-		white.HealthCheckWhiteList = []string{"DEFAULT_GROUP@@s"}
-		w.switches.Store(&white)
+		whitelisted := off
+		whitelisted.HealthCheckWhiteList = []string{"DEFAULT_GROUP@@s"}
+		w.switches.Store(&whitelisted)
 		advance(firstCheckBy)
 		if _, r := w.drain(); len(r) != 1 {
-			t.Errorf("on the white list: %v", r)
+			t.Errorf("on the whitelist: %v", r)
 		}
 	})
 }
@@ -314,7 +314,7 @@ func TestChangeDuringCheck(t *testing.T) {
 				w.Prober.mu.Lock()
 				defer w.Prober.mu.Unlock()
 				if n := len(w.due.heap); n > w.targets {
-					t.Errorf("%d wait for a check, %d are watched", n, w.targets)
+					t.Errorf("%d are queued, %d are watched", n, w.targets)
 				}
 			})
 		})
@@ -363,7 +363,7 @@ func TestIntervals(t *testing.T) {
 		dialFn func(context.Context, string) (net.Conn, error)
 		want   time.Duration // starting from 2 s, with factor 0.75
 	}{
-		{"at once", accept, 1500 * time.Millisecond},
+		{"instant response", accept, 1500 * time.Millisecond},
 		{"timeout", hangs, 2500 * time.Millisecond},
 		{"refused", fails(syscall.ECONNREFUSED), 2750 * time.Millisecond},
 		{"local error", fails(syscall.EMFILE), 2750 * time.Millisecond},
@@ -391,10 +391,10 @@ func TestIntervals(t *testing.T) {
 func TestConcurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t, Config{Concurrency: 3})
-		var now, peak atomic.Int64
+		var running, peak atomic.Int64
 		w.dialFn = func(ctx context.Context, a string) (net.Conn, error) {
-			peak.Store(max(peak.Load(), now.Add(1)))
-			defer now.Add(-1)
+			peak.Store(max(peak.Load(), running.Add(1)))
+			defer running.Add(-1)
 			return hangs(ctx, a)
 		}
 		var in []*naming.Instance

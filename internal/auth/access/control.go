@@ -113,7 +113,7 @@ func (c Caller) String() string {
 // forward external traffic from other addresses in that range.
 var Localhost = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128")}
 
-// Trusted returns an administrator, and whether the address alone entitles the caller to be one.
+// Trusted returns an administrator Caller, and reports whether the address alone grants that role.
 func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
 	return Caller{trusted: "by address"}, !c.cfg.Required && slices.ContainsFunc(c.cfg.Trusted, func(p netip.Prefix) bool { return p.Contains(from) })
 }

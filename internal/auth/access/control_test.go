@@ -120,10 +120,10 @@ func TestTokenExpiry(t *testing.T) {
 	r.now = r.now.Add(time.Minute)
 	r.change(t, auth.SetPassword{User: r.user(t, "ann", "another")}, auth.SetPassword{User: r.user(t, "nacos", "long enough")})
 	if _, err := r.authenticate(ann); err != nil {
-		t.Errorf("an application has no token left after a change of its password: %v", err)
+		t.Errorf("an application's token is rejected after a password change: %v", err)
 	}
 	if _, err := r.authenticate(nacos); !errors.Is(err, auth.ErrTokenExpired) {
-		t.Errorf("an administrator's token survives its password: %v", err)
+		t.Errorf("an administrator's token survives a password change: %v", err)
 	}
 	if _, err := r.login("ann", "battery"); !errors.Is(err, auth.ErrUnknownUser) {
 		t.Errorf("the old password still works: %v", err)
@@ -136,7 +136,7 @@ func TestTokenExpiry(t *testing.T) {
 	}
 	r.change(t, auth.RemoveUser{Name: "ann"})
 	if _, err := r.authenticate(ann); !errors.Is(err, auth.ErrNotAllowed) {
-		t.Errorf("the token of a user that is gone: %v", err)
+		t.Errorf("the token of a deleted user: %v", err)
 	}
 	r.now = r.now.Add(6 * time.Hour)
 	if _, err := r.authenticate(nacos); !errors.Is(err, auth.ErrTokenExpired) {
@@ -168,33 +168,33 @@ func TestClusterKey(t *testing.T) {
 // server's tokens for as long as the Java nodes must accept them.
 func TestJavaKey(t *testing.T) {
 	java := auth.DecodeSecret(auth.DefaultNacosSecret)
-	good, sign := true, true
+	accepted, sign := true, true
 	r := start(t, func(c *Config) {
 		c.JavaKey = func() (auth.Secret, bool) {
-			if good {
+			if accepted {
 				return java, sign
 			}
 			return nil, false
 		}
 	})
-	theirs := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(time.Hour)}))
-	ours := r.token(t, "ann", "battery")
-	if _, err := java.Verify(string(ours), r.now); err != nil {
+	javaToken := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(time.Hour)}))
+	sharedToken := r.token(t, "ann", "battery")
+	if _, err := java.Verify(string(sharedToken), r.now); err != nil {
 		t.Errorf("the Java nodes reject our token: %v", err)
 	}
 	sign = false
-	later := r.token(t, "ann", "battery")
-	if _, err := java.Verify(string(later), r.now); err == nil {
-		t.Error("the key of the Java nodes is used without need")
+	ownToken := r.token(t, "ann", "battery")
+	if _, err := java.Verify(string(ownToken), r.now); err == nil {
+		t.Error("a token is still signed with the Java key")
 	}
-	for _, end := range []bool{false, true} {
-		good = !end
+	for _, retired := range []bool{false, true} {
+		accepted = !retired
 		for name, tt := range map[string]struct {
-			token []byte
-			ends  bool
-		}{"of a Java node": {theirs, true}, "for Java nodes": {ours, true}, "our own": {later, false}} {
-			if _, err := r.authenticate(tt.token); (err == nil) == (end && tt.ends) {
-				t.Errorf("the token %s, after the end of theirs %t: %v", name, end, err)
+			token       []byte
+			usesJavaKey bool
+		}{"issued by a Java node": {javaToken, true}, "signed with the Java key": {sharedToken, true}, "signed with our key": {ownToken, false}} {
+			if _, err := r.authenticate(tt.token); (err == nil) == (retired && tt.usesJavaKey) {
+				t.Errorf("token %s, Java key retired %t: %v", name, retired, err)
 			}
 		}
 	}
@@ -220,13 +220,13 @@ func TestPasswordThrottling(t *testing.T) {
 	}
 	group.Wait()
 	if tried != 5 || throttled != 7 {
-		t.Errorf("%d guesses were tried, %d not", tried, throttled)
+		t.Errorf("%d guesses were checked, %d throttled", tried, throttled)
 	}
 	if _, err := r.login("ann", "battery"); !errors.As(err, new(ThrottledError)) {
 		t.Errorf("the correct password bypasses the throttle: %v", err)
 	}
 	if _, err := r.login("nacos", "correct horse"); err != nil {
-		t.Errorf("another user waits too: %v", err)
+		t.Errorf("another user is throttled too: %v", err)
 	}
 	r.now = r.now.Add(2 * time.Second)
 	if _, err := r.login("ann", "battery"); err != nil {
@@ -246,7 +246,7 @@ func TestSamePasswordAgain(t *testing.T) {
 		t.Error(err)
 	}
 	if n := strings.Count(r.audit.String(), "refused"); n != 1 {
-		t.Errorf("%d lines for one application", n)
+		t.Errorf("%d audit log lines for one application", n)
 	}
 }
 

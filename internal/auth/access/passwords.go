@@ -63,7 +63,7 @@ type passwordChecker struct {
 	seed  maphash.Seed
 	locks [64]sync.Mutex // striped; serializes the attempts of a throttle key
 	sem   chan struct{}  // limits the CPUs that bcrypt may use
-	decoy func() string  // a hash for unknown users, so that they take as long
+	decoy func() string  // a dummy hash, so that a login takes equally long for an unknown user
 
 	mu       sync.Mutex
 	throttle auth.Throttle

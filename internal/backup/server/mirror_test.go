@@ -66,11 +66,11 @@ func TestMirror(t *testing.T) {
 		fail    bool
 		skipped int
 	}{
-		{"new ones", fakeSource{contents: []string{"a", "b"}}, "a b", false, 0},
-		{"an invalid one", fakeSource{contents: []string{"a", "b", "?"}}, "a b", false, 2},
+		{"new configs", fakeSource{contents: []string{"a", "b"}}, "a b", false, 0},
+		{"an invalid config", fakeSource{contents: []string{"a", "b", "?"}}, "a b", false, 2},
 		{"changed while it was read", fakeSource{contents: []string{"c"}, changes: true}, "a b c", true, 0},
 		{"stopped while it was read", fakeSource{contents: []string{"c", "d"}, err: broken}, "a b c", true, 0},
-		{"some are gone", fakeSource{contents: []string{"b"}}, "b", false, 0},
+		{"removed configs", fakeSource{contents: []string{"b"}}, "b", false, 0},
 	} {
 		_, skipped, err := s.Mirror(t.Context(), &c.from)
 		if (err != nil) != c.fail || len(skipped) != c.skipped {

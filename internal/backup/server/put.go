@@ -158,12 +158,12 @@ func (p *restorer) permission(want auth.Permission) error {
 
 // setSwitch restores a switch. A local switch at its default value is not a conflict.
 func (p *restorer) setSwitch(want *backup.Switch) error {
-	now := p.Settings.Switches()
-	have, ok := backup.SwitchValue(now, want.Entry)
+	current := p.Settings.Switches()
+	have, ok := backup.SwitchValue(current, want.Entry)
 	if !ok {
 		return naming.Invalid("this switch is unknown or cannot be restored")
 	}
-	changed, err := now.Set(want.Entry, want.Value)
+	changed, err := current.Set(want.Entry, want.Value)
 	if err != nil {
 		return err
 	}
@@ -184,11 +184,11 @@ func (p *restorer) config(c *backup.Config) error {
 		return naming.Invalid("release must be beta or tag/TAG")
 	}
 	want.By = p.By
-	now, err := p.Configs.Read(want.Name)
+	current, err := p.Configs.Read(want.Name)
 	if err != nil {
 		return err
 	}
-	if now == nil {
+	if current == nil {
 		if p.WithHistory { // an existing history ends with the deletion, so it must record the re-creation
 			_, entries, err := p.Configs.History(want.Key, 0, 1)
 			if err != nil {
@@ -198,12 +198,12 @@ func (p *restorer) config(c *backup.Config) error {
 		}
 		return p.write(backup.Created, func() error { return p.Configs.Publish(p.ctx, want) })
 	}
-	changes, err := want.Apply(now, 0)
+	changes, err := want.Apply(current, 0)
 	if err != nil || len(changes.Write) == 0 {
 		return err
 	}
 	what := "the content differs"
-	if now.Content == want.Content {
+	if current.Content == want.Content {
 		what = "the content is the same, but the description, type, application or tags differ"
 	}
 	if !p.conflict("%s", what) {
@@ -298,18 +298,18 @@ func (p *restorer) settings(v *naming.View, want naming.ServiceMeta, do func(bac
 	if v.Meta != nil {
 		have = backup.ServiceOf(v.Key, *v.Meta, nil)
 	}
-	now := have.Meta()
-	isDefault := now.ProtectThreshold == 0 && len(now.Metadata) == 0 && now.Selector.Type == "none"
-	clusters := now.Clusters
-	now.Clusters, want.Clusters = nil, slices.Clone(want.Clusters)
-	wanted := want.Clusters
+	current := have.Meta()
+	isDefault := current.ProtectThreshold == 0 && len(current.Metadata) == 0 && current.Selector.Type == "none"
+	clusters := current.Clusters
+	current.Clusters, want.Clusters = nil, slices.Clone(want.Clusters)
+	wantClusters := want.Clusters
 	want.Clusters = nil
-	if !reflect.DeepEqual(now, want) && (isDefault || p.conflict("the protect threshold, metadata or selector differs")) {
+	if !reflect.DeepEqual(current, want) && (isDefault || p.conflict("the protect threshold, metadata or selector differs")) {
 		if err := do(backup.Updated, naming.UpdateService{Meta: want}); err != nil {
 			return err
 		}
 	}
-	for _, c := range wanted {
+	for _, c := range wantClusters {
 		i := slices.IndexFunc(clusters, func(have naming.ClusterMeta) bool { return have.Name == c.Name })
 		if i >= 0 && (reflect.DeepEqual(clusters[i], c) || !p.conflict("cluster %s has different health checks or metadata", c.Name)) {
 			continue
@@ -341,11 +341,11 @@ func find(v *naming.View, want *naming.Instance) (have *naming.Instance, otherCl
 
 // validateService applies the same validation as client requests get.
 func validateService(key naming.Key, meta naming.ServiceMeta, instances []backup.Instance) error {
-	same, err := naming.NewKey(key.Namespace, key.Group, key.Name)
+	parsed, err := naming.NewKey(key.Namespace, key.Group, key.Name)
 	if err != nil {
 		return err
 	}
-	if same != key {
+	if parsed != key {
 		return naming.Invalid("%q is not a valid service name", key.String())
 	}
 	if !(meta.ProtectThreshold >= 0 && meta.ProtectThreshold <= 1) {

@@ -21,8 +21,8 @@ type Server struct {
 	Settings naming.Settings
 	Configs  *service.Service
 	Access   *access.Control
-	// NoClients means that ephemeral instances could not register, as on a stopped or starting node.
-	// Their overrides are listed without them.
+	// NoClients means that clients cannot have registered, as on a stopped or starting node. The
+	// overrides of ephemeral instances are then listed even though the instances are absent.
 	NoClients bool
 }
 

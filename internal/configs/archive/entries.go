@@ -112,8 +112,8 @@ func nameOf(f *zip.File) string {
 	return name
 }
 
-// gbkName matches the bytes of a GBK name: two per character, in a range where code page 437 has no
-// letters that follow each other in a word.
+// gbkName matches the bytes of a GBK name: two per character, in ranges that in code page 437 would
+// not be adjacent letters of a word.
 var gbkName = regexp.MustCompile(`^([\x00-\x7f]|[\x{b0}-\x{f7}][\x{a1}-\x{fe}])*$`)
 
 // bytesAsRunes converts each byte to one rune, so that a regexp can match raw bytes.

@@ -38,14 +38,14 @@ func TestArchive(t *testing.T) {
 		two := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "plain"}}, Content: "x", Summary: configs.Summary{Type: "text"}}
 		list, skipped, err := Unpack(packed(t, legacy, one, two), "dev")
 		if err != nil || len(list) != 2 || len(skipped) != 0 {
-			t.Fatalf("old %t: %d, %q, %v", legacy, len(list), skipped, err)
+			t.Fatalf("legacy %t: %d, %q, %v", legacy, len(list), skipped, err)
 		}
 		got := list[0]
 		if got.Key != configs.NewKey("dev", "G", "a.b.yaml") || got.Content != one.Content || *got.Type != "yaml" || *got.AppName != "shop" || !legacy && (*got.Desc != "about" || *got.Use != "u" || !slices.Equal(*got.Tags, one.Tags)) {
-			t.Errorf("old %t: %+v", legacy, got)
+			t.Errorf("legacy %t: %+v", legacy, got)
 		}
 		if list[1].AppName != nil || *list[1].Type != "text" {
-			t.Errorf("old %t: %+v", legacy, list[1])
+			t.Errorf("legacy %t: %+v", legacy, list[1])
 		}
 	}
 }
@@ -70,11 +70,11 @@ func TestEntriesStayInTheirFolder(t *testing.T) {
 		}
 		list, skipped, err := Unpack(data, "")
 		if err != nil || len(skipped) > 0 || len(list) != len(all) {
-			t.Fatalf("old %t: %d, %q, %v", legacy, len(list), skipped, err)
+			t.Fatalf("legacy %t: %d, %q, %v", legacy, len(list), skipped, err)
 		}
 		for i, p := range list {
 			if p.Key != all[i].Key {
-				t.Errorf("old %t: %v comes back as %v", legacy, all[i].Key, p.Key)
+				t.Errorf("legacy %t: %v comes back as %v", legacy, all[i].Key, p.Key)
 			}
 		}
 	}
@@ -95,8 +95,8 @@ func TestArchiveIsValidForNacos(t *testing.T) {
 	}
 }
 
-// zeros writes an archive of n files of size zeros each.
-func zeros(t *testing.T, n int, size int64) []byte {
+// archiveOfZeros returns an archive of n files, each of size zero bytes.
+func archiveOfZeros(t *testing.T, n int, size int64) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)
@@ -105,7 +105,7 @@ func zeros(t *testing.T, n int, size int64) []byte {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := io.CopyN(f, zeroes{}, size); err != nil {
+		if _, err := io.CopyN(f, zeroReader{}, size); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -115,9 +115,9 @@ func zeros(t *testing.T, n int, size int64) []byte {
 	return b.Bytes()
 }
 
-type zeroes struct{}
+type zeroReader struct{}
 
-func (zeroes) Read(p []byte) (int, error) {
+func (zeroReader) Read(p []byte) (int, error) {
 	clear(p)
 	return len(p), nil
 }
@@ -125,15 +125,15 @@ func (zeroes) Read(p []byte) (int, error) {
 // A small archive that unpacks to too many bytes or files is rejected before it uses the memory.
 func TestArchiveBombs(t *testing.T) {
 	for name, archive := range map[string][]byte{
-		"one large file":   zeros(t, 1, 3*maxUnpacked),
-		"many large files": zeros(t, 20, 1<<20),
-		"many files":       zeros(t, maxEntries+1, 0),
+		"one large file":   archiveOfZeros(t, 1, 3*maxUnpacked),
+		"many large files": archiveOfZeros(t, 20, 1<<20),
+		"many files":       archiveOfZeros(t, maxEntries+1, 0),
 	} {
 		if _, _, err := Unpack(archive, ""); naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "split it") {
 			t.Errorf("%s in %d bytes: %v", name, len(archive), err)
 		}
 	}
-	for name, archive := range map[string][]byte{"nothing": nil, "a text": []byte("hello"), "no entries": zeros(t, 0, 0), "half a file": zeros(t, 2, 1<<10)[:100]} {
+	for name, archive := range map[string][]byte{"nothing": nil, "plain text": []byte("hello"), "no entries": archiveOfZeros(t, 0, 0), "half a file": archiveOfZeros(t, 2, 1<<10)[:100]} {
 		if _, _, err := Unpack(archive, ""); !errors.Is(err, ErrNoArchive) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -79,16 +79,16 @@ func TestRepackedExport(t *testing.T) {
 		{"UTF-16", entries{"G/app.yml", "\xff\xfea\x00:\x00 \x001\x00", ".metadata.yml", metadataYAML}, full},
 		{"without hidden files", entries{"G/app.yml", "a: 1"}, bare},
 		{"the folder without hidden files", entries{"export/G/app.yml", "a: 1", "__MACOSX/export/._G", "\x00"}, bare},
-		{"of a program that names its types", entries{"G/app.yml", "a: 1", ".metadata.yml", "!!com.alibaba.M\nmetadata:\n- !!com.alibaba.M$Item\n  appName: shop\n  dataId: app.yml\n  group: G\n  type: YAML\n"}, bare + " app shop"},
+		{"YAML with Java type tags", entries{"G/app.yml", "a: 1", ".metadata.yml", "!!com.alibaba.M\nmetadata:\n- !!com.alibaba.M$Item\n  appName: shop\n  dataId: app.yml\n  group: G\n  type: YAML\n"}, bare + " app shop"},
 		{"without a type", entries{"G/app.yml", "a: 1", ".metadata.yml", "metadata:\n- dataId: app.yml\n  group: G\n  type: ''\n"}, bare},
-		{"of 1.4.2, with null", entries{"G/app.yml", "a: 1", ".metadata.yml", "metadata:\n- {appName: null, dataId: app.yml, desc: null, group: G, type: null}\n"}, bare},
-		{"of 3.x", entries{"G/a.toml", "a = 1", ".metadata.yml", "metadata:\n- configTags: x,y\n  dataId: a.toml\n  group: G\n  type: toml\n"}, "G/a.toml(toml)=a = 1 tags x,y"},
+		{"from 1.4.2, with nulls", entries{"G/app.yml", "a: 1", ".metadata.yml", "metadata:\n- {appName: null, dataId: app.yml, desc: null, group: G, type: null}\n"}, bare},
+		{"from 3.x", entries{"G/a.toml", "a = 1", ".metadata.yml", "metadata:\n- configTags: x,y\n  dataId: a.toml\n  group: G\n  type: toml\n"}, "G/a.toml(toml)=a = 1 tags x,y"},
 		{"legacy format", entries{"e/G/app.yml", "a: 1", "e/.meta.yml", "# applications\rG.app~yml.app=shop\r"}, bare + " app shop"},
 		{"legacy format, with a line break in a name", entries{"G/a", "1", "G/b", "2", ".meta.yml", "G.a.app=big\nshop\r\nG.b.app=x\r\n"}, "G/a(text)=1 app big shop; G/b(text)=2 app x"},
 	} {
 		list, skipped, err := Unpack(zipped(t, tt.list, nil), "")
 		if got := describe(list); err != nil || got != tt.want || len(skipped) > 0 {
-			t.Errorf("%s: %s, left %q, %v", tt.name, got, skipped, err)
+			t.Errorf("%s: %s, skipped %q, %v", tt.name, got, skipped, err)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func TestNamesInArchives(t *testing.T) {
 		{"macOS decomposes letters", "gro\u0308ße", "größe", nil},
 		{"Windows in China", "\xc5\xe4\xd6\xc3", "配置", raw},
 		{"Windows in Europe", "gr\x94\xe1e", "größe", raw},
-		{"7-Zip puts the name beside it", "gr__e", "größe", func(h *zip.FileHeader) {
+		{"7-Zip adds a Unicode Path field", "gr__e", "größe", func(h *zip.FileHeader) {
 			name := "G/größe"
 			h.Extra = append([]byte{0x75, 0x70, byte(len(name) + 5), 0, 1}, 0, 0, 0, 0)
 			sum := crc32.ChecksumIEEE([]byte(h.Name))
@@ -114,12 +114,12 @@ func TestNamesInArchives(t *testing.T) {
 	} {
 		list, skipped, err := Unpack(zipped(t, entries{"G/" + tt.packed, "x"}, tt.change), "")
 		if err != nil || len(list) != 1 || list[0].DataID != tt.want {
-			t.Errorf("%s: %s, left %q, %v", tt.name, describe(list), skipped, err)
+			t.Errorf("%s: %s, skipped %q, %v", tt.name, describe(list), skipped, err)
 		}
 	}
 	meta := "metadata:\n- {dataId: 'providers:a.B:1.0', group: G, type: text}\n"
 	if list, skipped, err := Unpack(zipped(t, entries{"G/providers_a.B_1.0", "x", ".metadata.yml", meta}, nil), ""); err != nil || len(skipped) > 0 || describe(list) != "G/providers:a.B:1.0(text)=x" {
-		t.Errorf("Windows has no colons in names: %s, left %q, %v", describe(list), skipped, err)
+		t.Errorf("Windows has no colons in names: %s, skipped %q, %v", describe(list), skipped, err)
 	}
 }
 
@@ -144,19 +144,19 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 			}
 		}), "")
 		if err != nil || describe(list) != "G/a.yml(yaml)=a: 1" || len(skipped) != 1 || !strings.HasPrefix(skipped[0], tt.want) {
-			t.Errorf("%s: %s, left %q, %v", tt.name, describe(list), skipped, err)
+			t.Errorf("%s: %s, skipped %q, %v", tt.name, describe(list), skipped, err)
 		}
 	}
 	if list, skipped, err := Unpack(zipped(t, entries{"e/notes.txt", "x", "e/G/a", "1", "e/G/b", "2"}, nil), ""); err != nil || describe(list) != "G/a(text)=1; G/b(text)=2" || len(skipped) != 1 || !strings.HasPrefix(skipped[0], "notes.txt: is not in a folder") {
-		t.Errorf("a folder with a note in it: %s, left %q, %v", describe(list), skipped, err)
+		t.Errorf("a folder with a note in it: %s, skipped %q, %v", describe(list), skipped, err)
 	}
 	meta := "metadata:\n- {dataId: a, group: G, colour: red}\n- {dataId: b}\n- {dataId: c, group: G}\n"
 	want := []string{".metadata.yml: entry 2 has no group or no dataId", "未在元数据中找到: G/d", "未在文件中找到: G/c", ".metadata.yml: colour is not supported by this server"}
 	if list, skipped, err := Unpack(zipped(t, entries{"G/a", "1", "G/d", "2", ".metadata.yml", meta}, nil), ""); err != nil || describe(list) != "G/a(text)=1" || !slices.Equal(skipped, want) {
-		t.Errorf("%s, left %q, %v", describe(list), skipped, err)
+		t.Errorf("%s, skipped %q, %v", describe(list), skipped, err)
 	}
 	if _, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", "metadata:\n - a\n- b"}, nil), ""); !errors.Is(err, ErrBadMetadata) || len(skipped) != 1 || !strings.Contains(skipped[0], "line") {
-		t.Errorf("no YAML: %q, %v", skipped, err)
+		t.Errorf("invalid YAML: %q, %v", skipped, err)
 	}
 	if _, _, err := Unpack(zipped(t, entries{"dev/.metadata.yml", metadataYAML, "prod/.metadata.yml", metadataYAML}, nil), ""); naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "dev/ and prod/") {
 		t.Errorf("two exports: %v", err)

@@ -123,11 +123,11 @@ func (m *Memory) OnChange(f func([]configs.Key)) {
 }
 
 // find returns the matching history entries, newest first.
-func (m *Memory) find(wanted func(*configs.HistoryEntry) bool) (out []*configs.HistoryEntry) {
+func (m *Memory) find(match func(*configs.HistoryEntry) bool) (out []*configs.HistoryEntry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range slices.Backward(m.history) {
-		if wanted(p) {
+		if match(p) {
 			out = append(out, p)
 		}
 	}

@@ -131,7 +131,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		if err := change(t.Context(), s, main, func(*configs.Config) (configs.Changes, error) {
 			return configs.Changes{Limits: map[configs.Scope]configs.Capacity{group: assumed}}, nil
 		}); !errors.Is(err, want) {
-			t.Errorf("a change that was admitted by %+v: %v, want %v", assumed, err, want)
+			t.Errorf("a change checked against the limits %+v: %v, want %v", assumed, err, want)
 		}
 	}
 
@@ -170,10 +170,10 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		t.Fatal(err)
 	}
 	if e, _ := s.Entry(key); e != nil {
-		t.Errorf("removed, and yet %+v", e)
+		t.Errorf("the entry still exists after removal: %+v", e)
 	}
 	if list, total, err := s.History(key, 0, 1); err != nil || total != 3 || len(list) != 1 || list[0].Op != configs.Deleted {
-		t.Errorf("the history of what was removed: %+v, %d, %v", list, total, err)
+		t.Errorf("the history of a removed config: %+v, %d, %v", list, total, err)
 	}
 	if keys, err := s.HistoryKeys(); err != nil || !slices.Contains(keys, key) || len(slices.Compact(slices.SortedFunc(slices.Values(keys), configs.Key.Compare))) != len(keys) {
 		t.Errorf("configs with a history: %+v, %v", keys, err)
@@ -202,10 +202,10 @@ func checkHistory(t *testing.T, s configs.Store, key configs.Key, id, at int64) 
 		t.Errorf("an entry: %+v, %v", p, err)
 	}
 	if other, err := s.HistoryEntry("other", key.DataID, list[0].ID); other != nil || err != nil {
-		t.Errorf("by another name: %+v, %v", other, err)
+		t.Errorf("entry under another group: %+v, %v", other, err)
 	}
 	if q, err := s.Previous(key.Group, key.DataID, id); err != nil || !reflect.DeepEqual(q, p) {
-		t.Errorf("the one before: %+v, %v", q, err)
+		t.Errorf("Previous: %+v, %v", q, err)
 	}
 }
 

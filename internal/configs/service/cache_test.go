@@ -23,7 +23,7 @@ func TestContentIsCached(t *testing.T) {
 			}
 		}
 		if n := store.reads - before; n != 1 {
-			t.Errorf("%d reads of the store for three of %q", n, content)
+			t.Errorf("%d store reads for three requests of %q, want 1", n, content)
 		}
 	}
 }

@@ -55,7 +55,8 @@ const headroom = 1000
 // verify.
 //
 // Near a limit the decision needs current limits and counts, so this node syncs first and
-// serializes its additions. Several nodes may still each add one more at the same moment.
+// serializes its additions. Concurrent additions on different nodes may still each exceed the
+// limit.
 func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish func(limits map[configs.Scope]configs.Capacity) error) error {
 	limits, err := s.limits(list)
 	if err != nil {

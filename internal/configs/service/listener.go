@@ -78,7 +78,7 @@ func (l *Listener) Add(k configs.Key, md5 string) (differs bool, err error) {
 		s.topics[k] = t
 		l.topics[t] = struct{}{}
 	}
-	t.md5s[l] = current // our own string, so that the client's request is not retained
+	t.md5s[l] = current // store our own string, so that the client's request buffer is not retained
 	return differs, nil
 }
 

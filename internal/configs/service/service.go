@@ -398,11 +398,11 @@ func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author)
 
 // Import publishes configs atomically. One invalid config fails the whole import.
 func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.ImportResult, error) {
-	var m configs.ImportResult
+	var result configs.ImportResult
 	names := make([]configs.Name, len(list))
 	for i, p := range list {
 		if err := p.Check(); err != nil {
-			return m, err
+			return result, err
 		}
 		names[i] = p.Name
 	}
@@ -410,7 +410,7 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 	defer cancel()
 	err := s.admit(ctx, list, func(limits map[configs.Scope]configs.Capacity) error {
 		return s.cfg.Store.Change(ctx, names, func(current []*configs.Config) (c configs.Changes, err error) {
-			c, m, err = configs.PlanImport(list, current, policy, time.Now().UnixMilli())
+			c, result, err = configs.PlanImport(list, current, policy, time.Now().UnixMilli())
 			c.Limits = limits
 			return c, err
 		})
@@ -421,10 +421,10 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 	for _, n := range names {
 		if err := s.reload(n.Key); err != nil {
 			s.dirty.mark([]configs.Key{n.Key})
-			return m, fmt.Errorf("reload the imported configs: %w", err)
+			return result, fmt.Errorf("reload the imported configs: %w", err)
 		}
 	}
-	return m, nil
+	return result, nil
 }
 
 // SearchResult is a config that matches a search.

@@ -85,7 +85,7 @@ func TestGrayReleaseInheritsType(t *testing.T) {
 	publish(t, s, configs.TagVariant("blue"), `{"a":2}`)
 	for _, caller := range []configs.Caller{{}, {IP: "1.1.1.1"}, {Tag: "blue"}} {
 		if c, err := s.Get(key, caller); err != nil || c.Type != json {
-			t.Errorf("%+v is given %+v, %v", caller, c, err)
+			t.Errorf("%+v gets %+v, %v", caller, c, err)
 		}
 	}
 }
@@ -95,43 +95,43 @@ func TestGrayReleaseInheritsType(t *testing.T) {
 func TestListeners(t *testing.T) {
 	store := &configstest.Memory{}
 	local, remote := start(t, store), start(t, store)
-	everybody, tester := listen(remote, configs.Caller{IP: "1.1.1.1"}), listen(remote, configs.Caller{IP: "2.2.2.2"})
-	everybody.add(t, "", false)
-	tester.add(t, "", false)
+	regular, betaClient := listen(remote, configs.Caller{IP: "1.1.1.1"}), listen(remote, configs.Caller{IP: "2.2.2.2"})
+	regular.add(t, "", false)
+	betaClient.add(t, "", false)
 
 	publish(t, local, configs.Main, "one")
 	if c, err := local.Get(key, configs.Caller{}); err != nil || c == nil || c.Content != "one" {
 		t.Fatalf("not visible when acknowledged: %+v, %v", c, err)
 	}
-	<-everybody.notified
-	<-tester.notified
-	everybody.add(t, configs.MD5("one"), false)
-	tester.add(t, configs.MD5("one"), false)
+	<-regular.notified
+	<-betaClient.notified
+	regular.add(t, configs.MD5("one"), false)
+	betaClient.add(t, configs.MD5("one"), false)
 
 	publish(t, local, configs.Beta, "beta", "2.2.2.2")
-	<-tester.notified
-	tester.add(t, configs.MD5("one"), true)
-	tester.add(t, configs.MD5("beta"), false)
+	<-betaClient.notified
+	betaClient.add(t, configs.MD5("one"), true)
+	betaClient.add(t, configs.MD5("beta"), false)
 	publish(t, local, configs.Main, "two")
-	<-everybody.notified
-	everybody.add(t, configs.MD5("two"), false)
-	everybody.wantNoNotification(t, "a beta release for others")
-	tester.wantNoNotification(t, "a change under its beta release")
+	<-regular.notified
+	regular.add(t, configs.MD5("two"), false)
+	regular.wantNoNotification(t, "a beta release for others")
+	betaClient.wantNoNotification(t, "a change to the main config while it has a beta release")
 
 	if err := local.Remove(t.Context(), configs.Name{Key: key}, configs.Author{}); err != nil {
 		t.Fatal(err)
 	}
-	<-everybody.notified
-	<-tester.notified
-	everybody.Remove(key)
-	tester.Close()
+	<-regular.notified
+	<-betaClient.notified
+	regular.Remove(key)
+	betaClient.Close()
 	if n := remote.ListenCount(); n != 0 || len(remote.topics) != 0 {
-		t.Errorf("%d listens are left", n)
+		t.Errorf("%d listeners remain", n)
 	}
 }
 
 // A change that the store does not report by key, as after a snapshot, is found by a full reload.
-func TestAnythingMayHaveChanged(t *testing.T) {
+func TestFullReload(t *testing.T) {
 	store := &mutedStore{}
 	s := start(t, store)
 	l := listen(s, configs.Caller{})
@@ -146,7 +146,7 @@ func TestAnythingMayHaveChanged(t *testing.T) {
 
 // A change that failed to reload becomes visible, and listeners are notified, once the store
 // recovers.
-func TestUnreadableForAWhile(t *testing.T) {
+func TestReloadIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &configstest.Memory{}
 		broken := &flakyStore{Store: store}
@@ -161,7 +161,7 @@ func TestUnreadableForAWhile(t *testing.T) {
 		}
 		time.Sleep(3 * retryDelay)
 		if n := broken.tried.Load(); n > changes+3 {
-			t.Errorf("it was tried %d times", n)
+			t.Errorf("the reload was attempted %d times", n)
 		}
 		l.wantNoNotification(t, "while nothing can be read")
 		if err := remote.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "two"}); err == nil {
@@ -289,9 +289,9 @@ func TestLimitsWithManyWriters(t *testing.T) {
 		return n.Load()
 	}
 	if rejected := write(func(int) string { return "same" }); rejected != 0 || s.Total() != 1 {
-		t.Errorf("%d changes of one config rejected, %d there", rejected, s.Total())
+		t.Errorf("%d changes of one config rejected, %d configs exist", rejected, s.Total())
 	}
 	if rejected := write(strconv.Itoa); rejected != writers-quota+1 || s.Total() != quota {
-		t.Errorf("%d additions rejected, %d there, %d allowed", rejected, s.Total(), quota)
+		t.Errorf("%d additions rejected, %d configs exist, %d allowed", rejected, s.Total(), quota)
 	}
 }
