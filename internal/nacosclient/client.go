@@ -101,7 +101,7 @@ func (c *Client) ClockOffset() time.Duration {
 }
 
 // observeClock records a sample of the clock offset. The Date header is truncated to seconds, so
-// the largest sample is the most accurate, unless a clock has been set since.
+// the largest sample is the most accurate, unless one of the clocks has been adjusted since.
 func (c *Client) observeClock(offset time.Duration) {
 	if before := time.Duration(c.offset.Load()); before == 0 || offset > before || before-offset > time.Second+maxResponseDelay {
 		c.offset.Store(int64(offset))
@@ -310,8 +310,8 @@ func (e *StatusError) Error() string {
 	return fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
 }
 
-// saysNotFound reports whether a server rejected a request because its subject does not exist.
-// Nacos versions use different status codes for that, but the same words.
+// saysNotFound reports whether a server rejected a request because the resource does not exist.
+// Nacos versions use different status codes for that, but the same message.
 func saysNotFound(err error) bool {
 	statusErr, ok := errors.AsType[*StatusError](err)
 	return ok && strings.Contains(statusErr.Reason, "not found")
@@ -319,15 +319,15 @@ func saysNotFound(err error) bool {
 
 // reason extracts the message from an error response of Nacos.
 func reason(body []byte) string {
-	var page struct {
+	var resp struct {
 		Message string
 		Data    any // often has the details
 	}
-	if json.Unmarshal(body, &page) == nil && page.Message != "" {
-		if detail, ok := page.Data.(string); ok && detail != "" {
-			return page.Message + ": " + detail
+	if json.Unmarshal(body, &resp) == nil && resp.Message != "" {
+		if detail, ok := resp.Data.(string); ok && detail != "" {
+			return resp.Message + ": " + detail
 		}
-		return page.Message
+		return resp.Message
 	}
 	text := strings.TrimSpace(string(body))
 	return strings.TrimSuffix(strings.TrimPrefix(text, "caused: "), ";")

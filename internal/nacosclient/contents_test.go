@@ -88,8 +88,8 @@ func TestImplicitNamespace(t *testing.T) {
 	}
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		path, ok := strings.CutPrefix(r.URL.Path, "/nacos/v3/admin")
-		if about := r.FormValue("namespaceId") + r.FormValue("clientId"); about != "" {
-			path += "?" + about
+		if id := r.FormValue("namespaceId") + r.FormValue("clientId"); id != "" {
+			path += "?" + id
 		}
 		if responses[path] == "" || !ok {
 			http.NotFound(w, r)
@@ -122,7 +122,7 @@ func TestCountsDiffer(t *testing.T) {
 			last = err
 		}
 		if last == nil || !strings.Contains(last.Error(), want) {
-			t.Errorf("%s end with %v, want %q", kind, last, want)
+			t.Errorf("%s: the last error is %v, want %q", kind, last, want)
 		}
 	}
 }
@@ -181,10 +181,10 @@ func TestUnexportableData(t *testing.T) {
 	})
 	var got, skipped []string
 	for o, err := range c.Contents(t.Context(), backup.Configs) {
-		var lack *backup.OmittedError
+		var omitted *backup.OmittedError
 		switch {
-		case errors.As(err, &lack):
-			skipped = append(skipped, lack.What)
+		case errors.As(err, &omitted):
+			skipped = append(skipped, omitted.What)
 		case err != nil:
 			t.Fatal(err)
 		default:

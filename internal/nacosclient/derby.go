@@ -93,10 +93,10 @@ const byNamespace = "tenant_id, id"
 func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, error] {
 	return func(yield func(*row, error) bool) {
 		size := 200
-		for skip := 0; ; {
-			list, err := query[[]*row](ctx, c, fmt.Sprintf("SELECT * FROM %s ORDER BY %s OFFSET %d ROWS FETCH NEXT %d ROWS ONLY", table, order, skip, size))
+		for offset := 0; ; {
+			list, err := query[[]*row](ctx, c, fmt.Sprintf("SELECT * FROM %s ORDER BY %s OFFSET %d ROWS FETCH NEXT %d ROWS ONLY", table, order, offset, size))
 			if errors.Is(err, errTooLarge) && size > 10 {
-				size = 10 // this many configs of the maximum size fit
+				size = 10 // 10 configs of the maximum size fit in a response
 				continue
 			}
 			if err != nil {
@@ -111,7 +111,7 @@ func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, 
 			if len(list) < size {
 				return
 			}
-			skip += size
+			offset += size
 		}
 	}
 }

@@ -167,9 +167,9 @@ func (c *Conn) keepalive() {
 	}
 }
 
-// receive acknowledges the server's pushes and passes them on. A request to reconnect elsewhere,
-// for load balancing, is acknowledged but ignored: registered instances would be missing for a
-// moment.
+// receive acknowledges the server's pushes and passes them to onPush. A request to reconnect to
+// another server, for load balancing, is acknowledged but ignored, because reconnecting would
+// briefly drop the registered instances.
 func (c *Conn) receive() {
 	for {
 		m := &grpcpb.Payload{}

@@ -117,12 +117,12 @@ func readAllPages[T comparable](ctx context.Context, api exportAPI, path string,
 	seen := map[T]struct{}{}
 	for before := -1; ; {
 		total := 0
-		for no := 1; ; no++ {
+		for pageNo := 1; ; pageNo++ {
 			var page struct {
 				TotalCount int
 				PageItems  []T
 			}
-			q.Set("pageNo", strconv.Itoa(no))
+			q.Set("pageNo", strconv.Itoa(pageNo))
 			if err := api.getJSON(ctx, path, q, &page); err != nil {
 				return nil, err
 			}
@@ -133,7 +133,7 @@ func readAllPages[T comparable](ctx context.Context, api exportAPI, path string,
 				}
 			}
 			total = max(total, page.TotalCount)
-			if len(page.PageItems) == 0 || no*size >= page.TotalCount {
+			if len(page.PageItems) == 0 || pageNo*size >= page.TotalCount {
 				break
 			}
 		}
@@ -199,8 +199,8 @@ func (c *Client) yieldConfigs(ctx context.Context, yield func(*backup.Object, er
 		return
 	}
 	known := tenantIndex{}
-	reason, hidden := c.tablesUnavailable(ctx)
-	if !hidden {
+	reason, unavailable := c.tablesUnavailable(ctx)
+	if !unavailable {
 		c.yieldFromTables(ctx, tenants, known, yield)
 		return
 	}
@@ -226,15 +226,15 @@ func yieldEachConfig(ctx context.Context, tenants []string, known tenantIndex, l
 			yield(nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err))
 			return false
 		}
-		var own []configName
+		var accepted []configName
 		for _, n := range names {
 			if err := known.add(n); err == nil {
-				own = append(own, n)
+				accepted = append(accepted, n)
 			} else if !yield(nil, err) {
 				return false
 			}
 		}
-		for export, err := range inOrder(ctx, readConcurrency, slices.Values(own), read) {
+		for export, err := range inOrder(ctx, readConcurrency, slices.Values(accepted), read) {
 			if err != nil {
 				yield(nil, err)
 				return false
@@ -264,8 +264,8 @@ type configExport struct {
 // "public"; Nactor does not.
 type tenantIndex map[configs.Key]string
 
-// add records a config. It returns an error if the other spelling of its namespace has a config of
-// the same name.
+// add records a config. It returns an error if a config with the same group and data ID exists
+// under the other spelling of the namespace.
 func (t tenantIndex) add(n configName) error {
 	if other, dup := t[n.key()]; dup && other != n.Tenant {
 		return &backup.OmittedError{What: fmt.Sprintf("config %s of the namespace named %q: Nactor merges that namespace with the default one, which has a config of the same name", n.key(), n.Tenant)}
@@ -303,8 +303,8 @@ type configName struct{ Tenant, Group, DataID string }
 
 func (n configName) key() configs.Key { return configs.NewKey(n.Tenant, n.Group, n.DataID) }
 
-func (n configName) query(form, value string) url.Values {
-	return url.Values{form: {value}, "tenant": {n.Tenant}, "group": {n.Group}, "dataId": {n.DataID}}
+func (n configName) query(param, value string) url.Values {
+	return url.Values{param: {value}, "tenant": {n.Tenant}, "group": {n.Group}, "dataId": {n.DataID}}
 }
 
 // listConfigs returns the names of a namespace's configs. The listing includes their content, so it

@@ -159,7 +159,7 @@ func (n nacos3) listNamespaces(ctx context.Context, namespaces []string) (out []
 	return out, nil
 }
 
-func (n nacos3) service(ctx context.Context, l serviceSummary) (*Service, error) {
+func (n nacos3) service(ctx context.Context, summary serviceSummary) (*Service, error) {
 	var detail struct {
 		ProtectThreshold float64
 		Selector         json.RawMessage
@@ -171,26 +171,26 @@ func (n nacos3) service(ctx context.Context, l serviceSummary) (*Service, error)
 			Metadata                map[string]string
 		}
 	}
-	query := keyParams3(l.key.Namespace, l.key.Group, "serviceName", l.key.Name)
+	query := keyParams3(summary.key.Namespace, summary.key.Group, "serviceName", summary.key.Name)
 	if err := n.getJSON(ctx, "/v3/admin/ns/service", query, &detail); err != nil {
 		if saysNotFound(err) {
 			return nil, nil
 		}
-		return nil, fmt.Errorf("read service %s: %w", l.key, err)
+		return nil, fmt.Errorf("read service %s: %w", summary.key, err)
 	}
-	s := &Service{Key: l.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.ProtectThreshold, Metadata: naming.MetadataOf(detail.Metadata)}}
+	s := &Service{Key: summary.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.ProtectThreshold, Metadata: naming.MetadataOf(detail.Metadata)}}
 	var err error
 	if s.Meta.Selector, err = wire.ParseSelector(nullToEmpty(detail.Selector)); err != nil {
-		return nil, fmt.Errorf("read the selector of service %s: %w", l.key, err)
+		return nil, fmt.Errorf("read the selector of service %s: %w", summary.key, err)
 	}
 	for name, d := range detail.ClusterMap {
 		cluster := naming.ClusterMeta{Name: name, CheckPort: d.HealthyCheckPort, UseInstancePort: d.UseInstancePortForCheck, Metadata: naming.MetadataOf(d.Metadata)}
 		if cluster.Checker, err = wire.ParseChecker(string(d.HealthChecker)); err != nil {
-			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", name, l.key, err)
+			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", name, summary.key, err)
 		}
 		s.addCluster(cluster)
 		if err := n.instances(ctx, s, name); err != nil {
-			return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", name, l.key, err)
+			return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", name, summary.key, err)
 		}
 	}
 	s.sort()

@@ -38,10 +38,10 @@ func (s *Service) Persistent() bool { return s.Content().Persistent() }
 // Services yields the complete definition of every service, sorted by key. It stops at the first
 // error, and skips services that are deleted meanwhile.
 //
-// It takes one request per thousand services, one per service, and one per cluster with instances,
-// 16 at a time. If the caller knows the number of ephemeral instances per service, the cluster
-// requests are skipped for services that have no others. Nacos 2.0 does not return the settings of
-// clusters without instances.
+// It sends one request per thousand services, one per service, and one per cluster with instances,
+// 16 at a time. If the caller passes the number of ephemeral instances per service, the cluster
+// requests are skipped for services that have only ephemeral instances. Nacos 2.0 does not return
+// the settings of clusters without instances.
 func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) iter.Seq2[*Service, error] {
 	return func(yield func(*Service, error) bool) {
 		list, _, err := c.listServices(ctx)
@@ -49,8 +49,8 @@ func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) ite
 			yield(nil, err)
 			return
 		}
-		for i, l := range list {
-			list[i].ephemeral = ephemeral[l.key]
+		for i, summary := range list {
+			list[i].ephemeral = ephemeral[summary.key]
 		}
 		readServices(ctx, list, c.service)(yield)
 	}
@@ -75,8 +75,8 @@ func readServices(ctx context.Context, list []serviceSummary, read func(context.
 func (c *Client) Counts(ctx context.Context) (map[naming.Key]int, error) {
 	list, _, err := c.listServices(ctx)
 	counts := make(map[naming.Key]int, len(list))
-	for _, l := range list {
-		counts[l.key] = l.instances
+	for _, summary := range list {
+		counts[summary.key] = summary.instances
 	}
 	return counts, err
 }
@@ -152,8 +152,8 @@ func (c *Client) Keys(ctx context.Context) ([]naming.Key, error) {
 
 func keysOf(list []serviceSummary) []naming.Key {
 	out := make([]naming.Key, len(list))
-	for i, l := range list {
-		out[i] = l.key
+	for i, summary := range list {
+		out[i] = summary.key
 	}
 	return out
 }
@@ -166,7 +166,7 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]service
 	found := map[naming.Key]int{}
 	for {
 		before, count := len(found), 0
-		for no := 1; ; no++ {
+		for pageNo := 1; ; pageNo++ {
 			var page struct {
 				Count       int
 				ServiceList []struct {
@@ -174,7 +174,7 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]service
 					IPCount         int
 				}
 			}
-			query := url.Values{"namespaceId": {namespace}, "pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
+			query := url.Values{"namespaceId": {namespace}, "pageNo": {strconv.Itoa(pageNo)}, "pageSize": {strconv.Itoa(pageSize)}}
 			if err := c.getJSON(ctx, "/v1/ns/catalog/services", query, &page); err != nil {
 				return nil, err
 			}
@@ -182,7 +182,7 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]service
 			for _, s := range page.ServiceList {
 				found[naming.Key{Namespace: namespace, Group: s.GroupName, Name: s.Name}] = s.IPCount
 			}
-			if len(page.ServiceList) == 0 || no*pageSize >= page.Count {
+			if len(page.ServiceList) == 0 || pageNo*pageSize >= page.Count {
 				break
 			}
 		}
@@ -199,7 +199,7 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]service
 }
 
 // service returns the definition of one service, or nil if it does not exist.
-func (c *Client) service(ctx context.Context, l serviceSummary) (*Service, error) {
+func (c *Client) service(ctx context.Context, summary serviceSummary) (*Service, error) {
 	var detail struct {
 		Service struct {
 			ProtectThreshold float64
@@ -215,33 +215,33 @@ func (c *Client) service(ctx context.Context, l serviceSummary) (*Service, error
 			Metadata         map[string]string
 		}
 	}
-	query := url.Values{"namespaceId": {l.key.Namespace}, "serviceName": {l.key.Grouped()}}
+	query := url.Values{"namespaceId": {summary.key.Namespace}, "serviceName": {summary.key.Grouped()}}
 	if err := c.getJSON(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
 		if saysNotFound(err) {
 			return nil, nil
 		}
-		return nil, fmt.Errorf("read service %s: %w", l.key, err)
+		return nil, fmt.Errorf("read service %s: %w", summary.key, err)
 	}
-	read := l.instances != l.ephemeral // otherwise all instances are known to be ephemeral
-	s := &Service{Key: l.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.Service.ProtectThreshold, Metadata: naming.MetadataOf(detail.Service.Metadata)}}
+	read := summary.instances != summary.ephemeral // otherwise all instances are known to be ephemeral
+	s := &Service{Key: summary.key, Meta: naming.ServiceMeta{ProtectThreshold: detail.Service.ProtectThreshold, Metadata: naming.MetadataOf(detail.Service.Metadata)}}
 	var err error
 	if s.Meta.Selector, err = wire.ParseSelector(nullToEmpty(detail.Service.Selector)); err != nil {
-		return nil, fmt.Errorf("read the selector of service %s: %w", l.key, err)
+		return nil, fmt.Errorf("read the selector of service %s: %w", summary.key, err)
 	}
 	for _, d := range detail.Clusters {
 		cluster := naming.ClusterMeta{Name: d.Name, CheckPort: cmp.Or(d.DefCkport, d.DefaultCheckPort), UseInstancePort: d.UseIPPort4Check, Metadata: naming.MetadataOf(d.Metadata)}
 		if cluster.Checker, err = wire.ParseChecker(string(d.HealthChecker)); err != nil {
-			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", d.Name, l.key, err)
+			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", d.Name, summary.key, err)
 		}
 		s.addCluster(cluster)
 		if read {
 			if err := c.instances(ctx, s, d.Name); err != nil {
-				return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", d.Name, l.key, err)
+				return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", d.Name, summary.key, err)
 			}
 		}
 	}
 	if !read {
-		s.Ephemeral = l.ephemeral
+		s.Ephemeral = summary.ephemeral
 	}
 	s.sort()
 	return s, nil
@@ -298,13 +298,13 @@ func nullToEmpty(selector json.RawMessage) string {
 
 // instances adds the instances of a cluster to a service.
 func (c *Client) instances(ctx context.Context, s *Service, cluster string) error {
-	for no, seen := 1, 0; ; no++ {
+	for pageNo, seen := 1, 0; ; pageNo++ {
 		var page struct {
 			Count int
 			List  []instanceResponse
 		}
 		query := url.Values{"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "clusterName": {cluster},
-			"pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(pageSize)}}
+			"pageNo": {strconv.Itoa(pageNo)}, "pageSize": {strconv.Itoa(pageSize)}}
 		if err := c.getJSON(ctx, "/v1/ns/catalog/instances", query, &page); err != nil {
 			if saysNotFound(err) {
 				return nil

@@ -21,7 +21,7 @@ type SyncAPI interface {
 	Keys(context.Context) ([]naming.Key, error)
 	Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error)
 	Config(context.Context, configs.Key) (config *backup.Config, modified int64, err error)
-	PutConfig(ctx context.Context, x *backup.Config, sum string) error
+	PutConfig(ctx context.Context, config *backup.Config, sum string) error
 	RemoveConfig(context.Context, configs.Name) error
 	WasDeleted(context.Context, configs.Key) (bool, error)
 	GrayReleases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, complete bool, err error)
@@ -31,9 +31,10 @@ type SyncAPI interface {
 	LastModified(context.Context, naming.Addr) (int64, error)
 }
 
-// Checksums returns the checksums of the configs in the created namespaces, which it also returns,
-// and in the used ones. Clients may use a namespace without creating it, and no server lists those.
-// It takes one request per namespace and hundred configs.
+// Checksums returns the checksums of all configs, and the namespaces that have been created on the
+// server. It also covers the namespaces in used, because clients may use a namespace without
+// creating it, and no server lists those. It sends one request per hundred configs in each
+// namespace.
 func (c *Client) Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
 	var list struct {
 		Data []struct {
@@ -101,36 +102,36 @@ func (c *Client) Config(ctx context.Context, k configs.Key) (*backup.Config, int
 	return &resp.Config, resp.ModifyTime, nil
 }
 
-// PutConfig publishes a config if the current one has the checksum sum (compare-and-swap), which
-// Nacos ignores before 2.3. sum is "" for a new config or a gray release.
-func (c *Client) PutConfig(ctx context.Context, x *backup.Config, sum string) error {
-	c = c.withPublishHeaders(x, sum)
-	form := publishForm(x)
-	form.Set("tenant", x.Namespace)
-	form.Set("group", x.Group)
-	form.Set("config_tags", strings.Join(x.Tags, ","))
+// PutConfig publishes a config if its current checksum is sum (compare-and-swap). Nacos before 2.3
+// ignores the condition. sum is "" for a new config or a gray release.
+func (c *Client) PutConfig(ctx context.Context, config *backup.Config, sum string) error {
+	c = c.withPublishHeaders(config, sum)
+	form := publishForm(config)
+	form.Set("tenant", config.Namespace)
+	form.Set("group", config.Group)
+	form.Set("config_tags", strings.Join(config.Tags, ","))
 	_, err := c.Form(ctx, http.MethodPost, configsPath, form)
 	return err
 }
 
 // withPublishHeaders returns a client that sends the headers of a publish request.
-func (c *Client) withPublishHeaders(x *backup.Config, sum string) *Client {
+func (c *Client) withPublishHeaders(config *backup.Config, sum string) *Client {
 	if sum != "" {
 		c = c.WithHeader("casMd5", sum)
 	}
-	if len(x.BetaIPs) > 0 {
-		c = c.WithHeader("betaIps", strings.Join(x.BetaIPs, ","))
+	if len(config.BetaIPs) > 0 {
+		c = c.WithHeader("betaIps", strings.Join(config.BetaIPs, ","))
 	}
 	return c
 }
 
-// publishForm returns the publish parameters that all versions name alike.
-func publishForm(x *backup.Config) url.Values {
+// publishForm returns the publish parameters whose names are the same in all Nacos versions.
+func publishForm(config *backup.Config) url.Values {
 	form := url.Values{
-		"dataId": {x.DataID}, "content": {x.Content}, "type": {x.Type}, "desc": {x.Desc},
-		"appName": {x.AppName}, "use": {x.Use}, "effect": {x.Effect}, "schema": {x.Schema}, "encryptedDataKey": {x.EncryptedDataKey},
+		"dataId": {config.DataID}, "content": {config.Content}, "type": {config.Type}, "desc": {config.Desc},
+		"appName": {config.AppName}, "use": {config.Use}, "effect": {config.Effect}, "schema": {config.Schema}, "encryptedDataKey": {config.EncryptedDataKey},
 	}
-	if tag := x.Name().Variant.Tag(); tag != "" {
+	if tag := config.Name().Variant.Tag(); tag != "" {
 		form.Set("tag", tag)
 	}
 	return form

@@ -71,11 +71,11 @@ func (n nacos3) Config(ctx context.Context, k configs.Key) (*backup.Config, int6
 }
 
 // PutConfig implements [SyncAPI].
-func (n nacos3) PutConfig(ctx context.Context, x *backup.Config, sum string) error {
-	n = nacos3{n.withPublishHeaders(x, sum)}
-	form := publishForm(x)
-	maps.Copy(form, keyParams3(x.Namespace, x.Group, "dataId", x.DataID))
-	form.Set("configTags", strings.Join(x.Tags, ","))
+func (n nacos3) PutConfig(ctx context.Context, config *backup.Config, sum string) error {
+	n = nacos3{n.withPublishHeaders(config, sum)}
+	form := publishForm(config)
+	maps.Copy(form, keyParams3(config.Namespace, config.Group, "dataId", config.DataID))
+	form.Set("configTags", strings.Join(config.Tags, ","))
 	return n.write(ctx, http.MethodPost, configsPath3, form)
 }
 

@@ -34,7 +34,7 @@ const (
 	RoleLeader             // also mirrors remote instances and syncs configs
 )
 
-// Bridge runs one node's share of the bridge.
+// Bridge runs this node's part of the bridge.
 type Bridge struct {
 	cfg Config
 
@@ -66,7 +66,7 @@ func (b *Bridge) current() *session {
 }
 
 const (
-	pollInterval = 250 * time.Millisecond // for the settings and this node's role
+	pollInterval = 250 * time.Millisecond // how often the settings and the role are read
 	// handoverTime is how long a node keeps working after it has lost its role, so that its
 	// successor can take over.
 	handoverTime = 10 * time.Second
@@ -103,16 +103,16 @@ func (b *Bridge) Run(ctx context.Context) {
 			lastActive = time.Now()
 		}
 		active := role != RoleIdle || time.Since(lastActive) < handoverTime
-		wanted, err := b.Settings()
+		desired, err := b.Settings()
 		loaded = loaded || err == nil
-		if changed := !reflect.DeepEqual(current, wanted); err == nil && (changed || active != (b.current() != nil) && wanted.On()) {
-			sameRemote := current.sameRemote(wanted)
+		if changed := !reflect.DeepEqual(current, desired); err == nil && (changed || active != (b.current() != nil) && desired.On()) {
+			sameRemote := current.sameRemote(desired)
 			if changed && sameRemote {
-				b.park() // until the next session has registered the copies
+				b.park() // keeps the copies until the next session is up
 			}
 			stop(!sameRemote)
-			current, clean = wanted, false
-			stop = b.startSession(ctx, wanted, serverIndex, active)
+			current, clean = desired, false
+			stop = b.startSession(ctx, desired, serverIndex, active)
 		}
 		if s := b.current(); s != nil && s.shouldFailOver() {
 			stop(false)
@@ -150,7 +150,8 @@ func (b *Bridge) Settings() (Settings, error) {
 	return readSettings(document)
 }
 
-// park keeps the session's copies registered on the remote for a short time after it stops.
+// park keeps the session's copies registered on the remote for a short time after the session
+// stops, so that they survive a restart.
 func (b *Bridge) park() {
 	if s := b.current(); s != nil {
 		s.park()
@@ -191,15 +192,15 @@ func (b *Bridge) startSession(ctx context.Context, settings Settings, serverInde
 	}
 }
 
-// removeStaleMirrors deregisters mirrored instances of services that the bridge no longer selects,
-// because it was stopped or reconfigured. It reports whether all were removed.
+// removeStaleMirrors deregisters the mirrored instances of services that the bridge no longer
+// selects, because it was stopped or reconfigured. It reports whether all were removed.
 //
-// If mirrored is set, this node may also have mirrored instances on standby behind applications'
-// own registrations. No view shows those, and each would be listed forever once its application
-// deregisters.
+// If mirrored is set, it also deregisters any standby mirrored instances of this node. A standby
+// instance is hidden by an application's own registration, so it appears in no view, and it would
+// be listed forever once the application deregisters.
 func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirrored bool) bool {
 	clean := true
-	own := naming.MirrorClient(b.cfg.ProcessID())
+	self := naming.MirrorClient(b.cfg.ProcessID())
 	sem := make(chan struct{}, maxInFlight)
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
@@ -211,7 +212,7 @@ func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirro
 			if in.Client.IsMirror() {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
 			} else if mirrored && in.Ephemeral {
-				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: own.ID})
+				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: self.ID})
 			}
 		}
 		if len(commands) > 0 {

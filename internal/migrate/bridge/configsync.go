@@ -50,17 +50,17 @@ type configSyncer struct {
 	grayPushedAt map[configs.Name]time.Time // gray releases pushed recently
 	metaChecked  map[configs.Key]int64      // local modification time at the last metadata check
 	listDuration time.Duration              // of the last listing of remote configs
-	// encrypted holds the configs that the remote has encrypted. It lists them with a checksum that
-	// differs from that of the content it returns.
+	// encrypted holds the configs that the remote stores encrypted. For those it lists the checksum
+	// of the ciphertext but returns the plaintext.
 	encrypted map[configs.Key]encryptedSums
-	// metaBaseline is the baseline of config metadata, as far as this node has seen it.
+	// metaBaseline is the baseline of config metadata. It is kept in memory only.
 	metaBaseline map[configs.Key]configrules.Metadata
 
 	mu         sync.Mutex
 	localCount int
 	conflicts  []string // newest last
 	undecided  int      // configs missing on the remote that await the operator's decision
-	problem    error
+	lastErr    error
 }
 
 // encryptedSums pairs the listed checksum of an encrypted config with that of its plaintext.
@@ -126,9 +126,9 @@ func (c *configSyncer) loadBaseline() error {
 	return nil
 }
 
-// pruneInherited prepares to resume from the baseline of a stopped bridge. Changes made since then
-// are synced, but deletions are not: a config deleted while no bridge ran was meant to be deleted
-// on that side only.
+// pruneInherited prepares to resume from the baseline of a stopped bridge. Updates made since then
+// are synced, but deletions are not: a config that was deleted while no bridge was running was
+// meant to be deleted on that side only.
 func (c *configSyncer) pruneInherited(local, remote configrules.Sums) {
 	for k := range c.inherited {
 		if local[k] == "" || remote[k] == "" {
@@ -148,25 +148,25 @@ type baselineDocument struct {
 
 // saveBaseline persists the shards that have changed.
 func (c *configSyncer) saveBaseline(ctx context.Context) error {
-	var now [baselineShards]baselineShard
-	for i := range now {
-		now[i] = baselineShard{configrules.Sums{}, map[configs.Name]string{}}
+	var shards [baselineShards]baselineShard
+	for i := range shards {
+		shards[i] = baselineShard{configrules.Sums{}, map[configs.Name]string{}}
 	}
 	for k, sum := range c.baseline {
-		now[shardOf(k)].sums[k] = sum
+		shards[shardOf(k)].sums[k] = sum
 	}
 	for name, sum := range c.grayBaseline {
-		now[shardOf(name.Key)].grays[name] = sum
+		shards[shardOf(name.Key)].grays[name] = sum
 	}
-	for i := range now {
-		if maps.Equal(now[i].sums, c.saved[i].sums) && maps.Equal(now[i].grays, c.saved[i].grays) {
+	for i := range shards {
+		if maps.Equal(shards[i].sums, c.saved[i].sums) && maps.Equal(shards[i].grays, c.saved[i].grays) {
 			continue
 		}
 		doc := baselineDocument{Bridge: c.settings.ID, To: c.settings.To}
-		for _, k := range slices.SortedFunc(maps.Keys(now[i].sums), configs.Key.Compare) {
-			doc.Configurations = append(doc.Configurations, baselineEntry{k.Namespace, k.Group, k.DataID, now[i].sums[k], ""})
+		for _, k := range slices.SortedFunc(maps.Keys(shards[i].sums), configs.Key.Compare) {
+			doc.Configurations = append(doc.Configurations, baselineEntry{k.Namespace, k.Group, k.DataID, shards[i].sums[k], ""})
 		}
-		for name, sum := range now[i].grays {
+		for name, sum := range shards[i].grays {
 			doc.Releases = append(doc.Releases, baselineEntry{name.Namespace, name.Group, name.DataID, sum, string(name.Variant)})
 		}
 		data, err := json.Marshal(doc)
@@ -176,7 +176,7 @@ func (c *configSyncer) saveBaseline(ctx context.Context) error {
 		if err := putDocument(ctx, c.cfg.Documents, shardDocument(i), data); err != nil {
 			return err
 		}
-		c.saved[i] = now[i]
+		c.saved[i] = shards[i]
 	}
 	return nil
 }
@@ -194,10 +194,10 @@ func (c *configSyncer) run(ctx context.Context) {
 			err = c.syncOnce(ctx)
 		}
 		c.mu.Lock()
-		was := c.problem
-		c.problem = err
+		prevErr := c.lastErr
+		c.lastErr = err
 		c.mu.Unlock()
-		if ctx.Err() == nil && err != nil && (was == nil || was.Error() != err.Error()) {
+		if ctx.Err() == nil && err != nil && (prevErr == nil || prevErr.Error() != err.Error()) {
 			c.cfg.Logger.Warn("config sync with the remote server failed; retrying", "err", err)
 		}
 		pause := compareInterval
@@ -218,16 +218,16 @@ func (c *configSyncer) syncOnce(ctx context.Context) error {
 		clear(c.baseline)
 		return c.saveBaseline(ctx)
 	}
-	used := c.localNamespaces()
+	usedNamespaces := c.localNamespaces()
 	for k := range c.baseline {
-		used[k.Namespace] = true
+		usedNamespaces[k.Namespace] = true
 	}
-	begun := time.Now()
-	sums, created, err := c.server.API.Checksums(ctx, used)
+	start := time.Now()
+	sums, created, err := c.server.API.Checksums(ctx, usedNamespaces)
 	if err != nil {
 		return err
 	}
-	c.listDuration = time.Since(begun)
+	c.listDuration = time.Since(start)
 	namespaceErr := c.syncNamespaces(ctx, created)
 	local, remote := c.selectedSums(sums)
 	c.usePlaintextSums(remote)
@@ -350,7 +350,7 @@ func (c *configSyncer) applyStep(ctx context.Context, s configrules.Step, localS
 		if err != nil {
 			return "", err
 		}
-		if !removed { // lost, not deleted
+		if !removed { // lost, not deleted: restore it
 			return c.push(ctx, s.Key, "")
 		}
 		return "", c.cfg.Contents.Configs.Remove(ctx, configs.Name{Key: s.Key}, bridgeAuthor)

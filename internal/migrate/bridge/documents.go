@@ -39,10 +39,10 @@ func putTimed(ctx context.Context, documents Documents, name, value string) erro
 // readTimed returns the value of a timed document. ok is false if there is none or it is older than
 // maxAge.
 func readTimed(documents Documents, name string, maxAge time.Duration) (value string, ok bool) {
-	var n timedValue
+	var timed timedValue
 	document, _, err := documents.Document(name)
-	if err != nil || len(document) == 0 || json.Unmarshal(document, &n) != nil || time.Since(n.At) > maxAge {
+	if err != nil || len(document) == 0 || json.Unmarshal(document, &timed) != nil || time.Since(timed.At) > maxAge {
 		return "", false
 	}
-	return n.Value, true
+	return timed.Value, true
 }

@@ -16,14 +16,15 @@ import (
 	"nactor/internal/nacosclient"
 )
 
-// Gray releases (beta and tag) are synced too, but no listing includes them. So those of a config
-// are read from the remote when they have changed locally, and when the round-robin reaches it.
+// Gray releases (beta and tag) are synced too, but the remote's config listing does not include
+// them. They are therefore read one config at a time: when they have changed locally, and otherwise
+// round-robin.
 
-// grayVisibilityDelay is the longest that Nacos takes to serve a tag release it has accepted.
+// grayVisibilityDelay is the maximum delay between Nacos accepting a tag release and serving it.
 const grayVisibilityDelay = 15 * time.Second
 
-// syncGrays syncs the gray releases that have changed locally, and those of the config next. It
-// skips configs whose main content differs between the sides.
+// syncGrays syncs the gray releases that have changed locally, and those of next, the config whose
+// turn it is in the round-robin. It skips configs whose main content differs between the sides.
 func (c *configSyncer) syncGrays(ctx context.Context, local, remote configrules.Sums, next configs.Key) error {
 	localSums := map[configs.Name]string{}
 	due := map[configs.Key]bool{next: true}
@@ -31,8 +32,8 @@ func (c *configSyncer) syncGrays(ctx context.Context, local, remote configrules.
 		if name.Variant == configs.Main || local[name.Key] == "" {
 			continue
 		}
-		for of, s := range c.cfg.Contents.Configs.Entry(name.Key).Published(name.Key) {
-			if of == name {
+		for published, s := range c.cfg.Contents.Configs.Entry(name.Key).Published(name.Key) {
+			if published == name {
 				localSums[name] = graySum(s.MD5, s.IPs)
 			}
 		}
@@ -44,7 +45,7 @@ func (c *configSyncer) syncGrays(ctx context.Context, local, remote configrules.
 		if localSums[name] == "" {
 			due[name.Key] = true
 		}
-		if local[name.Key] == "" || remote[name.Key] == "" { // gone with the config; not a deletion to sync if it returns
+		if local[name.Key] == "" || remote[name.Key] == "" { // deleted with its config; must not count as a deletion if the config is recreated
 			delete(c.grayBaseline, name)
 		}
 	}
@@ -118,7 +119,7 @@ func (c *configSyncer) syncGray(ctx context.Context, name configs.Name, localSum
 	default:
 		config, readErr := c.cfg.Contents.Configs.Read(name)
 		if readErr != nil || config == nil {
-			return readErr // or it has just been deleted
+			return readErr // nil if it has just been deleted
 		}
 		sum, err = graySum(config.MD5, config.IPs), c.server.API.PutConfig(ctx, backup.ConfigOf(config), "")
 		c.grayPushedAt[name] = time.Now()

@@ -12,8 +12,8 @@ import (
 )
 
 // A config's metadata (type, description, tags) can change while its content does not, and listings
-// do not include it. So each comparison of the contents is followed by reading one config on both
-// sides, round-robin.
+// do not include it. So each sync round also compares the metadata of one config, chosen
+// round-robin.
 
 // syncMetadataAndGray syncs the metadata of the next config, and the gray releases that are due.
 // local and remote hold the checksums of all configs.
@@ -34,7 +34,7 @@ func (c *configSyncer) syncMetadata(ctx context.Context, k configs.Key) error {
 	}
 	localConfig, err := c.cfg.Contents.Configs.Read(configs.Name{Key: k})
 	if err != nil || localConfig == nil || localConfig.MD5 != configs.MD5(remoteConfig.Content) {
-		return err // the next comparison handles different content
+		return err // if the content differs, the next round syncs it
 	}
 	last := c.metaBaseline[k]
 	action := configrules.CompareMetadata(last, metadataOf(backup.ConfigOf(localConfig)), metadataOf(remoteConfig))

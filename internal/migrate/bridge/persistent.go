@@ -33,14 +33,14 @@ type recordSync struct {
 func (r *recordSync) idle() bool { return !r.busy && r.retryAt == 0 }
 
 // syncRecords starts the changes that a service's records on the remote need.
-func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service, n *serviceUpdate, view *naming.View) {
+func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service, update *serviceUpdate, view *naming.View) {
 	r := &svc.records
-	if n.recordsDone {
+	if update.recordsDone {
 		r.busy = false
-		if n.recordErr != nil {
+		if update.recordErr != nil {
 			svc.rules.Failed()
 			pause := retryInterval
-			if _, rejected := errors.AsType[*nacosclient.StatusError](n.recordErr); rejected {
+			if _, rejected := errors.AsType[*nacosclient.StatusError](update.recordErr); rejected {
 				pause = rejectedRetryDelay
 			}
 			r.retryAt = s.cfg.Clock.Now().Add(pause)
@@ -71,8 +71,8 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 		err := s.applyRecordChanges(ctx, changes)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		n := s.enqueue(key)
-		n.recordsDone, n.recordErr = true, err
+		update := s.enqueue(key)
+		update.recordsDone, update.recordErr = true, err
 		if delete(s.rejected, key); err != nil && !errors.Is(err, nacos.ErrConcurrentChange) {
 			s.rejected[key] = err
 		}
@@ -80,8 +80,8 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 }
 
 // takeOver registers an instance on the remote as soon as its application deregisters it there.
-// That takes frequent polling, so only maxTakeovers run at a time; any further instances are
-// missing on the remote for about a second.
+// That requires frequent polling, so at most maxTakeovers run at a time. Instances beyond that
+// limit are missing on the remote for about a second.
 func (s *session) takeOver(ctx context.Context, key naming.Key, in *naming.Instance) {
 	select {
 	case s.takeoverSem <- struct{}{}:
@@ -124,13 +124,13 @@ func (s *session) withdrawRecords(ctx context.Context, selected func(naming.Key)
 	if err != nil {
 		return err
 	}
-	var made []recordChange
-	read := map[string]bool{}
+	var changes []recordChange
+	seen := map[string]bool{}
 	for _, key := range keys {
-		if read[key.Namespace] {
+		if seen[key.Namespace] {
 			continue
 		}
-		read[key.Namespace] = true
+		seen[key.Namespace] = true
 		all, err := s.server.Instances(ctx, key.Namespace)
 		if err != nil {
 			return err
@@ -139,12 +139,12 @@ func (s *session) withdrawRecords(ctx context.Context, selected func(naming.Key)
 			for _, in := range list {
 				if selected(key) && services.HasMark(in.Metadata, s.mark) {
 					in.Ephemeral = false
-					made = append(made, recordChange{key, services.Record{Instance: in, Delete: true}})
+					changes = append(changes, recordChange{key, services.Record{Instance: in, Delete: true}})
 				}
 			}
 		}
 	}
-	return s.applyRecordChanges(ctx, made)
+	return s.applyRecordChanges(ctx, changes)
 }
 
 // withdrawAllRecords deregisters all of this cluster's records when the bridge stops. The next
@@ -180,7 +180,8 @@ func (s *session) withdrawUnselected(ctx context.Context) {
 	}
 }
 
-// markDocument holds the random mark that distinguishes this cluster's records from all others.
+// markDocument holds the cluster's mark: a random ID that is stored in the metadata of the records
+// that this cluster creates on the remote.
 const markDocument = Document + "/mark"
 
 func clusterMark(ctx context.Context, documents Documents) (string, error) {
@@ -188,7 +189,7 @@ func clusterMark(ctx context.Context, documents Documents) (string, error) {
 	if err != nil || len(mark) > 0 {
 		return string(mark), err
 	}
-	own := rand.Text()
-	_, err = documents.PutDocument(ctx, markDocument, version, []byte(own))
-	return own, err
+	newMark := rand.Text()
+	_, err = documents.PutDocument(ctx, markDocument, version, []byte(newMark))
+	return newMark, err
 }

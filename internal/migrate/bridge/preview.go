@@ -80,10 +80,10 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 		return err
 	}
 	remote := map[naming.Key][]*naming.Instance{}
-	read := map[string]bool{}
+	seen := map[string]bool{}
 	for _, key := range keys {
-		if !read[key.Namespace] {
-			read[key.Namespace] = true
+		if !seen[key.Namespace] {
+			seen[key.Namespace] = true
 			all, err := s.server.Instances(ctx, key.Namespace)
 			if err != nil {
 				return err
@@ -119,8 +119,8 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 	return nil
 }
 
-// selectedSums returns the checksums of the selected configs on both sides. It filters all, the
-// remote's checksums, in place.
+// selectedSums returns the checksums of the selected configs on both sides. The argument holds all
+// of the remote's checksums and is filtered in place.
 func (s *session) selectedSums(all configrules.Sums) (local, remote configrules.Sums) {
 	local = configrules.Sums{}
 	for _, name := range s.cfg.Contents.Configs.Names() {

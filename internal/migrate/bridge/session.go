@@ -58,7 +58,7 @@ type session struct {
 type serviceUpdate struct {
 	listed bool
 	list   []*naming.Instance
-	done   bool // the commands of the last sync have finished
+	done   bool // the last sync's commands have finished
 	failed bool // at least one of them failed
 
 	recordsDone bool  // the changes to remote records have finished
@@ -105,13 +105,13 @@ func (s *session) setLeader(leader bool) {
 
 // enqueue schedules a service for syncing and returns its pending update. mu must be held.
 func (s *session) enqueue(key naming.Key) *serviceUpdate {
-	n := s.pending[key]
-	if n == nil {
-		n = &serviceUpdate{}
-		s.pending[key] = n
+	update := s.pending[key]
+	if update == nil {
+		update = &serviceUpdate{}
+		s.pending[key] = update
 	}
 	s.wake.Send()
-	return n
+	return update
 }
 
 // changed schedules a service that has changed locally.
@@ -138,9 +138,9 @@ func (s *session) setConnected(namespace string, up bool) {
 		return
 	}
 	s.namespaces[namespace] = namespaceState{old.epoch + 1, up, s.cfg.Clock.Now()}
-	for key, n := range s.pending {
+	for key, update := range s.pending {
 		if key.Namespace == namespace {
-			n.listed, n.list = false, nil // it came over the previous connection
+			update.listed, update.list = false, nil // it came over the previous connection
 		}
 	}
 	s.mu.Unlock()
@@ -159,8 +159,8 @@ func (s *session) enqueueAll() {
 func (s *session) Listed(key naming.Key, list []*naming.Instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.enqueue(key)
-	n.listed, n.list = true, list
+	update := s.enqueue(key)
+	update.listed, update.list = true, list
 }
 
 // ownersChanged resyncs all services, because they may have new owners.
@@ -210,8 +210,8 @@ func (s *session) run(ctx context.Context) {
 			stopLeading()
 			stopLeading = s.startLeading(ctx, leader)
 		}
-		for key, n := range updates {
-			s.syncService(ctx, key, n, ownerEpoch)
+		for key, update := range updates {
+			s.syncService(ctx, key, update, ownerEpoch)
 		}
 	}
 }
@@ -248,7 +248,8 @@ func (s *session) withdraw(ctx context.Context) {
 	}
 }
 
-// Copies are parked while a standalone node restarts, and while new settings take effect.
+// parkedDocument records when copies were last parked: registered so that they outlive the session.
+// That happens when a standalone node restarts and when the settings change.
 const (
 	parkedDocument = Document + "/parked"
 	parkTimeout    = 5 * time.Second
@@ -367,7 +368,7 @@ func (s *session) enqueueDue() {
 }
 
 // syncService compares a service on both sides and starts the changes that it needs.
-func (s *session) syncService(ctx context.Context, key naming.Key, n *serviceUpdate, ownerEpoch int) {
+func (s *session) syncService(ctx context.Context, key naming.Key, update *serviceUpdate, ownerEpoch int) {
 	view := s.cfg.Views.View(key)
 	if s.watcher == nil && s.server.OverHTTP {
 		return
@@ -399,18 +400,18 @@ func (s *session) syncService(ctx context.Context, key naming.Key, n *serviceUpd
 			svc.rules.Disconnected()
 		}
 	}
-	if n.listed && state.up {
-		svc.rules.Listed(s.cfg.Clock.Now(), n.list)
+	if update.listed && state.up {
+		svc.rules.Listed(s.cfg.Clock.Now(), update.list)
 	}
-	if n.failed || ownerEpoch != svc.ownerEpoch {
+	if update.failed || ownerEpoch != svc.ownerEpoch {
 		svc.ownerEpoch = ownerEpoch
 		svc.rules.OwnerChanged()
 	}
-	if n.done {
+	if update.done {
 		svc.busy = false
 	}
-	s.syncRecords(ctx, key, svc, n, view)
-	if n.failed {
+	s.syncRecords(ctx, key, svc, update, view)
+	if update.failed {
 		svc.nextSync = s.cfg.Clock.Now().Add(retryInterval)
 		return
 	}
@@ -444,8 +445,8 @@ func (s *session) executePlan(ctx context.Context, key naming.Key, commands []na
 	failed := executeAll(ctx, s.cfg.Registry, s.sem, key, commands) != nil
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.enqueue(key)
-	n.done, n.failed = true, failed
+	update := s.enqueue(key)
+	update.done, update.failed = true, failed
 }
 
 // executeAll executes commands on a service concurrently, limited by sem, and returns the first

@@ -35,7 +35,7 @@ type Status struct {
 
 	Configs   int      `json:"configurations"`
 	Conflicts []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
-	Missing   int      `json:"missing,omitempty"`   // configs gone from the remote that await a decision
+	Missing   int      `json:"missing,omitempty"`   // configs missing on the remote that await a decision
 }
 
 // maxRemaining limits the length of [Status.Remaining].
@@ -84,8 +84,8 @@ func (c *configSyncer) fillStatus(out *Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out.Configs, out.Conflicts, out.Missing = c.localCount, slices.Clone(c.conflicts), c.undecided
-	if c.problem != nil && out.Problem == "" {
-		out.Problem = c.problem.Error()
+	if c.lastErr != nil && out.Problem == "" {
+		out.Problem = c.lastErr.Error()
 	}
 }
 
@@ -115,9 +115,10 @@ func (s *session) problem() string {
 	return ""
 }
 
-// Set starts or reconfigures the bridge with the JSON settings in body, after checking that they
-// reach the remote. A body with the field "missing" instead decides on the configs that are missing
-// from the remote: [MissingRemoved] or [MissingLost].
+// Set starts or reconfigures the bridge with the JSON settings in body, after checking that the
+// remote is reachable with them. If body has the field "missing", Set instead records the
+// operator's decision on the configs that are missing from the remote: [MissingRemoved] or
+// [MissingLost].
 func (b *Bridge) Set(ctx context.Context, body []byte) error {
 	var request struct{ Missing string }
 	if json.Unmarshal(body, &request) == nil && request.Missing != "" {
@@ -138,7 +139,7 @@ func (b *Bridge) Set(ctx context.Context, body []byte) error {
 	return b.put(ctx, s.settings)
 }
 
-// probe parses settings and returns a session with the first remote server that they can reach.
+// probe parses settings and returns a session with the first remote server that is reachable.
 func (b *Bridge) probe(ctx context.Context, body []byte) (*session, error) {
 	var settings Settings
 	if err := json.Unmarshal(body, &settings); err != nil {

@@ -62,8 +62,8 @@ type Node struct {
 }
 
 // OpenAPIPath is where every Nactor node serves its OpenAPI document, without authentication and
-// even during startup. Java nodes do not have this path. It is how nodes of all releases are
-// distinguished from Java nodes, so it must not change.
+// even during startup. Java nodes do not have this path. Nactor nodes of all releases are
+// distinguished from Java nodes by it, so it must not change.
 const OpenAPIPath = "/v1/openapi.yaml"
 
 // IsNactor reports whether the node is a Nactor node, of any release, rather than a Java node.
@@ -203,13 +203,14 @@ func (n *Node) CheckServing(ctx context.Context) error {
 	return err
 }
 
-// Report sends the node a member report that says that the member at address (ip:port) is up. Java
-// does not check who sends it. listed reports whether the address is in the node's cluster.conf.
+// Report sends the node a member report on behalf of the member at address (ip:port), which marks
+// that member as UP. Java does not check who sends it. listed reports whether the address is in the
+// node's cluster.conf.
 //
 // A Java node that starts in a cluster with Nactor nodes does not know their version, and serves no
-// persistent services until it does: one report for each is enough. Because the report claims
-// version 1.4, a Nacos 2.0 node falls back to the 1.x logic. The node assigns services to the
-// member until its own next report to that member is rejected.
+// persistent services until it does; one report per Nactor node is enough. Because the report
+// claims version 1.4, a Nacos 2.0 node falls back to the 1.x logic. The node treats the member as
+// an owner of services until the member rejects the node's next report.
 func (n *Node) Report(ctx context.Context, address string) (listed bool, err error) {
 	m := MemberAt(address)
 	if m.Port == 0 {
@@ -227,21 +228,21 @@ func (n *Node) callCore(ctx context.Context, method, path string, body, resp any
 	if err != nil {
 		return err
 	}
-	var wrapped struct {
+	var envelope struct {
 		Code    int
 		Message string
 		Data    json.RawMessage
 	}
-	if err := json.Unmarshal(b, &wrapped); err != nil {
+	if err := json.Unmarshal(b, &envelope); err != nil {
 		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
 	}
-	if wrapped.Code != 200 && wrapped.Code != 0 {
-		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.StatusError{Server: n.Address, Path: path, Status: wrapped.Code, Reason: wrapped.Message})
+	if envelope.Code != 200 && envelope.Code != 0 {
+		return fmt.Errorf("%s %s: %w", method, path, &nacosclient.StatusError{Server: n.Address, Path: path, Status: envelope.Code, Reason: envelope.Message})
 	}
 	if resp == nil {
 		return nil
 	}
-	if err := json.Unmarshal(wrapped.Data, resp); err != nil {
+	if err := json.Unmarshal(envelope.Data, resp); err != nil {
 		return fmt.Errorf("%s %s of %s: %w", method, path, n.Address, err)
 	}
 	return nil

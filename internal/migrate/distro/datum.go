@@ -99,7 +99,7 @@ func (d Datums) Counts() map[naming.Key]int {
 func Merge(base, a, b []Instance) []Instance {
 	changed := slices.DeleteFunc(slices.Clone(a), func(in Instance) bool {
 		return slices.ContainsFunc(base, func(old Instance) bool {
-			old.Healthy = in.Healthy // health is up to the node that receives the heartbeats
+			old.Healthy = in.Healthy // ignore health: the node that receives the heartbeats decides it
 			return old.sameAddr(&in) && Checksum([]Instance{old}) == Checksum([]Instance{in})
 		})
 	})

@@ -68,8 +68,8 @@ func (m *Mirror) Put(d Datums) error {
 	return m.put(all, m.seq)
 }
 
-// mark advances the logical clock and returns it. Call it before a request to a Java node and apply
-// the response with the result, so that it cannot overwrite newer data.
+// mark advances the logical clock and returns it. Call it before sending a request to a Java node
+// and pass the result along with the response, so that the response cannot overwrite newer data.
 func (m *Mirror) mark() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -109,7 +109,8 @@ func (m *Mirror) keys() []naming.Key {
 }
 
 // loadPersistent replaces all service settings and persistent instances with the result of a full
-// load that started at mark. Services missing from all lose both, unless they were read after mark.
+// load that started at mark. They are cleared for services that the load did not return, unless
+// those were read after mark.
 func (m *Mirror) loadPersistent(mark uint64, all map[naming.Key]naming.Saved) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -145,8 +146,9 @@ func (m *Mirror) applyPersistent(mark uint64, saved naming.Saved) error {
 // mark. health is keyed by ip:port. The health of ephemeral instances comes with their lists
 // instead.
 //
-// same reports whether health has exactly the instances that the mirror has. unchanged reports
-// whether the service has persistent instances or settings and no health differed.
+// same reports whether health covers exactly the instances that the mirror has. unchanged reports
+// whether the service has persistent instances or settings, and all health states were already up
+// to date.
 func (m *Mirror) applyHealth(mark uint64, k naming.Key, health map[string]bool) (same, unchanged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -269,7 +271,7 @@ func (m *Mirror) differing(sums map[naming.Key]string) []naming.Key {
 	return keys
 }
 
-// put stores lists that were current at the logical time at.
+// put stores lists that were read at the given logical time. It keeps lists that are newer.
 func (m *Mirror) put(all map[naming.Key]list, at uint64) error {
 	for k, l := range all {
 		s := m.services[k]
@@ -305,7 +307,7 @@ func (m *Mirror) putPersistent(at uint64, saved naming.Saved) error {
 		return nil
 	}
 	if len(saved.Instances) == 0 && len(s.persistent) == 0 && s.checksum != "" && saved.Meta != nil && isDefaultMeta(saved.Meta) {
-		saved.Meta = nil // not created explicitly: its clients have left
+		saved.Meta = nil // an implicit service whose clients have left
 	}
 	if err := m.reserve(saved.Key, len(saved.Instances)-len(s.persistent)); err != nil {
 		return err

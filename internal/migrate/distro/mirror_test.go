@@ -66,7 +66,8 @@ func TestStaleResponses(t *testing.T) {
 	}
 }
 
-// An empty service was either created explicitly or left by its clients.
+// An empty service was either created explicitly, and is kept, or has lost all its clients, and is
+// dropped.
 func TestEmptyServices(t *testing.T) {
 	m := &Mirror{}
 	m.Put(lists("gone", "1.1.1.1"))
@@ -77,7 +78,7 @@ func TestEmptyServices(t *testing.T) {
 	}
 	m.loadPersistent(m.mark(), all)
 	if m.View(keyOf("gone")) != nil {
-		t.Error("a service that its clients have left counts as created")
+		t.Error("a service whose clients have left is treated as explicitly created")
 	}
 	if m.View(keyOf("created")) == nil {
 		t.Error("a created service is missing")

@@ -130,17 +130,17 @@ func responseError(resp []field) error {
 			return err
 		}
 	}
-	code, text := uint64(0), ""
+	code, msg := uint64(0), ""
 	for _, f := range resp {
 		switch f.number {
 		case 1:
 			code = f.varint // 0 (no error) if the field is a string
 		case 2:
-			text = string(f.bytes)
+			msg = string(f.bytes)
 		}
 	}
 	if code != 0 {
-		return &raftError{code, text}
+		return &raftError{code, msg}
 	}
 	return nil
 }

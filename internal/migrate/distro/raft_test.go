@@ -41,7 +41,7 @@ func TestRaft(t *testing.T) {
 	}
 	absent := distro.MemberAt(distrotest.Addresses(t, 1)[0]).RaftAddress()
 	if distro.AddRaftPeer(t.Context(), second, distro.PersistentGroup, absent) == nil {
-		t.Error("adding a peer that does not run succeeded: its caller would not retry")
+		t.Error("adding a peer that is not running succeeded: its caller would not retry")
 	}
 	if err := distro.AddRaftPeer(t.Context(), second, distro.PersistentGroup, first); err != nil {
 		t.Fatal(err)

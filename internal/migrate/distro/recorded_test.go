@@ -73,7 +73,7 @@ func TestWriteLists(t *testing.T) {
 	}
 	resp = strings.ReplaceAll(resp, `"weight":1.0`, `"weight":1`)
 	if string(got) != resp {
-		t.Errorf("we write\n%s\nwant\n%s", got, resp)
+		t.Errorf("got\n%s\nwant\n%s", got, resp)
 	}
 }
 
@@ -92,7 +92,7 @@ func TestRecordedChecksums(t *testing.T) {
 		}
 		k := keyOf(fmt.Sprintf("svc-%02d", n))
 		if got := Checksum(list); got != sums[k] {
-			t.Errorf("%s: the sum is %s, Java's is %s", k, got, sums[k])
+			t.Errorf("%s: the checksum is %s, Java's is %s", k, got, sums[k])
 		}
 	}
 }

@@ -68,8 +68,8 @@ func (n *Node) CopySwitchesFrom(ctx context.Context, from *Node) error {
 }
 
 // Path prefixes that a paused node rejects, so that clients fail over to another node. Java matches
-// by prefix, so the paths are truncated on purpose: an operator who limits the same paths writes
-// them in full, and those entries survive a resume.
+// by prefix, so the paths are truncated on purpose. That keeps them distinct from the full paths
+// that an operator may have put in limitedUrlMap, which must survive a resume.
 const (
 	RejectNothing   = ""
 	RejectQueries   = "/v1/ns/instance/lis"

@@ -107,7 +107,7 @@ func (f *Syncer) init() {
 }
 
 // reloadInterval is the time between full reloads, which are the only way to notice data that no
-// Java node has any more. If a reload is slow, the interval is stretched.
+// Java node has any more. The interval grows if reloads are slow.
 const reloadInterval = time.Minute
 
 // Run reloads the mirror periodically and fetches missed changes until ctx is done.
@@ -286,11 +286,11 @@ func (f *Syncer) fetch(ctx context.Context, node string, keys []naming.Key) erro
 	return f.Mirror.applyFetched(mark, keys, d)
 }
 
-// fetchStatus copies the health of a service's persistent instances. If the node has other
-// instances than the mirror, it copies the whole service, because a Java node may push a changed
-// list late. If the checksum changed but health did not, it copies the persistent part, where
-// something else, such as a weight, may have changed.
-func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, changed bool) error {
+// fetchStatus copies the health of a service's persistent instances. If the node's set of instances
+// differs from the mirror's, it copies the whole service, because a Java node may push a changed
+// list late. If the checksum changed but health did not, it copies the persistent instances and
+// settings, because something else, such as a weight, may have changed.
+func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, sumChanged bool) error {
 	mark := f.Mirror.mark()
 	health, err := f.Client.Node(node).Statuses(ctx, k)
 	if err != nil {
@@ -299,7 +299,7 @@ func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, cha
 	switch same, unchanged := f.Mirror.applyHealth(mark, k, health); {
 	case !same:
 		return f.SyncService(ctx, node, k)
-	case unchanged && changed:
+	case unchanged && sumChanged:
 		return f.fetchPersistent(ctx, node, k)
 	}
 	return nil

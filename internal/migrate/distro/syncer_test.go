@@ -137,11 +137,11 @@ func TestSyncer(t *testing.T) {
 	}
 	if v := f.Mirror.View(key("eph")); v != nil {
 		if city, _ := v.Instances[0].Metadata.Get("stadt"); city != "Zürich" {
-			t.Errorf("metadata came as %q", city)
+			t.Errorf("the mirrored metadata is %q", city)
 		}
 	}
 	if v := f.Mirror.View(key("empty")); v == nil || v.Meta == nil || v.Meta.ProtectThreshold != 0.5 {
-		t.Errorf("the service that an operator has created came as %+v", v)
+		t.Errorf("the explicitly created service is mirrored as %+v", v)
 	}
 	f.Mirror.TakeChanges()
 
@@ -152,7 +152,7 @@ func TestSyncer(t *testing.T) {
 	eventually(t, "a registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
 	<-f.Mirror.Changed()
 	if got := f.Mirror.TakeChanges(); !slices.Equal(got, []naming.Key{key("eph")}) {
-		t.Errorf("changed is %v", got)
+		t.Errorf("TakeChanges() = %v", got)
 	}
 	do(t, "DELETE", b, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
 	eventually(t, "a deregistration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.2:80") })
@@ -188,7 +188,7 @@ func TestHandOver(t *testing.T) {
 			java := distrotest.Cluster(t, 2, distrotest.Options{Timing: timing})
 			a, b := java[0].Address, java[1].Address
 			ring := distro.NewRing(a, b)
-			eventually(t, "both nodes share the services", func() bool {
+			eventually(t, "both nodes are in the ring", func() bool {
 				return len(distro.RingOf(java[0].Members())) == 2 && len(distro.RingOf(java[1].Members())) == 2
 			})
 			var k naming.Key
@@ -210,7 +210,7 @@ func TestHandOver(t *testing.T) {
 				}
 			}
 			java[1].Stop()
-			eventually(t, "the other node is responsible", func() bool { return len(distro.RingOf(java[0].Members())) == 1 })
+			eventually(t, "the remaining node owns the service", func() bool { return len(distro.RingOf(java[0].Members())) == 1 })
 			if !protected {
 				eventually(t, "the instance is deleted", func() bool { return len(java[0].Datums()[k]) == 0 })
 				return

@@ -82,6 +82,6 @@ func MarkMetadataImported(home string) error {
 	return err
 }
 
-// ResetMetadataImported clears the mark, so that metadata that the Java node writes from now on is
-// imported.
+// ResetMetadataImported undoes [MarkMetadataImported], so that metadata that the Java node writes
+// from now on is imported.
 func ResetMetadataImported(home string) error { return remove(home, importedMarker) }

@@ -16,7 +16,7 @@ import (
 // that file exists.
 //
 // A node with embedded storage that joins a cluster receives the configs and writes these files. It
-// then deletes all of them, and before Nacos 1.4.8 does not rewrite those whose content it already
+// then deletes all of them and, before Nacos 1.4.8, does not rewrite those whose content it already
 // knows. Clients would get "not found" for these configs.
 func EnsureConfigFile(home string, c *backup.Config) error {
 	root, err := os.OpenRoot(filepath.Join(home, "data"))
@@ -40,17 +40,17 @@ func EnsureConfigFile(home string, c *backup.Config) error {
 
 // configFile returns the path of a config's file, relative to the data directory.
 func configFile(c *backup.Config) string {
-	public, others := "config-data", "tenant-config-data"
+	publicDir, tenantDir := "config-data", "tenant-config-data"
 	tag, tagged := strings.CutPrefix(c.GrayRelease, "tag/")
 	switch {
 	case tagged:
-		public, others = "tag-data", "tag-beta-data" // sic: Nacos's name
+		publicDir, tenantDir = "tag-data", "tag-beta-data" // sic: Nacos's name
 	case c.GrayRelease == string(configs.Beta):
-		public, others = "beta-data", "tenant-beta-data"
+		publicDir, tenantDir = "beta-data", "tenant-beta-data"
 	}
-	name := filepath.Join(others, c.Namespace, c.Group, c.DataID)
+	name := filepath.Join(tenantDir, c.Namespace, c.Group, c.DataID)
 	if c.Namespace == "" {
-		name = filepath.Join(public, c.Group, c.DataID)
+		name = filepath.Join(publicDir, c.Group, c.DataID)
 	}
 	if tagged {
 		name = filepath.Join(name, tag)

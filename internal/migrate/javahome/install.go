@@ -29,20 +29,20 @@ func Install(home string) (string, error) {
 }
 
 func install(binary, home string) (string, error) {
-	target, own := filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts)
+	target, scriptsDir := filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts)
 	if !sameFile(binary, target) {
 		if err := copyFile(binary, target); err != nil {
 			return "", err
 		}
 		for _, name := range []string{"startup.sh", "shutdown.sh"} {
-			err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(own, name))
+			err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(scriptsDir, name))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return "", err
 			}
 		}
 	}
 	summary := "target/nactor"
-	if exists(filepath.Join(own, "startup.sh")) {
+	if exists(filepath.Join(scriptsDir, "startup.sh")) {
 		if err := swap(home, nactorScripts, javaScripts); err != nil {
 			return "", err
 		}
@@ -65,8 +65,8 @@ func Uninstall(home string) error {
 	return swap(home, javaScripts, nactorScripts)
 }
 
-// swap moves bin to the directory backup and the directory in to bin. If backup already exists, it
-// moves the scripts into bin one by one and keeps the other files there.
+// swap activates the scripts in a directory by moving it to bin, after moving bin to backup. If
+// backup already exists, it moves the scripts into bin one by one and keeps the other files there.
 func swap(home, in, backup string) error {
 	bin := filepath.Join(home, "bin")
 	in, backup = filepath.Join(home, in), filepath.Join(home, backup)

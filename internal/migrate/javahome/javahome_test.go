@@ -51,7 +51,7 @@ func TestFind(t *testing.T) {
 		t.Errorf("it was started as %+v", c)
 	}
 	if p, err := Find(other); p != nil || err != nil {
-		t.Errorf("in a home where nothing runs there is %+v, %v", p, err)
+		t.Errorf("Find in an idle home = %+v, %v", p, err)
 	}
 
 	if err := p.Command.Save(other); err != nil {
@@ -63,15 +63,15 @@ func TestFind(t *testing.T) {
 }
 
 func TestUnit(t *testing.T) {
-	for groups, want := range map[string]string{
+	for cgroups, want := range map[string]string{
 		"0::/system.slice/nacos.service\n":                               "nacos.service",
 		"1:name=systemd:/system.slice/nacos.service\n0::/\n":             "nacos.service",
 		"0::/user.slice/user-0.slice/session-3.scope\n":                  "",
 		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.scope\n": "",
 		"0::/\n": "",
 	} {
-		if got := unitOf(groups); got != want {
-			t.Errorf("%q belongs to %q, want %q", groups, got, want)
+		if got := unitOf(cgroups); got != want {
+			t.Errorf("%q belongs to %q, want %q", cgroups, got, want)
 		}
 	}
 }
@@ -79,21 +79,21 @@ func TestUnit(t *testing.T) {
 // A rollback restores the full member list, even if steps are repeated or the home had no list.
 func TestMembers(t *testing.T) {
 	const self, all = "10.0.0.1:8848\n", "10.0.0.1:8848\n10.0.0.2:8848\n"
-	for _, had := range []string{all, ""} {
+	for _, initial := range []string{all, ""} {
 		home := t.TempDir()
 		name := filepath.Join(home, membersFile)
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if had != "" {
-			if err := os.WriteFile(name, []byte(had), 0o644); err != nil {
+		if initial != "" {
+			if err := os.WriteFile(name, []byte(initial), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for _, step := range []struct {
-			do        func() error
-			list      string
-			returning bool
+			do         func() error
+			list       string
+			inRollback bool
 		}{
 			{func() error { return BeginRollback(home, strings.Fields(self), strings.Fields(all)) }, self, true},
 			{func() error { return RestoreMembers(home) }, all, true},
@@ -104,10 +104,10 @@ func TestMembers(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if content, _ := os.ReadFile(name); string(content) != step.list || InRollback(home) != step.returning {
-				t.Errorf("the list is %q, returning %v; want %q, %v", content, InRollback(home), step.list, step.returning)
+			if content, _ := os.ReadFile(name); string(content) != step.list || InRollback(home) != step.inRollback {
+				t.Errorf("the list is %q, InRollback %v; want %q, %v", content, InRollback(home), step.list, step.inRollback)
 			}
-			if step.returning && SavedMembers(home) != all {
+			if step.inRollback && SavedMembers(home) != all {
 				t.Errorf("the full list is %q", SavedMembers(home))
 			}
 		}
@@ -139,7 +139,7 @@ func TestInstall(t *testing.T) {
 			t.Fatal(err)
 		}
 		if content, _ := os.ReadFile(script); string(content) != "nactor" || !StartsNactor(home) {
-			t.Errorf("%s: bin/startup.sh is that of %q", binary, content)
+			t.Errorf("%s: after install, bin/startup.sh contains %q", binary, content)
 		}
 		if binary == inside {
 			continue
@@ -149,7 +149,7 @@ func TestInstall(t *testing.T) {
 				t.Fatal(err)
 			}
 			if content, _ := os.ReadFile(script); string(content) != "java" || StartsNactor(home) {
-				t.Errorf("%s: back: bin/startup.sh is that of %q", binary, content)
+				t.Errorf("%s: after Uninstall, bin/startup.sh contains %q", binary, content)
 			}
 		}
 	}
@@ -159,16 +159,16 @@ func TestInstall(t *testing.T) {
 func TestStartFailed(t *testing.T) {
 	home := t.TempDir()
 	before := OutputSize(home)
-	_, ended, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})
+	_, exited, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-ended
+	<-exited
 	if !StartFailed(home, before) {
-		t.Error("it is not noticed")
+		t.Error("StartFailed missed the failure")
 	}
 	if StartFailed(home, OutputSize(home)) {
-		t.Error("an earlier failure counts")
+		t.Error("StartFailed reported a failure from before the offset")
 	}
 }
 
@@ -192,7 +192,7 @@ func TestWriteSwitches(t *testing.T) {
 		}
 		err := RemoveSwitches(home, paused)
 		if _, e := os.Stat(name); err != nil || (e == nil) != (written == "by Java") {
-			t.Errorf("after %q was written, the file is there: %t, %v", written, e == nil, err)
+			t.Errorf("after %q was written, the file exists: %t, %v", written, e == nil, err)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func RestoreMembers(home string) error {
 	if err != nil {
 		return err
 	}
-	if now, err := os.ReadFile(filepath.Join(home, membersFile)); err == nil && slices.Equal(parseMembers(now), parseMembers(content)) {
+	if current, err := os.ReadFile(filepath.Join(home, membersFile)); err == nil && slices.Equal(parseMembers(current), parseMembers(content)) {
 		return nil
 	}
 	return writeMembers(home, content)

@@ -46,7 +46,7 @@ func Find(home string) (*Process, error) {
 			continue // the process has exited or is exiting
 		}
 		args := splitNUL(line)
-		if at, ok := homeOf(args); !ok || !sameDir(at, want) {
+		if path, ok := homeOf(args); !ok || !sameDir(path, want) {
 			continue
 		}
 		p, err := readProcess(dir, args)
@@ -76,8 +76,8 @@ func homeOf(args []string) (home string, ok bool) {
 }
 
 func sameDir(name, resolved string) bool {
-	at, err := filepath.EvalSymlinks(name)
-	return err == nil && at == resolved
+	path, err := filepath.EvalSymlinks(name)
+	return err == nil && path == resolved
 }
 
 // readProcess reads a process from its directory in /proc.

@@ -41,7 +41,7 @@ func RemoveSwitches(home string, switches json.RawMessage) error {
 		return err
 	}
 	name := filepath.Join(home, switchesFile)
-	if now, err := os.ReadFile(name); errors.Is(err, fs.ErrNotExist) || err == nil && !bytes.Equal(now, datum) {
+	if current, err := os.ReadFile(name); errors.Is(err, fs.ErrNotExist) || err == nil && !bytes.Equal(current, datum) {
 		return nil
 	}
 	return os.Remove(name)

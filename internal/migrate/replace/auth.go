@@ -19,7 +19,7 @@ func (n *localNode) authenticate() error {
 	if n.client.IdentityKey == "" {
 		n.client.IdentityKey, n.client.IdentityValue = a.Identity.Header, a.Identity.Value
 	}
-	if !a.Required { // Java nodes are open, but remote Nactor nodes are not
+	if !a.Required { // Java nodes need no token, but Nactor nodes on other machines do
 		key, err := n.env.OperatorKey(n.cfg)
 		if err != nil || key == nil {
 			return err

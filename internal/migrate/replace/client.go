@@ -27,13 +27,13 @@ func (n *localNode) newClient(address string, o api.Options) *client {
 
 func (c *client) explain(err error) error { return c.env.Explain(c.Client, err) }
 
-// setLead tells a Nactor node which side leads: "java" or "nactor".
-func (c *client) setLead(ctx context.Context, by string) error {
-	_, err := c.Form(ctx, "PUT", leadPath, url.Values{"by": {by}})
+// setLead requests that a Nactor node make the given side lead: "java" or "nactor".
+func (c *client) setLead(ctx context.Context, side string) error {
+	_, err := c.Form(ctx, "PUT", leadPath, url.Values{"by": {side}})
 	return c.explain(err)
 }
 
-// requestTimeout is longer than a node may need to hand over the lead.
+// requestTimeout is long enough for a node to hand over the lead.
 const requestTimeout = 35 * time.Second
 
 // leadPath is the Nactor endpoint that sets the leading side.

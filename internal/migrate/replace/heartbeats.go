@@ -10,9 +10,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// An overloaded Java node processes some heartbeats late, so the wait goes on while it makes
-// progress. Instances that send none within heartbeatGrace of the last progress are considered
-// dead.
+// An overloaded Java node processes some heartbeats late, so awaitHeartbeats keeps waiting while
+// the number of missing heartbeats falls. If it has not fallen for heartbeatGrace, the remaining
+// instances are considered dead.
 const (
 	heartbeatTimeout = time.Minute
 	heartbeatGrace   = 2 * naming.DefaultBeatInterval
@@ -38,19 +38,19 @@ func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string
 	wait, cancel := context.WithTimeout(ctx, heartbeatTimeout)
 	defer cancel()
 	var first distro.Datums
-	missing, since := 0, time.Time{}
+	missing, lastProgress := 0, time.Time{}
 	err = poll(wait, time.Second, func() error {
-		now, err := java.Lists(wait)
+		current, err := java.Lists(wait)
 		if err != nil {
 			return err
 		}
 		if first == nil {
-			first = now
+			first = current
 		}
-		if n := handover.CountMissedHeartbeats(first, now); since.IsZero() || n < missing {
-			missing, since = n, time.Now()
+		if n := handover.CountMissedHeartbeats(first, current); lastProgress.IsZero() || n < missing {
+			missing, lastProgress = n, time.Now()
 		}
-		if missing > 0 && time.Since(since) < heartbeatGrace {
+		if missing > 0 && time.Since(lastProgress) < heartbeatGrace {
 			return fmt.Errorf("no heartbeat from %d instances", missing)
 		}
 		return nil
@@ -58,7 +58,7 @@ func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string
 	if missing > 0 {
 		result = fmt.Sprintf("no heartbeat from %d instances", missing)
 	}
-	if wait.Err() != nil && ctx.Err() == nil { // the Java nodes are too slow to report; go on
+	if wait.Err() != nil && ctx.Err() == nil { // the Java nodes are too slow to report; continue anyway
 		err = nil
 	}
 	return result, err

@@ -20,7 +20,7 @@ import (
 	"nactor/internal/settings"
 )
 
-// localNode is the home and address in which a Java node and a Nactor node replace each other.
+// localNode is the Nacos home and the address that this command switches between Java and Nactor.
 type localNode struct {
 	home    string
 	storage string
@@ -130,7 +130,7 @@ func (n *localNode) stopServer(ctx context.Context, pid int) error {
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
 	return poll(wait, 20*time.Millisecond, func() error {
-		if now, _, err := n.env.RunningServer(n.cfg.DataDir()); err != nil || now == pid {
+		if running, _, err := n.env.RunningServer(n.cfg.DataDir()); err != nil || running == pid {
 			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
 		}
 		return nil

@@ -13,8 +13,8 @@ import (
 	"nactor/internal/settings"
 )
 
-// portPollInterval is how often the Java node's ports are checked. It is short because clients
-// notice the gap.
+// portPollInterval is how often the Java node's ports are checked. It is short because the delay is
+// downtime for clients.
 const portPollInterval = 5 * time.Millisecond
 
 // AwaitPorts waits until a Java node in the same home has released its ports, so that a server
@@ -34,8 +34,8 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 	}
 	notified := false
 	for t := time.NewTicker(portPollInterval); ; {
-		busy, err := portInUse(cfg.BindAddress, ports)
-		if err != nil || busy == 0 {
+		busyPort, err := portInUse(cfg.BindAddress, ports)
+		if err != nil || busyPort == 0 {
 			return err
 		}
 		if !notified {

@@ -33,7 +33,7 @@ type replacement struct {
 	javaStopped    bool   // the Java node has exited or is about to
 
 	exited  <-chan error // the new server's exit status, if this run started it
-	exitErr error        // set once exited has delivered
+	exitErr error        // set once a status was received from exited
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {
@@ -75,8 +75,8 @@ func (r *replacement) run(ctx context.Context) (err error) {
 }
 
 // cleanUp resumes the remaining Java nodes after a failure. If the old node has stopped, it first
-// waits until they have received heartbeats from its instances. Otherwise the old node rejoins the
-// raft groups, and the server that waits for its ports is stopped.
+// waits until they have received heartbeats from its instances. Otherwise it stops the new server,
+// which is still waiting for the ports, and makes the old node rejoin the raft groups.
 func (r *replacement) cleanUp(ctx context.Context) {
 	java, err := javahome.Find(r.home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
@@ -176,7 +176,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		}
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := java.LeaveRaft(leave, r.self); err != nil { // go on: without a leader they store nothing anyway
+		if err := java.LeaveRaft(leave, r.self); err != nil { // continue anyway: a group without a leader stores nothing
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	} else {
@@ -284,13 +284,13 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	for _, s := range o.Set {
 		args = append(args, "--set", s)
 	}
-	pid, ended, err := javahome.Start(r.home, javahome.Command{Args: args, Env: o.Environ, Dir: r.home})
+	pid, exited, err := javahome.Start(r.home, javahome.Command{Args: args, Env: o.Environ, Dir: r.home})
 	if err != nil {
 		return "", err
 	}
-	r.exited, r.exitErr = ended, nil
+	r.exited, r.exitErr = exited, nil
 	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
-		if now, _, err := r.env.RunningServer(r.cfg.DataDir()); err != nil || now != pid {
+		if running, _, err := r.env.RunningServer(r.cfg.DataDir()); err != nil || running != pid {
 			return errors.Join(err, errors.New("the new server has not started"))
 		}
 		return nil
@@ -402,8 +402,8 @@ func (r *replacement) printNextSteps(ctx context.Context) {
 		fmt.Fprintf(r.out, "\nDone. nactor upgrade status --server %s shows what is next.\n", r.self)
 		return
 	}
-	if left := handover.JavaNodes(r.members); len(left) > 0 {
-		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(left, ", "))
+	if remaining := handover.JavaNodes(r.members); len(remaining) > 0 {
+		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(remaining, ", "))
 		return
 	}
 	fmt.Fprintf(r.out, "\nDone. No Java node is left. The switch to 2.0 follows: nactor upgrade status --wait v2 --server %s\n", r.self)

@@ -52,22 +52,22 @@ const copyTimeout = 10 * time.Minute
 
 // awaitConfigs waits until Nactor's configs match those of the Java node.
 func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client) error {
-	limit := copyTimeout
+	timeout := copyTimeout
 	if r.skipCopy {
-		limit = 3 * time.Second
+		timeout = 3 * time.Second
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var failed error
+	var readErr error
 	err := poll(ctx, 500*time.Millisecond, func() error {
 		var stale string
-		if r.copiedRevision, failed = java.Revision(ctx); failed == nil {
-			stale, failed = backup.FindDifference(nactor.Contents(ctx, backup.Configs), java.Contents(ctx, backup.Configs))
+		if r.copiedRevision, readErr = java.Revision(ctx); readErr == nil {
+			stale, readErr = backup.FindDifference(nactor.Contents(ctx, backup.Configs), java.Contents(ctx, backup.Configs))
 		}
 		if stale == "" {
 			return nil
 		}
 		return fmt.Errorf("config %s was not copied; see logs/nacos.log on the Nactor nodes", stale)
 	})
-	return cmp.Or(failed, err)
+	return cmp.Or(readErr, err)
 }

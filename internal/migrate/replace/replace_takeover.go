@@ -49,9 +49,9 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
-	gap := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	downtime := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
 	defer func() {
-		result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", gap().Seconds(), moved)
+		result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", downtime().Seconds(), moved)
 	}()
 	owned, known, err := r.stopAndList(ctx, cluster, others)
 	if err != nil {
@@ -100,9 +100,9 @@ const announceTimeout = 5 * time.Second
 // errConfigsChanged means that configs have changed since they were copied.
 var errConfigsChanged = errors.New("clients keep publishing configs: pause them for a few seconds, or add --skip-copy and lose the latest changes")
 
-// stopAndList stops the Java node. It returns the lists that the node owned, and the lists that
-// each of the others had just before. Configs that clients publish in the meantime are copied
-// first.
+// stopAndList stops the Java node. It returns the instance lists that the node owned, and those
+// that each of the other nodes had just before the stop. If clients have published configs in the
+// meantime, it copies them first.
 func (r *replacement) stopAndList(ctx context.Context, cluster *handover.Cluster, others []string) (owned distro.Datums, known map[string]distro.Datums, err error) {
 	for start := time.Now(); ; {
 		known = cluster.Snapshots(ctx, others)
@@ -134,11 +134,11 @@ func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (o
 	}
 	return cluster.Stop(ctx, r.self, func() error {
 		if r.copiedRevision != "" && !r.skipCopy {
-			now, err := r.clientFor(r.self).Revision(ctx)
+			revision, err := r.clientFor(r.self).Revision(ctx)
 			if err != nil {
 				return err
 			}
-			if now != r.copiedRevision {
+			if revision != r.copiedRevision {
 				return errConfigsChanged
 			}
 		}
@@ -187,14 +187,14 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 	}
 	r.javaStopped = true // systemd continues even if this process fails
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server shows the outcome
-	var failed error
+	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server's readiness is checked instead
+	var cmdErr error
 	err := poll(ctx, 10*time.Millisecond, func() error {
 		select {
 		case err := <-exited:
 			if err != nil {
 				r.javaStopped = false
-				failed = fmt.Errorf("%s: %w", r.restart, err)
+				cmdErr = fmt.Errorf("%s: %w", r.restart, err)
 				return nil
 			}
 		default:
@@ -206,5 +206,5 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 		conn.Close()
 		return fmt.Errorf("the Java node is still serving after %s", r.restart)
 	})
-	return cmp.Or(failed, err)
+	return cmp.Or(cmdErr, err)
 }

@@ -25,15 +25,15 @@ func Rollback(ctx context.Context, o Options, stop string) error {
 // rollback is one run of nactor upgrade return.
 type rollback struct {
 	localNode
-	stopCommand  string   // makes systemd stop the Nactor node
-	others       []string // other Java nodes that have fully joined
-	nactor       []string // other Nactor nodes
-	unreachable  []string // members that do not respond
-	started      bool     // the local Nactor node has been given up
-	defaultAdmin bool     // the Java node's administrator has the default password
-	javaLeads    bool     // since an earlier run, so its data is newer than Nactor's
-	javaServes   bool     // the Java node serves clients
-	pid          int      // of the Java node; 0 until it is started
+	stopCommand     string   // shell command that makes systemd stop the Nactor node
+	others          []string // other Java nodes that have fully joined
+	nactor          []string // other Nactor nodes
+	unreachable     []string // members that do not respond
+	inProgress      bool     // the local Nactor node is being or has been decommissioned
+	defaultPassword bool     // the Java node's administrator has the default password
+	javaLeads       bool     // an earlier run made it lead, so its data is newer than Nactor's
+	javaServes      bool     // the Java node serves clients
+	pid             int      // of the Java node; 0 until it is started
 }
 
 func (r *rollback) run(ctx context.Context) error {
@@ -63,7 +63,7 @@ func (r *rollback) run(ctx context.Context) error {
 	}
 	if err != nil {
 		r.cleanUp(ctx)
-		if !r.started {
+		if !r.inProgress {
 			fmt.Fprintln(r.out, "\nNothing was changed.")
 			return err
 		}
@@ -88,8 +88,8 @@ func (r *rollback) cleanUp(ctx context.Context) {
 		r.javaServes, r.javaLeads = false, false
 	} else {
 		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
-		if !r.javaServes && (len(r.others) > 0 || r.defaultAdmin) {
-			if err := r.abandon(ctx, java.PID); err != nil { // stay paused: the new node owns services but lacks heartbeats
+		if !r.javaServes && (len(r.others) > 0 || r.defaultPassword) {
+			if err := r.abandon(ctx, java.PID); err != nil { // leave the nodes paused: the new one owns services but lacks heartbeats
 				fmt.Fprintln(r.out, err)
 				return
 			}
@@ -129,7 +129,7 @@ func (r *rollback) undoReplace(ctx context.Context) error {
 // stop decommissions the Nactor node: it is stopped and removed from the cluster, and its data is
 // archived.
 func (r *rollback) stop(ctx context.Context) (string, error) {
-	r.started = true
+	r.inProgress = true
 	if r.javaProc != nil {
 		return "already stopped", nil
 	}
@@ -141,11 +141,11 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		at := r.address()
-		if pid == 0 { // an earlier run may have done it
-			at = r.nactor[0]
+		address := r.address()
+		if pid == 0 { // an earlier run may have removed it
+			address = r.nactor[0]
 		}
-		err = r.removeMember(ctx, at)
+		err = r.removeMember(ctx, address)
 		if _, noResponse := errors.AsType[*api.TransportError](err); err != nil && (pid == 0 || !noResponse) {
 			return "", fmt.Errorf("this node cannot be removed from the cluster; if it is not running, start Nactor here again and repeat the command: %w", err)
 		}
@@ -172,10 +172,10 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 
 // removeMember asks the node at the given address to remove the local node permanently. It is not
 // an error if the local node never joined.
-func (r *rollback) removeMember(ctx context.Context, at string) error {
+func (r *rollback) removeMember(ctx context.Context, address string) error {
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
-	via := r.adminClient(at)
+	via := r.adminClient(address)
 	var err error
 	timeoutErr := poll(wait, time.Second, func() error {
 		var retry bool

@@ -27,7 +27,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r.started = javahome.InRollback(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
+	r.inProgress = javahome.InRollback(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
@@ -51,7 +51,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.self })
 	r.others, r.nactor, r.unreachable = nil, nil, nil
 	java := &handover.Cluster{Client: r.client, Nodes: append(handover.JavaNodes(r.members), r.self)}
-	incomplete, busy, hasLeader := "", error(nil), true
+	incomplete, pausedErr, hasLeader := "", error(nil), true
 	for _, m := range r.members {
 		switch {
 		case m.Problem != "":
@@ -59,12 +59,12 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 		case m.Nactor:
 			r.nactor = append(r.nactor, m.Address)
 		default:
-			busy = cmp.Or(busy, r.checkNotPaused(ctx, m.Address))
+			pausedErr = cmp.Or(pausedErr, r.checkNotPaused(ctx, m.Address))
 			err := java.CheckJoined(ctx, m.Address)
 			if errors.Is(err, handover.ErrNoLeader) {
 				hasLeader = false
 			}
-			if err == nil || !hasLeader && r.started { // this node may be the one that the quorum lacks
+			if err == nil || !hasLeader && r.inProgress { // the quorum may be waiting for this node
 				r.others = append(r.others, m.Address)
 			} else {
 				incomplete = fmt.Sprintf("the Java node %s has not fully joined (%v): run nactor upgrade return on its machine first, or nactor upgrade replace to run Nactor there", m.Address, err)
@@ -72,13 +72,13 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 		}
 	}
 	switch {
-	case incomplete != "" && (!r.started || len(r.others) == 0) && (hasLeader || len(r.unreachable) == 0):
+	case incomplete != "" && (!r.inProgress || len(r.others) == 0) && (hasLeader || len(r.unreachable) == 0):
 		return errors.New(incomplete)
-	case len(r.unreachable) > 0 && !r.started:
+	case len(r.unreachable) > 0 && !r.inProgress:
 		return fmt.Errorf("%s does not respond or is not ready: restart it, or run nactor upgrade return on its machine if a rollback was interrupted there. "+
 			"If it is permanently gone, run nactor members remove, and remove it from conf/cluster.conf on all nodes", strings.Join(r.unreachable, ", "))
-	case busy != nil && !r.started:
-		return busy
+	case pausedErr != nil && !r.inProgress:
+		return pausedErr
 	case len(r.others)+len(r.nactor) == 0:
 		return errors.New("no other node responds, so the Java node has nowhere to get its data. If Java was the last server to run here, start it with bin/startup.sh: it still has its data")
 	}

@@ -50,7 +50,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.BeginRollback(r.home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
-		r.defaultAdmin = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
+		r.defaultPassword = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
 		if len(r.others) > 0 {
 			// Start it paused. Otherwise it would serve clients before it has all data, and delete
 			// instances whose heartbeats it missed during startup.
@@ -68,13 +68,13 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	wait, cancel := context.WithTimeout(ctx, javaStartTimeout)
 	defer cancel()
 	joinCtx, cancelJoin := context.WithCancel(wait)
-	var joined sync.WaitGroup
+	var joinWG sync.WaitGroup
 	var joinErr error // why it has not joined the raft groups
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
 		// A node that is missing from a raft group waits for it before it listens. Once it listens,
 		// the others may see it as UP.
-		joined.Go(func() {
+		joinWG.Go(func() {
 			if joinErr = r.allNodes().JoinRaft(joinCtx, r.self); joinErr == nil {
 				close(joinedAll)
 				_ = r.allNodes().PauseOthers(joinCtx, r.self) // repeated in the next step
@@ -103,7 +103,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return err
 	})
 	cancelJoin()
-	joined.Wait()
+	joinWG.Wait()
 	if err == nil {
 		err = javahome.RemoveSwitches(r.home, r.client.PausedSwitches())
 	}
@@ -150,7 +150,7 @@ func (r *rollback) dropDeadNodes() {
 
 // discardJava kills a Java node that has to start from scratch.
 func (r *rollback) discardJava(ctx context.Context) error {
-	r.started = true
+	r.inProgress = true
 	return r.killJava(ctx)
 }
 

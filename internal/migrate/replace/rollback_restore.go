@@ -44,7 +44,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	}); err != nil {
 		return "", err
 	}
-	r.defaultAdmin = false
+	r.defaultPassword = false
 	err := poll(ctx, 500*time.Millisecond, func() error { return r.restoreConfigs(ctx) })
 	return "all" + result, err
 }
@@ -98,8 +98,8 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	if err := single.RestoreSwitches(ctx, r.adminClient(r.nactor[0]).Client, r.self); err != nil {
 		return "", err
 	}
-	// It will be UP soon. Writes that it accepts before it leads would be lost, so make clients use
-	// other nodes.
+	// The node will be UP soon. Writes that it accepts before it leads would be lost, so make
+	// clients use other nodes.
 	if err := r.java().Pause(ctx, distro.RejectInstances); err != nil {
 		return "", err
 	}
@@ -112,19 +112,20 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	if err := javahome.RestoreMembers(r.home); err != nil {
 		return "", err
 	}
-	// Setting the lead copies the ephemeral instances. A cluster in 2.0 mode fell back to 1.x when
-	// it saw the Java node.
+	// Setting the lead copies the ephemeral instances. If the cluster was in 2.0 mode, it fell back
+	// to 1.x when it saw the Java node.
 	if err := poll(ctx, 200*time.Millisecond, func() error {
 		if requested { // the response may have been lost; if Java leads, its data is newer
 			if e, err := r.upgradeStatus(ctx, r.nactor[0]); err != nil || e.Lead != nil && e.Lead.By == "java" {
 				return err
 			}
 		}
-		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
+		// Reloading the member list erased the node's record of its own version. Report it again,
+		// or no node would recognize it as 1.x.
 		if err := cmp.Or(single.Introduce(ctx, r.self, single.Nodes), r.java().CheckUp(ctx)); err != nil {
 			return err
 		}
-		if err := r.restoreServices(ctx, single, &written); err != nil { // it has lost some, and rejects writes while paused
+		if err := r.restoreServices(ctx, single, &written); err != nil { // it has lost services, and rejects the repair while paused
 			_, e := r.java().Resume(ctx)
 			return errors.Join(errors.New("the Java node has lost persistent services"), e, r.restoreServices(ctx, single, &written),
 				r.java().Pause(ctx, distro.RejectInstances))
@@ -215,7 +216,8 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 		if err == nil && n > 0 {
 			err = fmt.Errorf("%d persistent services are missing on some Java nodes", n)
 		}
-		// Reloading the member list erased its own version, so no node would recognize it as 1.x.
+		// Reloading the member list erased the node's record of its own version. Report it again,
+		// or no node would recognize it as 1.x.
 		return cmp.Or(err, all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx))
 	}); err != nil {
 		return "", err
@@ -228,7 +230,7 @@ func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	count := 0
-	var since map[naming.Key]time.Time // services that were incomplete at the first check, and since when
+	var incompleteSince map[naming.Key]time.Time // services that have been incomplete since the first check
 	err := poll(ctx, 500*time.Millisecond, func() error {
 		have, err := r.countServices(ctx, r.self)
 		if err != nil {
@@ -247,19 +249,19 @@ func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 		if err != nil {
 			return err
 		}
-		if since == nil {
-			since = map[naming.Key]time.Time{}
+		if incompleteSince == nil {
+			incompleteSince = map[naming.Key]time.Time{}
 			for k := range missing {
-				since[k] = time.Now()
+				incompleteSince[k] = time.Now()
 			}
 		}
-		maps.DeleteFunc(since, func(k naming.Key, _ time.Time) bool { return missing[k] == nil })
-		if len(since) == 0 {
+		maps.DeleteFunc(incompleteSince, func(k naming.Key, _ time.Time) bool { return missing[k] == nil })
+		if len(incompleteSince) == 0 {
 			return nil
 		}
-		err = fmt.Errorf("it does not list all instances of %d services", len(since))
+		err = fmt.Errorf("it does not list all instances of %d services", len(incompleteSince))
 		maps.DeleteFunc(missing, func(k naming.Key, _ []distro.Instance) bool {
-			return since[k].IsZero() || time.Since(since[k]) < replicationLag
+			return incompleteSince[k].IsZero() || time.Since(incompleteSince[k]) < replicationLag
 		})
 		return errors.Join(err, r.java().Send(ctx, missing))
 	})

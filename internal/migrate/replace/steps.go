@@ -36,19 +36,19 @@ func runSteps(ctx context.Context, w io.Writer, steps []step) error {
 func poll(ctx context.Context, interval time.Duration, cond func() error) error {
 	t := time.NewTicker(interval)
 	defer t.Stop()
-	var reason error
+	var lastErr error
 	for {
 		err := cond()
 		if err == nil {
 			return nil
 		}
-		if reason == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
-			reason = err
+		if lastErr == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
+			lastErr = err
 		}
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-			return reason
+			return lastErr
 		}
 	}
 }

@@ -18,7 +18,7 @@ const maxConns = 500
 type grpcPublisher struct {
 	server      *Server
 	onState     func(error)
-	parkedUntil time.Time // until then, copies may also be registered over HTTP
+	parkedUntil time.Time // until then, parked copies may exist on the server
 
 	mu    sync.Mutex
 	ctx   context.Context // bounds the publisher's lifetime
@@ -42,9 +42,9 @@ func (p *grpcPublisher) conn(i int) *redoConn[[]*naming.Instance] {
 		if len(p.conns) == 0 {
 			onState = p.onState
 		}
-		l := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return p.server.dial(ctx, nil) }, p.send, onState)
-		p.conns = append(p.conns, l)
-		p.wg.Go(func() { l.run(p.ctx) })
+		rc := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return p.server.dial(ctx, nil) }, p.send, onState)
+		p.conns = append(p.conns, rc)
+		p.wg.Go(func() { rc.run(p.ctx) })
 	}
 	return p.conns[i]
 }
@@ -86,7 +86,7 @@ func (p *grpcPublisher) Publish(key naming.Key, all []*naming.Instance) {
 // nil.
 func assignSlots(before, all []*naming.Instance) []*naming.Instance {
 	after := make([]*naming.Instance, len(before))
-	var rest []*naming.Instance
+	var unassigned []*naming.Instance
 next:
 	for _, in := range all {
 		for i, prev := range before {
@@ -95,21 +95,22 @@ next:
 				continue next
 			}
 		}
-		rest = append(rest, in)
+		unassigned = append(unassigned, in)
 	}
 	for i := range after {
-		if after[i] == nil && len(rest) > 0 {
-			after[i], rest = rest[0], rest[1:]
+		if after[i] == nil && len(unassigned) > 0 {
+			after[i], unassigned = unassigned[0], unassigned[1:]
 		}
 	}
-	after = append(after, rest...)
+	after = append(after, unassigned...)
 	for len(after) > 0 && after[len(after)-1] == nil {
 		after = after[:len(after)-1]
 	}
 	return after
 }
 
-// send registers the instances of a service over a connection, and unparks them.
+// send registers the instances of a service over a connection, and deletes any parked duplicates
+// (see parking.go).
 func (p *grpcPublisher) send(c *api.Conn, key naming.Key, all []*naming.Instance) error {
 	err := p.register(c, key, all)
 	if err == nil && time.Now().Before(p.parkedUntil) {
@@ -145,8 +146,8 @@ func (p *grpcPublisher) register(c *api.Conn, key naming.Key, all []*naming.Inst
 func (p *grpcPublisher) Problem() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, l := range p.conns {
-		if err := l.problem(); err != nil {
+	for _, rc := range p.conns {
+		if err := rc.problem(); err != nil {
 			return err
 		}
 	}

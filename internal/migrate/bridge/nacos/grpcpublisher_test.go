@@ -15,6 +15,6 @@ func TestTooManyInstancesAreReported(t *testing.T) {
 	}
 	p.slots[key] = append(p.slots[key], &naming.Instance{})
 	if err := p.Problem(); err == nil || !strings.Contains(err.Error(), "orders") {
-		t.Errorf("the problem is %v", err)
+		t.Errorf("Problem() = %v, want an error that names the service", err)
 	}
 }

@@ -19,8 +19,9 @@ const (
 	beatInterval      = 7 * time.Second // Nacos marks an instance unhealthy after 15 s
 	unhealthyInterval = 10 * time.Second
 	// If an application may have registered the same address on the remote, the record disappears
-	// when it deregisters and must be recreated at once. So such records are checked more often for
-	// watchTime, at a total of at most one request per watchIntervalPerRecord.
+	// when the application deregisters, and the bridge must recreate it immediately. Such records
+	// are therefore polled more often for watchTime. The interval grows by watchIntervalPerRecord
+	// for each record, which bounds the total request rate.
 	minWatchInterval       = 250 * time.Millisecond
 	watchIntervalPerRecord = 25 * time.Millisecond
 	watchTime              = time.Minute
@@ -71,7 +72,8 @@ func (b *httpPublisher) Problem() error {
 	return b.err
 }
 
-// Park implements [Publisher]. It does nothing: records outlast their heartbeats anyway.
+// Park implements [Publisher]. It does nothing: records registered over HTTP outlive the publisher
+// anyway.
 func (b *httpPublisher) Park(context.Context) {}
 
 // Withdraw implements [Publisher].
@@ -87,9 +89,9 @@ func (b *httpPublisher) Withdraw(ctx context.Context) {
 	defer t.Stop()
 	for {
 		b.mu.Lock()
-		left := len(b.copies)
+		remaining := len(b.copies)
 		b.mu.Unlock()
-		if left == 0 {
+		if remaining == 0 {
 			return
 		}
 		select {
@@ -100,8 +102,9 @@ func (b *httpPublisher) Withdraw(ctx context.Context) {
 	}
 }
 
-// remove schedules the record's removal for when the server can show who owns it. An application
-// that rolls back registers on the remote just before it deregisters locally.
+// remove schedules the deletion of the record after [ListLag], by which time the server's list
+// shows whether an application has taken the record over. An application that moves back to the
+// remote registers there just before it deregisters locally.
 func (c *instanceCopy) remove() {
 	if !c.removed {
 		c.removed, c.since, c.due = true, time.Now(), time.Now().Add(ListLag)
@@ -117,9 +120,9 @@ func (b *httpPublisher) Publish(key naming.Key, all []*naming.Instance) {
 		byAddr = map[naming.Addr]*instanceCopy{}
 		b.copies[key] = byAddr
 	}
-	wanted := map[naming.Addr]bool{}
+	desired := map[naming.Addr]bool{}
 	for _, in := range all {
-		wanted[in.Addr()] = true
+		desired[in.Addr()] = true
 		switch c := byAddr[in.Addr()]; {
 		case c == nil:
 			byAddr[in.Addr()] = &instanceCopy{in: in, since: time.Now()}
@@ -130,7 +133,7 @@ func (b *httpPublisher) Publish(key naming.Key, all []*naming.Instance) {
 		}
 	}
 	for addr, c := range byAddr {
-		if !wanted[addr] {
+		if !desired[addr] {
 			c.remove()
 		}
 	}
@@ -143,7 +146,7 @@ func sameRecord(a, b *naming.Instance) bool {
 	return a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata)
 }
 
-// run syncs the copies that are due until ctx is done.
+// run syncs each copy when it is due, until ctx is done.
 func (b *httpPublisher) run(ctx context.Context) {
 	t := time.NewTicker(tickInterval)
 	defer t.Stop()
@@ -156,11 +159,11 @@ func (b *httpPublisher) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		for _, w := range b.takeDue(time.Now()) {
+		for _, task := range b.takeDue(time.Now()) {
 			sem <- struct{}{}
 			wg.Go(func() {
-				owned, err := b.server.syncCopy(ctx, w)
-				b.finish(w, owned, err)
+				owned, err := b.server.syncCopy(ctx, task)
+				b.finish(task, owned, err)
 				<-sem
 			})
 		}
@@ -169,7 +172,7 @@ func (b *httpPublisher) run(ctx context.Context) {
 
 // copyTask is a pending sync of one copy.
 type copyTask struct {
-	instanceCopy // snapshot of live
+	instanceCopy // snapshot of *live
 	key          naming.Key
 	live         *instanceCopy
 }
@@ -194,29 +197,29 @@ func (b *httpPublisher) takeDue(now time.Time) (out []copyTask) {
 }
 
 // finish records the result of a task and schedules the copy's next one.
-func (b *httpPublisher) finish(w copyTask, owned bool, err error) {
+func (b *httpPublisher) finish(task copyTask, owned bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	c, now := w.live, time.Now()
+	c, now := task.live, time.Now()
 	c.busy = false
-	if err == nil && c.owned && !owned { // the application registered on the remote; it may be rolling back
+	if err == nil && c.owned && !owned { // the application registered on the remote; it may be moving back
 		c.since = now
 	}
-	changed := c.in != w.in || c.removed != w.removed
+	changed := c.in != task.in || c.removed != task.removed
 	switch {
 	case err != nil:
 		c.due = now.Add(retryBackoff)
 	case changed:
 		c.owned = owned
 	case c.removed:
-		byAddr := b.copies[w.key]
+		byAddr := b.copies[task.key]
 		if delete(byAddr, c.in.Addr()); len(byAddr) == 0 {
-			delete(b.copies, w.key)
+			delete(b.copies, task.key)
 		}
 	default:
 		c.owned, c.dirty = owned, false
 		pause := beatInterval
-		if w.dirty && owned { // a change of health takes a second request
+		if task.dirty && owned { // a change of health takes a second request
 			pause = ListLag
 		} else if !c.in.Healthy {
 			pause = unhealthyInterval
@@ -233,44 +236,45 @@ const codeNotFound = 20404
 
 // syncCopy creates, renews or deletes the record of a copy. It reports whether the bridge owns the
 // resulting record.
-func (s *Server) syncCopy(ctx context.Context, w copyTask) (owned bool, err error) {
-	query := instanceParams(w.key, w.in)
+func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err error) {
+	query := instanceParams(task.key, task.in)
 	// An application that was killed leaves its remote record behind, and the bridge's heartbeats
-	// would keep that stale record alive forever.
-	inherited := !w.owned && !w.removed && w.in.Healthy && time.Since(w.since) >= watchTime
-	if w.removed || w.dirty || !w.in.Healthy || inherited {
-		found, owned, err := s.lookupRecord(ctx, w.key, w.in)
+	// would keep that stale record alive forever. So the record is checked, and overwritten if it
+	// differs.
+	maybeOrphaned := !task.owned && !task.removed && task.in.Healthy && time.Since(task.since) >= watchTime
+	if task.removed || task.dirty || !task.in.Healthy || maybeOrphaned {
+		found, owned, err := s.lookupRecord(ctx, task.key, task.in)
 		switch {
 		case err != nil:
 			return false, err
-		case inherited:
-			w.owned, w.dirty = owned, found == nil || !sameRecord(found, w.in)
+		case maybeOrphaned:
+			task.owned, task.dirty = owned, found == nil || !sameRecord(found, task.in)
 		case found != nil && !owned: // the application has registered on the remote itself
 			return false, nil
-		case w.removed && found != nil:
+		case task.removed && found != nil:
 			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
 			return false, err
-		case found != nil && found.Healthy && !w.in.Healthy: // registering cannot change health: delete, and recreate next time
+		case found != nil && found.Healthy && !task.in.Healthy: // registering cannot change health: delete, and recreate next time
 			_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", query)
 			return true, err
-		case w.removed:
+		case task.removed:
 			return false, nil
 		}
 	}
-	if w.in.Healthy && !w.dirty {
+	if task.in.Healthy && !task.dirty {
 		body, err := s.Send(ctx, http.MethodPut, "/v1/ns/instance/beat", query)
 		if err != nil {
-			return w.owned, err
+			return task.owned, err
 		}
 		var resp struct{ Code int }
 		if err := json.Unmarshal(body, &resp); err != nil {
-			return w.owned, fmt.Errorf("read the heartbeat response: %w", err)
+			return task.owned, fmt.Errorf("read the heartbeat response: %w", err)
 		}
 		if resp.Code != codeNotFound {
-			return w.owned, nil
+			return task.owned, nil
 		}
 	}
-	query = registerParams(w.key, w.in)
+	query = registerParams(task.key, task.in)
 	query.Set("app", appMark)
 	_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", query)
 	return err == nil, err

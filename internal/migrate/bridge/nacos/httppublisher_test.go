@@ -9,8 +9,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// Nacos 1.x shows an instance's local health, although a registration cannot change a record's
-// health.
+// A copy on Nacos 1.x tracks the instance's local health, although registering again cannot change
+// a record's health.
 func TestCopyHealth(t *testing.T) {
 	t.Parallel()
 	remote := nacostest.Start(t, "1.4.2")

@@ -23,8 +23,8 @@ type Publisher interface {
 	Wait()
 }
 
-// Without heartbeats, a server lists an instance as healthy for ParkedHealthy, and has removed it
-// after ParkedExpiry.
+// After its last heartbeat, an instance stays healthy on the server for ParkedHealthy and has been
+// removed by ParkedExpiry.
 const (
 	ParkedHealthy = 15 * time.Second
 	ParkedExpiry  = 40 * time.Second
@@ -42,9 +42,10 @@ type Watcher interface {
 
 // Listener receives the callbacks of a [Watcher]. Its methods must not block.
 type Listener interface {
-	// Connected reports that the lists of a namespace will arrive from now on.
+	// Connected reports that the watcher is connected and will deliver the instance lists of a
+	// namespace.
 	Connected(namespace string)
-	// Disconnected reports that they no longer arrive, and why.
+	// Disconnected reports that the connection for a namespace is lost, and why.
 	Disconnected(namespace string, cause error)
 	// Listed delivers all instances of a service.
 	Listed(key naming.Key, all []*naming.Instance)

@@ -11,9 +11,9 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// Instances registered over gRPC disappear with their connection. So while a standalone node
-// restarts, its copies are parked: registered over HTTP too, where they last for [ParkedHealthy]
-// without heartbeats.
+// Instances registered over gRPC disappear with their connection. To survive the restart of a
+// standalone node, its copies are "parked": they are also registered over HTTP, where they stay
+// healthy for [ParkedHealthy] without heartbeats.
 
 // Park implements [Publisher].
 func (p *grpcPublisher) Park(ctx context.Context) {
@@ -26,7 +26,7 @@ func (p *grpcPublisher) Park(ctx context.Context) {
 		sem <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-sem }()
-			_, _ = p.server.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure it is briefly missing
+			_, _ = p.server.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // best effort: on failure it is briefly missing
 		})
 	})
 	wg.Wait()
@@ -37,13 +37,13 @@ func (p *grpcPublisher) each(f func(naming.Key, *naming.Instance)) {
 	p.mu.Lock()
 	conns := p.conns
 	p.mu.Unlock()
-	for _, l := range conns {
-		l.mu.Lock()
+	for _, rc := range conns {
+		rc.mu.Lock()
 		all := map[naming.Key][]*naming.Instance{}
-		for key, x := range l.entries {
-			all[key] = x.Value
+		for key, entry := range rc.entries {
+			all[key] = entry.Value
 		}
-		l.mu.Unlock()
+		rc.mu.Unlock()
 		for key, instances := range all {
 			for _, in := range instances {
 				f(key, in)

@@ -14,21 +14,21 @@ import (
 // someone deregisters it. So the bridge must not overwrite a record that an application has
 // created.
 
-// ListLag is the longest that a change takes to appear in a server's lists. Nacos 1.x lags this
-// much only under load.
+// ListLag is the maximum delay before a change appears in a server's instance lists. Nacos 1.x lags
+// this much only under load.
 const ListLag = time.Second
 
 // ErrConcurrentChange means that someone else has just changed the record.
 var ErrConcurrentChange = errors.New("another client is registering it on the remote server")
 
-// WriteRecord registers a persistent instance, or deregisters it if remove is set. It leaves an
-// existing record alone unless ours accepts its metadata.
-func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, ours func(naming.Metadata) bool) error {
-	changed, err := s.lastModified(ctx, in)
+// WriteRecord registers a persistent instance, or deregisters it if remove is set. It changes an
+// existing record only if isOwn returns true for the record's metadata.
+func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, isOwn func(naming.Metadata) bool) error {
+	modTime, err := s.lastModified(ctx, in)
 	if err != nil {
 		return err
 	}
-	if changed != 0 || !s.reportsModTime {
+	if modTime != 0 || !s.reportsModTime {
 		select {
 		case <-time.After(ListLag):
 		case <-ctx.Done():
@@ -39,14 +39,14 @@ func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Ins
 	if err != nil {
 		return err
 	}
-	if existing := find(all, in); existing == nil && remove || existing != nil && !ours(existing.Metadata) {
+	if existing := find(all, in); existing == nil && remove || existing != nil && !isOwn(existing.Metadata) {
 		return nil
 	}
-	now, err := s.lastModified(ctx, in)
+	latest, err := s.lastModified(ctx, in)
 	if err != nil {
 		return err
 	}
-	if now != changed {
+	if latest != modTime {
 		return ErrConcurrentChange
 	}
 	if remove {
@@ -57,26 +57,26 @@ func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Ins
 	return err
 }
 
-// How often and for how long TakeOver polls. Lists show a change after half a second, so clients
-// never see a deregistration that is undone sooner.
+// The poll interval and timeout of TakeOver. Lists reflect a change only after half a second, so
+// clients never see a deregistration that is undone sooner.
 const (
 	takeoverInterval = 200 * time.Millisecond
 	takeoverTimeout  = time.Minute
 )
 
-// TakeOver waits for an application to deregister a persistent instance, then registers it again at
-// once. It gives up after takeoverTimeout, or when wanted returns false. It does nothing on Nacos
-// 2.0 and 2.1, which do not reveal the deregistration soon enough.
-func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instance, wanted func() bool) {
+// TakeOver waits for an application to deregister a persistent instance, then immediately registers
+// it again. It gives up after takeoverTimeout, or when stillNeeded returns false. It does nothing
+// on Nacos 2.0 and 2.1, which do not reveal the deregistration soon enough.
+func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instance, stillNeeded func() bool) {
 	if !s.reportsModTime && !s.OverHTTP {
 		return
 	}
 	t := time.NewTicker(takeoverInterval)
 	defer t.Stop()
-	for end := time.Now().Add(takeoverTimeout); time.Now().Before(end) && wanted(); {
+	for deadline := time.Now().Add(takeoverTimeout); time.Now().Before(deadline) && stillNeeded(); {
 		exists, err := s.hasRecord(ctx, key, in)
-		if err == nil && !exists && wanted() {
-			_, _ = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure the lists will show it missing
+		if err == nil && !exists && stillNeeded() {
+			_, _ = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure, the next list triggers a regular write
 			return
 		}
 		select {
@@ -89,8 +89,8 @@ func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instan
 
 func (s *Server) hasRecord(ctx context.Context, key naming.Key, in *naming.Instance) (bool, error) {
 	if s.reportsModTime {
-		changed, err := s.API.LastModified(ctx, in.Addr())
-		return changed != 0, err
+		modTime, err := s.API.LastModified(ctx, in.Addr())
+		return modTime != 0, err
 	}
 	all, err := s.API.PersistentInstances(ctx, key, in.Cluster)
 	return find(all, in) != nil, err

@@ -13,11 +13,12 @@ import (
 
 const (
 	pollInterval = time.Second
-	// maxPageSize is the most services that a namespace can have; Nacos returns them in one page.
+	// maxPageSize is large enough for Nacos to return all services of a namespace in one page.
 	maxPageSize = "100000"
 )
 
-// poller watches services on Nacos 1.x. One request per namespace and second returns all instances.
+// poller watches services on Nacos 1.x by polling. Once a second, it fetches all instances of a
+// namespace in one request.
 type poller struct {
 	server   *Server
 	listener Listener
@@ -77,19 +78,19 @@ func (r *poller) poll(namespace string) {
 	t := time.NewTicker(pollInterval)
 	defer t.Stop()
 	known := map[naming.Key]bool{}
-	up := false
+	connected := false
 	for {
 		all, err := r.server.Instances(r.ctx, namespace)
 		switch {
 		case r.ctx.Err() != nil:
 			return
 		case err != nil:
-			up = false // the server may have restarted
+			connected = false // the server may have restarted
 			r.listener.Disconnected(namespace, err)
 		default:
-			r.addAbsent(namespace, all, !up)
-			if !up {
-				up = true
+			r.addAbsent(namespace, all, !connected)
+			if !connected {
+				connected = true
 				r.listener.Connected(namespace)
 			}
 			for key := range known {
@@ -125,15 +126,15 @@ func (s *Server) Instances(ctx context.Context, namespace string) (map[naming.Ke
 	}
 	var list []service
 	var page struct{ Data struct{ PageItems []service } }
-	path, into := "/v1/ns/catalog/services", any(&list)
+	path, target := "/v1/ns/catalog/services", any(&list)
 	if !naming.ParseNacosVersion(s.Version()).Before(3, 0) {
-		path, into = "/v3/admin/ns/service/list", &page
+		path, target = "/v3/admin/ns/service/list", &page
 	}
 	body, err := s.Get(ctx, path, url.Values{"withInstances": {"true"}, "pageNo": {"1"}, "pageSize": {maxPageSize}, "namespaceId": {namespace}})
 	if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(body, into); err != nil {
+	if err := json.Unmarshal(body, target); err != nil {
 		return nil, fmt.Errorf("read the services of namespace %s: %w", namespace, err)
 	}
 	list = append(list, page.Data.PageItems...)

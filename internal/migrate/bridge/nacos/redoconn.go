@@ -17,9 +17,9 @@ const (
 	retryBackoff = 2 * time.Second
 )
 
-// redoConn is a gRPC connection that holds one value per service on the server: a registration or a
-// subscription. Like the redo service of the Nacos SDK, it reconnects and resends all values when
-// the connection is lost.
+// redoConn is a gRPC connection that maintains one value per service on the server: a registration
+// or a subscription. Like the redo service of the Nacos SDK, it reconnects and resends all values
+// when the connection is lost.
 type redoConn[Value any] struct {
 	dial func(context.Context) (*api.Conn, error)
 	send func(*api.Conn, naming.Key, Value) error
@@ -46,7 +46,7 @@ func newRedoConn[Value any](dial func(context.Context) (*api.Conn, error), send 
 
 // set changes the value to send for a service. A final value cancels the previous one (it
 // deregisters or unsubscribes), and is not replayed.
-func (rc *redoConn[Value]) set(key naming.Key, x Value, final bool) {
+func (rc *redoConn[Value]) set(key naming.Key, value Value, final bool) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	e := rc.entries[key]
@@ -57,7 +57,7 @@ func (rc *redoConn[Value]) set(key naming.Key, x Value, final bool) {
 		e = &redoEntry[Value]{}
 		rc.entries[key] = e
 	}
-	e.Value, e.final = x, final
+	e.Value, e.final = value, final
 	e.version++
 	rc.markDirty(key)
 }
@@ -129,7 +129,7 @@ func (rc *redoConn[Value]) run(ctx context.Context) {
 		}
 		rc.mu.Lock()
 		for key, e := range rc.entries {
-			if e.final { // closing the previous connection had the same effect
+			if e.final { // the old connection's close already canceled it
 				delete(rc.entries, key)
 				delete(rc.dirty, key)
 			} else {
@@ -160,13 +160,13 @@ func (rc *redoConn[Value]) sendLoop(c *api.Conn) {
 			return
 		}
 		for {
-			key, e, x, version := rc.take()
+			key, e, value, version := rc.take()
 			if e == nil {
 				break
 			}
 			sem <- struct{}{}
 			wg.Go(func() {
-				err := rc.send(c, key, x)
+				err := rc.send(c, key, value)
 				if api.HasCode(err, api.CodeUnregistered) { // this connection will never recover
 					c.Abort(err)
 				}

@@ -31,13 +31,13 @@ func (w *subscriber) Wait() { w.wg.Wait() }
 func (w *subscriber) Watch(key naming.Key) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.namespaces[key.Namespace]
-	if l == nil {
-		l = w.open(key.Namespace)
-		w.namespaces[key.Namespace] = l
+	rc := w.namespaces[key.Namespace]
+	if rc == nil {
+		rc = w.open(key.Namespace)
+		w.namespaces[key.Namespace] = rc
 	}
-	if !l.has(key) {
-		l.set(key, true, false)
+	if !rc.has(key) {
+		rc.set(key, true, false)
 	}
 }
 
@@ -45,8 +45,8 @@ func (w *subscriber) Watch(key naming.Key) {
 func (w *subscriber) Unwatch(key naming.Key) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if l := w.namespaces[key.Namespace]; l != nil {
-		l.set(key, false, true)
+	if rc := w.namespaces[key.Namespace]; rc != nil {
+		rc.set(key, false, true)
 	}
 	delete(w.newest, key)
 }
@@ -58,7 +58,7 @@ func (w *subscriber) open(namespace string) *redoConn[bool] {
 			w.deliver(namespace, push.ServiceInfo, true)
 		}
 	}
-	l := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
+	rc := newRedoConn(func(ctx context.Context) (*api.Conn, error) { return w.server.dial(ctx, pushed) }, w.subscribe, func(err error) {
 		if err == nil {
 			w.mu.Lock()
 			maps.DeleteFunc(w.newest, func(key naming.Key, _ int64) bool { return key.Namespace == namespace })
@@ -68,8 +68,8 @@ func (w *subscriber) open(namespace string) *redoConn[bool] {
 			w.listener.Disconnected(namespace, err)
 		}
 	})
-	w.wg.Go(func() { l.run(w.ctx) })
-	return l
+	w.wg.Go(func() { rc.run(w.ctx) })
+	return rc
 }
 
 type serviceInfo struct {

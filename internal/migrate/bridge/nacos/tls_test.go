@@ -27,7 +27,7 @@ func TestTLS(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := s.Handshake(t.Context()); (err == nil) != tls {
-			t.Errorf("with TLS: %v; %v", tls, err)
+			t.Errorf("TLS %v: Handshake() = %v", tls, err)
 		}
 		s.Close()
 	}

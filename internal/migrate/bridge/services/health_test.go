@@ -20,8 +20,8 @@ func TestMigratedWithoutDeregistering(t *testing.T) {
 		app := naming.Instance{IP: "10.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
 		var s Service
 		s.Connected(now)
-		registers := app
-		do(naming.Register{Instance: &registers})
+		registered := app
+		do(naming.Register{Instance: &registered})
 		for ; now < naming.Instant(naming.DefaultBeatTimeout+HealthLag+time.Second); now = now.Add(100 * time.Millisecond) {
 			do(naming.Tick{})
 			remote := app // the application's registration, or the copy

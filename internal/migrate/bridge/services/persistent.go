@@ -6,12 +6,12 @@ import "nactor/internal/naming"
 // record outlives the bridge. So the bridge marks its records in their metadata. An application
 // that registers on the remote replaces the record with an unmarked one, and owns it from then on.
 
-// records is the bridge's state for a service's persistent instances, apart from the remote's list.
+// records is the bridge's sync state for a service's persistent instances.
 type records struct {
 	// Mark is the value of [naming.MetaBridge] in the records that this bridge creates.
 	Mark   string
 	listed bool // a list has arrived over the current connection
-	// requested holds the writes to the remote that its lists do not show yet. A nil value is a
+	// requested holds the writes to the remote that its lists do not reflect yet. A nil value is a
 	// deletion.
 	requested map[host]*naming.Instance
 	shared    map[host]bool // registered by applications on both sides
@@ -29,8 +29,8 @@ func (s *Service) Marked(in *naming.Instance) *naming.Instance {
 
 // HasMark reports whether metadata carries a bridge's mark.
 func HasMark(m naming.Metadata, mark string) bool {
-	by, ok := m.Get(naming.MetaBridge)
-	return ok && by == mark
+	value, ok := m.Get(naming.MetaBridge)
+	return ok && value == mark
 }
 
 // unmark returns an instance without this bridge's mark, and whether it had the mark.
@@ -119,8 +119,8 @@ func (s *Service) Failed() { s.requested = nil }
 // since the previous list.
 func (s *Service) dropConfirmed(before map[host]*remoteInstance) {
 	for h := range s.requested {
-		was, cur := before[h], s.remote[h]
-		if (was == nil) != (cur == nil) || was != nil && (cur.retained || was.marked != cur.marked || !sameRecord(was.Instance, cur.Instance)) {
+		prev, cur := before[h], s.remote[h]
+		if (prev == nil) != (cur == nil) || prev != nil && (cur.retained || prev.marked != cur.marked || !sameRecord(prev.Instance, cur.Instance)) {
 			delete(s.requested, h)
 		}
 	}

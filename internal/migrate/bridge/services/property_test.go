@@ -19,8 +19,8 @@ const (
 	lag            = 550 * time.Millisecond // until lists show a remote change
 	latency        = 30 * time.Millisecond  // of the bridge's writes to the remote
 	reconnectDelay = 5 * time.Second        // until a client reconnects after a restart
-	// settled is how long a change takes to reach both sides.
-	settled = 2 * time.Second
+	// settleTime is how long a change takes to reach both sides.
+	settleTime = 2 * time.Second
 )
 
 // simulation models a few applications, a remote Nacos, the local registry and the bridge.
@@ -35,20 +35,20 @@ type simulation struct {
 	mirror *naming.Client
 
 	// remote holds the registrations of each address on Nacos: the application's and the bridge's.
-	remote    map[string][2]*naming.Instance
-	visible   []*naming.Instance // what Nacos lists
-	visibleAt naming.Instant     // when the list is next updated
-	connected bool
-	since     naming.Instant // when the connection was made
-	lost      naming.Instant // when the previous one was lost
-	started   naming.Instant // when Nacos started or last dropped its clients
-	knew      bool           // Nacos knew its clients when the connection was lost
-	changed   bool           // the bridge must run a step
-	later     []delayed
-	nextStep  naming.Instant
-	draws     uint64
-	commands  int
-	log       []string
+	remote         map[string][2]*naming.Instance
+	visible        []*naming.Instance // what Nacos lists
+	visibleAt      naming.Instant     // when the list is next updated
+	connected      bool
+	connectedAt    naming.Instant
+	disconnectedAt naming.Instant
+	startedAt      naming.Instant // when Nacos started or last dropped its clients
+	knewClients    bool           // Nacos's clients were all registered at the last disconnect
+	changed        bool           // the bridge must run a step
+	scheduled      []delayed
+	nextStep       naming.Instant
+	lastVersion    uint64
+	commands       int
+	log            []string
 }
 
 type delayed struct {
@@ -58,10 +58,10 @@ type delayed struct {
 
 type app struct {
 	local, remote         bool
-	beats                 bool // locally, it is a 1.x client
+	usesHeartbeats        bool // registers locally as a 1.x client
 	persistent            bool
 	note                  int
-	alive, dead           naming.Instant // since when it is registered somewhere, or nowhere
+	aliveSince, deadSince naming.Instant // when it last started and stopped
 	lastLocal, lastRemote naming.Instant // when it was last registered on each side
 	next                  naming.Instant
 }
@@ -76,7 +76,7 @@ func (w *simulation) instance(i int) *naming.Instance {
 }
 
 func (w *simulation) client(i int) *naming.Client {
-	if w.apps[i].beats || w.apps[i].persistent {
+	if w.apps[i].usesHeartbeats || w.apps[i].persistent {
 		return nil
 	}
 	return &naming.Client{ID: fmt.Sprint("c", i), Node: "here"}
@@ -85,7 +85,7 @@ func (w *simulation) client(i int) *naming.Client {
 // do executes a local command.
 func (w *simulation) do(cmd naming.Command) {
 	rules := naming.DefaultRules()
-	env := naming.Env{Now: w.now, Rules: &rules, NewVersion: func() naming.Version { w.draws++; return naming.Version{Time: w.draws} }}
+	env := naming.Env{Now: w.now, Rules: &rules, NewVersion: func() naming.Version { w.lastVersion++; return naming.Version{Time: w.lastVersion} }}
 	e := w.local.Step(env, cmd)
 	if e.Err != nil {
 		w.t.Fatal(e.Err)
@@ -108,12 +108,12 @@ func (w *simulation) deregisterLocal(i int) {
 }
 
 // put sets the application's (0) or the bridge's (1) registration on Nacos.
-func (w *simulation) put(ip string, who int, in *naming.Instance) {
+func (w *simulation) put(ip string, slot int, in *naming.Instance) {
 	both := w.remote[ip]
-	if both[who] == in {
+	if both[slot] == in {
 		return
 	}
-	both[who] = in
+	both[slot] = in
 	w.remote[ip] = both
 	if w.visibleAt == 0 {
 		w.visibleAt = w.now.Add(lag)
@@ -123,8 +123,8 @@ func (w *simulation) put(ip string, who int, in *naming.Instance) {
 // lists returns Nacos's current instances, merging equal registrations of an address.
 func (w *simulation) lists() (out []*naming.Instance) {
 	for _, both := range w.remote {
-		for who, in := range both {
-			if in != nil && (who == 0 || both[0] == nil || !sameInstance(both[0], in)) {
+		for slot, in := range both {
+			if in != nil && (slot == 0 || both[0] == nil || !sameInstance(both[0], in)) {
 				out = append(out, in)
 			}
 		}
@@ -133,7 +133,7 @@ func (w *simulation) lists() (out []*naming.Instance) {
 }
 
 func (w *simulation) after(d time.Duration, do func()) {
-	w.later = append(w.later, delayed{w.now.Add(d), do})
+	w.scheduled = append(w.scheduled, delayed{w.now.Add(d), do})
 }
 
 // act makes an application start, migrate or stop.
@@ -142,8 +142,8 @@ func (w *simulation) act(i int) {
 	before := a.local || a.remote
 	switch {
 	case !before:
-		a.beats = w.random.IntN(2) == 0
-		if w.now.Since(a.dead) > settled {
+		a.usesHeartbeats = w.random.IntN(2) == 0
+		if w.now.Since(a.deadSince) > settleTime {
 			a.persistent = w.random.IntN(3) == 0
 		}
 		if w.random.IntN(2) == 0 {
@@ -153,13 +153,13 @@ func (w *simulation) act(i int) {
 			a.remote = true
 			w.put(w.instance(i).IP, 0, w.instance(i))
 		}
-		a.alive = w.now
+		a.aliveSince = w.now
 	case w.random.IntN(5) == 0: // stop
 		if a.local {
 			w.deregisterLocal(i)
 		}
 		w.put(w.instance(i).IP, 0, nil)
-		a.local, a.remote, a.dead = false, false, w.now
+		a.local, a.remote, a.deadSince = false, false, w.now
 	case a.local && a.remote: // finish migrating
 		if w.random.IntN(2) == 0 {
 			w.deregisterLocal(i)
@@ -172,12 +172,12 @@ func (w *simulation) act(i int) {
 		a.remote = true
 		w.put(w.instance(i).IP, 0, w.instance(i))
 	default:
-		a.beats = w.random.IntN(2) == 0
+		a.usesHeartbeats = w.random.IntN(2) == 0
 		a.local = true
 		w.registerLocal(i)
 	}
 	w.logf("application %d: local %v, remote %v, persistent %v", i, a.local, a.remote, a.persistent)
-	a.next = w.now.Add(settled + time.Duration(w.random.IntN(15_000))*time.Millisecond)
+	a.next = w.now.Add(settleTime + time.Duration(w.random.IntN(15_000))*time.Millisecond)
 	if !a.local && !a.remote && w.random.IntN(2) == 0 { // restart
 		a.next = w.now.Add(time.Duration(w.random.IntN(3000)) * time.Millisecond)
 	}
@@ -186,10 +186,11 @@ func (w *simulation) act(i int) {
 	}
 }
 
-// disturb cuts the connection, restarts Nacos, or ends the disturbance.
-func (w *simulation) disturb() {
+// toggleFault cuts the connection or restarts Nacos if the bridge is connected, and reconnects
+// otherwise.
+func (w *simulation) toggleFault() {
 	if !w.connected {
-		w.connected, w.since = true, w.now
+		w.connected, w.connectedAt = true, w.now
 		w.logf("connected")
 		w.bridge.Connected(w.now)
 		w.visible = w.lists()
@@ -200,7 +201,7 @@ func (w *simulation) disturb() {
 		}
 		return
 	}
-	w.connected, w.lost, w.knew = false, w.now, w.now.Since(w.started) > reconnectDelay+settled
+	w.connected, w.disconnectedAt, w.knewClients = false, w.now, w.now.Since(w.startedAt) > reconnectDelay+settleTime
 	w.bridge.Disconnected()
 	for ip := range w.remote {
 		w.put(ip, 1, nil)
@@ -216,7 +217,7 @@ func (w *simulation) disturb() {
 
 // dropClients makes Nacos drop all ephemeral applications until they register again.
 func (w *simulation) dropClients() {
-	w.started = w.now
+	w.startedAt = w.now
 	for i := range w.apps {
 		if ip := w.instance(i).IP; w.apps[i].remote && !w.apps[i].persistent {
 			w.put(ip, 0, nil)
@@ -234,24 +235,24 @@ func (w *simulation) step() {
 	w.now = w.now.Add(tick)
 	w.changed = w.nextStep != 0 && w.nextStep <= w.now
 	if w.random.IntN(6000) == 0 || !w.connected && w.random.IntN(1000) == 0 {
-		w.disturb()
+		w.toggleFault()
 		w.changed = true
 	}
 	for i := range w.apps {
 		if w.apps[i].next <= w.now {
 			w.act(i)
 		}
-		if w.apps[i].local && w.apps[i].beats && int64(w.now)%int64(5*time.Second) == 0 {
+		if w.apps[i].local && w.apps[i].usesHeartbeats && int64(w.now)%int64(5*time.Second) == 0 {
 			w.do(naming.Beat{Addr: w.instance(i).Addr(), Instance: w.instance(i)})
 		}
 	}
-	due := w.later
-	w.later = nil
+	due := w.scheduled
+	w.scheduled = nil
 	for _, d := range due {
 		if d.at <= w.now {
 			d.do()
 		} else {
-			w.later = append(w.later, d)
+			w.scheduled = append(w.scheduled, d)
 		}
 	}
 	if w.visibleAt != 0 && w.visibleAt <= w.now {
@@ -290,9 +291,9 @@ func (w *simulation) step() {
 		})
 	}
 	if w.connected {
-		since := w.since
+		since := w.connectedAt
 		w.after(latency, func() {
-			if !w.connected || since != w.since {
+			if !w.connected || since != w.connectedAt {
 				return
 			}
 			published := map[string]*naming.Instance{}
@@ -331,19 +332,20 @@ func (w *simulation) check() {
 		if view := w.local.View(); view != nil {
 			local = found(view.Select(nil, false).Instances, i)
 		}
-		steady := w.connected && w.now.Since(w.since) > settled && w.now.Since(w.started) > reconnectDelay+settled
+		steady := w.connected && w.now.Since(w.connectedAt) > settleTime && w.now.Since(w.startedAt) > reconnectDelay+settleTime
 		alive := a.local || a.remote
 		problem := ""
 		switch {
-		// An instance that deregisters locally while the remote is unreachable counts as gone.
-		case alive && w.now.Since(a.alive) > settled && local != 1 && (a.local || steady || w.knew && a.alive.Add(settled) < w.lost && a.lastLocal < w.lost):
+		// If an application deregisters locally while the remote is unreachable, it need not stay
+		// listed.
+		case alive && w.now.Since(a.aliveSince) > settleTime && local != 1 && (a.local || steady || w.knewClients && a.aliveSince.Add(settleTime) < w.disconnectedAt && a.lastLocal < w.disconnectedAt):
 			problem = "a live application is not listed locally"
-		case alive && w.now.Since(a.alive) > settled && remote != 1 && steady &&
-			(remote > 1 || !a.persistent || a.remote || w.now.Since(a.lastRemote) > settled): // the record was deleted with the application and is being recreated
+		case alive && w.now.Since(a.aliveSince) > settleTime && remote != 1 && steady &&
+			(remote > 1 || !a.persistent || a.remote || w.now.Since(a.lastRemote) > settleTime): // the record was deleted with the application and is being recreated
 			problem = fmt.Sprintf("a live application is listed %d times on the remote", remote)
-		case !alive && w.now.Since(a.dead) > settled && local+remote > 0 && w.connected && w.now.Since(w.since) > ReconnectGrace+settled:
+		case !alive && w.now.Since(a.deadSince) > settleTime && local+remote > 0 && w.connected && w.now.Since(w.connectedAt) > ReconnectGrace+settleTime:
 			problem = "a stopped application is still listed"
-		case !alive && w.now.Since(a.dead) > settled && local > 0 && !w.connected && a.dead > w.lost.Add(settled) && a.lastRemote.Add(settled) < w.lost:
+		case !alive && w.now.Since(a.deadSince) > settleTime && local > 0 && !w.connected && a.deadSince > w.disconnectedAt.Add(settleTime) && a.lastRemote.Add(settleTime) < w.disconnectedAt:
 			problem = "a stopped local-only application is still listed"
 		}
 		if problem != "" {
@@ -367,7 +369,7 @@ func TestBothSidesListTheSame(t *testing.T) {
 			w := &simulation{t: t, random: rand.New(rand.NewPCG(uint64(seed), 1)), local: service.New(naming.V2, naming.Key{Namespace: "public", Group: "g", Name: "s"}),
 				mirror: naming.MirrorClient("here"), remote: map[string][2]*naming.Instance{}}
 			w.bridge.Disconnected()
-			w.disturb()
+			w.toggleFault()
 			for w.now < naming.Instant(5*time.Minute) {
 				if w.step(); w.changed || int64(w.now)%int64(100*time.Millisecond) == 0 {
 					w.check()

@@ -7,8 +7,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// A stalled server marks instances unhealthy whose heartbeats it has not processed yet. They stay
-// healthy locally unless it keeps reporting that.
+// A stalled server marks instances unhealthy because it has not processed their heartbeats yet.
+// They stay healthy locally unless the server keeps listing them as unhealthy.
 func TestStalledServer(t *testing.T) {
 	var s Service
 	now := naming.Instant(0)
@@ -19,7 +19,7 @@ func TestStalledServer(t *testing.T) {
 		now = now.Add(after)
 		p := s.Step(now, nil, naming.MirrorClient("here"))
 		if len(p.Local) != 1 {
-			t.Fatalf("%v after the beginning there are %d commands", now, len(p.Local))
+			t.Fatalf("at %v: got %d commands, want 1", now, len(p.Local))
 		}
 		return p.Local[0].(naming.Register).Instance.Healthy
 	}
@@ -30,19 +30,19 @@ func TestStalledServer(t *testing.T) {
 	s.Connected(now)
 	list(false)
 	if !healthy(time.Second) {
-		t.Error("it is unhealthy at once")
+		t.Error("the instance became unhealthy without a grace period")
 	}
 	list(true)
 	if list(false); !healthy(time.Second) {
-		t.Error("it is unhealthy although it was healthy a moment ago")
+		t.Error("the grace period did not restart after a healthy listing")
 	}
 	if list(false); healthy(HeartbeatGrace) {
-		t.Error("it is never unhealthy")
+		t.Error("the instance is still healthy after HeartbeatGrace")
 	}
 	now = now.Add(ReconnectGrace)
 	list(true)
 	if list(false); healthy(0) {
-		t.Error("it stays healthy long after the server has come back")
+		t.Error("the instance got a grace period after ReconnectGrace had ended")
 	}
 }
 

@@ -1,5 +1,5 @@
 // Package services holds the rules for syncing a service between the local cluster and the remote.
-// It is pure: it takes what both sides list and returns what to register on each.
+// It does no I/O: it takes the instance lists of both sides and returns what to register on each.
 //
 // There are two rules:
 //   - On the remote, the bridge registers a copy of every instance that an application has
@@ -7,10 +7,10 @@
 //   - Locally, it registers a mirrored instance for everything that the remote lists. A mirrored
 //     instance is visible only while no application registers the same address.
 //
-// So a migrating application is always registered by someone, whatever the direction and order of
-// its steps, and an instance that nobody registers any more soon disappears from both sides. Copies
-// need no mark: local registrations record who made them, and mirrored instances are never copied
-// back. Persistent instances work differently; see [Service.Records].
+// A migrating application therefore stays registered on both sides, in whichever direction and
+// order it moves, and an instance that no application registers any more soon disappears from both.
+// Copies need no marker to prevent loops: local registrations record who made them, and mirrored
+// instances are never copied back. Persistent instances work differently; see [Service.Records].
 //
 // An instance's absence from a list cannot always be trusted; see [ReconnectGrace].
 //
@@ -24,14 +24,14 @@ import (
 	"nactor/internal/naming"
 )
 
-// ReconnectGrace is how long after a reconnect an instance's absence from a list is ignored: a
-// server that has just restarted does not list the instances whose clients have yet to reconnect. A
-// server that has stalled first considers its clients dead, so an instance that disappears or turns
-// unhealthy during this period is retained for [HeartbeatGrace].
+// ReconnectGrace is how long after a reconnect an instance's absence from a list is ignored,
+// because a server that has just restarted does not list the instances whose clients have yet to
+// reconnect. Likewise, a server that recovers from a stall initially considers its clients dead, so
+// an instance that disappears or turns unhealthy during this period is retained for HeartbeatGrace.
 const (
 	ReconnectGrace = 30 * time.Second
 	HeartbeatGrace = 7 * time.Second // clients send a heartbeat every 5 s
-	// HealthLag is the longest that the remote takes to list an unhealthy copy as unhealthy. If it
+	// HealthLag is the maximum delay before the remote lists an unhealthy copy as unhealthy. If it
 	// still lists the address as healthy after that, the application is alive on the remote.
 	HealthLag = 4 * time.Second
 )
@@ -52,14 +52,15 @@ type Service struct {
 	standby map[host]*naming.Instance
 	// copies holds the instances that the last plan registers on the remote.
 	copies map[host]*naming.Instance
-	// unhealthySince records since when an instance is unhealthy locally but healthy on the remote.
+	// unhealthySince records when each instance was first seen unhealthy locally but healthy on the
+	// remote.
 	unhealthySince map[host]naming.Instant
 
 	records
 
 	disconnected bool
 	connectedAt  naming.Instant
-	graceEnd     naming.Instant // lists are trusted from then on; 0 if nothing was listed before
+	graceEnd     naming.Instant // end of ReconnectGrace; 0 if nothing was listed before
 	adopted      bool
 	hasLocal     bool // applications have local registrations
 }
@@ -69,8 +70,8 @@ type remoteInstance struct {
 	*naming.Instance
 	retained  bool             // kept although no longer listed, or listed before a disconnect
 	expires   naming.Instant   // when retention ends; 0 means at graceEnd
-	unhealthy *naming.Instance // what the remote lists instead, if anything; applies on expiry
-	copied    bool             // the bridge, and maybe nobody else, has registered it
+	unhealthy *naming.Instance // the unhealthy entry, if any, that replaces it on expiry
+	copied    bool             // registered by the bridge, possibly by nobody else
 	marked    bool             // persistent, with this bridge's mark
 }
 
@@ -104,15 +105,15 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		in, marked := s.unmark(in)
 		h := hostOf(in)
 		if other := s.remote[h]; other != nil && !sameInstance(other.Instance, s.copies[h]) {
-			continue // listed twice, and this entry is the bridge's copy
+			continue // listed twice: keep the entry that is not the bridge's copy
 		}
-		was, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
-		if was != nil {
-			r.copied = marked || was.copied && !was.marked
-			if was.Healthy && !in.Healthy && !was.copied && now < s.graceEnd {
-				r = &remoteInstance{Instance: was.Instance, retained: true, expires: now.Add(HeartbeatGrace), unhealthy: in}
-				if was.unhealthy != nil {
-					r.expires = was.expires
+		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
+		if prev != nil {
+			r.copied = marked || prev.copied && !prev.marked
+			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
+				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: now.Add(HeartbeatGrace), unhealthy: in}
+				if prev.unhealthy != nil {
+					r.expires = prev.expires
 				}
 			}
 		}
@@ -155,7 +156,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		r.copied = r.copied || s.copies[h] != nil
 		switch {
 		case !r.retained:
-		case s.disconnected && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil): // a local deregistration will be the only sign that it is gone
+		case s.disconnected && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil): // registered locally too, so it must end with the local deregistration
 			delete(s.remote, h)
 		case s.disconnected:
 		default:
@@ -201,8 +202,8 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 }
 
 // aliveOnRemote reports whether an application has stopped its local heartbeats but is healthy on
-// the remote: it has migrated without deregistering. Registering the mirrored instance once more
-// makes it take over.
+// the remote, which means that it has migrated without deregistering. Registering the mirrored
+// instance again then makes it replace the stale local registration.
 func (s *Service) aliveOnRemote(now naming.Instant, h host, r *remoteInstance, next *naming.Instant) bool {
 	if s.copies[h].Healthy || !r.Healthy || r.retained {
 		delete(s.unhealthySince, h)
@@ -279,10 +280,10 @@ func Copies(view *naming.View) []*naming.Instance {
 }
 
 func register(in *naming.Instance, mirror *naming.Client) naming.Command {
-	own := *in           // the registry retains the pointer
-	own.Ephemeral = true // it lasts only while the remote lists it
-	own.Client, own.Clock, own.Registered, own.Version, own.HealthTime = mirror, nil, nil, naming.Version{}, 0
-	return naming.Register{Instance: &own}
+	clone := *in           // the registry retains the pointer
+	clone.Ephemeral = true // it lasts only while the remote lists it
+	clone.Client, clone.Clock, clone.Registered, clone.Version, clone.HealthTime = mirror, nil, nil, naming.Version{}, 0
+	return naming.Register{Instance: &clone}
 }
 
 // sameInstance reports whether two instances look the same to clients.

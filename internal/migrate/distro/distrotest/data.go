@@ -29,7 +29,7 @@ func (n *Node) Datums() distro.Datums {
 // does.
 //
 // Lists that the node already has are kept. A real node would overwrite them even with older data,
-// but unlike in tests, nobody writes to a real node in its first milliseconds.
+// but only tests write to a node in its first milliseconds.
 func (n *Node) load() {
 	for {
 		select {
@@ -44,7 +44,7 @@ func (n *Node) load() {
 			}
 			n.mu.Lock()
 			for k, list := range d {
-				if _, has := n.services[k]; !has {
+				if _, exists := n.services[k]; !exists {
 					n.put(k, list)
 				}
 			}
@@ -176,7 +176,7 @@ func (n *Node) send(method, to, path string, value any) {
 	}
 }
 
-// statusChecksum changes with a service's instances and settings.
+// statusChecksum returns a checksum that changes with a service's instances and settings.
 func (n *Node) statusChecksum(k naming.Key) string {
 	all := n.allInstances(k)
 	b, _ := json.Marshal(n.Raft.meta(k))
@@ -192,7 +192,7 @@ func (n *Node) handleChecksums(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Write([]byte("ok"))
 	ring := n.ring()
-	var differ []naming.Key
+	var stale []naming.Key
 	n.mu.Lock()
 	for k, sum := range sums {
 		if n.responsible(ring, k) {
@@ -200,19 +200,19 @@ func (n *Node) handleChecksums(w http.ResponseWriter, r *http.Request) {
 			return // the nodes disagree about owners
 		}
 		if list, ok := n.services[k]; !ok || distro.Checksum(list) != sum {
-			differ = append(differ, k)
+			stale = append(stale, k)
 		}
 	}
 	for k := range n.services {
-		if _, named := sums[k]; !named && ring.Owner(k) == source {
+		if _, listed := sums[k]; !listed && ring.Owner(k) == source {
 			delete(n.services, k)
 		}
 	}
 	n.mu.Unlock()
-	if len(differ) == 0 {
+	if len(stale) == 0 {
 		return
 	}
-	d, err := n.client.Node(source).Datum(n.ctx, differ...)
+	d, err := n.client.Node(source).Datum(n.ctx, stale...)
 	if err != nil {
 		return
 	}
@@ -263,8 +263,8 @@ func (n *Node) responsible(ring distro.Ring, k naming.Key) bool {
 	return !slices.Contains(ring, n.Address) || ring.Owner(k) == n.Address
 }
 
-// expire marks unhealthy or deletes the instances of owned services, based on the heartbeats that
-// this node has seen.
+// expire checks the instances of the services that this node owns, and marks them unhealthy or
+// deletes them if this node has not seen their heartbeats.
 func (n *Node) expire() {
 	if n.switches()["healthCheckEnabled"] == false {
 		return
@@ -276,17 +276,17 @@ func (n *Node) expire() {
 		if !n.responsible(ring, k) {
 			continue
 		}
-		left := slices.DeleteFunc(slices.Clone(list), func(in distro.Instance) bool {
+		remaining := slices.DeleteFunc(slices.Clone(list), func(in distro.Instance) bool {
 			return !in.Marked && now-in.LastBeat > n.timing.Delete.Milliseconds()
 		})
-		for i := range left {
-			if !left[i].Marked && now-left[i].LastBeat > n.timing.Unhealthy.Milliseconds() {
-				left[i].Healthy = false
+		for i := range remaining {
+			if !remaining[i].Marked && now-remaining[i].LastBeat > n.timing.Unhealthy.Milliseconds() {
+				remaining[i].Healthy = false
 			}
 		}
-		if len(left) != len(list) {
+		if len(remaining) != len(list) {
 			n.dirty[k] = struct{}{}
 		}
-		n.services[k] = left
+		n.services[k] = remaining
 	}
 }

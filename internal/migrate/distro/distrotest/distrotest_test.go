@@ -44,10 +44,10 @@ func TestMemberStates(t *testing.T) {
 		want         string
 	}{
 		{"it responds", distro.StateDown, []error{nil}, distro.StateUp},
-		{"an error makes it responsible", distro.StateDown, []error{broken}, distro.StateSuspicious},
+		{"an error puts it back in the ring", distro.StateDown, []error{broken}, distro.StateSuspicious},
 		{"the fourth error in a row", distro.StateUp, []error{broken, broken, broken, broken}, distro.StateDown},
 		{"errors with a success between them", distro.StateUp, []error{broken, broken, broken, nil, broken}, distro.StateSuspicious},
-		{"an old version stays what it was", distro.StateUp, []error{&nacosclient.StatusError{Status: http.StatusNotFound}}, distro.StateUp},
+		{"an old version keeps its state", distro.StateUp, []error{&nacosclient.StatusError{Status: http.StatusNotFound}}, distro.StateUp},
 		{"connection refused", distro.StateUp, []error{syscall.ECONNREFUSED}, distro.StateDown},
 		{"an observer", distro.StateUp, []error{rejection}, distro.StateDown},
 	} {
@@ -56,14 +56,14 @@ func TestMemberStates(t *testing.T) {
 			updateState(&m, err)
 		}
 		if m.State != c.want {
-			t.Errorf("%s: it is %s, want %s", c.name, m.State, c.want)
+			t.Errorf("%s: state is %s, want %s", c.name, m.State, c.want)
 		}
 	}
 }
 
 func TestForwarded(t *testing.T) {
 	nodes := Cluster(t, 2, Options{})
-	wait(t, "both share the services", func() bool { return len(nodes[0].ring()) == 2 && len(nodes[1].ring()) == 2 })
+	wait(t, "both nodes are in the ring", func() bool { return len(nodes[0].ring()) == 2 && len(nodes[1].ring()) == 2 })
 	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "demo"}
 	other, owner := nodes[0], nodes[1]
 	if nodes[0].responsible(nodes[0].ring(), k) {
@@ -82,7 +82,7 @@ func TestWithoutQuorum(t *testing.T) {
 	nodes := Cluster(t, 2, Options{})
 	wait(t, "persistent services work", func() bool { return nodes[0].PersistentReady() && nodes[0].status() == distro.StateUp })
 	nodes[1].Stop()
-	wait(t, "the other node is responsible for all", func() bool { return len(nodes[0].ring()) == 1 })
+	wait(t, "the remaining node owns all services", func() bool { return len(nodes[0].ring()) == 1 })
 	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")
 	if code != http.StatusOK || len(nodes[0].Raft.keys(0)) != 0 {
 		t.Errorf("a persistent write returned %d and was stored in %v", code, nodes[0].Raft.keys(0))

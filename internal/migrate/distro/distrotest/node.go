@@ -71,14 +71,14 @@ type Node struct {
 	grpc   *grpc.Server
 	ctx    context.Context
 	stop   context.CancelFunc
-	work   sync.WaitGroup
+	wg     sync.WaitGroup
 
 	mu              sync.Mutex
 	members         []distro.Member // sorted by address
 	services        map[naming.Key][]distro.Instance
 	dirty           map[naming.Key]struct{} // to be pushed
 	loaded          bool
-	hadLeader       bool // the raft group once had a leader; losing it goes unnoticed
+	hadLeader       bool // the raft group has had a leader; a later loss is not detected
 	missedUpTo      int  // services created up to this sequence number are not listed
 	persistentReady bool // all members are known to run 1.4 or later
 	dataChanges     []string
@@ -150,7 +150,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	n.Raft.join(address, o.Empty)
 	n.server = &http.Server{Handler: n.routes(), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	n.grpc = grpc.NewServer(grpc.UnknownServiceHandler(n.serveRaft))
-	n.work.Go(func() { n.grpc.Serve(raftLn) })
+	n.wg.Go(func() { n.grpc.Serve(raftLn) })
 	for !slices.Contains(n.Raft.Peers(), address) {
 		select {
 		case <-time.After(10 * time.Millisecond):
@@ -164,8 +164,8 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		n.Stop()
 		t.Fatalf("start a simulated Java node: %v", err)
 	}
-	n.work.Go(func() { n.server.Serve(ln) })
-	n.work.Go(n.load)
+	n.wg.Go(func() { n.server.Serve(ln) })
+	n.wg.Go(n.load)
 	n.every(n.timing.Report, n.report())
 	n.every(n.timing.Push, n.push)
 	n.every(n.timing.Verify, n.verify)
@@ -182,7 +182,7 @@ func (n *Node) Stop() {
 	n.stop()
 	n.server.Close()
 	n.grpc.Stop()
-	n.work.Wait()
+	n.wg.Wait()
 	n.Raft.leave(n.Address)
 }
 
@@ -225,7 +225,7 @@ func (n *Node) Members() []distro.Member {
 
 // every repeats a task until the node stops.
 func (n *Node) every(d time.Duration, task func()) {
-	n.work.Go(func() {
+	n.wg.Go(func() {
 		tick := time.NewTicker(d)
 		defer tick.Stop()
 		for {

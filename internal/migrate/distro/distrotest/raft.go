@@ -57,8 +57,8 @@ func (g *Raft) allSwitches() map[string]any {
 	return maps.Clone(g.switches)
 }
 
-// join adds a started node. A node without data must be added by another node, unless it is the
-// first.
+// join marks a node as alive and adds it to the group. A node without data is added only if the
+// group is empty; otherwise it waits for an AddPeer request.
 func (g *Raft) join(peer string, empty bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -89,8 +89,8 @@ func (g *Raft) dropMetadata(address string) {
 	g.unreported[address] = true
 }
 
-// currentSeq returns the sequence number of the last service. A node that joins now does not list
-// the services up to it.
+// currentSeq returns the sequence number of the last service written. A node that joins now does
+// not list the services with this or a lower number.
 func (g *Raft) currentSeq() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -294,12 +294,12 @@ func (g *Raft) command(request, peer string) string {
 	if time.Now().Before(g.busyUntil) {
 		return "Doing another configuration change."
 	}
-	at := func(p string) bool { return distro.MemberAt(p).RaftAddress() == peer }
-	i := slices.IndexFunc(g.peers, at)
+	isPeer := func(p string) bool { return distro.MemberAt(p).RaftAddress() == peer }
+	i := slices.IndexFunc(g.peers, isPeer)
 	switch {
 	case request == "AddPeer" && i < 0:
 		for p := range g.alive {
-			if at(p) {
+			if isPeer(p) {
 				g.peers = append(g.peers, p)
 				return ""
 			}

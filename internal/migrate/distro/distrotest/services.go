@@ -251,9 +251,9 @@ func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
 }
 
 func page(r *http.Request, total int) (from, to int) {
-	no, _ := strconv.Atoi(r.FormValue("pageNo"))
+	pageNo, _ := strconv.Atoi(r.FormValue("pageNo"))
 	size, _ := strconv.Atoi(r.FormValue("pageSize"))
-	from = min(max(no-1, 0)*size, total)
+	from = min(max(pageNo-1, 0)*size, total)
 	return from, min(from+size, total)
 }
 

@@ -15,8 +15,8 @@ import (
 )
 
 // RestoreConfigs makes a Java node's namespaces and configs match those of a Nactor node, and
-// returns how many configs differed. A Java node with embedded storage comes back empty, and its
-// clients would drop their configs.
+// returns how many configs differed. After a rollback, a Java node with embedded storage starts
+// empty, and its clients would drop their configs.
 func (c *Cluster) RestoreConfigs(ctx context.Context, from *nacosclient.Client, java string) (int, error) {
 	to := c.Client.Catalog(java)
 	defer to.Close()
@@ -46,7 +46,7 @@ func (c *Cluster) RestoreConfigs(ctx context.Context, from *nacosclient.Client, 
 		}
 	}
 	changed := 0
-	var group errgroup.Group // be quick: until then clients get "config not found"
+	var group errgroup.Group // publish in parallel: clients get "config not found" meanwhile
 	group.SetLimit(publishConcurrency)
 	for o, err := range from.Contents(ctx, backup.Configs) {
 		if err != nil {

@@ -86,8 +86,8 @@ func (c *Cluster) findLost(ctx context.Context) (map[naming.Key]replica, error) 
 	}
 	lost := map[naming.Key]replica{}
 	for k := range all {
-		if !slices.ContainsFunc(counts, func(at map[naming.Key]int) bool {
-			n, known := at[k]
+		if !slices.ContainsFunc(counts, func(nodeCounts map[naming.Key]int) bool {
+			n, known := nodeCounts[k]
 			return !known || n != counts[0][k]
 		}) {
 			continue
@@ -160,9 +160,10 @@ func findMember(members []distro.Member, address string) (distro.Member, error) 
 	return distro.Member{}, fmt.Errorf("%s is not in the member list", address)
 }
 
-// Stop reads a node's lists, stops it by calling stop, and returns the lists that it owned. The
-// other nodes may not have them yet, because Java nodes batch changes for up to two seconds. Writes
-// that the node accepts after the read are lost, so it is stopped before the response is parsed.
+// Stop reads a node's instance lists, stops the node by calling stop, and returns the lists that it
+// owned. The other nodes may not have them yet, because Java nodes batch changes for up to two
+// seconds. Writes that the node accepts after the read are lost, so it is stopped before the
+// response is parsed.
 func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (distro.Datums, error) {
 	d, err := c.Client.Node(address).DatumsThenStop(ctx, stop)
 	ring := distro.NewRing(c.Nodes...)
@@ -170,8 +171,8 @@ func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (
 	return d, err
 }
 
-// Snapshots returns the lists of the given nodes, Java or Nactor, by address. A node that does not
-// respond has none.
+// Snapshots returns the instance lists of the given nodes, Java or Nactor, by address. The entry of
+// a node that does not respond is nil.
 func (c *Cluster) Snapshots(ctx context.Context, others []string) map[string]distro.Datums {
 	lists := make([]distro.Datums, len(others))
 	_ = parallel(others, func(i int, other string) (err error) { lists[i], err = c.Client.Node(other).Datums(ctx); return err })
@@ -221,32 +222,33 @@ func (c *Cluster) FindStale(ctx context.Context, java, nactor string) (string, e
 	return "", nil
 }
 
-// RefreshMoving keeps instances alive whose service is about to change owners, by sending them to
-// the new owner with a fresh heartbeat time. The next ring must take effect within 10 s. It returns
-// the number of services that move.
-func (c *Cluster) RefreshMoving(ctx context.Context, now, next distro.Ring) (int, error) {
-	all, err := c.lists(ctx, now)
+// RefreshMoving prevents the expiry of instances whose service is about to change owners, by
+// sending them to the new owner with a fresh heartbeat time. The next ring must take effect within
+// 10 s. It returns the number of services that change owners.
+func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) (int, error) {
+	all, err := c.lists(ctx, current)
 	if err != nil {
 		return 0, err
 	}
-	count, moving := 0, movedLists(all, now, next)
+	count, moving := 0, movedLists(all, current, next)
 	for _, d := range moving {
 		count += len(d)
 	}
 	return count, c.send(ctx, moving)
 }
 
-// lists returns the ephemeral instances of all services, each read from its owner in the ring now.
-func (c *Cluster) lists(ctx context.Context, now distro.Ring) (distro.Datums, error) {
-	lists := make([]distro.Datums, len(now))
-	err := parallel(now, func(i int, address string) (err error) {
+// lists returns the ephemeral instances of all services, each read from its owner in the current
+// ring.
+func (c *Cluster) lists(ctx context.Context, current distro.Ring) (distro.Datums, error) {
+	lists := make([]distro.Datums, len(current))
+	err := parallel(current, func(i int, address string) (err error) {
 		lists[i], err = c.Client.Node(address).Datums(ctx)
 		return err
 	})
 	all := distro.Datums{}
-	for i, address := range now {
+	for i, address := range current {
 		for k, list := range lists[i] {
-			if now.Owner(k) == address {
+			if current.Owner(k) == address {
 				all[k] = list
 			}
 		}
@@ -255,11 +257,11 @@ func (c *Cluster) lists(ctx context.Context, now distro.Ring) (distro.Datums, er
 }
 
 // movedLists returns the lists that change owners, grouped by the new owner.
-func movedLists(all distro.Datums, now, next distro.Ring) map[string]distro.Datums {
+func movedLists(all distro.Datums, current, next distro.Ring) map[string]distro.Datums {
 	out := map[string]distro.Datums{}
 	for k, list := range all {
 		owner := next.Owner(k)
-		if owner == now.Owner(k) || owner == "" {
+		if owner == current.Owner(k) || owner == "" {
 			continue
 		}
 		if out[owner] == nil {

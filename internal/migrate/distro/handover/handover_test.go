@@ -92,7 +92,7 @@ func TestRefreshMoving(t *testing.T) {
 	})
 	now := distro.NewRing(c.Nodes...)
 	next := now.Without(nodes[2].Address)
-	begun := time.Now().UnixMilli()
+	start := time.Now().UnixMilli()
 	n, err := c.RefreshMoving(context.Background(), now, next)
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestRefreshMoving(t *testing.T) {
 		}
 		want++
 		at := slices.IndexFunc(nodes, func(n *distrotest.Node) bool { return n.Address == owner })
-		if list := nodes[at].Datums()[k]; len(list) != 1 || list[0].LastBeat < begun {
+		if list := nodes[at].Datums()[k]; len(list) != 1 || list[0].LastBeat < start {
 			t.Errorf("%s, the next owner of %v, has %+v", owner, k, list)
 		}
 	}
@@ -115,7 +115,7 @@ func TestRefreshMoving(t *testing.T) {
 	}
 }
 
-// Changes that a node has not pushed yet survive its stop.
+// Changes that a node has not pushed yet are not lost when it is stopped.
 func TestSendChanged(t *testing.T) {
 	t.Parallel()
 	noPush := distrotest.NoExpiry
@@ -219,7 +219,7 @@ func TestJoin(t *testing.T) {
 		}
 	}
 	if len(nodes[2].Datums()[others]) != 1 {
-		t.Error("the node does not know a service of another one")
+		t.Error("the joined node lacks a service that another node owns")
 	}
 }
 
@@ -256,11 +256,11 @@ func TestPause(t *testing.T) {
 	if err := node.Pause(t.Context(), distro.RejectQueries); err != nil {
 		t.Fatal(err)
 	}
-	spared, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
-	register(t, nodes[0].Address, spared.Name, "")
+	kept, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
+	register(t, nodes[0].Address, kept.Name, "")
 	register(t, nodes[0].Address, expired.Name, "")
 	proctest.Eventually(t, time.Minute, "another node expires its instance", func() bool { return len(nodes[1].Datums()[expired]) == 0 })
-	if d := nodes[0].Datums()[spared]; len(d) != 1 || !d[0].Healthy {
+	if d := nodes[0].Datums()[kept]; len(d) != 1 || !d[0].Healthy {
 		t.Errorf("the paused node has %+v", d)
 	}
 	for _, path := range []string{"/distro/checksum?source=any", "/service/status"} {
@@ -272,36 +272,36 @@ func TestPause(t *testing.T) {
 		t.Errorf("the paused node returns %d, another one %d", a, b)
 	}
 	if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
-		t.Errorf("afterwards it returns %d, %v", list(0), err)
+		t.Errorf("after Resume the node returns %d, %v", list(0), err)
 	}
-	proctest.Eventually(t, time.Minute, "the node expires its instance", func() bool { return len(nodes[0].Datums()[spared]) == 0 })
+	proctest.Eventually(t, time.Minute, "the node expires its instance", func() bool { return len(nodes[0].Datums()[kept]) == 0 })
 }
 
 // A resumed node broadcasts its switches, with retries. A node that is still paused does not.
 func TestResume(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		resumes bool
-		shared  int
+		resumes    bool
+		broadcasts int
 	}{"paused": {false, 0}, "resumed": {true, 2}} {
 		t.Run(name, func(t *testing.T) {
-			c, shared := &handover.Cluster{Client: &distro.Client{}}, 0
+			c, broadcasts := &handover.Cluster{Client: &distro.Client{}}, 0
 			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.Method == http.MethodGet {
 					w.Write(c.Client.PausedSwitches())
 					return
 				}
 				if r.FormValue("debug") == "false" {
-					shared++
+					broadcasts++
 				}
-				if !tt.resumes || shared == 1 {
+				if !tt.resumes || broadcasts == 1 {
 					http.Error(w, "there is no leader", http.StatusInternalServerError)
 				}
 			}))
 			defer s.Close()
 			c.Nodes = []string{strings.TrimPrefix(s.URL, "http://")}
-			if err := c.Resume(t.Context()); (err == nil) != tt.resumes || shared != tt.shared {
-				t.Errorf("%v; its switches were broadcast %d times, want %d", err, shared, tt.shared)
+			if err := c.Resume(t.Context()); (err == nil) != tt.resumes || broadcasts != tt.broadcasts {
+				t.Errorf("%v; its switches were broadcast %d times, want %d", err, broadcasts, tt.broadcasts)
 			}
 		})
 	}
@@ -345,7 +345,7 @@ func TestPreflight(t *testing.T) {
 	}
 	for check, level := range levels() {
 		if level == handover.Blocker {
-			t.Errorf("%s stops the replacement of a healthy cluster", check)
+			t.Errorf("check %s blocks the replacement of a healthy cluster", check)
 		}
 	}
 	nodes[2].Stop()
@@ -385,9 +385,9 @@ func TestRestoreAccounts(t *testing.T) {
 	const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
 	const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
 	for _, c := range []struct {
-		users string
-		want  []string // users on the Java node
-		own   bool     // nacos gets a random password
+		users          string
+		want           []string // users on the Java node
+		randomPassword bool     // nacos gets a random password
 	}{
 		{admin + "," + others, []string{"nacos", "orders", "root"}, false},
 		{others, []string{"orders", "root", "nacos"}, true},
@@ -418,10 +418,10 @@ func TestRestoreAccounts(t *testing.T) {
 			}
 		}
 		if !slices.Equal(got, c.want) {
-			t.Errorf("of the users %s the Java node has %v, want %v", c.users, got, c.want)
+			t.Errorf("users %s: the Java node has %v, want %v", c.users, got, c.want)
 		}
-		if c.own != (password != "") || c.own && !access.MatchesHash(hash, password) {
-			t.Errorf("of the users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
+		if c.randomPassword != (password != "") || c.randomPassword && !access.MatchesHash(hash, password) {
+			t.Errorf("users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
 		}
 	}
 }
@@ -431,12 +431,12 @@ func TestRestore(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
-	back := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", back.PersistentReady)
-	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, back.Address); n != 1 || err != nil {
+	target := distrotest.Cluster(t, 1, distrotest.Options{})[0]
+	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", target.PersistentReady)
+	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, target.Address); n != 1 || err != nil {
 		t.Fatalf("%d services were written: %v", n, err)
 	}
-	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, back.Address); n != 0 || err != nil {
+	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, target.Address); n != 0 || err != nil {
 		t.Errorf("%d services were written again: %v", n, err)
 	}
 }

@@ -95,7 +95,8 @@ func (p *preflight) checkMembers() {
 	p.add("members", OK, fmt.Sprintf("%d respond, %d of them Java nodes", len(p.members), len(p.java)), "")
 }
 
-// checkContents reports what an import would migrate if the nodes cannot be replaced.
+// checkContents reports what an import would migrate. It is used when the nodes cannot be replaced
+// one by one.
 func (p *preflight) checkContents() {
 	t, err := p.catalog.Totals(p.ctx)
 	if err != nil {

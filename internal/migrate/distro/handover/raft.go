@@ -27,10 +27,10 @@ type raftGroup struct {
 
 func raftAddr(address string) string { return distro.MemberAt(address).RaftAddress() }
 
-// raftGroups queries nodes for their raft groups and the leaders of those. It fails if a node does
+// raftGroups queries nodes for their raft groups and each group's leader. It fails if a node does
 // not respond or a group has no leader.
 func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // a host that is off does not refuse connections
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // connections to a powered-off host hang
 	defer cancel()
 	groups := map[string]*raftGroup{}
 	var mu sync.Mutex
@@ -49,7 +49,7 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 			}
 			g := groups[name]
 			g.nodes = append(g.nodes, node)
-			if g.leader == "" || leader == raftAddr(node) { // prefer a node's word about itself: others may be stale
+			if g.leader == "" || leader == raftAddr(node) { // trust a node that claims to lead: others may be stale
 				g.leader = leader
 			}
 			mu.Unlock()
@@ -70,26 +70,26 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 	return groups, nil
 }
 
-// retry calls try until it succeeds or ctx is done. what is the prefix of the error.
-func retry(ctx context.Context, what string, try func() error) error {
-	var reason error
+// retry calls try until it succeeds or ctx is done. The error is prefixed with action.
+func retry(ctx context.Context, action string, try func() error) error {
+	var lastErr error
 	for {
 		err := try()
 		if err == nil {
 			return nil
 		}
-		if reason == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
-			reason = err
+		if lastErr == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
+			lastErr = err
 		}
 		select {
 		case <-time.After(raftRetryInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("%s: %w", what, reason)
+			return fmt.Errorf("%s: %w", action, lastErr)
 		}
 	}
 }
 
-// JoinRaft adds a started node to those raft groups of the other nodes that it has failed to join
+// JoinRaft adds a running node to each of the other nodes' raft groups that it has failed to join
 // by itself. It returns once the node is in all of them.
 func (c *Cluster) JoinRaft(ctx context.Context, address string) error {
 	others := c.without(address)
@@ -154,22 +154,22 @@ func (c *Cluster) CheckJoined(ctx context.Context, address string) error {
 // LeaveRaft removes the node at address, and any dead nodes, from all raft groups, so that one of
 // the remaining nodes leads each. It takes a few seconds.
 func (c *Cluster) LeaveRaft(ctx context.Context, address string) error {
-	stay := c.without(address)
-	if len(stay) == 0 {
+	remaining := c.without(address)
+	if len(remaining) == 0 {
 		return nil // the last node remains its own leader
 	}
-	return retry(ctx, "hand the raft groups over to "+strings.Join(stay, ", "), func() error { return leaveRaft(ctx, stay, raftAddr(address)) })
+	return retry(ctx, "hand the raft groups over to "+strings.Join(remaining, ", "), func() error { return leaveRaft(ctx, remaining, raftAddr(address)) })
 }
 
-// leaveRaft makes one change. It returns an error as long as more are needed.
-func leaveRaft(ctx context.Context, stay []string, last string) error {
-	groups, err := raftGroups(ctx, stay)
+// leaveRaft makes one membership or leader change. It returns an error as long as more are needed.
+func leaveRaft(ctx context.Context, remaining []string, last string) error {
+	groups, err := raftGroups(ctx, remaining)
 	if err != nil {
 		return err
 	}
 	for name, group := range groups {
-		var leaving, staying, notStarted []string // notStarted: nodes that stay but lack this group
-		for _, node := range stay {
+		var leaving, staying, notStarted []string // notStarted: remaining nodes that lack this group
+		for _, node := range remaining {
 			if !slices.Contains(group.nodes, node) {
 				notStarted = append(notStarted, raftAddr(node))
 				continue
@@ -187,7 +187,7 @@ func leaveRaft(ctx context.Context, stay []string, last string) error {
 		if i := slices.IndexFunc(leaving, func(p string) bool { return slices.Contains(notStarted, p) }); i >= 0 {
 			peer = leaving[i] // remove it first: it does not contribute to the quorum
 		} else if i := slices.IndexFunc(leaving, func(p string) bool { return p != last }); i >= 0 {
-			peer = leaving[i] // neither does a dead node
+			peer = leaving[i] // likewise a dead node
 		}
 		if peer == group.leader {
 			if err := distro.TransferRaftLeader(ctx, group.leader, name, staying[0]); err != nil {

@@ -103,13 +103,15 @@ func (c *Cluster) RestoreSwitches(ctx context.Context, from *nacosclient.Client,
 
 // Join brings a newly started node into the ring. Such a node considers itself an owner
 // immediately, but has seen no heartbeats during its startup, so it would delete live instances. It
-// therefore rejects clients until it has been sent the lists of its services. Then it is announced
-// to all nodes at once, or they would disagree about owners for several seconds.
+// therefore rejects clients until it has been sent the instance lists of its services. Then it is
+// announced to all nodes at once, because otherwise they would disagree about owners for several
+// seconds.
 //
 // All nodes stay paused until [Cluster.Resume], because heartbeats are delayed while the new node
-// is slow. The new node also keeps rejecting queries, because it lists no persistent instances yet.
+// warms up. The new node also keeps rejecting queries, because it lists no persistent instances
+// yet.
 func (c *Cluster) Join(ctx context.Context, address string) error {
-	if err := parallel(c.Nodes, func(_ int, a string) error { // some already forward writes to it, which it rejects
+	if err := parallel(c.Nodes, func(_ int, a string) error { // some nodes already forward writes to the new one, which rejects them
 		rejected := distro.RejectNothing
 		if a == address {
 			rejected = distro.RejectInstances
@@ -118,12 +120,12 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	}); err != nil {
 		return err
 	}
-	now, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
-	known, err := c.lists(ctx, now)
+	current, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
+	known, err := c.lists(ctx, current)
 	if err != nil {
 		return err
 	}
-	moving := movedLists(known, now, next)
+	moving := movedLists(known, current, next)
 	if err := c.send(ctx, moving); err != nil {
 		return err
 	}
@@ -132,10 +134,10 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	if err := c.Client.Node(address).Pause(ctx, distro.RejectQueries); err != nil {
 		return err
 	}
-	if err := parallel(now, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
+	if err := parallel(current, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
 		return err
 	}
-	if err := c.sendLateChanges(ctx, known, now, next); err != nil {
+	if err := c.sendLateChanges(ctx, known, current, next); err != nil {
 		return err
 	}
 	if err := c.relayChanges(ctx, address, slices.Collect(maps.Keys(moving[address]))); err != nil {
@@ -149,8 +151,8 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 	return c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
 }
 
-// Java nodes retry a push to a node that was not listening after 5 s, with the list that they have
-// then. retryWindow covers that delay.
+// If a push fails because the receiver is not listening, a Java node retries it after 5 s with its
+// list at that time. retryWindow covers that delay.
 const (
 	retryWindow   = 6 * time.Second
 	relayInterval = 250 * time.Millisecond
@@ -161,10 +163,10 @@ const (
 // but only after a second or two, and a retry in between would overwrite them with an older list.
 func (c *Cluster) relayChanges(ctx context.Context, address string, services []naming.Key) error {
 	known := c.Snapshots(ctx, c.without(address))
-	for end := time.Now().Add(retryWindow); len(services) > 0 && time.Now().Before(end); {
-		if now, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.SendChanged(ctx, now, known) == nil {
+	for deadline := time.Now().Add(retryWindow); len(services) > 0 && time.Now().Before(deadline); {
+		if current, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.SendChanged(ctx, current, known) == nil {
 			for other := range known {
-				known[other] = now
+				known[other] = current
 			}
 		}
 		select {
@@ -176,24 +178,24 @@ func (c *Cluster) relayChanges(ctx context.Context, address string, services []n
 	return nil
 }
 
-// PauseOthers pauses all nodes but address until [Cluster.Resume]. Services change owners as soon
-// as the nodes see the new node up. The new owners have seen no heartbeats yet and would delete
-// live instances.
+// PauseOthers pauses all nodes except address until [Cluster.Resume]. Services change owners as
+// soon as the nodes see that node's state change. The new owners have seen no heartbeats yet and
+// would delete live instances.
 func (c *Cluster) PauseOthers(ctx context.Context, address string) error {
 	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RejectNothing) })
 }
 
-// sendLateChanges sends the new owners what clients have changed on the old owners since the
-// snapshot known.
-func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, now, next distro.Ring) error {
-	all, err := c.lists(ctx, now)
+// sendLateChanges sends the new owners the changes that clients have made on the old owners since
+// known was read.
+func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, current, next distro.Ring) error {
+	all, err := c.lists(ctx, current)
 	if err != nil {
 		return err
 	}
 	maps.DeleteFunc(all, func(k naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(known[k]) == distro.Checksum(list)
 	})
-	for owner, late := range movedLists(all, now, next) {
+	for owner, late := range movedLists(all, current, next) {
 		remote, err := c.Client.Node(owner).Datum(ctx, slices.Collect(maps.Keys(late))...)
 		if err != nil {
 			return err
@@ -208,9 +210,9 @@ func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, now,
 	return nil
 }
 
-// Missing returns the ephemeral instances of the services for which the Java node at address lists
-// fewer instances than the node from. A Java node that receives a list before it knows the service
-// may never serve that list until it is sent again.
+// Missing returns the ephemeral instances of each service that is incomplete on the Java node at
+// address, compared with the node at from. If a Java node receives a list before it knows the
+// service, it may not serve that list until it receives it again.
 func (c *Cluster) Missing(ctx context.Context, from, address string) (distro.Datums, error) {
 	missing, err := c.Client.Node(from).Datums(ctx)
 	if err != nil {
@@ -223,12 +225,12 @@ func (c *Cluster) Missing(ctx context.Context, from, address string) (distro.Dat
 	if err != nil {
 		return nil, err
 	}
-	has, err := target.Counts(ctx)
+	have, err := target.Counts(ctx)
 	if err != nil {
 		return nil, err
 	}
 	maps.DeleteFunc(missing, func(k naming.Key, list []distro.Instance) bool {
-		return len(list) == 0 || has[k] >= max(want[k], len(list))
+		return len(list) == 0 || have[k] >= max(want[k], len(list))
 	})
 	return missing, nil
 }
@@ -240,9 +242,9 @@ func (c *Cluster) Lists(ctx context.Context) (distro.Datums, error) {
 
 // CountMissedHeartbeats returns the number of healthy instances that sent no heartbeat between two
 // results of [Cluster.Lists].
-func CountMissedHeartbeats(before, now distro.Datums) int {
+func CountMissedHeartbeats(before, current distro.Datums) int {
 	count := 0
-	for k, list := range now {
+	for k, list := range current {
 		last := map[string]int64{}
 		for _, in := range before[k] {
 			last[in.Cluster+"/"+in.Address()] = in.LastBeat
@@ -268,14 +270,14 @@ func (c *Cluster) Resume(ctx context.Context) error {
 		return err
 	}
 	for { // an operator may have set a switch meanwhile; see [distro.Node.Pause]
-		failed := c.Client.Node(c.Nodes[i]).BroadcastSwitches(ctx)
-		if failed == nil {
+		broadcastErr := c.Client.Node(c.Nodes[i]).BroadcastSwitches(ctx)
+		if broadcastErr == nil {
 			return err
 		}
 		select {
 		case <-time.After(raftRetryInterval):
 		case <-ctx.Done():
-			return errors.Join(err, failed)
+			return errors.Join(err, broadcastErr)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestAccounts(t *testing.T) {
 	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
 	o.lead.Update(Lead{}, 1)
 	if err := o.VerifyAccounts(t.Context(), local.Accounts()); err == nil {
-		t.Error("a user would be lost")
+		t.Error("VerifyAccounts succeeded although the Java node lacks a user")
 	}
 	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)

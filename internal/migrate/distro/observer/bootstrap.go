@@ -32,8 +32,8 @@ func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
 		o.claimed.Store(false)
 		return false
 	}
-	for _, s := range peers {
-		if s.store == StoreClaimed {
+	for _, peer := range peers {
+		if peer.store == StoreClaimed {
 			return false // wait for it to withdraw its claim
 		}
 	}
@@ -45,11 +45,11 @@ func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
 // might have a store.
 func canClaim(self string, peers []Peer) bool {
 	java := false
-	for _, s := range peers {
+	for _, peer := range peers {
 		switch {
-		case s.Kind == Java:
+		case peer.Kind == Java:
 			java = true
-		case s.Kind != Nactor, s.store == StoreCreated, s.store == StoreClaimed && s.Address < self:
+		case peer.Kind != Nactor, peer.store == StoreCreated, peer.store == StoreClaimed && peer.Address < self:
 			return false
 		}
 	}

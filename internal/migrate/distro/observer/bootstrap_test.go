@@ -99,15 +99,15 @@ func TestCanClaim(t *testing.T) {
 		peers []Peer
 		want  bool
 	}{
-		"no peers":                   {nil, false},
-		"only Nactor nodes":          {[]Peer{{Kind: Nactor, store: StoreNone}}, false},
-		"Java nodes":                 {[]Peer{java, java}, true},
-		"a new node and a Java node": {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreNone}}, true},
-		"one with a better claim":    {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreClaimed}}, false},
-		"one with a worse claim":     {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreClaimed}}, true},
-		"one that has a store":       {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreCreated}}, false},
-		"one that is down":           {[]Peer{java, {Kind: Down}}, false},
-		"an unresponsive one":        {[]Peer{java, {Kind: Unresponsive}}, false},
+		"no peers":                      {nil, false},
+		"only Nactor nodes":             {[]Peer{{Kind: Nactor, store: StoreNone}}, false},
+		"Java nodes":                    {[]Peer{java, java}, true},
+		"a new node and a Java node":    {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreNone}}, true},
+		"a claim from a lower address":  {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreClaimed}}, false},
+		"a claim from a higher address": {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreClaimed}}, true},
+		"one that has a store":          {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreCreated}}, false},
+		"one that is down":              {[]Peer{java, {Kind: Down}}, false},
+		"an unresponsive one":           {[]Peer{java, {Kind: Unresponsive}}, false},
 	} {
 		if got := canClaim("m", tt.peers); got != tt.want {
 			t.Errorf("%s: %t", name, got)

@@ -27,7 +27,7 @@ const (
 // Do implements [naming.Registry] for commands that a Java node has forwarded to this node.
 func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if _, beat := cmd.(naming.Beat); beat && o.NotReadyReason() != "" {
-		// The Java nodes either are not expiring instances, or the next owner will get a heartbeat
+		// Either the Java nodes are not expiring instances, or the next owner will get a heartbeat
 		// soon. So there is nothing to do, but the response must be fast: each forwarded heartbeat
 		// blocks one of a Java node's 200 threads.
 		return naming.Result{Known: true}, nil
@@ -35,21 +35,21 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	if missing := o.awaitReady(ctx); missing != "" {
 		return naming.Result{}, naming.Unavailable("this node has just replaced a Java node (%s); try again", missing)
 	}
-	f := o.activeSyncer()
-	if f == nil {
+	syncer := o.activeSyncer()
+	if syncer == nil {
 		return o.Registry.Do(ctx, key, cmd)
 	}
-	if _, beat := cmd.(naming.Beat); (!beat || f.Mirror.View(key) == nil) && !o.unpushed.has(key) {
-		// Lists are replaced as a whole, so the change must be based on the newest one. The local
-		// list is the newest while it has not been pushed.
-		o.syncService(ctx, f, key)
+	if _, beat := cmd.(naming.Beat); (!beat || syncer.Mirror.View(key) == nil) && !o.unpushed.has(key) {
+		// Lists are replaced as a whole, so the change must be based on the newest one. That is the
+		// Java owner's list, unless the local one has changes that have not been pushed yet.
+		o.syncService(ctx, syncer, key)
 	}
 	o.editMu.Lock()
 	defer o.editMu.Unlock()
 	rules := naming.DefaultRules()
 	now := naming.Instant(time.Now().UnixNano())
 	s := service.New(naming.V1, key)
-	s.Sync(now, f.Mirror.View(key).As(naming.V1))
+	s.Sync(now, syncer.Mirror.View(key).As(naming.V1))
 	e := s.Step(naming.Env{Now: now, Rules: &rules}, cmd)
 	switch {
 	case e.Err != nil, !e.Changed:
@@ -57,7 +57,7 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	case len(e.Records) > 0:
 		return naming.Result{}, naming.Unavailable("only Java nodes can write persistent data, and they still treat this node as one of them; try again")
 	}
-	if err := f.Mirror.Put(distro.Datums{key: distro.InstancesOf(s.View())}); err != nil {
+	if err := syncer.Mirror.Put(distro.Datums{key: distro.InstancesOf(s.View())}); err != nil {
 		return naming.Result{}, err
 	}
 	o.unpushed.add(key)
@@ -90,11 +90,11 @@ func (o *Observer) awaitReady(ctx context.Context) string {
 
 // syncService copies a service from the Java node that owns it, falling back to the others. It
 // reports whether it succeeded.
-func (o *Observer) syncService(ctx context.Context, f *distro.Syncer, key naming.Key) bool {
+func (o *Observer) syncService(ctx context.Context, syncer *distro.Syncer, key naming.Key) bool {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	for _, address := range o.NodesFor(key) {
-		err := f.SyncService(ctx, address, key)
+		err := syncer.SyncService(ctx, address, key)
 		if err == nil {
 			return true
 		}

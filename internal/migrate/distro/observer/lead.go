@@ -30,15 +30,15 @@ type Lead struct {
 	DecidedAt time.Time `json:"decidedAt"`
 	Cause     string    `json:"cause"`
 
-	// Awaited lists the Java nodes that stopped while they were leading. If one restarts, it leads
-	// again with the data that it had.
+	// Awaited lists the Java nodes that stopped while the Java side was leading. If one of them
+	// restarts, the Java side leads again.
 	Awaited []string `json:"awaited,omitempty"`
 
 	version uint64 // of the store document; 0 if never decided
 }
 
-// Decided reports whether a lead was ever recorded. It is false in a cluster that has never had a
-// Java node.
+// Decided reports whether a leading side was ever recorded. It is false in a cluster that has never
+// had a Java node.
 func (l Lead) Decided() bool { return l.version > 0 }
 
 func decodeLead(value []byte, version uint64) (Lead, error) {

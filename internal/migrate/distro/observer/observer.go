@@ -32,8 +32,8 @@ type Config struct {
 
 	Store    document.Store
 	HasStore func() bool // whether the local store has joined a cluster
-	IsLeader func() bool // whether this node is the raft leader, which decides the lead
-	// IsNew reports whether this cluster has never been used. If so, any Java nodes that it finds
+	IsLeader func() bool // whether this node is the raft leader, which decides the Lead
+	// IsNew reports whether this cluster has never been used. If so, and it finds Java nodes, those
 	// lead.
 	IsNew func() bool
 	// AnyReady reports whether some Nactor node is ready, and so has all data of the Java nodes.
@@ -52,22 +52,22 @@ type Config struct {
 // registry.
 type Observer struct {
 	Config
-	lead           document.Latest[Lead]
-	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
-	peers          atomic.Pointer[[]Peer]      // nil before the first probe
-	rounds         atomic.Uint64               // completed rounds of probing and deciding
-	javaReturned   bool                        // a Java node started while Nactor leads; used only by Run
-	claimed        atomic.Bool
-	frozen         atomic.Pointer[freezeState]
-	lastConfigSync configSync    // used only by CopyConfigs
-	wake           wake.Signal   // the lead or the number of Java nodes changed
-	reconciling    chan struct{} // semaphore of capacity 1
-	editMu         sync.Mutex    // serializes list updates; see Do
-	unpushed       keySet        // lists to push to the other nodes
-	written        keySet        // services to fetch
-	removed        keySet        // services that may have been removed on a Java node
-	seenVersion    uint64        // lead version that decide saw last; used only by Run
-	lastReturnErr  string        // why returned Java nodes do not lead yet; used only by Run
+	lead            document.Latest[Lead]
+	session         atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
+	peers           atomic.Pointer[[]Peer]      // nil before the first probe
+	rounds          atomic.Uint64               // completed rounds of probing and deciding
+	javaRestarted   bool                        // a Java node started while Nactor leads; used only by Run
+	claimed         atomic.Bool
+	frozen          atomic.Pointer[freezeState]
+	lastConfigSync  configSync    // used only by CopyConfigs
+	wake            wake.Signal   // the lead or the number of Java nodes changed
+	reconciling     chan struct{} // semaphore of capacity 1
+	editMu          sync.Mutex    // serializes list updates; see Do
+	unpushed        keySet        // lists to push to the other nodes
+	written         keySet        // services written on a Java node, to be fetched
+	removed         keySet        // services that may have been removed on a Java node
+	seenVersion     uint64        // last Lead version that decide saw; used only by Run
+	lastHandoverErr string        // why restarted Java nodes do not lead yet; used only by Run
 }
 
 // New returns an observer that watches the lead in the local store.
@@ -95,7 +95,7 @@ func (o *Observer) applyLead(value []byte, version uint64) error {
 	return nil
 }
 
-// Lead returns the latest lead known to this node.
+// Lead returns the latest [Lead] known to this node.
 func (o *Observer) Lead() Lead {
 	lead, _ := o.lead.Load()
 	return lead
@@ -104,8 +104,8 @@ func (o *Observer) Lead() Lead {
 // Peers returns the last probe results for the members that are not known to be Nactor nodes. It
 // returns nil before the first probe.
 func (o *Observer) Peers() []Peer {
-	if s := o.peers.Load(); s != nil {
-		return *s
+	if peers := o.peers.Load(); peers != nil {
+		return *peers
 	}
 	return nil
 }
@@ -113,16 +113,17 @@ func (o *Observer) Peers() []Peer {
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
 func (o *Observer) JavaNodes() []string {
 	var out []string
-	for _, s := range o.Peers() {
-		if s.Kind == Java {
-			out = append(out, s.Address)
+	for _, peer := range o.Peers() {
+		if peer.Kind == Java {
+			out = append(out, peer.Address)
 		}
 	}
 	return out
 }
 
-// NotReadyReason returns what this node is waiting for before it may own services, or "" if
-// nothing. The lead must be known and, if the Java nodes lead, their data must be fully mirrored.
+// NotReadyReason returns what this node is waiting for before it may own services, or "" if it is
+// ready. The leading side must be known and, if the Java nodes lead, their data must be fully
+// mirrored.
 func (o *Observer) NotReadyReason() string {
 	lead := o.Lead()
 	switch {
@@ -131,11 +132,11 @@ func (o *Observer) NotReadyReason() string {
 	case !lead.Decided() && len(o.JavaNodes()) > 0 && o.IsNew():
 		return "waiting for the decision that the Java nodes lead"
 	case lead.Java:
-		f := o.activeSyncer()
-		if f == nil {
+		syncer := o.activeSyncer()
+		if syncer == nil {
 			return "about to sync from the Java nodes"
 		}
-		if err := f.Mirror.CheckComplete(); err != nil {
+		if err := syncer.Mirror.CheckComplete(); err != nil {
 			return err.Error()
 		}
 	}
@@ -188,34 +189,34 @@ func (o *Observer) Run(ctx context.Context) {
 // updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
 // before.
 func (o *Observer) updatePeers(peers []Peer) {
-	for i, s := range peers {
+	for i, peer := range peers {
 		for _, old := range o.Peers() {
-			if old.Address != s.Address {
+			if old.Address != peer.Address {
 				continue
 			}
-			o.javaReturned = o.javaReturned || s.Kind == Java && old.Kind == Down // an unresponsive node may never have stopped
-			if s.Kind != old.Kind && (s.Kind == Java || old.Kind == Java) {
-				o.Logger.Info("a Java node came up or went down", "address", s.Address, "found", s.Kind, "before", old.Kind)
+			o.javaRestarted = o.javaRestarted || peer.Kind == Java && old.Kind == Down // an unresponsive node may never have stopped
+			if peer.Kind != old.Kind && (peer.Kind == Java || old.Kind == Java) {
+				o.Logger.Info("a Java node came up or went down", "address", peer.Address, "found", peer.Kind, "before", old.Kind)
 			}
-			if s.Kind == Unresponsive || s.Kind == Down {
+			if peer.Kind == Unresponsive || peer.Kind == Down {
 				peers[i].LastSeen = old.LastSeen
 			}
-			if s.Kind == Java && old.Kind == Java {
+			if peer.Kind == Java && old.Kind == Java {
 				peers[i].upSince = old.upSince
 			}
-			if s.Version == "" { // a Java node forgets its own version when its member list changes
+			if peer.Version == "" { // a Java node forgets its own version when its member list changes
 				peers[i].Version = old.Version
 			}
 		}
 	}
-	o.javaReturned = o.javaReturned && !o.Lead().Java
+	o.javaRestarted = o.javaRestarted && !o.Lead().Java
 	before := len(o.JavaNodes())
 	o.peers.Store(&peers)
-	if now := o.JavaNodes(); len(now) != before {
+	if current := o.JavaNodes(); len(current) != before {
 		o.wake.Send()
-		if lead := o.Lead(); len(now) > 0 && lead.Decided() && !lead.Java {
+		if lead := o.Lead(); len(current) > 0 && lead.Decided() && !lead.Java {
 			o.Logger.Warn("Java nodes are running while Nactor leads, so Nactor does not see their clients' writes. "+
-				"Replace them (nactor upgrade replace), or roll back to them (nactor upgrade return)", "nodes", now)
+				"Replace them (nactor upgrade replace), or roll back to them (nactor upgrade return)", "nodes", current)
 		}
 	}
 }
@@ -223,8 +224,8 @@ func (o *Observer) updatePeers(peers []Peer) {
 // allGone reports whether it is certain that no Java node is running. A node that times out may
 // still be serving clients.
 func allGone(peers []Peer) bool {
-	for _, s := range peers {
-		if s.Kind == Java || s.Kind == Unresponsive {
+	for _, peer := range peers {
+		if peer.Kind == Java || peer.Kind == Unresponsive {
 			return false
 		}
 	}
@@ -240,7 +241,7 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 		return
 	case !lead.Decided() && len(java) > 0 && o.IsNew():
 		err = o.putLead(ctx, lead, Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
-	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Peers(), func(s Peer) bool { return slices.Contains(lead.Awaited, s.Address) }):
+	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Peers(), func(peer Peer) bool { return slices.Contains(lead.Awaited, peer.Address) }):
 		err = o.putLead(ctx, lead, Lead{Cause: "Nactor nodes have replaced the Java nodes"})
 	case lead.Java && absentRounds > 1 && o.AnyReady():
 		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.formerJavaNodes()})
@@ -251,25 +252,25 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	if o.Lead().version != lead.version {
 		return
 	}
-	if o.seenVersion != lead.version { // an operator's decision overrides an earlier return of a Java node
-		o.seenVersion, o.javaReturned = lead.version, o.javaReturned && lead.Cause != causeOperator
+	if o.seenVersion != lead.version { // an operator's decision overrides an earlier restart of a Java node
+		o.seenVersion, o.javaRestarted = lead.version, o.javaRestarted && lead.Cause != causeOperator
 	}
 	java := o.JavaNodes()
-	returned := o.javaReturned || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
-	if !returned || len(java) == 0 || !lead.Decided() || lead.Java {
-		o.lastReturnErr = ""
+	restarted := o.javaRestarted || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
+	if !restarted || len(java) == 0 || !lead.Decided() || lead.Java {
+		o.lastHandoverErr = ""
 		return
 	}
-	if err := o.leadToReturned(ctx, lead, java); err != nil && err.Error() != o.lastReturnErr {
-		o.lastReturnErr = err.Error()
+	if err := o.giveLeadToRestarted(ctx, lead, java); err != nil && err.Error() != o.lastHandoverErr {
+		o.lastHandoverErr = err.Error()
 		o.Logger.Warn("cannot hand the lead to the restarted Java nodes yet; retrying", "err", err)
 	}
 }
 
-// leadToReturned hands the lead to Java nodes that have come back, such as the last one after a
-// crash, because clients use them whichever side leads. It is not called if an operator gave the
+// giveLeadToRestarted hands the lead to Java nodes that have restarted, such as the last one after
+// a crash, because clients use them whichever side leads. It is not called if an operator gave the
 // lead to Nactor while they were running.
-func (o *Observer) leadToReturned(ctx context.Context, lead Lead, java []string) error {
+func (o *Observer) giveLeadToRestarted(ctx context.Context, lead Lead, java []string) error {
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	for _, address := range java {
@@ -295,30 +296,30 @@ func (o *Observer) giveLeadToJava(ctx context.Context, old Lead, cause string) e
 	return nil
 }
 
-// sendLateChanges sends the Java nodes the local changes made since the snapshot sent. It preserves
-// changes made on the Java nodes in the meantime.
+// sendLateChanges sends the Java nodes the local changes made since the snapshot in sent was taken.
+// It preserves changes made on the Java nodes in the meantime.
 func (o *Observer) sendLateChanges(ctx context.Context, sent distro.Datums) error {
-	now := distro.DatumsOf(o.Reader)
+	current := distro.DatumsOf(o.Reader)
 	for key := range sent {
-		if _, has := now[key]; !has {
-			now[key] = nil // its last instance was removed
+		if _, exists := current[key]; !exists {
+			current[key] = nil // its last instance was removed
 		}
 	}
-	maps.DeleteFunc(now, func(key naming.Key, list []distro.Instance) bool {
+	maps.DeleteFunc(current, func(key naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(list) == distro.Checksum(sent[key])
 	})
 	nodes := o.JavaNodes()
-	if len(now) == 0 || len(nodes) == 0 {
+	if len(current) == 0 || len(nodes) == 0 {
 		return nil
 	}
-	remote, err := o.Client.Node(nodes[0]).Datum(ctx, slices.Collect(maps.Keys(now))...)
+	remote, err := o.Client.Node(nodes[0]).Datum(ctx, slices.Collect(maps.Keys(current))...)
 	if err != nil {
 		return err
 	}
-	for key, list := range now {
-		now[key] = distro.Merge(sent[key], list, remote[key])
+	for key, list := range current {
+		current[key] = distro.Merge(sent[key], list, remote[key])
 	}
-	return o.sendToJava(ctx, now)
+	return o.sendToJava(ctx, current)
 }
 
 // sendToJava overwrites the given lists on all Java nodes.
@@ -334,9 +335,9 @@ func (o *Observer) sendToJava(ctx context.Context, lists distro.Datums) error {
 // formerJavaNodes returns the addresses at which a Java node has been seen.
 func (o *Observer) formerJavaNodes() []string {
 	var out []string
-	for _, s := range o.Peers() {
-		if !s.LastSeen.IsZero() {
-			out = append(out, s.Address)
+	for _, peer := range o.Peers() {
+		if !peer.LastSeen.IsZero() {
+			out = append(out, peer.Address)
 		}
 	}
 	return out
@@ -369,11 +370,11 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	if java {
 		return o.giveLeadToJava(ctx, lead, causeOperator)
 	}
-	if err := o.takeOver(ctx); err != nil { // go on: the Java nodes may be broken
+	if err := o.takeOver(ctx); err != nil { // continue anyway: the Java nodes may be broken
 		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
 	err := o.putLead(ctx, lead, Lead{Cause: causeOperator})
-	if err != nil && o.Lead().version > lead.version { // lost to a concurrent decision, such as "no Java node is left"
+	if err != nil && o.Lead().version > lead.version { // a concurrent decision won, such as "no Java node is left"
 		return o.SetLead(ctx, java)
 	}
 	return err
@@ -381,17 +382,17 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 
 // takeOver does a final sync from the Java nodes, for the services of all Nactor nodes.
 func (o *Observer) takeOver(ctx context.Context) error {
-	f := o.activeSyncer()
-	if f == nil {
+	syncer := o.activeSyncer()
+	if syncer == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
-	err := f.Load(ctx)
+	err := syncer.Load(ctx)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		err = nil // they have just stopped
 	}
-	return errors.Join(err, o.reconcileKeys(ctx, f.Mirror, o.allKeys(f.Mirror)))
+	return errors.Join(err, o.reconcileKeys(ctx, syncer.Mirror, o.allKeys(syncer.Mirror)))
 }
 
 // takeOverTimeout is short because clients are waiting for the change of lead.
@@ -407,20 +408,20 @@ func (o *Observer) handOver(ctx context.Context) (distro.Datums, error) {
 	if err := o.CheckHandover(ctx); err != nil {
 		return nil, err
 	}
-	nodes, c := o.JavaNodes(), o.session.Load()
+	nodes, session := o.JavaNodes(), o.session.Load()
 	switch {
 	case len(nodes) == 0:
 		return nil, naming.Invalid("no Java node responds at the listed addresses: start one first")
-	case c == nil:
+	case session == nil:
 		return nil, naming.Unavailable("a Java node has just started; try again in a moment")
 	}
-	if err := c.Mirror.CheckComplete(); err != nil {
+	if err := session.Mirror.CheckComplete(); err != nil {
 		return nil, naming.Unavailable("still syncing from the Java nodes: %w; try again in a moment", err)
 	}
 	for key := range o.Reader.Services("") {
-		missing := missingPersistent(c.Mirror.View(key), o.Reader.View(key))
-		if missing != "" && o.syncService(ctx, c.Syncer, key) { // it may just have been created there
-			missing = missingPersistent(c.Mirror.View(key), o.Reader.View(key))
+		missing := missingPersistent(session.Mirror.View(key), o.Reader.View(key))
+		if missing != "" && o.syncService(ctx, session.Syncer, key) { // it may just have been created there
+			missing = missingPersistent(session.Mirror.View(key), o.Reader.View(key))
 		}
 		if missing != "" {
 			return nil, naming.Unavailable("the Java nodes lack %s of service %s: create it there (nactor upgrade return does this) and try again", missing, key.Grouped())
@@ -429,7 +430,7 @@ func (o *Observer) handOver(ctx context.Context) (distro.Datums, error) {
 	if err := o.setFrozen(ctx, true); err != nil {
 		return nil, err
 	}
-	all, err := o.handOverFrozen(ctx, c.Mirror)
+	all, err := o.handOverFrozen(ctx, session.Mirror)
 	if err != nil {
 		return nil, errors.Join(err, o.setFrozen(context.WithoutCancel(ctx), false))
 	}
@@ -481,15 +482,15 @@ func (o *Observer) NodesFor(key naming.Key) []string {
 	nodes := o.JavaNodes()
 	if key == (naming.Key{}) {
 		upSince := map[string]time.Time{}
-		for _, s := range o.Peers() {
-			upSince[s.Address] = s.upSince
+		for _, peer := range o.Peers() {
+			upSince[peer.Address] = peer.upSince
 		}
 		slices.SortStableFunc(nodes, func(a, b string) int { return upSince[a].Compare(upSince[b]) })
 		return nodes
 	}
-	for _, s := range o.Peers() {
-		if s.Kind == Java && len(s.Members) > 0 {
-			if i := slices.Index(nodes, distro.RingOf(s.Members).Owner(key)); i > 0 {
+	for _, peer := range o.Peers() {
+		if peer.Kind == Java && len(peer.Members) > 0 {
+			if i := slices.Index(nodes, distro.RingOf(peer.Members).Owner(key)); i > 0 {
 				nodes[0], nodes[i] = nodes[i], nodes[0]
 			}
 			break
@@ -498,9 +499,9 @@ func (o *Observer) NodesFor(key naming.Key) []string {
 	return nodes
 }
 
-// Written reports that a Java node has applied a write to a service, or removed it. The service is
-// fetched immediately, so that the client can read its write locally and the write survives the
-// loss of that node.
+// Written notifies the observer that a Java node has applied a write to a service, or removed it.
+// The service is fetched immediately, so that the client can read its write locally and the write
+// survives the loss of that node.
 func (o *Observer) Written(key naming.Key, removed bool) {
 	if removed {
 		o.removed.add(key)
@@ -509,17 +510,17 @@ func (o *Observer) Written(key naming.Key, removed bool) {
 	}
 }
 
-// copyConcurrency is the number of services fetched in parallel.
-const copyConcurrency = 8
+// fetchConcurrency is the number of services fetched in parallel.
+const fetchConcurrency = 8
 
-// copyRetryDelay is the delay before a failed fetch is retried. Nothing else would report a
-// removal.
-const copyRetryDelay = time.Second
+// fetchRetryDelay is the delay before a failed fetch is retried. Without the retry, a removal would
+// never be noticed.
+const fetchRetryDelay = time.Second
 
-// copyWritten fetches the services in written until ctx is done. If removed is set, it also removes
-// those that the Java nodes no longer have. Reconciliation would not: it keeps the persistent
-// instances of services that the Java nodes do not know (see [Plan]).
-func (o *Observer) copyWritten(ctx context.Context, f *distro.Syncer, written *keySet, removed bool) {
+// fetchWritten fetches the services queued in written until ctx is done. If removed is set, it also
+// removes those that the Java nodes no longer have. Reconciliation would not remove them, because
+// it keeps the persistent instances of services that the Java nodes do not know (see [Plan]).
+func (o *Observer) fetchWritten(ctx context.Context, syncer *distro.Syncer, written *keySet, removed bool) {
 	for {
 		select {
 		case <-written.wake:
@@ -527,22 +528,22 @@ func (o *Observer) copyWritten(ctx context.Context, f *distro.Syncer, written *k
 			return
 		}
 		var wg sync.WaitGroup
-		slots := make(chan struct{}, copyConcurrency)
+		sem := make(chan struct{}, fetchConcurrency)
 		keys := written.all()
 		written.remove(keys)
 		for key := range keys {
-			slots <- struct{}{}
+			sem <- struct{}{}
 			wg.Go(func() {
-				defer func() { <-slots }()
-				if !o.syncService(ctx, f, key) {
-					time.AfterFunc(copyRetryDelay, func() {
+				defer func() { <-sem }()
+				if !o.syncService(ctx, syncer, key) {
+					time.AfterFunc(fetchRetryDelay, func() {
 						if ctx.Err() == nil {
 							written.add(key)
 						}
 					})
 					return
 				}
-				if !removed || o.activeSyncer() != f || f.Mirror.View(key) != nil || o.Reader.View(key) == nil {
+				if !removed || o.activeSyncer() != syncer || syncer.Mirror.View(key) != nil || o.Reader.View(key) == nil {
 					return
 				}
 				if _, err := o.Registry.Do(ctx, key, naming.RemoveService{}); err != nil {

@@ -23,18 +23,18 @@ import (
 
 // fakeStore is an in-memory document store. value holds the lead document.
 type fakeStore struct {
-	mu       sync.Mutex
-	value    []byte
-	version  uint64
-	freezes  uint64 // version of the freeze document
-	watchers []func(string, []byte, uint64)
+	mu            sync.Mutex
+	value         []byte
+	version       uint64
+	freezeVersion uint64
+	watchers      []func(string, []byte, uint64)
 }
 
 func (d *fakeStore) Document(name string) ([]byte, uint64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if name == freezeDocument {
-		return nil, d.freezes, nil
+		return nil, d.freezeVersion, nil
 	}
 	return d.value, d.version, nil
 }
@@ -49,7 +49,7 @@ func (d *fakeStore) PutDocument(_ context.Context, name string, version uint64, 
 	d.mu.Lock()
 	switch {
 	case name == freezeDocument:
-		d.freezes++
+		d.freezeVersion++
 	case d.version != version:
 		d.mu.Unlock()
 		return 0, errors.New("another version")
@@ -86,10 +86,10 @@ func startObserver(t *testing.T, members []string, self string, change func(*Con
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, end := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() { o.Run(ctx); close(ended) }()
-	t.Cleanup(func() { end(); <-ended })
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() { o.Run(ctx); close(done) }()
+	t.Cleanup(func() { cancel(); <-done })
 	return o, registry
 }
 
@@ -140,7 +140,7 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	}
 	register(t, members[0], "s", "2.2.2.2")
 	o.Written(key("s"), false)
-	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
+	eventually(t, "the write is mirrored", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
 
 	// A persistent service that the Java nodes have lost is kept. One that was removed explicitly
 	// is not.
@@ -155,9 +155,9 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	o.Written(key("p"), false)
 	register(t, members[0], "s", "3.3.3.3") // a later write, to wait on
 	o.Written(key("s"), false)
-	eventually(t, "what is written is copied", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
+	eventually(t, "the write is mirrored", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
 	if !lists(registry, "p", "9.9.9.9") {
-		t.Error("a persistent instance has gone because somebody has deregistered another one")
+		t.Error("a persistent instance was removed by a write that did not remove the service")
 	}
 	o.Written(key("p"), true)
 	eventually(t, "the removal is applied locally", func() bool { return registry.View(key("p")) == nil })
@@ -185,7 +185,7 @@ func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	var java flaky
 	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Client.HTTP = &http.Client{Transport: &java} })
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
+	eventually(t, "the initial sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	in := &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}
 	if _, err := registry.Do(t.Context(), key("p"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestOperatorGivesLeadToNactor(t *testing.T) {
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry}) // it does not push to this node
 	o, registry := startObserver(t, members, members[1], func(c *Config) { c.Owns = func(naming.Key) bool { return false } })
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
+	eventually(t, "the initial sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	register(t, members[0], "s", "1.1.1.1")
 	if err := o.SetLead(t.Context(), false); err != nil || o.Lead().Java {
 		t.Fatal(err)
@@ -213,18 +213,18 @@ func TestOperatorGivesLeadToNactor(t *testing.T) {
 	rounds := func() int { return int(o.rounds.Load()) }
 	for begin := rounds(); rounds() < begin+3; time.Sleep(time.Millisecond) {
 		if o.Lead().Java {
-			t.Fatal("the operator is overruled")
+			t.Fatal("the operator's decision was reverted")
 		}
 	}
 }
 
 // The last Java node crashes and restarts. Its clients keep using it, so it leads again.
-func TestTheLastJavaNodeComesBack(t *testing.T) {
+func TestLastJavaNodeRestarts(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	o, registry := startObserver(t, members, members[1], nil)
-	eventually(t, "this node has a copy", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
+	eventually(t, "the initial sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	java.Stop()
 	eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
 	in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}
@@ -234,12 +234,12 @@ func TestTheLastJavaNodeComesBack(t *testing.T) {
 	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 	if len(java.Datums()[key("s")]) != 1 {
-		t.Error("it does not know what was registered meanwhile")
+		t.Error("the Java node lacks the instance that was registered while it was down")
 	}
 }
 
 // The same, but the Nactor nodes were restarted too and did not see the Java node come back.
-func TestTheLastJavaNodeIsBack(t *testing.T) {
+func TestLastJavaNodeRestartsUnobserved(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
@@ -254,7 +254,7 @@ func TestTheLastJavaNodeIsBack(t *testing.T) {
 }
 
 // Nactor does not take the lead without a complete mirror, whatever happens to the Java nodes.
-func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
+func TestNoTakeoverWithIncompleteMirror(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
@@ -264,7 +264,7 @@ func TestDoesNotTakeOverWithoutACopy(t *testing.T) {
 	rounds := func() int { return int(o.rounds.Load()) }
 	for begin := rounds(); rounds() < begin+5; time.Sleep(time.Millisecond) {
 		if !o.Lead().Java {
-			t.Fatal("a cluster without the data leads")
+			t.Fatal("Nactor took the lead with an incomplete mirror")
 		}
 	}
 }
@@ -340,7 +340,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 		t.Errorf("without a Java node: %v", err)
 	}
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
-	eventually(t, "this node has copied what the Java node has", func() bool {
+	eventually(t, "the mirror is complete", func() bool {
 		c := o.session.Load()
 		return c != nil && c.Mirror.CheckComplete() == nil
 	})
@@ -375,10 +375,10 @@ func TestJavaLeadsAgain(t *testing.T) {
 		}
 	})
 	if err := o.SetLead(t.Context(), true); err != nil || !o.Lead().Java {
-		t.Errorf("with everything: %v", err)
+		t.Errorf("with the persistent instance: %v", err)
 	}
 	if !frozen || o.Frozen() {
-		t.Errorf("configurations could change before the decision: %v; cannot change after it: %v", !frozen, o.Frozen())
+		t.Errorf("configs not frozen before the handover: %v; still frozen after it: %v", !frozen, o.Frozen())
 	}
 	if d, err := o.Client.Node(members[0]).Datums(t.Context()); err != nil || len(d[key("s")]) != 1 {
 		t.Errorf("the Java node has %v, %v", d[key("s")], err)

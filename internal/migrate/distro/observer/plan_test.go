@@ -30,7 +30,7 @@ func TestPlanConverges(t *testing.T) {
 			}
 			return s.View()
 		}
-		java, local := draw("java"), draw("ours")
+		java, local := draw("java"), draw("local")
 		s := service.New(naming.V1, key)
 		s.Sync(env.Now, local)
 		for _, cmd := range Plan(java, local) {
@@ -38,9 +38,9 @@ func TestPlanConverges(t *testing.T) {
 				t.Fatalf("%T: %v", cmd, e.Err)
 			}
 		}
-		now := s.View()
-		if again := Plan(java, now); len(again) > 0 {
-			t.Fatalf("still to do: %#v", again)
+		result := s.View()
+		if again := Plan(java, result); len(again) > 0 {
+			t.Fatalf("the second plan is not empty: %#v", again)
 		}
 		var want []*naming.Instance
 		switch {
@@ -50,11 +50,11 @@ func TestPlanConverges(t *testing.T) {
 			want = slices.DeleteFunc(slices.Clone(local.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
 		}
 		var have []*naming.Instance
-		if now != nil {
-			have = now.Instances
+		if result != nil {
+			have = result.Instances
 		}
 		if !slices.EqualFunc(want, have, (*naming.Instance).Same) {
-			t.Fatalf("Java has %v, ours %v", want, have)
+			t.Fatalf("Java has %v, the local service has %v", want, have)
 		}
 	})
 }

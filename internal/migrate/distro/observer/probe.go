@@ -29,7 +29,7 @@ type Peer struct {
 	Address  string
 	Kind     Kind
 	LastSeen time.Time // last response of a Java node; zero if none since startup
-	upSince  time.Time // since when a Java node has been responding
+	upSince  time.Time // when the Java node began responding
 
 	// As reported by a Java node:
 	Version string // empty if not reported
@@ -38,8 +38,8 @@ type Peer struct {
 	store StoreState // Nactor nodes only
 }
 
-// StorePath is where a Nactor node reports its [StoreState]. Builds before the first release lack
-// it.
+// StorePath is where a Nactor node reports its [StoreState]. Builds from before the first release
+// lack this endpoint.
 const StorePath = "/v1/core/cluster/store"
 
 // StoreState says whether a node has a store.
@@ -69,41 +69,41 @@ func (o *Observer) probeAll(ctx context.Context, addresses []string) []Peer {
 }
 
 func (o *Observer) probe(ctx context.Context, address string) Peer {
-	s := Peer{Address: address}
+	peer := Peer{Address: address}
 	store, err := o.fetchStoreState(ctx, address)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		s.Kind = Down
-		return s
+		peer.Kind = Down
+		return peer
 	case err != nil:
-		return s
+		return peer
 	case store != "":
-		s.Kind, s.store = Nactor, store
-		return s
+		peer.Kind, peer.store = Nactor, store
+		return peer
 	}
 	switch isNactor, err := o.Client.Node(address).IsNactor(ctx); {
 	case err != nil:
-		return s
+		return peer
 	case isNactor:
-		s.Kind, s.store = Nactor, StoreCreated // assume that it has a store
-		return s
+		peer.Kind, peer.store = Nactor, StoreCreated // assume that it has a store
+		return peer
 	}
 	members, err := o.Client.Node(address).Nodes(ctx)
 	var statusErr *nacosclient.StatusError
 	switch {
 	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
-		s.Kind, s.Members = Java, members
-		s.LastSeen = time.Now()
-		s.upSince = s.LastSeen
+		peer.Kind, peer.Members = Java, members
+		peer.LastSeen = time.Now()
+		peer.upSince = peer.LastSeen
 	case errors.Is(err, syscall.ECONNREFUSED):
-		s.Kind = Down
+		peer.Kind = Down
 	}
 	for _, m := range members {
 		if m.Address == address {
-			s.Version = m.ExtendInfo.Version
+			peer.Version = m.ExtendInfo.Version
 		}
 	}
-	return s
+	return peer
 }
 
 // fetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.

@@ -23,8 +23,8 @@ const initialSyncPoll = 50 * time.Millisecond
 // writes.
 const reconcileConcurrency = 64
 
-// syncSession mirrors the Java nodes for one version of the lead. Each change of lead starts a new
-// session, because the old mirror may lack what was sent to them during the handover.
+// syncSession mirrors the Java nodes for one version of the [Lead]. Each change starts a new
+// session, because the old mirror may lack what was sent to the Java nodes during the handover.
 type syncSession struct {
 	*distro.Syncer
 	lead Lead
@@ -32,11 +32,11 @@ type syncSession struct {
 
 // activeSyncer returns the syncer for the current lead, or nil unless the Java nodes lead.
 func (o *Observer) activeSyncer() *distro.Syncer {
-	c := o.session.Load()
-	if lead := o.Lead(); c == nil || !lead.Java || c.lead.version != lead.version {
+	session := o.session.Load()
+	if lead := o.Lead(); session == nil || !lead.Java || session.lead.version != lead.version {
 		return nil
 	}
-	return c.Syncer
+	return session.Syncer
 }
 
 // syncLoop mirrors the Java nodes and reconciles the registry while they lead. It also mirrors Java
@@ -52,19 +52,19 @@ func (o *Observer) syncLoop(ctx context.Context) {
 			continue
 		}
 		oldest := func() []string { return o.NodesFor(naming.Key{}) } // the longest-running node is trusted most
-		f := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
+		syncer := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
 		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
 		for _, s := range []*keySet{&o.written, &o.removed, &o.unpushed} {
 			s.remove(s.all())
 		}
-		o.session.Store(&syncSession{f, lead})
+		o.session.Store(&syncSession{syncer, lead})
 		sessionCtx, cancel := context.WithCancel(ctx)
 		var wg sync.WaitGroup
-		wg.Go(func() { f.Run(sessionCtx) })
-		wg.Go(func() { o.pushChanges(sessionCtx, f.Mirror) })
-		wg.Go(func() { o.copyWritten(sessionCtx, f, &o.written, false) })
-		wg.Go(func() { o.copyWritten(sessionCtx, f, &o.removed, true) })
-		o.reconcile(sessionCtx, f.Mirror, lead)
+		wg.Go(func() { syncer.Run(sessionCtx) })
+		wg.Go(func() { o.pushChanges(sessionCtx, syncer.Mirror) })
+		wg.Go(func() { o.fetchWritten(sessionCtx, syncer, &o.written, false) })
+		wg.Go(func() { o.fetchWritten(sessionCtx, syncer, &o.removed, true) })
+		o.reconcile(sessionCtx, syncer.Mirror, lead)
 		o.session.Store(nil)
 		cancel()
 		wg.Wait()
@@ -106,11 +106,11 @@ func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
 // Reconcile makes all services that this node owns match the Java nodes, and returns when they do.
 // It does nothing unless the Java nodes lead.
 func (o *Observer) Reconcile(ctx context.Context) error {
-	f := o.activeSyncer()
-	if f == nil {
+	syncer := o.activeSyncer()
+	if syncer == nil {
 		return nil
 	}
-	return o.reconcileKeys(ctx, f.Mirror, o.ownedKeys(o.allKeys(f.Mirror)))
+	return o.reconcileKeys(ctx, syncer.Mirror, o.ownedKeys(o.allKeys(syncer.Mirror)))
 }
 
 // allKeys returns the services that are in the mirror or in the registry.
@@ -143,17 +143,17 @@ func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []n
 	}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	var first error
+	var firstErr error
 	failed := 0
-	slots := make(chan struct{}, reconcileConcurrency)
+	sem := make(chan struct{}, reconcileConcurrency)
 	for _, key := range keys {
 		commands := Plan(m.View(key), o.Reader.View(key))
 		if len(commands) == 0 {
 			continue
 		}
-		slots <- struct{}{}
+		sem <- struct{}{}
 		wg.Go(func() {
-			defer func() { <-slots }()
+			defer func() { <-sem }()
 			for _, cmd := range commands {
 				if !o.Lead().Java || ctx.Err() != nil {
 					return
@@ -161,8 +161,8 @@ func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []n
 				if _, err := o.Registry.Do(ctx, key, cmd); err != nil {
 					mu.Lock()
 					defer mu.Unlock()
-					if failed++; first == nil {
-						first = fmt.Errorf("service %s: %w", key.Grouped(), err)
+					if failed++; firstErr == nil {
+						firstErr = fmt.Errorf("service %s: %w", key.Grouped(), err)
 					}
 					return
 				}
@@ -171,7 +171,7 @@ func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []n
 	}
 	wg.Wait()
 	if failed > 1 {
-		return errors.Join(first, fmt.Errorf("%d more services", failed-1))
+		return errors.Join(firstErr, fmt.Errorf("%d more services", failed-1))
 	}
-	return first
+	return firstErr
 }

@@ -11,24 +11,24 @@ import (
 
 // ReceiveDatums handles a push of changed instance lists.
 func (o *Observer) ReceiveDatums(body []byte) error {
-	if f := o.session.Load(); f != nil {
-		return f.HandleDatums(body)
+	if session := o.session.Load(); session != nil {
+		return session.HandleDatums(body)
 	}
 	return nil
 }
 
 // ReceiveChecksums handles the checksums of the lists that a Java node owns.
 func (o *Observer) ReceiveChecksums(source string, body []byte) error {
-	if f := o.session.Load(); f != nil {
-		return f.HandleChecksums(source, body)
+	if session := o.session.Load(); session != nil {
+		return session.HandleChecksums(source, body)
 	}
 	return nil
 }
 
 // ReceiveStatus handles the status checksums of the services that a Java node owns.
 func (o *Observer) ReceiveStatus(body []byte) error {
-	if f := o.session.Load(); f != nil {
-		return f.HandleStatus(body)
+	if session := o.session.Load(); session != nil {
+		return session.HandleStatus(body)
 	}
 	return nil
 }
@@ -49,11 +49,12 @@ func (o *Observer) Datum(body []byte) ([]byte, error) {
 }
 
 // Datums returns all instance lists, for a Java node that is starting. While the Java nodes lead,
-// they come from this node's mirror. The registry may be ahead of it, through another Nactor node's
-// sync, and would hide what this node has missed from a caller that wants to find out.
+// the lists come from this node's mirror and not from the registry. The upgrade commands read them
+// to find the pushes that this node has missed and resend them. The registry would mask such gaps,
+// because other Nactor nodes update it too.
 func (o *Observer) Datums() ([]byte, error) {
-	if f := o.activeSyncer(); f != nil && f.Mirror.CheckComplete() == nil {
-		return json.Marshal(f.Mirror.Datums())
+	if syncer := o.activeSyncer(); syncer != nil && syncer.Mirror.CheckComplete() == nil {
+		return json.Marshal(syncer.Mirror.Datums())
 	}
 	return json.Marshal(distro.DatumsOf(o.Reader))
 }

@@ -22,7 +22,7 @@ func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) erro
 	if err != nil {
 		return fmt.Errorf("copy the switches of the Java nodes: %w", err)
 	}
-	if distro.Paused(remote) { // temporary: it will get the cluster's switches back soon
+	if distro.Paused(remote) { // a paused node's switches are temporary
 		return nil
 	}
 	var errs []error

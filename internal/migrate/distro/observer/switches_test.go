@@ -19,20 +19,20 @@ func TestCopySwitches(t *testing.T) {
 	o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
 	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
 	o.lead.Update(Lead{}, 1)
-	check := func(who string, health, push bool) {
+	check := func(when string, health, push bool) {
 		t.Helper()
 		if err := o.CopySwitches(t.Context(), local); err != nil {
 			t.Fatal(err)
 		}
 		if s := local.Switches(); s.HealthCheckEnabled != health || s.PushEnabled != push {
-			t.Errorf("%s: health checks are %t and pushes %t, want %t and %t", who, s.HealthCheckEnabled, s.PushEnabled, health, push)
+			t.Errorf("%s: health checks are %t and pushes %t, want %t and %t", when, s.HealthCheckEnabled, s.PushEnabled, health, push)
 		}
 	}
 	check("this cluster leads", true, false)
 	o.lead.Update(Lead{Java: true}, 2)
 	check("the Java nodes lead", false, true)
 	java.SetSwitch("healthCheckEnabled", true)
-	check("they check again", true, true)
+	check("the Java nodes enable health checks again", true, true)
 	if err := o.Client.Node(java.Address).Pause(t.Context(), distro.RejectNothing); err != nil {
 		t.Fatal(err)
 	}

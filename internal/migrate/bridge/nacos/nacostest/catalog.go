@@ -25,8 +25,8 @@ func (n *Nacos) catalog(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"count": len(brief), "serviceList": brief})
 }
 
-// services returns all services of a namespace, without and with their instances. 1.x returns its
-// current records, later versions their delayed lists.
+// services returns all services of a namespace, both as summaries and with their instances. 1.x
+// returns its current records; later versions return their eventually consistent cached lists.
 func (n *Nacos) services(namespace string) (brief, full []map[string]any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

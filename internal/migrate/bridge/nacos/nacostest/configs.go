@@ -29,7 +29,7 @@ type configStore struct {
 	mu      sync.Mutex
 	all     map[configKey]*Config
 	removed map[configKey]bool // the latest history entry is a deletion
-	created []string           // namespaces
+	created []string           // IDs of the created namespaces
 
 	encrypts  bool
 	readDelay time.Duration
@@ -98,8 +98,8 @@ func (c *configStore) publish(k configKey, r *http.Request, tags string) bool {
 	if c.handleGrayPublish(k, r) {
 		return true
 	}
-	now := c.get(k)
-	if want := r.Header.Get("casMd5"); want != "" && (now == nil || c.listedSum(now) != want) {
+	current := c.get(k)
+	if want := r.Header.Get("casMd5"); want != "" && (current == nil || c.listedSum(current) != want) {
 		return false
 	}
 	c.put(&Config{k.tenant, k.group, k.dataID, r.FormValue("content"), r.FormValue("type"), r.FormValue("desc"), tags, 0})
@@ -210,9 +210,9 @@ func (n *Nacos) routeConfigs(mux *http.ServeMux) {
 
 // page returns the requested page of a list.
 func page[T any](r *http.Request, all []T) map[string]any {
-	no, _ := strconv.Atoi(r.FormValue("pageNo"))
+	pageNo, _ := strconv.Atoi(r.FormValue("pageNo"))
 	size, _ := strconv.Atoi(r.FormValue("pageSize"))
-	from, to := min(len(all), (no-1)*size), min(len(all), no*size)
+	from, to := min(len(all), (pageNo-1)*size), min(len(all), pageNo*size)
 	return map[string]any{"totalCount": len(all), "pageItems": append([]T{}, all[from:to]...)}
 }
 

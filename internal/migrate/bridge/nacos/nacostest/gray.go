@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Gray releases (beta and tag) appear in no list. Since 2.5 the history includes them under their
-// gray name, which is also used to delete them.
+// Nacos has no listing of gray releases (beta and tag). Since 2.5 the history includes them under
+// their gray name, which is also used to delete them.
 
 // grayRelease is a gray release. Its name is "beta", or "tag_" followed by the tag.
 type grayRelease struct{ Content, BetaIPs string }

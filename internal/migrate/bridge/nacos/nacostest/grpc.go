@@ -28,14 +28,15 @@ func payload(kind string, value any) *grpcpb.Payload {
 	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: body}}
 }
 
-func info(s Service, hosts []Instance) map[string]any {
+func serviceInfo(s Service, hosts []Instance) map[string]any {
 	return map[string]any{"name": s.Name, "groupName": s.Group, "hosts": append([]Instance{}, hosts...), "lastRefTime": time.Now().UnixMilli(), "valid": true}
 }
 
-// push sends a list. It drops the list if the queue is full, which the test would notice.
+// push sends a service's instance list to the client. It drops the push if the queue is full, which
+// makes the test fail.
 func (c *client) push(s Service, hosts []Instance) {
 	select {
-	case c.pushes <- payload("NotifySubscriberRequest", map[string]any{"requestId": strconv.FormatInt(time.Now().UnixNano(), 10), "serviceInfo": info(s, hosts)}):
+	case c.pushes <- payload("NotifySubscriberRequest", map[string]any{"requestId": strconv.FormatInt(time.Now().UnixNano(), 10), "serviceInfo": serviceInfo(s, hosts)}):
 	default:
 	}
 }
@@ -119,12 +120,12 @@ func (n *Nacos) handle(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	if err := json.Unmarshal(m.GetBody().GetValue(), &r); err != nil {
 		return errorResponse(500, err.Error())
 	}
-	s, ok := Service{r.Namespace, r.GroupName, r.ServiceName}, map[string]any{"resultCode": 200}
+	s, resp := Service{r.Namespace, r.GroupName, r.ServiceName}, map[string]any{"resultCode": 200}
 	switch kind + " " + r.Type {
 	case "HealthCheckRequest ":
 	case "SubscribeServiceRequest ":
 		c.subscribed[s] = r.Subscribe
-		ok["serviceInfo"] = info(s, n.listed[s])
+		resp["serviceInfo"] = serviceInfo(s, n.listed[s])
 	case "InstanceRequest registerInstance":
 		n.put(id, s, []Instance{r.Instance})
 	case "InstanceRequest deregisterInstance":
@@ -140,7 +141,7 @@ func (n *Nacos) handle(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	default:
 		return errorResponse(302, "RequestHandler Not Found")
 	}
-	return payload("Response", ok)
+	return payload("Response", resp)
 }
 
 // AskToReconnect asks all clients to reconnect, as Nacos does when an operator rebalances

@@ -34,8 +34,8 @@ const Lag = 500 * time.Millisecond
 const ClockSkew = time.Minute
 
 // dateLag is how far the Date header is behind the server's clock. The header has a resolution of
-// one second, so a bridge never knows the clock exactly. This much error makes a test fail if
-// timestamps decide anything but a real conflict.
+// one second, so a bridge never knows the server's clock exactly. The error is exaggerated so that
+// a test fails if the bridge relies on timestamps for anything but resolving a real conflict.
 const dateLag = 3 * time.Second
 
 func clock() time.Time { return time.Now().Add(-ClockSkew) }
@@ -89,19 +89,19 @@ func Start(t testing.TB, version string, grpcOptions ...grpc.ServerOption) *Naco
 	return n
 }
 
-// serve starts serving, without ephemeral instances.
+// serve starts the listeners and drops all ephemeral instances.
 func (n *Nacos) serve(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return err
 	}
-	number := 0
-	fmt.Sscan(port, &number)
+	portNum := 0
+	fmt.Sscan(port, &portNum)
 	web, err := net.Listen("tcp", addr)
 	if err != nil {
 		return err
 	}
-	rpc, err := net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(number+1000)))
+	rpc, err := net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(portNum+1000)))
 	if err != nil {
 		web.Close()
 		return err
@@ -226,7 +226,7 @@ func (n *Nacos) registered(s Service) (all []Instance) {
 	return all
 }
 
-// Registered reports whether an address is registered now, which lists show only later.
+// Registered reports whether an address is currently registered, regardless of the [Lag] of lists.
 func (n *Nacos) Registered(s Service, ip string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -239,11 +239,11 @@ func (n *Nacos) Listed(s Service) string {
 	defer n.mu.Unlock()
 	var out []string
 	for _, in := range n.listed[s] {
-		one := fmt.Sprint(in.IP, ":", in.Port)
+		entry := fmt.Sprint(in.IP, ":", in.Port)
 		if !in.Healthy {
-			one += "-"
+			entry += "-"
 		}
-		out = append(out, one)
+		out = append(out, entry)
 	}
 	slices.Sort(out)
 	return strings.Join(out, " ")

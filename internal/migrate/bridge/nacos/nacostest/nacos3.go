@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Nacos 3 serves what the bridge needs at new paths, and almost nothing at the old ones.
+// Nacos 3 has moved the endpoints that the bridge needs to new paths, and removed almost all the
+// old ones.
 
 // is3 reports whether the server is Nacos 3.x.
 func (n *Nacos) is3() bool { return n.Version >= "3" }
@@ -34,9 +35,9 @@ func (n *Nacos) route3(mux *http.ServeMux) {
 	}
 	handle("GET /core/state", func(*http.Request) any { return map[string]string{"version": n.Version, "startup_mode": "standalone"} })
 	handle("GET /ns/service/list", func(r *http.Request) any {
-		brief, whole := n.services(r.FormValue("namespaceId"))
+		brief, full := n.services(r.FormValue("namespaceId"))
 		if r.FormValue("withInstances") == "true" {
-			return page(r, whole)
+			return page(r, full)
 		}
 		return page(r, brief)
 	})

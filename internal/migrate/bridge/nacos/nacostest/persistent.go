@@ -11,7 +11,7 @@ import (
 )
 
 // A persistent instance is a single record per address, whoever registers it, and survives a
-// restart. Since 2.0 the address counts as a client. Since 2.2 the server reports that client's
+// restart. Since 2.0, Nacos treats the address as a client. Since 2.2 it reports that client's
 // modification time immediately, while lists lag.
 
 // clientOf returns the client ID that 2.x derives from an address.
@@ -81,16 +81,16 @@ func (n *Nacos) scheduleHealthCheck(client string) {
 func (n *Nacos) dropEphemeral() {
 	before, records := n.publishes, n.records
 	n.publishes, n.records = map[string]map[Service][]Instance{}, map[Service]map[string]*record{}
-	for client, its := range before {
+	for client, entries := range before {
 		if strings.HasSuffix(client, "#false") {
-			for s, all := range its {
+			for s, all := range entries {
 				n.put(client, s, all)
 			}
 		}
 	}
-	for s, its := range records {
-		maps.DeleteFunc(its, func(_ string, r *record) bool { return r.Ephemeral })
-		if n.records[s] = its; len(its) > 0 {
+	for s, entries := range records {
+		maps.DeleteFunc(entries, func(_ string, r *record) bool { return r.Ephemeral })
+		if n.records[s] = entries; len(entries) > 0 {
 			n.scheduleList(s)
 		}
 	}

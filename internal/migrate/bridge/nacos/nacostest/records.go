@@ -8,18 +8,18 @@ import (
 	"time"
 )
 
-// Nacos 1.x has one record per address, whoever registers it. It is removed when anyone deregisters
-// it or its heartbeats stop. Queries show that at once; subscribers are notified later, and their
-// view is what [Nacos.Listed] returns.
+// Nacos 1.x has one record per address, whoever registers it. The record is removed when anyone
+// deregisters it or its heartbeats stop. Queries reflect that immediately. Subscribers are notified
+// later, and [Nacos.Listed] returns what they see.
 
 // record is an instance as 1.x stores it.
 type record struct {
 	Instance
-	app  string
-	beat time.Time
+	app      string
+	lastBeat time.Time
 
 	created time.Time
-	before  *record // the record that it replaced
+	prev    *record // the record that it replaced
 }
 
 // CatalogLag is how long after a registration the catalog still shows the previous record.
@@ -28,7 +28,7 @@ const CatalogLag = 300 * time.Millisecond
 // visible returns the record that the catalog shows.
 func (r *record) visible() *record {
 	if r != nil && time.Since(r.created) < CatalogLag {
-		return r.before
+		return r.prev
 	}
 	return r
 }
@@ -50,7 +50,7 @@ func (n *Nacos) write(s Service, in Instance, app string) {
 	if old := n.records[s][in.IP]; old != nil { // a registration does not change the health
 		in.Healthy = old.Healthy
 	}
-	n.records[s][in.IP] = &record{Instance: in, app: app, beat: time.Now(), created: time.Now(), before: n.records[s][in.IP].visible()}
+	n.records[s][in.IP] = &record{Instance: in, app: app, lastBeat: time.Now(), created: time.Now(), prev: n.records[s][in.IP].visible()}
 	n.scheduleList(s)
 }
 
@@ -58,7 +58,7 @@ func (n *Nacos) write(s Service, in Instance, app string) {
 // must be held.
 func (n *Nacos) recordInstances(s Service) (all []Instance) {
 	for ip, r := range n.records[s] {
-		sinceBeat := time.Since(r.beat)
+		sinceBeat := time.Since(r.lastBeat)
 		if !r.Ephemeral {
 			sinceBeat = 0
 		}
@@ -84,7 +84,7 @@ func (n *Nacos) registerRecord(client string, s Service, all []Instance) {
 	delete(n.owners, client)
 	for _, in := range all {
 		n.write(s, in, "")
-		n.records[s][in.IP].beat = time.Now().Add(time.Hour)
+		n.records[s][in.IP].lastBeat = time.Now().Add(time.Hour)
 		n.owners[client] = in.IP
 	}
 	n.scheduleList(s)
@@ -126,8 +126,8 @@ func (n *Nacos) routeRecords(mux *http.ServeMux) {
 				rec.Healthy = true
 				n.scheduleList(s)
 			}
-			if now := time.Now(); rec.beat.Before(now) {
-				rec.beat = now
+			if now := time.Now(); rec.lastBeat.Before(now) {
+				rec.lastBeat = now
 			}
 		}
 		json.NewEncoder(w).Encode(map[string]int{"code": code, "clientBeatInterval": 5000})

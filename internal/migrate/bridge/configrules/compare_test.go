@@ -53,13 +53,13 @@ func TestTooManyMissing(t *testing.T) {
 		k := configs.NewKey("", "g", fmt.Sprint(i))
 		baseline[k], local[k] = "a", "a"
 	}
-	for gone, want := range map[int]bool{0: false, 20: false, 21: true, 200: true} {
+	for missing, want := range map[int]bool{0: false, 20: false, 21: true, 200: true} {
 		remote := Sums{}
-		for i := gone; i < 200; i++ {
+		for i := missing; i < 200; i++ {
 			remote[configs.NewKey("", "g", fmt.Sprint(i))] = "a"
 		}
 		if got := TooManyMissing(Compare(baseline, local, remote), baseline); got != want {
-			t.Errorf("%d of 200 are missing: %v", gone, got)
+			t.Errorf("%d of 200 are missing: %v", missing, got)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestSidesConverge(t *testing.T) {
 			}
 			want, ok := side[k]
 			round()
-			if a, inA := local[k]; inA != ok || a != want || remote[k] != want {
+			if a, exists := local[k]; exists != ok || a != want || remote[k] != want {
 				t.Fatalf("seed %d: %s is %q locally and %q on the remote, want %q", seed, k, a, remote[k], want)
 			}
 			if n := round(); n != 0 {
@@ -111,13 +111,14 @@ func TestSidesConverge(t *testing.T) {
 	}
 }
 
-// Clocks agree to within a second at best, so they decide only when both sides may have changed.
+// Clocks agree to within a second at best, so timestamps decide only when both sides may have
+// changed.
 func TestCompareMetadata(t *testing.T) {
 	for _, tt := range []struct {
-		last, ours, theirs Metadata
-		want               Action
+		baseline, local, remote Metadata
+		want                    Action
 	}{{"a", "b", "b", InSync}, {"a", "a", "b", Pull}, {"a", "b", "a", Push}, {"a", "b", "c", Conflict}, {"", "a", "b", Conflict}} {
-		if got := CompareMetadata(tt.last, tt.ours, tt.theirs); got != tt.want {
+		if got := CompareMetadata(tt.baseline, tt.local, tt.remote); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
 	}

@@ -1,8 +1,8 @@
-// Package configrules holds the rules for syncing configs between the local cluster and the remote. It is
-// pure: it takes the checksums of both sides and returns the steps to apply.
+// Package configrules holds the rules for syncing configs between the local cluster and the remote.
+// It does no I/O: it takes the checksums of both sides and returns the steps to apply.
 //
 // The comparison is three-way. The baseline is the checksum that both sides last agreed on, and a
-// side that differs from it has changed. Clocks are needed only when both have.
+// side that differs from it has changed. Timestamps are needed only when both sides have changed.
 //
 // A config is never deleted just because it is missing on one side: that side's history must also
 // show a deletion. So a server that starts with an empty database gets its configs back.
@@ -34,8 +34,8 @@ const (
 	// deleted locally; otherwise it is pushed again. MissingLocal is the reverse.
 	MissingRemote
 	MissingLocal
-	// Forget drops a config that neither side has from the baseline. InSync updates the baseline of
-	// one that is now the same on both sides.
+	// Forget removes a config from the baseline, because neither side has it. InSync updates the
+	// baseline of a config that is now the same on both sides.
 	Forget
 	InSync
 )
@@ -106,8 +106,8 @@ func CompareMetadata(base, localValue, remoteValue Metadata) Action {
 	return Conflict
 }
 
-// minMissingLimit is how many configs may always disappear from the remote at once, however few
-// there are in total.
+// minMissingLimit is the lower bound of the threshold in [TooManyMissing], which is otherwise a
+// tenth of all configs.
 const minMissingLimit = 10
 
 // TooManyMissing reports whether so many configs have disappeared from the remote at once that an
