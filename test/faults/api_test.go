@@ -10,10 +10,10 @@ import (
 	"nactor/test/loadtest"
 )
 
-// api adds the requests of an operator to those of the load.
+// api extends the load's endpoint with the operator API.
 type api struct{ *loadtest.Endpoint }
 
-// transport is for the standard library's client.
+// transport returns a net/http transport that connects through dial.
 func transport(dial func(string) (net.Conn, error)) *http.Transport {
 	return &http.Transport{DialContext: func(_ context.Context, _, addr string) (net.Conn, error) { return dial(addr) }}
 }
@@ -22,11 +22,11 @@ type member struct {
 	Address, State string
 	ExtendInfo     struct {
 		Version        string
-		ReadyToUpgrade *bool // nil: not there
+		ReadyToUpgrade *bool // nil if absent
 	}
 }
 
-// members returns whom the node sees.
+// members returns the node's member list.
 func (e api) members() ([]member, error) {
 	var v struct{ Data []member }
 	err := e.Get("/v1/core/cluster/nodes", &v)
@@ -38,7 +38,7 @@ type actor struct {
 	V2Instances, Handled int
 }
 
-// actor returns what the grain of a service says of itself.
+// actor returns the details of a service's grain.
 func (e api) actor(service int) (actor, error) {
 	var v struct{ Data actor }
 	err := e.Get("/v1/core/ops/actors/detail?identity="+url.QueryEscape(e.Variety.Key(service).String()), &v)

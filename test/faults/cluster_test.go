@@ -16,11 +16,11 @@ import (
 	"nactor/test/proctest"
 )
 
-// cluster is a number of nodes and the history of what was done to them.
+// cluster is a set of nodes and the history of the requests and faults applied to them.
 type cluster struct {
 	t         testing.TB // receives failures
 	owner     testing.TB // the nodes are killed when this test ends
-	ground    testNetwork
+	network   testNetwork
 	extraArgs []string // arguments for all nodes
 	dir       string   // parent of the home directories
 	nodes     []*node
@@ -31,14 +31,14 @@ type cluster struct {
 // clusterKey is the cluster secret. Nodes on loopback do not need it.
 const clusterKey = "a secret of the fault tests"
 
-// newCluster makes n nodes that know of each other; none is started.
+// newCluster creates n nodes that list each other as members. It does not start them.
 func newCluster(t testing.TB, g testNetwork, n int) *cluster {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "nactor-faults-")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, owner: t, ground: g, dir: dir, history: loadtest.NewHistory()}
+	c := &cluster{t: t, owner: t, network: g, dir: dir, history: loadtest.NewHistory()}
 	t.Cleanup(c.close)
 	var members []string
 	for range n {
@@ -50,20 +50,20 @@ func newCluster(t testing.TB, g testNetwork, n int) *cluster {
 	return c
 }
 
-// newNode makes a node that knows of nobody.
+// newNode creates a node without a member list.
 func (c *cluster) newNode() *node {
 	c.t.Helper()
 	id := len(c.nodes)
-	host, prefix := c.ground.place(c.t, id)
+	host, prefix := c.network.place(c.t, id)
 	n := &node{id: id, addr: fmt.Sprintf("%s:%d", host, httpPort), c: c}
-	n.api = api{loadtest.NewEndpoint(id, n.addr, c.ground.dial)}
+	n.api = api{loadtest.NewEndpoint(id, n.addr, c.network.dial)}
 	n.api.Variety = c.variety
 	home := filepath.Join(c.dir, fmt.Sprintf("node%d", id))
 	if err := os.MkdirAll(home, 0o755); err != nil {
 		c.t.Fatal(err)
 	}
 	n.spec = proctest.Spec{
-		Mode: "cluster", Addr: n.addr, Home: home, Prefix: prefix, HTTP: &http.Client{Transport: transport(c.ground.dial)},
+		Mode: "cluster", Addr: n.addr, Home: home, Prefix: prefix, HTTP: &http.Client{Transport: transport(c.network.dial)},
 		Args: []string{"-p", "embedded", "--set", "nacos.inetutils.ip-address=" + host, "--set", "nactor.cluster.key=" + clusterKey,
 			"--set", "nactor.auth.trusted-networks=127.0.0.1," + hubAddr},
 	}
@@ -71,7 +71,7 @@ func (c *cluster) newNode() *node {
 	return n
 }
 
-// close ends the nodes. If the test has failed their homes stay.
+// close kills the nodes. If the test failed, their home directories are kept.
 func (c *cluster) close() {
 	for _, n := range c.nodes {
 		if n.server != nil {
@@ -82,21 +82,21 @@ func (c *cluster) close() {
 		os.RemoveAll(c.dir)
 		return
 	}
-	c.owner.Logf("the homes are in %s", c.dir)
+	c.owner.Logf("the home directories are in %s", c.dir)
 	for _, n := range c.nodes {
 		c.owner.Logf("end of nacos.log of %v:\n%s", n, n.tail("nacos.log", 2000))
 	}
 }
 
-// mix makes services and instances differ. Nothing must have been registered yet.
-func (c *cluster) mix(v loadtest.Variety) {
+// setVariety sets how services and instances vary. Call it before anything is registered.
+func (c *cluster) setVariety(v loadtest.Variety) {
 	c.variety, c.history.Variety = v, v
 	for _, n := range c.nodes {
 		n.api.Variety = v
 	}
 }
 
-// start starts all nodes in an order and waits until they are ready.
+// start starts the given nodes in order, all by default, and waits until they are ready.
 func (c *cluster) start(order ...int) time.Duration {
 	c.t.Helper()
 	begin := time.Now()
@@ -109,24 +109,24 @@ func (c *cluster) start(order ...int) time.Duration {
 		c.nodes[i].launch()
 	}
 	for _, i := range order {
-		c.nodes[i].ready()
+		c.nodes[i].awaitReady()
 	}
 	return time.Since(begin)
 }
 
 // join starts one more node, seeded with a running one.
-func (c *cluster) join(of *node) *node {
+func (c *cluster) join(seed *node) *node {
 	c.t.Helper()
-	n := c.joiner(of)
+	n := c.newJoiner(seed)
 	n.launch()
 	return n
 }
 
-// joiner makes one more node, seeded with a running one.
-func (c *cluster) joiner(of *node) *node {
+// newJoiner creates one more node, seeded with a running one. It does not start it.
+func (c *cluster) newJoiner(seed *node) *node {
 	c.t.Helper()
 	n := c.newNode()
-	n.spec.Args = append(n.spec.Args, "--join", of.addr)
+	n.spec.Args = append(n.spec.Args, "--join", seed.addr)
 	c.history.NodeDown(n.id, false)
 	return n
 }
@@ -149,9 +149,9 @@ func endpoints(nodes []*node) (out []*loadtest.Endpoint) {
 	return out
 }
 
-// except returns the nodes that serve, but for one.
-func (c *cluster) except(not *node) []*node {
-	return slices.DeleteFunc(c.alive(), func(n *node) bool { return n == not })
+// except returns the serving nodes other than excluded.
+func (c *cluster) except(excluded *node) []*node {
+	return slices.DeleteFunc(c.alive(), func(n *node) bool { return n == excluded })
 }
 
 // checkMembership returns an error unless all serving nodes see exactly each other as up.
@@ -169,23 +169,23 @@ func (c *cluster) checkMembership() error {
 			}
 		}
 		if up != len(alive) {
-			return fmt.Errorf("%v sees %d members up, %d are: %v", n, up, len(alive), ms)
+			return fmt.Errorf("%v sees %d members up, want %d: %v", n, up, len(alive), ms)
 		}
 	}
 	return nil
 }
 
-// await waits until all serving nodes agree on the membership.
-func (c *cluster) await() time.Duration {
+// awaitMembers waits until all serving nodes agree on the membership.
+func (c *cluster) awaitMembers() time.Duration {
 	c.t.Helper()
 	return proctest.Eventually(c.t, proctest.Timeout, "the members agree", c.checkMembership)
 }
 
 var leaderLine = regexp.MustCompile(`the leader has changed leader=(\S+) address=([^ :]+):\d+ term=(\d+)`)
 
-// leader returns the node that leads the store and its term, according to the logs.
+// leader returns the raft leader and its term, according to the logs.
 func (c *cluster) leader() (*node, int) {
-	var leads *node
+	var current *node
 	last := 0
 	for _, n := range c.alive() {
 		for _, m := range leaderLine.FindAllStringSubmatch(n.log("naming-raft.log"), -1) {
@@ -195,21 +195,21 @@ func (c *cluster) leader() (*node, int) {
 			}
 			for _, other := range c.nodes {
 				if strings.HasPrefix(other.addr, m[2]+":") {
-					leads, last = other, term
+					current, last = other, term
 				}
 			}
 		}
 	}
-	return leads, last
+	return current, last
 }
 
-// owned returns some services that a node owns, of those with a number below limit.
-func (c *cluster) owned(of *node, limit, want int) []int {
+// ownedServices returns up to want services owned by a node, among those numbered below limit.
+func (c *cluster) ownedServices(owner *node, limit, want int) []int {
 	c.t.Helper()
 	var out []int
 	for s := 0; s < limit && len(out) < want; s++ {
 		detail, err := c.alive()[0].api.actor(s)
-		if err == nil && detail.Node == of.addr {
+		if err == nil && detail.Node == owner.addr {
 			out = append(out, s)
 		}
 	}

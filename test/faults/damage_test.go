@@ -14,14 +14,14 @@ import (
 	"nactor/test/proctest"
 )
 
-// damages is what can happen to a database file.
-var damages = []struct {
-	name string
-	harm func(t *testing.T, file []byte) []byte
+// corruptions lists the ways in which a database file is corrupted.
+var corruptions = []struct {
+	name    string
+	corrupt func(t *testing.T, file []byte) []byte
 }{
 	{"none", func(_ *testing.T, f []byte) []byte { return f }},
 	{"a byte of the newest meta page", func(_ *testing.T, f []byte) []byte {
-		f[newestMeta(f)+pageHead+20] ^= 1
+		f[newestMeta(f)+pageHeaderSize+20] ^= 1
 		return f
 	}},
 	{"newest meta page zeroed", func(_ *testing.T, f []byte) []byte {
@@ -44,21 +44,21 @@ var damages = []struct {
 		clear(f[fullestLeaf(t, f)+pageSize/2:][:pageSize/2])
 		return f
 	}},
-	{"cut in the middle of a leaf", func(t *testing.T, f []byte) []byte { return f[:fullestLeaf(t, f)+pageSize/2] }},
-	{"cut in half", func(_ *testing.T, f []byte) []byte { return f[:len(f)/2] }},
+	{"truncated in the middle of a leaf", func(t *testing.T, f []byte) []byte { return f[:fullestLeaf(t, f)+pageSize/2] }},
+	{"truncated to half", func(_ *testing.T, f []byte) []byte { return f[:len(f)/2] }},
 	{"emptied", func(_ *testing.T, f []byte) []byte { return f[:0] }},
 	{"removed", func(*testing.T, []byte) []byte { return nil }},
 }
 
 // The layout of bbolt's files.
 const (
-	pageSize = 4096
-	pageHead = 16
+	pageSize       = 4096
+	pageHeaderSize = 16
 )
 
-// newestMeta returns the offset of the meta page with the larger transaction.
+// newestMeta returns the offset of the meta page with the higher transaction ID.
 func newestMeta(f []byte) int {
-	tx := func(page int) uint64 { return binary.NativeEndian.Uint64(f[page*pageSize+pageHead+48:]) }
+	tx := func(page int) uint64 { return binary.NativeEndian.Uint64(f[page*pageSize+pageHeaderSize+48:]) }
 	if tx(1) > tx(0) {
 		return pageSize
 	}
@@ -101,7 +101,7 @@ func lastValue(t *testing.T, f []byte) int {
 	t.Helper()
 	page := fullestLeaf(t, f)
 	count := int(binary.NativeEndian.Uint16(f[page+10:]))
-	element := page + pageHead + 16*(count-1)
+	element := page + pageHeaderSize + 16*(count-1)
 	u32 := func(at int) int { return int(binary.NativeEndian.Uint32(f[at:])) }
 	return element + u32(element+4) + u32(element+8) + u32(element+12)/2
 }
@@ -113,7 +113,7 @@ func TestDamagedFiles(t *testing.T) {
 	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await()
+	c.awaitMembers()
 	const services, instances = 20, 400
 	for i := range instances {
 		in := c.history.NewInstance(i%services, true)
@@ -121,7 +121,7 @@ func TestDamagedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	whole := func(n *node) error {
+	checkComplete := func(n *node) error {
 		all := 0
 		for s := range services {
 			list, err := n.api.List(s)
@@ -136,67 +136,67 @@ func TestDamagedFiles(t *testing.T) {
 		return nil
 	}
 	for _, n := range c.nodes {
-		proctest.Eventually(t, proctest.Timeout, "all instances are listed", func() error { return whole(n) })
+		proctest.Eventually(t, proctest.Timeout, "all instances are listed", func() error { return checkComplete(n) })
 	}
 	victim := c.nodes[1]
 	data := filepath.Join(victim.spec.Home, "data")
 	victim.stop()
-	kept := filepath.Join(c.dir, "kept")
-	if err := os.CopyFS(kept, os.DirFS(data)); err != nil {
+	backup := filepath.Join(c.dir, "kept")
+	if err := os.CopyFS(backup, os.DirFS(data)); err != nil {
 		t.Fatal(err)
 	}
-	refused, repaired, wrong := 0, 0, 0
+	rejected, recovered, wrong := 0, 0, 0
 	for _, file := range []string{"nactor.db", "raft.db"} {
-		for _, d := range damages {
+		for _, d := range corruptions {
 			what := file + ": " + d.name
-			restore(t, kept, data)
-			damage(t, filepath.Join(data, file), d.harm)
+			restore(t, backup, data)
+			corruptFile(t, filepath.Join(data, file), d.corrupt)
 			victim.launch()
 			switch err := victim.server.Ready(proctest.Timeout); {
 			case err == nil:
-				victim.served()
-				repaired++
-				if err := whole(victim); err != nil {
+				victim.markUp()
+				recovered++
+				if err := checkComplete(victim); err != nil {
 					wrong++
 					t.Errorf("%s: serves wrong data: %v", what, err)
 				} else {
-					t.Logf("%s: serves all", what)
+					t.Logf("%s: serves all data", what)
 				}
 				victim.stop()
-			case victim.ended():
-				refused++
-				code, said := victim.server.Wait(time.Second), victim.server.Output()+victim.tail("nacos.log", 4000)
+			case victim.exited():
+				rejected++
+				code, output := victim.server.Wait(time.Second), victim.server.Output()+victim.tail("nacos.log", 4000)
 				t.Logf("%s: exit code %d: %s", what, code, lastLines(victim.tail("nacos.log", 1500), 1))
-				if code != exitData || !strings.Contains(said, file) || d.name == "none" {
+				if code != exitData || !strings.Contains(output, file) || d.name == "none" {
 					wrong++
-					t.Errorf("%s: exit code %d, want %d and the name of the file in\n%s", what, code, exitData, said)
+					t.Errorf("%s: exit code %d, want %d and the name of the file in\n%s", what, code, exitData, output)
 				}
 			default:
 				wrong++
-				t.Errorf("%s: neither ready nor ended: %v\n%s", what, err, victim.tail("nacos.log", 2000))
+				t.Errorf("%s: neither ready nor exited: %v\n%s", what, err, victim.tail("nacos.log", 2000))
 				victim.server.Kill()
 			}
 		}
 	}
-	results.expect(t, wrong == 0, fault, "2 files × 11 mutations", fmt.Sprintf("%d refused, %d served all, %d wrong", refused, repaired, wrong), "0 wrong")
+	results.expect(t, wrong == 0, fault, "2 files × 11 mutations", fmt.Sprintf("%d rejected, %d recovered, %d wrong", rejected, recovered, wrong), "0 wrong")
 
 	begin := time.Now()
 	victim.launch("--replace-node")
-	victim.ready()
-	c.await()
+	victim.awaitReady()
+	c.awaitMembers()
 	took := time.Since(begin)
-	if err := whole(victim); err != nil {
+	if err := checkComplete(victim); err != nil {
 		t.Errorf("as a new node: %v", err)
 	}
-	results.within(t, fault, "--replace-node → ready with all data", 1, 15*time.Second, last(took))
-	c.writable()
+	results.within(t, fault, "--replace-node → ready with all data", 1, 15*time.Second, justEnded(took))
+	c.expectWritable()
 }
 
 // exitData is the exit code for rejected data.
 const exitData = 4
 
-// ended reports whether the process has ended.
-func (n *node) ended() bool {
+// exited reports whether the process has exited.
+func (n *node) exited() bool {
 	select {
 	case <-n.server.Ended():
 		return true
@@ -205,7 +205,7 @@ func (n *node) ended() bool {
 	}
 }
 
-// restore makes a directory what it was when it was copied.
+// restore replaces a directory with its backup.
 func restore(t *testing.T, from, to string) {
 	t.Helper()
 	if err := os.RemoveAll(to); err != nil {
@@ -216,13 +216,13 @@ func restore(t *testing.T, from, to string) {
 	}
 }
 
-func damage(t *testing.T, path string, harm func(*testing.T, []byte) []byte) {
+func corruptFile(t *testing.T, path string, corrupt func(*testing.T, []byte) []byte) {
 	t.Helper()
 	f, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f = harm(t, f)
+	f = corrupt(t, f)
 	if f == nil {
 		err = os.Remove(path)
 	} else {

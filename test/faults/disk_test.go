@@ -25,40 +25,40 @@ func TestFailedSync(t *testing.T) {
 	}
 	p := defaultPlan
 	p.PersistentInstances, p.PersistentLife = 100, [2]loadtest.Seconds{0.5, 3}
-	r := begin(t, fault, loopback{}, 3, p)
-	var ends []lap
+	r := beginRun(t, fault, loopback{}, 3, p)
+	var exits []interval
 	wrong := 0
 	for i := range 3 {
-		r.await()
+		r.awaitMembers()
 		victim := r.nodes[i%3]
 		victim.stop()
 		trace := filepath.Join(r.dir, fmt.Sprintf("strace%d", i))
-		plain := victim.spec.Prefix
-		// -D: the process that is started is the server, the tracer is its grandchild.
+		originalPrefix := victim.spec.Prefix
+		// With -D the started process is the server, and the tracer is its grandchild.
 		victim.spec.Prefix = []string{"strace", "-D", "-f", "-qq", "--seccomp-bpf", "-ttt", "-o", trace,
 			"-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO:when=" + strconv.Itoa(15+10*i)}
 		victim.launch() // it may be unavailable from now on
 		select {
 		case <-victim.server.Ended():
 		case <-time.After(time.Minute):
-			t.Errorf("no fdatasync failed, or the node lives on\n%s", victim.tail("naming-raft.log", 2000))
+			t.Errorf("no fdatasync failed, or the node is still running\n%s", victim.tail("naming-raft.log", 2000))
 			victim.server.Kill()
 		}
-		ended := time.Now()
+		exitedAt := time.Now()
 		if code := victim.server.Wait(time.Second); code != exitStorage {
 			t.Errorf("exit code %d, want %d\n%s", code, exitStorage, victim.server.Output())
 			wrong++
 		}
-		if at := injected(t, trace); !at.IsZero() {
-			ends = append(ends, lap{at, ended})
+		if at := firstInjection(t, trace); !at.IsZero() {
+			exits = append(exits, interval{at, exitedAt})
 		}
-		victim.spec.Prefix = plain
+		victim.spec.Prefix = originalPrefix
 		victim.launch()
-		victim.ready()
-		r.traffic(2 * time.Second)
+		victim.awaitReady()
+		r.runLoad(2 * time.Second)
 	}
-	r.within("failed → process ended", time.Second, ends...)
-	r.expect(wrong == 0, "ends with another exit code than 5", fmt.Sprint(wrong), "0")
+	r.within("fdatasync failed → process exited", time.Second, exits...)
+	r.expect(wrong == 0, "exits with a code other than 5", fmt.Sprint(wrong), "0")
 	r.end()
 }
 
@@ -67,8 +67,8 @@ const exitStorage = 5
 
 var injectedLine = regexp.MustCompile(`(?m)^\d+ +(\d+)\.(\d{6}) .*\(INJECTED\)`)
 
-// injected returns when strace first made a call fail.
-func injected(t *testing.T, trace string) time.Time {
+// firstInjection returns when strace first made a call fail.
+func firstInjection(t *testing.T, trace string) time.Time {
 	text, err := os.ReadFile(trace)
 	if err != nil {
 		t.Fatal(err)

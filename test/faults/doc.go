@@ -1,31 +1,29 @@
-// Package faults tests faults and upgrades of real clusters: it runs server processes
-// under load, breaks or replaces them, and checks that every promise made to a client was
-// kept.
+// Package faults tests faults and upgrades of real clusters: it runs server processes under load,
+// breaks or replaces them, and checks that the guarantees to clients hold.
 //
-// A scenario starts a [cluster], puts the load of package loadtest on it, causes a fault,
-// waits for the recovery, and checks each list that any node showed against what was
-// acknowledged before. What was measured is gathered in one table, which ends the output of
-// go test.
+// A scenario starts a [cluster], applies the load of package loadtest, injects a fault, waits for
+// recovery, and checks every instance list that a node returned against the writes acknowledged
+// before it. Measurements are collected in one table, printed at the end of the go test output.
 //
-// Network partitions need root and nft, disk faults need strace. Most tests wait, and run in
-// parallel.
+// Network partitions need root and nft, disk faults need strace. Most tests spend their time
+// waiting, so they run in parallel.
 //
-//	go test -short -parallel 4 ./test/faults        # a killed owner, an upgrade and back
+//	go test -short -parallel 4 ./test/faults        # a killed owner, an upgrade and a downgrade
 //	go test -parallel 4 -timeout 60m ./test/faults  # everything
 //
-// A busy machine does not fail a time limit. Times whose limit the simulator proves are only
-// reported. Other limits are checked after the stalls of the machine, at most three seconds,
-// are subtracted.
+// A busy machine does not cause a time limit to be exceeded. Durations whose limit the simulator
+// already verifies are only reported. Other limits are checked after subtracting machine stalls, up
+// to three seconds.
 //
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
 //
-// An [upgrade] is a run in which nodes of 1.X (the same program, started as one) and of 2.X
-// replace each other. It also watches each node's mode continuously, counts
-// the decisions of the cluster, and compares the two data models when all is quiet. Where a
-// node has to fail at one point of the way, its process is built with the tag faultpoints
-// and told by NACTOR_FAULT.
+// An [upgrade] is a run in which 1.X nodes (the same binary, started with --as-version) and 2.X
+// nodes replace each other. It also samples each node's mode continuously, counts the cluster's
+// upgrade and downgrade decisions, and compares the two data models while writes are suspended. A
+// node that has to fail at a specific point is built with the tag faultpoints, and NACTOR_FAULT
+// selects the point.
 //
 //	go test -parallel 4 -timeout 60m -run '^TestUpgrade' ./test/faults
 //
-// A test that fails keeps the homes of its nodes and says where they are.
+// A failed test keeps the home directories of its nodes and logs their location.
 package faults

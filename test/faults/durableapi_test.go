@@ -15,15 +15,15 @@ import (
 	"nactor/test/loadtest"
 )
 
-// durableAPI implements [historytest.Cluster] over HTTP. It does not use [endpoint], which sends a
-// request again when a connection breaks: a write must be sent once.
+// durableAPI implements [historytest.Cluster] over HTTP. It does not use [loadtest.Endpoint], which
+// retries when a connection breaks: each write must be sent at most once.
 type durableAPI struct {
 	nodes  []*node
 	client *http.Client
 }
 
 func newDurableAPI(c *cluster) durableAPI {
-	t := transport(c.ground.dial)
+	t := transport(c.network.dial)
 	t.MaxIdleConnsPerHost = 64
 	return durableAPI{c.nodes, &http.Client{Transport: t, Timeout: loadtest.WriteTimeout}}
 }

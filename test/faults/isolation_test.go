@@ -13,16 +13,16 @@ import (
 // A node that loses only the raft port becomes unready and hands its services over.
 func TestCutRaftPort(t *testing.T) {
 	long(t)
-	ground := newNamespaces(t)
-	c := newCluster(t, ground, 3)
+	network := newNamespaces(t)
+	c := newCluster(t, network, 3)
 	c.start()
-	c.await()
+	c.awaitMembers()
 	victim, _ := c.leader()
 	for _, direction := range []string{"iifname", "oifname"} {
-		ground.nft(t, "add", "rule", "bridge", "faults", "cut", direction, device(victim.id), "tcp", "dport", strconv.Itoa(httpPort-1000), "drop")
+		network.nft(t, "add", "rule", "bridge", "faults", "cut", direction, device(victim.id), "tcp", "dport", strconv.Itoa(httpPort-1000), "drop")
 	}
 	for _, q := range [][2]string{{"GET", "/v1/console/health/readiness"}, {"POST", "/v1/auth/login?username=a&password=b"}} {
-		proctest.Eventually(t, proctest.Timeout, q[1]+" says why it fails", func() error {
+		proctest.Eventually(t, proctest.Timeout, q[1]+" reports why it fails", func() error {
 			if got := fmt.Sprint(victim.api.Do(q[0], q[1], nil, time.Second, nil)); !strings.HasPrefix(got, "status 503") || !strings.Contains(got, "no contact with the raft leader") {
 				return fmt.Errorf("got %s", got)
 			}
@@ -30,10 +30,10 @@ func TestCutRaftPort(t *testing.T) {
 		})
 	}
 	other := c.except(victim)[0]
-	for service := range 24 { // a third of them were the victim's
+	for service := range 24 { // the victim owned a third of them
 		in := c.history.NewInstance(service, true)
 		proctest.Eventually(t, proctest.Timeout, "a persistent registration", func() error { return other.api.Register(in) })
 	}
-	ground.heal(t)
-	victim.ready()
+	network.heal(t)
+	victim.awaitReady()
 }

@@ -10,12 +10,12 @@ import (
 	"nactor/test/proctest"
 )
 
-// How long after its registration at one node the others list an instance.
+// Measures how long after its registration on one node the other nodes list an instance.
 func TestListedElsewhere(t *testing.T) {
 	proctest.Long(t) // serial: other tests would stall the machine
-	r := begin(t, "listed elsewhere", loopback{}, 3, defaultPlan)
+	r := beginRun(t, "listed elsewhere", loopback{}, 3, defaultPlan)
 	var mu sync.Mutex
-	var answered, listed []lap
+	var acked, listed []interval
 	for i := range 600 {
 		from := r.nodes[i%3]
 		in := r.history.NewInstance(i%defaultPlan.Services, false)
@@ -38,13 +38,13 @@ func TestListedElsewhere(t *testing.T) {
 			})
 		}
 		if r.load.Attempt(in, loadtest.Register, from.api.Endpoint) != loadtest.Acked {
-			t.Errorf("%v does not take a registration", from)
+			t.Errorf("%v does not accept a registration", from)
 		}
-		answered = append(answered, since(begin))
+		acked = append(acked, since(begin))
 		wg.Wait()
 		r.load.Attempt(in, loadtest.Deregister, from.api.Endpoint)
 	}
-	results.within(t, r.fault, "registration at A → answered, p99", 0.99, time.Second, answered...)
+	results.within(t, r.fault, "registration at A → acknowledged, p99", 0.99, time.Second, acked...)
 	results.within(t, r.fault, "registration at A → listed by B, C, p99", 0.99, 50*time.Millisecond, listed...)
 	r.end()
 }

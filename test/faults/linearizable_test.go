@@ -17,10 +17,10 @@ var (
 	historySeed   = flag.Uint64("history.seed", 1, "seed of TestLinearizable: the order of the faults, and the scripts")
 )
 
-// historyFault begins a fault and returns what ends it.
+// historyFault is a named fault. inject starts it and returns a function that ends it.
 type historyFault struct {
-	name  string
-	begin func(c *cluster, leader, follower *node) (end func())
+	name   string
+	inject func(c *cluster, leader, follower *node) (end func())
 }
 
 var (
@@ -29,8 +29,8 @@ var (
 )
 
 var historyFaults = []historyFault{
-	{"cut off the leader", func(c *cluster, leader, _ *node) func() { return c.isolate(leader) }},
-	{"cut off a follower", func(c *cluster, _, follower *node) func() { return c.isolate(follower) }},
+	{"isolate the leader", func(c *cluster, leader, _ *node) func() { return c.isolate(leader) }},
+	{"isolate a follower", func(c *cluster, _, follower *node) func() { return c.isolate(follower) }},
 	pauseLeader, pauseFollower, pauseLeader, pauseFollower, // twice: a pause does not always catch a queued write
 	{"kill the leader", func(c *cluster, leader, _ *node) func() { return c.crash(leader) }},
 	{"kill all", func(c *cluster, _, _ *node) func() { return c.crash(c.nodes...) }},
@@ -38,26 +38,26 @@ var historyFaults = []historyFault{
 		leader.stop()
 		return func() { c.start(leader.id) }
 	}},
-	{"cut the leader from a follower", func(c *cluster, leader, follower *node) func() {
-		return c.deafen([2]*node{leader, follower}, [2]*node{follower, leader})
+	{"partition the leader from a follower", func(c *cluster, leader, follower *node) func() {
+		return c.dropPackets([2]*node{leader, follower}, [2]*node{follower, leader})
 	}},
-	{"the leader hears nobody", func(c *cluster, leader, _ *node) func() {
+	{"drop all packets to the leader", func(c *cluster, leader, _ *node) func() {
 		others := c.except(leader)
-		return c.deafen([2]*node{others[0], leader}, [2]*node{others[1], leader})
+		return c.dropPackets([2]*node{others[0], leader}, [2]*node{others[1], leader})
 	}},
 }
 
 func (c *cluster) isolate(n *node) (heal func()) {
-	c.ground.cut(c.t, map[int]int{n.id: 1})
-	return func() { c.ground.heal(c.t) }
+	c.network.partition(c.t, map[int]int{n.id: 1})
+	return func() { c.network.heal(c.t) }
 }
 
-// deafen drops the packets from the first node of each pair to the second.
-func (c *cluster) deafen(pairs ...[2]*node) (heal func()) {
+// dropPackets drops the packets from the first node of each pair to the second.
+func (c *cluster) dropPackets(pairs ...[2]*node) (heal func()) {
 	for _, p := range pairs {
-		c.ground.(*namespaces).drop(c.t, p[0].id, p[1].id)
+		c.network.(*namespaces).drop(c.t, p[0].id, p[1].id)
 	}
-	return func() { c.ground.heal(c.t) }
+	return func() { c.network.heal(c.t) }
 }
 
 func (c *cluster) crash(nodes ...*node) (restart func()) {
@@ -70,7 +70,7 @@ func (c *cluster) crash(nodes ...*node) (restart func()) {
 }
 
 // Durable writes through different nodes are linearizable while one fault follows another. Package
-// historytest has the load and the rules.
+// historytest provides the load and the checker.
 func TestLinearizable(t *testing.T) {
 	const (
 		fault     = "histories"
@@ -85,7 +85,7 @@ func TestLinearizable(t *testing.T) {
 		n.spec.Binary = *historyBinary
 	}
 	c.start()
-	proctest.Eventually(t, proctest.Timeout, "all nodes serve the 2.0 data model", c.upgraded)
+	proctest.Eventually(t, proctest.Timeout, "all nodes serve the 2.0 data model", c.checkUpgraded)
 	begun := time.Now()
 	t.Logf("seed %d; times are seconds since %s", *historySeed, begun.Format("15:04:05.000"))
 	load := historytest.NewLoad(newDurableAPI(c), *historySeed, begun)
@@ -107,12 +107,12 @@ func TestLinearizable(t *testing.T) {
 			load.Burst(burstTime)
 			time.Sleep(burstTime / 3)
 			t.Logf("%9.4f %s (leader %d, follower %d)", time.Since(begun).Seconds(), f.name, leader.id, follower.id)
-			end := f.begin(c, leader, follower)
+			end := f.inject(c, leader, follower)
 			time.Sleep(faultTime)
 			end()
 			t.Logf("%9.4f the fault has ended", time.Since(begun).Seconds())
 			for _, n := range c.nodes {
-				n.ready()
+				n.awaitReady()
 			}
 		}
 	}()
@@ -126,11 +126,11 @@ func TestLinearizable(t *testing.T) {
 	results.expect(t, report.Violations == 0, fault, "keys that are not linearizable", fmt.Sprintf("%d of %d", report.Violations, report.Keys), "0")
 }
 
-// upgraded returns an error while a node serves the 1.x data model, in which a registration ends
-// an operator's override.
-func (c *cluster) upgraded() error {
+// checkUpgraded returns an error while a node serves the 1.x data model, in which a registration
+// clears an operator's override.
+func (c *cluster) checkUpgraded() error {
 	for _, n := range c.nodes {
-		if state, err := n.api.counts(); err != nil || !state.Upgraded {
+		if state, err := n.api.metrics(); err != nil || !state.Upgraded {
 			return fmt.Errorf("%v has not upgraded: %v", n, err)
 		}
 	}

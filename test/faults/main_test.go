@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// long marks a test of the long tier that mostly waits, and so runs beside others.
+// long marks a long-tier test that mostly waits, and so runs in parallel with others.
 func long(t *testing.T) {
 	t.Helper()
 	proctest.Long(t)

@@ -18,27 +18,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// namespaces gives each node a network namespace. A bridge in one more, the hub, joins
-// them; clients dial from there. Cuts are rules about what the bridge forwards, so the hub
-// still reaches each node. Nothing is added to the network of the machine.
+// namespaces gives each node a network namespace. A bridge in an extra namespace, the hub, connects
+// them, and clients dial from there. Partitions are rules on what the bridge forwards, so the hub
+// still reaches every node. The host's network is not modified.
 type namespaces struct {
-	prefix string // of the names, with the id of this process
+	prefix string // of the namespace names; includes this process's PID
 	hub    *os.File
 	placed []int
 }
 
 const (
 	hubName = "hub"
-	hubAddr = "10.77.0.254" // from where clients ask
+	hubAddr = "10.77.0.254" // source address of the clients
 )
 
-// namespacePrefix begins the names of all that this package makes.
+// namespacePrefix starts the name of every namespace that this package creates.
 const namespacePrefix = "nactorfault"
 
 // networks counts the networks of this process.
 var networks atomic.Int64
 
-// newNamespaces makes the hub. It needs root, ip and nft.
+// newNamespaces creates the hub. It needs root, ip and nft.
 func newNamespaces(t testing.TB) *namespaces {
 	t.Helper()
 	for _, tool := range []string{"ip", "nft"} {
@@ -67,7 +67,7 @@ func newNamespaces(t testing.TB) *namespaces {
 	return n
 }
 
-// removeStale removes what a process left that was killed.
+// removeStale removes the namespaces left behind by killed test processes.
 func removeStale(t testing.TB) {
 	names, _ := filepath.Glob("/run/netns/" + namespacePrefix + "*")
 	for _, name := range names {
@@ -130,8 +130,8 @@ func (n *namespaces) dial(addr string) (net.Conn, error) {
 	}
 	done := make(chan result, 1)
 	go func() {
-		// A socket belongs to the namespace of the thread that makes it. The thread stays locked
-		// and ends with the goroutine: it is of no use to others.
+		// A socket belongs to the namespace of the thread that creates it. The thread stays locked,
+		// so that it exits with the goroutine and is not reused in the wrong namespace.
 		runtime.LockOSThread()
 		if err := unix.Setns(int(n.hub.Fd()), unix.CLONE_NEWNET); err != nil {
 			done <- result{nil, err}
@@ -144,10 +144,10 @@ func (n *namespaces) dial(addr string) (net.Conn, error) {
 	return r.conn, r.err
 }
 
-// cut implements testNetwork.
-func (n *namespaces) cut(t testing.TB, side map[int]int) {
+// partition implements testNetwork.
+func (n *namespaces) partition(t testing.TB, side map[int]int) {
 	t.Helper()
-	var rules []string // in one transaction: recovery is timed from the start of the cut
+	var rules []string // in one transaction: recovery is timed from the start of the partition
 	for _, a := range n.placed {
 		for _, b := range n.placed {
 			if side[a] != side[b] {

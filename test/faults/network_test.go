@@ -13,10 +13,10 @@ type testNetwork interface {
 	// place allocates node i and returns its address and the command prefix that runs a process
 	// there.
 	place(t testing.TB, i int) (host string, prefix []string)
-	// dial reaches a node as clients do, also one that is cut off from its peers.
+	// dial connects to a node as a client, even if the node is partitioned from its peers.
 	dial(addr string) (net.Conn, error)
-	// cut partitions the nodes by side; heal removes all partitions.
-	cut(t testing.TB, side map[int]int)
+	// partition separates nodes on different sides; heal removes all partitions.
+	partition(t testing.TB, side map[int]int)
 	heal(t testing.TB)
 }
 
@@ -34,6 +34,6 @@ func (loopback) dial(addr string) (net.Conn, error) {
 	return net.DialTimeout("tcp4", addr, proctest.Timeout)
 }
 
-func (loopback) cut(t testing.TB, _ map[int]int) { t.Fatal("loopback cannot be cut") }
+func (loopback) partition(t testing.TB, _ map[int]int) { t.Fatal("loopback cannot be partitioned") }
 
 func (loopback) heal(testing.TB) {}

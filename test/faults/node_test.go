@@ -14,7 +14,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// node is one member of a cluster: a home, an address, and a process now and then.
+// node is one member of a cluster: a home directory, an address and, while it runs, a process.
 type node struct {
 	id     int
 	addr   string // host:port of the HTTP server
@@ -22,22 +22,22 @@ type node struct {
 	server *proctest.Server // the latest process; nil before the first start
 	api    api
 	c      *cluster
-	up     bool // it is expected to serve
+	up     bool // expected to serve
 
-	old   atomic.Bool // it runs as a node of 1.X
+	old   atomic.Bool // runs as a 1.X node
 	fault string      // injected fault, as point=action
 }
 
-// oldVersion is what a node of 1.X runs as.
+// oldVersion is the version that a 1.X node runs as.
 const oldVersion = "1.4.2"
 
 func (n *node) String() string { return fmt.Sprintf("node %d (%s)", n.id, n.addr) }
 
 // launch starts a process and does not wait for it.
-func (n *node) launch(more ...string) {
+func (n *node) launch(extraArgs ...string) {
 	n.c.t.Helper()
 	spec := n.spec
-	spec.Args = slices.Concat(spec.Args, n.c.extraArgs, more)
+	spec.Args = slices.Concat(spec.Args, n.c.extraArgs, extraArgs)
 	if n.old.Load() {
 		spec.Args = append(spec.Args, "--as-version", oldVersion)
 	}
@@ -47,24 +47,24 @@ func (n *node) launch(more ...string) {
 	n.server = spec.Launch(n.c.owner)
 }
 
-// ready waits until the node serves, and returns for how long.
-func (n *node) ready() time.Duration {
+// awaitReady waits until the node is ready, and returns how long that took.
+func (n *node) awaitReady() time.Duration {
 	n.c.t.Helper()
 	begin := time.Now()
 	if err := n.server.Ready(proctest.Timeout); err != nil {
 		n.c.t.Fatalf("%v: %v", n, err)
 	}
-	n.served()
+	n.markUp()
 	return time.Since(begin)
 }
 
-// served notes that the node serves.
-func (n *node) served() {
+// markUp records that the node is serving.
+func (n *node) markUp() {
 	n.up = true
 	n.c.history.NodeUp(n.id)
 }
 
-// kill ends the process at once. It returns when the process has ended.
+// kill sends SIGKILL and waits until the process has exited.
 func (n *node) kill() {
 	n.c.history.NodeDown(n.id, true)
 	n.up = false
@@ -86,12 +86,12 @@ func (n *node) stop() time.Duration {
 // pause suspends the process and returns a function that resumes it.
 func (n *node) pause(settle time.Duration) (resume func()) {
 	n.c.t.Helper()
-	over := n.c.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: settle, Paused: true})
+	endFault := n.c.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: settle, Paused: true})
 	n.c.history.NodeDown(n.id, false)
 	n.server.Pause()
 	return func() {
 		n.server.Resume()
-		over()
+		endFault()
 		if settle > loadtest.ListedAfter { // after a long pause it is unready until it has caught up
 			if err := n.server.Ready(proctest.Timeout); err != nil {
 				n.c.t.Errorf("%v: %v", n, err)
@@ -101,8 +101,8 @@ func (n *node) pause(settle time.Duration) (resume func()) {
 	}
 }
 
-// resident returns how much memory the process has, in MiB.
-func (n *node) resident(t testing.TB) float64 {
+// residentMiB returns the resident set size of the process, in MiB.
+func (n *node) residentMiB(t testing.TB) float64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.server.Pid()))
 	if err != nil {

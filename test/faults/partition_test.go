@@ -11,39 +11,39 @@ import (
 	"nactor/test/proctest"
 )
 
-// healed is how soon after a partition all nodes must have converged.
-const healed = 10 * time.Second
+// healLimit is how soon after a partition heals all nodes must have converged.
+const healLimit = 10 * time.Second
 
-// cutOff cuts the network, until heal is called.
-func (r *run) cutOff(side map[int]int) (heal func()) {
+// partition partitions the network until heal is called.
+func (r *run) partition(side map[int]int) (heal func()) {
 	r.t.Helper()
-	over := r.history.Begin(loadtest.NetworkFault{Side: side, Settle: healed})
-	r.ground.cut(r.t, side)
+	endFault := r.history.Begin(loadtest.NetworkFault{Side: side, Settle: healLimit})
+	r.network.partition(r.t, side)
 	r.history.Effective()
 	return func() {
 		r.t.Helper()
-		r.ground.heal(r.t)
-		over()
+		r.network.heal(r.t)
+		endFault()
 	}
 }
 
-// split cuts the network for a time, with the load on, and waits until all is well.
-func (r *run) split(side map[int]int, d time.Duration) {
+// partitionFor partitions the network for d, under load, and waits until the cluster has recovered.
+func (r *run) partitionFor(side map[int]int, d time.Duration) {
 	r.t.Helper()
-	heal := r.cutOff(side)
-	r.traffic(d)
+	heal := r.partition(side)
+	r.runLoad(d)
 	heal()
 	begin := time.Now()
-	r.await()
+	r.awaitMembers()
 	agreed := time.Since(begin)
-	r.grains()
-	single := time.Since(begin)
+	r.awaitSingleActivations()
+	deduplicated := time.Since(begin)
 	r.measure("healed → members agree", agreed)
-	r.measure("healed → one activation a service", single)
-	r.traffic(healed + 4*time.Second - time.Since(begin)) // lists that must be complete are read
+	r.measure("healed → one activation per service", deduplicated)
+	r.runLoad(healLimit + 4*time.Second - time.Since(begin)) // keep reading past the point where lists must be complete
 }
 
-// F14: two parts of the network go on by themselves and merge without a restart.
+// F14: both sides of a partition keep serving, and merge without a restart.
 func TestPartition(t *testing.T) {
 	long(t)
 	for _, c := range []struct {
@@ -60,23 +60,23 @@ func TestPartition(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			fault := "F14 partition " + c.name
-			r := begin(t, fault, newNamespaces(t), c.nodes, defaultPlan)
+			r := beginRun(t, fault, newNamespaces(t), c.nodes, defaultPlan)
 			if c.nodes == 4 {
 				r.load.Outage.Store(true) // no side has a quorum
 			}
-			r.split(c.side, c.time)
+			r.partitionFor(c.side, c.time)
 			r.load.Outage.Store(false)
 			r.end()
 		})
 	}
 }
 
-// F12: the store's leader is isolated. The others elect a new one, and the old one acknowledges
-// nothing.
+// F12: the raft leader is isolated. The others elect a new one, and the old one acknowledges no
+// persistent write.
 func TestCutLeader(t *testing.T) {
 	const fault = "F12 leader | 2"
 	long(t)
-	r := begin(t, fault, newNamespaces(t), 3, defaultPlan)
+	r := beginRun(t, fault, newNamespaces(t), 3, defaultPlan)
 	victim, term := r.leader()
 	if victim == nil {
 		t.Fatal("there is no leader")
@@ -85,54 +85,54 @@ func TestCutLeader(t *testing.T) {
 	majority := r.except(victim)
 	p := r.probe([]int{r.load.Services, r.load.Services + 1}, true, majority)
 	var heal func()
-	took := p.fault(func() { heal = r.cutOff(side) })
+	took := p.inject(func() { heal = r.partition(side) })
 	cut := time.Now()
-	r.within("majority: persistent writes work again", writeAgain, took...)
+	r.within("majority: persistent writes recover", writeRecoveryLimit, took...)
 
-	// The minority is asked for both, all the time, until the cut ends.
-	var saved, ephemeral tries
+	// Send persistent and ephemeral writes to the minority until the partition heals.
+	var persistent, ephemeral writeCounter
 	var wg sync.WaitGroup
 	stop := make(chan struct{})
 	for range 4 {
-		wg.Go(func() { saved.run(r, victim, true, stop) })
+		wg.Go(func() { persistent.run(r, victim, true, stop) })
 		wg.Go(func() { ephemeral.run(r, victim, false, stop) })
 	}
-	r.traffic(15*time.Second - time.Since(cut))
-	leads, newTerm := r.leader()
-	// What the majority has taken meanwhile has to reach the minority.
+	r.runLoad(15*time.Second - time.Since(cut))
+	newLeader, newTerm := r.leader()
+	// A write that the majority accepts meanwhile must reach the minority.
 	in := r.history.NewInstance(r.load.Services, true)
 	if r.load.Attempt(in, loadtest.Register, majority[0].api.Endpoint) != loadtest.Acked {
-		t.Errorf("%v takes no persistent instance during the cut", majority[0])
+		t.Errorf("%v rejects a persistent instance during the partition", majority[0])
 	}
 	close(stop)
 	wg.Wait()
 	heal()
 	healedAt := time.Now()
-	caught := proctest.Eventually(t, proctest.Timeout, "the minority lists what the majority took", func() error {
+	catchUp := proctest.Eventually(t, proctest.Timeout, "the minority lists what the majority accepted", func() error {
 		list, err := victim.api.List(in.Service)
 		if err != nil || !slices.ContainsFunc(list, func(s loadtest.ListedInstance) bool { return s.ID == in.ID }) {
 			return fmt.Errorf("%d instances, %v", len(list), err)
 		}
 		return nil
 	})
-	r.within("healed → the minority has caught up", time.Second, last(caught))
-	r.expect(saved.acked == 0, "minority: persistent writes acknowledged", fmt.Sprintf("%d of %d", saved.acked, saved.all), "0")
-	r.expect(ephemeral.acked > 0, "minority: ephemeral registrations acknowledged", fmt.Sprintf("%d of %d", ephemeral.acked, ephemeral.all), "> 0")
-	r.await()
-	r.traffic(healed + 4*time.Second - time.Since(healedAt))
-	still, lastTerm := r.leader()
-	r.expect(newTerm > term && leads == still && lastTerm == newTerm, "leader changes by the rejoiner",
-		fmt.Sprintf("term %d cut, %d before the heal, %d after", term, newTerm, lastTerm), "0")
+	r.within("healed → the minority has caught up", time.Second, justEnded(catchUp))
+	r.expect(persistent.acked == 0, "minority: persistent writes acknowledged", fmt.Sprintf("%d of %d", persistent.acked, persistent.total), "0")
+	r.expect(ephemeral.acked > 0, "minority: ephemeral registrations acknowledged", fmt.Sprintf("%d of %d", ephemeral.acked, ephemeral.total), "> 0")
+	r.awaitMembers()
+	r.runLoad(healLimit + 4*time.Second - time.Since(healedAt))
+	lastLeader, lastTerm := r.leader()
+	r.expect(newTerm > term && newLeader == lastLeader && lastTerm == newTerm, "leader changes caused by the rejoining node",
+		fmt.Sprintf("term %d before the partition, %d before the heal, %d after", term, newTerm, lastTerm), "0")
 	r.end()
 }
 
-// tries counts writes to one node.
-type tries struct {
-	mu         sync.Mutex
-	all, acked int
+// writeCounter counts the attempted and acknowledged writes to one node.
+type writeCounter struct {
+	mu           sync.Mutex
+	total, acked int
 }
 
-func (c *tries) run(r *run, n *node, persistent bool, stop chan struct{}) {
+func (c *writeCounter) run(r *run, n *node, persistent bool, stop chan struct{}) {
 	service := 0
 	if persistent {
 		service = r.load.Services
@@ -140,7 +140,7 @@ func (c *tries) run(r *run, n *node, persistent bool, stop chan struct{}) {
 	for loadtest.Pause(50*time.Millisecond, stop) {
 		out := r.load.Attempt(r.history.NewInstance(service, persistent), loadtest.Register, n.api.Endpoint)
 		c.mu.Lock()
-		c.all++
+		c.total++
 		if out == loadtest.Acked {
 			c.acked++
 		}

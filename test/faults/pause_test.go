@@ -25,42 +25,43 @@ func TestPause(t *testing.T) {
 	} {
 		t.Run(c.stall.String(), func(t *testing.T) {
 			t.Parallel()
-			r := begin(t, "F4 stall "+c.stall.String(), loopback{}, 3, defaultPlan)
+			r := beginRun(t, "F4 stall "+c.stall.String(), loopback{}, 3, defaultPlan)
 			changed := 0
-			var times []lap
+			var times []interval
 			for i := range c.rounds {
-				r.await()
+				r.awaitMembers()
 				victim := r.nodes[i%3]
-				if leads, _ := r.leader(); i == 0 && leads != nil {
-					victim = leads
+				if leader, _ := r.leader(); i == 0 && leader != nil {
+					victim = leader
 				}
-				owned := r.owned(victim, r.load.Services, probed)
+				owned := r.ownedServices(victim, r.load.Services, probedServices)
 				before := r.activations(owned)
 				p := r.probe(owned, false, r.except(victim))
-				var over sync.WaitGroup
-				took := p.fault(func() {
+				var resumed sync.WaitGroup
+				took := p.inject(func() {
 					resume := victim.pause(c.settle)
-					over.Go(func() {
+					resumed.Go(func() {
 						time.Sleep(c.stall) // the pause under test
 						resume()
 					})
 				})
-				over.Wait()
-				t.Logf("stall %d, of %v: writes to its services: %v", i, victim, durations(took, lap.wall))
+				resumed.Wait()
+				t.Logf("stall %d, of %v: writes to its services: %v", i, victim, durations(took, interval.wall))
 				times = append(times, took...)
 				for s, now := range r.activations(owned) {
-					// Passivation changes the PID. The count starts again when a service moves, also there and back.
+					// Compare counts, because passivation changes the PID. The count restarts when
+					// a service moves, even if it moves back.
 					if now.Node != before[s].Node || now.Handled < before[s].Handled {
 						changed++
 					}
 				}
-				r.traffic(c.settle + 3*time.Second)
+				r.runLoad(c.settle + 3*time.Second)
 			}
 			if c.stall <= 2*time.Second {
 				r.expect(changed == 0, "services that changed their owner", fmt.Sprint(changed), "0")
-				r.within("writes to its services work again", c.stall+time.Second, times...)
+				r.within("writes to its services recover", c.stall+time.Second, times...)
 			} else {
-				r.measure("writes to its services work again", durations(times, lap.wall)...)
+				r.measure("writes to its services recover", durations(times, interval.wall)...)
 			}
 			r.end()
 		})
@@ -72,7 +73,7 @@ func (r *run) activations(services []int) map[int]actor {
 	r.t.Helper()
 	out := map[int]actor{}
 	for _, s := range services {
-		proctest.Eventually(r.t, proctest.Timeout, loadtest.ServiceName(s)+" is active", func() error { // it may be on its way to its owner
+		proctest.Eventually(r.t, proctest.Timeout, loadtest.ServiceName(s)+" is active", func() error { // it may be moving to its owner
 			a, err := r.alive()[0].api.actor(s)
 			if err == nil {
 				out[s] = a

@@ -9,51 +9,52 @@ import (
 	"nactor/test/proctest"
 )
 
-// probes write to some services through some nodes, without ever asking another one.
+// probes measures write recovery. Each probe writes to one service through one node and never fails
+// over.
 type probes struct {
-	r     *run
-	since loadtest.Instant // of the fault
-	after atomic.Int64     // instant at which it has happened; 0: not yet
-	wg    sync.WaitGroup
-	begun sync.WaitGroup
+	r          *run
+	faultStart loadtest.Instant // when fault injection began
+	injectedAt atomic.Int64     // when fault injection completed; 0 until then
+	wg         sync.WaitGroup
+	warmedUp   sync.WaitGroup
 
 	mu    sync.Mutex
-	times []lap
+	times []interval
 }
 
-// probe starts to write to each of the services through each of the nodes and returns when
-// each has worked once.
+// probe starts writing to each service through each node, and returns once every probe has had a
+// write acknowledged.
 func (r *run) probe(services []int, persistent bool, through []*node) *probes {
 	p := &probes{r: r}
 	for _, s := range services {
 		for _, n := range through {
 			in := r.history.NewInstance(s, persistent)
-			p.begun.Add(1)
+			p.warmedUp.Add(1)
 			p.wg.Go(func() { p.write(in, n) })
 		}
 	}
-	p.begun.Wait()
+	p.warmedUp.Wait()
 	return p
 }
 
-// write writes until a write works that began after the fault.
+// write retries until a write that started after the fault is acknowledged.
 func (p *probes) write(in *loadtest.Instance, n *node) {
-	begun := sync.OnceFunc(p.begun.Done)
-	defer begun()
+	markWarm := sync.OnceFunc(p.warmedUp.Done)
+	defer markWarm()
 	began := p.r.history.Now()
 	for {
 		call := p.r.history.Now()
 		out := p.r.load.Attempt(in, loadtest.Register, n.api.Endpoint)
-		after, now := loadtest.Instant(p.after.Load()), p.r.history.Now()
+		after, now := loadtest.Instant(p.injectedAt.Load()), p.r.history.Now()
 		switch {
 		case out == loadtest.Acked && after > 0 && call >= after:
-			p.took(last(now - p.since))
+			p.record(justEnded(now - p.faultStart))
 			return
 		case after > 0 && now-after > proctest.Timeout, after == 0 && now-began > time.Minute:
-			p.r.t.Errorf("writes through %v do not work within %v", n, proctest.Timeout)
+			p.r.t.Errorf("writes through %v do not succeed within %v", n, proctest.Timeout)
 			return
 		case out == loadtest.Acked:
-			begun()
+			markWarm()
 		}
 		if !p.r.load.Sleep(20 * time.Millisecond) {
 			return
@@ -61,17 +62,17 @@ func (p *probes) write(in *loadtest.Instance, n *node) {
 	}
 }
 
-func (p *probes) took(d lap) {
+func (p *probes) record(d interval) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.times = append(p.times, d)
 }
 
-// fault causes a fault and returns how long after it each probe's writes worked again.
-func (p *probes) fault(cause func()) []lap {
-	p.since = p.r.history.Now()
+// inject calls cause and returns how long each probe's writes took to recover.
+func (p *probes) inject(cause func()) []interval {
+	p.faultStart = p.r.history.Now()
 	cause()
-	p.after.Store(int64(p.r.history.Now()))
+	p.injectedAt.Store(int64(p.r.history.Now()))
 	p.wg.Wait()
 	return p.times
 }

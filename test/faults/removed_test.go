@@ -13,7 +13,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// remove removes a dead node for good, as an operator does.
+// remove permanently removes a dead node with the CLI, as an operator would.
 func (c *cluster) remove(through *node, name string) error {
 	c.t.Helper()
 	out, err := exec.Command(proctest.Binary(c.t), "members", "remove", name, "--server", through.addr, "--yes").CombinedOutput()
@@ -23,7 +23,8 @@ func (c *cluster) remove(through *node, name string) error {
 	return nil
 }
 
-// waitsFor reports whether anything in the explanation of the upgrade waits for a node.
+// waitsFor reports whether the node's upgrade explanation mentions other, as awaited or as a
+// member.
 func (n *node) waitsFor(other *node) (bool, error) {
 	var x struct {
 		WaitsFor []string
@@ -36,8 +37,8 @@ func (n *node) waitsFor(other *node) (bool, error) {
 	return strings.Contains(string(text), other.addr), err
 }
 
-// state returns how a node shows another in its list of members, "" for not at all.
-func (n *node) state(other *node) string {
+// memberState returns the state of other in the node's member list, or "" if it is not listed.
+func (n *node) memberState(other *node) string {
 	members, _ := n.api.members()
 	for _, m := range members {
 		if m.Address == other.addr {
@@ -47,13 +48,13 @@ func (n *node) state(other *node) string {
 	return ""
 }
 
-// lose kills a node for good and waits until the others know.
-func (c *cluster) lose(n *node) {
+// killAndAwaitDown kills a node and waits until the others report it as DOWN.
+func (c *cluster) killAndAwaitDown(n *node) {
 	c.t.Helper()
 	n.kill()
 	for _, other := range c.alive() {
-		proctest.Eventually(c.t, proctest.Timeout, "it is seen as down", func() error {
-			if s := other.state(n); s != "DOWN" {
+		proctest.Eventually(c.t, proctest.Timeout, "the node is reported as down", func() error {
+			if s := other.memberState(n); s != "DOWN" {
 				return fmt.Errorf("%v shows %v as %q", other, n, s)
 			}
 			return nil
@@ -61,8 +62,8 @@ func (c *cluster) lose(n *node) {
 	}
 }
 
-// again kills all nodes that serve, and starts them again.
-func (c *cluster) again() {
+// restartAll kills all serving nodes and starts them again.
+func (c *cluster) restartAll() {
 	c.t.Helper()
 	alive := c.alive()
 	for _, n := range alive {
@@ -72,12 +73,12 @@ func (c *cluster) again() {
 		n.launch()
 	}
 	for _, n := range alive {
-		n.ready()
+		n.awaitReady()
 	}
 }
 
-// empty throws away what a node holds.
-func (n *node) empty() {
+// wipeData deletes the node's data directory.
+func (n *node) wipeData() {
 	n.c.t.Helper()
 	if err := os.RemoveAll(n.spec.Home + "/data"); err != nil {
 		n.c.t.Fatal(err)
@@ -85,85 +86,86 @@ func (n *node) empty() {
 }
 
 // One of three nodes is lost permanently. An empty node at its address replaces it, although the
-// others have restarted and never saw it. Lost again, it is removed, and is told so when it returns
-// with its data.
+// others have restarted since the loss. When it is lost again it is removed, and when it returns
+// with its data it exits and reports why.
 func TestPermanentNodeLoss(t *testing.T) {
 	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await()
+	c.awaitMembers()
 	lost := c.nodes[2]
 	if err := c.remove(c.nodes[0], lost.addr); err == nil || !strings.Contains(err.Error(), "stop it first") {
-		t.Errorf("one that is alive: %v", err)
+		t.Errorf("removing a live node: %v", err)
 	}
 	if err := c.remove(c.nodes[0], c.nodes[0].addr); err == nil || !strings.Contains(err.Error(), "the node that handles this request") {
-		t.Errorf("the one that is asked: %v", err)
+		t.Errorf("removing the node that handles the request: %v", err)
 	}
 	if err := c.remove(c.nodes[0], "127.0.0.1:1"); err == nil || !strings.Contains(err.Error(), "no member is called") || !strings.Contains(err.Error(), lost.addr) {
-		t.Errorf("nobody: %v", err)
+		t.Errorf("removing an unknown node: %v", err)
 	}
 
-	c.lose(lost)
-	c.again()
-	lost.empty()
+	c.killAndAwaitDown(lost)
+	c.restartAll()
+	lost.wipeData()
 	began := time.Now()
 	lost.launch()
-	lost.ready()
-	c.await()
-	c.writable()
-	results.within(t, "a node lost for good", "an empty one at its address → ready", 1, 15*time.Second, since(began))
+	lost.awaitReady()
+	c.awaitMembers()
+	c.expectWritable()
+	results.within(t, "permanent node loss", "an empty node at its address → ready", 1, 15*time.Second, since(began))
 
-	c.lose(lost)
+	c.killAndAwaitDown(lost)
 	began = time.Now()
 	if err := c.remove(c.nodes[1], lost.addr); err != nil {
 		t.Fatal(err)
 	}
-	results.within(t, "a node lost for good", "members remove", 1, 5*time.Second, since(began))
+	results.within(t, "permanent node loss", "members remove", 1, 5*time.Second, since(began))
 	if err := c.remove(c.nodes[0], lost.addr); err != nil {
-		t.Errorf("said twice: %v", err)
+		t.Errorf("removing it again: %v", err)
 	}
 	for _, n := range c.alive() {
-		proctest.Eventually(t, proctest.Timeout, "nothing waits for it", func() error {
+		proctest.Eventually(t, proctest.Timeout, "the upgrade no longer waits for the node", func() error {
 			if waits, err := n.waitsFor(lost); err != nil || waits {
 				return fmt.Errorf("%v: %v %v", n, waits, err)
 			}
 			return nil
 		})
 	}
-	c.writable()
+	c.expectWritable()
 	if err := c.remove(c.nodes[0], c.nodes[1].addr); err == nil {
-		t.Error("one of two was removed")
+		t.Error("one of the two remaining nodes was removed")
 	}
 
 	lost.launch() // with its data
 	if code := lost.server.Wait(proctest.Timeout); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
-		t.Errorf("it comes back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
+		t.Errorf("removed node restarted: exit code %d, want %d and the remedy in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
-	c.writable()
+	c.expectWritable()
 	lost.launch("--replace-node")
-	lost.ready()
-	c.await()
-	c.writable()
+	lost.awaitReady()
+	c.awaitMembers()
+	c.expectWritable()
 
 	// A node that the operator removed was only temporarily down.
 	lost.up = false
 	lost.server.Pause()
-	proctest.Eventually(t, proctest.Timeout, "it is seen as down", func() error { return c.remove(c.nodes[0], lost.addr) })
+	proctest.Eventually(t, proctest.Timeout, "the paused node can be removed", func() error { return c.remove(c.nodes[0], lost.addr) })
 	lost.server.Resume()
 	if code := lost.server.Wait(proctest.Timeout); code != exitData || !strings.Contains(lost.tail("nacos.log", 2000), "--replace-node") {
-		t.Errorf("it is back: exit code %d, want %d and what to do in\n%s", code, exitData, lost.tail("nacos.log", 2000))
+		t.Errorf("removed node resumed: exit code %d, want %d and the remedy in\n%s", code, exitData, lost.tail("nacos.log", 2000))
 	}
-	c.await()
-	c.writable()
+	c.awaitMembers()
+	c.expectWritable()
 }
 
-// A node of 1.X is lost for good in the middle of an upgrade. It is waited for until it is
-// replaced, at its address or elsewhere, or removed; restarts of the others change nothing.
+// A 1.X node is lost permanently in the middle of an upgrade. The upgrade waits until it is
+// replaced, at its address or elsewhere, or removed. Restarting the other nodes does not change
+// that.
 func TestUpgradePermanentNodeLoss(t *testing.T) {
 	long(t)
-	ways := map[string]func(u *upgrade, lost *node){
+	remedies := map[string]func(u *upgrade, lost *node){
 		"an empty node at its address": func(u *upgrade, lost *node) {
-			lost.empty()
+			lost.wipeData()
 			lost.old.Store(false)
 			u.launch(lost)
 		},
@@ -179,21 +181,21 @@ func TestUpgradePermanentNodeLoss(t *testing.T) {
 			}
 		},
 	}
-	for name, way := range ways {
-		for _, again := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%s, others restarted %v", name, again), func(t *testing.T) {
+	for name, remedy := range remedies {
+		for _, restartOthers := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, others restarted %v", name, restartOthers), func(t *testing.T) {
 				t.Parallel()
-				u := beginUpgrade(t, "upgrade, a node lost for good", loopback{}, 3, true, mixture)
-				u.alwaysAvailable = false // a node is killed, and two voters of three need each other
+				u := beginUpgrade(t, "upgrade, permanent node loss", loopback{}, 3, true, mixedPlan)
+				u.alwaysAvailable = false // a node is killed, so a quorum needs both remaining voters
 				lost := u.nodes[2]
 				u.replace(u.nodes[0], false)
 				u.replace(u.nodes[1], false)
-				u.lose(lost)
-				if again {
+				u.killAndAwaitDown(lost)
+				if restartOthers {
 					u.replace(u.nodes[0], false)
 					u.replace(u.nodes[1], false)
 				}
-				u.expectNoDecision("v1", 10*checkEvery)
+				u.expectNoDecision("v1", 10*checkInterval)
 				for _, n := range u.alive() {
 					members, err := n.api.members()
 					if err != nil {
@@ -208,8 +210,8 @@ func TestUpgradePermanentNodeLoss(t *testing.T) {
 						t.Errorf("%v does not wait for it: %v", n, err)
 					}
 				}
-				way(u, lost)
-				u.switched()
+				remedy(u, lost)
+				u.awaitUpgrade()
 				u.finish()
 			})
 		}

@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// F5: each node in turn is asked to end and started again, under load.
+// F5: each node in turn is stopped gracefully and restarted, under load.
 func TestRollingRestart(t *testing.T) {
 	long(t)
-	r := begin(t, "F5 rolling restart", loopback{}, 3, defaultPlan)
+	r := beginRun(t, "F5 rolling restart", loopback{}, 3, defaultPlan)
 	r.alwaysAvailable = true
-	var drains, starts []lap
+	var drains, starts []interval
 	for _, n := range r.nodes {
-		drains = append(drains, last(n.stop()))
+		drains = append(drains, justEnded(n.stop()))
 		n.launch()
-		starts = append(starts, last(n.ready()))
-		r.await()
-		r.traffic(2 * time.Second)
+		starts = append(starts, justEnded(n.awaitReady()))
+		r.awaitMembers()
+		r.runLoad(2 * time.Second)
 	}
 	r.within("SIGTERM → exit 0", 5*time.Second, drains...)
 	r.within("start → ready", 15*time.Second, starts...)

@@ -26,27 +26,27 @@ var defaultPlan = loadtest.Plan{
 	Beat: [2]loadtest.Seconds{1, 3}, Life: [2]loadtest.Seconds{4, 60}, PersistentLife: [2]loadtest.Seconds{2, 10}, Crashes: 1.0 / 3, Lists: 100,
 }
 
-// begin starts a cluster of n nodes with a load and returns when all is well.
-func begin(t testing.TB, fault string, g testNetwork, n int, p loadtest.Plan) *run {
+// beginRun starts a cluster of n nodes under load and returns once the load is steady.
+func beginRun(t testing.TB, fault string, g testNetwork, n int, p loadtest.Plan) *run {
 	t.Helper()
 	c := newCluster(t, g, n)
 	c.start()
-	return c.loaded(t, fault, p)
+	return c.startLoad(t, fault, p)
 }
 
-// loaded puts a load on a cluster that runs and returns when all is well.
-func (c *cluster) loaded(t testing.TB, fault string, p loadtest.Plan) *run {
+// startLoad starts a load on a running cluster and returns once the load is steady.
+func (c *cluster) startLoad(t testing.TB, fault string, p loadtest.Plan) *run {
 	t.Helper()
-	c.await()
-	c.mix(p.Variety)
+	c.awaitMembers()
+	c.setVariety(p.Variety)
 	r := &run{cluster: c, t: t, fault: fault}
 	r.load = loadtest.Start(t, c.history, p, endpoints(c.alive()))
 	r.load.Steady()
 	return r
 }
 
-// traffic lets the load work for some time.
-func (r *run) traffic(d time.Duration) { r.load.Sleep(d) }
+// runLoad lets the load run for d.
+func (r *run) runLoad(d time.Duration) { r.load.Sleep(d) }
 
 // expect records a measurement for this fault.
 func (r *run) expect(ok bool, what, measured, limit string) {
@@ -54,8 +54,8 @@ func (r *run) expect(ok bool, what, measured, limit string) {
 	results.expect(r.t, ok, r.fault, what, measured, limit)
 }
 
-// within checks that no lap exceeds a limit; see [table.within].
-func (r *run) within(what string, limit time.Duration, laps ...lap) {
+// within checks that no interval exceeds a limit; see [table.within].
+func (r *run) within(what string, limit time.Duration, laps ...interval) {
 	r.t.Helper()
 	results.within(r.t, r.fault, what, 1, limit, laps...)
 }
@@ -65,16 +65,16 @@ func (r *run) measure(what string, times ...time.Duration) { results.measure(r.f
 // end checks that the cluster has recovered, that its nodes agree, and that all reads were valid.
 func (r *run) end() {
 	r.t.Helper()
-	r.await()
+	r.awaitMembers()
 	r.load.Settle()
-	r.agree()
-	r.measure("one activation a service", r.grains())
-	r.lastWrites()
+	r.awaitAgreement()
+	r.measure("one activation per service", r.awaitSingleActivations())
+	r.checkFinalWrites()
 	r.load.ReadBack()
 	r.check()
 }
 
-// check stops the load and reports what its clients saw.
+// check stops the load and reports the violations that its clients observed.
 func (r *run) check() {
 	r.t.Helper()
 	r.load.Halt()
@@ -90,12 +90,12 @@ func (r *run) check() {
 	r.expect(err == nil, "violations", v.String(), "")
 }
 
-// agree waits until all nodes show the same of each service.
-func (r *run) agree() {
+// awaitAgreement waits until all nodes list the same instances for each service.
+func (r *run) awaitAgreement() {
 	r.t.Helper()
 	took := time.Duration(0)
 	for s := range r.load.AllServices() {
-		took += proctest.Eventually(r.t, proctest.Timeout, fmt.Sprintf("all nodes show the same of %s", loadtest.ServiceName(s)), func() error {
+		took += proctest.Eventually(r.t, proctest.Timeout, fmt.Sprintf("all nodes list the same instances of %s", loadtest.ServiceName(s)), func() error {
 			var first []loadtest.ListedInstance
 			for i, n := range r.alive() {
 				list, err := n.api.List(s)
@@ -115,24 +115,24 @@ func (r *run) agree() {
 	r.t.Logf("all nodes agree after %v", took)
 }
 
-// grains waits until no service has two activations.
-func (r *run) grains() time.Duration {
+// awaitSingleActivations waits until no service has two activations.
+func (r *run) awaitSingleActivations() time.Duration {
 	r.t.Helper()
 	begin := time.Now()
 	for _, n := range r.alive() {
-		proctest.Eventually(r.t, proctest.Timeout, "one activation a service", func() error {
+		proctest.Eventually(r.t, proctest.Timeout, "one activation per service", func() error {
 			all, err := n.api.actors(10 * r.load.AllServices())
 			if err != nil {
 				return err
 			}
-			at := map[string]string{}
+			nodeOf := map[string]string{}
 			for _, a := range all {
-				if other, twice := at[a.Identity]; twice {
+				if other, twice := nodeOf[a.Identity]; twice {
 					return fmt.Errorf("%s is active on %s and on %s", a.Identity, other, a.Node)
 				}
-				at[a.Identity] = a.Node
+				nodeOf[a.Identity] = a.Node
 			}
-			if len(at) == 0 {
+			if len(nodeOf) == 0 {
 				return fmt.Errorf("no activation at all")
 			}
 			return nil
@@ -141,14 +141,15 @@ func (r *run) grains() time.Duration {
 	return time.Since(begin)
 }
 
-// lastWrites checks that each node takes writes of both kinds, which all nodes then list.
-func (r *run) lastWrites() {
+// checkFinalWrites checks that each node accepts an ephemeral and a persistent registration. The
+// read-back that follows checks that all nodes list them.
+func (r *run) checkFinalWrites() {
 	r.t.Helper()
 	for _, persistent := range []bool{false, true} {
 		for _, n := range r.alive() {
 			in := r.history.NewInstance(map[bool]int{false: 0, true: r.load.Services}[persistent], persistent)
 			if out := r.load.Attempt(in, loadtest.Register, n.api.Endpoint); out != loadtest.Acked {
-				r.t.Errorf("%v does not take the last write (persistent: %v)", n, persistent)
+				r.t.Errorf("%v does not accept the final write (persistent: %v)", n, persistent)
 			}
 		}
 	}

@@ -16,41 +16,42 @@ import (
 	"nactor/test/proctest"
 )
 
-// fleet is a large number of instances that need not beat often.
+// fleet is a large set of instances that rarely need a heartbeat.
 type fleet struct{ services, instances int }
 
 func (f fleet) size() int { return f.services * f.instances }
 
-// params names instance i: neighbors belong to different services.
+// params returns the query parameters of instance i. Consecutive instances belong to different
+// services.
 func (f fleet) params(i int) string {
 	s, n := i%f.services, i/f.services
 	return fmt.Sprintf("serviceName=DEFAULT_GROUP%%40%%40fleet-%d&ip=10.200.0.%d&port=8080", s, n+1)
 }
 
-// register is the registration of instance i as it goes over the wire.
+// register returns the raw HTTP request that registers instance i.
 func (f fleet) register(i int) []byte {
 	body := f.params(i) + "&metadata=" + url.QueryEscape(`{"preserved.heart.beat.timeout":"600000","preserved.ip.delete.timeout":"600000"}`)
 	return fmt.Appendf(nil, "POST /nacos/v1/ns/instance HTTP/1.1\r\nHost: fleet\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 }
 
-// A node joins a cluster that holds a lot. Heartbeats go on meanwhile.
+// A node joins a cluster with many instances, while heartbeats continue.
 func TestJoinLargeCluster(t *testing.T) {
 	proctest.Long(t) // serial: it needs the CPUs
 	const fault = "join, 20,000 × 5"
 	f := fleet{20_000, 5}
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await()
+	c.awaitMembers()
 	begin := time.Now()
 	var wg sync.WaitGroup
 	for i, n := range c.nodes {
-		part := f.size() / len(c.nodes)
-		first := i * part
+		count := f.size() / len(c.nodes)
+		first := i * count
 		if i == len(c.nodes)-1 {
-			part = f.size() - first
+			count = f.size() - first
 		}
 		wg.Go(func() {
-			load := bench.Load{Addr: n.addr, Connections: 16, Count: part, Request: func(i int) []byte { return f.register(first + i) }}
+			load := bench.Load{Addr: n.addr, Connections: 16, Count: count, Request: func(i int) []byte { return f.register(first + i) }}
 			o, err := load.Run(context.Background())
 			if err != nil || o.Errors > 0 {
 				t.Errorf("%v: %d of %d registrations failed: %v %v", n, o.Errors, o.Requests, err, o.FirstError)
@@ -59,68 +60,69 @@ func TestJoinLargeCluster(t *testing.T) {
 	}
 	wg.Wait()
 	t.Logf("%d registrations in %v, %.0f/s", f.size(), loadtest.Short(time.Since(begin)), float64(f.size())/time.Since(begin).Seconds())
-	r := c.loaded(t, fault, defaultPlan)
+	r := c.startLoad(t, fault, defaultPlan)
 	memory := func() string {
 		var out []string
 		for _, n := range r.alive() {
-			out = append(out, fmt.Sprintf("%.0f", n.resident(t)))
+			out = append(out, fmt.Sprintf("%.0f", n.residentMiB(t)))
 		}
 		return strings.Join(out, ", ") + " MiB"
 	}
-	beats := r.beater(f)
-	r.traffic(10 * time.Second)
-	before := beats.take()
+	beats := r.startBeater(f)
+	r.runLoad(10 * time.Second)
+	before := beats.drain()
 	results.add(row{fault, "VmRSS before, of 3 nodes", memory(), "", passed})
 
 	n := r.join(r.nodes[0])
 	begin = time.Now()
-	n.ready()
+	n.awaitReady()
 	r.within("started → ready", 30*time.Second, since(begin))
 	proctest.Eventually(t, 2*time.Minute, "the new node owns its share", func() error {
-		own, err := r.nodes[0].api.grainsOn(n.addr)
-		if share := f.services / 4; err == nil && own < share*8/10 {
-			return fmt.Errorf("%d grains on %v, of %d", own, n, share)
+		owned, err := r.nodes[0].api.grainsOn(n.addr)
+		if share := f.services / 4; err == nil && owned < share*8/10 {
+			return fmt.Errorf("%d grains on %v, of %d", owned, n, share)
 		}
 		return err
 	})
 	r.within("started → owns its share", time.Minute, since(begin))
-	during := beats.take()
+	during := beats.drain()
 	r.load.Add(n.api.Endpoint)
-	r.measure("heartbeat before", durations(before, lap.wall)...)
-	results.within(t, fault, "heartbeat during the move, p99", 0.99, 100*time.Millisecond, during...)
+	r.measure("heartbeat before", durations(before, interval.wall)...)
+	results.within(t, fault, "heartbeat during rebalancing, p99", 0.99, 100*time.Millisecond, during...)
 	r.expect(beats.errors() == 0, "heartbeats that failed", fmt.Sprint(beats.errors()), "0")
-	r.traffic(5 * time.Second)
+	r.runLoad(5 * time.Second)
 	results.add(row{fault, "VmRSS after, of 4 nodes", memory(), "", passed})
 	took := n.stop()
 	r.load.Remove(n.api.Endpoint)
-	leave := beats.take()
-	r.within("leaves: SIGTERM → exit 0", 15*time.Second, last(took))
+	leave := beats.drain()
+	r.within("leaves: SIGTERM → exit 0", 15*time.Second, justEnded(took))
 	results.within(t, fault, "heartbeat while it leaves, p99", 0.99, 100*time.Millisecond, leave...)
 	beats.stop()
 	r.end()
 }
 
-// grainsOn returns how many grains are active on the node with an address.
+// grainsOn returns how many service grains are active on the node at addr.
 func (e api) grainsOn(addr string) (int, error) {
 	var v struct{ Data struct{ Count int } }
 	err := e.Get("/v1/core/ops/actors?kind=service&pageNo=1&pageSize=1&node="+addr, &v)
 	return v.Data.Count, err
 }
 
-// beater beats for a fleet through the nodes that there are at its beginning, and measures.
+// beater sends heartbeats for a fleet and measures their latency. It uses the nodes that were
+// serving when it started.
 type beater struct {
 	quit chan struct{}
 	wg   sync.WaitGroup
 
 	mu     sync.Mutex
-	times  []lap
+	times  []interval
 	failed int
 }
 
-// beatsPerSecond is far below what the nodes can do: how long one beat takes is measured.
+// beatsPerSecond is far below the nodes' capacity, because the test measures latency.
 const beatsPerSecond = 800
 
-func (r *run) beater(f fleet) *beater {
+func (r *run) startBeater(f fleet) *beater {
 	b := &beater{quit: make(chan struct{})}
 	nodes := r.alive()
 	const clients = 8
@@ -138,7 +140,7 @@ func (r *run) beater(f fleet) *beater {
 				begin := time.Now()
 				err := n.api.Do(http.MethodPut, "/v1/ns/instance/beat?"+f.params(rand.IntN(f.size())), []byte{}, loadtest.WriteTimeout, func(body []byte) error {
 					if !strings.Contains(string(body), "10200") {
-						return fmt.Errorf("answer %s", body)
+						return fmt.Errorf("response %s", body)
 					}
 					return nil
 				})
@@ -164,8 +166,8 @@ func (b *beater) stop() {
 	b.wg.Wait()
 }
 
-// take returns the times since it was last asked.
-func (b *beater) take() []lap {
+// drain returns the latencies recorded since the previous call.
+func (b *beater) drain() []interval {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := b.times

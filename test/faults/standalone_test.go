@@ -13,7 +13,7 @@ func TestStandalone(t *testing.T) {
 	c.nodes[0].spec.Mode = "standalone"
 	c.nodes[0].spec.Args = c.nodes[0].spec.Args[:len(c.nodes[0].spec.Args)-2] // without members
 	c.start()
-	r := c.loaded(t, "standalone", defaultPlan)
-	r.traffic(40 * time.Second) // some expire
+	r := c.startLoad(t, "standalone", defaultPlan)
+	r.runLoad(40 * time.Second) // long enough for some instances to expire
 	r.end()
 }

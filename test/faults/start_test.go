@@ -9,8 +9,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// Three nodes form a cluster in whichever order they start, also when a late one comes long
-// after the others, and none serves alone.
+// Three nodes form a cluster in any start order, even if the last one starts long after the others.
+// None is ready before all have started.
 func TestStartOrders(t *testing.T) {
 	long(t)
 	var times []time.Duration
@@ -19,16 +19,16 @@ func TestStartOrders(t *testing.T) {
 			c := newCluster(t, loopback{}, 3)
 			c.nodes[order[0]].launch()
 			c.nodes[order[1]].launch()
-			// The first start of a cluster needs all of its nodes: until then 503.
+			// Bootstrapping a cluster needs all of its nodes. Until then they return 503.
 			c.expectUnready(order[0], order[1])
 			begin := time.Now()
 			c.nodes[order[2]].launch()
 			for _, n := range c.nodes {
-				n.ready()
+				n.awaitReady()
 			}
-			c.await()
+			c.awaitMembers()
 			times = append(times, time.Since(begin))
-			c.writable()
+			c.expectWritable()
 		})
 	}
 	results.measure("start", "last node started → all ready and agreed", times...)
@@ -39,7 +39,7 @@ func (c *cluster) expectUnready(nodes ...int) {
 	c.t.Helper()
 	for _, i := range nodes {
 		n := c.nodes[i]
-		proctest.Eventually(c.t, proctest.Timeout, "the node answers", func() error {
+		proctest.Eventually(c.t, proctest.Timeout, "the node responds", func() error {
 			err := n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTimeout, nil)
 			switch {
 			case err == nil:
@@ -52,8 +52,9 @@ func (c *cluster) expectUnready(nodes ...int) {
 	}
 }
 
-// writable checks that each node takes both kinds of registrations, and that all list them.
-func (c *cluster) writable() {
+// expectWritable checks that each node accepts ephemeral and persistent registrations, and that all
+// nodes list them.
+func (c *cluster) expectWritable() {
 	c.t.Helper()
 	for i, n := range c.alive() {
 		for _, persistent := range []bool{false, true} {
@@ -63,7 +64,7 @@ func (c *cluster) writable() {
 				continue
 			}
 			for _, other := range c.alive() {
-				proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%v lists what %v took", other, n), func() error {
+				proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%v lists what %v accepted", other, n), func() error {
 					list, err := other.api.List(i)
 					for _, s := range list {
 						if s.ID == in.ID {
@@ -77,29 +78,29 @@ func (c *cluster) writable() {
 	}
 }
 
-// All nodes but the last form the cluster; more join and leave again under load.
+// Three nodes form the cluster; two more join and leave again under load.
 func TestGrowAndShrink(t *testing.T) {
 	long(t)
-	r := begin(t, "grow, shrink", loopback{}, 3, defaultPlan)
+	r := beginRun(t, "grow, shrink", loopback{}, 3, defaultPlan)
 	r.alwaysAvailable = true
-	var joins, leaves []lap
-	const more = 2
-	for range more {
+	var joins, leaves []interval
+	const extraNodes = 2
+	for range extraNodes {
 		n := r.join(r.nodes[0])
 		begin := time.Now()
-		n.ready()
-		r.await()
+		n.awaitReady()
+		r.awaitMembers()
 		joins = append(joins, since(begin))
 		r.load.Add(n.api.Endpoint)
-		r.traffic(5 * time.Second)
+		r.runLoad(5 * time.Second)
 	}
-	for range more {
+	for range extraNodes {
 		n := r.nodes[len(r.alive())-1]
-		// Its clients are notified of its end before it comes, as an operator would.
+		// Take the node out of the clients' server list before stopping it, as an operator would.
 		r.load.Remove(n.api.Endpoint)
-		leaves = append(leaves, last(n.stop()))
-		r.await()
-		r.traffic(5 * time.Second)
+		leaves = append(leaves, justEnded(n.stop()))
+		r.awaitMembers()
+		r.runLoad(5 * time.Second)
 	}
 	r.within("a node joins: started → ready and known to all", 15*time.Second, joins...)
 	r.within("a node leaves: SIGTERM → exit 0", 15*time.Second, leaves...)

@@ -15,18 +15,18 @@ import (
 	"nactor/test/proctest"
 )
 
-// All nodes get 3 % of the time while clients come and die without deregistering. Members flap and
-// requests pile up. With CPU again, the cluster has to clean up by itself.
+// All nodes run only 3% of the time while clients register and die without deregistering. Members
+// flap and requests pile up. Once the nodes get CPU again, the cluster must clean up by itself.
 func TestStarved(t *testing.T) {
 	const fault = "CPU starvation"
 	long(t)
 	c := newCluster(t, loopback{}, 3)
 	c.start()
-	c.await()
+	c.awaitMembers()
 	before := c.usage()
 
-	ctx, end := context.WithTimeout(t.Context(), time.Minute)
-	defer end()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	var clients churn
 	var wg sync.WaitGroup
 	for _, n := range c.nodes {
@@ -38,16 +38,16 @@ func TestStarved(t *testing.T) {
 	wg.Wait()
 	t.Logf("%d clients registered, %d did not", clients.registered.Load(), clients.failed.Load())
 	if clients.registered.Load() < 100 || clients.failed.Load() == 0 {
-		t.Fatal("the run is void: it needs instances to remove, and nodes that do not keep up")
+		t.Fatal("the run is inconclusive: it needs instances to remove, and nodes that do not keep up")
 	}
 
 	begin := time.Now()
 	for _, n := range c.nodes {
-		n.ready()
+		n.awaitReady()
 	}
-	c.await()
+	c.awaitMembers()
 	ready := time.Since(begin)
-	results.within(t, fault, "CPU is back → all ready", 1, 15*time.Second, last(ready))
+	results.within(t, fault, "CPU is back → all ready", 1, 15*time.Second, justEnded(ready))
 	for i, n := range c.nodes {
 		// Instances expire after 30 s, and their services a minute later.
 		proctest.Eventually(t, 4*time.Minute, fmt.Sprint(n, " has nothing left of dead clients"), func() error {
@@ -68,7 +68,7 @@ func TestStarved(t *testing.T) {
 	}
 	for _, n := range c.nodes {
 		if err := n.api.Register(c.history.NewInstance(0, true)); err != nil {
-			t.Errorf("%v takes no persistent instance: %v", n, err)
+			t.Errorf("%v rejects a persistent instance: %v", n, err)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (n *node) starve(ctx context.Context) {
 	}
 }
 
-// churn is clients that register an instance in a service of their own and die.
+// churn simulates clients that each register an instance in their own service and die.
 type churn struct{ started, registered, failed atomic.Int64 }
 
 func (c *churn) run(ctx context.Context, n *node) {

@@ -12,7 +12,7 @@ import (
 	"nactor/test/loadtest"
 )
 
-// results is the table that ends the output.
+// results is the table printed at the end of the output.
 var results table
 
 type table struct {
@@ -23,7 +23,7 @@ type table struct {
 // row is one measurement for one fault.
 type row struct {
 	fault, what, measured, limit string
-	verdict                      string
+	status                       string
 }
 
 const (
@@ -45,13 +45,13 @@ func (tb *table) expect(t testing.TB, ok bool, fault, what, measured, limit stri
 	t.Helper()
 	r := row{fault, what, measured, limit, passed}
 	if !ok {
-		r.verdict = failed
+		r.status = failed
 		t.Errorf("%s: %s: %s, limit %s", fault, what, measured, limit)
 	}
 	tb.add(r)
 }
 
-// skip notes that a fault cannot be caused here, and skips the test.
+// skip records that a fault cannot be injected here, and skips the test.
 func (tb *table) skip(t testing.TB, fault, why string) {
 	t.Helper()
 	tb.add(row{fault, why, "", "", skipped})
@@ -68,7 +68,7 @@ func (tb *table) print(w io.Writer) {
 	out := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(out, "FAULT\tWHAT\tMEASURED\tLIMIT\tRESULT")
 	for _, r := range tb.rows {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", r.fault, r.what, r.measured, r.limit, r.verdict)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", r.fault, r.what, r.measured, r.limit, r.status)
 	}
 	out.Flush()
 }
@@ -76,58 +76,57 @@ func (tb *table) print(w io.Writer) {
 // distribution is a sorted series of durations.
 type distribution []time.Duration
 
-func newSpread(times []time.Duration) distribution {
+func newDistribution(times []time.Duration) distribution {
 	s := slices.Clone(times)
 	slices.Sort(s)
 	return s
 }
 
-// at returns a quantile.
-func (s distribution) at(share float64) time.Duration {
+func (s distribution) quantile(quantile float64) time.Duration {
 	if len(s) == 0 {
 		return 0
 	}
-	return s[min(len(s)-1, int(share*float64(len(s))))]
+	return s[min(len(s)-1, int(quantile*float64(len(s))))]
 }
 
-func (s distribution) max() time.Duration { return s.at(1) }
+func (s distribution) max() time.Duration { return s.quantile(1) }
 
 func (s distribution) String() string {
-	return fmt.Sprintf("median %v, max %v (%d)", loadtest.Short(s.at(0.5)), loadtest.Short(s.max()), len(s))
+	return fmt.Sprintf("median %v, max %v (%d)", loadtest.Short(s.quantile(0.5)), loadtest.Short(s.max()), len(s))
 }
 
-// lap is a time that was measured.
-type lap struct{ from, to time.Time }
+// interval is a measured span of time.
+type interval struct{ from, to time.Time }
 
-func since(from time.Time) lap { return lap{from, time.Now()} }
+func since(from time.Time) interval { return interval{from, time.Now()} }
 
-// last returns the lap of a duration that has just ended.
-func last(d time.Duration) lap { return since(time.Now().Add(-d)) }
+// justEnded returns the interval of length d that ends now.
+func justEnded(d time.Duration) interval { return since(time.Now().Add(-d)) }
 
-func (l lap) wall() time.Duration { return l.to.Sub(l.from) }
+func (l interval) wall() time.Duration { return l.to.Sub(l.from) }
 
-// net is the duration minus machine stalls.
-func (l lap) net() time.Duration {
+// withoutStalls returns the duration minus machine stalls.
+func (l interval) withoutStalls() time.Duration {
 	return l.wall() - min(loadtest.MaxStall, loadtest.Stalled(l.from, l.to))
 }
 
-func durations(laps []lap, of func(lap) time.Duration) (s distribution) {
-	for _, l := range laps {
+func durations(intervals []interval, of func(interval) time.Duration) (s distribution) {
+	for _, l := range intervals {
 		s = append(s, of(l))
 	}
-	return newSpread(s)
+	return newDistribution(s)
 }
 
-// measure reports times whose limit the simulator proves.
+// measure reports durations without checking them, because the simulator verifies their limit.
 func (tb *table) measure(fault, what string, times ...time.Duration) {
-	tb.add(row{fault, what, newSpread(times).String(), "", measured})
+	tb.add(row{fault, what, newDistribution(times).String(), "", measured})
 }
 
-// within checks a time limit that the simulator does not prove: a share of the laps must keep
-// it once the stalls of the machine are subtracted.
-func (tb *table) within(t testing.TB, fault, what string, share float64, limit time.Duration, laps ...lap) {
+// within checks a time limit that the simulator does not verify: the given quantile of the
+// intervals, minus machine stalls, must not exceed it.
+func (tb *table) within(t testing.TB, fault, what string, quantile float64, limit time.Duration, intervals ...interval) {
 	t.Helper()
-	wall, net := durations(laps, lap.wall).at(share), durations(laps, lap.net).at(share)
-	tb.expect(t, len(laps) > 0 && net <= limit, fault, what,
-		fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(laps)), "≤ "+limit.String())
+	wall, net := durations(intervals, interval.wall).quantile(quantile), durations(intervals, interval.withoutStalls).quantile(quantile)
+	tb.expect(t, len(intervals) > 0 && net <= limit, fault, what,
+		fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(intervals)), "≤ "+limit.String())
 }

@@ -14,7 +14,7 @@ import (
 // tally holds the counts that clients expect.
 type tally struct {
 	services, instances, ephemeral int
-	indeterminate                  int // persistent instances that may be there or not
+	indeterminate                  int // persistent instances that may or may not exist
 }
 
 func (u *upgrade) tally() (k tally) {
@@ -35,9 +35,9 @@ func (u *upgrade) tally() (k tally) {
 	return k
 }
 
-// about reports whether a number of instances is one that clients know of.
-func (k tally) about(n, known int) bool {
-	return n >= known-k.indeterminate && n <= known+k.indeterminate
+// matches reports whether n equals expected, allowing for indeterminate instances.
+func (k tally) matches(n, expected int) bool {
+	return n >= expected-k.indeterminate && n <= expected+k.indeterminate
 }
 
 // compare suspends changes and checks that both data models are equal on all nodes and match what
@@ -46,77 +46,78 @@ func (u *upgrade) compare() {
 	u.t.Helper()
 	resume := u.load.Quiet(u.t)
 	defer resume()
-	double := true
-	took := proctest.Eventually(u.t, quietTime, "the structures are equal, and as clients know", func() error {
+	doubleWrite := true
+	took := proctest.Eventually(u.t, convergeTimeout, "the data models are equal and match what clients expect", func() error {
 		want := u.tally()
-		own := 0
+		owned := 0
 		for _, n := range u.newNodes() {
-			c, err := n.api.counts()
+			c, err := n.api.metrics()
 			if err != nil {
 				return err
 			}
 			if err := u.checkMetrics(c, want); err != nil {
-				return fmt.Errorf("%v: %w: %+v, clients know %+v", n, err, c, want)
+				return fmt.Errorf("%v: %w: %+v, clients expect %+v", n, err, c, want)
 			}
-			own += c.OwnInstances1
-			double = c.DoubleWrite
+			owned += c.OwnInstances1
+			doubleWrite = c.DoubleWrite
 			x, err := n.api.explain()
 			if err != nil {
 				return err
 			}
-			if err := x.equal(); err != nil {
+			if err := x.checkConsistent(); err != nil {
 				return fmt.Errorf("%v: %w", n, err)
 			}
 		}
-		if !u.anyOld() && double && !want.about(own, want.instances) {
-			return fmt.Errorf("all nodes own %d instances of %d", own, want.instances)
+		if !u.anyOld() && doubleWrite && !want.matches(owned, want.instances) {
+			return fmt.Errorf("all nodes own %d instances of %d", owned, want.instances)
 		}
 		return nil
 	})
 	u.t.Logf("%s: equal after %v: %+v", u.t.Name(), loadtest.Short(took), u.tally())
 	for _, n := range u.newNodes() {
-		if err := n.api.metricsForm(); err != nil {
+		if err := n.api.checkMetricsFormat(); err != nil {
 			u.t.Errorf("%v: metrics as text: %v", n, err)
 		}
 	}
-	u.agree()
-	proctest.Eventually(u.t, proctest.Timeout, "all instances are listed", u.complete)
-	u.keepsDisabled()
+	u.awaitAgreement()
+	proctest.Eventually(u.t, proctest.Timeout, "all instances are listed", u.checkComplete)
+	u.expectDisabledKept()
 }
 
 // checkMetrics checks a node's metrics while the cluster is idle.
-func (u *upgrade) checkMetrics(c counts, want tally) error {
+func (u *upgrade) checkMetrics(c upgradeMetrics, want tally) error {
 	switch {
 	case c.Pending != 0:
-		return fmt.Errorf("double writes wait")
-	case c.DoubleWrite && !want.about(c.Instances1, want.instances):
-		return fmt.Errorf("another number of instances in 1.x")
+		return fmt.Errorf("double writes are pending")
+	case c.DoubleWrite && !want.matches(c.Instances1, want.instances):
+		return fmt.Errorf("wrong number of instances in 1.x")
 	case c.DoubleWrite && c.Services1 < want.services:
 		return fmt.Errorf("too few services in 1.x")
 	case !c.DoubleWrite && c.Services1+c.Instances1+c.OwnInstances1+c.OwnServices1 != 0:
-		return fmt.Errorf("something is left of 1.x")
+		return fmt.Errorf("1.x data remains")
 	case u.anyOld():
 		return nil // a service owned by a 1.X node has only one data model
 	case c.DoubleWrite && c.Instances1 != c.Instances2 || c.EphemeralInsts2+c.PersistInsts2 != c.Instances2:
 		return fmt.Errorf("numbers of instances differ")
-	case c.EphemeralInsts2 != want.ephemeral || !want.about(c.PersistInsts2, want.instances-want.ephemeral):
-		return fmt.Errorf("another number of instances in 2.0")
+	case c.EphemeralInsts2 != want.ephemeral || !want.matches(c.PersistInsts2, want.instances-want.ephemeral):
+		return fmt.Errorf("wrong number of instances in 2.0")
 	case c.DoubleWrite && c.Services1 != c.Services2:
 		return fmt.Errorf("numbers of services differ")
 	case c.Services2 < want.services || c.Ephemeral2+c.Persistent2 != c.Services2:
-		return fmt.Errorf("another number of services in 2.0")
+		return fmt.Errorf("wrong number of services in 2.0")
 	case c.DoubleWrite && c.Only1+c.Only2 != "":
-		return fmt.Errorf("services in one structure only")
+		return fmt.Errorf("services in only one data model")
 	}
 	return nil
 }
 
-// keepsDisabled checks that instances which no list shows are there, as they were edited.
-func (u *upgrade) keepsDisabled() {
+// expectDisabledKept checks that disabled instances, which lists omit, still exist and have their
+// latest update.
+func (u *upgrade) expectDisabledKept() {
 	u.t.Helper()
-	asked := 0
+	checked := 0
 	for _, in := range u.load.Registered() {
-		if !in.Disabled || asked == 30 {
+		if !in.Disabled || checked == 30 {
 			continue
 		}
 		for _, n := range u.alive() {
@@ -126,12 +127,12 @@ func (u *upgrade) keepsDisabled() {
 				return err
 			})
 			if least, most := in.Edited(); err != nil || edit < least || edit > most {
-				u.t.Errorf("%v: disabled instance %d of service %d with edit %d of %d to %d: %v", n, in.ID, in.Service, edit, least, most, err)
+				u.t.Errorf("%v: disabled instance %d of service %d has edit %d, want %d to %d: %v", n, in.ID, in.Service, edit, least, most, err)
 			}
 		}
-		asked++
+		checked++
 	}
-	if asked == 0 {
+	if checked == 0 {
 		u.t.Error("there is no disabled instance")
 	}
 }

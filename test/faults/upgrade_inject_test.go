@@ -29,7 +29,7 @@ func (u *upgrade) injectFault(n *node, fault string) bool {
 		return n.api.Do("GET", "/v1/console/health/readiness", nil, loadtest.ReadTimeout, nil)
 	})
 	if !early {
-		u.traffic(5 * checkEvery) // what a node does once it is there
+		u.runLoad(5 * checkInterval) // let the node finish its work after startup
 		early = d.triggered()
 	}
 	if early {
@@ -37,25 +37,25 @@ func (u *upgrade) injectFault(n *node, fault string) bool {
 		u.launch(n)
 		return false
 	}
-	n.served()
-	u.await()
+	n.markUp()
+	u.awaitMembers()
 	return true
 }
 
 // faultyNode is a node that exits or pauses at its injected fault.
 type faultyNode struct {
-	u      *upgrade
-	n      *node
-	action string
-	over   func() // ends the pause
-	hit    bool
+	u        *upgrade
+	n        *node
+	action   string
+	endPause func() // records the end of the pause
+	hit      bool
 }
 
 // expectFault records that a node's fault may trigger from now on.
 func (u *upgrade) expectFault(n *node, action string) *faultyNode {
-	d := &faultyNode{u: u, n: n, action: action, over: func() {}}
+	d := &faultyNode{u: u, n: n, action: action, endPause: func() {}}
 	if action == "stop" {
-		d.over = u.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: healed, Paused: true})
+		d.endPause = u.history.Begin(loadtest.NetworkFault{Side: map[int]int{n.id: 1}, Settle: healLimit, Paused: true})
 	}
 	u.history.NodeDown(n.id, action != "stop")
 	return d
@@ -64,27 +64,27 @@ func (u *upgrade) expectFault(n *node, action string) *faultyNode {
 // triggered reports whether the fault has triggered.
 func (d *faultyNode) triggered() bool {
 	if d.action != "stop" {
-		return d.n.ended()
+		return d.n.exited()
 	}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", d.n.server.Pid()))
-	// pid (name) state; the name may hold anything.
+	// The format is "pid (name) state", and the name may contain any character.
 	return err == nil && bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T"))
 }
 
 // awaitFault waits until the fault has triggered.
 func (d *faultyNode) awaitFault() time.Time {
 	d.u.t.Helper()
-	proctest.Eventually(d.u.t, proctest.Timeout, fmt.Sprintf("%v meets its fault", d.n), func() error {
+	proctest.Eventually(d.u.t, proctest.Timeout, fmt.Sprintf("%v reaches its fault point", d.n), func() error {
 		if !d.triggered() {
 			return fmt.Errorf("end of its log:\n%s", d.n.tail(namingLog, 1000))
 		}
 		return nil
 	})
-	d.fell()
+	d.markHit()
 	return time.Now()
 }
 
-func (d *faultyNode) fell() { d.hit, d.n.up = true, false }
+func (d *faultyNode) markHit() { d.hit, d.n.up = true, false }
 
 // revive resumes the node, or restarts it without a fault.
 func (d *faultyNode) revive() {
@@ -94,9 +94,9 @@ func (d *faultyNode) revive() {
 		d.u.history.NodeUp(d.n.id)
 	case d.action == "stop":
 		d.n.server.Resume()
-		d.n.ready() // after a long pause it is unready until it has caught up
+		d.n.awaitReady() // after a long pause it is unready until it has caught up
 	default:
 		d.u.launch(d.n)
 	}
-	d.over()
+	d.endPause()
 }

@@ -10,22 +10,23 @@ import (
 
 // The lines that operators look for in naming-server.log and nacos.log.
 const (
-	lineNotReady = "upgrade check result false"
-	lineReady    = "upgrade check result true"
-	lineWatches  = "Check whether close double write"
-	lineUpgraded = "Upgrade to 2.0.X"
-	lineClosed   = "Disable Double write, stop and clean v1.x cache and features"
-	lineDecided  = "INFO decided mode="
-	lineStarted  = "Nacos started successfully in cluster mode. use embedded storage"
+	lineNotReady         = "upgrade check result false"
+	lineReady            = "upgrade check result true"
+	lineDoubleWriteCheck = "Check whether close double write"
+	lineUpgraded         = "Upgrade to 2.0.X"
+	lineClosed           = "Disable Double write, stop and clean v1.x cache and features"
+	lineDecided          = "INFO decided mode="
+	lineStarted          = "Nacos started successfully in cluster mode. use embedded storage"
 )
 
 const (
-	namingLog  = "naming-server.log"
-	logTime    = "2006-01-02 15:04:05,000"
-	logGranule = time.Millisecond // of the times in logs
+	namingLog     = "naming-server.log"
+	logTime       = "2006-01-02 15:04:05,000"
+	logResolution = time.Millisecond // of log timestamps
 )
 
-// logged returns when a log got lines with a text, in a time or after it.
+// logged returns the timestamps of the log lines that contain text and were written at or after
+// since.
 func (n *node) logged(log, text string, since time.Time) []time.Time {
 	var out []time.Time
 	for line := range strings.Lines(n.log(log)) {
@@ -33,14 +34,14 @@ func (n *node) logged(log, text string, since time.Time) []time.Time {
 			continue
 		}
 		at, err := time.ParseInLocation(logTime, line[:len(logTime)], time.Local)
-		if err == nil && !at.Before(since.Truncate(logGranule)) {
+		if err == nil && !at.Before(since.Truncate(logResolution)) {
 			out = append(out, at)
 		}
 	}
 	return out
 }
 
-// awaitLine waits for a line that was written since, and returns when that was.
+// awaitLine waits for a line with text written at or after since, and returns its timestamp.
 func (n *node) awaitLine(text string, since time.Time) time.Time {
 	n.c.t.Helper()
 	log := namingLog

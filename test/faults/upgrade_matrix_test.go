@@ -13,49 +13,49 @@ import (
 	"nactor/test/proctest"
 )
 
-// The ways up and down, after etcd's tests of the same. The stages share a cluster: each
-// begins with what the one before has left, three nodes of 2.X that run as 2.0.
+// Upgrade and downgrade paths, modeled on etcd's tests. The stages share a cluster: each starts
+// with what the previous one left, three 2.X nodes that run as 2.0.
 func TestUpgradeMatrix(t *testing.T) {
 	long(t)
-	p := mixture
+	p := mixedPlan
 	p.Services, p.Instances, p.PersistentServices, p.PersistentInstances = 200, 2000, 20, 200
 	p.Beat, p.Life = [2]loadtest.Seconds{4, 6}, [2]loadtest.Seconds{10, 120}
 	u := beginUpgrade(t, "upgrade matrix", loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
-	u.stage("U1 one by one", func() { u.compare(); u.up(a, b, c); u.switched(); u.compare() })
-	u.stage("U3 one back, up again", func() { u.thereAndBack(b) })
-	u.stage("U4 two back, up again", func() { u.thereAndBack(c, a) })
-	u.stage("U5 all back, up again", func() { u.thereAndBack(a, b, c) })
+	u.stage("U1 one by one", func() { u.compare(); u.upgradeNodes(a, b, c); u.awaitUpgrade(); u.compare() })
+	u.stage("U3 one back, up again", func() { u.downgradeAndUpgrade(b) })
+	u.stage("U4 two back, up again", func() { u.downgradeAndUpgrade(c, a) })
+	u.stage("U5 all back, up again", func() { u.downgradeAndUpgrade(a, b, c) })
 	u.stage("U7 a node of 1.X joins before the last vote", func() {
-		u.down(c)
+		u.downgradeNodes(c)
 		d := u.add(true)
 		u.replace(c, false)
 		c.awaitLine(lineNotReady, u.since)
 		u.awaitMode("v1", true)
-		u.expectNoDecision("v1", 10*checkEvery)
+		u.expectNoDecision("v1", 10*checkInterval)
 		u.compare()
 		u.drop(d)
-		u.switched()
+		u.awaitUpgrade()
 		u.compare()
 	})
 	u.stage("U9 a node of 1.X joins after one came down", func() {
-		u.down(a)
+		u.downgradeNodes(a)
 		d := u.add(true)
 		u.awaitMode("v1", true)
 		u.compare()
-		u.up(a)
-		u.expectNoDecision("v1", 10*checkEvery)
+		u.upgradeNodes(a)
+		u.expectNoDecision("v1", 10*checkInterval)
 		u.drop(d)
-		u.switched()
+		u.awaitUpgrade()
 	})
 	u.stage("U9 after two came down", func() {
-		u.down(a, b)
+		u.downgradeNodes(a, b)
 		d := u.add(true)
 		u.awaitMode("v1", true)
-		u.up(b, a)
-		u.expectNoDecision("v1", 10*checkEvery)
+		u.upgradeNodes(b, a)
+		u.expectNoDecision("v1", 10*checkInterval)
 		u.drop(d)
-		u.switched()
+		u.awaitUpgrade()
 		u.compare()
 	})
 	u.stage("U10 a node joins and leaves at each point", func() {
@@ -67,31 +67,31 @@ func TestUpgradeMatrix(t *testing.T) {
 			u.awaitMode(mode, true)
 		}
 		join("v2")
-		u.down(a)
+		u.downgradeNodes(a)
 		join("v1")
-		u.down(b)
+		u.downgradeNodes(b)
 		join("v1")
-		u.up(a, b)
-		u.switched()
+		u.upgradeNodes(a, b)
+		u.awaitUpgrade()
 		join("v2")
 	})
 	u.finish()
 }
 
-// thereAndBack takes nodes down and up again.
-func (u *upgrade) thereAndBack(nodes ...*node) {
+// downgradeAndUpgrade downgrades nodes and upgrades them again.
+func (u *upgrade) downgradeAndUpgrade(nodes ...*node) {
 	u.t.Helper()
-	u.down(nodes...)
-	u.up(nodes...)
-	u.switched()
+	u.downgradeNodes(nodes...)
+	u.upgradeNodes(nodes...)
+	u.awaitUpgrade()
 	u.compare()
 }
 
-// U2: all nodes of 1.X are stopped and started as 2.X. What is persistent is complete, what
-// is not is back after a beat.
+// U2: all 1.X nodes are stopped and restarted as 2.X. Persistent instances are all kept, and
+// ephemeral ones return with their next heartbeat.
 func TestUpgradeAllAtOnce(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "U2 all at once", loopback{}, 3, true, mixture)
+	u := beginUpgrade(t, "U2 all at once", loopback{}, 3, true, mixedPlan)
 	u.load.Outage.Store(true)
 	u.since = time.Now()
 	for _, n := range u.nodes {
@@ -111,23 +111,23 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 		n.launch()
 	}
 	for _, n := range u.nodes {
-		n.ready()
+		n.awaitReady()
 	}
-	back := u.recovered()
-	u.within("ready → all that beat listed by all", 5*time.Second, last(back))
-	u.switched()
+	recovery := u.awaitRecovery()
+	u.within("ready → all live instances listed on all nodes", 5*time.Second, justEnded(recovery))
+	u.awaitUpgrade()
 	u.compare()
 	u.finish()
 }
 
-// U6: the decisions come out of a snapshot of the store, not out of its log.
+// U6: the decisions are restored from a raft snapshot instead of the log.
 func TestUpgradeFromSnapshot(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "U6 from a snapshot", loopback{}, 3, true, mixture, "--set", "nactor.store.snapshot-threshold=10")
+	u := beginUpgrade(t, "U6 from a snapshot", loopback{}, 3, true, mixedPlan, "--set", "nactor.store.snapshot-threshold=10")
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
-	u.stage("up", func() { u.up(a, b, c); u.switched() })
+	u.stage("up", func() { u.upgradeNodes(a, b, c); u.awaitUpgrade() })
 	u.stage("a snapshot on each node", func() {
-		u.traffic(2 * time.Second)
+		u.runLoad(2 * time.Second)
 		for _, n := range u.nodes {
 			proctest.Eventually(u.t, time.Minute, fmt.Sprintf("%v has a snapshot", n), func() error {
 				if found, _ := filepath.Glob(filepath.Join(n.spec.Home, "data", "raft", "snapshots", "*", "meta.json")); len(found) == 0 {
@@ -150,64 +150,64 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 		u.compare()
 		u.drop(d)
 	})
-	u.stage("two back, up again", func() { u.thereAndBack(a, b) })
+	u.stage("two back, up again", func() { u.downgradeAndUpgrade(a, b) })
 	u.finish()
 }
 
-// U8: a node of 1.X joins between the decision and the last node that follows it. One node
-// is paused in the middle of its services until the other one is there.
+// U8: a 1.X node joins after the decision, but before the last node has applied it. One node is
+// paused halfway through switching its services until the 1.X node has started.
 func TestUpgradeOldNodeJoinsDuringSwitch(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "U8 1.X joins during the switch", loopback{}, 3, false, mixture)
+	u := beginUpgrade(t, "U8 1.X joins during the switch", loopback{}, 3, false, mixedPlan)
 	slow, last := u.nodes[1], u.nodes[2]
-	u.down(last)
+	u.downgradeNodes(last)
 	if !u.injectFault(slow, "upgrade.mid-flip=stop") {
-		t.Fatal("a node that starts changes over")
+		t.Fatal("the node switched services during startup")
 	}
-	fate := u.expectFault(slow, "stop")
+	faulty := u.expectFault(slow, "stop")
 	u.replace(last, false)
-	fate.awaitFault()
-	d := u.joiner(u.nodes[0])
+	faulty.awaitFault()
+	d := u.newJoiner(u.nodes[0])
 	d.old.Store(true)
 	d.launch()
-	u.traffic(time.Second)
-	fate.revive()
-	d.ready()
+	u.runLoad(time.Second)
+	faulty.revive()
+	d.awaitReady()
 	u.modes.watch(d)
 	u.load.Add(d.api.Endpoint)
-	u.decisions += 2 // up, and back for the new one
+	u.decisions += 2 // the upgrade, and the downgrade for the new node
 	u.awaitMode("v1", true)
 	u.compare()
 	u.drop(d)
-	u.switched()
+	u.awaitUpgrade()
 	u.compare()
 	u.finish()
 }
 
-// U11: an instance is in both data models, with another weight in that of 2.0: all numbers are
-// equal. The switch must not come before they are the same, and must not bring the wrong one.
+// U11: an instance has a different weight in the 2.0 data model, so all counts are equal but the
+// contents are not. The switch must wait until they match, and must not keep the wrong weight.
 func TestUpgradeComparesContents(t *testing.T) {
 	long(t)
 	const fault = "U11 contents"
-	u := beginUpgrade(t, fault, loopback{}, 3, true, mixture)
-	u.up(u.nodes[0], u.nodes[1])
+	u := beginUpgrade(t, fault, loopback{}, 3, true, mixedPlan)
+	u.upgradeNodes(u.nodes[0], u.nodes[1])
 	const addr = "&ip=127.9.9.9&port=1&ephemeral=false"
 	n := u.nodes[0].api
 	var name string
 	// A service owned by the 1.X node has one data model only.
 	for i := 0; name == ""; i++ {
-		tried := fmt.Sprint("contents", i)
-		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+tried+addr, nil, loadtest.WriteTimeout, nil); err != nil {
+		candidate := fmt.Sprint("contents", i)
+		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+candidate+addr, nil, loadtest.WriteTimeout, nil); err != nil {
 			t.Fatal(err)
 		}
-		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+tried+addr, nil, loadtest.WriteTimeout, nil)
+		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+candidate+addr, nil, loadtest.WriteTimeout, nil)
 		if err == nil {
-			name = tried
+			name = candidate
 		} else if i == 20 {
-			t.Fatalf("no service can be written to in v2 alone: %v", err)
+			t.Fatalf("no service can be written to in v2 only: %v", err)
 		}
 	}
-	// All nodes of 2.X tell them apart, and the check names the service.
+	// All 2.X nodes report both weights, and the upgrade check names the service.
 	differ := func() error {
 		for _, n := range u.newNodes() {
 			for ver, want := range map[string]float64{"v1": 1, "v2": 2} {
@@ -227,9 +227,9 @@ func TestUpgradeComparesContents(t *testing.T) {
 		}
 		return nil
 	}
-	proctest.Eventually(t, proctest.Timeout, "the difference is seen", differ)
-	u.up(u.nodes[2])
-	u.switched()
+	proctest.Eventually(t, proctest.Timeout, "the difference is reported", differ)
+	u.upgradeNodes(u.nodes[2])
+	u.awaitUpgrade()
 	for _, n := range u.nodes {
 		var list struct{ Hosts []struct{ Weight float64 } }
 		if err := n.api.Get("/v1/ns/instance/list?serviceName="+name, &list); err != nil || len(list.Hosts) != 1 || list.Hosts[0].Weight != 1 {

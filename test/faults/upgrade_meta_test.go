@@ -11,15 +11,15 @@ import (
 	"nactor/test/proctest"
 )
 
-// describedServices is how many services have metadata of their own.
-const describedServices = 20
+// servicesWithMetadata is how many services get service-level metadata.
+const servicesWithMetadata = 20
 
 func threshold(service int) float64 { return float64(service%5) / 4 }
 
-// describe gives services a threshold and metadata.
-func (u *upgrade) describe() {
+// setServiceMetadata gives services a protect threshold and metadata.
+func (u *upgrade) setServiceMetadata() {
 	u.t.Helper()
-	for s := range describedServices {
+	for s := range servicesWithMetadata {
 		meta := url.QueryEscape(fmt.Sprintf(`{"owner":"team-%d"}`, s))
 		path := fmt.Sprintf("/v1/ns/service?%s&protectThreshold=%v&metadata=%s", u.variety.Params(s), threshold(s), meta)
 		if err := u.nodes[s%len(u.nodes)].api.Do(http.MethodPut, path, nil, loadtest.WriteTimeout, nil); err != nil {
@@ -28,10 +28,10 @@ func (u *upgrade) describe() {
 	}
 }
 
-// described checks that they still have them, on all nodes.
-func (u *upgrade) described() {
+// expectServiceMetadata checks that all nodes still return what setServiceMetadata set.
+func (u *upgrade) expectServiceMetadata() {
 	u.t.Helper()
-	for s := range describedServices {
+	for s := range servicesWithMetadata {
 		for _, n := range u.alive() {
 			proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("%v shows the metadata of %s", n, loadtest.ServiceName(s)), func() error {
 				return n.api.Do(http.MethodGet, "/v1/ns/service?"+n.api.Variety.Params(s), nil, loadtest.ReadTimeout, func(body []byte) error {

@@ -7,17 +7,18 @@ import (
 	"nactor/test/loadtest"
 )
 
-// Where the upgrade of Nacos 2.0.3 goes wrong, and which test shows that ours does not.
+// nacosFaults lists the defects of the upgrade in Nacos 2.0.3, each with the tests that show that
+// Nactor does not have it.
 var nacosFaults = [][2]string{
-	{"N1 nodes decide alone, by stale votes", "TestUpgradeKilled, TestUpgradeStalled: a voter at its vote; the watch of modes of all tests"},
-	{"N2 only numbers are compared", "TestUpgradeComparesContents, TestUpgradeAwkwardServices"},
-	{"N3 a member's change ends the double write", "TestUpgradeNacos/N3"},
-	{"N4 a node starts by what it has stored itself", "TestUpgradeMissedDowngrade/N4"},
-	{"N5 double writes that wait are lost at the way back", "TestUpgradeNacos/N5"},
+	{"N1 nodes decide independently, on stale votes", "TestUpgradeKilled, TestUpgradeStalled: a voter at its vote; the mode watcher in all tests"},
+	{"N2 only counts are compared", "TestUpgradeComparesContents, TestUpgradeAwkwardServices"},
+	{"N3 a member change ends double write", "TestUpgradeNacos/N3"},
+	{"N4 a node starts in its locally stored mode", "TestUpgradeMissedDowngrade/N4"},
+	{"N5 pending double writes are lost in a downgrade", "TestUpgradeNacos/N5"},
 	{"N6 changes during the switch are dropped", "TestUpgradeNacos/N5, N6"},
-	{"N7 a copy makes the dead young", "TestUpgradeNacos/N7"},
-	{"N8 an unknown version is taken for an old one", "TestUpgradeStaysUpgraded/N8"},
-	{"N9 a new owner has old beats", "TestUpgradeFullRun, TestUpgradeFleet: each replaced node moves its services"},
+	{"N7 copying an instance resets its last heartbeat", "TestUpgradeNacos/N7"},
+	{"N8 an unknown version is treated as an old one", "TestUpgradeStaysUpgraded/N8"},
+	{"N9 a new owner has stale heartbeat times", "TestUpgradeFullRun, TestUpgradeFleet: each replaced node moves its services"},
 }
 
 func TestUpgradeNacos(t *testing.T) {
@@ -26,8 +27,8 @@ func TestUpgradeNacos(t *testing.T) {
 	for _, n := range nacosFaults {
 		results.add(row{fault, n[0], "see " + n[1], "", ""})
 	}
-	// Instances come and go all the time.
-	p := mixture
+	// Instances are registered and deregistered constantly.
+	p := mixedPlan
 	p.Life, p.Beat, p.Crashes = [2]loadtest.Seconds{1, 3}, [2]loadtest.Seconds{1, 2}, 0
 	u := beginUpgrade(t, fault, loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
@@ -37,28 +38,28 @@ func TestUpgradeNacos(t *testing.T) {
 		u.replace(a, false)
 		for range 30 {
 			for _, n := range u.newNodes() {
-				if m, err := n.api.counts(); err != nil || m.All20X || !m.DoubleWrite {
-					u.t.Fatalf("%v: %v: with a node of 1.X its metrics are %+v", n, err, m)
+				if m, err := n.api.metrics(); err != nil || m.All20X || !m.DoubleWrite {
+					u.t.Fatalf("%v: %v: with a 1.X node its metrics are %+v", n, err, m)
 				}
 			}
-			u.traffic(modeEvery)
+			u.runLoad(sampleInterval)
 		}
 		u.replace(c, false)
-		u.switched()
+		u.awaitUpgrade()
 		u.compare()
 	})
 	u.stage("N5, N6 back and up while much changes", func() {
 		for _, n := range u.nodes {
 			u.replace(n, true)
-			u.downgraded()
+			u.awaitDowngrade()
 			u.replace(n, false)
-			u.switched()
+			u.awaitUpgrade()
 		}
 		u.compare()
 	})
 	u.stage("N7 the dead do not live longer for a switch", func() {
-		u.abandonInstances(func() { u.replace(a, true); u.downgraded() })
-		u.abandonInstances(func() { u.replace(a, false); u.switched() })
+		u.abandonInstances(func() { u.replace(a, true); u.awaitDowngrade() })
+		u.abandonInstances(func() { u.replace(a, false); u.awaitUpgrade() })
 	})
 	u.finish()
 }
@@ -72,10 +73,10 @@ func (u *upgrade) abandonInstances(change func()) {
 	for i := range dead {
 		in := u.history.NewInstance(i%u.load.Services, false)
 		if u.load.Attempt(in, loadtest.Register, u.nodes[1+i%2].api.Endpoint) != loadtest.Acked {
-			u.t.Fatal("a registration is not answered")
+			u.t.Fatal("a registration is not acknowledged")
 		}
 	}
-	u.traffic(20*time.Second - time.Since(begun))
+	u.runLoad(20*time.Second - time.Since(begun))
 	change()
-	u.traffic(48*time.Second - time.Since(begun))
+	u.runLoad(48*time.Second - time.Since(begun))
 }

@@ -10,7 +10,7 @@ import (
 	"nactor/test/loadtest"
 )
 
-// explanation is what a node says about where the upgrade stands.
+// explanation is a node's report on the state of the upgrade.
 type explanation struct {
 	Mode        string
 	Epoch       int
@@ -40,18 +40,18 @@ func (e api) explain() (x explanation, err error) {
 	return x, err
 }
 
-// equal returns an error if the two data models differ or double writes are pending.
-func (x explanation) equal() error {
+// checkConsistent returns an error if the two data models differ or double writes are pending.
+func (x explanation) checkConsistent() error {
 	for _, m := range x.Members {
 		if m.Pending > 0 || len(m.Differing) > 0 {
-			return fmt.Errorf("%s: %d double writes wait, these differ: %v", m.Address, m.Pending, m.Differing)
+			return fmt.Errorf("%s: %d double writes pending, differing services: %v", m.Address, m.Pending, m.Differing)
 		}
 	}
 	return nil
 }
 
-// counts are the metrics of the upgrade.
-type counts struct {
+// upgradeMetrics is the response of the upgrade metrics endpoint.
+type upgradeMetrics struct {
 	Upgraded        bool `json:"upgraded"`
 	All20X          bool `json:"isAll20XVersion"`
 	DoubleWrite     bool `json:"isDoubleWriteEnabled"`
@@ -72,12 +72,12 @@ type counts struct {
 	Only2 string `json:"service.V2.not.in.V1"`
 }
 
-func (e api) counts() (c counts, err error) {
+func (e api) metrics() (c upgradeMetrics, err error) {
 	err = e.Get("/v1/ns/upgrade/ops/metrics?json=true", &c)
 	return c, err
 }
 
-// metricKeys are the lines of the metrics, in this order.
+// metricKeys are the keys of the text-format metrics, in order.
 var metricKeys = []string{
 	"upgraded", "isAll20XVersion", "isDoubleWriteEnabled", "doubleWriteDelayTaskCount",
 	"serviceCountV1", "instanceCountV1", "serviceCountV2", "instanceCountV2", "subscribeCountV2",
@@ -86,10 +86,10 @@ var metricKeys = []string{
 	"service.V1.not.in.V2", "service.V2.not.in.V1",
 }
 
-var countForm = regexp.MustCompile(`^ *\d+$`)
+var countFormat = regexp.MustCompile(`^ *\d+$`)
 
-// metricsForm describes what is wrong with the form of the metrics as text.
-func (e api) metricsForm() error {
+// checkMetricsFormat returns an error if the text-format metrics are malformed.
+func (e api) checkMetricsFormat() error {
 	var text string
 	if err := e.Do(http.MethodGet, "/v1/ns/upgrade/ops/metrics", nil, loadtest.ReadTimeout, func(body []byte) error {
 		text = string(body)
@@ -110,8 +110,8 @@ func (e api) metricsForm() error {
 			if _, err := strconv.ParseBool(value); err != nil {
 				return fmt.Errorf("line %q: %w", lines[i], err)
 			}
-		case strings.Contains(key, "Count") && (!countForm.MatchString(value) || len(value) < 5):
-			return fmt.Errorf("line %q: want a number, five wide", lines[i])
+		case strings.Contains(key, "Count") && (!countFormat.MatchString(value) || len(value) < 5):
+			return fmt.Errorf("line %q: want a number, padded to five columns", lines[i])
 		}
 	}
 	return nil

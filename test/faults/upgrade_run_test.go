@@ -10,51 +10,51 @@ import (
 	"nactor/test/proctest"
 )
 
-// upgrade is a run in which nodes of 1.X and of 2.X replace each other.
+// upgrade is a run in which 1.X and 2.X nodes replace each other.
 type upgrade struct {
 	*run
-	modes     *modes
-	decisions int       // expected number of cluster decisions
-	since     time.Time // time of the last event that affects the decision
-	closed    bool      // double write is closed
-	broken    bool      // a stage failed, so later ones are skipped
-	switches  []time.Duration
+	modes       *modeWatcher
+	decisions   int       // expected number of cluster decisions
+	since       time.Time // time of the last event that affects the decision
+	closed      bool      // double write is closed
+	broken      bool      // a stage failed, so later ones are skipped
+	switchTimes []time.Duration
 }
 
 const (
-	checkEvery = 300 * time.Millisecond
-	// quietTime is how long it may take until all agree: the longest is an instance whose client
-	// has crashed.
-	quietTime = 50*time.Second + proctest.Timeout
+	checkInterval = 300 * time.Millisecond
+	// convergeTimeout is how long all nodes may take to agree. The slowest case is the expiry of an
+	// instance whose client has crashed.
+	convergeTimeout = 50*time.Second + proctest.Timeout
 )
 
-// mixture is a constant load of all kinds.
-var mixture = loadtest.Plan{
+// mixedPlan is a constant load with all kinds of services and instances.
+var mixedPlan = loadtest.Plan{
 	Services: 42, Instances: 210, PersistentServices: 8, PersistentInstances: 30,
 	Beat: [2]loadtest.Seconds{1, 4}, Life: [2]loadtest.Seconds{5, 60}, PersistentLife: [2]loadtest.Seconds{3, 20}, Edits: 0.1, Lists: 60,
 	Variety: loadtest.Mixed,
 }
 
-// beginUpgrade starts a new cluster of 1.X or of 2.X under load.
+// beginUpgrade starts a new 1.X or 2.X cluster under load.
 func beginUpgrade(t *testing.T, fault string, g testNetwork, size int, old bool, p loadtest.Plan, args ...string) *upgrade {
 	t.Helper()
 	c := newCluster(t, g, size)
-	c.extraArgs = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkEvery.Milliseconds())}, args...)
+	c.extraArgs = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkInterval.Milliseconds())}, args...)
 	for _, n := range c.nodes {
 		n.old.Store(old)
 	}
 	u := &upgrade{since: time.Now()}
 	c.start()
-	u.run = c.loaded(t, fault, p)
+	u.run = c.startLoad(t, fault, p)
 	u.alwaysAvailable = true
 	u.modes = c.watchModes()
 	if !old {
-		u.switched()
+		u.awaitUpgrade()
 	}
 	return u
 }
 
-// stage runs a part of the test as a test of its own. What follows a failed one is skipped.
+// stage runs f as a subtest. Stages after a failed one are skipped.
 func (u *upgrade) stage(name string, f func()) {
 	owner := u.owner.(*testing.T)
 	owner.Run(name, func(t *testing.T) {
@@ -66,7 +66,7 @@ func (u *upgrade) stage(name string, f func()) {
 		begin := time.Now()
 		defer func() {
 			if u.broken = t.Failed(); t.Skipped() {
-				return // its row says why
+				return // its table row gives the reason
 			}
 			results.add(row{u.fault, name, "done in " + loadtest.Short(time.Since(begin)).String(), "", map[bool]string{false: passed, true: failed}[u.broken]})
 		}()
@@ -74,7 +74,7 @@ func (u *upgrade) stage(name string, f func()) {
 	})
 }
 
-// replace ends a node and starts it again as one of 1.X or 2.X, as the manual says.
+// replace stops a node and restarts it as 1.X or 2.X, as the upgrade guide describes.
 func (u *upgrade) replace(n *node, old bool) {
 	u.t.Helper()
 	u.since = time.Now()
@@ -83,23 +83,23 @@ func (u *upgrade) replace(n *node, old bool) {
 	u.launch(n)
 }
 
-// launch starts a node and waits until it serves, and the log says so.
+// launch starts a node and waits until it is ready and has logged its startup lines.
 func (u *upgrade) launch(n *node) {
 	u.t.Helper()
 	began := time.Now()
 	n.launch()
-	n.ready()
-	u.await()
+	n.awaitReady()
+	u.awaitMembers()
 	n.awaitLine(lineStarted, began)
 	if !n.old.Load() && !u.closed {
-		n.awaitLine(lineWatches, began)
+		n.awaitLine(lineDoubleWriteCheck, began)
 	}
 }
 
-// add starts one more node, and has clients use it.
+// add starts one more node and adds it to the clients' server list.
 func (u *upgrade) add(old bool) *node {
 	u.t.Helper()
-	n := u.joiner(u.alive()[0])
+	n := u.newJoiner(u.alive()[0])
 	n.old.Store(old)
 	u.since = time.Now()
 	u.launch(n)
@@ -108,13 +108,13 @@ func (u *upgrade) add(old bool) *node {
 	return n
 }
 
-// drop ends a node for good, as an operator would.
+// drop takes a node out of the clients' server list and stops it, as an operator would.
 func (u *upgrade) drop(n *node) {
 	u.t.Helper()
 	u.since = time.Now()
 	u.load.Remove(n.api.Endpoint)
 	n.stop()
-	u.await()
+	u.awaitMembers()
 }
 
 // newNodes returns the serving 2.X nodes.
@@ -131,11 +131,11 @@ func (u *upgrade) newNodes() []*node {
 func (u *upgrade) anyOld() bool { return len(u.newNodes()) < len(u.alive()) }
 
 // awaitMode waits until all nodes report the latest decision.
-func (u *upgrade) awaitMode(mode string, double bool) time.Duration {
+func (u *upgrade) awaitMode(mode string, doubleWrite bool) time.Duration {
 	u.t.Helper()
-	return proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("all nodes go by %s of epoch %d", mode, u.decisions), func() error {
+	return proctest.Eventually(u.t, proctest.Timeout, fmt.Sprintf("all nodes are in mode %s at epoch %d", mode, u.decisions), func() error {
 		for _, n := range u.alive() {
-			if err := u.checkState(n, mode, double); err != nil {
+			if err := u.checkState(n, mode, doubleWrite); err != nil {
 				return fmt.Errorf("%v: %w", n, err)
 			}
 		}
@@ -144,7 +144,7 @@ func (u *upgrade) awaitMode(mode string, double bool) time.Duration {
 }
 
 // checkState checks that a node reports the expected cluster state.
-func (u *upgrade) checkState(n *node, mode string, double bool) error {
+func (u *upgrade) checkState(n *node, mode string, doubleWrite bool) error {
 	members, err := n.api.members()
 	if err != nil {
 		return err
@@ -157,26 +157,26 @@ func (u *upgrade) checkState(n *node, mode string, double bool) error {
 	if n.old.Load() {
 		return nil
 	}
-	c, err := n.api.counts()
+	c, err := n.api.metrics()
 	if err != nil {
 		return err
 	}
-	if c.Upgraded != (mode == "v2") || c.DoubleWrite != double || c.All20X && u.anyOld() {
+	if c.Upgraded != (mode == "v2") || c.DoubleWrite != doubleWrite || c.All20X && u.anyOld() {
 		return fmt.Errorf("its metrics are %+v", c)
 	}
 	x, err := n.api.explain()
 	if err != nil {
 		return err
 	}
-	if x.Mode != mode || x.Epoch != u.decisions || x.DoubleWrite != double {
-		return fmt.Errorf("it explains %s of epoch %d, double write %v: %s; waits for %v", x.Mode, x.Epoch, x.DoubleWrite, x.Cause, x.WaitsFor)
+	if x.Mode != mode || x.Epoch != u.decisions || x.DoubleWrite != doubleWrite {
+		return fmt.Errorf("it reports mode %s at epoch %d, double write %v: %s; waits for %v", x.Mode, x.Epoch, x.DoubleWrite, x.Cause, x.WaitsFor)
 	}
 	if u.decisions > 0 {
 		if _, err := time.Parse(time.RFC3339, x.DecidedAt); err != nil || x.Cause == "" {
-			return fmt.Errorf("it explains no cause %q, or no time: %v", x.Cause, err)
+			return fmt.Errorf("it reports an empty cause (%q) or an invalid time: %v", x.Cause, err)
 		}
 	}
-	phase := map[bool]string{true: "done", false: "closed"}[double]
+	phase := map[bool]string{true: "done", false: "closed"}[doubleWrite]
 	if mode == "v1" {
 		phase = "waiting"
 	}
@@ -191,11 +191,11 @@ func (u *upgrade) checkState(n *node, mode string, double bool) error {
 		}
 		explained++
 		if old := u.alive()[at].old.Load(); !old && (m.Mode != mode || m.Epoch != u.decisions) {
-			return fmt.Errorf("it says that %s goes by %s of epoch %d", m.Address, m.Mode, m.Epoch)
+			return fmt.Errorf("it reports that %s is in mode %s at epoch %d", m.Address, m.Mode, m.Epoch)
 		}
 	}
 	if explained != len(u.alive()) {
-		return fmt.Errorf("it explains %d members of %d", explained, len(u.alive()))
+		return fmt.Errorf("it reports %d members of %d", explained, len(u.alive()))
 	}
 	return nil
 }
@@ -211,17 +211,17 @@ func checkMember(members []member, n *node, ready bool) error {
 		case (x.Version == oldVersion) != n.old.Load():
 			return fmt.Errorf("%v has version %s", n, x.Version)
 		case n.old.Load() && x.ReadyToUpgrade != nil:
-			return fmt.Errorf("%v of 1.X has readyToUpgrade: %v", n, *x.ReadyToUpgrade)
+			return fmt.Errorf("%v runs 1.X but has readyToUpgrade: %v", n, *x.ReadyToUpgrade)
 		case !n.old.Load() && (x.ReadyToUpgrade == nil || *x.ReadyToUpgrade != ready):
-			return fmt.Errorf("%v has not readyToUpgrade: %v", n, ready)
+			return fmt.Errorf("%v does not have readyToUpgrade: %v", n, ready)
 		}
 		return nil
 	}
 	return fmt.Errorf("%v is not a member", n)
 }
 
-// switched waits for the switch to 2.0, and for its lines in the logs.
-func (u *upgrade) switched() {
+// awaitUpgrade waits for the switch to 2.0 and its log lines.
+func (u *upgrade) awaitUpgrade() {
 	u.t.Helper()
 	u.decisions++
 	u.awaitMode("v2", true)
@@ -232,7 +232,7 @@ func (u *upgrade) switched() {
 		votes := n.logged(namingLog, lineReady, u.since)
 		last := votes[0]
 		if len(votes) > 1 && !votes[1].After(flipped) {
-			last = votes[1] // two must be in a row
+			last = votes[1] // a node needs two consecutive passing checks
 		}
 		if last.After(vote) {
 			vote = last
@@ -241,11 +241,11 @@ func (u *upgrade) switched() {
 			flip = flipped
 		}
 	}
-	u.switches = append(u.switches, flip.Sub(vote))
+	u.switchTimes = append(u.switchTimes, flip.Sub(vote))
 }
 
-// downgraded waits for the downgrade to 1.X and its log lines.
-func (u *upgrade) downgraded() {
+// awaitDowngrade waits for the downgrade to 1.X and its log lines.
+func (u *upgrade) awaitDowngrade() {
 	u.t.Helper()
 	u.decisions++
 	u.awaitMode("v1", true)
@@ -260,10 +260,10 @@ func (u *upgrade) expectNoDecision(mode string, d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		for _, n := range u.newNodes() {
 			if x, err := n.api.explain(); err == nil && (x.Epoch != u.decisions || x.Mode != mode) {
-				u.t.Fatalf("%v goes by %s of epoch %d, because %s; there was no reason", n, x.Mode, x.Epoch, x.Cause)
+				u.t.Fatalf("%v is in mode %s at epoch %d, because %s; want no new decision", n, x.Mode, x.Epoch, x.Cause)
 			}
 		}
-		u.traffic(modeEvery)
+		u.runLoad(sampleInterval)
 	}
 }
 
@@ -271,29 +271,29 @@ func (u *upgrade) expectNoDecision(mode string, d time.Duration) {
 func (u *upgrade) coordinator() *node {
 	u.t.Helper()
 	var last time.Time
-	var who *node
+	var coordinator *node
 	for _, n := range u.nodes {
 		for _, at := range n.logged(namingLog, lineDecided, time.Time{}) {
 			if at.After(last) {
-				last, who = at, n
+				last, coordinator = at, n
 			}
 		}
 	}
-	if who == nil {
-		u.t.Fatal("no log tells who decides")
+	if coordinator == nil {
+		u.t.Fatal("no node has logged a decision")
 	}
-	return who
+	return coordinator
 }
 
 // finish calls end and checks the decisions and the duration of each switch.
 func (u *upgrade) finish() {
 	u.t.Helper()
 	u.modes.report(u.t, u.fault, u.decisions)
-	if len(u.switches) > 0 {
-		u.measure("last vote → last flip", u.switches...)
+	if len(u.switchTimes) > 0 {
+		u.measure("last vote → last flip", u.switchTimes...)
 	}
 	if u.broken {
-		u.check() // it may tell why
+		u.check() // the violations may explain the failure
 		return
 	}
 	u.end()

@@ -10,19 +10,19 @@ import (
 	"nactor/test/proctest"
 )
 
-// A cluster of 1.X is upgraded as the manual says, node by node, taken back the same way,
-// upgraded again, and double write is closed; all under load. Nobody who reads from any node
-// sees an instance that beats vanish or become unhealthy.
+// Under load, a 1.X cluster is upgraded node by node as the upgrade guide describes, downgraded the
+// same way and upgraded again, and then double write is closed. No read from any node sees a live
+// instance disappear or become unhealthy.
 func TestUpgradeFullRun(t *testing.T) {
 	t.Parallel()
-	p, run := mixture, 2*time.Second
+	p, runTime := mixedPlan, 2*time.Second
 	if !testing.Short() {
 		p.Services, p.Instances, p.PersistentServices, p.PersistentInstances = 270, 1350, 30, 150 // 300 × 5
 		p.Beat, p.Crashes = [2]loadtest.Seconds{3, 5}, 0.1
-		run = 10 * time.Second
+		runTime = 10 * time.Second
 	}
-	u := beginUpgrade(t, "upgrade, whole way", loopback{}, 3, true, p)
-	u.describe()
+	u := beginUpgrade(t, "upgrade, full run", loopback{}, 3, true, p)
+	u.setServiceMetadata()
 	u.stage("1.4.2", func() {
 		for _, n := range u.nodes {
 			members, err := n.api.members()
@@ -37,18 +37,18 @@ func TestUpgradeFullRun(t *testing.T) {
 		}
 		u.compare()
 	})
-	u.stage("upgrade, node by node", func() { u.up(u.nodes...); u.switched() })
-	u.stage("run as 2.0", func() { u.compare(); u.traffic(run); u.compare() })
-	u.stage("downgrade, node by node", func() { u.down(u.nodes...); u.compare(); u.traffic(run) })
-	u.stage("upgrade again", func() { u.up(u.nodes...); u.switched(); u.compare() })
-	u.stage("close double write", func() { u.close(u.nodes[1]); u.compare() })
-	u.stage("closed for good", u.staysClosed)
-	u.stage("services are as they were described", u.described)
+	u.stage("upgrade, node by node", func() { u.upgradeNodes(u.nodes...); u.awaitUpgrade() })
+	u.stage("run as 2.0", func() { u.compare(); u.runLoad(runTime); u.compare() })
+	u.stage("downgrade, node by node", func() { u.downgradeNodes(u.nodes...); u.compare(); u.runLoad(runTime) })
+	u.stage("upgrade again", func() { u.upgradeNodes(u.nodes...); u.awaitUpgrade(); u.compare() })
+	u.stage("close double write", func() { u.closeDoubleWrite(u.nodes[1]); u.compare() })
+	u.stage("closed for good", u.expectStaysClosed)
+	u.stage("services are as they were described", u.expectServiceMetadata)
 	written := 0
 	for _, n := range u.nodes {
 		written += len(n.logged(namingLog, lineDecided, time.Time{}))
 	}
-	u.expect(written == u.decisions, "decisions taken, those in vain included", fmt.Sprint(written), fmt.Sprint(u.decisions))
+	u.expect(written == u.decisions, "decisions logged, including failed attempts", fmt.Sprint(written), fmt.Sprint(u.decisions))
 	edits := 0
 	for _, in := range u.history.All() {
 		least, _ := in.Edited()
@@ -58,8 +58,8 @@ func TestUpgradeFullRun(t *testing.T) {
 	u.finish()
 }
 
-// up replaces nodes by 2.X, and compares after each.
-func (u *upgrade) up(nodes ...*node) {
+// upgradeNodes restarts nodes as 2.X one by one, comparing the data models in between.
+func (u *upgrade) upgradeNodes(nodes ...*node) {
 	u.t.Helper()
 	for i, n := range nodes {
 		u.replace(n, false)
@@ -71,22 +71,23 @@ func (u *upgrade) up(nodes ...*node) {
 	}
 }
 
-// down replaces nodes by 1.X. The first takes the cluster back; it serves only after that.
-func (u *upgrade) down(nodes ...*node) {
+// downgradeNodes restarts nodes as 1.X one by one. The first 1.X node downgrades the cluster, and
+// serves only after that.
+func (u *upgrade) downgradeNodes(nodes ...*node) {
 	u.t.Helper()
-	back := !u.anyOld()
+	needsDowngrade := !u.anyOld()
 	for _, n := range nodes {
 		u.replace(n, true)
-		if back {
-			back = false
-			u.downgraded()
+		if needsDowngrade {
+			needsDowngrade = false
+			u.awaitDowngrade()
 		}
 		u.compare()
 	}
 }
 
-// close closes double write through a node.
-func (u *upgrade) close(through *node) {
+// closeDoubleWrite closes double write through a node.
+func (u *upgrade) closeDoubleWrite(through *node) {
 	u.t.Helper()
 	u.since = time.Now()
 	if err := through.api.closeDoubleWrite(); err != nil {
@@ -100,13 +101,13 @@ func (u *upgrade) close(through *node) {
 	}
 }
 
-// staysClosed checks that a downgrade is no longer possible.
-func (u *upgrade) staysClosed() {
+// expectStaysClosed checks that a downgrade is no longer possible.
+func (u *upgrade) expectStaysClosed() {
 	if err := u.nodes[0].api.closeDoubleWrite(); err != nil {
 		u.t.Errorf("closed again: %v", err)
 	}
 	if err := u.nodes[2].api.setDoubleWrite(true); err == nil || !strings.Contains(err.Error(), "status 4") || len(err.Error()) < 40 {
-		u.t.Errorf("double write opened again: %v; want a refusal with a reason", err)
+		u.t.Errorf("double write opened again: %v; want a rejection with a reason", err)
 	}
 	u.expectJoinRejected(u.nodes[2])
 	u.nodes[2].old.Store(false)
@@ -127,9 +128,9 @@ func (u *upgrade) expectJoinRejected(n *node) {
 	n.launch()
 	code := n.server.Wait(proctest.Timeout)
 	u.expect(code != 0, "1.X after the close: exit code", fmt.Sprint(code), "not 0")
-	said := n.server.Output() + n.tail("nacos.log", 4000)
-	if !strings.Contains(strings.ToLower(said), "double write") {
-		u.t.Errorf("%v does not say why it ends:\n%s", n, said)
+	output := n.server.Output() + n.tail("nacos.log", 4000)
+	if !strings.Contains(strings.ToLower(output), "double write") {
+		u.t.Errorf("%v does not report why it exits:\n%s", n, output)
 	}
 	for _, other := range u.newNodes() {
 		other.awaitLine("refused", u.since)

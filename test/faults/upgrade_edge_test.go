@@ -32,13 +32,13 @@ func (o edgeInstance) params(k naming.Key) string {
 	return fmt.Sprintf("serviceName=%s&namespaceId=%s&clusterName=%s&ip=%s&port=%d&ephemeral=%v", url.QueryEscape(k.Grouped()), k.Namespace, o.cluster, o.ip, o.port, !o.persistent)
 }
 
-// awkward lists services that block a Nacos cluster's switch forever.
-var awkward = []struct {
+// edgeServices lists services that block a Nacos cluster's switch forever.
+var edgeServices = []struct {
 	name        string
 	key         naming.Key
-	has         []edgeInstance
+	instances   []edgeInstance
 	conflicting bool // 2.0 can hold only one of them
-	churning    bool // an instance comes or goes ten times a second
+	churning    bool // an instance is added or removed ten times a second
 }{
 	{"two ports of one ip", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "ports"},
 		[]edgeInstance{{ip: "10.240.0.1", port: 1}, {ip: "10.240.0.1", port: 2}}, false, false},
@@ -59,19 +59,19 @@ var awkward = []struct {
 // switch nor are damaged by it.
 func TestUpgradeAwkwardServices(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "awkward services", loopback{}, 3, true, mixture)
+	u := beginUpgrade(t, "awkward services", loopback{}, 3, true, mixedPlan)
 	quit := make(chan struct{})
 	var clients sync.WaitGroup
 	t.Cleanup(func() { close(quit); clients.Wait() })
-	for i, a := range awkward {
+	for i, a := range edgeServices {
 		meta := fmt.Sprintf("/v1/ns/service?serviceName=%s&groupName=%s&namespaceId=%s&protectThreshold=0&metadata=%s",
 			a.key.Name, url.QueryEscape(a.key.Group), a.key.Namespace, url.QueryEscape(`{"odd":"yes"}`))
-		if len(a.has) == 0 {
+		if len(a.instances) == 0 {
 			if err := u.nodes[i%3].api.Do(http.MethodPost, meta, nil, loadtest.WriteTimeout, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
 		}
-		for j, o := range a.has {
+		for j, o := range a.instances {
 			if err := u.nodes[(i+j)%3].api.Do(http.MethodPost, "/v1/ns/instance?"+o.params(a.key), nil, loadtest.WriteTimeout, nil); err != nil {
 				t.Fatalf("%s: %v", a.name, err)
 			}
@@ -80,43 +80,43 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 			}
 		}
 		if a.churning {
-			clients.Go(func() { u.disturb(a.key, quit) })
+			clients.Go(func() { u.churnService(a.key, quit) })
 		}
 	}
-	u.stage("1.4.2", func() { u.showsAwkward(false) })
+	u.stage("1.4.2", func() { u.expectEdgeServices(false) })
 	u.stage("up", func() {
-		// The services are not compared on the way: one is never at rest.
+		// Do not compare the data models between replacements: one service changes constantly.
 		for _, n := range u.nodes {
 			u.replace(n, false)
 		}
-		u.switched()
-		u.showsAwkward(true)
+		u.awaitUpgrade()
+		u.expectEdgeServices(true)
 	})
 	u.stage("back, up again", func() {
 		u.replace(u.nodes[1], true)
-		u.downgraded()
-		u.showsAwkward(true)
+		u.awaitDowngrade()
+		u.expectEdgeServices(true)
 		u.replace(u.nodes[1], false)
-		u.switched()
-		u.showsAwkward(true)
+		u.awaitUpgrade()
+		u.expectEdgeServices(true)
 	})
 	u.stage("restart", func() {
 		u.replace(u.nodes[0], false)
 		u.awaitMode("v2", true)
-		u.showsAwkward(true)
+		u.expectEdgeServices(true)
 	})
 	u.finish()
 }
 
-// showsAwkward checks that all nodes list the awkward services as they are. Where 2.0 can
-// hold only one of several it is the same one on all nodes, once they have been there.
-func (u *upgrade) showsAwkward(been bool) {
+// expectEdgeServices checks that all nodes list the edge services correctly. After an upgrade,
+// where 2.0 can hold only one of several instances, all nodes must keep the same one.
+func (u *upgrade) expectEdgeServices(afterUpgrade bool) {
 	u.t.Helper()
-	for _, a := range awkward {
+	for _, a := range edgeServices {
 		var want []string
-		for _, o := range a.has {
+		for _, o := range a.instances {
 			twin := o
-			if twin.persistent = false; o.persistent && slices.Contains(a.has, twin) {
+			if twin.persistent = false; o.persistent && slices.Contains(a.instances, twin) {
 				continue // listed once
 			}
 			o.cluster = cmp.Or(o.cluster, naming.DefaultCluster)
@@ -128,14 +128,14 @@ func (u *upgrade) showsAwkward(been bool) {
 			for i, n := range u.alive() {
 				got, err := n.api.listEdgeInstances(a.key)
 				if a.churning {
-					got = slices.DeleteFunc(got, func(s string) bool { return strings.HasPrefix(s, restlessIP+":") })
+					got = slices.DeleteFunc(got, func(s string) bool { return strings.HasPrefix(s, churnIP+":") })
 				}
 				text := strings.Join(got, ", ")
 				if i == 0 {
 					first = text
 				}
-				one := a.conflicting && been && len(got) == 1 && slices.Contains(want, text) && text == first
-				if err != nil || !one && (a.conflicting && been || !slices.Equal(got, want)) {
+				resolved := a.conflicting && afterUpgrade && len(got) == 1 && slices.Contains(want, text) && text == first
+				if err != nil || !resolved && (a.conflicting && afterUpgrade || !slices.Equal(got, want)) {
 					return fmt.Errorf("%v lists %v, want %v; %v lists %s; %v", n, got, want, u.alive()[0], first, err)
 				}
 			}
@@ -173,7 +173,7 @@ func (e api) listEdgeInstances(k naming.Key) ([]string, error) {
 	return out, err
 }
 
-// beatEdgeInstance sends a heartbeat through any node.
+// beatEdgeInstance sends heartbeats through any available node until quit is closed.
 func (u *upgrade) beatEdgeInstance(k naming.Key, o edgeInstance, quit chan struct{}) {
 	for i := 0; loadtest.Pause(2*time.Second, quit); i++ {
 		for j := range u.nodes {
@@ -184,13 +184,13 @@ func (u *upgrade) beatEdgeInstance(k naming.Key, o edgeInstance, quit chan struc
 	}
 }
 
-const restlessIP = "10.241.0.1"
+const churnIP = "10.241.0.1"
 
-// disturb changes a service ten times a second.
-func (u *upgrade) disturb(k naming.Key, quit chan struct{}) {
+// churnService changes a service ten times a second.
+func (u *upgrade) churnService(k naming.Key, quit chan struct{}) {
 	for i := 0; loadtest.Pause(100*time.Millisecond, quit); i++ {
-		o := edgeInstance{ip: restlessIP, port: 1 + i/2%50}
+		o := edgeInstance{ip: churnIP, port: 1 + i/2%50}
 		method := map[bool]string{true: http.MethodPost, false: http.MethodDelete}[i%2 == 0]
-		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTimeout, nil) // one that fails is made up for by the next
+		u.nodes[i%3].api.Do(method, "/v1/ns/instance?"+o.params(k), nil, loadtest.WriteTimeout, nil) // failures are ignored: the next request changes the service anyway
 	}
 }
