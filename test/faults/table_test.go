@@ -82,11 +82,11 @@ func newDistribution(times []time.Duration) distribution {
 	return s
 }
 
-func (s distribution) quantile(quantile float64) time.Duration {
+func (s distribution) quantile(q float64) time.Duration {
 	if len(s) == 0 {
 		return 0
 	}
-	return s[min(len(s)-1, int(quantile*float64(len(s))))]
+	return s[min(len(s)-1, int(q*float64(len(s))))]
 }
 
 func (s distribution) max() time.Duration { return s.quantile(1) }
@@ -122,11 +122,11 @@ func (tb *table) measure(fault, what string, times ...time.Duration) {
 	tb.add(row{fault, what, newDistribution(times).String(), "", measured})
 }
 
-// within checks a time limit that the simulator does not verify: the given quantile of the
+// within checks a time limit that the simulator does not verify: the q-quantile of the
 // intervals, minus machine stalls, must not exceed it.
-func (tb *table) within(t testing.TB, fault, what string, quantile float64, limit time.Duration, intervals ...interval) {
+func (tb *table) within(t testing.TB, fault, what string, q float64, limit time.Duration, intervals ...interval) {
 	t.Helper()
-	wall, net := durations(intervals, interval.wall).quantile(quantile), durations(intervals, interval.withoutStalls).quantile(quantile)
+	wall, net := durations(intervals, interval.wall).quantile(q), durations(intervals, interval.withoutStalls).quantile(q)
 	tb.expect(t, len(intervals) > 0 && net <= limit, fault, what,
 		fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(intervals)), "≤ "+limit.String())
 }

@@ -57,9 +57,9 @@ var edgeServices = []struct {
 
 // Services whose two data models are hard to compare, or that change constantly, neither block the
 // switch nor are damaged by it.
-func TestUpgradeAwkwardServices(t *testing.T) {
+func TestUpgradeEdgeServices(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "awkward services", loopback{}, 3, true, mixedPlan)
+	u := beginUpgrade(t, "edge services", loopback{}, 3, true, mixedPlan)
 	quit := make(chan struct{})
 	var clients sync.WaitGroup
 	t.Cleanup(func() { close(quit); clients.Wait() })
@@ -84,7 +84,7 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 		}
 	}
 	u.stage("1.4.2", func() { u.expectEdgeServices(false) })
-	u.stage("up", func() {
+	u.stage("upgrade", func() {
 		// Do not compare the data models between replacements: one service changes constantly.
 		for _, n := range u.nodes {
 			u.replace(n, false)
@@ -92,7 +92,7 @@ func TestUpgradeAwkwardServices(t *testing.T) {
 		u.awaitUpgrade()
 		u.expectEdgeServices(true)
 	})
-	u.stage("back, up again", func() {
+	u.stage("downgrade, upgrade again", func() {
 		u.replace(u.nodes[1], true)
 		u.awaitDowngrade()
 		u.expectEdgeServices(true)

@@ -244,9 +244,9 @@ func TestUpgradeTwoOldNodes(t *testing.T) {
 // the mode decided meanwhile.
 func TestUpgradeMissedDowngrade(t *testing.T) {
 	long(t)
-	u := beginUpgrade(t, "F27 back on the way, missed", loopback{}, 3, true, mixedPlan)
+	u := beginUpgrade(t, "F27 missed downgrade", loopback{}, 3, true, mixedPlan)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
-	u.stage("swapped back while others are of 1.X", func() {
+	u.stage("one node is rolled back while the others run 1.X", func() {
 		u.upgradeNodes(a)
 		u.awaitNotReadyLogs()
 		u.replace(a, true)
@@ -260,7 +260,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		defer u.load.Outage.Store(false)
 		u.replace(a, old)
 	}
-	u.stage("N4 a node misses the way back", func() {
+	u.stage("N4 a node misses the downgrade", func() {
 		u.since = time.Now()
 		c.stop()
 		replaceA(true)
@@ -273,7 +273,7 @@ func TestUpgradeMissedDowngrade(t *testing.T) {
 		u.awaitMode("v1", true)
 		u.compare()
 	})
-	u.stage("a node misses the way up", func() {
+	u.stage("a node is down during the upgrade", func() {
 		// The upgrade waits for c: the others must not switch without it.
 		c.stop()
 		u.since = time.Now()

@@ -141,21 +141,21 @@ func TestUpgradeFleet(t *testing.T) {
 	proctest.Long(t) // serial: it needs the CPUs
 	light := mixedPlan
 	light.Services, light.Instances, light.PersistentServices, light.PersistentInstances, light.Lists = 40, 300, 5, 20, 50
-	u := beginUpgrade(t, "14,000 beating instances", loopback{}, 3, true, light)
+	u := beginUpgrade(t, "14,000 instances with heartbeats", loopback{}, 3, true, light)
 	b := &beatingFleet{fleet: fleet{1400, 10}, u: u}
 	b.begin(t)
 	u.runLoad(10 * time.Second)
 	stage := func(name string, f func()) {
 		u.stage(name, func() { f(); u.runLoad(10 * time.Second) })
 	}
-	stage("up", func() {
+	stage("upgrade", func() {
 		for _, n := range u.nodes {
 			u.replace(n, false)
 		}
 		u.awaitUpgrade()
 	})
-	stage("one back", func() { u.replace(u.nodes[1], true); u.awaitDowngrade() })
-	stage("up again", func() { u.replace(u.nodes[1], false); u.awaitUpgrade() })
+	stage("downgrade one node", func() { u.replace(u.nodes[1], true); u.awaitDowngrade() })
+	stage("upgrade again", func() { u.replace(u.nodes[1], false); u.awaitUpgrade() })
 	stage("closed", func() { u.closeDoubleWrite(u.nodes[0]) })
 	b.stop()
 	if lastFlap := b.lastFlap.Load(); lastFlap != nil {

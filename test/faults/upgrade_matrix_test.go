@@ -23,10 +23,10 @@ func TestUpgradeMatrix(t *testing.T) {
 	u := beginUpgrade(t, "upgrade matrix", loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
 	u.stage("U1 one by one", func() { u.compare(); u.upgradeNodes(a, b, c); u.awaitUpgrade(); u.compare() })
-	u.stage("U3 one back, up again", func() { u.downgradeAndUpgrade(b) })
-	u.stage("U4 two back, up again", func() { u.downgradeAndUpgrade(c, a) })
-	u.stage("U5 all back, up again", func() { u.downgradeAndUpgrade(a, b, c) })
-	u.stage("U7 a node of 1.X joins before the last vote", func() {
+	u.stage("U3 downgrade one node, upgrade again", func() { u.downgradeAndUpgrade(b) })
+	u.stage("U4 downgrade two nodes, upgrade again", func() { u.downgradeAndUpgrade(c, a) })
+	u.stage("U5 downgrade all nodes, upgrade again", func() { u.downgradeAndUpgrade(a, b, c) })
+	u.stage("U7 a 1.X node joins before the last vote", func() {
 		u.downgradeNodes(c)
 		d := u.add(true)
 		u.replace(c, false)
@@ -38,7 +38,7 @@ func TestUpgradeMatrix(t *testing.T) {
 		u.awaitUpgrade()
 		u.compare()
 	})
-	u.stage("U9 a node of 1.X joins after one came down", func() {
+	u.stage("U9 a 1.X node joins after one node was downgraded", func() {
 		u.downgradeNodes(a)
 		d := u.add(true)
 		u.awaitMode("v1", true)
@@ -48,7 +48,7 @@ func TestUpgradeMatrix(t *testing.T) {
 		u.drop(d)
 		u.awaitUpgrade()
 	})
-	u.stage("U9 after two came down", func() {
+	u.stage("U9 after two nodes were downgraded", func() {
 		u.downgradeNodes(a, b)
 		d := u.add(true)
 		u.awaitMode("v1", true)
@@ -125,7 +125,7 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "U6 from a snapshot", loopback{}, 3, true, mixedPlan, "--set", "nactor.store.snapshot-threshold=10")
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
-	u.stage("up", func() { u.upgradeNodes(a, b, c); u.awaitUpgrade() })
+	u.stage("upgrade", func() { u.upgradeNodes(a, b, c); u.awaitUpgrade() })
 	u.stage("a snapshot on each node", func() {
 		u.runLoad(2 * time.Second)
 		for _, n := range u.nodes {
@@ -150,7 +150,7 @@ func TestUpgradeFromSnapshot(t *testing.T) {
 		u.compare()
 		u.drop(d)
 	})
-	u.stage("two back, up again", func() { u.downgradeAndUpgrade(a, b) })
+	u.stage("downgrade two nodes, upgrade again", func() { u.downgradeAndUpgrade(a, b) })
 	u.finish()
 }
 

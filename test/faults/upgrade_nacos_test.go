@@ -11,7 +11,7 @@ import (
 // Nactor does not have it.
 var nacosFaults = [][2]string{
 	{"N1 nodes decide independently, on stale votes", "TestUpgradeKilled, TestUpgradeStalled: a voter at its vote; the mode watcher in all tests"},
-	{"N2 only counts are compared", "TestUpgradeComparesContents, TestUpgradeAwkwardServices"},
+	{"N2 only counts are compared", "TestUpgradeComparesContents, TestUpgradeEdgeServices"},
 	{"N3 a member change ends double write", "TestUpgradeNacos/N3"},
 	{"N4 a node starts in its locally stored mode", "TestUpgradeMissedDowngrade/N4"},
 	{"N5 pending double writes are lost in a downgrade", "TestUpgradeNacos/N5"},
@@ -23,7 +23,7 @@ var nacosFaults = [][2]string{
 
 func TestUpgradeNacos(t *testing.T) {
 	long(t)
-	const fault = "where Nacos goes wrong"
+	const fault = "Nacos upgrade defects"
 	for _, n := range nacosFaults {
 		results.add(row{fault, n[0], "see " + n[1], "", ""})
 	}
@@ -32,7 +32,7 @@ func TestUpgradeNacos(t *testing.T) {
 	p.Life, p.Beat, p.Crashes = [2]loadtest.Seconds{1, 3}, [2]loadtest.Seconds{1, 2}, 0
 	u := beginUpgrade(t, fault, loopback{}, 3, true, p)
 	a, b, c := u.nodes[0], u.nodes[1], u.nodes[2]
-	u.stage("N3 with one of 1.X left, a node of 2.X restarts", func() {
+	u.stage("N3 a 2.X node restarts while one 1.X node is left", func() {
 		u.replace(a, false)
 		u.replace(b, false)
 		u.replace(a, false)
@@ -48,7 +48,7 @@ func TestUpgradeNacos(t *testing.T) {
 		u.awaitUpgrade()
 		u.compare()
 	})
-	u.stage("N5, N6 back and up while much changes", func() {
+	u.stage("N5, N6 downgrade and upgrade under heavy churn", func() {
 		for _, n := range u.nodes {
 			u.replace(n, true)
 			u.awaitDowngrade()
@@ -57,7 +57,7 @@ func TestUpgradeNacos(t *testing.T) {
 		}
 		u.compare()
 	})
-	u.stage("N7 the dead do not live longer for a switch", func() {
+	u.stage("N7 a switch does not delay the expiry of dead instances", func() {
 		u.abandonInstances(func() { u.replace(a, true); u.awaitDowngrade() })
 		u.abandonInstances(func() { u.replace(a, false); u.awaitUpgrade() })
 	})

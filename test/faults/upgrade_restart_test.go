@@ -67,7 +67,7 @@ func TestUpgradeStaysUpgraded(t *testing.T) {
 		u.awaitMode("v2", false)
 		u.compare()
 	})
-	u.stage("closed: the same again", func() {
+	u.stage("joins and restarts after double write is closed", func() {
 		u.joinAndLeaveTwice(false)
 		for _, n := range original {
 			u.replace(n, false)
@@ -105,7 +105,7 @@ func (u *upgrade) expectUpgraded(n *node) {
 // agree soon after the partition heals, and there is only one decision.
 func TestUpgradeCut(t *testing.T) {
 	long(t)
-	const fault = "cut during the switch"
+	const fault = "partition during the switch"
 	u := beginUpgrade(t, fault, newNamespaces(t), 3, false, mixedPlan)
 	random := randtest.New(t)
 	for i := range 4 {
@@ -115,7 +115,7 @@ func TestUpgradeCut(t *testing.T) {
 			last = u.except(isolated)[0]
 		}
 		wait := time.Duration(random.IntN(2500)) * time.Millisecond
-		u.stage(fmt.Sprintf("node %d is cut off %v after node %d", isolated.id, wait, last.id), func() {
+		u.stage(fmt.Sprintf("node %d is isolated %v after the upgrade of node %d", isolated.id, wait, last.id), func() {
 			u.downgradeNodes(last)
 			u.since = time.Now()
 			last.stop()

@@ -42,8 +42,8 @@ func TestUpgradeFullRun(t *testing.T) {
 	u.stage("downgrade, node by node", func() { u.downgradeNodes(u.nodes...); u.compare(); u.runLoad(runTime) })
 	u.stage("upgrade again", func() { u.upgradeNodes(u.nodes...); u.awaitUpgrade(); u.compare() })
 	u.stage("close double write", func() { u.closeDoubleWrite(u.nodes[1]); u.compare() })
-	u.stage("closed for good", u.expectStaysClosed)
-	u.stage("services are as they were described", u.expectServiceMetadata)
+	u.stage("double write stays closed", u.expectStaysClosed)
+	u.stage("service metadata is preserved", u.expectServiceMetadata)
 	written := 0
 	for _, n := range u.nodes {
 		written += len(n.logged(namingLog, lineDecided, time.Time{}))
