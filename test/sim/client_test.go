@@ -27,13 +27,13 @@ type client struct {
 
 // instanceState is what a client knows about its instance.
 type instanceState struct {
-	phase   phase
-	reg     ack       // of the last registration that was acknowledged
-	beats   []ack     // the latest, also registrations
-	unsure  time.Time // latest time at which a failed request may be applied
-	end     ack       // of the deregistration
-	missed  bool      // the node that took it did not show the instance
-	stopped time.Time // when the last request that keeps the instance alive was made
+	phase        phase
+	reg          ack       // the last acknowledged registration
+	beats        []ack     // the latest heartbeats, including registrations
+	inDoubtUntil time.Time // latest time at which a failed request may still be applied
+	dereg        ack       // the acknowledged deregistration
+	deregMissed  bool      // the deregistering node did not list the instance
+	lastSent     time.Time // when the last registration or heartbeat was sent
 }
 
 // ack records when a response arrived and from which node.
@@ -48,17 +48,17 @@ const (
 	idle phase = iota
 	starting
 	up
-	stopping // its deregistration is under way
+	stopping // its deregistration is in flight
 	left     // its deregistration was acknowledged
 	crashed  // stopped heartbeats without deregistering
 )
 
 const (
-	requestTime = 6 * time.Second // how long a client waits for one response
-	lingering   = naming.MaxRequestTime + time.Second
-	beatEvery   = naming.DefaultBeatInterval
-	attempts    = 3 // nodes that are tried for one request
-	keptBeats   = 16
+	requestTimeout = 6 * time.Second // how long a client waits for one response
+	maxApplyDelay  = naming.MaxRequestTime + time.Second
+	beatInterval   = naming.DefaultBeatInterval
+	attempts       = 3 // nodes tried per request
+	keptBeats      = 16
 )
 
 func (w *world) newClient(i int, key naming.Key) *client {
@@ -78,7 +78,7 @@ func (c *client) instance(ephemeral bool) *naming.Instance {
 	}
 }
 
-// state returns a copy of what the client knows.
+// state returns a copy of the client's instanceState.
 func (c *client) state() instanceState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,7 +87,7 @@ func (c *client) state() instanceState {
 	return f
 }
 
-func (c *client) set(edit func(*instanceState)) {
+func (c *client) update(edit func(*instanceState)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	edit(&c.instanceState)
@@ -95,7 +95,7 @@ func (c *client) set(edit func(*instanceState)) {
 
 // sendAny tries one node after another until one responds.
 func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) {
-	err := errGone
+	err := errRefused
 	nodes := c.w.serving()
 	for i, at := range c.rand.Perm(len(nodes)) {
 		if i == attempts {
@@ -107,15 +107,15 @@ func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) 
 		if err == nil {
 			return r, ack{time.Now(), n.name}, nil
 		}
-		if !errors.Is(err, errGone) {
-			c.set(func(f *instanceState) { f.unsure = time.Now().Add(lingering) })
+		if !errors.Is(err, errRefused) {
+			c.update(func(f *instanceState) { f.inDoubtUntil = time.Now().Add(maxApplyDelay) })
 			c.w.trace("%s %T at %s: %v", c.name, cmd(), n.name, err)
 		}
 	}
 	return naming.Result{}, ack{}, err
 }
 
-// request is one command to one node.
+// request sends one command to one node.
 func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.Result, err error) {
 	err = w.call(n, func(ctx context.Context) (err error) {
 		r, err = n.services.Router.Do(ctx, key, cmd)
@@ -124,9 +124,9 @@ func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.R
 	return r, err
 }
 
-// call is one request to one node, with a client's timeout.
+// call runs one request on one node, with a client's timeout.
 func (w *world) call(n *node, request func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTime)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	if !w.awaitResumed(ctx, n) {
 		return errUnknown
@@ -145,7 +145,7 @@ func (w *world) awaitResumed(ctx context.Context, n *node) bool {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
 			return false
-		case <-n.life.Done():
+		case <-n.ctx.Done():
 			return false
 		}
 	}
@@ -160,13 +160,13 @@ func (f *instanceState) recordBeat(a ack) {
 	}
 }
 
-// register registers the instance, until it is acknowledged or stop is closed.
+// register retries the registration until it is acknowledged or stop is closed.
 func (c *client) register(stop <-chan struct{}) bool {
 	for {
-		c.set(func(f *instanceState) { f.stopped = time.Now() })
+		c.update(func(f *instanceState) { f.lastSent = time.Now() })
 		_, a, err := c.sendAny(func() naming.Command { return naming.Register{Instance: c.instance(true)} })
 		if err == nil {
-			c.set(func(f *instanceState) {
+			c.update(func(f *instanceState) {
 				f.phase, f.reg = up, a
 				f.recordBeat(a)
 			})
@@ -180,33 +180,33 @@ func (c *client) register(stop <-chan struct{}) bool {
 
 // beat sends one heartbeat, and re-registers if the server does not know the instance.
 func (c *client) beat(stop <-chan struct{}) {
-	c.set(func(f *instanceState) { f.stopped = time.Now() })
+	c.update(func(f *instanceState) { f.lastSent = time.Now() })
 	r, a, err := c.sendAny(func() naming.Command { return naming.Beat{Addr: c.addr()} })
 	switch {
 	case err != nil:
 	case r.Known:
-		c.set(func(f *instanceState) { f.recordBeat(a) })
+		c.update(func(f *instanceState) { f.recordBeat(a) })
 	default:
-		c.w.trace("%s is not known at %s and registers again", c.name, a.node)
+		c.w.trace("%s is unknown to %s and re-registers", c.name, a.node)
 		c.register(stop)
 	}
 }
 
-// deregister withdraws the instance until that is acknowledged.
+// deregister retries the deregistration until it is acknowledged or stop is closed.
 func (c *client) deregister(stop <-chan struct{}) {
-	c.set(func(f *instanceState) { f.phase = stopping })
+	c.update(func(f *instanceState) { f.phase = stopping })
 	// Partitioned nodes cannot order a last heartbeat on one side and a simultaneous deregistration
 	// on the other.
 	time.Sleep(500 * time.Millisecond)
 	for {
-		shown := map[string]bool{}
+		listed := map[string]bool{}
 		for _, n := range c.w.serving() {
 			v := n.views.View(c.key)
-			shown[n.name] = v != nil && v.FindClient(c.ip, c.port, true) != nil
+			listed[n.name] = v != nil && v.FindClient(c.ip, c.port, true) != nil
 		}
 		_, a, err := c.sendAny(func() naming.Command { return naming.Deregister{Addr: c.addr(), Ephemeral: true} })
 		if err == nil {
-			c.set(func(f *instanceState) { f.phase, f.end, f.missed = left, a, !shown[a.node] })
+			c.update(func(f *instanceState) { f.phase, f.dereg, f.deregMissed = left, a, !listed[a.node] })
 			return
 		}
 		if !c.sleep(time.Second, stop) {
@@ -215,10 +215,10 @@ func (c *client) deregister(stop <-chan struct{}) {
 	}
 }
 
-// keepAlive sends heartbeats for a while.
+// keepAlive sends heartbeats for d.
 func (c *client) keepAlive(d time.Duration, stop <-chan struct{}) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		if !c.sleep(beatEvery, stop) {
+		if !c.sleep(beatInterval, stop) {
 			return
 		}
 		c.beat(stop)
@@ -229,20 +229,20 @@ func (c *client) keepAlive(d time.Duration, stop <-chan struct{}) {
 // heartbeats, if registered.
 func (c *client) run(quiet, stop <-chan struct{}) {
 	for {
-		if !c.sleep(c.span(time.Second, 20*time.Second), quiet) {
+		if !c.sleep(c.randDuration(time.Second, 20*time.Second), quiet) {
 			return
 		}
-		c.set(func(f *instanceState) { *f = instanceState{phase: starting, unsure: f.unsure} })
+		c.update(func(f *instanceState) { *f = instanceState{phase: starting, inDoubtUntil: f.inDoubtUntil} })
 		if !c.register(stop) {
 			return
 		}
-		c.keepAlive(c.span(20*time.Second, 4*time.Minute), quiet)
+		c.keepAlive(c.randDuration(20*time.Second, 4*time.Minute), quiet)
 		if closed(quiet) {
 			c.keepAlive(time.Hour, stop)
 			return
 		}
 		if c.rand.IntN(3) == 0 {
-			c.set(func(f *instanceState) { f.phase = crashed })
+			c.update(func(f *instanceState) { f.phase = crashed })
 			if !c.sleep(naming.DefaultDeleteTimeout+20*time.Second, stop) {
 				return
 			}
@@ -252,11 +252,11 @@ func (c *client) run(quiet, stop <-chan struct{}) {
 	}
 }
 
-func (c *client) span(low, high time.Duration) time.Duration {
+func (c *client) randDuration(low, high time.Duration) time.Duration {
 	return low + time.Duration(c.rand.Int64N(int64(high-low)))
 }
 
-// sleep reports false when stop was closed first.
+// sleep waits for d. It returns false if stop is closed first.
 func (c *client) sleep(d time.Duration, stop <-chan struct{}) bool {
 	select {
 	case <-time.After(d):

@@ -1,5 +1,5 @@
-// Package sim runs whole clusters in one process in virtual time, breaks them, and
-// checks what clients were promised. Its tests of hand-written scenarios run always;
-// make sim runs random faults, a seed each. Most tests replace the store with a ledger;
-// TestSimHistories runs the real one, and checks that durable writes are linearizable.
+// Package sim runs whole clusters in one process in virtual time, injects faults, and checks the
+// guarantees to clients. The hand-written scenarios always run; make sim adds runs with random
+// faults, one per seed. Most tests replace the raft store with a fake, the ledger. TestSimHistories
+// uses the real store, and checks that durable writes are linearizable.
 package sim

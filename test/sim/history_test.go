@@ -16,31 +16,31 @@ import (
 )
 
 const (
-	historyFaults = 8
-	scriptEvery   = 125 * time.Millisecond
-	burstTime     = 5 * time.Millisecond
+	historyFaults  = 8
+	scriptInterval = 125 * time.Millisecond
+	burstTime      = 5 * time.Millisecond
 )
 
 // TestSimHistories checks that durable writes through different nodes are linearizable under
-// faults. The nodes have the real store.
+// faults. The nodes use the real raft store.
 func TestSimHistories(t *testing.T) {
 	for i := range max(*seeds/4, 1) {
-		seed := *firstOne + uint64(i)
+		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inWorld(t, seed, three, (*world).simHistories)
+			inWorld(t, seed, threeNodes, (*world).simHistories)
 			if t.Failed() {
-				t.Logf("again: go test ./test/sim -run 'TestSimHistories$' -sim.seeds 1 -sim.seed %d", seed)
+				t.Logf("to reproduce: go test ./test/sim -run 'TestSimHistories$' -sim.seeds 1 -sim.seed %d", seed)
 			}
 		})
 	}
 }
 
 func (w *world) simHistories() {
-	w.maxSpan = 10 * time.Second // stale writes arise where a fault begins and ends
+	w.maxSpan = 10 * time.Second // stale writes occur when a fault begins and ends
 	w.startOnRaft()
-	load := historytest.NewLoad(durable{w}, w.seed, w.began)
+	load := historytest.NewLoad(durableAPI{w}, w.seed, w.began)
 	w.within(10*time.Second, "all nodes accept writes", func() bool { return load.Probe() == nil })
-	w.underFaults(load)
+	w.runUnderFaults(load)
 	var err error
 	for range 30 {
 		time.Sleep(time.Second)
@@ -58,35 +58,35 @@ func (w *world) simHistories() {
 	}
 }
 
-// underFaults runs the load while one fault follows another. Every other one is a pause or a
-// partition: they leave an old owner behind that still holds commands.
-func (w *world) underFaults(load *historytest.Load) {
-	load.Start(scriptEvery)
+// runUnderFaults runs the load while one fault follows another. Every second fault is a pause or a
+// partition, because those leave a stale owner that still has queued commands.
+func (w *world) runUnderFaults(load *historytest.Load) {
+	load.Start(scriptInterval)
 	defer load.Stop()
 	for i := range historyFaults {
-		some := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
+		candidates := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
 			if *simFault != "" {
 				return !strings.Contains(f.name, *simFault)
 			}
 			return (f.name == "pause" || f.name == "partition") != (i%2 == 0)
 		})
-		f := some[w.rand.IntN(len(some))]
-		time.Sleep(w.span(3*time.Second, 8*time.Second))
+		f := candidates[w.rand.IntN(len(candidates))]
+		time.Sleep(w.randDuration(3*time.Second, 8*time.Second))
 		load.Burst(burstTime)
-		time.Sleep(w.span(0, burstTime))
+		time.Sleep(w.randDuration(0, burstTime))
 		w.t.Logf("%9.4f fault %d: %s", time.Since(w.began).Seconds(), i, f.name)
 		w.t.Logf("          %s", f.run(w))
 	}
 }
 
-// durable implements [historytest.Cluster] by calling what the HTTP handlers call.
-type durable struct{ w *world }
+// durableAPI implements [historytest.Cluster] by calling what the HTTP handlers call.
+type durableAPI struct{ w *world }
 
 func configName(k historytest.Key) configs.Name {
 	return configs.Name{Key: configs.Key{Group: naming.DefaultGroup, DataID: k.String()}}
 }
 
-func (d durable) Write(node int, key historytest.Key, r historytest.Request) historytest.Outcome {
+func (d durableAPI) Write(node int, key historytest.Key, r historytest.Request) historytest.Outcome {
 	n := d.w.node(d.w.names[node])
 	var err error
 	switch key.Kind {
@@ -100,7 +100,7 @@ func (d durable) Write(node int, key historytest.Key, r historytest.Request) his
 	switch {
 	case err == nil:
 		return historytest.Acknowledged
-	case errors.Is(err, errGone):
+	case errors.Is(err, errRefused):
 		return historytest.NotSent
 	case errors.Is(err, configs.ErrStale), errors.Is(err, errExists), naming.KindOf(err) == naming.KindNotFound:
 		return historytest.Rejected
@@ -154,12 +154,12 @@ func (s *raftNode) writeNamespace(ctx context.Context, key historytest.Key, r hi
 	return err
 }
 
-func (d durable) Read(node int, key historytest.Key) (v historytest.Value, ok bool) {
+func (d durableAPI) Read(node int, key historytest.Key) (v historytest.Value, ok bool) {
 	n := d.w.node(d.w.names[node])
 	err := d.w.call(n, func(context.Context) (err error) {
 		switch key.Kind {
 		case historytest.Instance:
-			if in := n.shows(serviceKey(key.Service()), key.IP(), false); in != nil {
+			if in := n.findInstance(serviceKey(key.Service()), key.IP(), false); in != nil {
 				v = historytest.Value{N: int(in.Weight), Offline: !in.Enabled}
 			}
 		case historytest.Config:

@@ -22,25 +22,25 @@ type ledger struct {
 	batches []entry
 	stored  map[int]*naming.Revision // by slot
 	disks   map[string]*disk
-	newest  document   // version of what the nodes share
-	rand    *rand.Rand // of responses that are lost
+	latest  document   // latest version of the shared document
+	rand    *rand.Rand // decides which responses are lost
 }
 
 type entry struct {
 	by       string
-	from     *node // this start of it; nil: a document
+	from     *node // the writer's incarnation; nil for a document
 	records  []naming.Record
 	document *document
 }
 
-// document is what the nodes share besides services; there is one.
+// document is the replicated state other than services. The ledger holds only one.
 type document struct {
 	name    string
 	value   []byte
 	version uint64
 }
 
-// disk is what one host has read of the ledger. It outlives the host's processes.
+// disk is the part of the ledger that one host has applied. It outlives the host's processes.
 type disk struct {
 	applied  int
 	state    namingtest.Ledger
@@ -48,9 +48,9 @@ type disk struct {
 }
 
 const (
-	commitTime     = 2 * time.Millisecond
-	commitPatience = time.Second
-	readEvery      = 250 * time.Millisecond
+	commitTime    = 2 * time.Millisecond
+	commitTimeout = time.Second
+	readInterval  = 250 * time.Millisecond
 )
 
 func newLedger(w *world) *ledger {
@@ -69,12 +69,12 @@ func (s store) Commit(batch []naming.Record, done func(error)) {
 		if !s.n.host.Alive() {
 			return
 		}
-		if !s.w.majority(s.n.name) {
-			time.AfterFunc(commitPatience, func() { done(naming.Unavailable("the store has no leader; try again later")) })
+		if !s.w.hasQuorum(s.n.name) {
+			time.AfterFunc(commitTimeout, func() { done(naming.Unavailable("the store has no leader; try again later")) })
 			return
 		}
 		err := s.append(batch)
-		s.read()
+		s.catchUp()
 		done(err)
 	})
 }
@@ -90,12 +90,12 @@ func (s store) append(batch []naming.Record) error {
 	s.stored[last.Revision.Slot] = last.Revision
 	s.batches = append(s.batches, entry{by: s.n.name, from: s.n, records: slices.Clone(batch)})
 	for _, r := range batch[:len(batch)-1] {
-		s.w.trace("%s writes down %s %s, gone: %v", s.n.name, r.Key.Name, r.Addr.IP, r.Delete)
+		s.w.trace("%s persists %s %s, deleted: %v", s.n.name, r.Key.Name, r.Addr.IP, r.Delete)
 	}
 	return nil
 }
 
-// disk returns the disk of the node. The lock is held.
+// disk returns the node's disk. The caller must hold s.mu.
 func (s store) disk() *disk {
 	d := s.disks[s.n.name]
 	if d == nil {
@@ -105,26 +105,26 @@ func (s store) disk() *disk {
 	return d
 }
 
-// read takes over what was written since, when the node can know of it.
-func (s store) read() {
-	if !s.n.host.Alive() || !s.w.majority(s.n.name) {
+// catchUp applies the new entries, if the node is alive and reaches a quorum.
+func (s store) catchUp() {
+	if !s.n.host.Alive() || !s.w.hasQuorum(s.n.name) {
 		return
 	}
-	news := false
+	changed := false
 	s.mu.Lock()
 	d := s.disk()
 	for _, e := range s.batches[d.applied:] {
 		d.state.Write(e.records)
 		if e.document != nil {
-			d.document, news = *e.document, true
+			d.document, changed = *e.document, true
 		}
 		d.applied++
 		s.n.services.Applied(e.records, e.by != s.n.name || e.from != s.n)
 	}
-	now := d.document
+	doc := d.document
 	s.mu.Unlock()
-	if tell := s.n.onDocument.Load(); news && tell != nil {
-		(*tell)(now.name, now.value, now.version)
+	if notify := s.n.onDocument.Load(); changed && notify != nil {
+		(*notify)(doc.name, doc.value, doc.version)
 	}
 }
 
@@ -132,7 +132,7 @@ func (s store) read() {
 func (s store) AwaitIndex(ctx context.Context, index uint64) error {
 	t := time.NewTicker(commitTime)
 	defer t.Stop()
-	for s.read(); s.Index() < index; s.read() {
+	for s.catchUp(); s.Index() < index; s.catchUp() {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -161,7 +161,7 @@ func (s store) Index() uint64 {
 	return uint64(s.disk().applied)
 }
 
-// behind reports whether there is more to read.
+// behind reports whether the node has entries left to apply.
 func (s store) behind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -187,22 +187,22 @@ var errConflict = errors.New("the document has another version")
 // outcome.
 func (s store) PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error) {
 	time.Sleep(commitTime)
-	if !s.n.host.Alive() || !s.w.majority(s.n.name) {
+	if !s.n.host.Alive() || !s.w.hasQuorum(s.n.name) {
 		<-ctx.Done()
 		return 0, ctx.Err()
 	}
 	s.mu.Lock()
-	if s.newest.version != version {
+	if s.latest.version != version {
 		s.mu.Unlock()
 		return 0, errConflict
 	}
-	s.newest = document{name, slices.Clone(value), version + 1}
-	s.w.upgradeCheck.decided(s.n, s.newest)
-	d := s.newest
+	s.latest = document{name, slices.Clone(value), version + 1}
+	s.w.upgradeCheck.checkDecision(s.n, s.latest)
+	d := s.latest
 	s.batches = append(s.batches, entry{by: s.n.name, document: &d})
 	lost := s.rand.IntN(8) == 0
 	s.mu.Unlock()
-	s.read()
+	s.catchUp()
 	if lost {
 		<-ctx.Done()
 		return 0, ctx.Err()
@@ -210,21 +210,21 @@ func (s store) PutDocument(ctx context.Context, name string, version uint64, val
 	return version + 1, nil
 }
 
-// follow applies new entries until the node stops.
-func (s store) follow() {
-	t := time.NewTicker(readEvery)
+// applyLoop applies new entries until the node stops.
+func (s store) applyLoop() {
+	t := time.NewTicker(readInterval)
 	defer t.Stop()
 	for {
 		select {
 		case <-t.C:
-			s.read()
-		case <-s.n.life.Done():
+			s.catchUp()
+		case <-s.n.ctx.Done():
 			return
 		}
 	}
 }
 
-// saved returns what the node's disk holds of a service.
+// saved returns a service's state on the node's disk.
 func (s store) saved(key naming.Key) (naming.Saved, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -232,8 +232,8 @@ func (s store) saved(key naming.Key) (naming.Saved, bool) {
 	return sv, sv.Meta != nil || len(sv.Instances) > 0 || len(sv.Overrides) > 0
 }
 
-// written lists the persistent instances of a service on the node's disk.
-func (s store) written(key naming.Key) []string {
+// persistedIPs returns the IPs of a service's persistent instances on the node's disk.
+func (s store) persistedIPs(key naming.Key) []string {
 	sv, _ := s.saved(key)
 	var out []string
 	for _, in := range sv.Instances {

@@ -28,31 +28,31 @@ import (
 // node is one incarnation of a server process, wired as in package node but on the simulated
 // network.
 type node struct {
-	w    *world
-	name string
-	host *simnet.Host
-	born time.Time
-	life context.Context // ends when the process does
-	die  context.CancelFunc
+	w         *world
+	name      string
+	host      *simnet.Host
+	startedAt time.Time
+	ctx       context.Context // canceled when the process exits
+	cancel    context.CancelFunc
 
-	clock      *clock.Steady
-	views      *replica.Views
-	services   *actors.Services
-	version    string           // of Nacos, as it presents itself
-	upgrade    *upgrade.Upgrade // nil if the world has no upgrade
-	begun      atomic.Bool      // it has applied the cluster's decision
-	onDocument atomic.Pointer[func(string, []byte, uint64)]
-	refusal    atomic.Pointer[error]
-	place      *placement
-	store      store
-	raft       *raftNode // nil: the world has the ledger
-	membership atomic.Pointer[cluster.Membership]
+	clock           *clock.Steady
+	views           *replica.Views
+	services        *actors.Services
+	version         string           // the Nacos version that it advertises
+	upgrade         *upgrade.Upgrade // nil if the world has no upgrade
+	decisionApplied atomic.Bool      // the node has applied the cluster's decision
+	onDocument      atomic.Pointer[func(string, []byte, uint64)]
+	startErr        atomic.Pointer[error]
+	placement       *placement
+	store           store
+	raft            *raftNode // nil if the world uses the ledger
+	membership      atomic.Pointer[cluster.Membership]
 
-	wg       sync.WaitGroup // of what runs while the process lives
-	running  context.Context
-	halt     context.CancelFunc
-	inflight sync.WaitGroup // requests of clients
-	serving  atomic.Bool
+	wg          sync.WaitGroup // the process's background goroutines
+	running     context.Context
+	stopRunning context.CancelFunc
+	inflight    sync.WaitGroup // client requests
+	serving     atomic.Bool
 }
 
 const serfPort = 7946
@@ -60,18 +60,18 @@ const serfPort = 7946
 // boot starts a process on a host. It is not ready when boot returns.
 func (w *world) boot(name string) *node {
 	time.Sleep(5 * time.Millisecond) // incarnations are distinguished by start time
-	n := &node{w: w, name: name, host: w.net.Boot(name), born: time.Now(), clock: clock.NewSteady(nil), version: w.version(name)}
-	n.life, n.die = context.WithCancel(context.Background())
-	n.views = replica.New(n.clock.Now, n.shown)
+	n := &node{w: w, name: name, host: w.net.Boot(name), startedAt: time.Now(), clock: clock.NewSteady(nil), version: w.version(name)}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	n.views = replica.New(n.clock.Now, n.onVisible)
 	n.subscribe()
 	n.store = store{w.ledger, n}
 	rules := naming.DefaultRules()
 	config := actors.Config{
 		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
-		Self: name, Wall: w.wall(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.suspect,
+		Self: name, Wall: w.wallClock(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.suspect,
 	}
 	if w.upgrades {
-		n.upgrade, config.InitialLayout = upgrade.New(), n.initialMode()
+		n.upgrade, config.InitialLayout = upgrade.New(), n.initialLayout()
 	}
 	if w.raft != nil {
 		n.openRaft(&config)
@@ -83,26 +83,26 @@ func (w *world) boot(name string) *node {
 		kinds = n.upgrade.Kinds()
 		maps.Copy(inboxes, n.upgrade.Inboxes())
 	}
-	n.place = newPlace(kinds, n.owns, w.quiet())
-	n.services.Host.SetSystem(n.place.System())
+	n.placement = newPlacement(kinds, n.owns, w.discardLogger())
+	n.services.Host.SetSystem(n.placement.System())
 	for inbox, receive := range inboxes {
 		n.host.Open(inbox, receive)
 	}
 	n.host.OnLost(n.connectionLost)
 	running, halt := context.WithCancel(context.Background())
-	n.running, n.halt = running, halt
+	n.running, n.stopRunning = running, halt
 	n.wg.Go(func() { n.services.Run(running) })
-	n.wg.Go(n.store.follow)
-	n.wg.Go(n.observe)
+	n.wg.Go(n.store.applyLoop)
+	n.wg.Go(n.observeClock)
 	m, err := cluster.Join(cluster.Gossip{
 		Self: cluster.Member{
 			ID: name, Host: n.host.IP(), HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: serfPort, Version: n.version,
 		},
-		Logger: w.quiet(), Bind: n.host.IP(), Seeds: w.seeds(), Transport: n.host, Changed: n.changed,
+		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: w.seeds(), Transport: n.host, Changed: n.membershipChanged,
 		Refused: func(m *cluster.Member) bool { return n.host.Refused(m.ID) },
 	})
 	if err != nil {
-		w.t.Fatalf("%s does not start: %v", name, err)
+		w.t.Fatalf("%s failed to start: %v", name, err)
 	}
 	n.membership.Store(m)
 	if w.upgrades {
@@ -113,15 +113,15 @@ func (w *world) boot(name string) *node {
 		n.raft.services.Store(n.services)
 		saved = n.raft.Services()
 	}
-	if err := n.services.Load(n.life, saved); err != nil {
-		w.t.Fatalf("%s does not load: %v", name, err)
+	if err := n.services.Load(n.ctx, saved); err != nil {
+		w.t.Fatalf("%s failed to load its services: %v", name, err)
 	}
 	w.add(n)
 	return n
 }
 
-// observe keeps the clock going while the process is not paused.
-func (n *node) observe() {
+// observeClock ticks the node's steady clock, except while the process is paused.
+func (n *node) observeClock() {
 	t := time.NewTicker(clock.ObserveEvery)
 	defer t.Stop()
 	for {
@@ -130,7 +130,7 @@ func (n *node) observe() {
 			if !n.w.net.Paused(n.name) {
 				n.clock.Observe()
 			}
-		case <-n.life.Done():
+		case <-n.ctx.Done():
 			return
 		}
 	}
@@ -169,16 +169,16 @@ func (n *node) members() *cluster.Members {
 	return nil
 }
 
-// owns reports whether the ring gives an identity to this node.
+// owns reports whether the ring assigns an identity to this node.
 func (n *node) owns(identity string) bool {
 	ms := n.members()
 	return ms != nil && ms.Ring().Owner(naming.PartitionOf(identity)) == n.name
 }
 
 // suspect reports a link failure to the membership.
-func (n *node) suspect(id string, silent bool) {
+func (n *node) suspect(id string, unresponsive bool) {
 	if m := n.membership.Load(); m != nil {
-		m.SetUnresponsive(id, silent)
+		m.SetUnresponsive(id, unresponsive)
 	}
 }
 
@@ -190,8 +190,8 @@ func (n *node) connectionLost(id string) {
 	n.services.Router.ConnectionLost(id)
 }
 
-// changed acts on a new state of the membership.
-func (n *node) changed(ms *cluster.Members) {
+// membershipChanged applies a new member list.
+func (n *node) membershipChanged(ms *cluster.Members) {
 	ring := ms.Ring()
 	t := partitions.Topology{Owner: ring.Owner}
 	for _, m := range ms.All() {
@@ -212,21 +212,21 @@ func (n *node) changed(ms *cluster.Members) {
 // becomeReady makes the node ready once it has synced with its peers.
 func (n *node) becomeReady() error {
 	for {
-		wait, cancel := context.WithTimeout(n.life, time.Second)
-		err := n.inSync(wait)
+		wait, cancel := context.WithTimeout(n.ctx, time.Second)
+		err := n.awaitSync(wait)
 		cancel()
-		if n.life.Err() != nil {
-			return n.life.Err()
+		if n.ctx.Err() != nil {
+			return n.ctx.Err()
 		}
 		if n.raft != nil && !n.raft.ready() {
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}
 		if n.upgrade != nil {
-			if late := n.tooLate(); late != nil {
-				return late
+			if rejected := n.checkJoinAllowed(); rejected != nil {
+				return rejected
 			}
-			if err == nil && n.storeReady() != "" {
+			if err == nil && n.storeBlocker() != "" {
 				time.Sleep(100 * time.Millisecond)
 				continue
 			}
@@ -241,7 +241,7 @@ func (n *node) becomeReady() error {
 		}
 	}
 	n.announce(cluster.Ready)
-	if err := n.services.AwaitOwnership(n.life); err != nil {
+	if err := n.services.AwaitOwnership(n.ctx); err != nil {
 		return err
 	}
 	n.serving.Store(true)
@@ -252,85 +252,85 @@ func (n *node) announce(state cluster.State) {
 	n.membership.Load().Announce(func(self *cluster.Member) { self.State = state })
 }
 
-func (n *node) inSync(ctx context.Context) error {
+func (n *node) awaitSync(ctx context.Context) error {
 	return n.services.AwaitSync(ctx, func() ([]string, bool) {
-		here := n.up(func(*cluster.Member) bool { return true })
-		return n.up(func(m *cluster.Member) bool { return m.State == cluster.Ready }), len(here) > 0 || len(n.w.names) == 1
+		peers := n.upPeers(func(*cluster.Member) bool { return true })
+		return n.upPeers(func(m *cluster.Member) bool { return m.State == cluster.Ready }), len(peers) > 0 || len(n.w.names) == 1
 	})
 }
 
-// up returns the other nodes that are here and that ok takes.
-func (n *node) up(ok func(*cluster.Member) bool) []string {
+// upPeers returns the IDs of the other members that are up and pass filter.
+func (n *node) upPeers(filter func(*cluster.Member) bool) []string {
 	var ids []string
 	for _, m := range n.members().All() {
-		if m.ID != n.name && m.Up() && ok(m) {
+		if m.ID != n.name && m.Up() && filter(m) {
 			ids = append(ids, m.ID)
 		}
 	}
 	return ids
 }
 
-// leave hands over what the node owns and ends it.
+// leave hands off the node's services and shuts it down gracefully.
 func (n *node) leave() {
 	n.announce(cluster.Leaving)
 	var err error
-	if len(n.up(func(*cluster.Member) bool { return true })) > 0 {
-		ctx, cancel := context.WithTimeout(n.life, 10*time.Second)
+	if len(n.upPeers(func(*cluster.Member) bool { return true })) > 0 {
+		ctx, cancel := context.WithTimeout(n.ctx, 10*time.Second)
 		err = n.services.AwaitReleased(ctx)
 		cancel()
 	}
-	if n.life.Err() != nil {
+	if n.ctx.Err() != nil {
 		return // killed meanwhile
 	}
-	n.w.trace("%s has handed over: %v", n.name, err)
+	n.w.trace("%s has handed off its services: %v", n.name, err)
 	n.serving.Store(false)
 	n.inflight.Wait()
-	n.end(func(m *cluster.Membership) error { return m.Leave(context.Background()) })
+	n.shutdown(func(m *cluster.Membership) error { return m.Leave(context.Background()) })
 }
 
-// kill ends the node as kill -9 does.
+// kill stops the node like kill -9.
 func (n *node) kill() {
 	n.serving.Store(false)
 	n.host.Kill()
-	n.end((*cluster.Membership).Stop)
+	n.shutdown((*cluster.Membership).Stop)
 }
 
-// end stops everything in the process.
-func (n *node) end(leave func(*cluster.Membership) error) {
-	if n.life.Err() != nil {
+// shutdown stops everything in the process.
+func (n *node) shutdown(leave func(*cluster.Membership) error) {
+	if n.ctx.Err() != nil {
 		return
 	}
-	n.die()
-	n.halt()
+	n.cancel()
+	n.stopRunning()
 	n.wg.Wait()
 	if n.raft != nil {
 		if err := n.raft.Close(); err != nil {
-			n.w.t.Errorf("%s does not close its store: %v", n.name, err)
+			n.w.t.Errorf("%s failed to close its store: %v", n.name, err)
 		}
 	}
 	if err := leave(n.membership.Load()); err != nil {
-		n.w.trace("%s ends: %v", n.name, err)
+		n.w.trace("%s failed to leave: %v", n.name, err)
 	}
 	n.host.Kill()
 	n.inflight.Wait()
-	n.place.stop()
+	n.placement.stop()
 }
 
-var errGone = errors.New("connection refused")
+var errRefused = errors.New("connection refused")
 
 // handle runs a client's request on this node.
 func (n *node) handle(ctx context.Context, request func(context.Context) error) error {
-	if !n.serving.Load() || n.life.Err() != nil {
-		return errGone
+	if !n.serving.Load() || n.ctx.Err() != nil {
+		return errRefused
 	}
 	n.inflight.Add(1)
 	defer n.inflight.Done()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(n.life, cancel)()
+	defer context.AfterFunc(n.ctx, cancel)()
 	err := request(ctx)
 	if !n.host.Alive() {
-		return errUnknown // the response did not get out
+		return errUnknown // the response was lost
 	}
 	return err
 }

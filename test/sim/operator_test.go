@@ -8,35 +8,35 @@ import (
 	"nactor/internal/naming"
 )
 
-// operator registers and removes persistent instances, and knows which of them it was
-// promised to find again.
+// operator registers and deregisters persistent instances, and tracks the state that the
+// acknowledged writes guarantee.
 type operator struct {
 	w    *world
 	rand *rand.Rand
 	keys []naming.Key
-	want map[spot]bool // acknowledged: there or not; what failed is not known
+	want map[instanceID]bool // whether the instance must exist; no entry after a failed write
 }
 
-// spot is where a persistent instance may be.
-type spot struct {
+// instanceID identifies a persistent instance.
+type instanceID struct {
 	key naming.Key
 	ip  string
 }
 
 const (
-	operatorServices = 4
-	operatorSpots    = 6 // a service
+	operatorServices  = 4
+	operatorInstances = 6 // per service
 )
 
 func (w *world) newOperator() *operator {
-	o := &operator{w: w, rand: rand.New(rand.NewPCG(w.seed, 500)), want: map[spot]bool{}}
+	o := &operator{w: w, rand: rand.New(rand.NewPCG(w.seed, 500)), want: map[instanceID]bool{}}
 	for i := range operatorServices {
 		o.keys = append(o.keys, serviceKey(fmt.Sprintf("p%d", i)))
 	}
 	return o
 }
 
-// run changes something now and then until stop is closed.
+// run makes a random write every few seconds until stop is closed.
 func (o *operator) run(stop <-chan struct{}) {
 	for {
 		select {
@@ -48,39 +48,39 @@ func (o *operator) run(stop <-chan struct{}) {
 		if len(nodes) == 0 {
 			continue
 		}
-		at := spot{o.keys[o.rand.IntN(len(o.keys))], fmt.Sprintf("10.2.0.%d", 1+o.rand.IntN(operatorSpots))}
-		in := instance(at.ip, false)
+		id := instanceID{o.keys[o.rand.IntN(len(o.keys))], fmt.Sprintf("10.2.0.%d", 1+o.rand.IntN(operatorInstances))}
+		in := instance(id.ip, false)
 		var cmd naming.Command = naming.Register{Instance: in}
-		there := o.rand.IntN(3) > 0
-		if !there {
+		exists := o.rand.IntN(3) > 0
+		if !exists {
 			cmd = naming.Deregister{Addr: in.Addr()}
 		}
 		n := nodes[o.rand.IntN(len(nodes))]
-		if _, err := o.w.request(n, at.key, cmd); err != nil {
-			delete(o.want, at)
-			o.w.trace("operator %T %v %s at %s: %v", cmd, at.key.Name, at.ip, n.name, err)
-			// It may still be applied; what is asked next must not overtake it.
-			time.Sleep(lingering)
+		if _, err := o.w.request(n, id.key, cmd); err != nil {
+			delete(o.want, id)
+			o.w.trace("operator %T %v %s at %s: %v", cmd, id.key.Name, id.ip, n.name, err)
+			// The write may still be applied, and the next one must not overtake it.
+			time.Sleep(maxApplyDelay)
 			continue
 		}
-		o.w.trace("operator %T %s %s at %s", cmd, at.key.Name, at.ip, n.name)
-		o.want[at] = there
+		o.w.trace("operator %T %s %s at %s", cmd, id.key.Name, id.ip, n.name)
+		o.want[id] = exists
 	}
 }
 
 // check compares every node with the acknowledged writes, after the operator has stopped.
 func (o *operator) check() {
-	for at, there := range o.want {
+	for id, exists := range o.want {
 		for _, n := range o.w.serving() {
-			if shown := n.shows(at.key, at.ip, false) != nil; shown != there {
-				o.w.trace("VIOLATION I4: %s shows persistent %s %s: %v, acknowledged: %v", n.name, at.key.Name, at.ip, shown, there)
+			if listed := n.findInstance(id.key, id.ip, false) != nil; listed != exists {
+				o.w.trace("VIOLATION I4: %s lists persistent %s %s: %v, acknowledged: %v", n.name, id.key.Name, id.ip, listed, exists)
 				for _, n := range o.w.serving() {
-					o.w.trace("  %s; written down: %v", n.describe(at.key), n.store.written(at.key))
+					o.w.trace("  %s; persisted: %v", n.describe(id.key), n.store.persistedIPs(id.key))
 				}
-				o.w.t.Logf("what happened to it:\n%s", o.w.linesWith(at.key.Name+" "+at.ip))
-				o.w.t.Errorf("I4: %s shows persistent instance %s of %s: %v; acknowledged was %v", n.name, at.ip, at.key.Name, shown, there)
+				o.w.t.Logf("trace of the instance:\n%s", o.w.linesWith(id.key.Name+" "+id.ip))
+				o.w.t.Errorf("I4: %s lists persistent instance %s of %s: %v; want %v", n.name, id.ip, id.key.Name, listed, exists)
 			}
 		}
 	}
-	o.w.t.Logf("%d persistent instances are as acknowledged", len(o.want))
+	o.w.t.Logf("%d persistent instances checked against the acknowledged writes", len(o.want))
 }

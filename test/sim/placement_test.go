@@ -22,7 +22,7 @@ type placement struct {
 	closed bool
 }
 
-func newPlace(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger) *placement {
+func newPlacement(kinds []*pacluster.Kind, owned func(string) bool, log *slog.Logger) *placement {
 	p := &placement{owned: owned, kinds: map[string]*actor.Props{}, pids: map[string]*actor.PID{}}
 	p.system = actor.NewActorSystemWithConfig(actor.Configure(
 		actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return log }),
@@ -63,14 +63,14 @@ func (p *placement) Retire(kind, identity string, pid *actor.PID) {
 	}
 }
 
-// has reports whether an identity is active here.
+// has reports whether an identity is active on this node.
 func (p *placement) has(kind, identity string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pids[kind+"/"+identity] != nil
 }
 
-// stop ends all grains.
+// stop stops all grains.
 func (p *placement) stop() {
 	p.mu.Lock()
 	p.closed = true

@@ -14,18 +14,19 @@ import (
 
 const raftInbox = "raft"
 
-// rpcTimeout is shorter than a server's: here a lost message is not retransmitted, as TCP would.
+// rpcTimeout is shorter than in production, because the simulated network does not retransmit lost
+// messages as TCP would.
 const rpcTimeout = time.Second
 
-// parcels holds raft's messages while their numbers travel over the simulated network, which
-// delays, holds up and loses them like any other message.
-type parcels struct {
+// messageTable holds raft messages while their IDs travel over the simulated network, which delays,
+// buffers and drops them like any other message.
+type messageTable struct {
 	mu      sync.Mutex
 	last    uint64
-	pending map[uint64]func(*raftPort)
+	pending map[uint64]func(*raftTransport)
 }
 
-func (p *parcels) put(deliver func(*raftPort)) uint64 {
+func (p *messageTable) put(deliver func(*raftTransport)) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last++
@@ -33,40 +34,40 @@ func (p *parcels) put(deliver func(*raftPort)) uint64 {
 	return p.last
 }
 
-func (p *parcels) take(id uint64) func(*raftPort) {
+func (p *messageTable) take(id uint64) func(*raftTransport) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer delete(p.pending, id)
 	return p.pending[id]
 }
 
-// raftPort connects a node's store to the others. It implements [raft.Transport],
-// [raft.WithPreVote] and transport.Forwarder. An address is the name of a host.
-type raftPort struct {
+// raftTransport connects a node's store to the others. It implements [raft.Transport],
+// [raft.WithPreVote] and transport.Forwarder. Addresses are host names.
+type raftTransport struct {
 	n     *node
 	rpcs  chan raft.RPC
 	serve func(context.Context, []byte) []byte
 }
 
-// listen starts to accept messages. serve handles forwarded writes.
-func (p *raftPort) listen(serve func(context.Context, []byte) []byte) {
+// listen starts accepting messages. serve handles forwarded writes.
+func (p *raftTransport) listen(serve func(context.Context, []byte) []byte) {
 	p.serve = serve
 	p.n.host.Open(raftInbox, func(_ string, m proto.Message) {
 		go p.n.w.raft.take(m.(*wrapperspb.UInt64Value).Value)(p)
 	})
 }
 
-func (p *raftPort) send(to string, deliver func(*raftPort)) {
+func (p *raftTransport) send(to string, deliver func(*raftTransport)) {
 	p.n.host.Send(to, raftInbox, wrapperspb.UInt64(p.n.w.raft.put(deliver)))
 }
 
-// roundTrip runs handle on another node. A request that was held up is handled even after its
-// caller has given up.
-func (p *raftPort) roundTrip(ctx context.Context, to string, handle func(*raftPort) raft.RPCResponse) (any, error) {
+// roundTrip runs handle on another node. A delayed request is handled even after its caller has
+// timed out.
+func (p *raftTransport) roundTrip(ctx context.Context, to string, handle func(*raftTransport) raft.RPCResponse) (any, error) {
 	response := make(chan raft.RPCResponse, 1)
-	p.send(to, func(remote *raftPort) {
+	p.send(to, func(remote *raftTransport) {
 		r := handle(remote)
-		remote.send(p.n.name, func(*raftPort) { response <- r })
+		remote.send(p.n.name, func(*raftTransport) { response <- r })
 	})
 	select {
 	case r := <-response:
@@ -79,9 +80,9 @@ func (p *raftPort) roundTrip(ctx context.Context, to string, handle func(*raftPo
 }
 
 // Call implements transport.Forwarder.
-func (p *raftPort) Call(ctx context.Context, _, to string, request []byte) ([]byte, error) {
-	response, err := p.roundTrip(ctx, to, func(remote *raftPort) raft.RPCResponse {
-		return raft.RPCResponse{Response: remote.serve(remote.n.life, request)}
+func (p *raftTransport) Call(ctx context.Context, _, to string, request []byte) ([]byte, error) {
+	response, err := p.roundTrip(ctx, to, func(remote *raftTransport) raft.RPCResponse {
+		return raft.RPCResponse{Response: remote.serve(remote.n.ctx, request)}
 	})
 	if err != nil {
 		return nil, err
@@ -89,11 +90,11 @@ func (p *raftPort) Call(ctx context.Context, _, to string, request []byte) ([]by
 	return response.([]byte), nil
 }
 
-// rpc sends a message of raft. It takes the request by value because raft reuses its own.
-func rpc[Q, R any](p *raftPort, to raft.ServerAddress, request Q, response *R, body io.Reader) error {
+// rpc sends a raft RPC. It takes the request by value because raft reuses the original.
+func rpc[Q, R any](p *raftTransport, to raft.ServerAddress, request Q, response *R, body io.Reader) error {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
-	got, err := p.roundTrip(ctx, string(to), func(remote *raftPort) raft.RPCResponse {
+	got, err := p.roundTrip(ctx, string(to), func(remote *raftTransport) raft.RPCResponse {
 		handled := make(chan raft.RPCResponse, 1)
 		for queue := remote.rpcs; ; queue = nil {
 			select {
@@ -111,23 +112,23 @@ func rpc[Q, R any](p *raftPort, to raft.ServerAddress, request Q, response *R, b
 	return err
 }
 
-func (p *raftPort) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+func (p *raftTransport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	return rpc(p, to, *q, r, nil)
 }
 
-func (p *raftPort) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, r *raft.RequestVoteResponse) error {
+func (p *raftTransport) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, r *raft.RequestVoteResponse) error {
 	return rpc(p, to, *q, r, nil)
 }
 
-func (p *raftPort) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, r *raft.RequestPreVoteResponse) error {
+func (p *raftTransport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, r *raft.RequestPreVoteResponse) error {
 	return rpc(p, to, *q, r, nil)
 }
 
-func (p *raftPort) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, q *raft.TimeoutNowRequest, r *raft.TimeoutNowResponse) error {
+func (p *raftTransport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, q *raft.TimeoutNowRequest, r *raft.TimeoutNowResponse) error {
 	return rpc(p, to, *q, r, nil)
 }
 
-func (p *raftPort) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse, data io.Reader) error {
+func (p *raftTransport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, r *raft.InstallSnapshotResponse, data io.Reader) error {
 	snapshot, err := io.ReadAll(data)
 	if err != nil {
 		return err
@@ -135,13 +136,13 @@ func (p *raftPort) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *ra
 	return rpc(p, to, *q, r, bytes.NewReader(snapshot))
 }
 
-func (p *raftPort) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+func (p *raftTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-func (p *raftPort) Consumer() <-chan raft.RPC          { return p.rpcs }
-func (p *raftPort) LocalAddr() raft.ServerAddress      { return raft.ServerAddress(p.n.name) }
-func (p *raftPort) SetHeartbeatHandler(func(raft.RPC)) {}
+func (p *raftTransport) Consumer() <-chan raft.RPC          { return p.rpcs }
+func (p *raftTransport) LocalAddr() raft.ServerAddress      { return raft.ServerAddress(p.n.name) }
+func (p *raftTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-func (p *raftPort) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
-func (p *raftPort) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }
+func (p *raftTransport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
+func (p *raftTransport) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }

@@ -14,10 +14,10 @@ import (
 	"nactor/persistence/records"
 )
 
-// raftWorld gives the nodes of a world the real store in place of the ledger, and with it configs
-// and namespaces.
+// raftWorld gives the nodes of a world the real store instead of the ledger, which also enables
+// configs and namespaces.
 type raftWorld struct {
-	parcels
+	messageTable
 	disks map[string]raftDisk
 }
 
@@ -28,9 +28,9 @@ type raftDisk struct {
 	snapshots *raft.InmemSnapshotStore
 }
 
-// startOnRaft starts all nodes with the real store, and waits until they serve.
+// startOnRaft starts all nodes with the real store, and waits until they are serving.
 func (w *world) startOnRaft() {
-	w.raft = &raftWorld{parcels: parcels{pending: map[uint64]func(*raftPort){}}, disks: map[string]raftDisk{}}
+	w.raft = &raftWorld{messageTable: messageTable{pending: map[uint64]func(*raftTransport){}}, disks: map[string]raftDisk{}}
 	root := w.t.TempDir()
 	var servers []quorum.Server
 	for _, name := range w.names {
@@ -42,10 +42,10 @@ func (w *world) startOnRaft() {
 			w.t.Fatal(err)
 		}
 	}
-	w.within(15*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(w.names) })
+	w.within(15*time.Second, "all nodes are serving", func() bool { return len(w.serving()) == len(w.names) })
 }
 
-// raftNode is a node's real store, and what is built on it.
+// raftNode is a node's real store and the services built on it.
 type raftNode struct {
 	*quorum.Store
 	configs  *configservice.Service
@@ -53,20 +53,20 @@ type raftNode struct {
 	services atomic.Pointer[actors.Services] // nil while the node boots
 }
 
-// openRaft opens the store as package node does, and puts it into the config of the actors.
+// openRaft opens the store as package node does, and sets it in config.
 func (n *node) openRaft(config *actors.Config) {
-	r, disk, port := &raftNode{}, n.w.raft.disks[n.name], &raftPort{n: n, rpcs: make(chan raft.RPC)}
+	r, disk, transport := &raftNode{}, n.w.raft.disks[n.name], &raftTransport{n: n, rpcs: make(chan raft.RPC)}
 	var err error
 	r.Store, err = quorum.Open(quorum.Options{
 		Dir: disk.dir, Heartbeat: 600 * time.Millisecond, Lease: 600 * time.Millisecond,
-		SnapshotEntries: 512, TrailingEntries: 64, // a node that was away sometimes needs a snapshot
-		Simulation: &quorum.Simulation{Transport: port, Forwarder: port, Logs: disk.log, Stable: disk.log, Snapshots: disk.snapshots},
+		SnapshotEntries: 512, TrailingEntries: 64, // a node that was down sometimes needs a snapshot
+		Simulation: &quorum.Simulation{Transport: transport, Forwarder: transport, Logs: disk.log, Stable: disk.log, Snapshots: disk.snapshots},
 		FreeSpace:  func(string) (int64, error) { return 1 << 40, nil },
 		Fatal:      func(err error) { n.w.t.Errorf("the store of %s failed: %v", n.name, err) },
 		OnLeader:   func(id string) { n.w.trace("%s sees raft leader %.8q", n.name, id) },
-		OnApply: func(records []naming.Record, unasked bool) {
+		OnApply: func(records []naming.Record, unsolicited bool) {
 			if s := r.services.Load(); s != nil {
-				s.Applied(records, unasked)
+				s.Applied(records, unsolicited)
 			}
 		},
 		OnRestore: func(keys []naming.Key) {
@@ -83,16 +83,16 @@ func (n *node) openRaft(config *actors.Config) {
 		r.configs, err = configservice.New(configservice.Config{Store: r.Configurations(), Logger: n.w.log(n.name)})
 	}
 	if err != nil {
-		n.w.t.Fatalf("%s does not open its store: %v", n.name, err)
+		n.w.t.Fatalf("%s failed to open its store: %v", n.name, err)
 	}
 	n.w.trace("%s has raft id %.8q", n.name, r.NodeID())
-	port.listen(r.Serve)
-	n.wg.Go(func() { r.configs.Run(n.life) })
+	transport.listen(r.Serve)
+	n.wg.Go(func() { r.configs.Run(n.ctx) })
 	n.raft = r
 	config.Store, config.Saved, config.Log = r.Store, r.Saved, r.Store
 }
 
-// ready reports whether the store lets its node become ready.
+// ready reports whether the store has a leader and has caught up.
 func (s *raftNode) ready() bool {
 	_, ok := s.Leader()
 	return ok && s.CaughtUp()

@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// What both sides of a cut have acknowledged is there, also when the owner on one side goes
-// the moment the cut ends: a later life is not taken for one that knew the other side.
-func TestOwnerGoesAsACutEnds(t *testing.T) {
+// Registrations acknowledged on both sides of a partition survive, even if one side's owner stops
+// just as the partition heals. Its next incarnation must not be assumed to have merged the other
+// side's state.
+func TestOwnerStopsAsPartitionHeals(t *testing.T) {
 	for _, how := range []string{"leave", "kill"} {
 		t.Run(how, func(t *testing.T) {
-			inWorld(t, 8, three, func(w *world) {
+			inWorld(t, 8, threeNodes, func(w *world) {
 				w.startAll()
 				all := keys(24)
 				for _, key := range all {
@@ -19,9 +20,9 @@ func TestOwnerGoesAsACutEnds(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 				w.net.Partition([]string{"a"}, []string{"b", "c"})
-				w.ring("a", "a")
-				w.ring("b", "b", "c")
-				w.ring("c", "b", "c")
+				w.awaitRing("a", "a")
+				w.awaitRing("b", "b", "c")
+				w.awaitRing("c", "b", "c")
 				for _, key := range all {
 					w.register(w.node("a"), key, "10.1.0.2")
 					w.register(w.node("b"), key, "10.1.0.3")
@@ -33,23 +34,23 @@ func TestOwnerGoesAsACutEnds(t *testing.T) {
 					w.kill("b")
 				}
 				w.restart("b")
-				for _, name := range three {
-					w.ring(name, three...)
+				for _, name := range threeNodes {
+					w.awaitRing(name, threeNodes...)
 				}
 				time.Sleep(3 * time.Second)
-				n := 0
+				missing := 0
 				for _, key := range all {
-					if slices.ContainsFunc([]string{"10.1.0.1", "10.1.0.2", "10.1.0.3"}, func(ip string) bool { return !w.everywhere(key, ip) }) {
-						n++
+					if slices.ContainsFunc([]string{"10.1.0.1", "10.1.0.2", "10.1.0.3"}, func(ip string) bool { return !w.healthyEverywhere(key, ip) }) {
+						missing++
 						for _, at := range w.serving() {
 							w.t.Log(at.describe(key))
 						}
 					}
 				}
-				if n > 0 {
-					w.t.Errorf("%d of %d services lack an instance somewhere", n, len(all))
+				if missing > 0 {
+					w.t.Errorf("%d of %d services are missing an instance on some node", missing, len(all))
 				}
-				w.agree(12*time.Second, all)
+				w.awaitConvergence(12*time.Second, all)
 			})
 		})
 	}

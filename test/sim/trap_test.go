@@ -7,20 +7,20 @@ import (
 
 // trap is a fault that triggers at a fault point of the upgrade.
 type trap struct {
-	point  string
-	what   string // crash, cut, pause
-	victim string // "" for the first node to reach the point
-	sprung chan string
+	point     string
+	action    string // crash, cut, pause
+	victim    string // "" for the first node to reach the point
+	triggered chan string
 }
 
-// The fault points of package actors/upgrade.
-var points = []string{
+// faultPoints are the fault points of package actors/upgrade.
+var faultPoints = []string{
 	"upgrade.vote", "upgrade.before-commit", "upgrade.after-commit", "upgrade.mid-broadcast", "upgrade.mid-flip", "upgrade.before-done",
 }
 
-// setTrap has a random fault wait at a random point.
+// setTrap arms a random fault at a random fault point.
 func (w *world) setTrap() *trap {
-	t := &trap{point: points[w.rand.IntN(len(points))], what: []string{"crash", "crash", "cut", "pause"}[w.rand.IntN(4)], sprung: make(chan string, 1)}
+	t := &trap{point: faultPoints[w.rand.IntN(len(faultPoints))], action: []string{"crash", "crash", "cut", "pause"}[w.rand.IntN(4)], triggered: make(chan string, 1)}
 	if w.rand.IntN(3) == 0 {
 		t.victim = w.anyNode()
 	}
@@ -46,7 +46,7 @@ func (n *node) onFaultPoint(point string) {
 	w := n.w
 	w.mu.Lock()
 	t := w.trap
-	if t == nil || t.point != point || !n.serving.Load() || n.life.Err() != nil {
+	if t == nil || t.point != point || !n.serving.Load() || n.ctx.Err() != nil {
 		w.mu.Unlock()
 		return
 	}
@@ -56,39 +56,39 @@ func (n *node) onFaultPoint(point string) {
 		victim = w.nodes[t.victim]
 	}
 	w.mu.Unlock()
-	w.trace("at %s, %s: %s %s", n.name, point, t.what, victim.name)
-	switch t.what {
+	w.trace("at %s, %s: %s %s", n.name, point, t.action, victim.name)
+	switch t.action {
 	case "crash":
 		w.recordEvent()
 		victim.host.Crash()
 	case "cut":
-		w.setWeather(false, true)
+		w.setNetworkState(false, true)
 		w.net.Partition([]string{victim.name}, w.others(victim.name))
 	case "pause":
 		w.setPaused()
 		w.net.Pause(victim.name)
 	}
-	t.sprung <- victim.name
+	t.triggered <- victim.name
 }
 
-// release ends the fault of a trap that has sprung.
+// release ends the fault of a triggered trap.
 func (w *world) release(t *trap, victim string) string {
-	d := w.span(10*time.Millisecond, 12*time.Second)
-	if t.what == "crash" {
+	d := w.randDuration(10*time.Millisecond, 12*time.Second)
+	if t.action == "crash" {
 		w.kill(victim)
 	}
 	time.Sleep(d)
-	switch t.what {
+	switch t.action {
 	case "crash":
 		w.restart(victim)
 	case "cut":
 		w.trace("heal")
 		w.net.Heal()
-		w.setWeather(false, false)
+		w.setNetworkState(false, false)
 	case "pause":
 		w.trace("resume %s", victim)
 		w.net.Resume(victim)
-		w.setWeather(false, false)
+		w.setNetworkState(false, false)
 	}
-	return fmt.Sprintf("%s of %s at %s for %v", t.what, victim, t.point, d)
+	return fmt.Sprintf("%s of %s at %s for %v", t.action, victim, t.point, d)
 }

@@ -16,18 +16,18 @@ type upgradeChecker struct {
 	w       *world
 	clients map[naming.Key][]*client
 
-	mu        sync.Mutex
-	decisions []decision                // by epoch, from 0 on
-	reached   map[string]uint64         // by node: the newest epoch that any incarnation has applied
-	seen      map[observation]bool      // was shown healthy
-	apart     map[[2]string]time.Time   // since when a 1.X node and a 2.0 node have been connected
-	followed  map[uint64]map[*node]bool // nodes that have applied each epoch
-	slowest   time.Duration             // longest time to apply a decision, without faults
-	switches  int
-	failures  int
+	mu         sync.Mutex
+	decisions  []decision                // indexed by epoch
+	reached    map[string]uint64         // by node: the newest epoch that any incarnation has applied
+	seen       map[observation]bool      // the instance was last listed as healthy
+	mixedSince map[[2]string]time.Time   // since when a 1.X node and a 2.0 node have been connected
+	applied    map[uint64]map[*node]bool // nodes that have applied each epoch
+	slowest    time.Duration             // longest time to apply a decision, without faults
+	switches   int
+	failures   int
 }
 
-// decision is what the store holds, and since when.
+// decision is a stored upgrade state and the time it was committed.
 type decision struct {
 	switchover.State
 	at time.Time
@@ -39,10 +39,10 @@ type observation struct {
 	c *client
 }
 
-func newReferee(w *world, clients []*client) *upgradeChecker {
+func newUpgradeChecker(w *world, clients []*client) *upgradeChecker {
 	r := &upgradeChecker{
 		w: w, clients: map[naming.Key][]*client{}, decisions: []decision{{switchover.Initial(), time.Now()}}, reached: map[string]uint64{},
-		seen: map[observation]bool{}, apart: map[[2]string]time.Time{}, followed: map[uint64]map[*node]bool{},
+		seen: map[observation]bool{}, mixedSince: map[[2]string]time.Time{}, applied: map[uint64]map[*node]bool{},
 	}
 	for _, c := range clients {
 		r.clients[c.key] = append(r.clients[c.key], c)
@@ -52,10 +52,10 @@ func newReferee(w *world, clients []*client) *upgradeChecker {
 
 // Time limits of the upgrade, with some slack.
 const (
-	refereeEvery = 100 * time.Millisecond
-	followIn     = time.Second // from a decision to the last node, while all are connected
-	noticedIn    = 8 * time.Second
-	evenIn       = 2 * time.Second // from the last change until the data models are equal
+	upgradeCheckInterval = 100 * time.Millisecond
+	applyLimit           = time.Second // until all connected nodes have applied a decision
+	detectionLimit       = 8 * time.Second
+	consistencyLimit     = 2 * time.Second // from the last change until the data models are equal
 )
 
 func (r *upgradeChecker) fail(format string, args ...any) {
@@ -67,21 +67,22 @@ func (r *upgradeChecker) fail(format string, args ...any) {
 	}
 }
 
-// calm reports whether no fault is under way, nor its consequences.
-func (w *world) calm() bool {
-	sky := w.weather()
-	return !sky.lossy && !sky.split && time.Since(sky.event) > movedAfter && (sky.healed.IsZero() || time.Since(sky.healed) > mergedAfter)
+// stable reports whether no fault is active and the cluster has had time to recover from the last
+// one.
+func (w *world) stable() bool {
+	sky := w.networkState()
+	return !sky.lossy && !sky.split && time.Since(sky.lastEvent) > takeoverLimit && (sky.healed.IsZero() || time.Since(sky.healed) > mergeLimit)
 }
 
-// newest returns the newest decision.
-func (r *upgradeChecker) newest() decision {
+// latest returns the latest decision.
+func (r *upgradeChecker) latest() decision {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.decisions[len(r.decisions)-1]
 }
 
-// decided checks a decision against the previous one and the membership.
-func (r *upgradeChecker) decided(by *node, d document) {
+// checkDecision records a decision and checks it against the previous one and the membership.
+func (r *upgradeChecker) checkDecision(by *node, d document) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next, err := switchover.Decode(d.value)
@@ -96,20 +97,20 @@ func (r *upgradeChecker) decided(by *node, d document) {
 		r.fail("upgrade: epoch %d comes after %d", next.Epoch, last.Epoch)
 	}
 	if last.Closed() {
-		r.fail("upgrade: double write was closed at epoch %d, which is for good", last.Epoch)
+		r.fail("upgrade: double write was closed at epoch %d, so no decision may follow", last.Epoch)
 	}
 	switch {
 	case next.Closed() && last.Mode != switchover.V2:
 		r.fail("upgrade: double write is closed in mode %v", last.Mode)
 	case next.Mode == last.Mode && next.DoubleWrite == last.DoubleWrite:
-		r.fail("upgrade: epoch %d decides nothing", next.Epoch)
+		r.fail("upgrade: epoch %d changes nothing", next.Epoch)
 	case next.Mode == switchover.V2:
 		r.switches++
 		for _, n := range r.w.all() {
 			switch {
-			case n.old() && n.host.Alive() && time.Since(n.born) > noticedIn:
+			case n.old() && n.host.Alive() && time.Since(n.startedAt) > detectionLimit:
 				r.fail("I2: 2.0 was decided while %s runs %s", n.name, n.version)
-			case last.Mode == switchover.V1 && !n.host.Alive() && r.w.calm():
+			case last.Mode == switchover.V1 && !n.host.Alive() && r.w.stable():
 				r.fail("I2: 2.0 was decided while %s is down", n.name)
 			}
 		}
@@ -119,14 +120,14 @@ func (r *upgradeChecker) decided(by *node, d document) {
 			old = old || n.old()
 		}
 		if !old {
-			r.fail("upgrade: the cluster goes back to 1.X, and there is no node of 1.X")
+			r.fail("upgrade: the cluster downgrades although there is no 1.X node")
 		}
 	}
 }
 
 // run checks periodically until stop is closed.
 func (r *upgradeChecker) run(stop <-chan struct{}) {
-	t := time.NewTicker(refereeEvery)
+	t := time.NewTicker(upgradeCheckInterval)
 	defer t.Stop()
 	for {
 		select {
@@ -140,84 +141,85 @@ func (r *upgradeChecker) run(stop <-chan struct{}) {
 
 // checkAll checks the mode of every node.
 func (r *upgradeChecker) checkAll() {
-	calm := r.w.calm()
+	stable := r.w.stable()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.decisions[len(r.decisions)-1]
 	for _, n := range r.w.all() {
-		if n.begun.Load() && n.host.Alive() {
-			r.checkNode(n, last, calm)
+		if n.decisionApplied.Load() && n.host.Alive() {
+			r.checkNode(n, last, stable)
 		}
 	}
-	r.mixed()
+	r.checkMixedModes()
 }
 
 // checkNode checks one node against the decision.
-func (r *upgradeChecker) checkNode(n *node, last decision, calm bool) {
+func (r *upgradeChecker) checkNode(n *node, last decision, stable bool) {
 	state := n.upgrade.State()
 	switch {
 	case state.Epoch < r.reached[n.name]:
-		r.fail("I2: %s follows epoch %d, and went by %d before", n.name, state.Epoch, r.reached[n.name])
+		r.fail("I2: %s is at epoch %d, but was at %d before", n.name, state.Epoch, r.reached[n.name])
 	case state.Epoch > last.Epoch:
-		r.fail("I2: %s follows epoch %d, which was not decided", n.name, state.Epoch)
+		r.fail("I2: %s is at epoch %d, which was not decided", n.name, state.Epoch)
 		return
 	case !state.Same(r.decisions[state.Epoch].State):
-		r.fail("I2: %s goes by %v, double write %v at epoch %d, which is %v, %v", n.name, state.Mode, state.DoubleWrite, state.Epoch,
+		r.fail("I2: %s is in mode %v, double write %v at epoch %d; want %v, %v", n.name, state.Mode, state.DoubleWrite, state.Epoch,
 			r.decisions[state.Epoch].Mode, r.decisions[state.Epoch].DoubleWrite)
 	}
 	r.reached[n.name] = state.Epoch
-	late := time.Since(last.at)
+	age := time.Since(last.at)
 	if state.Epoch == last.Epoch {
-		if r.followed[state.Epoch] == nil {
-			r.followed[state.Epoch] = map[*node]bool{}
+		if r.applied[state.Epoch] == nil {
+			r.applied[state.Epoch] = map[*node]bool{}
 		}
-		if first := !r.followed[state.Epoch][n]; first && calm && n.serving.Load() && n.born.Before(last.at) {
-			r.slowest = max(r.slowest, late)
+		if first := !r.applied[state.Epoch][n]; first && stable && n.serving.Load() && n.startedAt.Before(last.at) {
+			r.slowest = max(r.slowest, age)
 		}
-		r.followed[state.Epoch][n] = true
+		r.applied[state.Epoch][n] = true
 	}
-	if !calm || !n.serving.Load() {
+	if !stable || !n.serving.Load() {
 		return
 	}
-	if state.Epoch < last.Epoch && late > followIn+refereeEvery {
-		r.fail("I2: %s follows epoch %d, %v after %d was decided", n.name, state.Epoch, late, last.Epoch)
+	if state.Epoch < last.Epoch && age > applyLimit+upgradeCheckInterval {
+		r.fail("I2: %s is still at epoch %d, %v after %d was decided", n.name, state.Epoch, age, last.Epoch)
 	}
-	if differ, _ := n.services.Host.Differing(); differ > 0 {
-		r.fail("I3: at %s %d services differ between the structures, and nobody has repaired one", n.name, differ)
+	if differing, _ := n.services.Host.Differing(); differing > 0 {
+		r.fail("I3: at %s %d services differ between the data models, although no manual repair was made", n.name, differing)
 	}
-	if n.old() && time.Since(n.born) > noticedIn && last.Mode == switchover.V2 {
-		r.fail("I2: %s of %s has been here for %v, and the cluster runs as 2.0", n.name, n.version, time.Since(n.born))
+	if n.old() && time.Since(n.startedAt) > detectionLimit && last.Mode == switchover.V2 {
+		r.fail("I2: %s (version %s) has been up for %v, but the cluster runs as 2.0", n.name, n.version, time.Since(n.startedAt))
 	}
 }
 
-// mixed looks for nodes of 1.X that serve beside others that run as 2.0.
-func (r *upgradeChecker) mixed() {
-	apart := map[[2]string]time.Time{}
+// checkMixedModes checks that no 1.X node serves for long while connected to a node that runs as
+// 2.0.
+func (r *upgradeChecker) checkMixedModes() {
+	mixedSince := map[[2]string]time.Time{}
 	for _, a := range r.w.serving() {
 		for _, b := range r.w.serving() {
 			if !a.old() || b.old() || b.upgrade.State().Mode != switchover.V2 || !r.w.net.Connected(a.name, b.name) {
 				continue
 			}
 			pair := [2]string{a.name, b.name}
-			if apart[pair] = r.apart[pair]; apart[pair].IsZero() {
-				apart[pair] = time.Now()
+			if mixedSince[pair] = r.mixedSince[pair]; mixedSince[pair].IsZero() {
+				mixedSince[pair] = time.Now()
 			}
-			if d := time.Since(apart[pair]); d > followIn+refereeEvery {
-				r.fail("I2: for %v %s has served as %s, and %s by 2.0", d, a.name, a.version, b.name)
+			if d := time.Since(mixedSince[pair]); d > applyLimit+upgradeCheckInterval {
+				r.fail("I2: for %v %s has served as %s, while %s ran as 2.0", d, a.name, a.version, b.name)
 			}
 		}
 	}
-	r.apart = apart
+	r.mixedSince = mixedSince
 }
 
-// shown examines what a node shows from this moment on.
-func (r *upgradeChecker) shown(n *node, key naming.Key) {
+// checkVisible checks a service's instances at the moment a change becomes visible on a node.
+func (r *upgradeChecker) checkVisible(n *node, key naming.Key) {
 	clients := r.clients[key]
 	if len(clients) == 0 {
 		return
 	}
 	v := n.views.View(key)
-	calm := r.w.calm()
+	stable := r.w.stable()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range clients {
@@ -230,16 +232,16 @@ func (r *upgradeChecker) shown(n *node, key naming.Key) {
 			r.seen[observation{n, c}] = true
 			continue
 		}
-		if was := r.seen[observation{n, c}]; !was || f.phase != up || len(f.beats) == 0 {
+		if wasHealthy := r.seen[observation{n, c}]; !wasHealthy || f.phase != up || len(f.beats) == 0 {
 			continue
 		}
 		r.seen[observation{n, c}] = false
-		if beat := f.beats[len(f.beats)-1]; calm && time.Since(beat.at) < naming.DefaultBeatTimeout-beatMargin {
+		if beat := f.beats[len(f.beats)-1]; stable && time.Since(beat.at) < naming.DefaultBeatTimeout-beatMargin {
 			what := "unhealthy"
 			if in == nil {
-				what = "no more"
+				what = "as missing"
 			}
-			r.fail("I5: %s shows %s %s, %v after its last beat at %s; goes by %v, epoch %d", n.name, c.name, what, time.Since(beat.at), beat.node,
+			r.fail("I5: %s shows %s %s, %v after its last beat at %s; mode %v, epoch %d", n.name, c.name, what, time.Since(beat.at), beat.node,
 				n.upgrade.State().Mode, n.upgrade.State().Epoch)
 		}
 	}
@@ -247,7 +249,7 @@ func (r *upgradeChecker) shown(n *node, key naming.Key) {
 
 // unsettled describes how the cluster differs from its final steady state, or returns "".
 func (r *upgradeChecker) unsettled(keys []naming.Key) string {
-	last := r.newest()
+	last := r.latest()
 	old := 0
 	for _, n := range r.w.all() {
 		if n.old() {
@@ -256,39 +258,39 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 	}
 	switch {
 	case old > 0 && last.Mode != switchover.V1:
-		return fmt.Sprintf("%d nodes run 1.X, and the cluster goes by %v", old, last.Mode)
+		return fmt.Sprintf("%d nodes run 1.X, but the cluster is in mode %v", old, last.Mode)
 	case old == 0 && last.Mode != switchover.V2:
-		return fmt.Sprintf("all nodes run 2.X, and the cluster goes by %v: %s", last.Mode, r.explain())
+		return fmt.Sprintf("all nodes run 2.X, but the cluster is in mode %v: %s", last.Mode, r.explain())
 	}
 	coordinators := 0
 	for _, n := range r.w.all() {
 		if !n.serving.Load() {
-			return n.name + " does not serve"
+			return n.name + " is not serving"
 		}
 		if state := n.upgrade.State(); !state.Same(last.State) {
-			return fmt.Sprintf("%s follows epoch %d, not %d", n.name, state.Epoch, last.Epoch)
+			return fmt.Sprintf("%s is at epoch %d, not %d", n.name, state.Epoch, last.Epoch)
 		}
-		if n.place.has(upgrade.Kind, upgrade.Identity) {
+		if n.placement.has(upgrade.Kind, upgrade.Identity) {
 			coordinators++
 		}
 		if got, want := n.services.Host.Layout(), r.layout(n, last.State); got != want {
-			return fmt.Sprintf("the services of %s go by %v, not %v", n.name, got, want)
+			return fmt.Sprintf("the services of %s have layout %v, want %v", n.name, got, want)
 		}
 		if c := n.services.Census(); last.Closed() && c.V1.Services != 0 {
-			return fmt.Sprintf("%s: after the close the 1.x structure holds %+v", n.name, c.V1)
+			return fmt.Sprintf("%s: double write is closed, but the 1.x data model holds %+v", n.name, c.V1)
 		}
 		m := r.w.all()[0].members().Find(n.name)
 		if want := old == 0; !n.old() && (m == nil || m.ReadyToUpgrade == nil || *m.ReadyToUpgrade != want) {
-			return fmt.Sprintf("%s does not say readyToUpgrade=%v", n.name, want)
+			return fmt.Sprintf("%s does not announce readyToUpgrade=%v", n.name, want)
 		}
 	}
 	if coordinators != 1 {
 		return fmt.Sprintf("%d coordinators", coordinators)
 	}
-	return r.explained(last)
+	return r.checkExplanations(last)
 }
 
-// layout is how services are to be kept on a node.
+// layout returns the layout that a node's services must have in state s.
 func (r *upgradeChecker) layout(n *node, s switchover.State) naming.Layout {
 	switch {
 	case n.old():
@@ -301,8 +303,9 @@ func (r *upgradeChecker) layout(n *node, s switchover.State) naming.Layout {
 	return naming.Layout{Serves: naming.V1, DoubleWrite: true}
 }
 
-// explained asks every node where the upgrade stands.
-func (r *upgradeChecker) explained(last decision) string {
+// checkExplanations returns "" if every node's upgrade explanation matches the last decision.
+// Otherwise it describes the mismatch.
+func (r *upgradeChecker) checkExplanations(last decision) string {
 	phase := switchover.Waiting
 	switch {
 	case last.Closed():
@@ -313,19 +316,19 @@ func (r *upgradeChecker) explained(last decision) string {
 	for _, n := range r.w.all() {
 		e, err := n.upgrade.Explain(context.Background())
 		if err != nil {
-			return fmt.Sprintf("%s does not explain: %v", n.name, err)
+			return fmt.Sprintf("%s: Explain failed: %v", n.name, err)
 		}
 		if e.Phase != phase || !e.Same(last.State) {
-			return fmt.Sprintf("%s explains phase %s of epoch %d, not %s of %d: waits for %q", n.name, e.Phase, e.Epoch, phase, last.Epoch, e.WaitsFor)
+			return fmt.Sprintf("%s reports phase %s of epoch %d, not %s of %d: waits for %q", n.name, e.Phase, e.Epoch, phase, last.Epoch, e.WaitsFor)
 		}
 		if phase == switchover.Waiting && len(e.WaitsFor) == 0 {
-			return n.name + " does not explain what the upgrade waits for"
+			return n.name + " does not report what the upgrade waits for"
 		}
 	}
 	return ""
 }
 
-// explain returns what some node says the upgrade waits for.
+// explain returns what the upgrade waits for, according to each serving node.
 func (r *upgradeChecker) explain() string {
 	text := ""
 	for _, n := range r.w.serving() {
@@ -335,8 +338,8 @@ func (r *upgradeChecker) explain() string {
 	return text
 }
 
-// settled waits until nothing is unsettled.
-func (r *upgradeChecker) settled(limit time.Duration, keys []naming.Key) time.Duration {
+// awaitSettled waits until the cluster has reached its final steady state.
+func (r *upgradeChecker) awaitSettled(limit time.Duration, keys []naming.Key) time.Duration {
 	r.w.t.Helper()
 	begun, text := time.Now(), ""
 	for {

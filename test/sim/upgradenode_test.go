@@ -12,7 +12,7 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// A node's part in the upgrade, wired as package node wires it.
+// This file wires the upgrade into a simulated node, as package node does.
 
 const (
 	oldVersion = "1.4.2"
@@ -21,8 +21,8 @@ const (
 
 func (n *node) old() bool { return switchover.Is1X(n.version) }
 
-// initialMode is the services' mode until the store delivers the decision.
-func (n *node) initialMode() naming.Layout {
+// initialLayout returns the services' layout until the store delivers the decision.
+func (n *node) initialLayout() naming.Layout {
 	if n.old() {
 		return naming.Layout{Serves: naming.V1}
 	}
@@ -32,15 +32,15 @@ func (n *node) initialMode() naming.Layout {
 func (n *node) configureUpgrade() {
 	n.upgrade.Configure(upgrade.Config{
 		Logger: n.w.log(n.name), Clock: n.clock, Self: n.name, Process: n.membership.Load().Self().Process, Version: n.version,
-		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Placement: n.place,
-		Topology: n.upgradeTopology, Blockers: n.lacks, FaultPoint: n.onFaultPoint,
+		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Placement: n.placement,
+		Topology: n.upgradeTopology, Blockers: n.upgradeBlockers, FaultPoint: n.onFaultPoint,
 		Announce: func(ready *bool, closed bool) {
 			n.membership.Load().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
 		},
 	})
 }
 
-// upgradeTopology returns all nodes: those that are not here are expected back.
+// upgradeTopology lists all nodes, because absent ones are expected to return.
 func (n *node) upgradeTopology() *upgrade.Topology {
 	ms := n.members()
 	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity))}
@@ -57,10 +57,10 @@ func (n *node) upgradeTopology() *upgrade.Topology {
 	return t
 }
 
-func (n *node) lacks() []string {
+func (n *node) upgradeBlockers() []string {
 	var out []string
-	if waits := n.storeReady(); waits != "" {
-		out = append(out, waits)
+	if blocker := n.storeBlocker(); blocker != "" {
+		out = append(out, blocker)
 	}
 	if !n.services.Synced() {
 		out = append(out, "a service handoff is in progress")
@@ -68,10 +68,10 @@ func (n *node) lacks() []string {
 	return out
 }
 
-// storeReady returns what the store waits for.
-func (n *node) storeReady() string {
+// storeBlocker returns why the store is not ready, or "" if it is.
+func (n *node) storeBlocker() string {
 	switch {
-	case !n.w.majority(n.name):
+	case !n.w.hasQuorum(n.name):
 		return "the store has no leader"
 	case n.store.behind():
 		return "the store is catching up"
@@ -81,36 +81,36 @@ func (n *node) storeReady() string {
 
 // applyDecision applies the cluster's decision. A 1.X node waits until the cluster has downgraded.
 func (n *node) applyDecision() error {
-	if err := n.upgrade.Start(n.life); err != nil {
+	if err := n.upgrade.Start(n.ctx); err != nil {
 		return err
 	}
-	n.begun.Store(true)
-	n.w.upgradeCheck.checkAll() // before it can catch up with what it should have begun with
+	n.decisionApplied.Store(true)
+	n.w.upgradeCheck.checkAll() // check the initial state before Run can correct it
 	n.wg.Go(func() { n.upgrade.Run(n.running) })
 	for n.old() && n.upgrade.Stored().Mode != switchover.V1 {
-		if err := n.tooLate(); err != nil {
+		if err := n.checkJoinAllowed(); err != nil {
 			return err
 		}
 		select {
 		case <-time.After(200 * time.Millisecond):
-		case <-n.life.Done():
-			return n.life.Err()
+		case <-n.ctx.Done():
+			return n.ctx.Err()
 		}
 	}
 	return nil
 }
 
-// tooLate reports why a 1.X node can no longer join.
-func (n *node) tooLate() error {
+// checkJoinAllowed returns an error if the node runs 1.X and double write is closed.
+func (n *node) checkJoinAllowed() error {
 	if !n.old() {
 		return nil
 	}
 	if n.upgrade.Stored().Closed() {
-		return fmt.Errorf("refused: double write is closed")
+		return fmt.Errorf("rejected: double write is closed")
 	}
 	for _, m := range n.members().All() {
 		if m.Up() && m.DoubleWriteClosed {
-			return fmt.Errorf("refused: %s says that double write is closed", m.ID)
+			return fmt.Errorf("rejected: %s announces that double write is closed", m.ID)
 		}
 	}
 	return nil
@@ -126,9 +126,9 @@ func (n *node) subscribe() {
 	}
 }
 
-// shown is called for each change that readers can see.
-func (n *node) shown(notice replica.Notice) {
+// onVisible is called for each change that readers can see.
+func (n *node) onVisible(notice replica.Notice) {
 	if n.w.upgradeCheck != nil && notice.New == nil {
-		n.w.upgradeCheck.shown(n, notice.Key)
+		n.w.upgradeCheck.checkVisible(n, notice.Key)
 	}
 }

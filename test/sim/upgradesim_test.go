@@ -17,37 +17,37 @@ const (
 	upgradeServices = 8
 	upgradeClients  = 12
 
-	switchTime    = 40 * time.Second // from the last fault to the switch, with all nodes of 2.X
-	downgradeTime = 20 * time.Second
+	upgradeLimit   = 40 * time.Second // from the last fault to the switch, when all nodes run 2.X
+	downgradeLimit = 20 * time.Second
 )
 
-// hasty is for those who look into what two faults at once do: the owner of a service goes
-// before both sides of a cut have been merged.
+// hasty is for investigating overlapping faults, in which a service's owner stops before both sides
+// of a partition have merged.
 var hasty = flag.Bool("sim.hasty", false, "let the next step of an upgrade begin the moment a fault ends")
 
-// TestSimUpgrade takes a cluster of 1.X to 2.0, back and up again, and closes double write,
-// while clients go on. Of one seed in four nothing else goes wrong; of the others things do,
-// between the steps and at the worst moments of a step.
+// TestSimUpgrade upgrades a 1.X cluster to 2.0, downgrades and upgrades it again, and closes double
+// write, all under client load. One seed in four has no faults. The others inject faults between
+// the steps and at the critical points of a step.
 func TestSimUpgrade(t *testing.T) {
 	for i := range max(*seeds/2, 1) {
-		seed := *firstOne + uint64(i)
+		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			begun := time.Now()
 			var took time.Duration
-			inWorld(t, seed, three, func(w *world) {
+			inWorld(t, seed, threeNodes, func(w *world) {
 				w.simUpgrade(seed%4 != 0)
 				took = time.Since(w.began)
 			})
 			if t.Failed() {
-				t.Logf("again: go test ./test/sim -run 'TestSimUpgrade$' -sim.seeds 1 -sim.seed %d", seed)
+				t.Logf("to reproduce: go test ./test/sim -run 'TestSimUpgrade$' -sim.seeds 1 -sim.seed %d", seed)
 			}
 			t.Logf("%v of virtual time took %v", took.Round(time.Second), time.Since(begun).Round(time.Millisecond))
 		})
 	}
 }
 
-// simUpgrade is one random upgrade.
-func (w *world) simUpgrade(rough bool) {
+// simUpgrade performs one random upgrade.
+func (w *world) simUpgrade(withFaults bool) {
 	keys := keys(upgradeServices)
 	var clients []*client
 	for i := range upgradeClients {
@@ -57,28 +57,28 @@ func (w *world) simUpgrade(rough bool) {
 	for _, name := range w.names {
 		w.versions[name] = oldVersion
 	}
-	w.upgradeCheck = newReferee(w, clients)
-	s := &upgradeScenario{world: w, rough: rough}
+	w.upgradeCheck = newUpgradeChecker(w, clients)
+	s := &upgradeScenario{world: w, withFaults: withFaults}
 	for _, name := range w.names {
 		s.start(name)
 	}
-	w.within(20*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(w.names) })
+	w.within(20*time.Second, "all nodes are serving", func() bool { return len(w.serving()) == len(w.names) })
 	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
 	defer close(stop)
-	hush := func() {
+	quiesce := func() {
 		if !closed(quiet) {
 			close(quiet)
 		}
 	}
-	defer hush()
+	defer quiesce()
 	for _, c := range clients {
 		w.wg.Go(func() { c.run(quiet, stop) })
 	}
 	o := w.newOperator()
-	operating := make(chan struct{})
+	operatorDone := make(chan struct{})
 	w.wg.Go(func() {
-		defer close(operating)
+		defer close(operatorDone)
 		o.run(quiet)
 	})
 	check := newChecker(w, clients)
@@ -86,73 +86,72 @@ func (w *world) simUpgrade(rough bool) {
 	w.wg.Go(func() { w.upgradeCheck.run(stop) })
 
 	s.run()
-	w.trace("quiet from here on")
-	hush()
+	w.trace("no more faults or new writes")
+	quiesce()
 	time.Sleep(naming.DefaultDeleteTimeout + expirySlack + 15*time.Second)
-	<-operating
+	<-operatorDone
 	all := append(keys, o.keys...)
-	w.agree(10*time.Second, all)
-	even := w.upgradeCheck.settled(evenIn, all)
+	w.awaitConvergence(10*time.Second, all)
+	settleTime := w.upgradeCheck.awaitSettled(consistencyLimit, all)
 	o.check()
 	if n := runtime.NumGoroutine(); n > maxGoroutines {
 		w.t.Errorf("I11: %d goroutines", n)
 	}
-	last := w.upgradeCheck.newest()
-	w.t.Logf("%d decisions, %d switches, the slowest followed after %v; double write closed: %v; %d looks; settled after %v; %d traps sprang",
-		last.Epoch, w.upgradeCheck.switches, w.upgradeCheck.slowest, last.Closed(), check.looks.Load(), even, s.sprung)
+	last := w.upgradeCheck.latest()
+	w.t.Logf("%d decisions, %d switches, the slowest applied after %v; double write closed: %v; %d checks; settled after %v; %d traps triggered",
+		last.Epoch, w.upgradeCheck.switches, w.upgradeCheck.slowest, last.Closed(), check.checks.Load(), settleTime, s.trapsTriggered)
 }
 
 // upgradeScenario is the script of one upgrade.
 type upgradeScenario struct {
 	*world
-	rough  bool
-	sprung int
+	withFaults     bool
+	trapsTriggered int
 }
 
-// run runs the scenario.
 func (s *upgradeScenario) run() {
-	time.Sleep(s.span(5*time.Second, 20*time.Second))
-	s.closeTooEarly()
-	s.up()
+	time.Sleep(s.randDuration(5*time.Second, 20*time.Second))
+	s.expectCloseRejected()
+	s.upgradeAll()
 	for range s.rand.IntN(2) + 1 {
-		s.down()
-		s.up()
+		s.downgradeOne()
+		s.upgradeAll()
 	}
 	if s.rand.IntN(3) > 0 {
 		s.closeDoubleWrite()
-		s.comeTooLate()
+		s.expectJoinRejected()
 	}
 }
 
-// up replaces what runs 1.X, node by node, and waits for the switch.
-func (s *upgradeScenario) up() {
+// upgradeAll replaces the 1.X nodes one by one, and waits for the switch.
+func (s *upgradeScenario) upgradeAll() {
 	for _, i := range s.rand.Perm(len(s.names)) {
 		if s.version(s.names[i]) == oldVersion {
 			s.replace(s.names[i], newVersion)
-			s.injectFault()
+			s.maybeInjectFault()
 		}
 	}
-	s.await(switchover.V2, switchTime)
+	s.awaitMode(switchover.V2, upgradeLimit)
 }
 
-// down brings back a 1.X node and waits for the downgrade.
-func (s *upgradeScenario) down() {
+// downgradeOne restarts one node as 1.X and waits for the downgrade.
+func (s *upgradeScenario) downgradeOne() {
 	s.replace(s.anyNode(), oldVersion)
-	s.await(switchover.V1, downgradeTime)
-	s.injectFault()
+	s.awaitMode(switchover.V1, downgradeLimit)
+	s.maybeInjectFault()
 }
 
-// replace ends a node and starts it as another version.
+// replace stops a node and restarts it as another version.
 func (s *upgradeScenario) replace(name, version string) {
 	s.trace("replace %s by %s", name, version)
 	s.recordEvent()
-	if s.rough && s.rand.IntN(3) == 0 {
+	if s.withFaults && s.rand.IntN(3) == 0 {
 		s.kill(name)
 	} else {
 		s.node(name).leave()
 	}
 	s.recordEvent()
-	time.Sleep(s.span(10*time.Millisecond, 3*time.Second))
+	time.Sleep(s.randDuration(10*time.Millisecond, 3*time.Second))
 	s.mu.Lock()
 	s.versions[name] = version
 	s.mu.Unlock()
@@ -162,124 +161,125 @@ func (s *upgradeScenario) replace(name, version string) {
 	s.recordEvent()
 }
 
-// injectFault injects a fault.
-func (s *upgradeScenario) injectFault() {
-	time.Sleep(s.span(0, 8*time.Second))
-	if !s.rough || s.rand.IntN(2) == 0 {
+// maybeInjectFault waits for a random time and, in a run with faults, injects one half of the time.
+func (s *upgradeScenario) maybeInjectFault() {
+	time.Sleep(s.randDuration(0, 8*time.Second))
+	if !s.withFaults || s.rand.IntN(2) == 0 {
 		return
 	}
 	f := faults[s.rand.IntN(len(faults))]
 	s.trace("fault %s", f.name)
 	s.trace("fault %s: %s", f.name, f.run(s.world))
 	if !*hasty {
-		time.Sleep(mergedAfter)
+		time.Sleep(mergeLimit)
 	}
 }
 
-// await waits until all nodes are in a mode, injecting a fault meanwhile.
-func (s *upgradeScenario) await(mode switchover.Mode, limit time.Duration) {
+// awaitMode waits until all nodes are in a mode. In a run with faults it usually sets a trap first.
+func (s *upgradeScenario) awaitMode(mode switchover.Mode, limit time.Duration) {
 	s.t.Helper()
-	arrived := func() bool {
-		last := s.upgradeCheck.newest()
+	inMode := func() bool {
+		last := s.upgradeCheck.latest()
 		return last.Mode == mode && len(s.serving()) == len(s.names) && !slices.ContainsFunc(s.all(), func(n *node) bool {
 			return !n.upgrade.State().Same(last.State)
 		})
 	}
 	var t *trap
-	if s.rough && s.rand.IntN(4) > 0 {
+	if s.withFaults && s.rand.IntN(4) > 0 {
 		t = s.setTrap()
 		begun := time.Now()
-		for !arrived() && time.Since(begun) < limit && len(t.sprung) == 0 {
+		for !inMode() && time.Since(begun) < limit && len(t.triggered) == 0 {
 			time.Sleep(10 * time.Millisecond)
 		}
-		time.Sleep(100 * time.Millisecond) // for what comes last
-		s.spring(t)
+		time.Sleep(100 * time.Millisecond) // let the last fault points be reached
+		s.finishTrap(t)
 	}
 	begun := time.Now()
-	for !arrived() {
+	for !inMode() {
 		if time.Since(begun) > limit {
 			s.t.Fatalf("upgrade: not in mode %v after %v: %s", mode, limit, s.upgradeCheck.explain())
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	s.trace("all go by %v", mode)
-	time.Sleep(s.span(0, 12*time.Second))
+	s.trace("all nodes are in mode %v", mode)
+	time.Sleep(s.randDuration(0, 12*time.Second))
 }
 
-// spring ends the fault of a trap, if it has sprung.
-func (s *upgradeScenario) spring(t *trap) {
+// finishTrap disarms a trap, or ends its fault if it has triggered.
+func (s *upgradeScenario) finishTrap(t *trap) {
 	if s.disarm(t) {
 		return
 	}
-	s.sprung++
-	s.trace("trap: %s", s.release(t, <-t.sprung))
+	s.trapsTriggered++
+	s.trace("trap: %s", s.release(t, <-t.triggered))
 }
 
-// closeTooEarly asks for what cannot be done yet.
-func (s *upgradeScenario) closeTooEarly() {
+// expectCloseRejected checks that double write cannot be closed in a 1.X cluster.
+func (s *upgradeScenario) expectCloseRejected() {
 	n := s.node(s.anyNode())
 	err := n.upgrade.Close(context.Background())
 	if kind := naming.KindOf(err); err == nil || kind != naming.KindInvalid && kind != naming.KindUnavailable {
-		s.t.Errorf("upgrade: double write of a cluster of 1.X closes: %v", err)
+		s.t.Errorf("upgrade: closing double write in a 1.X cluster was not rejected: %v", err)
 	}
 }
 
-// closeDoubleWrite closes double write through any node, while something goes wrong.
+// closeDoubleWrite closes double write through a random node, possibly with a trap set.
 func (s *upgradeScenario) closeDoubleWrite() {
 	var t *trap
-	if s.rough && s.rand.IntN(2) == 0 {
+	if s.withFaults && s.rand.IntN(2) == 0 {
 		t = s.setTrap()
 	}
 	begun := time.Now()
 	for {
 		nodes := s.serving()
 		if len(nodes) == 0 {
-			s.t.Fatal("no node serves")
+			s.t.Fatal("no node is serving")
 		}
 		n := nodes[s.rand.IntN(len(nodes))]
-		ctx, cancel := context.WithTimeout(context.Background(), requestTime)
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		err := n.upgrade.Close(ctx)
 		cancel()
-		if t != nil && len(t.sprung) > 0 {
-			s.spring(t)
+		if t != nil && len(t.triggered) > 0 {
+			s.finishTrap(t)
 			t = nil
 		}
-		if err == nil && n.life.Err() == nil {
+		if err == nil && n.ctx.Err() == nil {
 			if !n.upgrade.State().Closed() {
-				s.t.Errorf("upgrade: %s has closed double write, and does not go by it", n.name)
+				s.t.Errorf("upgrade: %s has closed double write, but has not applied that", n.name)
 			}
 			break
 		}
 		s.trace("close through %s: %v", n.name, err)
-		if naming.KindOf(err) == naming.KindInvalid || time.Since(begun) > switchTime {
-			s.t.Fatalf("upgrade: double write does not close through %s after %v: %v", n.name, time.Since(begun), err)
+		if naming.KindOf(err) == naming.KindInvalid || time.Since(begun) > upgradeLimit {
+			s.t.Fatalf("upgrade: cannot close double write through %s after %v: %v", n.name, time.Since(begun), err)
 		}
 		time.Sleep(time.Second)
 	}
-	time.Sleep(s.span(0, 5*time.Second))
+	time.Sleep(s.randDuration(0, 5*time.Second))
 	if t != nil {
-		s.spring(t)
+		s.finishTrap(t)
 	}
 }
 
-// comeTooLate starts a node of 1.X after the close: it is rejected, and changes nothing.
-func (s *upgradeScenario) comeTooLate() {
+// expectJoinRejected starts a 1.X node after double write is closed. It is rejected and changes
+// nothing.
+func (s *upgradeScenario) expectJoinRejected() {
 	name := s.anyNode()
-	s.trace("replace %s by %s, too late", name, oldVersion)
+	s.trace("replace %s by %s, after double write is closed", name, oldVersion)
 	s.recordEvent()
 	s.node(name).leave()
 	s.recordEvent()
 	s.versions[name] = oldVersion
 	n := s.start(name)
-	s.within(20*time.Second, name+" is refused", func() bool { return n.refusal.Load() != nil || n.serving.Load() })
+	s.within(20*time.Second, name+" is rejected", func() bool { return n.startErr.Load() != nil || n.serving.Load() })
 	if n.serving.Load() {
-		s.t.Errorf("upgrade: %s serves as %s after the close", name, oldVersion)
+		s.t.Errorf("upgrade: %s serves as %s after double write is closed", name, oldVersion)
 	}
 	s.kill(name)
 	s.mu.Lock()
 	s.versions[name] = newVersion
 	s.mu.Unlock()
 	s.start(name)
-	s.within(30*time.Second, name+" serves again", func() bool { return s.node(name).serving.Load() })
+	s.within(30*time.Second, name+" is serving again", func() bool { return s.node(name).serving.Load() })
 	s.recordEvent()
 }

@@ -22,29 +22,29 @@ import (
 type world struct {
 	t       *testing.T
 	seed    uint64
-	rand    *rand.Rand // of the script; others draw from their own
-	clocks  *rand.Rand // what the nodes' wall clocks show
+	rand    *rand.Rand // for the test script only; other goroutines have their own
+	clocks  *rand.Rand // for the nodes' clock skew
 	net     *simnet.Network
 	ledger  *ledger
-	raft    *raftWorld // nil: the nodes use the ledger
+	raft    *raftWorld // nil if the nodes use the ledger
 	names   []string
 	minAcks int
 	began   time.Time
-	maxSpan time.Duration // caps random durations, such as those of faults; 0: no cap
+	maxSpan time.Duration // caps random durations, such as those of faults; 0 for no cap
 
 	upgrades     bool              // nodes apply the cluster's decision; otherwise they run as 2.0
 	versions     map[string]string // by node; the default is newVersion
 	upgradeCheck *upgradeChecker   // nil without an upgrade
 
-	mu    sync.Mutex
-	nodes map[string]*node
-	lines []string
-	sky   networkState
-	trap  *trap
-	wg    sync.WaitGroup
+	mu       sync.Mutex
+	nodes    map[string]*node
+	lines    []string
+	netState networkState
+	trap     *trap
+	wg       sync.WaitGroup
 }
 
-// inWorld runs a script with hosts of these names, none of them booted.
+// inWorld runs script in a world with the named hosts, none of them booted yet.
 func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	// Objects pooled by an earlier world hold timers of another virtual clock and must not be
 	// reused. Two garbage collections empty a sync.Pool.
@@ -69,7 +69,7 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	})
 }
 
-// tearDown ends all processes and waits for what sleeps.
+// tearDown kills all processes and waits for sleeping goroutines to finish.
 func (w *world) tearDown() {
 	w.net.Heal()
 	for _, n := range w.all() {
@@ -111,42 +111,42 @@ func (w *world) serving() []*node {
 	return slices.DeleteFunc(w.all(), func(n *node) bool { return !n.serving.Load() })
 }
 
-// version returns what a node presents itself as when it is started.
+// version returns the version that a node advertises when it next starts.
 func (w *world) version(name string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return cmp.Or(w.versions[name], newVersion)
 }
 
-// wall returns what the wall clock of a node shows when it is started: up to a minute more or less than
-// those of the others, and something else each time.
-func (w *world) wall(name string) time.Time {
+// wallClock returns a node's wall clock time at startup, with a new random skew of up to a minute
+// in either direction.
+func (w *world) wallClock(name string) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Now().Add(time.Duration(w.clocks.Int64N(int64(2*time.Minute))) - time.Minute)
 }
 
-// start boots a node and takes it into service, in the background.
+// start boots a node and makes it ready in the background.
 func (w *world) start(name string) *node {
 	w.trace("start %s", name)
 	n := w.boot(name)
 	w.wg.Go(func() {
 		if err := n.becomeReady(); err == nil {
-			w.trace("%s serves", name)
-		} else if n.life.Err() == nil {
-			w.trace("%s does not start: %v", name, err)
-			n.refusal.Store(&err)
+			w.trace("%s is serving", name)
+		} else if n.ctx.Err() == nil {
+			w.trace("%s failed to start: %v", name, err)
+			n.startErr.Store(&err)
 		}
 	})
 	return n
 }
 
-// startAll starts all nodes and waits until they serve.
+// startAll starts all nodes and waits until they are serving.
 func (w *world) startAll() {
 	for _, name := range w.names {
 		w.start(name)
 	}
-	w.within(15*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(w.names) })
+	w.within(15*time.Second, "all nodes are serving", func() bool { return len(w.serving()) == len(w.names) })
 }
 
 // kill stops a node abruptly.
@@ -155,18 +155,18 @@ func (w *world) kill(name string) {
 	w.node(name).kill()
 }
 
-// majority reports whether a node lives and reaches most of all nodes.
-func (w *world) majority(name string) bool {
-	here := 0
+// hasQuorum reports whether a node is connected to a majority of the nodes, counting itself.
+func (w *world) hasQuorum(name string) bool {
+	reachable := 0
 	for _, other := range w.names {
 		if other == name || w.net.Connected(name, other) {
-			here++
+			reachable++
 		}
 	}
-	return 2*here > len(w.names)
+	return 2*reachable > len(w.names)
 }
 
-// owner returns the node that serves a service in its own view; nil for none.
+// owner returns the serving node that considers itself the owner of a service, or nil.
 func (w *world) owner(key naming.Key) *node {
 	for _, n := range w.serving() {
 		if n.services.Owner(key) == n.name {
@@ -189,7 +189,7 @@ func (w *world) within(limit time.Duration, what string, cond func() bool) time.
 	return time.Since(begun)
 }
 
-// trace notes an event for the report of a failure.
+// trace records an event for the failure report.
 func (w *world) trace(format string, args ...any) {
 	line := fmt.Sprintf("%10.3f ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
 	w.mu.Lock()
@@ -210,13 +210,13 @@ func (w *world) linesWith(text string) string {
 	return strings.Join(out[max(0, len(out)-20):], "\n")
 }
 
-// How much of the trace is shown before and after the first violation.
+// How many trace events are printed before and after the first violation.
 const (
 	eventsBefore = 80
 	eventsAfter  = 20
 )
 
-// report shows what led to a failure.
+// report logs the events that led to a failure.
 func (w *world) report() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -226,10 +226,10 @@ func (w *world) report() {
 		first = len(lines)
 	}
 	from, to := max(0, first-eventsBefore), min(len(lines), first+eventsAfter)
-	w.t.Logf("%d events, of which %d to %d:\n%s", len(lines), from, to, strings.Join(lines[from:to], "\n"))
+	w.t.Logf("%d events, showing %d to %d:\n%s", len(lines), from, to, strings.Join(lines[from:to], "\n"))
 }
 
-func (w *world) quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
+func (w *world) discardLogger() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
-// log returns a logger whose lines are part of the trace.
+// log returns a logger that writes to the trace.
 func (w *world) log(name string) *slog.Logger { return slog.New(tracer{w, name}) }
