@@ -101,7 +101,7 @@ until is_ready; do
     if ! kill -0 "$pid" 2>/dev/null; then
         wait "$pid"
         code=$?
-        echo "nacos did not start: the server exited with code $code. The last lines of $LOG:" >&2
+        echo "nacos did not start: the server stopped with exit code $code. The last lines of $LOG:" >&2
         tail -n "+$begin" "$LOG" | tail -n 20 >&2
         [ "$code" -ne 0 ] || code=1
         exit "$code"

@@ -111,8 +111,8 @@ func testUnavailable(t *testing.T, server *databasetest.Server) {
 	}
 	for what, err := range map[string]error{
 		"publish":          put(t.Context(), s, "a", "3"),
-		"create user":      s.Accounts().Change(t.Context(), auth.RemoveUser{Name: "x"}),
-		"create namespace": s.Namespaces().RemoveNamespace(t.Context(), "dev"),
+		"remove user":      s.Accounts().Change(t.Context(), auth.RemoveUser{Name: "x"}),
+		"remove namespace": s.Namespaces().RemoveNamespace(t.Context(), "dev"),
 	} {
 		if naming.KindOf(err) != naming.KindUnavailable || !strings.Contains(err.Error(), "database") {
 			t.Errorf("%s without a database: %v", what, err)

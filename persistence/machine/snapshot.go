@@ -2,6 +2,7 @@ package machine
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -124,7 +125,7 @@ func readSnapshot(from io.Reader, put func(bucket, key, value []byte) error) (co
 			continue
 		}
 		if err != nil || len(key) == 0 {
-			return 0, 0, file.Damaged("the snapshot has a corrupt record: %w", err)
+			return 0, 0, file.Damaged("the snapshot has a corrupt record: %w", cmp.Or(err, errors.New("empty key")))
 		}
 		if err := put(bucket, key, value); err != nil {
 			return 0, 0, err
@@ -169,7 +170,7 @@ func (s *checksumReader) ReadByte() (byte, error) {
 func (s *checksumReader) field(limit uint64) ([]byte, error) {
 	n, err := binary.ReadUvarint(s)
 	if err != nil || n > limit {
-		return nil, file.Damaged("the snapshot has a field of %d bytes, %w", n, err)
+		return nil, file.Damaged("the snapshot has a field of %d bytes: %w", n, cmp.Or(err, errors.New("too large")))
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(s, b); err != nil {

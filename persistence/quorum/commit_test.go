@@ -65,8 +65,8 @@ func TestLeaderRejectsUnparsableRecords(t *testing.T) {
 		}
 		changes[0].Payload = []byte("{")
 		batch := entries.AppendBatch(nil, file.Batch{Changes: changes})
-		request := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: leader.NodeID(), Number: 1}, [][]byte{batch})
-		if err := decodeResponse(leader.Serve(t.Context(), request)); naming.KindOf(err) != naming.KindInvalid {
+		request := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: leader.NodeID(), Start: 1, Number: 1}, [][]byte{batch})
+		if err := decodeResponse(leader.Serve(t.Context(), request)); naming.KindOf(err) != naming.KindInvalid || !strings.Contains(err.Error(), "record") {
 			t.Errorf("got %v, want an invalid command", err)
 		}
 		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 1))

@@ -303,7 +303,10 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	if err == nil {
 		err = c.Validate()
 	}
-	if err != nil || len(data) > entries.MaxSize {
+	if err == nil && len(data) > entries.MaxSize {
+		err = fmt.Errorf("it has %d bytes, the limit is %d", len(data), entries.MaxSize)
+	}
+	if err != nil {
 		return naming.Invalid("malformed command: %w", err)
 	}
 	if !r.isMember(raft.ServerID(c.Origin.Node)) {
