@@ -200,18 +200,23 @@ func isLocalError(err error) bool {
 // reach (SSRF). The rule is applied in Control, after DNS resolution, so it covers host names too.
 func dialer(allowThisHost bool) func(context.Context, string, string) (net.Conn, error) {
 	d := &net.Dialer{KeepAlive: -1, Control: func(_, address string, _ syscall.RawConn) error {
-		to, err := netip.ParseAddrPort(address)
-		switch {
-		case err != nil:
-			return fmt.Errorf("%w: %w", errForbidden, err)
-		case forbidden(to.Addr()):
-			return errForbidden
-		case !allowThisHost && onThisHost(to):
-			return errThisHost
-		}
-		return nil
+		return checkAddress(address, allowThisHost)
 	}}
 	return d.DialContext
+}
+
+// checkAddress returns why a resolved address must not be dialed, or nil.
+func checkAddress(address string, allowThisHost bool) error {
+	to, err := netip.ParseAddrPort(address)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", errForbidden, err)
+	case forbidden(to.Addr()):
+		return errForbidden
+	case !allowThisHost && onThisHost(to):
+		return errThisHost
+	}
+	return nil
 }
 
 // Cloud metadata services, which expose the machine's credentials, listen on link-local addresses

@@ -290,7 +290,13 @@ func TestForbiddenIsNotDialed(t *testing.T) {
 	port := l.Addr().(*net.TCPAddr).Port
 	p := New(Config{Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	defer p.Stop()
-	for _, ip := range []string{"169.254.169.254", "[fe80::1]", "::ffff:a9fe:a9fe", "64:ff9b::a9fe:a9fe", "127.0.0.1", "127.1.2.3", "0.0.0.0", "::", "::1", "64:ff9b::7f00:1", "localhost", ownAddress()} {
+	// Addresses of other hosts go only to the rule, so that a broken rule contacts nobody.
+	for _, ip := range []string{"169.254.169.254", "fe80::1", "::ffff:a9fe:a9fe", "64:ff9b::a9fe:a9fe", "64:ff9b::7f00:1"} {
+		if checkAddress(net.JoinHostPort(ip, "80"), false) == nil {
+			t.Errorf("%s may be dialed", ip)
+		}
+	}
+	for _, ip := range []string{"127.0.0.1", "127.1.2.3", "0.0.0.0", "::", "[::1]", "localhost", ownAddress()} {
 		for _, plan := range []*plan{defaultPlan, newPlan(spec{kind: kindHTTP, path: "/latest/meta-data"}), newPlan(spec{kind: kindMySQL, command: "select 1"})} {
 			if out := p.probe(plan, naming.Addr{IP: ip, Port: port}); out.result != inconclusive {
 				t.Errorf("%s: %+v", ip, out)

@@ -1,9 +1,11 @@
 package machine
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -150,7 +152,7 @@ func (m *Machine) snapshotTo(to raft.SnapshotStore, peers raft.Transport) (index
 		}
 		b, err := file.Unseal(file.BucketSettings, file.KeyConfiguration, v)
 		if err != nil || len(b) < 8 {
-			return file.Damaged("record %s/%s is corrupt: %w", file.BucketSettings, file.KeyConfiguration, err)
+			return file.Damaged("record %s/%s is corrupt: %w", file.BucketSettings, file.KeyConfiguration, cmp.Or(err, io.ErrUnexpectedEOF))
 		}
 		c, err := entries.DecodeConfiguration(b[8:])
 		if err != nil {
